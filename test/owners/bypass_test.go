@@ -101,7 +101,7 @@ func admissionPolicy(f *fixture) {
 	tenant := f.clientOf("tenant")
 	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(pod("plain", "", "")), true)
 	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(otherScheduler(pod("foreign", "", ""))), false)
-	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(daemonSet("agent", "")), false)
+	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(daemonSet("agent", "")), false) // The last policy of the file.
 
 	for manifest, text := range map[string]string{
 		otherScheduler(pod("p", "", "")):                        "spec.schedulerName must be muster",
@@ -129,6 +129,26 @@ func admissionPolicy(f *fixture) {
 	f.must(tenant.Create(f.ctx, f.object(pod("waiting", "labels: {muster.sh/queue: typo}", ""))))
 	f.must(change("waiting", `{"metadata":{"labels":{"muster.sh/queue":"home"}}}`))
 	f.running("waiting", 1)
+
+	f.apply(`{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: groups},
+  rules: [{apiGroups: [scheduling.volcano.sh], resources: [podgroups], verbs: ["*"]}]}`,
+		`{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: groups},
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: groups}, subjects: [{kind: User, name: tenant}]}`)
+	const group = `{apiVersion: scheduling.volcano.sh/v1beta1, kind: PodGroup, metadata: {name: g}, spec: {minMember: 1, queue: home}}`
+	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(group), true)
+	f.must(tenant.Create(f.ctx, f.object(group)))
+	changeGroup := func(patch string) error {
+		return tenant.Patch(f.ctx, f.object(group), client.RawPatch(types.MergePatchType, []byte(patch)))
+	}
+	f.must(changeGroup(`{"spec":{"queue":"second"}}`))
+	f.apply(pod("member", "annotations: {scheduling.k8s.io/group-name: g}", ""))
+	f.must(f.c.Await(f.ctx, testcluster.PodGroups, "g", "it runs", func(g *unstructured.Unstructured) bool {
+		phase, _, _ := unstructured.NestedString(g.Object, "status", "phase")
+		return phase == "Running"
+	}))
+	f.refused(changeGroup(`{"spec":{"queue":"home"}}`), "queue of a running PodGroup cannot change")
+	f.refused(changeGroup(`{"metadata":{"labels":{"muster.sh/queue":"home"}}}`), "queue of a running PodGroup cannot change")
+	f.must(changeGroup(`{"metadata":{"labels":{"color":"red"}}}`))
 
 	// An administrator's DaemonSet runs, and so does a tenant's Job. A kubelet can create a mirror pod.
 	f.apply(daemonSet("agent", "priorityClassName: system-node-critical"))

@@ -62,6 +62,43 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: muster-queues-podgroups
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{key: muster.sh/queue, operator: Exists}]
+    resourceRules:
+      - apiGroups: [scheduling.volcano.sh, scheduling.x-k8s.io, scheduling.k8s.io]
+        apiVersions: ["*"]
+        operations: [UPDATE]
+        resources: [podgroups]
+  variables:
+    - name: sameQueue
+      expression: >-
+        object.?spec.?queue == oldObject.?spec.?queue &&
+        object.metadata.?labels[?'muster.sh/queue'] == oldObject.metadata.?labels[?'muster.sh/queue'] &&
+        object.metadata.?annotations[?'scheduling.volcano.sh/queue-name'] == oldObject.metadata.?annotations[?'scheduling.volcano.sh/queue-name']
+    - name: started
+      expression: >-
+        oldObject.?status.?phase.orValue('') in ['Running', 'Unknown'] ||
+        oldObject.?status.?conditions.orValue([]).exists(c, c.type == 'PodGroupInitiallyScheduled' && c.status == 'True')
+  validations:
+    - expression: "!variables.started || variables.sameQueue"
+      message: the queue of a running PodGroup cannot change. Create a new PodGroup instead
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: muster-queues-podgroups
+spec:
+  policyName: muster-queues-podgroups
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: muster-queues-daemonsets
 spec:
   failurePolicy: Fail
