@@ -59,9 +59,21 @@ func TestFlagsOfUpMakeTheSpec(t *testing.T) {
 	}
 }
 
+func TestUpPassesOnTheSchedulerConfiguration(t *testing.T) {
+	const text = "apiVersion: config.muster.sh/v1alpha1\nkind: SchedulerConfiguration\nqueues: {bindNamespaces: true}\n"
+	path := filepath.Join(t.TempDir(), "scheduler.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if spec, err := specOf(t, "--default-scheduler=false", "--scheduler-config", path); err != nil || spec.Schedulers[0].Config != text {
+		t.Errorf("got %+v, %v", spec.Schedulers, err)
+	}
+}
+
 func TestBadFlagsOfUpAreNamed(t *testing.T) {
 	for _, flag := range []string{
 		"--sim-node-shape=cpu=4", "--node-memory=much", "--feature-gates=A", "--feature-gates=A=perhaps", "--runtime-config=x",
+		"--scheduler-config=missing.yaml", "--scheduler-config=up.go",
 	} {
 		name, _, _ := strings.Cut(flag, "=")
 		if _, err := specOf(t, flag); err == nil || !strings.Contains(err.Error(), name) {

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/localcluster"
 )
 
@@ -25,6 +26,7 @@ type upFlags struct {
 	runtimeConfig    []string
 	defaultScheduler bool
 	musterScheduler  bool
+	schedulerConfig  string
 	operators        bool
 	api              bool
 	spec             localcluster.Spec
@@ -74,6 +76,7 @@ objects, ports and certificates, in the size given now.`,
 	f.BoolVar(&flags.spec.SparkActor, "spark-actor", true, "play the Spark drivers that land on simulated nodes")
 	f.BoolVar(&flags.defaultScheduler, "default-scheduler", true, "run kube-scheduler")
 	f.BoolVar(&flags.musterScheduler, "muster-scheduler", true, "run Muster's scheduler, for pods with schedulerName muster")
+	f.StringVar(&flags.schedulerConfig, "scheduler-config", "", "file with a SchedulerConfiguration for Muster's scheduler")
 	f.BoolVar(&flags.operators, "operators", true, "run muster-operators, for SparkApplications and TFJobs")
 	f.BoolVar(&flags.api, "api", true, "run muster-api, which serves jobs over HTTP")
 	f.BoolVar(&flags.spec.Logs, "logs", false, "keep the logs of pods on real nodes, also of those that are gone; the store is built once, for minutes")
@@ -117,7 +120,11 @@ func (f *upFlags) complete() (localcluster.Spec, error) {
 		spec.Schedulers = append(spec.Schedulers, localcluster.DefaultScheduler())
 	}
 	if f.musterScheduler {
-		spec.Schedulers = append(spec.Schedulers, localcluster.MusterScheduler())
+		scheduler := localcluster.MusterScheduler()
+		if scheduler.Config, err = readSchedulerConfig(f.schedulerConfig); err != nil {
+			return spec, fmt.Errorf("--scheduler-config: %w", err)
+		}
+		spec.Schedulers = append(spec.Schedulers, scheduler)
 	}
 	if f.operators {
 		spec.Operators = &localcluster.OperatorsSpec{}
@@ -126,6 +133,21 @@ func (f *upFlags) complete() (localcluster.Spec, error) {
 		spec.API = &localcluster.APISpec{}
 	}
 	return spec, nil
+}
+
+// readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.
+func readSchedulerConfig(path string) (string, error) {
+	if path == "" {
+		return "", nil
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	if _, err := config.ParseScheduler(data); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	return string(data), nil
 }
 
 // simulateInstead replaces real nodes by simulated ones on a machine that can't
