@@ -3,6 +3,7 @@ package audit
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -29,18 +30,34 @@ func Reservations(tl *Timeline, shape Shape) ([]Reservation, error) {
 		if object.Group != v1alpha1.GroupVersion.Group || object.Resource != v1alpha1.ReservationResource.Resource {
 			continue
 		}
-		for i, state := range object.States {
+		var next []Slot
+		first := len(reservations)
+		for i, state := range slices.Backward(object.States) {
 			reservation, err := reservationOf(tl, object, state, shape)
 			if err != nil {
 				return nil, fmt.Errorf("reservation %s/%s: %w", object.Namespace, object.Name, err)
 			}
 			reservation.Released = earliest(reservation.Released, object.replaced(i))
-			if reservation.Stored.Known() {
-				reservations = append(reservations, reservation)
+			if object.replaced(i).Known() {
+				markDropped(reservation.Slots, next)
+			}
+			if next = reservation.Slots; reservation.Stored.Known() {
+				reservations = slices.Insert(reservations, first, reservation)
 			}
 		}
 	}
 	return reservations, nil
+}
+
+// markDropped records how many of the slots the next state no longer has.
+func markDropped(slots, next []Slot) {
+	for i := range slots {
+		s := &slots[i]
+		s.Dropped = s.Count
+		if at := slices.IndexFunc(next, func(n Slot) bool { return n.Role == s.Role && n.Node == s.Node }); at >= 0 {
+			s.Dropped = max(s.Count-next[at].Count, 0)
+		}
+	}
 }
 
 func reservationOf(tl *Timeline, object *Object, state ObjectState, shape Shape) (Reservation, error) {

@@ -26,6 +26,9 @@ type Slot struct {
 	Role, Node string
 	Count      int
 	Requests   corev1.ResourceList // of each member
+	// Dropped is how many of Count the next state of the reservation no longer has. The scheduler frees the slot of
+	// a member that finishes at once, and stores the change afterwards.
+	Dropped int
 }
 
 // StolenRoom finds the pods that were bound on capacity that a reservation held for
@@ -135,6 +138,13 @@ func (r *Reservation) unclaimed(node string, bound *stay, stays []stay) (amounts
 			claimed = claimed || s == bound
 		}
 	}
+	for i := range stays {
+		if s := &stays[i]; s.finishedBetween(r.Stored.After, bound.from) {
+			if at := claimedSlot(slots, s, r.Claims); at >= 0 && slots[at].Dropped > 0 {
+				slots[at].Count, slots[at].Dropped = slots[at].Count-1, slots[at].Dropped-1
+			}
+		}
+	}
 	left := amounts{}
 	for _, slot := range slots {
 		if slot.Count > 0 {
@@ -150,6 +160,13 @@ func (r *Reservation) unclaimed(node string, bound *stay, stays []stay) (amounts
 func (s *stay) maybeThere(at time.Time) bool {
 	freed := earliest(s.pod.Ended, s.pod.Gone)
 	return !s.pod.Bound.After.After(at) && (!freed.Known() || !freed.By.Before(at))
+}
+
+// finishedBetween reports whether the pod freed its capacity between two times, because it succeeded or was deleted.
+func (s *stay) finishedBetween(from, until time.Time) bool {
+	p, freed := s.pod, earliest(s.pod.Ended, s.pod.Gone)
+	failedFirst := p.Phase == corev1.PodFailed && (!p.Deleting.Known() || p.Ended.By.Before(p.Deleting.After))
+	return freed.Known() && !failedFirst && freed.By.After(from) && freed.By.Before(until)
 }
 
 func claimedSlot(slots []Slot, s *stay, claims func(*Pod) (string, bool)) int {

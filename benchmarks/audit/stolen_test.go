@@ -68,6 +68,23 @@ func TestStolenCapacity(t *testing.T) {
 				b.node("n", "cpu=2,pods=9").create("e1", executor("app")).create("e2", executor("app")).create("a").
 					at(2).bind("e1", "n").bind("e2", "n").at(3).phase("e2", corev1.PodFailed).at(4).bind("a", "n")
 			},
+			want:        []found{{audit.Stolen, "ns/a", 4, 4, "2 are bound and 1 still reserved"}},
+			reservation: func(r *audit.Reservation) { r.Slots[0].Dropped = 1 },
+		},
+		{
+			name: "the slot of a member that succeeded is free before the reservation is updated",
+			history: func(b *logBuilder) {
+				b.node("n", "cpu=2,pods=9").create("e1", executor("app")).create("e2", executor("app")).create("a").
+					at(2).bind("e1", "n").bind("e2", "n").at(3).phase("e2", corev1.PodSucceeded).at(4).bind("a", "n")
+			},
+			reservation: func(r *audit.Reservation) { r.Slots[0].Dropped = 1 },
+		},
+		{
+			name: "the slot of a member that succeeded is held if the reservation keeps it",
+			history: func(b *logBuilder) {
+				b.node("n", "cpu=2,pods=9").create("e1", executor("app")).create("e2", executor("app")).create("a").
+					at(2).bind("e1", "n").bind("e2", "n").at(3).phase("e2", corev1.PodSucceeded).at(4).bind("a", "n")
+			},
 			want: []found{{audit.Stolen, "ns/a", 4, 4, "2 are bound and 1 still reserved"}},
 		},
 		{
