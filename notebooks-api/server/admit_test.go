@@ -66,6 +66,7 @@ func TestTheBodiesOfOneCallerShareABudget(t *testing.T) {
 		running.Wait()
 		for range 10 {
 			hold("system:serviceaccount:noisy:one")
+			running.Wait()
 		}
 		if w := submit(h, "ann", "["+strings.Repeat("{},", 30_000)+"]"); w.Code != http.StatusRequestEntityTooLarge {
 			t.Errorf("a small body with many values gets %d: %s", w.Code, w.Body)
@@ -87,8 +88,8 @@ func TestLargeBodiesArePacedForTheirCallerOnly(t *testing.T) {
 			return time.Since(began)
 		}
 		large := strings.Repeat("x", 1<<20-1)
-		if got := took("noisy", large, 13); got < 4*time.Second {
-			t.Errorf("13 MiB were accepted in %v", got)
+		if got := took("noisy", large, 5); got < 10*time.Second {
+			t.Errorf("5 MiB were accepted in %v", got)
 		}
 		if got := took("quiet", large, 1) + took("noisy", "{}", 100); got > 0 {
 			t.Errorf("other requests waited for %v", got)

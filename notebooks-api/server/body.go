@@ -20,8 +20,9 @@ const (
 	// delimiter. Values dominate: the three bytes "{}," in a list of containers become 400 bytes, and the
 	// list is copied while it grows.
 	byteCost, valueCost = 16, 512
-	// workUnit is the decoding cost that counts as one request for pacing. A typical manifest costs a fifth of it.
-	workUnit = 512 << 10
+	// freeWork is the decoding cost that is not paced, about five times the cost of a typical manifest. Beyond it, each
+	// workUnit counts as one request.
+	freeWork, workUnit = 512 << 10, 96 << 10
 	// maxDelay is the longest time that a request waits for its turn to be decoded.
 	maxDelay = 10 * time.Second
 )
@@ -51,7 +52,7 @@ func Decoding(ctx context.Context, size, values int64) error {
 func (a *admission) pace(ctx context.Context, cost int64) error {
 	ctx, cancel := context.WithTimeout(ctx, maxDelay)
 	defer cancel()
-	if a.server.work.Wait(ctx, a.owner, int(cost/workUnit)) != nil {
+	if a.server.work.Wait(ctx, a.owner, int(max(cost-freeWork, 0)/workUnit)) != nil {
 		return problem.Later(http.StatusTooManyRequests, time.Second, "too many large requests", "Send fewer large requests at once, then try again.")
 	}
 	return nil
