@@ -106,7 +106,7 @@ func (m *Machine) backfill(first *group) bool {
 			m.turn.Stop(e.Queue)
 			continue
 		}
-		lacks := m.turn.RequestQuota(e, m.demand(g, m.need(g)))
+		lacks := m.requestQuota(g, e)
 		if lacks == nil || lacks.OfPart() {
 			m.noteQuota(g, lacks) // others of its queue may start before it: it says why
 		}

@@ -121,7 +121,10 @@ type searches struct {
 	forRunning bool
 	check      *planCheck
 	// rejection is why the filters rejected the last plan.
-	rejection preemption.Rejection
+	rejection gang.Veto
+	// unplaceable is why the gang failed its last probe, and probed identifies a probe that is under way.
+	unplaceable gang.Words
+	probed      Epoch
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
 	// pinned is the plan of the preemption, if the gang must start on exactly these nodes. The filters
@@ -201,12 +204,9 @@ func newGroup(id gang.ID) *group {
 
 // forgetObstacles clears the reasons why earlier searches for victims failed.
 func (s *searches) forgetObstacles() {
-	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, preemption.Rejection{}, false
+	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, gang.Veto{}, false
+	s.unplaceable, s.probed = gang.Words{}, 0
 }
-
-// isUnplaceable reports whether the filters reject a pod of the gang on any node, as they do for a missing
-// volume claim.
-func (s *searches) isUnplaceable() bool { return s.rejection.Unresolvable && s.rejection.Node == "" }
 
 // blocksNobody reports whether other gangs may pass a gang that waits for capacity, because waiting would
 // not let it start.

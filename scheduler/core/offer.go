@@ -98,9 +98,9 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 	}
 	// 2. Has its queue the quota?
 	if m.lacksQuota(g, e) {
-		m.quotaAwaited = m.quotaAwaited || !g.quota.lacks.Never
+		m.quotaAwaited = m.quotaAwaited || !g.quota.lacks.Never && !g.isUnplaceable()
 		if !refused[e.Queue] && !g.quota.lacks.OfPart() {
-			refused[e.Queue] = !m.preemptForQuota(g)
+			refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable()
 		}
 		if g.preempts != nil && g.preempts.Exclusive {
 			return backfillBehind

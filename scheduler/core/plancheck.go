@@ -53,8 +53,6 @@ type planCheck struct {
 	members  []preemption.PlannedMember
 	victims  []preemption.Victim
 	result   *preemption.Result
-	// probe is set for a check without a plan. See requestProbe.
-	probe bool
 	// round counts the earlier checks of the same search, and avoid has the nodes that they ruled out.
 	round        int
 	avoid        map[string]bool
@@ -71,10 +69,17 @@ func (m *Machine) checkOf(g *group) *planCheck {
 
 func (m *Machine) planChecked(e PlanChecked) {
 	g := m.groups[e.Gang]
+	if g != nil && g.probed == e.Epoch {
+		m.noteProbe(g, &e.Result)
+		return
+	}
 	if g == nil || g.check == nil || g.check.epoch != e.Epoch || g.check.result != nil {
 		return
 	}
 	g.check.result, g.check.expires = &e.Result, m.now.Add(resultTimeout)
+	if e.Rejection == nil {
+		m.setUnplaceable(g, gang.Words{})
+	}
 	if g.preempts == nil {
 		g.pace[g.check.kind].Next = m.now
 	}
@@ -105,30 +110,6 @@ func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.
 	c.kind = q.Kind
 	m.sendCheck(g, c, check)
 	m.searchLater(g, q.Kind, checkTimeout)
-}
-
-// requestProbe checks one member of a waiting gang for which no victims were found, on an arbitrary node. That shows
-// whether the filters reject it everywhere, in which case the gang must add no demand. It reports whether it did.
-func (m *Machine) requestProbe(g *group, q *preemption.Query, c *planCheck) bool {
-	if !m.opts.CheckPlans || g.phase != Waiting {
-		return false
-	}
-	members, rows := m.claim(g).members, m.book.View().Rows
-	i := slices.IndexFunc(members, func(mem *member) bool { return mem.Shape.NeedsFullCycle })
-	if i < 0 || len(rows) == 0 {
-		return false
-	}
-	c.kind, c.probe = q.Kind, true
-	m.sendCheck(g, c, preemption.Check{Members: []preemption.PlannedMember{{Pod: members[i].ID, Node: rows[0].Node.Name}}})
-	m.searchLater(g, q.Kind, checkTimeout)
-	return true
-}
-
-// noteProbe keeps the rejection of a probe if it holds on every node.
-func (m *Machine) noteProbe(g *group, r *preemption.Rejection) {
-	if g.rejection, m.reviewed[g.decl.ID] = (preemption.Rejection{}), true; r != nil && r.Unresolvable && r.Node == "" {
-		g.rejection = *r
-	}
 }
 
 func (m *Machine) sendCheck(g *group, c *planCheck, check preemption.Check) {
@@ -201,15 +182,15 @@ func (m *Machine) isPlanOf(g *group, members []preemption.PlannedMember) bool {
 // nothing more to try.
 func (m *Machine) nextRound(g *group, c *planCheck) bool {
 	r := c.result.Rejection
-	if g.rejection, m.reviewed[g.decl.ID] = (preemption.Rejection{}), true; r != nil {
-		g.rejection = *r
+	if g.rejection, m.reviewed[g.decl.ID] = (gang.Veto{}), true; r != nil {
+		g.rejection = r.Veto
 	}
 	switch c.round++; {
 	case c.round >= maxCheckRounds:
 		return false
 	case r == nil:
 		return true
-	case g.isUnplaceable():
+	case r.IsFinal():
 		return false
 	case c.kind == preemption.Consolidate:
 		c.avoid[r.Node] = true
@@ -217,12 +198,8 @@ func (m *Machine) nextRound(g *group, c *planCheck) bool {
 	case !c.alternatives:
 		c.alternatives = true
 		return true
-	case m.avoidPlannedDomains(g, c):
-		return true
-	case r.AllAlternatives && len(c.avoid) == 0: // no node was left out, so other gangs may pass
-		g.rejection.Node = ""
 	}
-	return false
+	return m.avoidPlannedDomains(g, c)
 }
 
 // avoidPlannedDomains rules out the nodes among which a check has chosen, if the gang's required

@@ -8,6 +8,8 @@ import (
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+	"muster.sh/muster/scheduler/resource"
 )
 
 // filtered returns a shape with constraints that only the filters know.
@@ -219,4 +221,57 @@ func TestAGangThatNoNodeAcceptsKeepsNobodyWaiting(t *testing.T) {
 	s.Veto = nil
 	s.wantEvictions(2)
 	s.want(0, 1, 1)
+}
+
+func TestAGangWhosePodsExcludeEachOtherKeepsNobodyWaiting(t *testing.T) {
+	for name, spec := range map[string]queue.Spec{
+		"it lacks capacity": {Name: "team", Weight: 1, Backfill: true},
+		"it lacks quota":    {Name: "team", Weight: 1, Backfill: true, Capability: queue.LimitsOf(map[string]int64{resource.CPU: 12_000})},
+		"its queue is FIFO": {Name: "team", Weight: 1, Capability: queue.LimitsOf(map[string]int64{resource.CPU: 12_000})},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(2, 8, 0)
+			s.queues(spec)
+			low := 16
+			if len(spec.Capability) > 0 {
+				low = 12
+			}
+			s.submit(workload{name: "low", queue: "team", replicas: low, shape: one})
+			s.keepApart("apart", "apart", byNode)
+			apart := s.submit(workload{name: "apart", queue: "team", minimum: 3, replicas: 3, shape: filtered(1), priority: 20})
+			s.submit(workload{name: "next", queue: "team", minimum: 2, replicas: 2, shape: one, priority: 10})
+			s.want(low-2, 0, 2)
+			s.wantEvictions(2)
+			if r, _ := s.Machine.Record(apart.id()); !strings.Contains(r.Verdict.String(), "Only 2 pods could be placed") {
+				t.Errorf("the gang is %s", r.Verdict)
+			}
+			s.Conflict = nil
+			s.run(2 * time.Minute)
+			s.want(low-5, 3, 2)
+		})
+	}
+}
+
+func TestAGangWhosePodsExcludeEachOtherAddsNoDemand(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 0)
+	s.queues(named("a", "b", "c")...)
+	s.keepApart("apart", "apart", byNode)
+	s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 16, shape: one})
+	s.submit(workload{name: "apart", queue: "b", minimum: 3, replicas: 3, shape: filtered(2)})
+	s.submit(workload{name: "c", queue: "c", minimum: 1, replicas: 16, shape: one})
+	s.run(5 * time.Minute)
+	s.want(8, 0, 8)
+}
+
+// The pods in its way will end, so the gang must not lose its place.
+func TestAGangThatWaitsForConflictingPodsKeepsItsPlace(t *testing.T) {
+	s := occupied(t, 2)
+	s.keepApart("low", "train", byNode)
+	train := s.submit(workload{name: "train", minimum: 2, replicas: 2, shape: filtered(8)})
+	s.run(2 * time.Minute)
+	if first, _, booked := s.Machine.Booked(); !booked || first != train.id() {
+		t.Errorf("the booked gang is %q", first)
+	}
 }

@@ -63,11 +63,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	}
 	if g.check, m.searchTook = nil, 0; c == nil {
 		c = &planCheck{avoid: map[string]bool{}, alternatives: kind == preemption.Reclaim && g.isVetoed()}
-	} else if q := m.victimsQuery(g, m.queueEntry(g), kind); c.probe {
-		m.noteProbe(g, c.result.Rejection)
-		m.noteVainSearch(g, q)
-		return false
-	} else if m.preemptAsChecked(g, q, c) {
+	} else if q := m.victimsQuery(g, m.queueEntry(g), kind); m.preemptAsChecked(g, q, c) {
 		return true
 	} else if !m.nextRound(g, c) {
 		m.noteVainSearch(g, q)
@@ -75,10 +71,9 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	}
 	q, found, ok := m.search(g, kind, c.avoid)
 	switch {
-	case !ok && c.round == 0 && kind == preemption.Reclaim && m.requestProbe(g, q, c):
 	case !ok, g.growth > 0 && len(found.Units) == 0: // without victims, growth must respect the booking
 		if c.round == 0 && g.rejection.Reason != "" { // nothing has confirmed it
-			g.rejection, m.reviewed[g.decl.ID] = preemption.Rejection{}, true
+			g.rejection, m.reviewed[g.decl.ID] = gang.Veto{}, true
 		}
 		m.noteVainSearch(g, q)
 	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q):
@@ -153,6 +148,7 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 		if beyond := m.isBeyondShare(g); beyond != g.beyondShare {
 			g.beyondShare, m.reviewed[g.decl.ID] = beyond, true
 		}
+		m.probe(g)
 		until = m.budgetsHoldUntil(g.blockedSince)
 		if next := m.nextLate(g); !until.After(m.now) || !next.IsZero() && next.Before(until) {
 			until = next

@@ -30,14 +30,14 @@ func (m *Machine) QueueRecords() []QueueRecord {
 	return out
 }
 
-// Pending is, by queue, what those gangs of its own ask for that wait for their start: all
-// members that are there, and those that are expected.
+// Pending returns the requests of each queue's own waiting gangs: their existing and expected members, and at
+// least their MinResources.
 func (m *Machine) Pending() map[string]resource.Vector {
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
 		if g.phase == Waiting {
 			name := m.queueOf(g)
-			out[name] = out[name].Add(g.requestInAll())
+			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
 		}
 	}
 	return out

@@ -11,12 +11,24 @@ import (
 
 // lacksQuota says whether a gang must wait because its queue has no quota for it.
 func (m *Machine) lacksQuota(g *group, e queue.Entry) bool {
-	if g.quota.current && m.isRefusedAsBefore(g, e) {
+	if g.quota.current && !g.isUnplaceable() && m.isRefusedAsBefore(g, e) {
 		g.quota.version = m.queues.Version()
 		return g.quota.lacks != nil
 	}
-	m.noteQuota(g, m.turn.RequestQuota(e, m.demand(g, m.need(g))))
+	m.noteQuota(g, m.requestQuota(g, e))
 	return g.quota.lacks != nil
+}
+
+// requestQuota returns why a gang gets no quota in this turn, or nil. The missing quota is kept from later gangs, unless
+// the gang could not use it.
+func (m *Machine) requestQuota(g *group, e queue.Entry) *queue.Refusal {
+	more := m.demand(g, m.need(g))
+	if g.isUnplaceable() {
+		if lacks := m.queues.CheckLimits(e.Queue, more); lacks != nil {
+			return lacks
+		}
+	}
+	return m.turn.RequestQuota(e, more)
 }
 
 // quotaAnswer is what the queue of a gang has said when it was its turn.

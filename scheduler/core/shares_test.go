@@ -374,3 +374,16 @@ func TestAGangSearchesAgainWhenItsShareGrows(t *testing.T) {
 		t.Errorf("the gang has not started:\n%s", s.describe())
 	}
 }
+
+// Queue c comes first in every turn, and waits for quota that it cannot reclaim.
+func TestAGangReclaimsQuotaFromASiblingWhileItsParentIsBehind(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 0)
+	s.queues(queue.Spec{Name: "p", NotReclaimable: true}, queue.Spec{Name: "a", Parent: "p"}, queue.Spec{Name: "b", Parent: "p"},
+		queue.Spec{Name: "c"}, queue.Spec{Name: "idle", Guarantee: resource.Vector{MilliCPU: 4000}})
+	s.submit(workload{name: "a", queue: "a", replicas: 12, shape: one})
+	s.submit(workload{name: "c", queue: "c", minimum: 6, replicas: 6, shape: one})
+	s.submit(workload{name: "b", queue: "b", minimum: 2, replicas: 2, shape: one})
+	s.want(10, 0, 2)
+	s.wantEvictions(2)
+}

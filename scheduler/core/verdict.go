@@ -106,10 +106,12 @@ func (m *Machine) whyCollecting(g *group) gang.Verdict {
 // preferBorrower says instead who has borrowed what a gang waits for, if it is that.
 func (g *group) preferBorrower(v gang.Verdict) gang.Verdict {
 	switch {
+	case g.isUnplaceable() && v.Code != gang.NeverInQueue && v.Code != gang.TooBig:
+		v.Words = g.unplaceable
 	case v.Code == gang.OverQuota && g.borrower.Summary != "":
 		v.Words = g.borrower // how full the queue is has nothing to do with it
 	case v.Code == gang.NoRoom && g.rejection.Reason != "":
-		return v.OrBetter(gang.PreemptionWouldNotHelp(g.rejection.Veto))
+		return v.OrBetter(gang.PreemptionWouldNotHelp(g.rejection))
 	case v.Code == gang.NoRoom && g.beyondShare && g.borrower.Summary == "":
 		return v.Add("The job needs more than its queue's fair share, so it cannot reclaim from other queues: see muster top.")
 	case v.Code == gang.NoRoom:

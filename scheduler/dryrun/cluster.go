@@ -10,6 +10,7 @@ import (
 	internalcache "k8s.io/kubernetes/pkg/scheduler/backend/cache"
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/names"
+	"k8s.io/kubernetes/pkg/scheduler/profile"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
@@ -22,6 +23,8 @@ type cluster struct {
 	fwk.SharedLister
 	plugins []fwk.FilterPlugin
 	devices *devices
+	// profiles are the names under which this scheduler is known.
+	profiles profile.Map
 
 	ctx     context.Context
 	nodes   map[string]*framework.NodeInfo
@@ -37,8 +40,8 @@ type placement struct {
 	state fwk.CycleState
 }
 
-func newCluster(live fwk.SharedDRAManager) *cluster {
-	return &cluster{SharedLister: internalcache.NewEmptySnapshot(), devices: newDevices(live)}
+func newCluster(live fwk.SharedDRAManager, profiles profile.Map) *cluster {
+	return &cluster{SharedLister: internalcache.NewEmptySnapshot(), devices: newDevices(live), profiles: profiles}
 }
 
 // load replaces the copy. The cluster owns the node infos.
@@ -66,6 +69,15 @@ func (c *cluster) SetRemoved(id gang.PodID, removed bool) {
 		_ = node.RemovePod(klog.FromContext(c.ctx), p.GetPod()) // fails only for a pod that is not on the node
 	} else {
 		node.AddPodInfo(p)
+	}
+}
+
+// RemoveAll implements preemption.Filters.
+func (c *cluster) RemoveAll() {
+	for id, p := range c.running {
+		if c.profiles.HandlesSchedulerName(p.GetPod().Spec.SchedulerName) {
+			c.SetRemoved(id, true)
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ import (
 
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // Plugins are the filter plugins that a dry run uses, if the profile enables them. The planner models
@@ -55,7 +56,7 @@ func New(ctx context.Context, kube *kubescheduler.Scheduler, profile *schedulerc
 	factory informers.SharedInformerFactory, pod func(gang.PodID) *v1.Pod, post func(core.Event),
 ) (*Checker, error) {
 	live := kube.Profiles[profile.SchedulerName]
-	c := newCluster(live.SharedDRAManager())
+	c := newCluster(live.SharedDRAManager(), kube.Profiles)
 	handle, err := frameworkruntime.NewFramework(ctx, nil, nil,
 		frameworkruntime.WithClientSet(live.ClientSet()),
 		frameworkruntime.WithInformerFactory(factory),
@@ -127,12 +128,20 @@ func (c *Checker) next() (d core.CheckPlan, ok bool) {
 func (c *Checker) run(ctx context.Context, d *core.CheckPlan) core.PlanChecked {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	members := make(map[gang.PodID]*v1.Pod, len(d.Members))
-	for _, m := range d.Members {
+	planned := d.Members
+	if d.Probe != nil {
+		planned = d.Probe.Members
+	}
+	members := make(map[gang.PodID]*v1.Pod, len(planned))
+	for _, m := range planned {
 		members[m.Pod] = c.pod(m.Pod)
 	}
 	// Dump, not UpdateSnapshot: the cache keeps its incremental state for a single snapshot.
 	c.cluster.load(ctx, c.kube.Cache.Dump().Nodes, members)
 	defer c.cluster.load(ctx, nil, nil)
-	return core.PlanChecked{Gang: d.Gang, Epoch: d.Epoch, Result: d.Run(c.cluster)}
+	result := d.Run(c.cluster)
+	if d.Probe != nil && ctx.Err() != nil {
+		result = preemption.Result{} // inconclusive
+	}
+	return core.PlanChecked{Gang: d.Gang, Epoch: d.Epoch, Result: result}
 }

@@ -67,6 +67,18 @@ func PreemptionWouldNotHelp(v Veto) Words {
 	return w
 }
 
+// Unplaceable describes a gang that kube-scheduler's filters would reject even if all other gangs ended. The filters
+// accept the given number of its pods.
+func Unplaceable(v Veto, placed int) Words {
+	v.Node = "" // all nodes reject the pod
+	w := Verdict{Veto: v}.vetoed()
+	if placed > 0 {
+		w.Evidence = append(w.Evidence, "Only "+Plural(placed, "pod", "pods")+" could be placed, even if all other jobs ended.")
+	}
+	w.Evidence = append(w.Evidence, "No pods are preempted, because that would not help. Other jobs can start first.")
+	return w
+}
+
 // WaitingForVictims says for which victims a gang waits: those who are moved have capacity elsewhere.
 // Where nobody is evicted it is for pods that end anyway.
 func WaitingForVictims(victims []Victims, moved bool) Words {

@@ -19,6 +19,8 @@ type Check struct {
 	Victims []gang.PodID `json:",omitempty"`
 	// Alternatives, if set, lets the check choose other nodes and other victims.
 	Alternatives *Alternatives `json:",omitempty"`
+	// Probe, if set, is run instead of a plan.
+	Probe *Probe `json:",omitempty"`
 }
 
 // PlannedMember is a member of a gang and the node that is planned for it.
@@ -76,22 +78,26 @@ type Result struct {
 	Nodes    []string `json:",omitempty"`
 	Victims  []Victim `json:",omitempty"`
 	Blockers []Victim `json:",omitempty"`
+	// Placed is the number of members that a probe placed before the rejection.
+	Placed int `json:",omitempty"`
 }
 
 // Rejection is the reason why a filter rejects a pod.
 type Rejection struct {
 	gang.Veto
-	// Unresolvable reports that no eviction would change the result. If Node is empty, that holds
-	// for all nodes.
+	// Unresolvable reports that no eviction would change the result.
 	Unresolvable bool `json:",omitempty"`
-	// AllAlternatives reports that the pod is unresolvable on every node that Alternatives allow for it.
-	AllAlternatives bool `json:",omitempty"`
 }
+
+// IsFinal reports whether neither another node nor an eviction would change the result.
+func (r *Rejection) IsFinal() bool { return r.Unresolvable && r.Node == "" }
 
 // Filters is a simulated cluster with kube-scheduler's filters, other than those for capacity.
 type Filters interface {
 	// SetRemoved takes a running pod out of the cluster, or puts it back.
 	SetRemoved(pod gang.PodID, removed bool)
+	// RemoveAll takes all running pods of this scheduler out of the cluster.
+	RemoveAll()
 	// For returns the filters for a pod in the current state of the cluster. The function returns nil
 	// if the pod can run on the node. It is valid whenever the cluster is in that state.
 	For(pod gang.PodID) func(node string) *Rejection
@@ -104,6 +110,9 @@ type Filters interface {
 // Run carries the check out.
 func (c *Check) Run(f Filters) Result {
 	defer f.Reset()
+	if c.Probe != nil {
+		return c.Probe.run(f)
+	}
 	if c.Alternatives == nil {
 		return Result{Rejection: c.verify(f)}
 	}

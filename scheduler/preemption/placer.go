@@ -72,16 +72,9 @@ func (p *placer) place(m *PlannedMember) *Rejection {
 		} else if !r.Unresolvable {
 			blocked = append(blocked, o)
 		}
-		if first = cmp.Or(first, r); r.Unresolvable && r.Node == "" {
+		if first = cmp.Or(first, r); r.IsFinal() {
 			return r
 		}
-	}
-	if first != nil && len(blocked) == 0 && !slices.ContainsFunc(p.Wants[m.Want].Nodes, func(node string) bool {
-		r := test(node)
-		return r == nil || !r.Unresolvable
-	}) {
-		first.AllAlternatives = true
-		return first
 	}
 	fits := func(node string) func() bool {
 		return func() bool { return request.Fits(p.free[node]) && p.filtersFor(m)(node) == nil }

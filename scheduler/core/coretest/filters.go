@@ -1,6 +1,8 @@
 package coretest
 
 import (
+	"maps"
+
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
@@ -64,6 +66,11 @@ func (f *filters) SetRemoved(pod gang.PodID, removed bool) {
 	if delete(f.nodes, pod); !removed && f.Bound[pod] != "" {
 		f.nodes[pod] = f.Bound[pod]
 	}
+}
+
+// RemoveAll removes all members from their nodes.
+func (f *filters) RemoveAll() {
+	maps.DeleteFunc(f.nodes, func(pod gang.PodID, _ string) bool { return f.Members[pod] != nil })
 }
 
 // For returns the check of a pod against a node.

@@ -1,0 +1,73 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// A gang is unplaceable if kube-scheduler's filters would reject it even after all other gangs have ended. Examples are
+// a missing volume claim, and three pods with anti-affinity on two nodes. Waiting cannot help such a gang, so it adds no
+// demand, and other gangs pass it. Each search for victims that fails is followed by a probe, which finds that out.
+
+// probe asks whether a waiting gang is unplaceable.
+func (m *Machine) probe(g *group) {
+	if !m.opts.CheckPlans || g.phase != Waiting {
+		return
+	}
+	var p preemption.Probe
+	wants := map[string]int{}
+	for _, mem := range m.need(g).members {
+		if !mem.Shape.NeedsFullCycle {
+			continue
+		}
+		want, known := wants[mem.want()]
+		if !known {
+			want, wants[mem.want()] = len(p.Nodes), len(p.Nodes)
+			p.Nodes = append(p.Nodes, m.nodesLargeEnough(&mem.Shape))
+		}
+		p.Members = append(p.Members, preemption.PlannedMember{Pod: mem.ID, Want: want})
+	}
+	if len(p.Members) == 0 {
+		m.setUnplaceable(g, gang.Words{})
+		return
+	}
+	slices.SortStableFunc(p.Members, func(a, b preemption.PlannedMember) int {
+		return cmp.Compare(len(p.Nodes[a.Want]), len(p.Nodes[b.Want]))
+	})
+	g.probed = m.nextEpoch()
+	m.decide(CheckPlan{Gang: g.decl.ID, Epoch: g.probed, Check: preemption.Check{Probe: &p}})
+}
+
+// nodesLargeEnough returns the nodes that would take a shape if they were empty.
+func (m *Machine) nodesLargeEnough(s *gang.Shape) (nodes []string) {
+	rows := m.book.Empty().Rows
+	for i := range rows {
+		if rows[i].Takes(s) && s.Request.Fits(rows[i].Free) {
+			nodes = append(nodes, rows[i].Node.Name)
+		}
+	}
+	return nodes
+}
+
+// noteProbe records the result of a probe.
+func (m *Machine) noteProbe(g *group, r *preemption.Result) {
+	if g.probed = 0; r.Rejection == nil || g.phase != Waiting {
+		m.setUnplaceable(g, gang.Words{})
+	} else {
+		m.setUnplaceable(g, gang.Unplaceable(r.Rejection.Veto, r.Placed))
+	}
+}
+
+func (m *Machine) setUnplaceable(g *group, why gang.Words) {
+	if g.unplaceable.Summary != why.Summary {
+		m.touch(g)
+		m.nothingToOffer = false
+	}
+	g.unplaceable = why
+}
+
+// isUnplaceable reports whether the last probe found that the filters reject the gang whatever ends.
+func (s *searches) isUnplaceable() bool { return s.unplaceable.Summary != "" }
