@@ -249,7 +249,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 		"a notebook outside the operators' namespaces": {func(w *world) {
 			w.configure("operators", "namespaces: [cv]\n")
 			w.objects = append(w.objects, notebook("1h", time.Hour))
-		}, []string{"Warning Objects: The notebook controller has not processed"}},
+		}, []string{"Warning Objects: The notebook controller is turned off for these notebooks.muster.sh: nlp/lab"}},
 		"nobody leads": {func(w *world) { w.kube[4] = lease("muster", "muster-scheduler", time.Hour) },
 			[]string{"Fault Scheduler: No replica of muster/r-scheduler leads: nobody holds the Lease muster/muster-scheduler"}},
 		"a configuration that can't be read": {func(w *world) { w.configure("operators", "workers: 3\n") },

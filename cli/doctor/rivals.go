@@ -115,6 +115,11 @@ func (e *examination) otherOperators(ctx context.Context) ([]Finding, error) {
 	if err != nil || len(ours) == 0 {
 		return nil, err
 	}
+	return e.rivalOperators(ctx, ours)
+}
+
+// rivalOperators returns a fault for each running operator that does the work of one of the controllers.
+func (e *examination) rivalOperators(ctx context.Context, ours []config.Controller) ([]Finding, error) {
 	all, err := e.Kube.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, err
