@@ -6,11 +6,13 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
@@ -25,6 +27,27 @@ func routeAmong(objects []client.Object) *gatewayv1.HTTPRoute {
 	for _, o := range objects {
 		if route, ok := o.(*gatewayv1.HTTPRoute); ok {
 			return route
+		}
+	}
+	return nil
+}
+
+// adoptRoute makes a Microservice the owner of its HTTPRoute if the route has no owner. A restore creates the routes
+// before the services, so that each host stays with its service, even if the spec of that service is refused.
+func (r *Reconciler) adoptRoute(ctx context.Context, ms *v1alpha1.Microservice, routes []gatewayv1.HTTPRoute) error {
+	for i := range routes {
+		if route := &routes[i]; route.Name == ms.Name && len(route.OwnerReferences) == 0 && route.DeletionTimestamp == nil {
+			// The cache may still contain a service that was deleted with --cascade=orphan.
+			stored := &v1alpha1.Microservice{}
+			if err := r.Live.Get(ctx, client.ObjectKeyFromObject(ms), stored); client.IgnoreNotFound(err) != nil {
+				return err
+			}
+			if stored.UID != ms.UID || stored.DeletionTimestamp != nil {
+				return errBehind
+			}
+			orphan := route.DeepCopy()
+			route.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(ms, v1alpha1.GroupVersion.WithKind("Microservice"))}
+			return r.Client.Patch(ctx, route, client.MergeFromWithOptions(orphan, client.MergeFromWithOptimisticLock{}))
 		}
 	}
 	return nil
@@ -48,11 +71,14 @@ func (r *Reconciler) checkHosts(ctx context.Context, route *gatewayv1.HTTPRoute,
 // claimHosts calls write if the hosts of the route are free. Routes that gain a host are checked and written one at a
 // time, and the next check starts only when the cache contains the result. Otherwise two workers could both find
 // the same host free.
-func (r *Reconciler) claimHosts(ctx context.Context, route *gatewayv1.HTTPRoute, now *sight, write func() error) error {
+func (r *Reconciler) claimHosts(ctx context.Context, ms *v1alpha1.Microservice, route *gatewayv1.HTTPRoute, now *sight, write func() error) error {
 	claims := route != nil && plan.AddsHosts(route, now.Route)
 	if claims {
 		r.claiming.Lock()
 		defer r.claiming.Unlock()
+		if err := r.checkTurn(ctx, ms, route); err != nil {
+			return err
+		}
 	}
 	if err := r.checkHosts(ctx, route, now); err != nil {
 		return err

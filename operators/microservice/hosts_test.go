@@ -2,12 +2,14 @@ package microservice
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -55,6 +57,7 @@ func TestOnlyOneOfTwoConcurrentServicesGetsAHost(t *testing.T) {
 		}
 		rival.Spec.Image, rival.Spec.Ports = "rival:1", []v1alpha1.MicroservicePort{{Port: 80}}
 		r := newRig(t, laggingRoutes(), v1alpha1.MicroserviceSpec{Gateway: gateway, Hosts: []v1alpha1.MicroserviceHost{"shop.example"}}, rival)
+		r.turns.use(rival, maxFailures) // Neither service waits for the other.
 		var workers sync.WaitGroup
 		for _, key := range []client.ObjectKey{request.NamespacedName, client.ObjectKeyFromObject(rival)} {
 			workers.Go(func() {
@@ -121,5 +124,81 @@ func TestARouteLosesOnlyHostsThatAnotherRouteHadFirst(t *testing.T) {
 				t.Errorf("route exists: %v, with hosts %v, want %v", exists, got.Spec.Hostnames, tc.want)
 			}
 		})
+	}
+}
+
+// rivalOf returns a Microservice that asks for a host on the Gateway of the rig. Its namespace sorts first.
+func rivalOf(host v1alpha1.MicroserviceHost) *v1alpha1.Microservice {
+	rival := &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "alpha", Name: "rival", UID: "r", Generation: 1}}
+	rival.Spec.Image, rival.Spec.Ports = "rival:1", []v1alpha1.MicroservicePort{{Port: 80}}
+	rival.Spec.Gateway, rival.Spec.Hosts = &v1alpha1.MicroserviceGateway{Namespace: "team", Name: "web"}, []v1alpha1.MicroserviceHost{host}
+	return rival
+}
+
+func TestTheEarlierServiceGetsAHostAfterAnOutage(t *testing.T) {
+	for name, tc := range map[string]struct {
+		rivalHost v1alpha1.MicroserviceHost
+		// earlierErr is the response to the writes of the earlier service.
+		earlierErr  error
+		earlierWins bool
+	}{
+		"the same host":                  {"shop.example", nil, true},
+		"a wildcard":                     {"*.example", nil, true},
+		"the earlier service is refused": {"shop.example", apierrors.NewBadRequest("invalid"), false},
+		"the earlier service fails":      {"shop.example", errors.New("broken"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var applyErr error
+			later := rivalOf(tc.rivalHost)
+			later.CreationTimestamp = metav1.Unix(5, 0)
+			r := newRig(t, interceptor.Funcs{Apply: func(ctx context.Context, c client.WithWatch, o runtime.ApplyConfiguration, options ...client.ApplyOption) error {
+				if applyErr != nil {
+					return applyErr
+				}
+				return applied(ctx, c, o, options...)
+			}}, whole(), later)
+			for range maxFailures + 2 {
+				applyErr = nil
+				if _, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(later)}); err != nil {
+					t.Fatal(err)
+				}
+				applyErr = tc.earlierErr
+				if _, err := r.Reconcile(t.Context(), request); err != nil && !errors.Is(err, applyErr) {
+					t.Fatal(err)
+				}
+			}
+			if err := r.Live.Get(t.Context(), client.ObjectKeyFromObject(later), later); err != nil {
+				t.Fatal(err)
+			}
+			if hasRoute := r.has(&gatewayv1.HTTPRoute{}); hasRoute != tc.earlierWins || isAccepted(later) == tc.earlierWins {
+				t.Errorf("the earlier service has a route: %v; status of the later service: %+v", hasRoute, later.Status)
+			}
+		})
+	}
+}
+
+func TestARestoredRouteKeepsItsHostForItsService(t *testing.T) {
+	spec := v1alpha1.MicroserviceSpec{Hosts: []v1alpha1.MicroserviceHost{"shop.example"}}
+	before, saved := newRig(t, interceptor.Funcs{}, spec), &gatewayv1.HTTPRoute{}
+	before.settle()
+	before.has(saved)
+	saved.ObjectMeta = metav1.ObjectMeta{Namespace: saved.Namespace, Name: saved.Name, Labels: saved.Labels}
+	for _, refusedEdit := range []bool{false, true} {
+		rival := rivalOf("shop.example")
+		if refusedEdit {
+			spec.Hosts = append(spec.Hosts, "reserved.example")
+		}
+		r := newRig(t, interceptor.Funcs{}, spec, rival, saved.DeepCopy())
+		r.Options.ReservedHosts = []string{"reserved.example"}
+		if _, err := r.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(rival)}); err != nil {
+			t.Fatal(err)
+		}
+		ms, routes := r.settle(), &gatewayv1.HTTPRouteList{}
+		if err := r.Live.List(t.Context(), routes); err != nil {
+			t.Fatal(err)
+		}
+		if len(routes.Items) != 1 || !metav1.IsControlledBy(&routes.Items[0], ms) || isAccepted(ms) == refusedEdit {
+			t.Errorf("refused edit: %v: got status %+v and routes %+v", refusedEdit, ms.Status, routes.Items)
+		}
 	}
 }

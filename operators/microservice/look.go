@@ -28,7 +28,7 @@ type sight struct {
 // object is what an object is.
 type object struct{ kind, name string }
 
-// look looks at what there is of a Microservice.
+// look returns the objects of a Microservice, after it has adopted a restored HTTPRoute.
 func (r *Reconciler) look(ctx context.Context, ms *v1alpha1.Microservice) (*sight, error) {
 	v := &sight{objects: map[object]client.Object{}}
 	of := []client.ListOption{client.InNamespace(ms.Namespace), client.MatchingLabels{v1alpha1.MicroserviceLabel: ms.Name}}
@@ -63,6 +63,9 @@ func (r *Reconciler) look(ctx context.Context, ms *v1alpha1.Microservice) (*sigh
 	v.Public = own(v, ms, "Service", plan.PublicName(ms.Name), services.Items)
 	v.Autoscaler = own(v, ms, "HorizontalPodAutoscaler", ms.Name, scalers.Items)
 	own(v, ms, "PodDisruptionBudget", ms.Name, budgets.Items)
+	if err := r.adoptRoute(ctx, ms, routes.Items); err != nil {
+		return nil, err
+	}
 	v.Route = own(v, ms, "HTTPRoute", ms.Name, routes.Items)
 	return v, nil
 }

@@ -71,7 +71,7 @@ func (r *Reconciler) carryOut(ctx context.Context, ms *v1alpha1.Microservice, ve
 			return err
 		}
 	}
-	if err := r.claimHosts(ctx, routeAmong(wanted), now, func() error { return r.write(ctx, ms, version, isNew, wanted, now) }); err != nil {
+	if err := r.claimHosts(ctx, ms, routeAmong(wanted), now, func() error { return r.write(ctx, ms, version, isNew, wanted, now) }); err != nil {
 		return err
 	}
 	if err := r.clear(ctx, ms, wanted, now); err != nil {

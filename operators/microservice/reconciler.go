@@ -36,6 +36,7 @@ type Reconciler struct {
 	Ask func(ctx context.Context, query string) plan.Answer
 
 	applied memory
+	turns   turns
 	// claiming is held while a route gains a host.
 	claiming sync.Mutex
 }
@@ -53,12 +54,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	ms := &v1alpha1.Microservice{}
 	if err := r.Client.Get(ctx, request.NamespacedName, ms); err != nil {
 		r.applied.forget(request.NamespacedName)
+		r.turns.forget(request.NamespacedName)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	if ms.DeletionTimestamp != nil {
 		return ctrl.Result{}, nil // What was made for it goes with it.
 	}
 	result, err := r.bring(ctx, ms)
+	if errors.Is(err, errEarlierRival) {
+		return ctrl.Result{RequeueAfter: soon}, nil
+	} else if err != nil {
+		r.turns.use(ms, 1)
+	}
 	switch {
 	case errors.Is(err, errBehind), apierrors.IsConflict(err): // So ends, too, who uses a ResourceQuota along with many.
 		return ctrl.Result{RequeueAfter: soon}, nil
@@ -78,6 +85,9 @@ func (r *Reconciler) bring(ctx context.Context, ms *v1alpha1.Microservice) (ctrl
 	}
 	latest, course, err := r.make(ctx, ms, now)
 	var refused *refusedError
+	if now.HasRoutes && (err == nil || errors.As(err, &refused)) {
+		r.turns.use(ms, maxFailures)
+	}
 	if errors.As(err, &refused) {
 		after := recheck
 		if refused.reason == plan.ReasonWaiting {

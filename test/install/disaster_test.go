@@ -83,6 +83,14 @@ metadata: {name: %s, namespace: team}
 spec: {image: "muster.local/pause:1", disk: {ephemeral: true}, address: {pool: games}, nodeSelector: {machines: "true"}}
 `
 
+// webService is a Microservice with a namespace, a name and hosts. No Gateway is needed to own a host.
+const webService = `
+apiVersion: muster.sh/v1alpha1
+kind: Microservice
+metadata: {namespace: %s, name: %s}
+spec: {image: "muster.local/pause:1", replicas: 0, ports: [{port: 80}], gateway: {namespace: infra, name: web}, hosts: [%s]}
+`
+
 const billedJob = `
 apiVersion: batch/v1
 kind: Job
@@ -144,12 +152,15 @@ func newSite(ctx context.Context, t *testing.T, backups string) *site {
 		binaries = append(binaries, filepath.Join(filepath.Dir(s.local), name))
 	}
 	s.image = s.load(ctx, "this", binaries)
+	routes := filepath.Join(testcluster.ModuleDir(t, "sigs.k8s.io/gateway-api"), "config/crd/standard/gateway.networking.k8s.io_httproutes.yaml")
+	s.kubectl("apply", "--server-side", "-f", routes)
 	s.apply(tenantAccess + "---" + fmt.Sprintf(historyVolume, volume))
 	return s
 }
 
 func (s *site) populate() {
 	s.apply(platform)
+	s.contestHosts()
 	// The VMs get their addresses against the order of their names, which is the order of the restore.
 	for _, name := range []string{"z", "a"} {
 		s.apply(fmt.Sprintf(vm, name))
@@ -176,17 +187,32 @@ func (s *site) populate() {
 	}
 }
 
+// contestHosts creates two services that own a host, and refused rivals that a restore creates first. The last change of
+// one owner is refused too.
+func (s *site) contestHosts() {
+	for _, name := range []string{"blog", "shop"} {
+		s.apply(fmt.Sprintf(webService, "team", name, name+".example.com"))
+		s.kubectl("wait", "-n", "team", "--for=condition=Accepted", "microservice/"+name, "--timeout=2m")
+		s.apply(fmt.Sprintf(webService, "default", name, name+".example.com"))
+	}
+	s.apply(fmt.Sprintf(webService, "team", "shop", "shop.example.com, blog.example.com"))
+}
+
 // observe returns everything that must be the same after a restore.
 func (s *site) observe() map[string]string {
 	s.kubectl("wait", "-n", "team", "--for=condition=UpToDate", "microservice/orders", "--timeout=2m")
 	s.kubectl("wait", "-n", "team", "--for=jsonpath={.status.phase}=Stopped", "notebook/lab", "lightvm/z", "--timeout=2m")
 	s.kubectl("wait", "-n", "team", "--for=jsonpath={.status.reservedAddress}", "lightvm/a", "lightvm/z", "--timeout=2m")
+	s.kubectl("wait", "-n", "team", "--for=condition=Accepted", "microservice/blog", "--timeout=2m")
+	s.kubectl("wait", "-n", "team", "--for=condition=Accepted=False", "microservice/shop", "--timeout=2m")
+	s.kubectl("wait", "-n", "default", "--for=condition=Accepted=False", "microservice/blog", "microservice/shop", "--timeout=2m")
 	list := func(kinds, fields string) string {
 		return s.kubectl("get", kinds, "--all-namespaces", `--output=jsonpath={range .items[*]}{.metadata.name} `+fields+`{"\n"}{end}`)
 	}
 	seen := map[string]string{
 		"specs":       list("queues.scheduling.volcano.sh,ippools,notebooks,lightvms,microservices", `{.spec} {.metadata.annotations.muster\.sh/namespaces}`),
 		"namespaces":  list("namespaces", `{.metadata.labels.muster\.sh/queue}`),
+		"hosts":       list("httproutes", "{.metadata.namespace} {.spec.hostnames} {.metadata.ownerReferences[*].name}"),
 		"submitters":  list("notebooks", `{.metadata.annotations.muster\.sh/submitted-by}`),
 		"addresses":   list("ipreservations", "{.spec.lightVM.name}") + list("lightvms", "{.status.reservedAddress}"),
 		"session key": s.kubectl("get", "-n", namespace, "secret/muster-api-session", "--output=jsonpath={.data.key}"),

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
@@ -110,6 +111,15 @@ func Taken(route *gatewayv1.HTTPRoute, now *gatewayv1.HTTPRoute, others []gatewa
 	return ""
 }
 
+// Precedes reports whether a rival was created before a Microservice, and asks for a host that conflicts with its route.
+func Precedes(rival, ms *v1alpha1.Microservice, route *gatewayv1.HTTPRoute, o *Options) bool {
+	if !older(rival, ms) {
+		return false
+	}
+	wanted := Route(rival, &Course{Serving: &Version{Spec: rival.Spec.MicroserviceVersion}}, o)
+	return wanted != nil && Taken(route, nil, []gatewayv1.HTTPRoute{*wanted}) != ""
+}
+
 // competes reports whether two routes must not share a host. In the namespace of a Microservice, a hand-written
 // route may send parts of a host elsewhere.
 func competes(route, other *gatewayv1.HTTPRoute) bool {
@@ -171,9 +181,9 @@ func meet(a, b *gatewayv1.HTTPRoute) bool {
 	})
 }
 
-func older(a, b *gatewayv1.HTTPRoute) bool {
-	if !a.CreationTimestamp.Equal(&b.CreationTimestamp) {
-		return a.CreationTimestamp.Before(&b.CreationTimestamp)
+func older(a, b metav1.Object) bool {
+	if order := a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time); order != 0 {
+		return order < 0
 	}
-	return a.Namespace+"/"+a.Name < b.Namespace+"/"+b.Name
+	return a.GetNamespace()+"/"+a.GetName() < b.GetNamespace()+"/"+b.GetName()
 }

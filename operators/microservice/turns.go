@@ -1,0 +1,74 @@
+package microservice
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/operators/microservice/plan"
+)
+
+// maxFailures is the number of failed reconciles after which a Microservice loses its turn.
+const maxFailures = 10
+
+// errEarlierRival means that an earlier Microservice asks for the same host, and has not had its turn.
+var errEarlierRival = errors.New("an earlier Microservice asks for the host")
+
+// turns records which Microservices this process has accepted or refused. After a restart, the work queue returns them
+// in any order, so a service waits with its claim until earlier rivals have had their turn. Each service has only one
+// turn, so a service that is broken or edited all the time cannot block a host.
+type turns struct {
+	mu   sync.Mutex
+	used map[types.NamespacedName]turn
+}
+
+type turn struct {
+	uid      types.UID
+	attempts int
+}
+
+// use counts attempts against the turn of a Microservice. maxFailures attempts end the turn.
+func (t *turns) use(ms *v1alpha1.Microservice, attempts int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.used == nil {
+		t.used = map[types.NamespacedName]turn{}
+	}
+	key := client.ObjectKeyFromObject(ms)
+	if before := t.used[key]; before.uid == ms.UID {
+		attempts += before.attempts
+	}
+	t.used[key] = turn{ms.UID, min(attempts, maxFailures)}
+}
+
+func (t *turns) isOver(ms *v1alpha1.Microservice) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.used[client.ObjectKeyFromObject(ms)] == turn{ms.UID, maxFailures}
+}
+
+func (t *turns) forget(key types.NamespacedName) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.used, key)
+}
+
+// checkTurn returns errEarlierRival if a Microservice must wait before it claims the hosts of its route.
+func (r *Reconciler) checkTurn(ctx context.Context, ms *v1alpha1.Microservice, route *gatewayv1.HTTPRoute) error {
+	all := &v1alpha1.MicroserviceList{}
+	if err := r.Client.List(ctx, all, client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	for i := range all.Items {
+		other := &all.Items[i]
+		if other.DeletionTimestamp == nil && !r.turns.isOver(other) && plan.Precedes(other, ms, route, &r.Options) {
+			return errEarlierRival
+		}
+	}
+	return nil
+}
