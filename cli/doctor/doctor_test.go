@@ -164,7 +164,7 @@ func webhookFor(resource string, policy admission.FailurePolicyType) *admission.
 }
 
 // examine looks at a world, and returns a line for each finding.
-func (w *world) examine(t *testing.T) []string {
+func (w *world) examine(t *testing.T, checks ...string) []string {
 	t.Helper()
 	kube := fake.NewClientset(w.kube...)
 	kube.Discovery().(*fakediscovery.FakeDiscovery).FakedServerVersion = &apiversion.Info{Major: "1", Minor: w.minor}
@@ -205,7 +205,7 @@ func (w *world) examine(t *testing.T) []string {
 	kube.PrependReactor("list", "*", hide)
 	answers := func(context.Context) error { return errors.New("nobody answers") }
 	var lines []string
-	for _, f := range Examine(t.Context(), &Cluster{Kube: kube, Objects: objects, Namespace: "nlp", Answers: answers}).Findings {
+	for _, f := range Examine(t.Context(), &Cluster{Kube: kube, Objects: objects, Namespace: "nlp", Answers: answers}, checks...).Findings {
 		if f.Problem == "" || f.Cure == "" {
 			t.Errorf("%+v lacks its text", f)
 		}

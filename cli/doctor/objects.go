@@ -27,7 +27,10 @@ type workload struct {
 	controller config.Controller
 }
 
-var sparkConnects = sparkv1alpha1.SchemeGroupVersion.WithResource("sparkconnects")
+var (
+	sparkApplications = v1beta2.SchemeGroupVersion.WithResource("sparkapplications")
+	sparkConnects     = sparkv1alpha1.SchemeGroupVersion.WithResource("sparkconnects")
+)
 
 // workloads are the kinds that the objects check lists.
 var workloads = []workload{
@@ -35,7 +38,7 @@ var workloads = []workload{
 	{v1alpha1.MicroserviceResource, &v1alpha1.Microservice{}, config.MicroserviceController},
 	{v1alpha1.GroupVersion.WithResource("lightvms"), &v1alpha1.LightVM{}, config.LightVMController},
 	{kubeflow.SchemeGroupVersion.WithResource(kubeflow.TFJobPlural), &kubeflow.TFJob{}, config.TensorFlowController},
-	{v1beta2.SchemeGroupVersion.WithResource("sparkapplications"), &v1beta2.SparkApplication{}, config.SparkController},
+	{sparkApplications, &v1beta2.SparkApplication{}, config.SparkController},
 	{v1beta2.SchemeGroupVersion.WithResource("scheduledsparkapplications"), &v1beta2.ScheduledSparkApplication{}, config.SparkController},
 	{sparkConnects, &sparkv1alpha1.SparkConnect{}, config.SparkController},
 }
@@ -138,7 +141,11 @@ func (e *examination) servedNamespaces(ctx context.Context, kind workload) (func
 		return nil, err
 	}
 	if len(operators)+len(schedulers) == 0 {
-		// Without the chart, as in a local cluster, the configuration is unknown. By default all controllers run.
+		// Without the chart, as in a local cluster, the configuration is unknown. By default all controllers run, and
+		// a local cluster has the CRDs of jobs only if it has the operators.
+		if _, err := e.Objects.Resource(definitionResource).Get(ctx, sparkApplications.GroupResource().String(), metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			return func(string) bool { return false }, nil
+		}
 		others, err := e.rivalOperators(ctx, []config.Controller{kind.controller})
 		return func(string) bool { return len(others) == 0 }, err
 	}

@@ -22,8 +22,9 @@ func TestAnUnprocessedObjectIsAFaultOnlyIfMusterShouldServeIt(t *testing.T) {
 		change func(*world, object)
 		faulty []string
 	}{
-		"installed by the chart": {func(*world, object) {}, all},
-		"a local cluster":        {func(w *world, _ object) { w.kube = nil }, all},
+		"installed by the chart":            {func(*world, object) {}, all},
+		"a local cluster":                   {func(w *world, _ object) { w.kube = nil }, all},
+		"a local cluster without operators": {func(w *world, _ object) { w.kube, w.objects = nil, w.objects[:1] }, nil},
 		"a local cluster with Kubeflow's operator": {func(w *world, _ object) {
 			w.kube = []runtime.Object{deployment("kubeflow", "training-operator", "kubeflow/training-operator:v1")}
 		}, except("TFJob")},
@@ -43,12 +44,14 @@ func TestAnUnprocessedObjectIsAFaultOnlyIfMusterShouldServeIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var faulty []string
 			for _, kind := range workloads {
-				w, o := healthy(), custom(kind.resource.GroupVersion().String(), reflect.TypeOf(kind.goType).Elem().Name(), "x", nil)
+				w, o := &world{minor: "37"}, custom(kind.resource.GroupVersion().String(), reflect.TypeOf(kind.goType).Elem().Name(), "x", nil)
+				w.operators = w.install("operators", operatorsSettings)
+				w.install("scheduler", schedulerSettings)
 				o.SetNamespace("nlp")
 				o.SetCreationTimestamp(metav1.NewTime(time.Now().Add(-time.Hour)))
-				w.objects = []runtime.Object{o}
+				w.objects = []runtime.Object{o, custom("apiextensions.k8s.io/v1", "CustomResourceDefinition", "sparkapplications.sparkoperator.k8s.io", nil)}
 				tc.change(w, o)
-				if slices.ContainsFunc(w.examine(t), func(line string) bool { return strings.HasPrefix(line, "Fault Objects:") }) {
+				if slices.ContainsFunc(w.examine(t, "Objects"), func(line string) bool { return strings.HasPrefix(line, "Fault Objects:") }) {
 					faulty = append(faulty, o.GetKind())
 				}
 			}
