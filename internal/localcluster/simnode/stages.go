@@ -12,7 +12,7 @@ import (
 
 // podComplete ends a pod that says for how long it runs. Pods without the
 // annotation run until someone ends them.
-const podComplete = `
+var podComplete = `
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -34,17 +34,21 @@ spec:
     durationFrom:
       expressionFrom: '.metadata.annotations["muster.sh/simulated-duration"]'
   next:
-    statusTemplate: |
+` + finalStatus("Succeeded", "PodCompleted", 0, "Completed")
+
+// finalStatus returns the status template of a pod whose containers have all exited.
+func finalStatus(phase, podReason string, exitCode int, containerReason string) string {
+	return fmt.Sprintf(`    statusTemplate: |
       {{ $now := Now }}
-      {{ $start := .status.startTime }}
+      {{ $start := or .status.startTime $now }}
       conditions:
       - lastTransitionTime: {{ $now | Quote }}
         status: "False"
-        reason: PodCompleted
+        reason: %[2]s
         type: Ready
       - lastTransitionTime: {{ $now | Quote }}
         status: "False"
-        reason: PodCompleted
+        reason: %[2]s
         type: ContainersReady
       containerStatuses:
       {{ range .spec.containers }}
@@ -55,13 +59,14 @@ spec:
         started: false
         state:
           terminated:
-            exitCode: 0
+            exitCode: %[3]d
             finishedAt: {{ $now | Quote }}
-            reason: Completed
+            reason: %[4]s
             startedAt: {{ $start | Quote }}
       {{ end }}
-      phase: Succeeded
-`
+      phase: %[1]s
+`, phase, podReason, exitCode, containerReason)
+}
 
 // awaitsFinalPhase is true for a pod that has not ended and that a finalizer keeps.
 const awaitsFinalPhase = `'(.metadata.finalizers | length) > 0 and .status.phase != "Succeeded" and .status.phase != "Failed" | tostring'`
@@ -69,7 +74,7 @@ const awaitsFinalPhase = `'(.metadata.finalizers | length) > 0 and .status.phase
 // podKill fails a pod that is being deleted, as a kubelet does when it kills the containers. A Job with a
 // podFailurePolicy removes its finalizer only from a pod in a final phase. Pods without a finalizer skip
 // this stage, which saves a write.
-const podKill = `
+var podKill = `
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:
@@ -86,32 +91,7 @@ spec:
       operator: In
       values: ["true"]
   next:
-    statusTemplate: |
-      {{ $now := Now }}
-      conditions:
-      - lastTransitionTime: {{ $now | Quote }}
-        status: "False"
-        reason: PodFailed
-        type: Ready
-      - lastTransitionTime: {{ $now | Quote }}
-        status: "False"
-        reason: PodFailed
-        type: ContainersReady
-      containerStatuses:
-      {{ range .spec.containers }}
-      - image: {{ .image | Quote }}
-        name: {{ .name | Quote }}
-        ready: false
-        restartCount: 0
-        started: false
-        state:
-          terminated:
-            exitCode: 137
-            finishedAt: {{ $now | Quote }}
-            reason: Error
-      {{ end }}
-      phase: Failed
-`
+` + finalStatus("Failed", "PodFailed", 137, "Error")
 
 // podDelete confirms the deletion of a pod that needs no final phase, or has one.
 const podDelete = `
