@@ -29,7 +29,7 @@ var cuts = []cut{{2, 1}, {4, 1}, {1, 2}}
 // one that doesn't wait for capacity or quota.
 func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting {
+	if g == nil || g.phase != Waiting || g.isUnplaceable() {
 		return nil
 	}
 	v := m.verdict(g)

@@ -77,6 +77,6 @@
 //     backfilled only if that doesn't change it.
 //   - Preemption: the eviction of others for a gang that waits. Reclaim takes what the gang has the
 //     better right to, consolidation moves pods that fit elsewhere.
-//   - Unplaceable: said of a waiting gang that kube-scheduler's filters reject whatever ends. Others pass it.
+//   - Unplaceable: a waiting gang that kube-scheduler's filters would reject even after all other gangs end.
 //   - Inadmissible: said of a waiting gang that only another node can help. Turns skip it.
 package core

@@ -246,6 +246,9 @@ func TestAGangWhosePodsExcludeEachOtherKeepsNobodyWaiting(t *testing.T) {
 			if r, _ := s.Machine.Record(apart.id()); !strings.Contains(r.Verdict.String(), "Only 2 pods could be placed") {
 				t.Errorf("the gang is %s", r.Verdict)
 			}
+			if advice := s.Machine.Alternatives(apart.id()); len(advice) > 0 {
+				t.Errorf("other sizes are proposed: %+v", advice)
+			}
 			s.Conflict = nil
 			s.run(2 * time.Minute)
 			s.want(low-5, 3, 2)

@@ -36,7 +36,7 @@ func (m *Machine) preemptForQuota(g *group) bool {
 }
 
 // isOwedQuota reports whether a gang within its fair share lacks quota because its parent queue is above its own.
-// The gang is then behind those of other parents, although it takes nothing from them if it reclaims from a sibling.
+// The gang is then behind the gangs of other parents, although it takes nothing from them if it reclaims from a sibling.
 func (m *Machine) isOwedQuota(g *group) bool {
 	e := m.queueEntry(g)
 	return m.queues.IsBorrowedBySiblings(e) && m.queues.CheckLimits(e.Queue, m.demand(g, m.need(g))) != nil

@@ -70,7 +70,7 @@ func (t *Tree) IsWithinShare(queue string, more resource.Vector) bool {
 func (t *Tree) WouldBorrow(e Entry) bool { return !t.IsWithinShare(e.Queue, t.requests[e.Gang]) }
 
 // IsBorrowedBySiblings reports whether a waiting gang is within the fair share of its queue, but not within
-// that of a queue above it.
+// the fair share of a queue above it.
 func (t *Tree) IsBorrowedBySiblings(e Entry) bool {
 	if t.WouldBorrow(e) {
 		return false

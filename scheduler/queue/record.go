@@ -24,7 +24,7 @@ type Record struct {
 	Backfill bool `json:"backfill,omitempty"`
 	// FairShare is its part of the usable capacity at the current demand. It is at most its own demand.
 	FairShare resource.Vector `json:"fairShare,omitzero"`
-	// Guaranteed is lent to nobody, Entitled is the static share, and Capability is
+	// Guaranteed is never lent, Entitled is the static share, and Capability is
 	// the most that it may use.
 	Guaranteed resource.Vector `json:"guaranteed,omitzero"`
 	Entitled   resource.Vector `json:"entitled,omitzero"`

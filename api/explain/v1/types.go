@@ -220,9 +220,9 @@ type Queue struct {
 	// Priority goes before any share.
 	Priority int64 `json:"priority,omitempty"`
 	// FairShare is the queue's part of the usable capacity at the current demand of all queues. It is
-	// at most the queue's own demand. Other queues can reclaim what the queue uses beyond it.
+	// at most the queue's own demand. Other queues can reclaim any use beyond it.
 	FairShare Amounts `json:"fairShare,omitempty"`
-	// Guaranteed is lent to nobody, Deserved is the static share, which does not depend on demand, and
+	// Guaranteed is never lent, Deserved is the static share, which does not depend on demand, and
 	// Capability is the most that the queue may use.
 	Guaranteed Amounts `json:"guaranteed,omitempty"`
 	Deserved   Amounts `json:"deserved,omitempty"`
