@@ -6,8 +6,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/volumeusers"
 )
 
 // deleteWithVolume deletes a Notebook or LightVM and its PersistentVolumeClaim, if Muster created the claim for it.
@@ -21,6 +24,9 @@ func (c *cluster) deleteWithVolume(ctx context.Context, owner client.Object, lab
 		case err != nil:
 			return false, fmt.Errorf("nothing was deleted: cannot read PersistentVolumeClaim %s: %w", claimName, err)
 		case claim.Labels[label] == owner.GetName():
+			if err := c.checkUnshared(ctx, owner, claimName); err != nil {
+				return false, fmt.Errorf("%s was not deleted: %w", owner.GetName(), err)
+			}
 			doomed = append(doomed, claim)
 		default:
 			kept = true
@@ -32,6 +38,23 @@ func (c *cluster) deleteWithVolume(ctx context.Context, owner client.Object, lab
 		}
 	}
 	return kept, nil
+}
+
+// checkUnshared returns an error if another object of the owner's kind uses a claim.
+func (c *cluster) checkUnshared(ctx context.Context, owner client.Object, claim string) error {
+	kind, err := c.GroupVersionKindFor(owner)
+	if err != nil {
+		return err
+	}
+	all := &unstructured.UnstructuredList{}
+	all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+	if err := c.List(ctx, all, client.InNamespace(owner.GetNamespace())); err != nil {
+		return fmt.Errorf("cannot check whether PersistentVolumeClaim %s is shared: %w", claim, err)
+	}
+	if other := volumeusers.Other(all.Items, owner.GetName(), claim); other != "" {
+		return fmt.Errorf("%s %s also uses PersistentVolumeClaim %s; delete %[2]s first, or keep the volume", kind.Kind, other, claim)
+	}
+	return nil
 }
 
 // keptVolume explains why a PersistentVolumeClaim was not deleted.

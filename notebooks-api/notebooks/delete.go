@@ -2,6 +2,7 @@ package notebooks
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/volumeusers"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 )
@@ -44,13 +46,19 @@ func (a *API) delete(ctx context.Context, r *DeleteRequest) (*DeleteResponse, er
 			return nil, problem.Of(err)
 		}
 	}
+	owned := home != nil && home.GetLabels()[v1alpha1.NotebookLabel] == nb.Name
+	if owned {
+		if err := a.checkUnshared(ctx, nb); err != nil {
+			return nil, err
+		}
+	}
 	server.Note(ctx, "notebook", r.ID)
 	if err := deleteObject(ctx, a.in(nb.Namespace), nb); err != nil {
 		return nil, err
 	}
 	switch {
 	case home == nil:
-	case home.GetLabels()[v1alpha1.NotebookLabel] != nb.Name:
+	case !owned:
 		return &DeleteResponse{Status: http.StatusOK, Body: KeptHome{home.GetName()}}, nil
 	default:
 		if err := deleteObject(ctx, claims, home); err != nil {
@@ -58,6 +66,20 @@ func (a *API) delete(ctx context.Context, r *DeleteRequest) (*DeleteResponse, er
 		}
 	}
 	return &DeleteResponse{Status: http.StatusNoContent}, nil
+}
+
+// checkUnshared returns a problem if another Notebook uses the home of a Notebook.
+func (a *API) checkUnshared(ctx context.Context, nb *v1alpha1.Notebook) error {
+	all, err := a.in(nb.Namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return problem.Of(err)
+	}
+	if other := volumeusers.Other(all.Items, nb.Name, nb.Status.ClaimName); other != "" {
+		return problem.New(http.StatusConflict,
+			fmt.Sprintf("%s was not deleted: Notebook %s also uses PersistentVolumeClaim %s", nb.Name, other, nb.Status.ClaimName),
+			fmt.Sprintf("Delete %s first, or keep the home.", other))
+	}
+	return nil
 }
 
 // deleteObject deletes an object, but not a newer object with the same name.

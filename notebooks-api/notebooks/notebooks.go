@@ -102,7 +102,7 @@ func (a *API) Register(api huma.API) {
 	huma.Register(api, operation("list-notebooks", http.MethodGet, path, "List notebooks", 403), a.list)
 	huma.Register(api, operation("get-notebook", http.MethodGet, pathOne, "Get a notebook", 404), a.get)
 	huma.Register(api, operation("change-notebook", http.MethodPatch, pathOne, "Change a notebook, from its next start on", 400, 403, 404, 409), a.change)
-	remove := operation("delete-notebook", http.MethodDelete, pathOne, "Delete a notebook, but not its home", 403, 404)
+	remove := operation("delete-notebook", http.MethodDelete, pathOne, "Delete a notebook, but not its home", 403, 404, 409)
 	remove.DefaultStatus = http.StatusNoContent
 	huma.Register(api, remove, a.delete)
 	answers = api.OpenAPI().Paths[pathOne].Delete.Responses

@@ -32,10 +32,17 @@ func (f *fixture) deletesOwnVolumes(t *testing.T) {
 		shared := f.create(t, fmt.Sprintf(manifest, tc.kind, tc.name+"-shared", tc.volume, "claimName: team-data"))
 		f.awaitStatus(t, own, "claimName")
 		f.awaitStatus(t, shared, "claimName")
+		claim := tc.name + "-" + tc.volume
+		guest := f.create(t, fmt.Sprintf(manifest, tc.kind, tc.name+"-guest", tc.volume, "claimName: "+claim))
+		requireText(t, tc.remove(own.GetName()), "was not deleted", tc.kind+" "+guest.GetName()+" also uses PersistentVolumeClaim "+claim)
+		if !exists(claim) {
+			t.Errorf("%s was deleted although %s uses it", claim, guest.GetName())
+		}
+		f.remove(t, guest)
 		requireText(t, tc.remove(own.GetName()), tc.deleted)
 		requireText(t, tc.remove(shared.GetName()), tc.kept)
-		if exists(tc.name+"-"+tc.volume) || !exists("team-data") {
-			t.Errorf("%s: its own claim exists: %t, the team's claim exists: %t", tc.name, exists(tc.name+"-"+tc.volume), exists("team-data"))
+		if exists(claim) || !exists("team-data") {
+			t.Errorf("%s: its own claim exists: %t, the team's claim exists: %t", tc.name, exists(claim), exists("team-data"))
 		}
 	}
 }
