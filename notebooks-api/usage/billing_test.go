@@ -116,6 +116,34 @@ func TestTheQueueThatAPodIsBilledTo(t *testing.T) {
 	}
 }
 
+func TestASinglePodIsBilledToTheQueueOfItsNamespaceOnlyIfTheSchedulerChargesIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		bound     bool
+		pod, want string
+	}{
+		"namespaces are not bound":        {false, `{}`, ""},
+		"a gang in an unbound namespace":  {false, `metadata: {annotations: {scheduling.volcano.sh/group-min-member: "2"}}`, "a"},
+		"namespaces are bound":            {true, `{}`, "a"},
+		"a system priority class":         {true, `spec: {priorityClassName: system-node-critical}`, ""},
+		"a mirror pod":                    {true, `metadata: {annotations: {kubernetes.io/config.mirror: x}}`, ""},
+		"a system pod that names a queue": {true, `{metadata: {labels: {muster.sh/queue: a}}, spec: {priorityClassName: system-node-critical}}`, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, p := newServer(t, filepath.Join(t.TempDir(), "history.db")), pod(uuid.NewString(), "team-a", nil)
+			if err := yaml.Unmarshal([]byte(c.pod), p); err != nil {
+				t.Fatal(err)
+			}
+			s.rules.bound = c.bound
+			s.applyQueues()
+			s.start()
+			s.observe(p, false)
+			if got := s.usage().Name; got != c.want {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+		})
+	}
+}
+
 func TestExecutorsAreBilledToTheQueueOfTheirDriver(t *testing.T) {
 	s := newServer(t, filepath.Join(t.TempDir(), "history.db"))
 	s.applyQueues()

@@ -2,6 +2,7 @@ package usage
 
 import (
 	"cmp"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -35,6 +36,8 @@ type naming struct {
 	gang gangKey
 	// driver is true for a Spark driver, and member for a member of any gang.
 	driver, member bool
+	// system is true for mirror pods and pods with a system priority class, which are charged only if they name a queue.
+	system bool
 }
 
 // namingOf reads a pod's gang with the same precedence as the scheduler.
@@ -52,7 +55,10 @@ func namingOf(pod *corev1.Pod) naming {
 	case pod.Labels[coschedulingLabel] != "":
 		n.gang = gangKey{coschedulingGroups.Group, pod.Namespace, pod.Labels[coschedulingLabel]}
 	}
-	n.member = n.gang != gangKey{} || pod.Annotations[v1alpha1.GangMembersAnnotation] != ""
+	n.member = n.gang != gangKey{} || pod.Annotations[v1alpha1.GangMembersAnnotation] != "" ||
+		pod.Annotations[volcano.VolcanoGroupMinMemberAnnotationKey] != ""
+	_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
+	n.system = mirror || strings.HasPrefix(pod.Spec.PriorityClassName, "system-")
 	return n
 }
 

@@ -168,8 +168,8 @@ func (p *Pods) attribute(h *holder, force bool) {
 	}
 	h.attributed = true
 	switch {
-	case named == "" && p.rules.homes[h.Namespace] == "" && !isJob && !h.naming.member:
-		h.Queue = "" // A single pod is charged to no queue.
+	case named == "" && !isJob && !h.naming.member && (h.naming.system || !p.rules.binds(h.Namespace)):
+		h.Queue = "" // The scheduler charges such a single pod to no queue.
 	case named != "" && p.queuesUnknown:
 		h.Queue = named
 	default:

@@ -63,6 +63,9 @@ func (r *queueRules) charged(named, namespace string) string {
 	return cmp.Or(home, defaultQueue)
 }
 
+// binds reports whether single pods that name no queue are charged to the queue of their namespace.
+func (r *queueRules) binds(namespace string) bool { return r.bound && r.homes[namespace] != "" }
+
 func (r *queueRules) exists(name string) bool {
 	_, declared := r.queues[name]
 	return declared || name == defaultQueue

@@ -145,8 +145,9 @@ func TestPodsChargeWhomTheyBelongTo(t *testing.T) {
 	pods := NewPods(recorder, func(_ string, labels map[string]string) (Owner, bool) {
 		its, known := jobs[labels["job"]]
 		return its, known
-	}, false)
-	pods.rules.homes["home"], pods.rules.queues["own"], pods.rules.queues["bobs"] = "its", queueAccess{}, queueAccess{}
+	}, true)
+	pods.rules.homes["home"], pods.rules.queues["own"], pods.rules.queues["bobs"] = "its", queueAccess{parent: "its"}, queueAccess{}
+	pods.rules.queues["its"] = queueAccess{}
 	pods.start()
 	hour := metav1.NewTime(time.Now().Add(-time.Hour))
 	ended := pod(uuid.NewString(), "home", nil)
