@@ -293,7 +293,7 @@ func TestWithoutAPlaceForFilesTheCureIsSaid(t *testing.T) {
 func TestFilesLeaveSpaceForOthers(t *testing.T) {
 	s := serve(t, t.TempDir(), time.Hour)
 	s.store.Quota = 1 << 62
-	if _, err := s.store.claim(t.Context(), "a", 1<<60); err == nil || !strings.Contains(err.Error(), "almost full") {
+	if _, err := s.store.claim(t.Context(), &upload{namespace: "a", length: 1 << 60}); err == nil || !strings.Contains(err.Error(), "almost full") {
 		t.Errorf("an upload that fills the volume is answered %v", err)
 	}
 }

@@ -69,6 +69,35 @@ func TestANamespaceAtItsQuotaLeavesSpaceForOthers(t *testing.T) {
 	}
 }
 
+func TestAnIdenticalFileNeedsNoQuota(t *testing.T) {
+	s := serve(t, t.TempDir(), time.Hour)
+	text := strings.Repeat("x", 50)
+	first := s.upload("a", text)
+	s.upload("b", text)
+	for _, quota := range []int64{100, 10} {
+		s.store.Quota = quota
+		if again := s.upload("a", text); again.URL != first.URL {
+			t.Errorf("got %s, want %s", again.URL, first.URL)
+		}
+		for _, tc := range []struct {
+			name, content string
+			want          int
+		}{
+			{"a", text, http.StatusCreated},
+			{"a", strings.ToUpper(text), http.StatusForbidden},
+			{"a", "x", http.StatusForbidden},
+			{"c", text, http.StatusForbidden},
+		} {
+			if got := putStatus(t.Context(), s.store, "a", tc.name, strings.NewReader(tc.content)); got != tc.want {
+				t.Errorf("quota %d: %+v: got %d", quota, tc, got)
+			}
+		}
+	}
+	if files := s.list(); len(files) != 2 {
+		t.Errorf("got %+v, want the two original files", files)
+	}
+}
+
 func TestUploadsInProgressClaimOnlyWhatHasArrived(t *testing.T) {
 	s := onVolume(t, 10<<20)
 	const uploads = 7

@@ -73,11 +73,14 @@ type claim struct {
 	quota     int64
 	// size is the number of claimed bytes, and checked is the size at the last check of the free space.
 	size, checked int64
+	// credit is the size of a stored file that this upload may turn out to repeat. The upload may exceed the quota by
+	// that much until its digest is known.
+	credit int64
 }
 
-// claim begins an upload. It refuses at once if length bytes cannot fit; length is -1 if it is unknown.
-// The caller must release the claim.
-func (s *Store) claim(ctx context.Context, namespace string, length int64) (*claim, error) {
+// claim begins an upload. It refuses at once if the announced length cannot fit. The caller must release the claim.
+func (s *Store) claim(ctx context.Context, u *upload) (*claim, error) {
+	namespace := u.namespace
 	c := &claim{store: s, namespace: namespace, quota: s.quota()}
 	s.mu.Lock()
 	if s.accounts[namespace] == nil {
@@ -86,14 +89,14 @@ func (s *Store) claim(ctx context.Context, namespace string, length int64) (*cla
 	c.account = s.accounts[namespace]
 	c.account.uploads++
 	s.mu.Unlock()
-	if err := c.begin(ctx, length); err != nil {
+	if err := c.begin(ctx, u); err != nil {
 		c.release()
 		return nil, err
 	}
 	return c, nil
 }
 
-func (c *claim) begin(ctx context.Context, length int64) error {
+func (c *claim) begin(ctx context.Context, u *upload) error {
 	c.account.mu.Lock()
 	defer c.account.mu.Unlock()
 	// The list is not charged to the upload, which outlives it. The lock allows one list for each namespace.
@@ -105,12 +108,15 @@ func (c *claim) begin(ctx context.Context, length int64) error {
 	c.account.stored = 0
 	for i := range kept {
 		c.account.stored += max(kept[i].size, least)
+		if u.mayRepeat(&kept[i]) {
+			c.credit = max(c.credit, kept[i].size, least)
+		}
 	}
-	if err := c.checkQuota(max(length, least)); err != nil {
+	if err := c.checkQuota(max(u.length, least)); err != nil {
 		return err
 	}
 	c.resize(least)
-	return c.store.checkSpace(max(length, least))
+	return c.store.checkSpace(max(u.length, least))
 }
 
 // grow extends the claim to a file of size bytes.
@@ -134,7 +140,11 @@ func (c *claim) grow(size int64) error {
 }
 
 func (c *claim) checkQuota(size int64) error {
-	if used := c.account.stored + c.account.claimed - c.size; used+size > c.quota {
+	limit := c.quota
+	if c.credit > 0 { // The quota may have been lowered since the file was stored.
+		limit = max(limit, c.account.stored) + c.credit
+	}
+	if used := c.account.stored + c.account.claimed - c.size; used+size > limit {
 		return problem.New(http.StatusForbidden, fmt.Sprintf("the files of namespace %s use %s of %s, and this file needs at least %s", c.namespace, amount(used), amount(c.quota), amount(size)),
 			"Delete some: GET /v1/artifacts lists them.")
 	}
@@ -146,11 +156,20 @@ func (c *claim) resize(size int64) {
 	c.size = size
 }
 
-// commit calls publish, and then counts the claimed bytes as stored.
-func (c *claim) commit(publish func() error) error {
+// commit publishes the received file under its final key, and then counts the claimed bytes as stored. A file that
+// replaces an identical file needs no quota.
+func (c *claim) commit(ctx context.Context, received, key string) error {
 	c.account.mu.Lock()
 	defer c.account.mu.Unlock()
-	if err := publish(); err != nil {
+	if c.credit > 0 {
+		c.credit = 0
+		if old, err := c.store.bucket.Attributes(ctx, key); err == nil && !c.store.isOver(old.ModTime) {
+			c.resize(0)
+		} else if err := c.checkQuota(c.size); err != nil {
+			return err
+		}
+	}
+	if err := c.store.publish(ctx, received, key); err != nil {
 		return err
 	}
 	c.account.stored += c.size

@@ -36,6 +36,11 @@ type upload struct {
 	body   io.Reader
 }
 
+// mayRepeat reports whether the upload can be identical to a stored file of its namespace.
+func (u *upload) mayRepeat(f *file) bool {
+	return f.name == u.name && (u.length < 0 || u.length == f.size) && (u.sha256 == "" || strings.EqualFold(u.sha256, f.sha256))
+}
+
 // put keeps a file once it is complete. Sent again, it is kept for longer, at the same address.
 func (s *Store) put(ctx context.Context, u *upload) (*file, error) {
 	if u.length > s.MaxSize {
@@ -46,7 +51,7 @@ func (s *Store) put(ctx context.Context, u *upload) (*file, error) {
 			return nil, err
 		}
 	}
-	claim, err := s.claim(ctx, u.namespace, u.length)
+	claim, err := s.claim(ctx, u)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +69,7 @@ func (s *Store) put(ctx context.Context, u *upload) (*file, error) {
 	if err := errors.Join(s.flush(arrives), s.flush(signingKey)); err != nil {
 		return nil, away(err)
 	}
-	if err := claim.commit(func() error { return s.publish(ctx, arrives, f.key()) }); err != nil {
+	if err := claim.commit(ctx, arrives, f.key()); err != nil {
 		return nil, away(err)
 	}
 	f.stored = time.Now()

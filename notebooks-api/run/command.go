@@ -69,7 +69,7 @@ no more, unless --impersonate-groups is set. /docs describes the API.`,
 	fs.StringArrayVar(&f.sparkConf, "spark-conf", nil, "a setting of Spark, as KEY=VALUE, for sessions, and for what Livy's clients submit, that don't say otherwise; for each setting once")
 	fs.Float64Var(&f.Requests, "requests", 50, "how many requests each caller may send in a second; the service accounts of a namespace are one caller")
 	fs.IntVar(&f.Burst, "burst", 200, "how many of them at once")
-	fs.IntVar(&f.Streams, "streams", 5000, "how many streams, of events or logs, each caller may have open at once")
+	fs.IntVar(&f.Streams, "streams", 5000, "maximum number of concurrent uploads, downloads and streams for each caller")
 	fs.Var(&f.memory, "request-memory", "how much memory all requests and streams may hold together; one caller gets at most half (default: half of GOMEMLIMIT, or 512Mi without it)")
 	fs.StringSliceVar(&f.Origins, "cors-origins", nil, "the origins of pages of other sites that may call the API, such as https://console.example.com, or https://*.example.com for all hosts of a domain; * is all")
 	fs.StringVar(&f.Sessions.PublicURL, "public-url", "", "the server's address as browsers see it (default: that of each request)")

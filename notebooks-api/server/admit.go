@@ -59,10 +59,12 @@ func (a *admission) begin(owner string) error {
 		return err
 	}
 	if a.lasting {
-		if n := s.open.add(owner, 1); n > s.options.Streams {
+		if s.open.add(owner, 1) > s.options.Streams {
 			s.open.add(owner, -1)
 			lease.Close()
-			return problem.Later(http.StatusTooManyRequests, time.Minute, fmt.Sprintf("you have %d streams open", n-1), "Close some, or follow jobs by GET /v1/jobs.")
+			return problem.Later(http.StatusTooManyRequests, time.Minute,
+				fmt.Sprintf("you have reached the limit of %d concurrent uploads, downloads and streams", s.options.Streams),
+				"Wait until some end, or close some. An administrator can raise the limit with --streams.")
 		}
 		s.meters.streams.Inc()
 	}

@@ -195,6 +195,8 @@ func TestTheServerEndsWithoutCuttingOffAnybody(t *testing.T) {
 	defer second.Body.Close()
 	if second.StatusCode != http.StatusTooManyRequests {
 		t.Errorf("one stream more than allowed is answered %s", second.Status)
+	} else if text, _ := io.ReadAll(second.Body); !bytes.Contains(text, []byte("limit of 1 concurrent uploads, downloads and streams")) {
+		t.Errorf("the response does not name the limit: %s", text)
 	}
 	slow := make(chan string, 1)
 	go func() {
