@@ -37,14 +37,33 @@ type At struct {
 // none, the caller unknown or in a hurry, and the cluster busy or away.
 func Statuses(its ...int) []int { return append(its, 400, 401, 422, 429, 502, 503) }
 
-// New says what is wrong, and how to mend it.
+const (
+	// maxText is the maximum length of each text in a problem, in bytes. Texts often quote parts of the request.
+	maxText = 4 << 10
+	// maxErrors is the maximum number of invalid parts that a problem lists.
+	maxErrors = 20
+)
+
+// shorten removes the middle of a long text. The beginning usually names the field, and the end gives the reason.
+func shorten(text string) string {
+	const gap = "…"
+	if len(text) <= maxText {
+		return text
+	}
+	half := (maxText - len(gap)) / 2
+	return strings.ToValidUTF8(text[:half]+gap+text[len(text)-half:], "")
+}
+
+// New returns a problem whose title is the cause and whose detail is the fix. It shortens long texts.
 func New(status int, title, detail string) *Problem {
-	return &Problem{Status: status, Title: title, Detail: detail}
+	return &Problem{Status: status, Title: shorten(title), Detail: shorten(detail)}
 }
 
 // Later is New for what will do in some time.
 func Later(status int, after time.Duration, title, detail string) *Problem {
-	return &Problem{Status: status, Title: title, Detail: detail, retryAfter: after}
+	p := New(status, title, detail)
+	p.retryAfter = after
+	return p
 }
 
 // Because has the server's log tell the cause.
@@ -88,20 +107,20 @@ func OfFramework(status int, message string, errs ...error) huma.StatusError {
 	if status >= http.StatusInternalServerError {
 		p.cause = errors.Join(errs...)
 	}
-	for _, err := range errs {
+	for _, err := range errs[:min(len(errs), maxErrors)] {
 		var at huma.ErrorDetailer
 		if errors.As(err, &at) {
 			detail := at.ErrorDetail()
-			p.Wrong = append(p.Wrong, At{Location: detail.Location, Message: detail.Message})
+			p.Wrong = append(p.Wrong, At{Location: shorten(detail.Location), Message: shorten(detail.Message)})
 		} else if err != nil && status < http.StatusInternalServerError {
-			p.Wrong = append(p.Wrong, At{Message: err.Error()})
+			p.Wrong = append(p.Wrong, At{Message: shorten(err.Error())})
 		}
 	}
 	switch {
 	case status >= http.StatusInternalServerError:
 		p.Title, p.Detail = "the server has failed", "Try again; if it stays, tell an administrator, who finds the request in the server's log."
 	case len(p.Wrong) > 0:
-		p.Title = "the request is not valid: " + strings.TrimSpace(p.Wrong[0].Location+" "+p.Wrong[0].Message)
+		p.Title = shorten("the request is not valid: " + strings.TrimSpace(p.Wrong[0].Location+" "+p.Wrong[0].Message))
 		p.Detail = "Correct what errors lists; /docs describes each request."
 	case status == http.StatusRequestEntityTooLarge:
 		p.Title, p.Detail = "the request is too large", "Leave out what the job can read elsewhere, such as files in its image or in a ConfigMap."

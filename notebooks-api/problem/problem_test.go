@@ -3,10 +3,18 @@ package problem
 import (
 	"errors"
 	"net/http"
+	"slices"
+	"strings"
 	"testing"
+	"time"
+	"unicode/utf8"
 
+	"github.com/danielgtaylor/huma/v2"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -49,6 +57,33 @@ func TestNamesThatAreNoneAreRefused(t *testing.T) {
 		var p *Problem
 		if err := Of(ask()); !errors.As(err, &p) || p.Status != http.StatusBadRequest {
 			t.Errorf("%s is answered with %v", what, err)
+		}
+	}
+}
+
+func TestTextsFromTheRequestAreBounded(t *testing.T) {
+	const reason = "is too long"
+	name := strings.Repeat("語", 300_000)
+	text := name + " " + reason
+	for source, err := range map[string]error{
+		"a handler":      New(http.StatusBadRequest, text, text),
+		"a limit":        Later(http.StatusTooManyRequests, time.Second, text, text),
+		"the API server": Of(apierrors.NewInvalid(schema.GroupKind{Kind: "Job"}, name, field.ErrorList{field.Invalid(field.NewPath("name"), name, reason)})),
+		"the framework":  OfFramework(http.StatusUnprocessableEntity, "", slices.Repeat([]error{&huma.ErrorDetail{Location: name, Message: text}, errors.New(text)}, 100)...),
+	} {
+		var p *Problem
+		if !errors.As(err, &p) {
+			t.Fatalf("%s: got %T", source, err)
+		}
+		texts := []string{p.Title, p.Detail}
+		for _, at := range p.Wrong {
+			texts = append(texts, at.Location, at.Message)
+		}
+		if len(p.Wrong) > maxErrors || slices.ContainsFunc(texts, func(s string) bool { return len(s) > maxText || !utf8.ValidString(s) }) {
+			t.Errorf("%s: the problem is too large, or has invalid UTF-8", source)
+		}
+		if !strings.HasSuffix(p.Title, reason) {
+			t.Errorf("%s: the title has lost the reason", source)
 		}
 	}
 }
