@@ -94,7 +94,7 @@ type LightVMDisk struct {
 	// Size of the volume, such as 20Gi. It can grow, if the storage class allows it. Default: 10Gi.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:Pattern=`^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$`
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')",message="invalid size: use a value such as 500Mi or 10Gi"
 	// +optional
 	Size string `json:"size,omitempty"`
 	// StorageClassName of the volume. Default: the cluster's.

@@ -91,7 +91,7 @@ type MicroserviceRollout struct {
 	//
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$') && duration(self) >= duration('0s')",message="invalid duration: use a value such as 90s, 5m or 24h; the largest unit is h"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[+]?(0|(([0-9]{1,6}[.]?|[0-9]{0,6}[.][0-9]+)(ns|us|µs|ms|s|m|h)|[0-9]{7,9}(ns|us|µs|ms|s))+)$') && duration(self) >= duration('0s')",message="invalid duration: use a value such as 90s, 5m or 24h, with at most 6 digits; the largest unit is h"
 	// +optional
 	Interval *metav1.Duration `json:"interval,omitempty"`
 	// Check is a query of Prometheus by which each step is judged. Without it, or while it has no data, the

@@ -76,7 +76,7 @@ type NotebookSettings struct {
 	//
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Type=string
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$') && duration(self) >= duration('0s')",message="invalid duration: use a value such as 90s, 5m or 24h; the largest unit is h"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[+]?(0|(([0-9]{1,6}[.]?|[0-9]{0,6}[.][0-9]+)(ns|us|µs|ms|s|m|h)|[0-9]{7,9}(ns|us|µs|ms|s))+)$') && duration(self) >= duration('0s')",message="invalid duration: use a value such as 90s, 5m or 24h, with at most 6 digits; the largest unit is h"
 	// +optional
 	IdleTimeout *metav1.Duration `json:"idleTimeout,omitempty"`
 	// Home is the volume of the user's home folder.
@@ -127,7 +127,8 @@ const (
 type NotebookHome struct {
 	// Size of the volume when it is created, such as 10Gi. Default: 10Gi.
 	//
-	// +kubebuilder:validation:Pattern=`^([0-9]+)(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$`
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')",message="invalid size: use a value such as 500Mi or 10Gi"
 	// +optional
 	Size string `json:"size,omitempty"`
 	// StorageClassName of the volume. Default: the cluster's.

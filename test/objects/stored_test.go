@@ -113,6 +113,30 @@ func (f *fixture) validate(t *testing.T, strict bool) {
 	}
 }
 
+func (f *fixture) explainsInvalidValues(t *testing.T) {
+	invalidDurations, durations := []string{"99999999999h", "9999999999999999999s", "1..2s"}, []string{"0", "876000h", "31536000s", "30m1h", "1.5h", ".5s"}
+	invalidSizes, sizes := []string{"4GB", "-1Gi"}, []string{"10Gi", "1.5T"}
+	for _, tc := range []struct {
+		kind, spec     string
+		invalid, valid []string
+	}{
+		{"Notebook", "idleTimeout: %q", invalidDurations, durations},
+		{"Microservice", "rollout: {interval: %q}", invalidDurations, durations},
+		{"Notebook", "home: {size: %q}", invalidSizes, sizes},
+		{"LightVM", "disk: {size: %q}", invalidSizes, sizes},
+	} {
+		for _, value := range slices.Concat(tc.invalid, tc.valid) {
+			object := parse(t, fmt.Sprintf(`{apiVersion: muster.sh/v1alpha1, kind: %s, metadata: {name: probe}, spec: {image: i, `+tc.spec+`}}`, tc.kind, value))
+			_, err := f.client(object).Create(f.ctx, object, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+			if slices.Contains(tc.valid, value) {
+				must(t, err)
+			} else if text := fmt.Sprint(err); !strings.Contains(text, "use a value such as") || strings.Contains(text, "evaluating rule") {
+				t.Errorf("%s with %s: got %v, want an example of a valid value", tc.kind, value, err)
+			}
+		}
+	}
+}
+
 func (f *fixture) toleratesStoredObjects(t *testing.T) {
 	running := f.create(t, `{apiVersion: muster.sh/v1alpha1, kind: Notebook, metadata: {name: edited}, spec: {image: lab, idleTimeout: 1h30m, home: {ephemeral: true}}}`)
 	f.awaitStatus(t, running, `"phase":"Running"`)

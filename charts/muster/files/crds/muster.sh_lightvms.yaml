@@ -95,8 +95,10 @@ spec:
                     description: 'Size of the volume, such as 20Gi. It can grow, if
                       the storage class allows it. Default: 10Gi.'
                     maxLength: 32
-                    pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                     type: string
+                    x-kubernetes-validations:
+                    - message: 'invalid size: use a value such as 500Mi or 10Gi'
+                      rule: self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')
                   storageClassName:
                     description: 'StorageClassName of the volume. Default: the cluster''s.'
                     type: string

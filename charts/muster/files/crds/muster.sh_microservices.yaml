@@ -946,9 +946,9 @@ spec:
                     maxLength: 64
                     type: string
                     x-kubernetes-validations:
-                    - message: 'invalid duration: use a value such as 90s, 5m or 24h;
-                        the largest unit is h'
-                      rule: self.matches('^[+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$')
+                    - message: 'invalid duration: use a value such as 90s, 5m or 24h,
+                        with at most 6 digits; the largest unit is h'
+                      rule: self.matches('^[+]?(0|(([0-9]{1,6}[.]?|[0-9]{0,6}[.][0-9]+)(ns|us|µs|ms|s|m|h)|[0-9]{7,9}(ns|us|µs|ms|s))+)$')
                         && duration(self) >= duration('0s')
                   paused:
                     description: |-

@@ -240,8 +240,11 @@ spec:
                   size:
                     description: 'Size of the volume when it is created, such as 10Gi.
                       Default: 10Gi.'
-                    pattern: ^([0-9]+)(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
+                    maxLength: 32
                     type: string
+                    x-kubernetes-validations:
+                    - message: 'invalid size: use a value such as 500Mi or 10Gi'
+                      rule: self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')
                   storageClassName:
                     description: 'StorageClassName of the volume. Default: the cluster''s.'
                     type: string
@@ -254,10 +257,10 @@ spec:
                 maxLength: 64
                 type: string
                 x-kubernetes-validations:
-                - message: 'invalid duration: use a value such as 90s, 5m or 24h;
-                    the largest unit is h'
-                  rule: self.matches('^[+]?(0|([0-9.]+(ns|us|µs|ms|s|m|h))+)$') &&
-                    duration(self) >= duration('0s')
+                - message: 'invalid duration: use a value such as 90s, 5m or 24h,
+                    with at most 6 digits; the largest unit is h'
+                  rule: self.matches('^[+]?(0|(([0-9]{1,6}[.]?|[0-9]{0,6}[.][0-9]+)(ns|us|µs|ms|s|m|h)|[0-9]{7,9}(ns|us|µs|ms|s))+)$')
+                    && duration(self) >= duration('0s')
               image:
                 description: 'Image has the server in it: jupyter with JupyterLab,
                   code-server, or rserver on its path.'
