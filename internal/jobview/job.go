@@ -34,7 +34,7 @@ type Job struct {
 	Indexes *Indexes
 }
 
-// Stored is what there is to show of an object that is stored. Fields that cannot be decoded are
+// Stored returns the view of a stored object. Fields that cannot be decoded are
 // the reason, unless the job has ended for another reason.
 func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 	o := k.typed(stored)

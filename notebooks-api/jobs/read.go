@@ -48,7 +48,7 @@ func read(body []byte) (*unstructured.Unstructured, error) {
 		}
 	}
 	if asJSON[0] != '{' {
-		return nil, invalid(errors.New("it is no object"), "Send a manifest as a JSON object, or as YAML.")
+		return nil, invalid(errors.New("the manifest is not an object"), "Send a manifest as a JSON object, or as YAML.")
 	}
 	if err := checkNesting(asJSON); err != nil {
 		return nil, invalid(err, "")

@@ -62,7 +62,7 @@ func TestWhatIsNoManifestIsRefusedWithTheCause(t *testing.T) {
 		"nothing":                   {"", "has no manifest"},
 		"only comments":             {"# later\n---\n", "has no manifest"},
 		"two jobs":                  {"kind: Job\n---\nkind: Job\n", "2 documents"},
-		"a list":                    {"[1, 2]", "it is no object"},
+		"a list":                    {"[1, 2]", "the manifest is not an object"},
 		"a word":                    {"hello", "can't be read"},
 		"a key that is twice":       {"kind: Job\nkind: TFJob\n", "already"},
 		"another encoding":          {"kind: J\xf6b\n", "UTF-8"},

@@ -189,7 +189,7 @@ func (c *client) hearOne(ctx context.Context) error {
 		return err
 	}
 	if c.link.Send(frame); c.link.Waiting() > maxHeld {
-		return problem.New(http.StatusRequestEntityTooLarge, "the kernel doesn't read what it is sent", "Wait until it is ready.")
+		return problem.New(http.StatusRequestEntityTooLarge, "the kernel is not reading its messages", "Wait until it is ready.")
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ type RunRequest struct {
 }
 
 func (a *API) runStatement(ctx context.Context, r *RunRequest) (*ToldStatement, error) {
-	its, err := a.running(ctx, r.ID) // This authorizes the caller before the body is parsed.
+	target, err := a.running(ctx, r.ID) // This authorizes the caller before the body is parsed.
 	if err != nil {
 		return nil, err
 	}
@@ -97,9 +97,9 @@ func (a *API) runStatement(ctx context.Context, r *RunRequest) (*ToldStatement, 
 	if r.Key == "" {
 		r.Key = uuid.NewString()
 	}
-	its.key = r.Key
+	target.key = r.Key
 	statement := Statement{}
-	err = again(ctx, func() error { return a.call(ctx, its, http.MethodPost, "/statements", asked, &statement) })
+	err = again(ctx, func() error { return a.call(ctx, target, http.MethodPost, "/statements", asked, &statement) })
 	if statusOf(err) >= http.StatusInternalServerError || budget.IsExceeded(err) {
 		// Clients would send it once more, and it may run already.
 		err = problem.New(http.StatusConflict, err.Error(), "The statement may have run or not.")

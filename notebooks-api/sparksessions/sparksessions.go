@@ -107,7 +107,7 @@ func (a *API) find(ctx context.Context, id string) (*sparkv1alpha1.SparkConnect,
 		return nil, problem.Of(err)
 	}
 	conn := typed(o)
-	if conn.Labels[v1alpha1.SparkSessionLabel] == "" { // It is of somebody who looks after it.
+	if conn.Labels[v1alpha1.SparkSessionLabel] == "" { // This API did not create the SparkConnect.
 		return nil, missing(id)
 	}
 	return conn, nil

@@ -20,11 +20,11 @@ func TestWhatDoesNotFitIsLeftOutAndTold(t *testing.T) {
 		memory   string // what is read of the rest
 		why      string
 	}{
-		"all fits":                  {"spec: {driver: {memory: 1g, template: {metadata: {labels: {a: b}}}}}", "1g", ""},
-		"a label that is no text":   {"spec: {driver: {memory: 1g, template: {metadata: {labels: {a: true}}}}}", "1g", "spec.driver.template.metadata.labels.a: invalid value true"},
-		"a quantity that is none":   {"spec: {driver: {memory: 1g}, executor: {template: {spec: {overhead: {cpu: much}}}}}", "1g", "spec.executor.template.spec.overhead.cpu: invalid quantity"},
-		"both":                      {"spec: {driver: {memory: 1g, template: {spec: 1}}, executor: {template: {spec: []}}}", "1g", "; spec.executor.template.spec: "},
-		"what a definition forbids": {"spec: {driver: {memory: 1}}", "", "spec.driver.memory: invalid value 1"},
+		"all fits":                     {"spec: {driver: {memory: 1g, template: {metadata: {labels: {a: b}}}}}", "1g", ""},
+		"a label is not a string":      {"spec: {driver: {memory: 1g, template: {metadata: {labels: {a: true}}}}}", "1g", "spec.driver.template.metadata.labels.a: invalid value true"},
+		"a quantity that is none":      {"spec: {driver: {memory: 1g}, executor: {template: {spec: {overhead: {cpu: much}}}}}", "1g", "spec.executor.template.spec.overhead.cpu: invalid quantity"},
+		"both":                         {"spec: {driver: {memory: 1g, template: {spec: 1}}, executor: {template: {spec: []}}}", "1g", "; spec.executor.template.spec: "},
+		"a value that the CRD forbids": {"spec: {driver: {memory: 1}}", "", "spec.driver.memory: invalid value 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			stored := &unstructured.Unstructured{}

@@ -29,7 +29,7 @@ var (
 	perKind = flag.Int("objects", 8, "number of generated objects of each kind that the API server must accept")
 )
 
-// Values at the edges of what schemas and Go types accept.
+// Boundary values of schemas and Go types.
 var (
 	integers   = []any{int64(0), int64(1), int64(-1), int64(3), int64(math.MaxInt32), int64(math.MaxInt64), int64(math.MinInt64)}
 	quantities = []any{"500m", "1Gi", "-1", "0", "9E", "1e99", "1e-99", "1e1.5", "1e-999999999", "1e999999999", strings.Repeat("9", 99), int64(math.MaxInt64)}
