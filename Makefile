@@ -25,7 +25,7 @@ KUBE    := $(shell awk '$$1 == "k8s.io/kubernetes" { print $$2; exit }' go.mod)
 MINOR   := $(word 2,$(subst ., ,$(KUBE)))
 LDFLAGS := -s -w $(foreach p,k8s.io/client-go/pkg/version k8s.io/component-base/version,-X $(p).gitVersion=$(KUBE) -X $(p).gitMajor=1 -X $(p).gitMinor=$(MINOR) -X $(p).gitTreeState=clean)
 
-.PHONY: help demo test test-all test-versions test-upgrade test-numa test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build console generate image push-image load-image vm-image package lint lint-console setup clean unit rooms race stories
+.PHONY: help demo test test-all test-versions test-upgrade test-numa test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build console console-types generate image push-image load-image vm-image package lint lint-console setup clean unit rooms race stories
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-13s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -174,6 +174,10 @@ generate: ## write what is made of the code: deep copies, definitions, the confi
 
 console: lint-console ## build the pages of the console, which are committed; needs Node.js
 	cd notebooks-api/console/web && npm run build
+
+console-types: ## regenerate the console's types from the OpenAPI description; needs Node.js
+	@$(MAKE) --no-print-directory build COMMANDS=./cmd/muster-api
+	cd notebooks-api/console/web && PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --no-audit --no-fund && npm run types
 
 lint: $(LINT) ## vet, and check formatting, style and who may import whom
 	$(LINT) run ./...

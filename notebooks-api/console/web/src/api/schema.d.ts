@@ -1606,6 +1606,9 @@ export interface components {
             expected?: {
                 [key: string]: string;
             };
+            fairShare?: {
+                [key: string]: string;
+            };
             gangs?: {
                 [key: string]: number;
             };
@@ -6434,6 +6437,15 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };

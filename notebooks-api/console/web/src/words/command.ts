@@ -5,7 +5,7 @@ export type Argument = (string | number)[]
 const plain = /^[A-Za-z0-9_./:+-]+$/
 
 // commandLine appends arguments to a command, and leaves out each argument that has an empty or unsafe word. Values can
-// come from a link that somebody else wrote. Quoting is not enough: shells differ, and terminals act on control characters.
+// come from a link from another user. Quoting is not enough: shells differ, and terminals act on control characters.
 export function commandLine(command: string, args: Argument[]): string {
   return [command, ...args.filter((words) => words.every((word) => plain.test(String(word)))).flat()].join(' ')
 }
