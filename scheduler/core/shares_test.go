@@ -127,6 +127,22 @@ func TestQueuesReachTheirShares(t *testing.T) {
 			queues:    []queue.Spec{{Name: "a", Deserved: gpusOf(2)}, {Name: "b", Deserved: gpusOf(6)}},
 			workloads: []workload{elastic("a", 20, withGPUs(2, 1)), elastic("b", 20, withGPUs(2, 1))}, running: []int{2, 6}, evictions: 6,
 		},
+		"guaranteed GPUs keep their CPUs": {
+			queues:    []queue.Spec{{Name: "a", Guarantee: resource.Of(map[string]int64{gpu: 8})}, {Name: "b"}},
+			workloads: []workload{whole("a", 8, withGPUs(2, 1)), whole("b", 1, one)}, running: []int{8, 0},
+		},
+		"only borrowed GPUs lose their CPUs": {
+			queues:    []queue.Spec{{Name: "a", Deserved: gpusOf(6)}, {Name: "b"}},
+			workloads: []workload{elastic("a", 8, withGPUs(2, 1)), elastic("b", 16, one)}, running: []int{6, 4}, evictions: 2,
+		},
+		"deserved GPUs protect only their part of the CPUs": {
+			queues:    []queue.Spec{{Name: "a", Deserved: gpusOf(8)}, {Name: "b"}},
+			workloads: []workload{elastic("a", 2, withGPUs(8, 1)), whole("b", 1, cores(8))}, running: []int{1, 1}, evictions: 1,
+		},
+		"deserved CPUs are reclaimed from deserved GPUs": {
+			queues:    []queue.Spec{{Name: "a", Deserved: gpusOf(8)}, {Name: "b", Deserved: coresOf(4)}},
+			workloads: []workload{elastic("a", 8, withGPUs(2, 1)), whole("b", 1, cores(4))}, running: []int{6, 1}, evictions: 2,
+		},
 		"a sibling deserves all CPUs": {
 			queues:    []queue.Spec{{Name: "a"}, {Name: "b"}, {Name: "cpus", Deserved: coresOf(16)}},
 			workloads: []workload{elastic("a", 8, withGPUs(1, 1)), whole("b", 1, withGPUs(1, 1))}, running: []int{7, 1}, evictions: 1,

@@ -121,7 +121,26 @@ func (r *ReclaimRights) allows(l Loss, gone map[*node]resource.Vector) bool {
 		!r.IgnoreReclaimable && slices.ContainsFunc(path, func(n *node) bool { return n.NotReclaimable }) {
 		return false
 	}
-	return slices.ContainsFunc(r.groundsAt(own), func(g ground) bool { return g.isExceeded(path, l, gone) })
+	return slices.ContainsFunc(r.groundsAt(own), func(g ground) bool {
+		return g.isExceeded(path, l, gone) && (own.namedAmount(g.resource) > 0 || !r.comesWithDevices(g.resource, path, l, gone))
+	})
+}
+
+// comesWithDevices reports whether a loss uses a resource, such as CPU, for devices that a queue on a path names.
+// The loss must have no larger part of the cluster's resource than of its devices, so one GPU cannot protect many CPUs.
+func (r *ReclaimRights) comesWithDevices(name string, path []*node, l Loss, gone map[*node]resource.Vector) bool {
+	part := func(of string) float64 { return float64(l.Of.Get(of)) / float64(max(r.tree.total.Get(of), 1)) }
+	return !resource.IsDevice(name) && slices.ContainsFunc(l.Of.Extra, func(device resource.Amount) bool {
+		return resource.IsDevice(device.Name) && part(name) <= part(device.Name) && slices.ContainsFunc(path, func(n *node) bool {
+			return n.used.All.Get(device.Name)-gone[n].Get(device.Name) < min(n.namedAmount(device.Name), n.fair.Get(device.Name))
+		})
+	})
+}
+
+// namedAmount returns the amount of a resource that a queue deserves or is guaranteed by name.
+func (n *node) namedAmount(name string) int64 {
+	deserved, _ := n.deserved(name)
+	return max(deserved, n.idle.committed.Get(name))
 }
 
 // ground is a right to reclaim one resource from queues that use more of it than their share.
