@@ -244,6 +244,8 @@ var mutantsOfScenarios = map[string]mutant{
 		"range p.Members {", "range p.Members[:1] {"},
 	"TestAGangReclaimsQuotaFromASiblingWhileItsParentIsBehind": {"a gang behind another parent never searches", "preempt.go",
 		"(!lacks.Behind || m.isOwedQuota(g))", "!lacks.Behind"},
+	"TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim": {"a stale cache aborts a start after evictions", "latch.go",
+		"if m.awaitsCache(g, mem, e) {", "if false {"},
 	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
 		"&& g.beyondShare && !m.isBeyondShare(g) {", "&& false {"},
 }

@@ -63,7 +63,7 @@ func (f *failures) handle(ctx context.Context, profile framework.Framework, info
 }
 
 func (f *failures) report(e core.Parked, place core.Placement) {
-	if !place.Roams && slices.Contains(readPodCache, e.Plugin) {
+	if e.Passing && !place.Roams && slices.Contains(readPodCache, e.Plugin) {
 		f.after(cacheLag, func() { f.post(e) })
 		return
 	}
@@ -73,7 +73,7 @@ func (f *failures) report(e core.Parked, place core.Placement) {
 // readPodCache are the plugins that reject a planned node if kube-scheduler's cache still has a pod
 // that has ended. The loop hears of such a rejection after cacheLag, and the member keeps its slot
 // until then. Immediate retries would all fail, and another gang would get the capacity.
-var readPodCache = []string{names.NodeResourcesFit, names.NodePorts}
+var readPodCache = []string{names.NodeResourcesFit, names.NodePorts, plugin.Name}
 
 const cacheLag = 100 * time.Millisecond
 
