@@ -155,6 +155,8 @@ func (m *Machine) startOf(g *group) *Start {
 	switch b := m.booked; {
 	case g.phase != Waiting:
 		return nil
+	case g.isUnplaceable():
+		return &Start{Unknown: "its constraints cannot be met"}
 	case !m.isBooked(g) && g.preempts != nil:
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case !m.isBooked(g):

@@ -235,3 +235,15 @@ func TestAGangWhosePodsNeverComeHoldsNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestAGangWithEnoughPodsNamesTheRolesThatLackSome(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	w := s.submit(workload{name: "tasks", minimum: 2, shape: one})
+	g := s.Gangs[w.id()]
+	g.Roles = append(g.Roles, gang.Role{Name: "ps", Min: 1, Max: -1})
+	s.Declare(g)
+	w.replicas = 3
+	s.run(time.Minute)
+	wantVerdict(t, s.World, w.id(), gang.Collecting, "Roles that lack pods: ps.")
+}

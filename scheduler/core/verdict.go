@@ -1,7 +1,9 @@
 package core
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
@@ -77,6 +79,8 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		return gang.Verdict{Code: code, Queue: m.queueOf(g), Detail: m.deniedReason(g)}
 	case code == gang.BackedOff:
 		return gang.Verdict{Code: code, Queue: m.queueOf(g), Words: m.explainBackoff(g)}
+	case code == gang.NoRoom && g.isUnplaceable():
+		return gang.Verdict{Code: code, Words: g.unplaceable} // the free capacity of the nodes is irrelevant
 	case code == gang.OverQuota, code == gang.NeverInQueue:
 		return g.preferBorrower(gang.Verdict{Code: code, Queue: m.queueOf(g), Words: g.quota.lacks.Words()})
 	case code == gang.MakingRoom:
@@ -100,7 +104,22 @@ func (m *Machine) whyCollecting(g *group) gang.Verdict {
 		return gang.Verdict{Code: gang.Collecting, Words: gang.Gated(g.minimumInAll(), len(g.members), g.decl.Gates)}
 	}
 	v := gang.Verdict{Code: gang.Collecting, Words: gang.Incomplete(g.minimumInAll(), len(g.members), g.missing(), g.decl.Owner)}
-	return v.Add(g.describeStrays()...)
+	return v.Add(g.describeMissingRoles()...).Add(g.describeStrays()...)
+}
+
+// describeMissingRoles names the roles that lack pods, if the gang has enough pods in total.
+func (g *group) describeMissingRoles() []string {
+	var names []string
+	for _, r := range g.decl.Roles {
+		if !r.Expected && g.waiting[r.Name] < g.minimum(r) {
+			names = append(names, r.Name)
+		}
+	}
+	if len(names) == 0 || len(g.members) < g.minimumInAll() {
+		return nil
+	}
+	return []string{fmt.Sprintf("Roles that lack pods: %.200s. For minTaskMember, a pod needs the annotation volcano.sh/task-spec.",
+		strings.Join(names, ", "))}
 }
 
 // preferBorrower says instead who has borrowed what a gang waits for, if it is that.

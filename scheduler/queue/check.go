@@ -79,7 +79,7 @@ func (n *node) bounds() string {
 }
 
 func exceeds(field, name string, value int64, than string, limit int64) string {
-	return fmt.Sprintf("%s[%s]=%s is more than %s[%s]=%s; lower the one or raise the other",
+	return fmt.Sprintf("%s[%s]=%s is more than %s[%s]=%s; lower the first or raise the second",
 		field, name, resource.Format(name, value), than, name, resource.Format(name, limit))
 }
 

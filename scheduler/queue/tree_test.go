@@ -310,10 +310,10 @@ func TestDeclarationsThatCantBe(t *testing.T) {
 			map[string]string{"a": "spec.parent leads in a circle: a > a; change one of them"}},
 		"more deserved than it may have": {
 			[]queue.Spec{{Name: "a", Deserved: limit(5), Capability: limit(4)}},
-			map[string]string{"a": "spec.deserved[cpu]=5 is more than spec.capability[cpu]=4; lower the one or raise the other"}},
+			map[string]string{"a": "spec.deserved[cpu]=5 is more than spec.capability[cpu]=4; lower the first or raise the second"}},
 		"more guaranteed than deserved": {
 			[]queue.Spec{{Name: "a", Guarantee: cores(6), Deserved: limit(5)}},
-			map[string]string{"a": "spec.guarantee.resource[cpu]=6 is more than spec.deserved[cpu]=5; lower the one or raise the other"}},
+			map[string]string{"a": "spec.guarantee.resource[cpu]=6 is more than spec.deserved[cpu]=5; lower the first or raise the second"}},
 		"children that are guaranteed more than their parent, of which the older has it": {
 			[]queue.Spec{{Name: "p", Guarantee: cores(10)}, {Name: "b", Parent: "p", Guarantee: cores(6)}, {Name: "a", Parent: "p", Guarantee: cores(5)}, {Name: "c", Parent: "p", Guarantee: cores(4)}},
 			map[string]string{"a": "with its own spec.guarantee.resource[cpu]=5 the queues of p would have 11, which has 10; lower it, or raise that of p"}},

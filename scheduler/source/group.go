@@ -279,7 +279,12 @@ func (c *collector) declareGroup(id gang.ID, g *group) {
 		g.told = e
 		c.emit(e)
 	}
-	c.notice(g.declared.gang.Owner, g.declared.version, slices.Concat(g.declared.notes, unknownTiers(g.declared, c.tiers)))
+	d := g.declared
+	notes := slices.Concat(d.notes, unknownTiers(d, c.tiers))
+	if _, known := c.priorities[d.priorityClass]; !known && d.priorityClass != "" {
+		notes = append(notes, fmt.Sprintf("spec.priorityClassName: PriorityClass %.64q does not exist, so the priority of the pods applies", d.priorityClass))
+	}
+	c.notice(d.gang.Owner, d.version, notes)
 }
 
 // takesEmpty says whether a PodGroup is ours before a pod names it. Only owners of

@@ -191,7 +191,7 @@ func limits(field string, list v1.ResourceList) (queue.Limits, error) {
 		}
 		vector(one).Each(func(counted string, value int64) { amounts[counted] = value })
 		if value, known := amounts[string(name)]; !known {
-			return nil, fmt.Errorf("%s[%s] is not a resource of nodes; mend its name, or leave it out", field, name)
+			return nil, fmt.Errorf("%s[%s] is not a resource of nodes; fix its name, or remove it", field, name)
 		} else if value < 0 || value > most {
 			return nil, fmt.Errorf("%s[%s]=%s is not between 0 and %s; set it to what the queue may use", field, name, q.String(), resource.Format(string(name), most))
 		}

@@ -66,7 +66,7 @@ func TestQueuesAreRead(t *testing.T) {
 			queue.Spec{Weight: 1, Backfill: true, Refused: "spec.deserved[memory]=9223372036854775807 is not between 0 and 65536Ti; set it to what the queue may use"}},
 		"a resource that no node has": {
 			volcano.Queue{Spec: volcano.QueueSpec{Guarantee: volcano.Guarantee{Resource: quantities("gpu", "1")}}},
-			queue.Spec{Weight: 1, Backfill: true, Refused: "spec.guarantee.resource[gpu] is not a resource of nodes; mend its name, or leave it out"}},
+			queue.Spec{Weight: 1, Backfill: true, Refused: "spec.guarantee.resource[gpu] is not a resource of nodes; fix its name, or remove it"}},
 		"a negative weight": {
 			volcano.Queue{Spec: volcano.QueueSpec{Weight: -1}},
 			queue.Spec{Weight: 1, Backfill: true, Refused: "spec.weight=-1 is negative; set it to 1 or more"}},
@@ -84,7 +84,7 @@ func TestQueuesAreRead(t *testing.T) {
 			queue.Spec{Weight: 1, Backfill: true, Refused: `the annotation muster.sh/max-expected="cpu=1,cpu=2" is not a list of resources, each once; set it to one such as cpu=10, memory=40Gi`}},
 		"a limit of what no node has": {
 			annotatedQueue(v1alpha1.QueueMaxExpectedAnnotation, "gpu=1"),
-			queue.Spec{Weight: 1, Backfill: true, Refused: "the annotation muster.sh/max-expected[gpu] is not a resource of nodes; mend its name, or leave it out"}},
+			queue.Spec{Weight: 1, Backfill: true, Refused: "the annotation muster.sh/max-expected[gpu] is not a resource of nodes; fix its name, or remove it"}},
 		"a limit below nothing": {
 			annotatedQueue(v1alpha1.QueueMaxNonPreemptibleAnnotation, "cpu=-1"),
 			queue.Spec{Weight: 1, Backfill: true, Refused: "the annotation muster.sh/max-non-preemptible[cpu]=-1 is not between 0 and 72057594037927936m; set it to what the queue may use"}},

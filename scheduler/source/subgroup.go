@@ -39,7 +39,7 @@ func readSubGroups(policies []volcano.SubGroupPolicySpec) ([]subGroups, error) {
 		if p.LabelSelector != nil {
 			var err error
 			if s.members, err = metav1.LabelSelectorAsSelector(p.LabelSelector); err != nil {
-				return nil, fmt.Errorf("%s.labelSelector can't be read: %w; mend it", field, err)
+				return nil, fmt.Errorf("%s.labelSelector can't be read: %w; fix the selector", field, err)
 			}
 		}
 		if p.SubGroupSize != nil {
