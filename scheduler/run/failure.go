@@ -63,7 +63,7 @@ func (f *failures) handle(ctx context.Context, profile framework.Framework, info
 }
 
 func (f *failures) report(e core.Parked, place core.Placement) {
-	if e.Passing && !place.Roams && slices.Contains(readPodCache, e.Plugin) {
+	if !place.Roams && slices.Contains(readPodCache, e.Plugin) {
 		f.after(cacheLag, func() { f.post(e) })
 		return
 	}

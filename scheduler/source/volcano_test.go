@@ -1,6 +1,7 @@
 package source
 
 import (
+	"strings"
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
@@ -253,4 +254,13 @@ func TestEarlierRunOfAPodGroupIsNoPartOfThisOne(t *testing.T) {
 	s := newScenario(t, newPod("p", inGroup("g")), newPod("p1", inGroup("g"), on("n"), phaseOf(v1.PodSucceeded)), newPod("p2", inGroup("g"), on("n"), phaseOf(v1.PodSucceeded)))
 	s.setVolcano(newPodGroup("g", volcano.PodGroupSpec{MinMember: 2}))
 	s.expect("p is default of podgroup/team/g", "synced", "gang podgroup/team/g; default 0..-1; min 2")
+}
+
+func TestAMissingPriorityClassIsReported(t *testing.T) {
+	s := newScenario(t)
+	s.setVolcano(newPodGroup("g", volcano.PodGroupSpec{MinMember: 1, PriorityClassName: "hihg"}))
+	s.setPod(newPod("p", inGroup("g")))
+	if got := s.notices(); len(got) != 1 || !strings.Contains(got[0], `PriorityClass "hihg" does not exist`) {
+		t.Errorf("the notices are %q", got)
+	}
 }
