@@ -33,10 +33,30 @@ var (
 // longest is far more than anything runs, and far less than what can't be computed with.
 const longest = 10 * 365 * day
 
-// Parse reads a span that is longer than nothing.
+// Hint is the advice in errors about durations.
+const Hint = "use a value such as 90s, 30m, 2h or 1d"
+
+// Parse parses a duration that is positive and at most ten years.
 func Parse(text string) (time.Duration, error) {
-	wrong := fmt.Errorf("%.40q is no time; write it as 2h, 90m, 1d, PT2H or, in seconds, 7200", text)
+	span, err := ParseOrZero(text)
+	switch {
+	case err != nil:
+		return 0, err
+	case span == 0:
+		return 0, fmt.Errorf("invalid duration %.40q: must be greater than zero", text)
+	case span > longest:
+		return 0, errTooLong(text)
+	}
+	return span, nil
+}
+
+// ParseOrZero is like [Parse], but accepts every result of [time.ParseDuration] that is not negative. Use it where
+// zero turns a timeout off.
+func ParseOrZero(text string) (time.Duration, error) {
 	rest := strings.ToLower(strings.TrimSpace(text))
+	if span, err := time.ParseDuration(rest); err == nil && span >= 0 {
+		return span, nil
+	}
 	if plain.MatchString(rest) {
 		rest += "s"
 	}
@@ -44,25 +64,47 @@ func Parse(text string) (time.Duration, error) {
 		rest = strings.Replace(rest[1:], "t", "", 1)
 	}
 	sum := 0.0
-	for rest != "" {
+	for more := true; more; more = rest != "" {
 		found := part.FindStringSubmatch(rest)
 		if found == nil || units[found[2]] == 0 {
-			return 0, wrong
+			return 0, fmt.Errorf("invalid duration %.40q: %s", text, Hint)
 		}
-		number, err := strconv.ParseFloat(found[1], 64)
-		if err != nil {
-			return 0, wrong
-		}
+		number, _ := strconv.ParseFloat(found[1], 64) // An overflow yields infinity, which is too long.
 		sum += number * float64(units[found[2]])
 		rest = rest[len(found[0]):]
 	}
-	switch {
-	case sum == 0:
-		return 0, wrong
-	case sum > float64(longest):
-		return 0, fmt.Errorf("%.40q is longer than ten years", text)
+	if sum > float64(longest) {
+		return 0, errTooLong(text)
 	}
 	return time.Duration(math.Round(sum)), nil
+}
+
+func errTooLong(text string) error {
+	return fmt.Errorf("invalid duration %.40q: must be at most ten years", text)
+}
+
+// Format is like [time.Duration.String], but omits trailing zero units: 24h instead of 24h0m0s.
+func Format(span time.Duration) string {
+	text := span.String()
+	if strings.HasSuffix(text, "m0s") {
+		text = strings.TrimSuffix(text, "0s")
+	}
+	if strings.HasSuffix(text, "h0m") {
+		text = strings.TrimSuffix(text, "0m")
+	}
+	return text
+}
+
+// Normalize returns a duration in a form that [time.ParseDuration] accepts, such as 24h for 1d. Store this form, so
+// that older releases can read it. Text that already has this form, or is invalid, is returned unchanged.
+func Normalize(text string) string {
+	if _, err := time.ParseDuration(text); err == nil {
+		return text
+	}
+	if span, err := ParseOrZero(text); err == nil {
+		return Format(span)
+	}
+	return text
 }
 
 // Seconds is a span as Kubernetes' deadlines have it: whole seconds, and at least one.

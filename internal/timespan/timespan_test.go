@@ -49,3 +49,31 @@ func TestMoment(t *testing.T) {
 		}
 	}
 }
+
+func TestNormalize(t *testing.T) {
+	for text, want := range map[string]string{
+		"1d": "24h", "1d 30m": "24h30m", "PT10S": "10s", "600": "10m", "0d": "0s", "90m": "90m", "0": "0", "soon": "soon", "": "",
+	} {
+		if got := Normalize(text); got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+// Go durations keep their meaning, and all other accepted forms can be stored as Go durations.
+func FuzzParse(f *testing.F) {
+	for _, seed := range []string{"1d", "P1DT6H", "1.5 hours", ".5h", "+1h", "10us", "-1s", "0", "1000000h", "P"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		var got time.Duration
+		flagErr := NewFlag(&got, time.Hour).Set(text)
+		want, err := time.ParseDuration(Normalize(text))
+		if (err == nil) != (flagErr == nil) || err == nil && got != want {
+			t.Fatalf("%q: the flag is %s (%v), and the stored value is %s (%v)", text, got, flagErr, want, err)
+		}
+		if span, parseErr := ParseOrZero(text); (parseErr == nil) != (err == nil && want >= 0) || parseErr == nil && span != want {
+			t.Errorf("%q: got %s (%v), want %s", text, span, parseErr, want)
+		}
+	})
+}

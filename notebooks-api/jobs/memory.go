@@ -4,78 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/notebooks-api/problem"
 )
-
-// Memory is written in many ways: 1g and 1024m as Java and Docker have it, 2 GiB as people do, 2Gi as
-// Kubernetes wants it in the resources of containers. There 1024m is a byte and a bit, which nobody
-// means, and 1g an error.
-
-var amount = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) *([A-Za-z]*)$`)
-
-// exponents are those of units, by their first letter.
-const exponents = "bkmgtp"
-
-// measure is a number with the exponent of its unit. Whole says that the unit is a power of 1000.
-func measure(text string) (number string, exponent int, whole, ok bool) {
-	found := amount.FindStringSubmatch(strings.TrimSpace(text))
-	if found == nil {
-		return "", 0, false, false
-	}
-	number, suffix := found[1], found[2]
-	if suffix == "" {
-		return number, 0, false, true
-	}
-	lower := strings.ToLower(suffix)
-	exponent = strings.IndexByte(exponents, lower[0])
-	if exponent < 0 || !slices.Contains([]string{"", "b", "i", "ib"}, lower[1:]) || exponent == 0 && lower != "b" {
-		return "", 0, false, false
-	}
-	return number, exponent, len(suffix) == 2 && suffix[1] == 'B' && suffix[0] != lower[0], true
-}
-
-// kubernetesMemory is an amount as the resources of a container have it.
-func kubernetesMemory(text string) (string, bool) {
-	if _, err := quantity.Parse(text); err == nil && !strings.HasSuffix(text, "m") {
-		return text, true
-	}
-	number, exponent, whole, ok := measure(text)
-	switch {
-	case !ok || quantity.IsExpensive(number):
-		return "", false
-	case whole:
-		return number + []string{"", "k", "M", "G", "T", "P"}[exponent], true
-	}
-	return number + []string{"", "Ki", "Mi", "Gi", "Ti", "Pi"}[exponent], true
-}
-
-var sparkRead = regexp.MustCompile(`^[0-9]+([kmgtpKMGTP][bB]?|[bB])?$`)
-
-// sparkMemory is an amount as Spark's settings have it, which know no fractions.
-func sparkMemory(text string) (string, bool) {
-	if sparkRead.MatchString(text) {
-		return text, true
-	}
-	number, exponent, _, ok := measure(text)
-	if !ok {
-		return "", false
-	}
-	for strings.Contains(number, ".") {
-		size, err := strconv.ParseFloat(number, 64)
-		if err != nil || exponent == 0 {
-			return "", false
-		}
-		number, exponent = strconv.FormatFloat(size*1024, 'f', -1, 64), exponent-1
-	}
-	return number + exponents[exponent:exponent+1], true
-}
 
 // spelling corrects how a manifest writes memory.
 type spelling struct{ warnings, wrong []string }
@@ -98,7 +33,7 @@ func correctMemory(kind *jobview.Kind, fields map[string]any) (warnings []string
 		for _, role := range []string{"driver", "executor"} {
 			its, _ := fields[role].(map[string]any)
 			for _, field := range []string{"memory", "memoryOverhead"} {
-				s.correct(its, field, path+"."+role+"."+field, "2g or 1024m", sparkMemory)
+				s.correct(its, field, path+"."+role+"."+field, "2g or 1024m", quantity.SparkSize)
 			}
 		}
 	}
@@ -121,7 +56,7 @@ func (s *spelling) resources(path string, value any) {
 			amounts, isMap := v[key].(map[string]any)
 			if isMap && (key == "requests" || key == "limits") && strings.HasSuffix(path, "resources") {
 				for _, name := range []string{"memory", "ephemeral-storage"} {
-					s.correct(amounts, name, at+"."+name, "2Gi or 1024Mi", kubernetesMemory)
+					s.correct(amounts, name, at+"."+name, "2Gi or 1024Mi", quantity.KubernetesSize)
 				}
 				continue
 			}

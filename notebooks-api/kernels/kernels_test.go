@@ -188,7 +188,7 @@ func TestAKernelThatCannotStartSaysWhyWherePeopleRead(t *testing.T) {
 		"can't start: no node has 100 GPUs":         nil,
 		"KERNEL_MEMORY: \"lots\" is no amount":      {memoryVariable: "lots"},
 		"KERNEL_GPUS: \"one\" is no number of GPUs": {gpusVariable: "one"},
-		"KERNEL_MAX_WAIT: \"a while\" is no time":   {maxWaitVariable: "a while"},
+		"KERNEL_MAX_WAIT: invalid duration":         {maxWaitVariable: "a while"},
 		"KERNEL_CPUS: \"-1\" is no number of CPUs":  {cpusVariable: "-1"},
 	} {
 		c.full = why
