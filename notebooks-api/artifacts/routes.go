@@ -132,7 +132,7 @@ func (a *API) view(secret []byte, f *file) Artifact {
 type List struct {
 	Body struct {
 		Items []Artifact `json:"items"`
-	}
+	} `nameHint:"ArtifactList"`
 }
 
 func (a *API) list(ctx context.Context, r *In) (*List, error) {

@@ -25,7 +25,7 @@ type Requeue struct {
 	Body struct {
 		Queue             string `json:"queue,omitempty" maxLength:"253" doc:"The queue that is charged."`
 		PriorityClassName string `json:"priorityClassName,omitempty" maxLength:"253" doc:"The PriorityClass of its pods. That of a Job can't be changed."`
-	}
+	} `nameHint:"ChangeJobRequest"`
 }
 
 // looks is how often a job is looked at anew that changes while it is to be changed.

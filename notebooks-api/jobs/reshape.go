@@ -23,7 +23,7 @@ type Reshape struct {
 		Role    string            `json:"role,omitempty" doc:"Of a TFJob: whose pods, such as worker."`
 		Count   int               `json:"count" minimum:"1" maximum:"10000" doc:"How many pods."`
 		Request explainv1.Amounts `json:"request" doc:"What each of them requests."`
-	}
+	} `nameHint:"ReshapeJobRequest"`
 }
 
 // reshapeJob puts a job with other pods in the place of one that waits. The old one is cancelled before the

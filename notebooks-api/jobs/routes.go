@@ -178,7 +178,7 @@ type List struct {
 	Body struct {
 		Items []Job  `json:"items"`
 		Next  string `json:"next,omitempty" doc:"The cursor of the next page. The last one has none."`
-	}
+	} `nameHint:"JobList"`
 }
 
 func (a *API) listJobs(ctx context.Context, r *ListRequest) (*List, error) {
@@ -263,7 +263,7 @@ type Queues struct {
 	Body struct {
 		Items []explainv1.Queue `json:"items"`
 		Total explainv1.Amounts `json:"total,omitempty" doc:"What there is for all queues together."`
-	}
+	} `nameHint:"QueueList"`
 }
 
 func (a *API) listQueues(ctx context.Context, _ *struct{}) (*Queues, error) {

@@ -44,7 +44,7 @@ type Template struct {
 type TemplateList struct {
 	Body struct {
 		Items []Template `json:"items"`
-	}
+	} `nameHint:"JobTemplateList"`
 }
 
 func (t Templates) files() (fs.FS, func(), error) {

@@ -161,7 +161,7 @@ func describe(api *huma.OpenAPI) {
 type Version struct {
 	Body struct {
 		Version string `json:"version"`
-	}
+	} `nameHint:"ServerVersion"`
 }
 
 func (a *API) version(context.Context, *struct{}) (*Version, error) {

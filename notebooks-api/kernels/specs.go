@@ -133,7 +133,7 @@ type KernelSpecs struct {
 	Body struct {
 		Default string                `json:"default"`
 		Specs   map[string]KernelSpec `json:"kernelspecs"`
-	}
+	} `nameHint:"KernelSpecList"`
 }
 
 func viewOf(name string, its *Spec) KernelSpec {

@@ -158,7 +158,7 @@ type Batches struct {
 		From     int     `json:"from"`
 		Total    int     `json:"total"`
 		Sessions []Batch `json:"sessions"`
-	}
+	} `nameHint:"LivyBatchList"`
 }
 
 func (a *API) listBatches(ctx context.Context, r *Range) (*Batches, error) {
@@ -194,7 +194,7 @@ type State struct {
 	Body struct {
 		ID    int32  `json:"id"`
 		State string `json:"state"`
-	}
+	} `nameHint:"LivyState"`
 }
 
 func stateOf(id int32, state string) *State {

@@ -33,7 +33,7 @@ type LogLines struct {
 		From  int      `json:"from"`
 		Total int      `json:"total"`
 		Log   []string `json:"log"`
-	}
+	} `nameHint:"LivyLog"`
 }
 
 func (a *API) log(ctx context.Context, label string, r *LogRequest) (*LogLines, error) {

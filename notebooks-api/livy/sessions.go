@@ -224,7 +224,7 @@ type Sessions struct {
 		From     int       `json:"from"`
 		Total    int       `json:"total"`
 		Sessions []Session `json:"sessions"`
-	}
+	} `nameHint:"LivySessionList"`
 }
 
 // SessionsRequest is for a part of them. Each is asked what it does.

@@ -112,7 +112,7 @@ type Statements struct {
 	Body struct {
 		Total      int         `json:"total_statements"`
 		Statements []Statement `json:"statements"`
-	}
+	} `nameHint:"LivyStatementList"`
 }
 
 // StatementsRequest is for a part of them.

@@ -163,7 +163,7 @@ type CreateRequest struct {
 		Namespace string `json:"namespace,omitempty" doc:"Without it, that of the service account who asks, or default."`
 		Name      string `json:"name" minLength:"1" maxLength:"52" doc:"Small letters, digits and dashes."`
 		notebookspec.Wish
-	}
+	} `nameHint:"CreateNotebookRequest"`
 }
 
 const fieldManager = "muster-api"

@@ -29,7 +29,7 @@ type Profile struct {
 type Profiles struct {
 	Body struct {
 		Items []Profile `json:"items"`
-	}
+	} `nameHint:"NotebookProfileList"`
 }
 
 // readProfiles reads them anew each time: the administrator may have changed them.

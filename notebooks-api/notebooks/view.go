@@ -55,7 +55,7 @@ type Created struct {
 type List struct {
 	Body struct {
 		Items []Notebook `json:"items"`
-	}
+	} `nameHint:"NotebookList"`
 }
 
 // One names a Notebook.

@@ -53,7 +53,7 @@ type Nodes struct {
 	Body struct {
 		Items []explainv1.Node `json:"items"`
 		Next  string           `json:"next,omitempty" doc:"The cursor of the next page. The last one has none."`
-	}
+	} `nameHint:"NodeList"`
 }
 
 func (a *API) nodes(ctx context.Context, r *NodesRequest) (*Nodes, error) {

@@ -122,8 +122,6 @@ func OfFramework(status int, message string, errs ...error) huma.StatusError {
 	case len(p.Wrong) > 0:
 		p.Title = shorten("the request is not valid: " + strings.TrimSpace(p.Wrong[0].Location+" "+p.Wrong[0].Message))
 		p.Detail = "Correct what errors lists; /docs describes each request."
-	case status == http.StatusRequestEntityTooLarge:
-		p.Title, p.Detail = "the request is too large", "Leave out what the job can read elsewhere, such as files in its image or in a ConfigMap."
 	}
 	return p
 }

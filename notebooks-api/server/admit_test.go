@@ -74,6 +74,15 @@ func TestTheBodiesOfOneCallerShareABudget(t *testing.T) {
 	})
 }
 
+func TestAnOversizedBodyIsRefusedWithTheLimit(t *testing.T) {
+	h, release := holdingServer(50, 0)
+	release()
+	w := submit(h, "ann", strings.Repeat("x", 1<<20))
+	if w.Code != http.StatusRequestEntityTooLarge || !strings.Contains(w.Body.String(), "smaller than 1.0 MiB") {
+		t.Errorf("got %d, want 413 and the limit: %s", w.Code, w.Body)
+	}
+}
+
 func TestLargeBodiesArePacedForTheirCallerOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, release := holdingServer(50, 0)

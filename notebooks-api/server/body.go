@@ -9,6 +9,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -75,7 +77,8 @@ func bufferBody(ctx context.Context, w http.ResponseWriter, r *http.Request, lim
 	case err != nil:
 		return problem.New(http.StatusBadRequest, "the request body is incomplete", "Send the request again.")
 	case int64(len(body)) == limit:
-		return problem.OfFramework(http.StatusRequestEntityTooLarge, "")
+		return problem.New(http.StatusRequestEntityTooLarge, "the request is too large: the body must be smaller than "+humanize.IBytes(uint64(max(0, limit))),
+			"Move large data out of the request, for example to the job's image or a ConfigMap.")
 	}
 	_ = control.SetReadDeadline(time.Time{}) // An expired deadline would cancel the request.
 	r.Body = io.NopCloser(bytes.NewReader(body))

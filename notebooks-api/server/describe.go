@@ -1,10 +1,7 @@
 package server
 
 import (
-	"path"
-	"reflect"
 	"slices"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -21,7 +18,7 @@ func (s *Server) describe(version string) huma.Config {
 	config.Info.Description = about
 	config.DocsPath, config.SchemasPath = "", "" // The page is our own, and loads nothing from elsewhere.
 	config.CreateHooks = nil
-	config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", names())
+	config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", newSchemaNamer())
 	config.RejectUnknownQueryParameters = true
 	config.Transformers = []huma.Transformer{func(ctx huma.Context, _ string, answer any) (any, error) {
 		if p, is := answer.(*problem.Problem); is && p.Cause() != nil && ctx.Context().Err() == nil { // Else the caller has left.
@@ -30,24 +27,6 @@ func (s *Server) describe(version string) huma.Config {
 		return answer, nil
 	}}
 	return config
-}
-
-// names are those of types in the description. Where parts have types of the same name, the package of the
-// later one comes first.
-func names() func(t reflect.Type, hint string) string {
-	known := map[string]reflect.Type{}
-	return func(t reflect.Type, hint string) string {
-		for t.Kind() == reflect.Pointer {
-			t = t.Elem()
-		}
-		name := huma.DefaultSchemaNamer(t, hint)
-		if of, taken := known[name]; taken && of != t && t.PkgPath() != "" {
-			part := path.Base(t.PkgPath())
-			name = strings.ToUpper(part[:1]) + part[1:] + name
-		}
-		known[name] = t
-		return name
-	}
 }
 
 // Tagged returns what makes operations with a tag, which refuse requests with these statuses.

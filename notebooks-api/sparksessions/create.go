@@ -43,7 +43,7 @@ type CreateRequest struct {
 		ServerMemory   string            `json:"serverMemory,omitempty" example:"2g"`
 		Idle           string            `json:"idleTimeout,omitempty" example:"30m" default:"1h" doc:"It ends when nobody has used it for so long, at least a minute."`
 		Conf           map[string]string `json:"conf,omitempty" doc:"Settings of Spark."`
-	}
+	} `nameHint:"CreateSparkSessionRequest"`
 }
 
 const (

@@ -183,7 +183,7 @@ func (a *API) get(ctx context.Context, r *One) (*Told, error) {
 type SparkSessions struct {
 	Body struct {
 		Items []SparkSession `json:"items"`
-	}
+	} `nameHint:"SparkSessionList"`
 }
 
 // ListRequest says where.

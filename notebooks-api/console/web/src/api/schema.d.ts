@@ -938,20 +938,6 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
-        Alternative: {
-            /** Format: int64 */
-            count: number;
-            foretold: components["schemas"]["Foretold"];
-            if: string;
-            request: {
-                [key: string]: string;
-            };
-            role?: string;
-        };
-        AppInfo: {
-            driverLogUrl: string | null;
-            sparkUiUrl: string | null;
-        };
         Artifact: {
             /**
              * Format: date-time
@@ -974,56 +960,29 @@ export interface components {
             /** @description Where jobs read it, without a token: whoever knows the URL can read the file. The same file has always the same. */
             url: string;
         };
-        At: {
-            /**
-             * @description Where.
-             * @example query.limit
-             */
-            location?: string;
-            /** @description What is wrong there. */
-            message: string;
+        ArtifactList: {
+            items: components["schemas"]["Artifact"][] | null;
         };
-        Batch: {
-            /** @description The application's id in Spark. */
-            appId: string | null;
-            appInfo: components["schemas"]["AppInfo"];
-            /** Format: int32 */
-            id: number;
-            /** @description Why it is in this state. /log has what the program writes. */
-            log: string[] | null;
-            name: string | null;
-            /** @description Who has submitted it. */
-            owner: string | null;
-            proxyUser: string | null;
-            /** @enum {string} */
-            state: "starting" | "running" | "success" | "dead" | "killed";
+        ChangeJobRequest: {
+            /** @description The PriorityClass of its pods. That of a Job can't be changed. */
+            priorityClassName?: string;
+            /** @description The queue that is charged. */
+            queue?: string;
         };
-        BatchesBody: {
-            /** Format: int64 */
-            from: number;
-            sessions: components["schemas"]["Batch"][] | null;
-            /** Format: int64 */
-            total: number;
+        ClusterLoad: {
+            /** @description By the kind of the job, or Notebook, LightVM or Microservice; without a name it is what others use. */
+            kinds: components["schemas"]["LoadSeries"][] | null;
+            /** @description What jobs that waited asked for. */
+            pending: number[] | null;
+            /** @description By name. What queues below one use is its own, too. */
+            queues: components["schemas"]["LoadSeries"][] | null;
+            resource: string;
+            times: string[] | null;
+            /** @description What there was for all queues together. */
+            total: number[] | null;
+            used: number[] | null;
         };
-        Changed: {
-            /** Format: date-time */
-            at: string;
-            /**
-             * @description The operation, as this description calls it.
-             * @example cancel-job
-             */
-            change: string;
-            user: string;
-        };
-        Count: {
-            /** Format: int64 */
-            done: number;
-            /** Format: int64 */
-            failed?: number;
-            /** Format: int64 */
-            total: number;
-        };
-        CreateRequestBody: {
+        CreateNotebookRequest: {
             /**
              * @description How many CPUs it requests.
              * @example 2
@@ -1072,7 +1031,7 @@ export interface components {
             /** @description Sessions of Spark start executors in the cluster. */
             spark?: boolean;
         };
-        CreateRequestBody1: {
+        CreateSparkSessionRequest: {
             /** @description Settings of Spark. */
             conf?: {
                 [key: string]: string;
@@ -1107,85 +1066,82 @@ export interface components {
             /** @example 2g */
             serverMemory?: string;
         };
-        Ended: {
-            kind: string;
+        CurrentUser: {
+            /** @description You may submit jobs in all namespaces. */
+            everywhere?: boolean;
+            /** @description The groups whose rights you have. */
+            groups: string[] | null;
+            /**
+             * @description Who knows you: the cluster, which serves you with your own token, or the issuer of the token alone. Then you have the rights of your groups.
+             * @enum {string}
+             */
+            knownBy: "cluster" | "issuer";
+            /** @description There are more namespaces than were looked at. */
+            more?: boolean;
+            /** @description As jobs have it that you submit here. */
             name: string;
+            /** @description That of your jobs, if they name none. */
             namespace: string;
+            /** @description Where you may submit jobs. */
+            namespaces: string[] | null;
         };
-        Extra: {
+        DeleteNotebookResponse: {
+            /** @description The PersistentVolumeClaim that was kept because Muster did not create it for this notebook. */
+            keptHome: string;
+        };
+        ElasticPods: {
             /** Format: int64 */
             running: number;
             verdict?: components["schemas"]["Verdict"];
             /** Format: int64 */
             waiting: number;
         };
-        Forecast: {
-            /**
-             * Format: int64
-             * @description On how many nodes it would start.
-             */
-            nodes?: number;
-            /**
-             * Format: int64
-             * @description Its place among those that wait in the queue, from 1 on.
-             */
-            place?: number;
-            /** @description The queue that is charged. */
-            queue?: string;
-            /**
-             * @description When it would start: now, never (unless it or the cluster changes), or unknown.
-             * @example now
-             */
-            start: string;
-            /** @description It would start at once. */
-            starts: boolean;
-            /** @description Why nothing is foretold. */
-            unknown?: string;
-            /** @description Why it would wait, with what is missing. */
-            verdict?: components["schemas"]["Verdict"];
+        EndedGang: {
+            kind: string;
+            name: string;
+            namespace: string;
         };
-        Foretold: {
+        ExcludedNodes: {
+            constraint: string;
             /** Format: int64 */
-            ahead: number;
-            evicted?: string;
-            placings?: components["schemas"]["Placing"][] | null;
-            queue: string;
-            starts: boolean;
-            verdict?: components["schemas"]["Verdict"];
+            nodes: number;
+            reason?: string;
+        };
+        FieldError: {
+            /**
+             * @description Where.
+             * @example query.limit
+             */
+            location?: string;
+            /** @description What is wrong there. */
+            message: string;
         };
         Gang: {
-            alternatives?: components["schemas"]["Alternative"][] | null;
+            alternatives?: components["schemas"]["GangAlternative"][] | null;
             /** Format: int64 */
             bound: number;
             /** Format: date-time */
             created: string;
             /** Format: date-time */
             ends?: string;
-            extra?: components["schemas"]["Extra"];
-            forecast?: components["schemas"]["V1Forecast"];
+            extra?: components["schemas"]["ElasticPods"];
+            forecast?: components["schemas"]["RuntimeForecast"];
             kind: string;
             /** Format: int64 */
             minimum: number;
             name: string;
             namespace: string;
             nonPreemptible?: boolean;
-            owner?: components["schemas"]["Object"];
+            owner?: components["schemas"]["ObjectReference"];
             phase: string;
             /** Format: int64 */
             place?: number;
             queue: string;
-            slots?: components["schemas"]["Slot"][] | null;
-            start?: components["schemas"]["Start"];
+            slots?: components["schemas"]["GangSlot"][] | null;
+            start?: components["schemas"]["StartPlan"];
             verdict: components["schemas"]["Verdict"];
         };
-        Held: {
-            /** Format: int64 */
-            pods: number;
-            request: {
-                [key: string]: string;
-            };
-        };
-        Holder: {
+        GangAllocation: {
             kind: string;
             name: string;
             namespace: string;
@@ -1195,71 +1151,28 @@ export interface components {
                 [key: string]: string;
             };
         };
-        Hours: {
-            /** Format: double */
-            cpuHours: number;
-            /** Format: double */
-            gpuHours: number;
-            /** Format: double */
-            memoryGiBHours: number;
+        GangAlternative: {
+            /** Format: int64 */
+            count: number;
+            foretold: components["schemas"]["PlacementForecast"];
+            if: string;
+            request: {
+                [key: string]: string;
+            };
+            role?: string;
         };
-        Indexes: {
-            /**
-             * Format: int64
-             * @description Those that are not tried again.
-             */
-            failed: number;
-            /**
-             * @description The numbers of those that have failed.
-             * @example 4
-             */
-            failedIndexes?: string;
-            /** Format: int64 */
-            running: number;
-            /** Format: int64 */
-            succeeded: number;
-            /**
-             * @description The numbers of those that have succeeded.
-             * @example 0-3,5
-             */
-            succeededIndexes?: string;
-            /** Format: int64 */
-            total: number;
-            /** Format: int64 */
-            waiting: number;
-        };
-        Item: {
-            /**
-             * Format: double
-             * @description What they requested, times the hours for which they held it.
-             */
-            cpuHours: number;
-            /** @description What the queue deserved in that time, if that was noted for nearly all of it. */
-            deserved?: components["schemas"]["Hours"];
-            /** Format: double */
-            gpuHours: number;
-            /**
-             * Format: double
-             * @description Of the GPU hours, those in which the GPU had computed nothing for five minutes, as far as that was noted.
-             */
-            idleGpuHours?: number;
-            /** Format: double */
-            memoryGiBHours: number;
-            /** @description Of the namespace, queue or user. Empty for pods that charge no queue, or that nobody has submitted through this API. */
-            name: string;
-            /**
-             * Format: int64
-             * @description How many pods held a node.
-             */
-            pods: number;
-            /** Format: date-time */
-            since: string;
-            /** Format: date-time */
-            until: string;
+        GangSlot: {
+            elastic?: boolean;
+            node: string;
+            pod?: string;
+            request: {
+                [key: string]: string;
+            };
+            role?: string;
         };
         Job: {
             /** @description Who has changed it through this API. Lists leave it out. */
-            changes?: components["schemas"]["Changed"][] | null;
+            changes?: components["schemas"]["JobChange"][] | null;
             /** Format: date-time */
             created?: string;
             /**
@@ -1273,15 +1186,15 @@ export interface components {
              */
             finished?: string;
             /** @description What the scheduler foretold when the job was submitted or rehearsed. */
-            forecast?: components["schemas"]["Forecast"];
+            forecast?: components["schemas"]["StartForecast"];
             /** @description The fields that were taken from the template, in the answer to a submission. */
             fromTemplate?: string[] | null;
             /** @description The states that it has had, the first one first. Lists leave it out. */
-            history?: components["schemas"]["Phase"][] | null;
+            history?: components["schemas"]["JobPhase"][] | null;
             /** @description The UID of the job's object. Of a rehearsal there is none. */
             id?: string;
             /** @description How far the pods of an array are. */
-            indexes?: components["schemas"]["Indexes"];
+            indexes?: components["schemas"]["JobIndexes"];
             /**
              * @description The kind of the job's object.
              * @example SparkApplication
@@ -1323,25 +1236,120 @@ export interface components {
             /** @description Who submitted it through this API. Jobs created with kubectl have none. */
             user?: string;
             /** @description What its pods have waited for in the last day, the first one first. Lists leave it out. */
-            waits?: components["schemas"]["Waited"][] | null;
+            waits?: components["schemas"]["JobWait"][] | null;
             /** @description What was corrected in the manifest, has no effect, or can't be told now. */
             warnings?: string[] | null;
         };
-        KeptHome: {
-            /** @description The PersistentVolumeClaim that was kept because Muster did not create it for this notebook. */
-            keptHome: string;
+        JobChange: {
+            /** Format: date-time */
+            at: string;
+            /**
+             * @description The operation, as this description calls it.
+             * @example cancel-job
+             */
+            change: string;
+            user: string;
+        };
+        JobIndexes: {
+            /**
+             * Format: int64
+             * @description Those that are not tried again.
+             */
+            failed: number;
+            /**
+             * @description The numbers of those that have failed.
+             * @example 4
+             */
+            failedIndexes?: string;
+            /** Format: int64 */
+            running: number;
+            /** Format: int64 */
+            succeeded: number;
+            /**
+             * @description The numbers of those that have succeeded.
+             * @example 0-3,5
+             */
+            succeededIndexes?: string;
+            /** Format: int64 */
+            total: number;
+            /** Format: int64 */
+            waiting: number;
+        };
+        JobList: {
+            items: components["schemas"]["Job"][] | null;
+            /** @description The cursor of the next page. The last one has none. */
+            next?: string;
+        };
+        JobPhase: {
+            message?: string;
+            /**
+             * @description Why the job waits, has failed or was cancelled. Starting: its pods are being created and started; WaitingForTurn: other jobs of its queue are first; WaitingForQuota: its queue or namespace has no quota left; WaitingForCapacity: the cluster has too little free capacity now; WaitingForOthers: it waits for something else, which the message names; ImageUnavailable: an image can't be pulled; CannotStart: it never starts unless the job, its queue or the cluster changes; OutOfMemory: it used more memory than its limit; DeadlineExceeded: it ran longer than its limit; EndedByCluster: it was evicted or deleted, or its node was lost; Refused: its manifest is invalid; ProgramFailed: its program failed; see its log; DependencyFailed: a job that it waited for has failed or was cancelled; NotStartedInTime: it has waited for longer than it was to.
+             * @enum {string}
+             */
+            reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
+            /** Format: date-time */
+            since: string;
+            /**
+             * @description Where the job is in its life. Queued: it waits, or its pods are starting; Running: its driver, chief or first pod runs; Suspended: its pods are stopped until it is resumed; Succeeded: it has ended successfully; Failed: it has failed, or can't run as it is written; Cancelled: a user has cancelled it through this API, or deleted it before its end, or it could not start as it was to; Scheduled: it creates jobs on a schedule.
+             * @enum {string}
+             */
+            state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+        };
+        JobProgress: {
+            /**
+             * Format: int64
+             * @description How many executors work for it now.
+             */
+            executors?: number;
+            /** @description Of a Spark application: its jobs that have begun. It may begin more, so totals grow. */
+            jobs?: components["schemas"]["ProgressCount"];
+            /** @description Of containers and TFJobs: the pods that have ended successfully. */
+            pods?: components["schemas"]["ProgressCount"];
+            /** @description The stages of these. */
+            stages?: components["schemas"]["ProgressCount"];
+            /** @description Their tasks. Failed are attempts, which Spark repeats. */
+            tasks?: components["schemas"]["ProgressCount"];
+            /** @description Why not all is known. */
+            unknown?: string;
+        };
+        JobTemplate: {
+            description?: string;
+            kind: string;
+            /** @description Fields that can't be changed. */
+            locked?: string[] | null;
+            manifest: {
+                [key: string]: unknown;
+            };
+            name: string;
+        };
+        JobTemplateList: {
+            items: components["schemas"]["JobTemplate"][] | null;
+        };
+        JobWait: {
+            message: string;
+            /** Format: date-time */
+            since: string;
+        };
+        Kernel: {
+            /** Format: int64 */
+            connections: number;
+            /** @enum {string} */
+            execution_state: "starting" | "idle" | "busy";
+            id: string;
+            last_activity: string;
+            name: string;
         };
         KernelSession: {
-            kernel: components["schemas"]["Model"];
+            kernel: components["schemas"]["Kernel"];
         };
         KernelSpec: {
             name: string;
             resources: {
                 [key: string]: string;
             };
-            spec: components["schemas"]["KernelSpecSpecStruct"];
+            spec: components["schemas"]["KernelSpecFile"];
         };
-        KernelSpecSpecStruct: {
+        KernelSpecFile: {
             argv: string[] | null;
             display_name: string;
             env: {
@@ -1353,44 +1361,39 @@ export interface components {
                 [key: string]: string;
             };
         };
-        KernelSpecsBody: {
+        KernelSpecList: {
             default: string;
             kernelspecs: {
                 [key: string]: components["schemas"]["KernelSpec"];
             };
         };
-        Line: {
-            deserved?: number[] | null;
-            name: string;
-            parent?: string;
-            pending?: number[] | null;
-            used: number[] | null;
+        LivyAppInfo: {
+            driverLogUrl: string | null;
+            sparkUiUrl: string | null;
         };
-        ListBody: {
-            items: components["schemas"]["Artifact"][] | null;
+        LivyBatch: {
+            /** @description The application's id in Spark. */
+            appId: string | null;
+            appInfo: components["schemas"]["LivyAppInfo"];
+            /** Format: int32 */
+            id: number;
+            /** @description Why it is in this state. /log has what the program writes. */
+            log: string[] | null;
+            name: string | null;
+            /** @description Who has submitted it. */
+            owner: string | null;
+            proxyUser: string | null;
+            /** @enum {string} */
+            state: "starting" | "running" | "success" | "dead" | "killed";
         };
-        ListBody1: {
-            items: components["schemas"]["Job"][] | null;
-            /** @description The cursor of the next page. The last one has none. */
-            next?: string;
+        LivyBatchList: {
+            /** Format: int64 */
+            from: number;
+            sessions: components["schemas"]["LivyBatch"][] | null;
+            /** Format: int64 */
+            total: number;
         };
-        ListBody2: {
-            items: components["schemas"]["Notebook"][] | null;
-        };
-        Load: {
-            /** @description By the kind of the job, or Notebook, LightVM or Microservice; without a name it is what others use. */
-            kinds: components["schemas"]["Line"][] | null;
-            /** @description What jobs that waited asked for. */
-            pending: number[] | null;
-            /** @description By name. What queues below one use is its own, too. */
-            queues: components["schemas"]["Line"][] | null;
-            resource: string;
-            times: string[] | null;
-            /** @description What there was for all queues together. */
-            total: number[] | null;
-            used: number[] | null;
-        };
-        LogLinesBody: {
+        LivyLog: {
             /** Format: int64 */
             from: number;
             /** Format: int32 */
@@ -1399,36 +1402,91 @@ export interface components {
             /** Format: int64 */
             total: number;
         };
-        Me: {
-            /** @description You may submit jobs in all namespaces. */
-            everywhere?: boolean;
-            /** @description The groups whose rights you have. */
-            groups: string[] | null;
-            /**
-             * @description Who knows you: the cluster, which serves you with your own token, or the issuer of the token alone. Then you have the rights of your groups.
-             * @enum {string}
-             */
-            knownBy: "cluster" | "issuer";
-            /** @description There are more namespaces than were looked at. */
-            more?: boolean;
-            /** @description As jobs have it that you submit here. */
-            name: string;
-            /** @description That of your jobs, if they name none. */
-            namespace: string;
-            /** @description Where you may submit jobs. */
-            namespaces: string[] | null;
-        };
-        Message: {
+        LivyMessage: {
             msg: string;
         };
-        Model: {
-            /** Format: int64 */
-            connections: number;
+        LivySession: {
+            /** @description The application's id in Spark. */
+            appId: string | null;
+            appInfo: components["schemas"]["LivyAppInfo"];
+            /** Format: int32 */
+            id: number;
+            kind: string;
+            /** @description Why it is in this state. /log has what the program writes. */
+            log: string[] | null;
+            name: string | null;
+            /** @description Who has submitted it. */
+            owner: string | null;
+            proxyUser: string | null;
             /** @enum {string} */
-            execution_state: "starting" | "idle" | "busy";
-            id: string;
-            last_activity: string;
+            state: "starting" | "idle" | "busy" | "shutting_down" | "dead" | "killed";
+        };
+        LivySessionList: {
+            /** Format: int64 */
+            from: number;
+            sessions: components["schemas"]["LivySession"][] | null;
+            /** Format: int64 */
+            total: number;
+        };
+        LivyState: {
+            /** Format: int32 */
+            id: number;
+            state: string;
+        };
+        LivyStatement: {
+            code: string;
+            /** Format: int64 */
+            completed: number;
+            /** Format: int64 */
+            id: number;
+            output: components["schemas"]["LivyStatementOutput"];
+            /**
+             * Format: double
+             * @description The part of its tasks that have ended, from 0 to 1.
+             */
+            progress: number;
+            /** Format: int64 */
+            started: number;
+            /** @enum {string} */
+            state: "waiting" | "running" | "available" | "cancelling" | "cancelled";
+        };
+        LivyStatementList: {
+            statements: components["schemas"]["LivyStatement"][] | null;
+            /** Format: int64 */
+            total_statements: number;
+        };
+        LivyStatementOutput: {
+            /** @description The output by media type, such as text/plain. */
+            data?: {
+                [key: string]: unknown;
+            };
+            ename?: string;
+            evalue?: string;
+            /** Format: int64 */
+            execution_count: number;
+            /** @enum {string} */
+            status: "ok" | "error";
+            traceback?: string[] | null;
+        } | null;
+        LoadSeries: {
+            deserved?: number[] | null;
             name: string;
+            parent?: string;
+            pending?: number[] | null;
+            used: number[] | null;
+        };
+        NUMAZone: {
+            allocatable: {
+                [key: string]: string;
+            };
+            free?: {
+                [key: string]: string;
+            };
+            /** Format: int64 */
+            id: number;
+            ill?: {
+                [key: string]: string;
+            };
         };
         Node: {
             allocatable: {
@@ -1438,16 +1496,23 @@ export interface components {
                 [key: string]: string;
             };
             gpu?: string;
-            holders?: components["schemas"]["Holder"][] | null;
+            holders?: components["schemas"]["GangAllocation"][] | null;
             name: string;
-            others?: components["schemas"]["Held"];
+            others?: components["schemas"]["NodeAllocation"];
             state: string;
             system?: {
                 [key: string]: string;
             };
-            zones?: components["schemas"]["Zone"][] | null;
+            zones?: components["schemas"]["NUMAZone"][] | null;
         };
-        NodesBody: {
+        NodeAllocation: {
+            /** Format: int64 */
+            pods: number;
+            request: {
+                [key: string]: string;
+            };
+        };
+        NodeList: {
             items: components["schemas"]["Node"][] | null;
             /** @description The cursor of the next page. The last one has none. */
             next?: string;
@@ -1461,7 +1526,7 @@ export interface components {
              */
             estimatedStart?: string;
             /** @description In the answer to a dry run: when it would start. */
-            forecast?: components["schemas"]["Forecast"];
+            forecast?: components["schemas"]["StartForecast"];
             /** @description The PersistentVolumeClaim of its home, which outlives it. */
             home?: string;
             /** @description Its namespace and name. */
@@ -1508,59 +1573,55 @@ export interface components {
             /** @description Who has created it. */
             user?: string;
         };
-        Object: {
-            apiVersion: string;
-            kind: string;
-            name: string;
+        NotebookList: {
+            items: components["schemas"]["Notebook"][] | null;
         };
-        Output: {
-            /** @description The output by media type, such as text/plain. */
-            data?: {
-                [key: string]: unknown;
-            };
-            ename?: string;
-            evalue?: string;
-            /** Format: int64 */
-            execution_count: number;
-            /** @enum {string} */
-            status: "ok" | "error";
-            traceback?: string[] | null;
-        } | null;
-        Phase: {
-            message?: string;
+        NotebookOptions: {
             /**
-             * @description Why the job waits, has failed or was cancelled. Starting: its pods are being created and started; WaitingForTurn: other jobs of its queue are first; WaitingForQuota: its queue or namespace has no quota left; WaitingForCapacity: the cluster has too little free capacity now; WaitingForOthers: it waits for something else, which the message names; ImageUnavailable: an image can't be pulled; CannotStart: it never starts unless the job, its queue or the cluster changes; OutOfMemory: it used more memory than its limit; DeadlineExceeded: it ran longer than its limit; EndedByCluster: it was evicted or deleted, or its node was lost; Refused: its manifest is invalid; ProgramFailed: its program failed; see its log; DependencyFailed: a job that it waited for has failed or was cancelled; NotStartedInTime: it has waited for longer than it was to.
-             * @enum {string}
+             * @description How many CPUs it requests.
+             * @example 2
              */
-            reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
-            /** Format: date-time */
-            since: string;
+            cpu?: string;
             /**
-             * @description Where the job is in its life. Queued: it waits, or its pods are starting; Running: its driver, chief or first pod runs; Suspended: its pods are stopped until it is resumed; Succeeded: it has ended successfully; Failed: it has failed, or can't run as it is written; Cancelled: a user has cancelled it through this API, or deleted it before its end, or it could not start as it was to; Scheduled: it creates jobs on a schedule.
-             * @enum {string}
+             * Format: int32
+             * @description How many executors a session of Spark has. All of them start together, or wait.
              */
-            state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
-        };
-        Placing: {
-            /** Format: int64 */
-            count: number;
-            node: string;
-            role?: string;
-        };
-        Problem: {
-            /** @description How to mend it. */
-            detail?: string;
-            /** @description Each part of the request that is wrong. */
-            errors?: components["schemas"]["At"][] | null;
+            executors?: number;
             /**
              * Format: int64
-             * @description The HTTP status.
+             * @description How many GPUs it has.
              */
-            status: number;
-            /** @description What is wrong. */
-            title: string;
+            gpus?: number;
+            /**
+             * @description The size of its home, when that is created.
+             * @example 10Gi
+             */
+            homeSize?: string;
+            /**
+             * @description It is stopped when nobody has used it for so long; 0s is never.
+             * @example 2h
+             */
+            idleTimeout?: string;
+            /** @description An image that has the server in it. */
+            image?: string;
+            /**
+             * @description How much memory it requests, and may use at most.
+             * @example 8Gi
+             */
+            memory?: string;
+            /** @description Settings that an administrator has prepared. */
+            profile?: string;
+            /** @description The queue that is charged. */
+            queue?: string;
+            /**
+             * @description The kind of server.
+             * @enum {string}
+             */
+            server?: "jupyterlab" | "code-server" | "rstudio";
+            /** @description Sessions of Spark start executors in the cluster. */
+            spark?: boolean;
         };
-        Profile: {
+        NotebookProfile: {
             description?: string;
             image?: string;
             name: string;
@@ -1573,25 +1634,49 @@ export interface components {
             /** @description Sessions of Spark start executors in the cluster. */
             spark?: boolean;
         };
-        ProfilesBody: {
-            items: components["schemas"]["Profile"][] | null;
+        NotebookProfileList: {
+            items: components["schemas"]["NotebookProfile"][] | null;
         };
-        Progress: {
+        ObjectReference: {
+            apiVersion: string;
+            kind: string;
+            name: string;
+        };
+        PlacementForecast: {
+            /** Format: int64 */
+            ahead: number;
+            evicted?: string;
+            placings?: components["schemas"]["PodPlacement"][] | null;
+            queue: string;
+            starts: boolean;
+            verdict?: components["schemas"]["Verdict"];
+        };
+        PodPlacement: {
+            /** Format: int64 */
+            count: number;
+            node: string;
+            role?: string;
+        };
+        Problem: {
+            /** @description How to mend it. */
+            detail?: string;
+            /** @description Each part of the request that is wrong. */
+            errors?: components["schemas"]["FieldError"][] | null;
             /**
              * Format: int64
-             * @description How many executors work for it now.
+             * @description The HTTP status.
              */
-            executors?: number;
-            /** @description Of a Spark application: its jobs that have begun. It may begin more, so totals grow. */
-            jobs?: components["schemas"]["Count"];
-            /** @description Of containers and TFJobs: the pods that have ended successfully. */
-            pods?: components["schemas"]["Count"];
-            /** @description The stages of these. */
-            stages?: components["schemas"]["Count"];
-            /** @description Their tasks. Failed are attempts, which Spark repeats. */
-            tasks?: components["schemas"]["Count"];
-            /** @description Why not all is known. */
-            unknown?: string;
+            status: number;
+            /** @description What is wrong. */
+            title: string;
+        };
+        ProgressCount: {
+            /** Format: int64 */
+            done: number;
+            /** Format: int64 */
+            failed?: number;
+            /** Format: int64 */
+            total: number;
         };
         Queue: {
             borrowed?: {
@@ -1644,29 +1729,14 @@ export interface components {
             /** Format: int64 */
             weight: number;
         };
-        QueuesBody: {
+        QueueList: {
             items: components["schemas"]["Queue"][] | null;
             /** @description What there is for all queues together. */
             total?: {
                 [key: string]: string;
             };
         };
-        Report: {
-            /** @enum {string} */
-            by: "namespace" | "queue" | "user";
-            items: components["schemas"]["Item"][] | null;
-            /** Format: date-time */
-            since: string;
-            /** Format: date-time */
-            until: string;
-        };
-        RequeueBody: {
-            /** @description The PriorityClass of its pods. That of a Job can't be changed. */
-            priorityClassName?: string;
-            /** @description The queue that is charged. */
-            queue?: string;
-        };
-        ReshapeBody: {
+        ReshapeJobRequest: {
             /**
              * Format: int64
              * @description How many pods.
@@ -1679,45 +1749,35 @@ export interface components {
             /** @description Of a TFJob: whose pods, such as worker. */
             role?: string;
         };
-        RuledOut: {
-            constraint: string;
-            /** Format: int64 */
-            nodes: number;
-            reason?: string;
+        ResourceHours: {
+            /** Format: double */
+            cpuHours: number;
+            /** Format: double */
+            gpuHours: number;
+            /** Format: double */
+            memoryGiBHours: number;
         };
-        Session: {
-            /** @description The application's id in Spark. */
-            appId: string | null;
-            appInfo: components["schemas"]["AppInfo"];
-            /** Format: int32 */
-            id: number;
-            kind: string;
-            /** @description Why it is in this state. /log has what the program writes. */
-            log: string[] | null;
-            name: string | null;
-            /** @description Who has submitted it. */
-            owner: string | null;
-            proxyUser: string | null;
-            /** @enum {string} */
-            state: "starting" | "idle" | "busy" | "shutting_down" | "dead" | "killed";
-        };
-        SessionsBody: {
+        RuntimeForecast: {
+            /** Format: date-time */
+            end: string;
+            /** Format: date-time */
+            preemptibleFrom?: string;
             /** Format: int64 */
-            from: number;
-            sessions: components["schemas"]["Session"][] | null;
-            /** Format: int64 */
-            total: number;
+            runs?: number;
         };
-        Slot: {
-            elastic?: boolean;
-            node: string;
-            pod?: string;
-            request: {
+        ServerVersion: {
+            version: string;
+        };
+        SessionKernelRequest: {
+            /** @description Variables of the kernel. KERNEL_NAMESPACE, KERNEL_QUEUE, KERNEL_IMAGE, KERNEL_CPUS, KERNEL_MEMORY, KERNEL_GPUS and KERNEL_MAX_WAIT choose how it runs. */
+            env?: {
                 [key: string]: string;
             };
-            role?: string;
+            id?: string;
+            /** @description One of the kernelspecs. */
+            name?: string;
         };
-        Slow: {
+        SlowSparkTask: {
             executor: string;
             /**
              * Format: double
@@ -1758,10 +1818,10 @@ export interface components {
             /** @description Who has started it. */
             user?: string;
         };
-        SparkSessionsBody: {
+        SparkSessionList: {
             items: components["schemas"]["SparkSession"][] | null;
         };
-        Stage: {
+        SparkStage: {
             /** Format: date-time */
             began?: string;
             /** Format: date-time */
@@ -1771,57 +1831,55 @@ export interface components {
             name: string;
             /** @enum {string} */
             state: "waiting" | "running" | "done" | "failed" | "skipped";
-            tasks: components["schemas"]["Count"];
+            tasks: components["schemas"]["ProgressCount"];
         };
-        Stages: {
+        SparkStageList: {
             /** @description By their numbers; of many the last ones. */
-            items: components["schemas"]["Stage"][] | null;
+            items: components["schemas"]["SparkStage"][] | null;
             /** @description A task that runs for much longer than others of its stage did. */
-            slow?: components["schemas"]["Slow"];
+            slow?: components["schemas"]["SlowSparkTask"];
         };
-        Start: {
+        StartForecast: {
+            /**
+             * Format: int64
+             * @description On how many nodes it would start.
+             */
+            nodes?: number;
+            /**
+             * Format: int64
+             * @description Its place among those that wait in the queue, from 1 on.
+             */
+            place?: number;
+            /** @description The queue that is charged. */
+            queue?: string;
+            /**
+             * @description When it would start: now, never (unless it or the cluster changes), or unknown.
+             * @example now
+             */
+            start: string;
+            /** @description It would start at once. */
+            starts: boolean;
+            /** @description Why nothing is foretold. */
+            unknown?: string;
+            /** @description Why it would wait, with what is missing. */
+            verdict?: components["schemas"]["Verdict"];
+        };
+        StartPlan: {
             /** Format: date-time */
             at?: string;
             moved?: string;
             /** Format: int64 */
             nodes?: number;
-            placings?: components["schemas"]["Placing"][] | null;
-            steps?: components["schemas"]["Step"][] | null;
+            placings?: components["schemas"]["PodPlacement"][] | null;
+            steps?: components["schemas"]["StartPlanStep"][] | null;
             /** Format: date-time */
             supposed?: string;
             unknown?: string;
         };
-        StateBody: {
-            /** Format: int32 */
-            id: number;
-            state: string;
-        };
-        Statement: {
-            code: string;
-            /** Format: int64 */
-            completed: number;
-            /** Format: int64 */
-            id: number;
-            output: components["schemas"]["Output"];
-            /**
-             * Format: double
-             * @description The part of its tasks that have ended, from 0 to 1.
-             */
-            progress: number;
-            /** Format: int64 */
-            started: number;
-            /** @enum {string} */
-            state: "waiting" | "running" | "available" | "cancelling" | "cancelled";
-        };
-        StatementsBody: {
-            statements: components["schemas"]["Statement"][] | null;
-            /** Format: int64 */
-            total_statements: number;
-        };
-        Step: {
+        StartPlanStep: {
             /** Format: date-time */
             at?: string;
-            ended?: components["schemas"]["Ended"][] | null;
+            ended?: components["schemas"]["EndedGang"][] | null;
             /** Format: int64 */
             others?: number;
             /** Format: int64 */
@@ -1830,26 +1888,43 @@ export interface components {
             /** Format: int64 */
             wanted?: number;
         };
-        Template: {
-            description?: string;
-            kind: string;
-            /** @description Fields that can't be changed. */
-            locked?: string[] | null;
-            manifest: {
-                [key: string]: unknown;
-            };
+        UsageItem: {
+            /**
+             * Format: double
+             * @description What they requested, times the hours for which they held it.
+             */
+            cpuHours: number;
+            /** @description What the queue deserved in that time, if that was noted for nearly all of it. */
+            deserved?: components["schemas"]["ResourceHours"];
+            /** Format: double */
+            gpuHours: number;
+            /**
+             * Format: double
+             * @description Of the GPU hours, those in which the GPU had computed nothing for five minutes, as far as that was noted.
+             */
+            idleGpuHours?: number;
+            /** Format: double */
+            memoryGiBHours: number;
+            /** @description Of the namespace, queue or user. Empty for pods that charge no queue, or that nobody has submitted through this API. */
             name: string;
-        };
-        TemplateListBody: {
-            items: components["schemas"]["Template"][] | null;
-        };
-        V1Forecast: {
+            /**
+             * Format: int64
+             * @description How many pods held a node.
+             */
+            pods: number;
             /** Format: date-time */
-            end: string;
+            since: string;
             /** Format: date-time */
-            preemptibleFrom?: string;
-            /** Format: int64 */
-            runs?: number;
+            until: string;
+        };
+        UsageReport: {
+            /** @enum {string} */
+            by: "namespace" | "queue" | "user";
+            items: components["schemas"]["UsageItem"][] | null;
+            /** Format: date-time */
+            since: string;
+            /** Format: date-time */
+            until: string;
         };
         Verdict: {
             code: string;
@@ -1864,88 +1939,13 @@ export interface components {
             /** Format: int64 */
             placed?: number;
             role?: string;
-            ruledOut?: components["schemas"]["RuledOut"][] | null;
+            ruledOut?: components["schemas"]["ExcludedNodes"][] | null;
             /** Format: date-time */
             since?: string;
             summary?: string;
-            waitingFor?: components["schemas"]["Object"];
+            waitingFor?: components["schemas"]["ObjectReference"];
             /** Format: int64 */
             wanted?: number;
-        };
-        VersionBody: {
-            version: string;
-        };
-        Waited: {
-            message: string;
-            /** Format: date-time */
-            since: string;
-        };
-        WantedSessionKernelStruct: {
-            /** @description Variables of the kernel. KERNEL_NAMESPACE, KERNEL_QUEUE, KERNEL_IMAGE, KERNEL_CPUS, KERNEL_MEMORY, KERNEL_GPUS and KERNEL_MAX_WAIT choose how it runs. */
-            env?: {
-                [key: string]: string;
-            };
-            id?: string;
-            /** @description One of the kernelspecs. */
-            name?: string;
-        };
-        Wish: {
-            /**
-             * @description How many CPUs it requests.
-             * @example 2
-             */
-            cpu?: string;
-            /**
-             * Format: int32
-             * @description How many executors a session of Spark has. All of them start together, or wait.
-             */
-            executors?: number;
-            /**
-             * Format: int64
-             * @description How many GPUs it has.
-             */
-            gpus?: number;
-            /**
-             * @description The size of its home, when that is created.
-             * @example 10Gi
-             */
-            homeSize?: string;
-            /**
-             * @description It is stopped when nobody has used it for so long; 0s is never.
-             * @example 2h
-             */
-            idleTimeout?: string;
-            /** @description An image that has the server in it. */
-            image?: string;
-            /**
-             * @description How much memory it requests, and may use at most.
-             * @example 8Gi
-             */
-            memory?: string;
-            /** @description Settings that an administrator has prepared. */
-            profile?: string;
-            /** @description The queue that is charged. */
-            queue?: string;
-            /**
-             * @description The kind of server.
-             * @enum {string}
-             */
-            server?: "jupyterlab" | "code-server" | "rstudio";
-            /** @description Sessions of Spark start executors in the cluster. */
-            spark?: boolean;
-        };
-        Zone: {
-            allocatable: {
-                [key: string]: string;
-            };
-            free?: {
-                [key: string]: string;
-            };
-            /** Format: int64 */
-            id: number;
-            ill?: {
-                [key: string]: string;
-            };
         };
     };
     responses: never;
@@ -2080,7 +2080,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["VersionBody"];
+                    "application/json": components["schemas"]["ServerVersion"];
                 };
             };
             /** @description Error */
@@ -2114,7 +2114,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Model"][] | null;
+                    "application/json": components["schemas"]["Kernel"][] | null;
                 };
             };
             /** @description Error */
@@ -2160,7 +2160,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Model"];
+                    "application/json": components["schemas"]["Kernel"];
                 };
             };
             /** @description Error */
@@ -2197,7 +2197,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Model"];
+                    "application/json": components["schemas"]["Kernel"];
                 };
             };
             /** @description Error */
@@ -2340,7 +2340,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Model"];
+                    "application/json": components["schemas"]["Kernel"];
                 };
             };
             /** @description Error */
@@ -2374,7 +2374,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["KernelSpecsBody"];
+                    "application/json": components["schemas"]["KernelSpecList"];
                 };
             };
             /** @description Error */
@@ -2473,7 +2473,7 @@ export interface operations {
         requestBody: {
             content: {
                 "application/json": {
-                    kernel?: components["schemas"]["WantedSessionKernelStruct"];
+                    kernel?: components["schemas"]["SessionKernelRequest"];
                     name?: string;
                     path?: string;
                     type?: string;
@@ -2636,7 +2636,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["BatchesBody"];
+                    "application/json": components["schemas"]["LivyBatchList"];
                 };
             };
             /** @description Error */
@@ -2705,7 +2705,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Batch"];
+                    "application/json": components["schemas"]["LivyBatch"];
                 };
             };
             /** @description Error */
@@ -2740,7 +2740,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Batch"];
+                    "application/json": components["schemas"]["LivyBatch"];
                 };
             };
             /** @description Error */
@@ -2774,7 +2774,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Message"];
+                    "application/json": components["schemas"]["LivyMessage"];
                 };
             };
             /** @description Error */
@@ -2813,7 +2813,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["LogLinesBody"];
+                    "application/json": components["schemas"]["LivyLog"];
                 };
             };
             /** @description Error */
@@ -2847,7 +2847,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["StateBody"];
+                    "application/json": components["schemas"]["LivyState"];
                 };
             };
             /** @description Error */
@@ -2884,7 +2884,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["SessionsBody"];
+                    "application/json": components["schemas"]["LivySessionList"];
                 };
             };
             /** @description Error */
@@ -2965,7 +2965,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Session"];
+                    "application/json": components["schemas"]["LivySession"];
                 };
             };
             /** @description Error */
@@ -3000,7 +3000,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Session"];
+                    "application/json": components["schemas"]["LivySession"];
                 };
             };
             /** @description Error */
@@ -3034,7 +3034,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Message"];
+                    "application/json": components["schemas"]["LivyMessage"];
                 };
             };
             /** @description Error */
@@ -3073,7 +3073,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["LogLinesBody"];
+                    "application/json": components["schemas"]["LivyLog"];
                 };
             };
             /** @description Error */
@@ -3107,7 +3107,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["StateBody"];
+                    "application/json": components["schemas"]["LivyState"];
                 };
             };
             /** @description Error */
@@ -3147,7 +3147,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["StatementsBody"];
+                    "application/json": components["schemas"]["LivyStatementList"];
                 };
             };
             /** @description Error */
@@ -3193,7 +3193,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Statement"];
+                    "application/json": components["schemas"]["LivyStatement"];
                 };
             };
             /** @description Error */
@@ -3229,7 +3229,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Statement"];
+                    "application/json": components["schemas"]["LivyStatement"];
                 };
             };
             /** @description Error */
@@ -3264,7 +3264,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Message"];
+                    "application/json": components["schemas"]["LivyMessage"];
                 };
             };
             /** @description Error */
@@ -3296,7 +3296,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["VersionBody"];
+                    "application/json": components["schemas"]["ServerVersion"];
                 };
             };
             /** @description Error */
@@ -3331,7 +3331,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ListBody"];
+                    "application/json": components["schemas"]["ArtifactList"];
                 };
             };
             /** @description Bad Request */
@@ -3704,7 +3704,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ListBody1"];
+                    "application/json": components["schemas"]["JobList"];
                 };
             };
             /** @description Bad Request */
@@ -4235,7 +4235,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["RequeueBody"];
+                "application/json": components["schemas"]["ChangeJobRequest"];
             };
         };
         responses: {
@@ -4717,7 +4717,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Progress"];
+                    "application/json": components["schemas"]["JobProgress"];
                 };
             };
             /** @description Bad Request */
@@ -4821,7 +4821,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Stages"];
+                    "application/json": components["schemas"]["SparkStageList"];
                 };
             };
             /** @description Bad Request */
@@ -5169,7 +5169,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["ReshapeBody"];
+                "application/json": components["schemas"]["ReshapeJobRequest"];
             };
         };
         responses: {
@@ -5711,7 +5711,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Load"];
+                    "application/json": components["schemas"]["ClusterLoad"];
                 };
             };
             /** @description Bad Request */
@@ -5803,7 +5803,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Me"];
+                    "application/json": components["schemas"]["CurrentUser"];
                 };
             };
             /** @description Bad Request */
@@ -5900,7 +5900,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["NodesBody"];
+                    "application/json": components["schemas"]["NodeList"];
                 };
             };
             /** @description Bad Request */
@@ -5992,7 +5992,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ProfilesBody"];
+                    "application/json": components["schemas"]["NotebookProfileList"];
                 };
             };
             /** @description Bad Request */
@@ -6078,7 +6078,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["ListBody2"];
+                    "application/json": components["schemas"]["NotebookList"];
                 };
             };
             /** @description Bad Request */
@@ -6167,7 +6167,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["CreateRequestBody"];
+                "application/json": components["schemas"]["CreateNotebookRequest"];
             };
         };
         responses: {
@@ -6398,7 +6398,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["KeptHome"];
+                    "application/json": components["schemas"]["DeleteNotebookResponse"];
                 };
             };
             /** @description No Content */
@@ -6512,7 +6512,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["Wish"];
+                "application/json": components["schemas"]["NotebookOptions"];
             };
         };
         responses: {
@@ -6840,7 +6840,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["QueuesBody"];
+                    "application/json": components["schemas"]["QueueList"];
                 };
             };
             /** @description Bad Request */
@@ -6935,7 +6935,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["SparkSessionsBody"];
+                    "application/json": components["schemas"]["SparkSessionList"];
                 };
             };
             /** @description Bad Request */
@@ -7024,7 +7024,7 @@ export interface operations {
         };
         requestBody: {
             content: {
-                "application/json": components["schemas"]["CreateRequestBody1"];
+                "application/json": components["schemas"]["CreateSparkSessionRequest"];
             };
         };
         responses: {
@@ -7341,7 +7341,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["TemplateListBody"];
+                    "application/json": components["schemas"]["JobTemplateList"];
                 };
             };
             /** @description Bad Request */
@@ -7442,7 +7442,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
-                    "application/json": components["schemas"]["Report"];
+                    "application/json": components["schemas"]["UsageReport"];
                     "text/csv": string;
                 };
             };
