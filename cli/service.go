@@ -5,21 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/servicespec"
+	"muster.sh/muster/internal/timespan"
+	"muster.sh/muster/internal/userfile"
 )
 
 func newService(c *caller) *cobra.Command {
@@ -34,12 +35,14 @@ address outside of it. It is a Microservice, which kubectl can change, too.`,
 
 // deployment is what "muster service deploy" is told.
 type deployment struct {
-	servicespec.Wish
-	files   []string
-	secrets []string
-	wait    bool
-	dryRun  bool
-	timeout time.Duration
+	servicespec.Options
+	envFiles []string
+	interval time.Duration
+	files    []string
+	secrets  []string
+	wait     bool
+	dryRun   bool
+	timeout  time.Duration
 }
 
 func newServiceDeploy(c *caller) *cobra.Command {
@@ -75,78 +78,95 @@ A change of its image, command, variables or files makes a new version.`,
 	fs.StringVar(&d.CPU, "cpu", "", "how many CPUs each pod requests, such as 2 or 500m")
 	fs.StringVar(&d.Memory, "memory", "", "how much memory each pod requests, and may use at most, such as 512Mi")
 	fs.StringArrayVar(&d.Env, "env", nil, "a variable, such as A=b; A- removes it; repeat for more")
+	fs.StringArrayVar(&d.envFiles, "env-file", nil, "a file of NAME=VALUE lines, which --env overrides; repeat for more")
 	fs.StringArrayVar(&d.EnvSecret, "env-secret", nil, "a variable from a Secret, such as PASSWORD=db/password; repeat for more")
 	fs.StringArrayVar(&d.secrets, "secret", nil, "a variable whose value nobody is to see, from one of your files, such as PASSWORD=password.txt; repeat for more")
 	fs.StringArrayVar(&d.files, "file", nil, "a file of its containers from one of yours, such as /etc/shop/settings.yaml=settings.yaml; repeat for more")
 	fs.StringArrayVar(&d.FileSecrets, "file-secret", nil, "a file from a Secret, such as /etc/tls/tls.key=shop-tls/tls.key; repeat for more")
 	fs.StringVar(&d.Probe, "probe", "", "a path that answers when a pod can have requests, such as /healthz")
 	fs.Int32SliceVar(&d.Steps, "steps", nil, "have new versions be tried with a part of the requests first, in percent, such as 5,25,100")
-	fs.DurationVar(&d.Interval, "interval", 0, "how long each step lasts (default 1m)")
+	fs.Var(timespan.NewFlag(&d.interval, 0), "interval", "how long each step lasts (default 1m)")
 	fs.StringVar(&d.Check, "check", "", "the query by which steps are judged, such as traefik or envoy")
 	fs.BoolVar(&d.wait, "wait", false, "wait until all pods have what was changed, and fail if that can't be")
-	fs.DurationVar(&d.timeout, "timeout", 10*time.Minute, "how long --wait waits, besides the time that steps take")
+	fs.Var(timespan.NewFlag(&d.timeout, 10*time.Minute), "timeout", "how long --wait waits, besides the time that steps take")
 	fs.BoolVar(&d.dryRun, "dry-run", false, "print the Microservice instead of storing it")
 	return cmd
 }
 
-// read reads the files that are named.
-func (d *deployment) read() error {
-	d.Files = map[string][]byte{}
+// complete fills the options from the flags that name files or need conversion.
+func (d *deployment) complete() error {
+	env, err := userfile.ReadEnv(d.envFiles...)
+	if err != nil {
+		return fmt.Errorf("--env-file: %w", err)
+	}
+	d.Env = append(env, d.Env...)
+	if d.interval > 0 {
+		d.Interval = timespan.Format(d.interval)
+	}
+	d.Files, d.Secrets = map[string]string{}, map[string]string{}
 	for _, text := range d.files {
-		path, own, _ := strings.Cut(text, "=")
-		if !strings.HasPrefix(path, "/") || own == "" {
+		path, file, _ := strings.Cut(text, "=")
+		if !strings.HasPrefix(path, "/") || file == "" {
 			return fmt.Errorf("file %.80q: write PATH=FILE, such as /etc/shop/settings.yaml=settings.yaml", text)
 		}
-		content, err := os.ReadFile(own)
-		if err != nil {
-			return err
+		if d.Files[path], err = readUTF8(file, "--file-secret"); err != nil {
+			return fmt.Errorf("--file: %w", err)
 		}
-		d.Files[path] = content
+	}
+	for _, text := range d.secrets {
+		name, file, _ := strings.Cut(text, "=")
+		if file == "" {
+			return fmt.Errorf("secret %.40q: write NAME=FILE, such as PASSWORD=password.txt", name)
+		}
+		value, err := readUTF8(file, "--env-secret")
+		if err != nil {
+			return fmt.Errorf("--secret: %w", err)
+		}
+		d.Secrets[name] = strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r") // Editors end a file with a newline.
 	}
 	return nil
 }
 
-func (c *caller) deploy(cmd *cobra.Command, name string, d *deployment) error {
-	if err := d.read(); err != nil {
-		return err
-	}
-	hidden, err := readSecrets(d.secrets)
+// readUTF8 reads a text file and keeps its line endings. The error for other data suggests the given flag.
+func readUTF8(file, alternative string) (string, error) {
+	content, err := userfile.ReadContent(file)
 	if err != nil {
+		return "", err
+	}
+	if !utf8.Valid(content) {
+		return "", fmt.Errorf("%s is not UTF-8 text: save it as UTF-8, or put it in a Secret and use %s", file, alternative)
+	}
+	return string(content), nil
+}
+
+func (c *caller) deploy(cmd *cobra.Command, name string, d *deployment) error {
+	if err := d.complete(); err != nil {
 		return err
 	}
-	on, err := c.connectToChange()
+	on, err := c.connect()
 	if err != nil {
 		return err
 	}
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	ms := &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: on.namespace, Name: name}}
+	done, store := "changed", on.services().Change
+	switch err := on.Get(ctx, client.ObjectKeyFromObject(ms), ms); {
+	case meta.IsNoMatchError(err):
+		return errNoServices
+	case apierrors.IsNotFound(err):
+		done, store = "created", on.services().Create
+	case err != nil:
+		return err
+	}
+	printWarnings(cmd, d.Warnings())
 	if d.dryRun {
-		ms, err := on.wished(ctx, name, &d.Wish)
-		if err == nil {
-			err = hidden.into(ctx, on, ms, false)
-		}
-		if err != nil {
+		ms.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("Microservice"))
+		if err := (servicespec.Client{Objects: on}).Preview(ctx, ms, &d.Options); err != nil {
 			return err
 		}
 		return printAll(out, []client.Object{ms})
 	}
-	done, ms := "changed", &v1alpha1.Microservice{}
-	err = retry.RetryOnConflict(retry.DefaultRetry, func() (err error) {
-		if ms, err = on.wished(ctx, name, &d.Wish); err == nil {
-			err = hidden.into(ctx, on, ms, true)
-		}
-		switch {
-		case err != nil:
-			return err
-		case ms.UID == "":
-			done = "created"
-			return on.Create(ctx, ms)
-		}
-		return on.Update(ctx, ms)
-	})
-	if meta.IsNoMatchError(err) {
-		err = errNoServices
-	}
-	if err := hidden.belong(ctx, on, ms, err); err != nil {
+	if err := store(ctx, ms, &d.Options); err != nil {
 		return err
 	}
 	fmt.Fprintf(out, "service %s %s\n", name, done)
@@ -156,29 +176,20 @@ func (c *caller) deploy(cmd *cobra.Command, name string, d *deployment) error {
 	return on.awaitService(ctx, out, name, d.timeout)
 }
 
-// connectToChange connects to a cluster whose services can be changed: Muster's server only shows them.
-func (c *caller) connectToChange() (*cluster, error) {
-	on, err := c.connect()
-	if err != nil {
-		return nil, err
+func printWarnings(cmd *cobra.Command, warnings []string) {
+	for _, warning := range warnings {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Warning:", warning)
 	}
-	if _, is := on.keeper.(*server); is {
-		return nil, errors.New(`services can't be changed by Muster's server yet; sign out by "muster logout", and use a kubeconfig`)
-	}
-	return on, nil
 }
 
-// wished is a service as it is to be.
-func (c *cluster) wished(ctx context.Context, name string, w *servicespec.Wish) (*v1alpha1.Microservice, error) {
-	ms := &v1alpha1.Microservice{}
-	if err := c.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: name}, ms); client.IgnoreNotFound(err) != nil {
-		return nil, err
+// openService connects and returns the service with a name.
+func (c *caller) openService(ctx context.Context, name string) (*cluster, *v1alpha1.Microservice, error) {
+	on, err := c.connect()
+	if err != nil {
+		return nil, nil, err
 	}
-	if ms.UID == "" {
-		ms = &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: name}}
-	}
-	ms.TypeMeta = metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Microservice"}
-	return ms, w.Set(&ms.Spec)
+	ms, err := on.service(ctx, name)
+	return on, ms, err
 }
 
 var errNoServices = errors.New("the cluster does not know Microservices; install Muster's chart, or apply charts/muster/crds")

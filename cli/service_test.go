@@ -1,14 +1,11 @@
 package cli
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/servicespec"
 )
 
 func TestServicesTellWhereTheyAreOrWhatIsTheMatter(t *testing.T) {
@@ -24,38 +21,5 @@ func TestServicesTellWhereTheyAreOrWhatIsTheMatter(t *testing.T) {
 		if got := tab.rows[i].cells[4]; got != want {
 			t.Errorf("%s: %s, want %s", tab.rows[i].cells[0], got, want)
 		}
-	}
-}
-
-// Who goes back to a version needs no steps, and has the next new one take them.
-func TestAnEarlierVersionNeedsNoSteps(t *testing.T) {
-	history := []servicespec.Version{{Number: 1}, {Number: 2}, {Number: 4}}
-	for name, tc := range map[string]struct {
-		to, promote int64
-		trial       *v1alpha1.MicroserviceTrial
-	}{
-		"to one that becomes a new one":     {1, 5, nil},
-		"to the one that serves":            {2, 0, nil},
-		"to the one before that is tried":   {1, 0, &v1alpha1.MicroserviceTrial{From: 1}},
-		"to the last, which was taken back": {4, 4, nil},
-	} {
-		ms := &v1alpha1.Microservice{Spec: v1alpha1.MicroserviceSpec{Rollout: &v1alpha1.MicroserviceRollout{}}, Status: v1alpha1.MicroserviceStatus{Version: 2, Rollout: tc.trial}}
-		if got := withoutSteps(ms, history, tc.to); got != tc.promote {
-			t.Errorf("%s: version %d is promoted, want %d", name, got, tc.promote)
-		}
-	}
-	for i := range history {
-		history[i].Spec.Image = fmt.Sprint(history[i].Number)
-	}
-	for image, want := range map[string]int64{"4": 2, "2": 1} { // Who has aborted version 4 is at 2.
-		if v, err := choose(history, &v1alpha1.MicroserviceVersion{Image: image}, 0); err != nil || v.Number != want {
-			t.Errorf("the one before %s is %v (%v)", image, v, err)
-		}
-	}
-	if _, err := choose(history, &history[0].Spec, 0); err == nil {
-		t.Error("there is one before the first")
-	}
-	if _, err := choose(history, &history[0].Spec, 3); err == nil || !strings.Contains(err.Error(), "there are 1, 2, 4") {
-		t.Errorf("one that isn't kept: %v", err)
 	}
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -65,26 +63,16 @@ func newServiceStatus(c *caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "status NAME", Short: "Show how a service is, and its versions", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			on, err := c.connect()
+			on, ms, err := c.openService(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			ms, err := on.service(cmd.Context(), args[0])
+			versions, err := on.services().Versions(cmd.Context(), ms)
 			if err != nil {
 				return err
 			}
-			lines := terminalOf(cmd.OutOrStdout()).lines(&factsOfService(ms).table)
-			if _, signedIn := on.keeper.(*server); !signedIn {
-				revisions, err := on.revisions(cmd.Context(), ms)
-				if err != nil {
-					return err
-				}
-				versions, err := versionTable(ms, revisions)
-				if err != nil {
-					return err
-				}
-				lines = append(append(lines, ""), terminalOf(cmd.OutOrStdout()).lines(versions)...)
-			}
+			terminal := terminalOf(cmd.OutOrStdout())
+			lines := slices.Concat(terminal.lines(&factsOfService(ms).table), []string{""}, terminal.lines(versionTable(versions)))
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 			return err
 		},
@@ -106,27 +94,14 @@ func factsOfService(ms *v1alpha1.Microservice) *facts {
 	return f
 }
 
-// revisions are the versions of a service that are kept.
-func (c *cluster) revisions(ctx context.Context, ms *v1alpha1.Microservice) ([]appsv1.ControllerRevision, error) {
-	list := &appsv1.ControllerRevisionList{}
-	err := c.List(ctx, list, client.InNamespace(ms.Namespace), client.MatchingLabels{v1alpha1.MicroserviceLabel: ms.Name})
-	return slices.DeleteFunc(list.Items, func(r appsv1.ControllerRevision) bool { return !metav1.IsControlledBy(&r, ms) }), err
-}
-
-// versionTable lists the versions of a service, the newest first.
-func versionTable(ms *v1alpha1.Microservice, revisions []appsv1.ControllerRevision) (*table, error) {
+// versionTable lists the versions of a service.
+func versionTable(versions []servicespec.VersionSummary) *table {
 	t := &table{headings: []string{"VERSION", ageHeading, "IMAGE"}}
-	slices.SortFunc(revisions, func(a, b appsv1.ControllerRevision) int { return cmp.Compare(b.Revision, a.Revision) })
-	for i := range revisions {
-		versions, err := servicespec.History(revisions[i : i+1])
-		if err != nil {
-			return nil, err
+	for _, v := range versions {
+		if v.Serving {
+			v.Image += " (serves)"
 		}
-		image := versions[0].Spec.Image
-		if revisions[i].Revision == ms.Status.Version {
-			image += " (serves)"
-		}
-		t.rows = append(t.rows, row{cells: []string{number(revisions[i].Revision), duration.HumanDuration(time.Since(revisions[i].CreationTimestamp.Time)), image}})
+		t.rows = append(t.rows, row{cells: []string{number(v.Number), duration.HumanDuration(time.Since(v.Created)), v.Image}})
 	}
-	return t, nil
+	return t
 }

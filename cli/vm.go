@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -11,11 +10,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/vmpod"
+	"muster.sh/muster/internal/vmspec"
+	"muster.sh/muster/internal/volumeusers"
 )
 
 func newVM(c *caller) *cobra.Command {
@@ -33,8 +33,8 @@ disk stays. It waits in a queue like any other work.`,
 func newVMStart(c *caller) *cobra.Command {
 	return c.vmCommand(&cobra.Command{Use: "start NAME...", Short: "Start light VMs that were stopped"}, vmVerb{
 		done: "starting", until: isUp, reached: "runs",
-		do: func(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error {
-			return on.patchVM(ctx, vm, map[string]any{"stopped": false})
+		do: func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error) {
+			return "", vms.SetStopped(ctx, vm, false)
 		},
 	})
 }
@@ -45,8 +45,8 @@ func newVMStop(c *caller) *cobra.Command {
 		Long: "Shuts light VMs down. Their disks stay.",
 	}, vmVerb{
 		done: "stopping", until: isDown, reached: "is stopped",
-		do: func(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error {
-			return on.patchVM(ctx, vm, map[string]any{"stopped": true})
+		do: func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error) {
+			return "", vms.SetStopped(ctx, vm, true)
 		},
 	})
 }
@@ -56,11 +56,8 @@ func newVMReboot(c *caller) *cobra.Command {
 		Use: "reboot NAME...", Short: "Have light VMs reboot, with the same address and disk",
 	}, vmVerb{
 		done: "rebooting", until: isUpSince, reached: "runs",
-		do: func(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error {
-			if vm.Status.Phase != v1alpha1.LightVMRunning {
-				return fmt.Errorf("light VM %s doesn't run: it is %s%s", vm.Name, vm.Status.Phase, said(vm))
-			}
-			return c.tellVM(ctx, on, vm, "reboot")
+		do: func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error) {
+			return "", vms.Reboot(ctx, vm)
 		},
 	})
 }
@@ -73,24 +70,34 @@ func newVMDelete(c *caller) *cobra.Command {
 	}
 	c.vmCommand(cmd, vmVerb{
 		done: "deleted", reached: "is gone",
-		do: func(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error {
-			if !disk {
-				return on.Delete(ctx, vm, client.Preconditions{UID: &vm.UID})
-			}
-			kept, err := on.deleteWithVolume(ctx, vm, v1alpha1.LightVMLabel, vm.Status.ClaimName)
-			if kept {
-				fmt.Fprintln(cmd.OutOrStdout(), keptVolume(vm.Namespace, vm.Status.ClaimName))
-			}
-			return err
+		do: func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error) {
+			result, err := vms.Delete(ctx, vm, disk)
+			return describeDisk(vm.Namespace, result, disk), err
 		},
 	})
 	cmd.Flags().BoolVar(&disk, "disk", false, "also delete the disks that Muster created for them, with all files")
 	return cmd
 }
 
+// describeDisk reports whether the disk of a deleted VM was deleted or kept. asked is the value of --disk.
+func describeDisk(namespace string, result vmspec.Deletion, asked bool) string {
+	switch {
+	case result.Disk == volumeusers.Deleted:
+		return fmt.Sprintf("its disk, PersistentVolumeClaim %s, was deleted", result.ClaimName)
+	case result.Disk == volumeusers.Kept && asked:
+		return keptVolume(namespace, result.ClaimName)
+	case result.Disk == volumeusers.Kept:
+		return fmt.Sprintf("its disk, PersistentVolumeClaim %s, was kept", result.ClaimName)
+	case asked:
+		return "it had no disk to delete"
+	}
+	return ""
+}
+
 // vmVerb is what a command does with each light VM that is named.
 type vmVerb struct {
-	do func(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error
+	// do can return a line to print after the line for done.
+	do func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error)
 	// done says what was begun, and reached what --wait waits for: until says so of a light VM as it is and as it
 	// was before. Nil waits until it is gone.
 	done, reached string
@@ -102,7 +109,7 @@ func (c *caller) vmCommand(cmd *cobra.Command, verb vmVerb) *cobra.Command {
 	wait := false
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
-		on, err := c.vms()
+		on, vms, err := c.vms()
 		if err != nil {
 			return err
 		}
@@ -112,11 +119,22 @@ func (c *caller) vmCommand(cmd *cobra.Command, verb vmVerb) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := verb.do(ctx, on, vm); err != nil {
+			detail, err := verb.do(ctx, vms, vm)
+			if err != nil {
 				return err
 			}
-			if fmt.Fprintf(out, "light VM %s %s\n", name, verb.done); !wait {
+			if fmt.Fprintf(out, "light VM %s %s\n", name, verb.done); detail != "" {
+				fmt.Fprintln(out, detail)
+			}
+			if !wait {
 				continue
+			}
+			if verb.until != nil { // Muster's server does not return the new generation.
+				changed, err := on.vm(ctx, name)
+				if err != nil {
+					return err
+				}
+				vm.Generation = changed.Generation
 			}
 			if err := on.awaitVM(ctx, vm, verb.until, func(why string) { fmt.Fprintln(out, why) }); err != nil {
 				return err
@@ -129,16 +147,12 @@ func (c *caller) vmCommand(cmd *cobra.Command, verb vmVerb) *cobra.Command {
 	return cmd
 }
 
-// vms connects to the cluster itself, which alone knows light VMs.
-func (c *caller) vms() (*cluster, error) {
-	on, err := c.connect()
-	if err != nil {
-		return nil, err
+// connectDirectly connects to the cluster for a command that Muster's server cannot serve.
+func (c *caller) connectDirectly(cmd *cobra.Command) (*cluster, error) {
+	if s, _ := c.server(); s != nil { // connect reports the error.
+		return nil, fmt.Errorf(`"muster vm %s" needs a kubeconfig and does not work through "muster login": add --kubeconfig or --context`, cmd.Name())
 	}
-	if _, is := on.keeper.(*server); is {
-		return nil, errors.New("light VMs need the cluster itself, not Muster's server; name one with --context or --kubeconfig")
-	}
-	return on, nil
+	return c.connect()
 }
 
 var errNoVMs = errors.New("the cluster does not know light VMs; install Muster's chart, or apply charts/muster/crds")
@@ -154,15 +168,6 @@ func (c *cluster) vm(ctx context.Context, name string) (*v1alpha1.LightVM, error
 		return nil, fmt.Errorf(`there is no light VM %s in namespace %s; "muster vm list -A" lists all that there are`, name, c.namespace)
 	}
 	return vm, err
-}
-
-// patchVM sets fields of its spec, and has vm be what is stored then.
-func (c *cluster) patchVM(ctx context.Context, vm *v1alpha1.LightVM, spec map[string]any) error {
-	patch, err := json.Marshal(map[string]any{"spec": spec})
-	if err != nil {
-		return err
-	}
-	return c.Patch(ctx, vm, client.RawPatch(types.MergePatchType, patch))
 }
 
 func isUp(is, _ *v1alpha1.LightVM) bool { return is.Status.Phase == v1alpha1.LightVMRunning }

@@ -1,14 +1,10 @@
 package cli
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -32,43 +28,6 @@ func TestVMsTellWhereTheyAreAndWhyTheyWait(t *testing.T) {
 	}
 }
 
-func TestKeysAreReadAsPeopleSaveThem(t *testing.T) {
-	for name, tc := range map[string]struct{ text, keys, err string }{
-		"by another system": {"\uFEFFssh-ed25519 AAAAC3 ann\r\n", "ssh-ed25519 AAAAC3 ann\n", ""},
-		"with a comment":    {"# ann\n\nssh-ed25519 AAAAC3\n", "# ann\n\nssh-ed25519 AAAAC3\n", ""},
-		"the private one":   {"-----BEGIN OPENSSH PRIVATE KEY-----\n", "", "name the public one"},
-		"something else":    {"hello\n", "", `"hello" is no public key`},
-	} {
-		t.Run(name, func(t *testing.T) {
-			file := filepath.Join(t.TempDir(), "id")
-			if err := os.WriteFile(file, []byte(tc.text), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			vm, keys, err := (&vmWish{cpu: "2", memory: "2Gi", keys: []string{file}}).objects("team", "t1")
-			if tc.err != "" {
-				if err == nil || !strings.Contains(err.Error(), tc.err) {
-					t.Errorf("error %v, want %s", err, tc.err)
-				}
-				return
-			}
-			if err != nil || vm.Spec.SSHKeys != "t1-ssh-keys" || keys.StringData["key-1"] != tc.keys {
-				t.Errorf("it has %+v of %s, error %v", keys, vm.Spec.SSHKeys, err)
-			}
-		})
-	}
-}
-
-func TestAmountsThatAreNoneAreRefused(t *testing.T) {
-	for flag, w := range map[string]*vmWish{
-		"use 512Mi": {cpu: "500m", memory: "512m"}, "use 900Mi": {disk: "900m"},
-		"--cpu": {cpu: "two"}, "--memory": {memory: "2 GB"}, "--disk": {disk: "-1Gi"}, "--pool": {address: "10.20.0.7"},
-	} {
-		if _, _, err := w.objects("team", "t1"); err == nil || !strings.Contains(err.Error(), flag) {
-			t.Errorf("%s: error %v", flag, err)
-		}
-	}
-}
-
 // Whoever has powered a machine off from within finds that said of it, and can resize it.
 func TestAMachineThatDoesntRunHasItsSize(t *testing.T) {
 	vm := &v1alpha1.LightVM{Status: v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMRunning, Message: "its size is being changed"}}
@@ -80,18 +39,6 @@ func TestAMachineThatDoesntRunHasItsSize(t *testing.T) {
 		if !isResized(vm, nil) || !isDown(vm, nil) {
 			t.Errorf("one that is %s is waited for", phase)
 		}
-	}
-	vm.Spec.Disk.ClaimName = "mine"
-	if err := checkOwnDisk(vm); err == nil || !strings.Contains(err.Error(), "pvc mine") {
-		t.Errorf("a disk that somebody has made: %v", err)
-	}
-}
-
-func TestKeysOfOthersStay(t *testing.T) {
-	mine := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-ssh-keys"}, StringData: map[string]string{"ann": "ssh-ed25519 AAAA"}}
-	c := &cluster{WithWatch: fake.NewClientBuilder().WithObjects(mine.DeepCopy()).Build()}
-	if err := c.storeKeys(t.Context(), mine.DeepCopy()); err == nil || !strings.Contains(err.Error(), "--ssh-keys-secret") {
-		t.Errorf("they are overwritten: %v", err)
 	}
 }
 

@@ -1,22 +1,17 @@
 package cli
 
 import (
-	"bytes"
 	"context"
-	"fmt"
-	"net/http"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/kubectl/pkg/util/term"
-	"k8s.io/streaming/pkg/httpstream"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/podexec"
 	"muster.sh/muster/internal/vmpod"
 )
 
@@ -26,7 +21,7 @@ func newVMConsole(c *caller) *cobra.Command {
 		Long: `Starts a shell of root, as "kubectl exec" does: it needs neither keys nor the machine's network. What the
 machine has said while it started is in its log: kubectl logs NAME-vm.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			on, err := c.vms()
+			on, err := c.connectDirectly(cmd)
 			if err != nil {
 				return err
 			}
@@ -34,16 +29,16 @@ machine has said while it started is in its log: kubectl logs NAME-vm.`,
 			if err != nil {
 				return err
 			}
-			return c.openConsole(cmd.Context(), on, vm)
+			return c.openConsole(cmd.Context(), vm)
 		},
 	}
 }
 
 // openConsole connects this terminal to a shell in the machine.
-func (c *caller) openConsole(ctx context.Context, on *cluster, vm *v1alpha1.LightVM) error {
+func (c *caller) openConsole(ctx context.Context, vm *v1alpha1.LightVM) error {
 	tty := term.TTY{In: os.Stdin, Out: os.Stdout}
 	tty.Raw = tty.IsTerminalIn()
-	run, err := c.vmExecutor(on, vm, corev1.PodExecOptions{
+	run, err := c.vmExecutor(vm, corev1.PodExecOptions{
 		Command: []string{vmpod.Inside + "/" + vmpod.Program, "console"}, Stdin: true, Stdout: true, Stderr: !tty.Raw, TTY: tty.Raw,
 	})
 	if err != nil {
@@ -70,43 +65,17 @@ func (s sizes) Next() *remotecommand.TerminalSize {
 	return &remotecommand.TerminalSize{Width: next.Width, Height: next.Height}
 }
 
-// tellVM has Muster's program in a machine do something.
-func (c *caller) tellVM(ctx context.Context, on *cluster, vm *v1alpha1.LightVM, verb string) error {
-	run, err := c.vmExecutor(on, vm, corev1.PodExecOptions{Command: []string{vmpod.Inside + "/" + vmpod.Program, verb}, Stdout: true, Stderr: true})
-	if err != nil {
-		return err
-	}
-	var said bytes.Buffer
-	if err := run.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &said, Stderr: &said}); err != nil {
-		return fmt.Errorf("%s light VM %s: %w %s", verb, vm.Name, err, strings.TrimSpace(said.String()))
-	}
-	return nil
-}
-
 // vmExecutor starts a program in a machine.
-func (c *caller) vmExecutor(on *cluster, vm *v1alpha1.LightVM, what corev1.PodExecOptions) (remotecommand.Executor, error) {
+func (c *caller) vmExecutor(vm *v1alpha1.LightVM, what corev1.PodExecOptions) (remotecommand.Executor, error) {
 	what.Container = vmpod.Container
-	return c.podExecutor(on, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: vm.Namespace, Name: vmpod.Name(vm.Name)}}, what)
+	return c.podExecutor(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: vm.Namespace, Name: vmpod.Name(vm.Name)}}, what)
 }
 
-// podExecutor starts a program in a pod by a WebSocket, as kubectl does, or else by SPDY, which proxies between may know
-// alone.
-func (c *caller) podExecutor(on *cluster, pod *corev1.Pod, what corev1.PodExecOptions) (remotecommand.Executor, error) {
+// podExecutor prepares a command in a pod.
+func (c *caller) podExecutor(pod *corev1.Pod, what corev1.PodExecOptions) (remotecommand.Executor, error) {
 	_, config, err := c.names()
 	if err != nil {
 		return nil, err
 	}
-	at := on.pods.CoreV1().RESTClient().Post().Resource("pods").Namespace(pod.Namespace).Name(pod.Name).SubResource("exec").
-		VersionedParams(&what, scheme.ParameterCodec).URL()
-	socket, err := remotecommand.NewWebSocketExecutor(config, http.MethodGet, at.String())
-	if err != nil {
-		return nil, err
-	}
-	older, err := remotecommand.NewSPDYExecutor(config, http.MethodPost, at)
-	if err != nil {
-		return nil, err
-	}
-	return remotecommand.NewFallbackExecutor(socket, older, func(err error) bool {
-		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
-	})
+	return podexec.New(config, pod.Namespace, pod.Name, what)
 }

@@ -15,7 +15,7 @@ import (
 func newVMList(c *caller) *cobra.Command {
 	l := ownList{
 		short:   "List light VMs, with their addresses, or what they wait for",
-		connect: c.vms, unknown: errNoVMs,
+		connect: c.connect, unknown: errNoVMs,
 		objects: func() client.ObjectList { return &v1alpha1.LightVMList{} },
 		table: func(l client.ObjectList, namespace string) *table {
 			return vmTable(l.(*v1alpha1.LightVMList).Items, namespace) //nolint:forcetypeassert // it is what objects returned

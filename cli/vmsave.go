@@ -47,7 +47,7 @@ whom "docker login" has logged in there. Machines with that image start with the
 ssh host keys of their own.`,
 		Example: "  muster vm stop t1 --wait\n  muster vm save t1 registry.example.com/games/server:2",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			on, err := c.vms()
+			on, err := c.connectDirectly(cmd)
 			if err != nil {
 				return err
 			}
@@ -105,7 +105,7 @@ func (c *caller) saveVM(ctx context.Context, on *cluster, s savedVM, to string) 
 	}
 	// What is wrong with registries is to be known before a disk is read, which takes long.
 	by := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithUserAgent("muster")}
-	platform, err := c.platformOf(ctx, on, pod)
+	platform, err := c.platformOf(ctx, pod)
 	if err != nil {
 		return v1.Hash{}, err
 	}
@@ -118,7 +118,7 @@ func (c *caller) saveVM(ctx context.Context, on *cluster, s savedVM, to string) 
 		return v1.Hash{}, err
 	}
 	defer func() { _ = os.Remove(layer.Name()) }()
-	if err := errors.Join(c.readDisk(ctx, on, pod, layer), layer.Close()); err != nil {
+	if err := errors.Join(c.readDisk(ctx, pod, layer), layer.Close()); err != nil {
 		return v1.Hash{}, fmt.Errorf("read its disk: %w", err)
 	}
 	return s.push(base, layer.Name(), tag, by)
@@ -176,8 +176,8 @@ func (c *cluster) awaitRunning(ctx context.Context, pod *corev1.Pod, say func(st
 }
 
 // readDisk writes what is on the disk as a layer, packed.
-func (c *caller) readDisk(ctx context.Context, on *cluster, pod *corev1.Pod, to io.Writer) error {
-	run, err := c.podExecutor(on, pod, corev1.PodExecOptions{
+func (c *caller) readDisk(ctx context.Context, pod *corev1.Pod, to io.Writer) error {
+	run, err := c.podExecutor(pod, corev1.PodExecOptions{
 		Container: pod.Spec.Containers[0].Name, Stdout: true, Stderr: true,
 		Command: []string{"tar", "--create", "--directory=" + savedDisk + "/" + vmpod.Files, "--format=pax", "--xattrs", "--xattrs-include=*", "--file=-", "."},
 	})
@@ -217,8 +217,8 @@ func (s *savedVM) names(to string) (from name.Reference, tag name.Tag, err error
 }
 
 // platformOf is that of the node of a pod: an image may be there for several.
-func (c *caller) platformOf(ctx context.Context, on *cluster, pod *corev1.Pod) (v1.Platform, error) {
-	run, err := c.podExecutor(on, pod, corev1.PodExecOptions{Container: pod.Spec.Containers[0].Name, Stdout: true, Stderr: true, Command: []string{"uname", "-m"}})
+func (c *caller) platformOf(ctx context.Context, pod *corev1.Pod) (v1.Platform, error) {
+	run, err := c.podExecutor(pod, corev1.PodExecOptions{Container: pod.Spec.Containers[0].Name, Stdout: true, Stderr: true, Command: []string{"uname", "-m"}})
 	if err != nil {
 		return v1.Platform{}, err
 	}

@@ -27,7 +27,7 @@ func newVMSSH(c *caller) *cobra.Command {
 port-forward" does, so that it needs no way into the cluster's network.`,
 		Example: "  muster vm ssh t1\n  muster vm ssh t1 -- tail -f /var/log/syslog",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			on, err := c.vms()
+			on, err := c.connectDirectly(cmd)
 			if err != nil {
 				return err
 			}
@@ -94,7 +94,7 @@ func newVMProxy(c *caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "proxy NAME", Short: "Connect ssh to a light VM, as its ProxyCommand", Args: cobra.ExactArgs(1), Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			on, err := c.vms()
+			on, err := c.connectDirectly(cmd)
 			if err != nil {
 				return err
 			}

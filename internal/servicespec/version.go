@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -16,6 +17,8 @@ import (
 type Version struct {
 	Number int64
 	Spec   v1alpha1.MicroserviceVersion
+	// Created is when the version was stored.
+	Created time.Time
 }
 
 // stored is what a ControllerRevision has of a version: a part of the Microservice as it was.
@@ -37,7 +40,7 @@ func History(revisions []appsv1.ControllerRevision) ([]Version, error) {
 		if err := json.Unmarshal(revisions[i].Data.Raw, &its); err != nil {
 			return nil, fmt.Errorf("read ControllerRevision %s: %w", revisions[i].Name, err)
 		}
-		all = append(all, Version{Number: revisions[i].Revision, Spec: its.Spec})
+		all = append(all, Version{Number: revisions[i].Revision, Spec: its.Spec, Created: revisions[i].CreationTimestamp.Time})
 	}
 	slices.SortFunc(all, func(a, b Version) int { return cmp.Compare(a.Number, b.Number) })
 	return all, nil

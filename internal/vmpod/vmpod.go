@@ -61,3 +61,6 @@ const (
 // Name is that of the pod of a LightVM. It is the same each time, so that there are never two, which would
 // write to one disk.
 func Name(vm string) string { return vm + "-vm" }
+
+// DefaultClaim returns the name of the PersistentVolumeClaim of a LightVM that names none.
+func DefaultClaim(vm string) string { return vm + "-disk" }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/vmpod"
 )
 
 const diskSize = "10Gi"
@@ -18,7 +19,7 @@ func ClaimName(vm *v1alpha1.LightVM) string {
 	if vm.Spec.Disk.Ephemeral {
 		return ""
 	}
-	return cmp.Or(vm.Spec.Disk.ClaimName, vm.Name+"-disk")
+	return cmp.Or(vm.Spec.Disk.ClaimName, vmpod.DefaultClaim(vm.Name))
 }
 
 // Disk is the claim to create for a machine, if there is none; nil if it is not for Muster to create one. It has no

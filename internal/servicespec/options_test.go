@@ -10,13 +10,13 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-func TestAWishChangesWhatItSaysAndNothingElse(t *testing.T) {
+func TestOptionsChangeOnlyTheFieldsThatTheySet(t *testing.T) {
 	spec := v1alpha1.MicroserviceSpec{Replicas: ptr.To[int32](3)}
 	spec.Image, spec.Ports = "shop:1", []v1alpha1.MicroservicePort{{Name: "web", Port: 8080}}
 	spec.Env = []corev1.EnvVar{{Name: "A", Value: "1"}, {Name: "B", Value: "1"}}
-	w := Wish{
+	w := Options{
 		Ports: []string{"8080", " 7000/udp"}, Hosts: []string{" Shop.Example "}, Env: []string{"A=$(B)=$$2", "B-"}, EnvSecret: []string{"PASSWORD=db/password"},
-		Files: map[string][]byte{"/etc/a": []byte("a")}, FileSecrets: []string{"/etc/key=tls/tls.key"}, Probe: "/healthz", CPU: "500m", Memory: " 1Gi",
+		Files: map[string]string{"/etc/a": "a"}, FileSecrets: []string{"/etc/key=tls/tls.key"}, Probe: "/healthz", CPU: "500m", Memory: " 1Gi",
 	}
 	if err := w.Set(&spec); err != nil {
 		t.Fatal(err)
@@ -35,8 +35,8 @@ func TestAWishChangesWhatItSaysAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAWrongWishSaysHowToWriteIt(t *testing.T) {
-	for says, w := range map[string]Wish{
+func TestInvalidOptionsNameTheFix(t *testing.T) {
+	for says, w := range map[string]Options{
 		"--image":                   {},
 		"such as 8080":              {Image: "a", Ports: []string{"http"}},
 		"such as 8080, for other":   {Image: "a", Ports: []string{"65536"}},
@@ -44,8 +44,12 @@ func TestAWrongWishSaysHowToWriteIt(t *testing.T) {
 		"NAME=VALUE":                {Image: "a", Env: []string{"A"}},
 		"PASSWORD=db/password":      {Image: "a", EnvSecret: []string{"A=b"}},
 		"PATH=SECRET/KEY":           {Image: "a", FileSecrets: []string{"key=tls/key"}},
-		"isn't text":                {Image: "a", Files: map[string][]byte{"/a": {0xff}}},
-		"no amount":                 {Image: "a", Memory: "1GB!"},
+		"only 4 bytes":              {Image: "a", Memory: "4"},
+		"cpu: invalid":              {Image: "a", CPU: "1e999999999"},
+		"interval: ":                {Image: "a", Interval: "soon"},
+		"NUL byte":                  {Image: "a", Secrets: map[string]string{"A": "a\x00"}},
+		"name of a variable":        {Image: "a", Secrets: map[string]string{"a=b": ""}},
+		"memory: invalid size":      {Image: "a", Memory: "1GB!"},
 		"name an HTTP port":         {Image: "a", Probe: "/healthz"},
 		"write a path such as /hea": {Image: "a", Ports: []string{"80"}, Probe: "healthz"},
 	} {

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"strconv"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/vmspec"
+)
+
+// vmOperations are the methods of [vmspec.Client]. With a kubeconfig the CLI runs them itself. After "muster login",
+// Muster's server runs them, and the LightVM in the argument is not updated.
+type vmOperations interface {
+	Create(ctx context.Context, vm *v1alpha1.LightVM, o *vmspec.Options) error
+	SetStopped(ctx context.Context, vm *v1alpha1.LightVM, stopped bool) error
+	Reboot(ctx context.Context, vm *v1alpha1.LightVM) error
+	Resize(ctx context.Context, vm *v1alpha1.LightVM, size vmspec.Size) error
+	Delete(ctx context.Context, vm *v1alpha1.LightVM, withDisk bool) (vmspec.Deletion, error)
+}
+
+// vms returns a connection for reading VMs, and the operations for changing them.
+func (c *caller) vms() (*cluster, vmOperations, error) {
+	on, err := c.connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	if s, signedIn := on.keeper.(*server); signedIn {
+		return on, remoteVMs{s}, nil
+	}
+	_, config, err := c.names()
+	return on, vmspec.Client{Objects: on, Config: config}, err
+}
+
+const vmsPath = "/v1/vms"
+
+// remoteVMs calls /v1/vms.
+type remoteVMs struct{ *server }
+
+func (s remoteVMs) Create(ctx context.Context, vm *v1alpha1.LightVM, o *vmspec.Options) error {
+	return s.ask(ctx, question{method: http.MethodPost, path: vmsPath, body: struct {
+		Namespace string `json:"namespace"`
+		Name      string `json:"name"`
+		*vmspec.Options
+	}{vm.Namespace, vm.Name, o}}, nil)
+}
+
+func (s remoteVMs) SetStopped(ctx context.Context, vm *v1alpha1.LightVM, stopped bool) error {
+	verb := ":start"
+	if stopped {
+		verb = ":stop"
+	}
+	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + verb}, nil)
+}
+
+func (s remoteVMs) Reboot(ctx context.Context, vm *v1alpha1.LightVM) error {
+	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + ":reboot"}, nil)
+}
+
+func (s remoteVMs) Resize(ctx context.Context, vm *v1alpha1.LightVM, size vmspec.Size) error {
+	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + ":resize", body: size}, nil)
+}
+
+func (s remoteVMs) Delete(ctx context.Context, vm *v1alpha1.LightVM, withDisk bool) (result vmspec.Deletion, err error) {
+	query := url.Values{"disk": {strconv.FormatBool(withDisk)}}
+	err = s.ask(ctx, question{method: http.MethodDelete, path: objectPath(vmsPath, vm), query: query}, &result)
+	return result, err
+}

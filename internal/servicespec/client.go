@@ -1,0 +1,97 @@
+package servicespec
+
+import (
+	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/apistatus"
+	"muster.sh/muster/internal/loose"
+)
+
+// Client performs the operations on Microservices that the CLI and the HTTP API offer. A method that changes a
+// Microservice writes the stored result to its argument.
+type Client struct{ Objects client.Client }
+
+// Preview applies options to a Microservice without storing anything.
+func (c Client) Preview(ctx context.Context, ms *v1alpha1.Microservice, o *Options) error {
+	if err := o.Set(&ms.Spec); err != nil {
+		return err
+	}
+	return newSecrets(c.Objects, o.Secrets).set(ctx, ms, false)
+}
+
+// Create creates a Microservice, of which the caller sets only the metadata.
+func (c Client) Create(ctx context.Context, ms *v1alpha1.Microservice, o *Options) error {
+	if err := o.Set(&ms.Spec); err != nil {
+		return apistatus.Invalid(err)
+	}
+	secrets := newSecrets(c.Objects, o.Secrets)
+	err := secrets.set(ctx, ms, true)
+	if err == nil {
+		err = c.Objects.Create(ctx, ms)
+	}
+	return secrets.finish(ctx, ms, err)
+}
+
+// Change applies options to an existing Microservice.
+func (c Client) Change(ctx context.Context, ms *v1alpha1.Microservice, o *Options) error {
+	secrets := newSecrets(c.Objects, o.Secrets)
+	return secrets.finish(ctx, ms, c.update(ctx, ms, func() error {
+		if err := o.Set(&ms.Spec); err != nil {
+			return apistatus.Invalid(err)
+		}
+		return secrets.set(ctx, ms, true)
+	}))
+}
+
+// update calls change and stores the result. After a conflict, it reads the Microservice again and starts over.
+func (c Client) update(ctx context.Context, ms *v1alpha1.Microservice, change func() error) error {
+	stale := false
+	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		if stale {
+			if err := c.Objects.Get(ctx, client.ObjectKeyFromObject(ms), ms); err != nil {
+				return err
+			}
+		}
+		stale = true
+		if invalid := loose.Problem(ms); invalid != "" { // An update would drop the invalid fields.
+			return apistatus.Conflict("%s; fix it first: kubectl -n %s edit microservice.muster.sh %s", invalid, ms.Namespace, ms.Name)
+		}
+		if err := change(); err != nil {
+			return err
+		}
+		return c.Objects.Update(ctx, ms)
+	})
+}
+
+// Promote replaces the old version with the canary, and skips the remaining steps.
+func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
+	if ms.Status.Rollout == nil {
+		return errNoCanary(ms)
+	}
+	patch := fmt.Appendf(nil, `{"spec":{"rollout":{"promote":%d}}}`, ms.Status.Rollout.Version)
+	return c.Objects.Patch(ctx, ms, client.RawPatch(types.MergePatchType, patch))
+}
+
+// Abort rolls back to the version that served before the canary, and returns that version.
+func (c Client) Abort(ctx context.Context, ms *v1alpha1.Microservice) (VersionSummary, error) {
+	if ms.Status.Rollout == nil {
+		return VersionSummary{}, errNoCanary(ms)
+	}
+	return c.Rollback(ctx, ms, ms.Status.Rollout.From)
+}
+
+func errNoCanary(ms *v1alpha1.Microservice) error {
+	return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
+}
+
+// Delete deletes a Microservice. The garbage collector then deletes the objects that it owns.
+func (c Client) Delete(ctx context.Context, ms *v1alpha1.Microservice) error {
+	return c.Objects.Delete(ctx, ms, client.Preconditions{UID: &ms.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))
+}
