@@ -27,7 +27,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 	"gocloud.dev/blob/memblob"
-	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/internal/postgrestest"
 	"muster.sh/muster/notebooks-api/history"
@@ -339,6 +338,18 @@ func TestTheTimeBetweenBackupAndRestoreIsNotBilled(t *testing.T) {
 			t.Parallel()
 			target := newSite(t, database)
 			check(t, target.restore(archive, RestoreOptions{}))
+			billed := func() map[string]float64 {
+				used, err := target.History.Usage(t.Context(), &history.UsageQuery{By: history.ByNamespace, Periods: []history.Period{{Since: start, Until: start.Add(10 * time.Hour)}}})
+				check(t, err)
+				hours := map[string]float64{}
+				for _, u := range used {
+					hours[u.Name] = u.CPU
+				}
+				return hours
+			}
+			if hours := billed(); hours[lost] != 2 {
+				t.Errorf("before a recorder runs, the lost pod is billed for %v hours, want 2", hours[lost])
+			}
 			recorder := history.NewRecorder(target.History, 0, slog.New(slog.NewTextHandler(t.Output(), nil)))
 			recorder.Follow(func() []history.Thing { return nil }, func() []history.Thing { return []history.Thing{{ID: running}} })
 			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
@@ -346,16 +357,8 @@ func TestTheTimeBetweenBackupAndRestoreIsNotBilled(t *testing.T) {
 			server.Go(func() { recorder.Run(ctx, func() bool { return true }) })
 			defer server.Wait()
 			defer stop()
-			hours := map[string]float64{}
-			check(t, wait.PollUntilContextCancel(ctx, 20*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-				used, err := target.History.Usage(ctx, &history.UsageQuery{By: history.ByNamespace, Periods: []history.Period{{Since: start, Until: start.Add(10 * time.Hour)}}})
-				clear(hours)
-				for _, u := range used {
-					hours[u.Name] = u.CPU
-				}
-				return hours[lost] != 10, err
-			}))
-			if hours[lost] != 2 || hours[running] != 10 {
+			recorder.Flush(ctx, time.Minute)
+			if hours := billed(); hours[lost] != 2 || hours[running] != 10 {
 				t.Errorf("the lost pod is billed for %v hours and the running pod for %v, want 2 and 10", hours[lost], hours[running])
 			}
 		})

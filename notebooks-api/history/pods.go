@@ -5,6 +5,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"slices"
 	"sort"
 	"strconv"
@@ -82,6 +83,11 @@ type Usage struct {
 // day is that of UTC, in the unit of the database.
 const day = int64(24 * time.Hour / time.Millisecond)
 
+// billedEnd is the SQL expression for the end of a pod. An open row of a restored backup ends at the time of the backup,
+// until a recorder has checked whether the pod still runs.
+var billedEnd = fmt.Sprintf(`COALESCE(CASE WHEN ended = %d THEN (SELECT at FROM watched WHERE watched.id = %d AND pods.started < at + %d) END, ended)`,
+	int64(never), restoredRow, arrival.Milliseconds())
+
 // Usage adds up what pods have used, by period and name.
 //
 // The database looks at each pod once, however many periods there are: it adds up those that came on one
@@ -98,7 +104,7 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 	midnight := since - (since%day+day)%day // also before 1970
 	w := &where{}
 	from, to, base := w.arg(since), w.arg(until), w.arg(midnight)
-	w.all = []string{"ended > " + from, "started < " + to, "ended > started"}
+	w.all = []string{"ended > " + from, "started < " + to, billedEnd + " > " + from, billedEnd + " > started"}
 	w.is("namespace", q.Namespace)
 	w.is("queue", q.Queue)
 	w.is("submitter", q.Submitter)
@@ -114,7 +120,7 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, COUNT(*), ` + strings.Join(sums, ", ") + ` FROM (
   SELECT ` + string(q.By) + ` AS name, cpu, memory, gpu,
     CASE WHEN started < ` + from + ` THEN ` + from + ` ELSE started END - ` + base + ` AS came,
-    CASE WHEN ended > ` + to + ` THEN ` + to + ` ELSE ended END - ` + base + ` AS went
+    CASE WHEN ` + billedEnd + ` > ` + to + ` THEN ` + to + ` ELSE ` + billedEnd + ` END - ` + base + ` AS went
   FROM pods` + w.String() + `
 ) AS held GROUP BY name, first_day, last_day`
 	found, err := rows(ctx, s, query, w.args, func(row *sql.Rows, g *group) error {

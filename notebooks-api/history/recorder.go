@@ -167,12 +167,24 @@ func (r *Recorder) Run(ctx context.Context, ready func() bool) {
 			r.tell(err)
 			return
 		case written := <-r.flushes:
-			r.tell(r.drain(ctx))
+			r.tell(r.flush(ctx, ready()))
 			close(written)
 		case now := <-beat.C:
 			r.tell(r.tick(ctx, now, ready()))
 		}
 	}
+}
+
+// flush writes the waiting entries and checks a backup that was just restored, so that the next query is exact.
+func (r *Recorder) flush(ctx context.Context, complete bool) error {
+	if err := r.drain(ctx); err != nil {
+		return err
+	}
+	restored, err := r.store.watchedUntil(ctx, restoredRow)
+	if err != nil || restored.IsZero() {
+		return err
+	}
+	return r.upkeep(ctx, time.Now(), complete)
 }
 
 // tick writes the waiting entries and runs the periodic tasks. If the volume is full, it frees space for the next tick.
