@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -40,21 +41,31 @@ func (c *cluster) deleteWithVolume(ctx context.Context, owner client.Object, lab
 	return kept, nil
 }
 
-// checkUnshared returns an error if another object of the owner's kind uses a claim.
+// checkUnshared returns an error if another Notebook or LightVM uses a claim.
 func (c *cluster) checkUnshared(ctx context.Context, owner client.Object, claim string) error {
-	kind, err := c.GroupVersionKindFor(owner)
-	if err != nil {
-		return err
+	other, err := volumeusers.Find(func(kind schema.GroupVersionKind, _ schema.GroupVersionResource) (*unstructured.UnstructuredList, error) {
+		all := &unstructured.UnstructuredList{}
+		all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		return all, c.List(ctx, all, client.InNamespace(owner.GetNamespace()))
+	}, owner, claim)
+	if other != "" {
+		return fmt.Errorf("%s also uses PersistentVolumeClaim %s; delete %[1]s first, or keep the volume", other, claim)
 	}
-	all := &unstructured.UnstructuredList{}
-	all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-	if err := c.List(ctx, all, client.InNamespace(owner.GetNamespace())); err != nil {
-		return fmt.Errorf("cannot check whether PersistentVolumeClaim %s is shared: %w", claim, err)
+	return err
+}
+
+// volumeOutcome describes what happened to the volume of a deleted Notebook or LightVM. requested reports whether the user
+// asked to delete the volume, and kept is the result of deleteWithVolume.
+func volumeOutcome(namespace, claim string, requested, kept bool) string {
+	switch {
+	case claim == "":
+		return "no volume was deleted, because none was in use"
+	case !requested:
+		return fmt.Sprintf("PersistentVolumeClaim %s was kept", claim)
+	case kept:
+		return keptVolume(namespace, claim)
 	}
-	if other := volumeusers.Other(all.Items, owner.GetName(), claim); other != "" {
-		return fmt.Errorf("%s %s also uses PersistentVolumeClaim %s; delete %[2]s first, or keep the volume", kind.Kind, other, claim)
-	}
-	return nil
+	return fmt.Sprintf("PersistentVolumeClaim %s was deleted", claim)
 }
 
 // keptVolume explains why a PersistentVolumeClaim was not deleted.

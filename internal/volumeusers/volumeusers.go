@@ -1,26 +1,63 @@
-// Package volumeusers finds the Notebooks or LightVMs that use a PersistentVolumeClaim.
+// Package volumeusers finds the Notebooks and LightVMs that use a PersistentVolumeClaim.
 package volumeusers
 
 import (
+	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"muster.sh/muster/api/v1alpha1"
 )
 
 // claimFields name a claim. The status has the claim of the last start, which can also come from a profile.
 var claimFields = [][]string{{"spec", "home", "claimName"}, {"spec", "disk", "claimName"}, {"status", "claimName"}}
 
+// Lister lists the objects of a kind in the claim's namespace.
+type Lister func(schema.GroupVersionKind, schema.GroupVersionResource) (*unstructured.UnstructuredList, error)
+
+// Find returns the kind and name of a Notebook or LightVM other than owner that uses a claim, such as "LightVM t1".
+// It returns "" if there is none.
+func Find(list Lister, owner metav1.Object, claim string) (string, error) {
+	for _, kind := range []string{"Notebook", "LightVM"} {
+		gvk := v1alpha1.GroupVersion.WithKind(kind)
+		resource, _ := meta.UnsafeGuessKindToResource(gvk)
+		objects, err := list(gvk, resource)
+		if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) { // The CRD is not installed.
+			continue
+		}
+		if err != nil {
+			return "", fmt.Errorf("cannot check whether a %s uses PersistentVolumeClaim %s: %w", kind, claim, err)
+		}
+		self := ""
+		if slices.ContainsFunc(objects.Items, func(o unstructured.Unstructured) bool { return o.GetUID() == owner.GetUID() }) {
+			self = owner.GetName()
+		}
+		if other := Other(objects.Items, self, claim); other != "" {
+			return kind + " " + other, nil
+		}
+	}
+	return "", nil
+}
+
 // Other returns the name of an object other than owner that uses a claim, or "" if there is none.
-// The objects must be of the owner's kind and namespace.
+// The objects must be of one kind and namespace.
 func Other(objects []unstructured.Unstructured, owner, claim string) string {
 	for i := range objects {
-		object := &objects[i]
-		if object.GetName() != owner && object.GetDeletionTimestamp() == nil && slices.ContainsFunc(claimFields, func(path []string) bool {
-			name, _, _ := unstructured.NestedString(object.Object, path...)
-			return name == claim
-		}) {
-			return object.GetName()
+		if o := &objects[i]; o.GetName() != owner && o.GetDeletionTimestamp() == nil && uses(o, claim) {
+			return o.GetName()
 		}
 	}
 	return ""
+}
+
+func uses(object *unstructured.Unstructured, claim string) bool {
+	return slices.ContainsFunc(claimFields, func(path []string) bool {
+		name, _, _ := unstructured.NestedString(object.Object, path...)
+		return name == claim
+	})
 }

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -68,18 +69,17 @@ func (a *API) delete(ctx context.Context, r *DeleteRequest) (*DeleteResponse, er
 	return &DeleteResponse{Status: http.StatusNoContent}, nil
 }
 
-// checkUnshared returns a problem if another Notebook uses the home of a Notebook.
+// checkUnshared returns a problem if another Notebook or a LightVM uses the home of a Notebook.
 func (a *API) checkUnshared(ctx context.Context, nb *v1alpha1.Notebook) error {
-	all, err := a.in(nb.Namespace).List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return problem.Of(err)
-	}
-	if other := volumeusers.Other(all.Items, nb.Name, nb.Status.ClaimName); other != "" {
+	other, err := volumeusers.Find(func(_ schema.GroupVersionKind, resource schema.GroupVersionResource) (*unstructured.UnstructuredList, error) {
+		return a.objects.Resource(resource).Namespace(nb.Namespace).List(ctx, metav1.ListOptions{})
+	}, nb, nb.Status.ClaimName)
+	if other != "" {
 		return problem.New(http.StatusConflict,
-			fmt.Sprintf("%s was not deleted: Notebook %s also uses PersistentVolumeClaim %s", nb.Name, other, nb.Status.ClaimName),
+			fmt.Sprintf("%s was not deleted: %s also uses PersistentVolumeClaim %s", nb.Name, other, nb.Status.ClaimName),
 			fmt.Sprintf("Delete %s first, or keep the home.", other))
 	}
-	return nil
+	return problem.Of(err)
 }
 
 // deleteObject deletes an object, but not a newer object with the same name.
