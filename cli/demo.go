@@ -10,6 +10,7 @@ import (
 	"muster.sh/muster/cli/demo"
 	"muster.sh/muster/cli/doctor"
 	show "muster.sh/muster/internal/demo"
+	"muster.sh/muster/internal/timespan"
 )
 
 // demoImage is Spark's own, which has Python.
@@ -43,7 +44,7 @@ administrator's kubeconfig, and ends with 0 only if all was right.`,
 	}
 	cmd.Flags().StringVar(&o.Image, "image", demoImage, "an image with Spark and Python")
 	cmd.Flags().StringVar(&f.version, "spark-version", "", "version of Spark in the image (default: that in its tag)")
-	cmd.Flags().DurationVar(&o.Timeout, "timeout", 15*time.Minute, "how long the applications may take, with the pulling of the image")
+	cmd.Flags().Var(timespan.NewFlag(&o.Timeout, 15*time.Minute), "timeout", "how long the applications may take, with the pulling of the image")
 	cmd.Flags().BoolVar(&o.Keep, "keep", false, "leave the applications, to look at them")
 	return cmd
 }

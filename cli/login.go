@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/claims"
+	"muster.sh/muster/internal/userfile"
 )
 
 // login is how the caller reaches Muster's server, as "muster login" remembers it.
@@ -161,7 +162,7 @@ func serverURL(text string) (string, error) {
 // as the server has it too.
 func (l *login) home() string {
 	token := l.Token
-	if text, err := os.ReadFile(l.TokenFile); err == nil {
+	if text, err := userfile.ReadContent(l.TokenFile); err == nil {
 		token = string(text)
 	}
 	var its struct {

@@ -31,13 +31,12 @@ const standardInput = "the standard input"
 // read reads all jobs as kubectl does, and refuses what the API server would. Warnings tell
 // of what it would take, and nobody heed.
 func (m *manifests) read(in io.Reader) (jobs []*unstructured.Unstructured, warnings []string, err error) {
-	var typed bytes.Buffer
 	builder := resource.NewLocalBuilder().Unstructured().Schema(asWritten{}).Flatten()
 	for _, name := range m.files {
 		if name == "-" {
-			text, err := io.ReadAll(io.TeeReader(manifest.Decoded(in), &typed))
+			text, err := io.ReadAll(in)
 			if err == nil {
-				err = manifest.RefuseLargeAliases(bytes.NewReader(text))
+				text, err = manifest.Text(text)
 			}
 			if err != nil {
 				return nil, nil, fmt.Errorf("%s: %w", standardInput, err)
@@ -45,7 +44,7 @@ func (m *manifests) read(in io.Reader) (jobs []*unstructured.Unstructured, warni
 			builder.Stream(bytes.NewReader(text), standardInput)
 			continue
 		}
-		if err := refuseLargeAliases(name, m.recursive); err != nil {
+		if err := checkFiles(name, m.recursive); err != nil {
 			return nil, nil, err
 		}
 		builder.FilenameParam(false, &resource.FilenameOptions{Filenames: []string{name}, Recursive: m.recursive})
@@ -58,17 +57,7 @@ func (m *manifests) read(in io.Reader) (jobs []*unstructured.Unstructured, warni
 	if err != nil {
 		return nil, nil, err
 	}
-	checked := map[string]bool{standardInput: true}
-	if err := manifest.RefuseLost(&typed); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", standardInput, err)
-	}
 	for _, info := range found {
-		if !checked[info.Source] {
-			checked[info.Source] = true
-			if err := refuseLostIn(info.Source); err != nil {
-				return nil, nil, fmt.Errorf("%s: %w", info.Source, err)
-			}
-		}
 		job := info.Object.(*unstructured.Unstructured)
 		unheeded, err := m.check(checker, job)
 		if err != nil {
@@ -109,9 +98,9 @@ func (asWritten) ValidateBytes(text []byte) error {
 	return errors.Join(twice...)
 }
 
-// refuseLargeAliases checks the files that a name or pattern selects, before kubectl's reader expands their aliases.
+// checkFiles checks the files that a name or pattern selects, before kubectl's reader expands their aliases.
 // It skips URLs and pipes, which cannot be read twice, and leaves errors about the files to that reader.
-func refuseLargeAliases(name string, recursive bool) error {
+func checkFiles(name string, recursive bool) error {
 	matches := []string{name}
 	if _, err := os.Stat(name); err != nil {
 		matches, _ = filepath.Glob(name)
@@ -127,19 +116,10 @@ func refuseLargeAliases(name string, recursive bool) error {
 				continue
 			}
 			text, _ := os.ReadFile(file.Path)
-			if err := manifest.RefuseLargeAliases(manifest.Decoded(bytes.NewReader(text))); err != nil {
+			if _, err := manifest.Text(text); err != nil {
 				return fmt.Errorf("%s: %w", file.Path, err)
 			}
 		}
 	}
 	return nil
-}
-
-func refuseLostIn(file string) error {
-	text, err := os.Open(file)
-	if err != nil {
-		return nil //nolint:nilerr // It is a URL, and was read.
-	}
-	defer func() { _ = text.Close() }() // it was read
-	return manifest.RefuseLost(manifest.Decoded(text))
 }

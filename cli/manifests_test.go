@@ -126,7 +126,7 @@ func TestWhatIsWrongInAFileIsToldBeforeAnythingIsSent(t *testing.T) {
 		"the second of two":              {aJob + "---\n" + strings.Replace(aJob, "replicas: 2", "replicas: many", 1), "TFJob a: "},
 		"a key that is there twice":      {strings.Replace(aJob, "spec:", "spec: {}\nspec:", 1), `"spec" already set`},
 		"the same in JSON":               {strings.Replace(asJSON(t, aJob), "{", `{"kind": "TFJob", `, 1), `duplicate field "kind"`},
-		"a code page of Windows":         {strings.Replace(asJSON(t, aJob), "train", "tr\xe4in", 1), "save it as UTF-8"},
+		"a code page of Windows":         {strings.Replace(asJSON(t, aJob), "train", "tr\xe4in", 1), "save the file as UTF-8"},
 		"another kind":                   {"apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n", `has a Job, and "muster submit tf" submits TFJobs`},
 		"another version":                {strings.Replace(aJob, "/v1", "/v2", 1), "write apiVersion: kubeflow.org/v1"},
 		"what is no manifest":            {"replicas: 2\n", "is it a manifest?"},

@@ -33,6 +33,11 @@ func newNotebookCreate(c *caller) *cobra.Command {
 If there is a home of an earlier notebook of that name, the new one has it.`,
 		Example: "  muster notebook create lab --profile small\n  muster notebook create lab --image quay.io/jupyter/scipy-notebook:2026-12-01 --cpu 2 --memory 8Gi",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			notes, err := w.Normalize()
+			if err != nil {
+				return err
+			}
+			printNotes(cmd, notes...)
 			on, err := c.connect()
 			if err != nil {
 				return err
@@ -53,7 +58,7 @@ If there is a home of an earlier notebook of that name, the new one has it.`,
 	fs.Int64Var(&w.GPUs, "gpus", 0, "how many GPUs it has")
 	fs.StringVar(&w.Queue, "queue", "", "the queue that is charged")
 	fs.StringVar(&w.HomeSize, "home-size", "", "the size of its home, when that is created (default 10Gi)")
-	fs.StringVar(&w.IdleTimeout, "idle-timeout", "", "stop it when nobody has used it for so long, such as 2h; 0s is never")
+	fs.StringVar(&w.IdleTimeout, "idle-timeout", "", "stop it when nobody has used it for so long, such as 2h or 1d; 0 is never")
 	fs.BoolVar(&w.Spark, "spark", false, "have sessions of Spark start executors in the cluster")
 	fs.Int32Var(&w.Executors, "executors", 0, "how many executors a session of Spark has, which start together")
 	return cmd
@@ -97,16 +102,7 @@ func newNotebookDelete(c *caller) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				text := ""
-				switch claim := nb.Status.ClaimName; {
-				case home && kept:
-					text = "; " + keptVolume(nb.Namespace, claim)
-				case claim != "" && home:
-					text = ", with its home"
-				case claim != "":
-					text = fmt.Sprintf("; its home stays, as PersistentVolumeClaim %s", claim)
-				}
-				fmt.Fprintf(cmd.OutOrStdout(), "notebook %s deleted%s\n", name, text)
+				fmt.Fprintf(cmd.OutOrStdout(), "notebook %s deleted; %s\n", name, volumeOutcome(nb.Namespace, nb.Status.ClaimName, home, kept))
 			}
 			return nil
 		},

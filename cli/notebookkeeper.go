@@ -27,7 +27,7 @@ type notebookKeeper interface {
 }
 
 func (d direct) createNotebook(ctx context.Context, name string, w *notebookspec.Wish) error {
-	nb, err := w.Notebook(d.namespace, name)
+	nb, _, err := w.Notebook(d.namespace, name)
 	if err != nil {
 		return err
 	}

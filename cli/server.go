@@ -61,8 +61,9 @@ func (l *login) connect() (*server, error) {
 
 // config is that of clients which the server is asked with.
 func (l *login) config() *rest.Config {
+	token, tokenFile := l.bearer()
 	config := &rest.Config{
-		Host: l.Server, BearerToken: l.Token, BearerTokenFile: l.TokenFile,
+		Host: l.Server, BearerToken: token, BearerTokenFile: tokenFile,
 		TLSClientConfig: rest.TLSClientConfig{CAFile: l.CertificateAuthority, Insecure: l.Insecure},
 	}
 	if l.Refresh != "" {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"muster.sh/muster/internal/userfile"
 )
 
 func newLogin(c *caller) *cobra.Command {
@@ -76,7 +79,7 @@ func (l *login) takeToken(c *caller, in io.Reader, fromInput bool, file string) 
 		if err != nil {
 			return err
 		}
-		if l.Token = strings.TrimSpace(string(text)); l.Token == "" {
+		if l.Token = strings.TrimSpace(string(userfile.Content(text))); l.Token == "" {
 			return errors.New("the standard input has no token")
 		}
 	case file != "":
@@ -142,4 +145,15 @@ func newLogout() *cobra.Command {
 			return err
 		},
 	}
+}
+
+// bearer returns the token and the token file for client-go. client-go reads the file again when the token is renewed,
+// but cannot decode a byte-order mark or UTF-16, so such a file is decoded here, once.
+func (l *login) bearer() (token, file string) {
+	if data, err := os.ReadFile(l.TokenFile); err == nil {
+		if text := userfile.Content(data); !bytes.Equal(text, data) {
+			return strings.TrimSpace(string(text)), ""
+		}
+	}
+	return l.Token, l.TokenFile
 }

@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/internal/sparkconf"
 	"muster.sh/muster/internal/sparkspec"
 )
@@ -127,6 +128,11 @@ func (f *sparkFlags) application(args []string) (app *sparkv1beta2.SparkApplicat
 		conf[keyAppName] = called // which is what its UI and its history call it
 	} else {
 		delete(conf, keyAppName)
+	}
+	for _, memory := range []*string{&f.driverMemory, &f.executorMemory} { // The operator reports invalid sizes.
+		if size, ok := quantity.SparkSize(*memory); ok && size != *memory {
+			*memory, warnings = size, append(warnings, fmt.Sprintf("%q was taken as %s", *memory, size))
+		}
 	}
 	namespace := conf[keyNamespace]
 	delete(conf, keyNamespace)

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -106,4 +107,13 @@ func scarcity(queues []branch, name string) float64 {
 		return 0
 	}
 	return wanted / there
+}
+
+// printNotes prints notes about how the user's input was interpreted. It skips empty notes.
+func printNotes(cmd *cobra.Command, notes ...string) {
+	for _, note := range notes {
+		if note != "" {
+			fmt.Fprintln(cmd.ErrOrStderr(), "Warning:", plain(note))
+		}
+	}
 }

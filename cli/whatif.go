@@ -18,6 +18,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/quantity"
 )
 
 // supposed is a gang that is asked about.
@@ -70,18 +71,20 @@ in line.`,
 }
 
 // requests are what each worker asks for.
-func (s *supposed) requests() (corev1.ResourceList, error) {
-	all := corev1.ResourceList{}
-	for _, given := range []struct {
-		flag, text string
-		name       corev1.ResourceName
-	}{{"--cpus", s.cpus, corev1.ResourceCPU}, {"--memory", s.memory, corev1.ResourceMemory}} {
-		amount, err := resource.ParseQuantity(strings.TrimSpace(given.text))
-		if err != nil || amount.Sign() < 0 {
-			return nil, fmt.Errorf("%s: %q is no amount; write one such as 4, 500m or 16Gi", given.flag, given.text)
-		}
-		all[given.name] = amount
+func (s *supposed) requests(cmd *cobra.Command) (corev1.ResourceList, error) {
+	cpus, err := quantity.Parse(strings.TrimSpace(s.cpus))
+	if err != nil || cpus.Sign() < 0 {
+		return nil, fmt.Errorf("--cpus: invalid quantity %.40q: use a value such as 4 or 500m", s.cpus)
 	}
+	memory, err := quantity.Parse(s.memory)
+	if err != nil || !memory.IsZero() { // Workers may request no memory.
+		var note string
+		if memory, note, err = quantity.ParseSize(s.memory); err != nil {
+			return nil, fmt.Errorf("--memory: %w", err)
+		}
+		printNotes(cmd, note)
+	}
+	all := corev1.ResourceList{corev1.ResourceCPU: cpus, corev1.ResourceMemory: memory}
 	if s.gpus < 0 {
 		return nil, fmt.Errorf("--gpus: %d is less than none", s.gpus)
 	}
@@ -99,7 +102,7 @@ type foretold struct {
 
 // foretold asks the scheduler, or Muster's server where the caller has signed in there.
 func (a *asker) foretold(cmd *cobra.Command, s *supposed) (*foretold, error) {
-	asks, err := s.requests()
+	asks, err := s.requests(cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func (w *wishes) apply(jobs []client.Object) error {
 		if _, err := timespan.Parse(span.text); err != nil {
 			return fmt.Errorf("%s: %w", span.flag, err)
 		}
-		its[span.key] = span.text
+		its[span.key] = timespan.Normalize(span.text)
 	}
 	if w.infrastructureRetries != "" {
 		its[v1alpha1.InfrastructureRetriesAnnotation] = w.infrastructureRetries

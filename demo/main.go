@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster.sh/muster/internal/demo"
+	"muster.sh/muster/internal/timespan"
 )
 
 // Names of schedulers.
@@ -43,7 +44,7 @@ func parseOptions(args []string) (options, error) {
 	flags := pflag.NewFlagSet("demo", pflag.ContinueOnError)
 	flags.StringVar(&o.scheduler, "scheduler", musterScheduler, "who places the pods: "+musterScheduler+" or "+defaultScheduler)
 	flags.IntVar(&o.apps, "apps", leastApps, fmt.Sprintf("number of applications, from %d to %d", leastApps, len(demo.Questions)))
-	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "how long the applications may take")
+	flags.Var(timespan.NewFlag(&o.timeout, 10*time.Minute), "timeout", "how long the applications may take")
 	flags.BoolVar(&o.keep, "keep", false, "leave the cluster running at the end, until Ctrl-C, and keep its files")
 	flags.BoolVar(&o.simulate, "simulate", false, "use simulated nodes and an actor that behaves like Spark's driver, even where real nodes are possible")
 	if err := flags.Parse(args); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/notebooks-api/kernels/agent"
 )
 
@@ -37,8 +38,8 @@ func newKernel() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.IntVar(&o.Port, "port", agent.Port, "where to listen, on the loopback address")
-	f.DurationVar(&o.Idle, "idle-timeout", time.Hour, "end the kernel when nobody has used it for so long; 0 is never")
-	f.DurationVar(&o.Start, "start-timeout", 2*time.Minute, "how long the kernel may take to start")
+	f.Var(timespan.NewFlag(&o.Idle, time.Hour), "idle-timeout", "end the kernel after it has been idle for this long; 0 is never")
+	f.Var(timespan.NewFlag(&o.Start, 2*time.Minute), "start-timeout", "how long the kernel may take to start")
 	f.BoolVar(&o.ByMessage, "interrupt-by-message", false, "interrupt the kernel by a message, and not by a signal")
 	f.StringVar(&o.Elsewhere, "elsewhere", "", "what to tell who misses a file, where notebooks are on other machines")
 	return cmd

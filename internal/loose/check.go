@@ -28,7 +28,7 @@ func Check(object map[string]any, into any) error {
 // scalars are the types with their own JSON decoder that can refuse a value.
 var scalars = map[reflect.Type]struct{ noun, hint string }{
 	reflect.TypeFor[resource.Quantity]():  {"quantity", quantity.Hint},
-	reflect.TypeFor[metav1.Duration]():    {"duration", "use a value such as 90s, 5m or 24h"},
+	reflect.TypeFor[metav1.Duration]():    {"duration", "use a value such as 90s, 5m or 24h; the largest unit is h"},
 	reflect.TypeFor[metav1.Time]():        {"time", "use a value such as 2030-01-02T15:04:05Z"},
 	reflect.TypeFor[metav1.MicroTime]():   {"time", "use a value such as 2030-01-02T15:04:05.000000Z"},
 	reflect.TypeFor[intstr.IntOrString](): {"value", "use a string or a 32-bit integer"},
@@ -67,15 +67,23 @@ func (c *checker) fits(value any, t reflect.Type) bool {
 	case reflect.String:
 		return v.Kind() == reflect.String || c.refuse(value, "value", "use a string, in quotes")
 	case reflect.Bool:
-		return v.Kind() == reflect.Bool || c.refuse(value, "value", "use true or false")
+		return v.Kind() == reflect.Bool || c.refuse(value, "value", "use true or false"+withoutQuotes(v))
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		n, ok := integer(v)
-		return ok && !t.OverflowInt(n) || c.refuse(value, "value", fmt.Sprintf("use a %d-bit integer", t.Bits()))
+		return ok && !t.OverflowInt(n) || c.refuse(value, "value", fmt.Sprintf("use a %d-bit integer%s", t.Bits(), withoutQuotes(v)))
 	case reflect.Float32, reflect.Float64:
 		return v.CanInt() || v.CanFloat() || c.refuse(value, "value", "use a number")
 	default:
 		return true
 	}
+}
+
+// withoutQuotes returns the end of a hint for a value that must not be a string.
+func withoutQuotes(v reflect.Value) string {
+	if v.Kind() == reflect.String {
+		return ", without quotes"
+	}
+	return ""
 }
 
 func integer(v reflect.Value) (int64, bool) {

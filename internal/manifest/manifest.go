@@ -4,16 +4,12 @@ package manifest
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
@@ -22,6 +18,7 @@ import (
 
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/internal/yamlalias"
 )
 
@@ -42,8 +39,11 @@ func NewChecker() (*Checker, error) {
 
 // Check refuses fields that a job's kind doesn't have, or of another type. A field that pods don't
 // have is none that is wrong where the definition takes any, as it does in pod templates of Spark:
-// a warning tells of it.
+// a warning reports it. Check first rewrites sizes such as 512m and durations such as 1d in the job.
 func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (warnings []string, err error) {
+	if warnings, err = normalizeUnits(job); err != nil {
+		return nil, Named(job, err)
+	}
 	if typed, err := c.scheme.New(job.GroupVersionKind()); err == nil { // Otherwise the decoder reports the unknown kind.
 		if err := loose.Check(job.Object, typed); err != nil {
 			return nil, Named(job, err)
@@ -56,7 +56,7 @@ func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (war
 	_, _, err = c.reader.Decode(text, nil, nil)
 	strict, ok := runtime.AsStrictDecodingError(err)
 	if !ok {
-		return nil, Named(job, err)
+		return warnings, Named(job, err)
 	}
 	var wrong []error
 	for _, problem := range strict.Errors() {
@@ -88,42 +88,26 @@ func Unsaved(job *unstructured.Unstructured) *unstructured.Unstructured {
 	return job
 }
 
-// Decoded is the text of a file whatever it was saved in, as far as it tells so itself.
-func Decoded(in io.Reader) io.Reader {
-	return transform.NewReader(in, unicode.BOMOverride(encoding.Nop.NewDecoder()))
-}
-
-// RefuseLargeAliases returns an error if the aliases in one of the YAML documents expand too much. It leaves syntax
-// errors to the parser that reads the documents next.
-func RefuseLargeAliases(text io.Reader) error {
-	for reader := documents.NewYAMLReader(bufio.NewReader(text)); ; {
+// Text returns a file of manifests as UTF-8; see [userfile.YAML]. It refuses YAML aliases that expand too much, and
+// duplicate keys, of which kubectl's reader silently keeps the last. It leaves other syntax errors to that reader.
+func Text(data []byte) ([]byte, error) {
+	text, err := userfile.YAML(data)
+	if err != nil {
+		return nil, err
+	}
+	for reader := documents.NewYAMLReader(bufio.NewReader(bytes.NewReader(text))); ; {
 		document, err := reader.Read()
 		if err != nil {
-			return nil //nolint:nilerr // It is the end.
+			return text, nil //nolint:nilerr // It is the end.
 		}
 		if _, err := yamlalias.Measure(document); errors.Is(err, yamlalias.ErrTooLarge) {
-			return fmt.Errorf("%w: use fewer aliases, or move large values to a ConfigMap", err)
-		}
-	}
-}
-
-// RefuseLost refuses what readers of manifests would lose without a word: characters of an encoding
-// that isn't Unicode, and all but the last of a key that a mapping in YAML has several times.
-// It expands YAML aliases, so call [RefuseLargeAliases] first.
-func RefuseLost(text io.Reader) error {
-	for reader := documents.NewYAMLReader(bufio.NewReader(text)); ; {
-		document, err := reader.Read()
-		if err != nil {
-			return nil //nolint:nilerr // It is the end: kubectl's reader has read it all.
-		}
-		if !utf8.Valid(document) {
-			return errors.New("is not in UTF-8; save it as UTF-8")
+			return nil, fmt.Errorf("%w: use fewer aliases, or move large values to a ConfigMap", err)
 		}
 		if _, err := yaml.YAMLToJSON(document); err != nil {
 			continue // It is JSON that isn't YAML.
 		}
 		if _, err := yaml.YAMLToJSONStrict(document); err != nil {
-			return err
+			return nil, err
 		}
 	}
 }

@@ -5,7 +5,6 @@ package notebookspec
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -13,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/quantity"
+	"muster.sh/muster/internal/timespan"
 )
 
 // Wish is a Notebook in a few words. What it doesn't say is the profile's.
@@ -33,49 +33,69 @@ type Wish struct {
 // gpus are the resource that GPUs are.
 const gpus = "nvidia.com/gpu"
 
-// Notebook returns the object that somebody means.
-func (w *Wish) Notebook(namespace, name string) (*v1alpha1.Notebook, error) {
-	nb := &v1alpha1.Notebook{
+// Notebook returns the requested object, and the notes of [Wish.Normalize].
+func (w *Wish) Notebook(namespace, name string) (nb *v1alpha1.Notebook, notes []string, err error) {
+	nb = &v1alpha1.Notebook{
 		TypeMeta:   metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Notebook"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 	}
-	return nb, w.Set(&nb.Spec)
+	notes, err = w.Set(&nb.Spec)
+	return nb, notes, err
 }
 
-// Set writes what the wish says into a spec, and leaves the rest as it is.
-func (w *Wish) Set(spec *v1alpha1.NotebookSpec) error {
+// Normalize validates the sizes and the duration, and rewrites them as Kubernetes does: 512Mi for 512m, and 24h for 1d.
+// It returns a note for each size that it changed.
+func (w *Wish) Normalize() (notes []string, err error) {
+	for _, field := range []struct {
+		name string
+		text *string
+	}{{"memory", &w.Memory}, {"homeSize", &w.HomeSize}} {
+		if *field.text == "" {
+			continue
+		}
+		size, note, err := quantity.ParseSize(*field.text)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", field.name, err)
+		}
+		if note != "" {
+			*field.text, notes = size.String(), append(notes, field.name+": "+note)
+		}
+	}
+	w.IdleTimeout = timespan.Normalize(w.IdleTimeout)
+	return notes, nil
+}
+
+// Set writes the given options into a spec, and keeps the other fields. It returns the notes of [Wish.Normalize].
+func (w *Wish) Set(spec *v1alpha1.NotebookSpec) (notes []string, err error) {
+	if notes, err = w.Normalize(); err != nil {
+		return nil, err
+	}
 	spec.Profile, spec.Image, spec.Queue = cmp.Or(w.Profile, spec.Profile), cmp.Or(w.Image, spec.Image), cmp.Or(w.Queue, spec.Queue)
-	spec.Server = cmp.Or(v1alpha1.NotebookServer(w.Server), spec.Server)
+	spec.Server, spec.Home.Size = cmp.Or(v1alpha1.NotebookServer(w.Server), spec.Server), cmp.Or(w.HomeSize, spec.Home.Size)
 	for _, amount := range []struct {
-		name, text, example string
-		of                  corev1.ResourceName
-		limited             bool
-	}{{"cpu", w.CPU, "2 or 500m", corev1.ResourceCPU, false}, {"memory", w.Memory, "8Gi", corev1.ResourceMemory, true}} {
+		name    corev1.ResourceName
+		text    string
+		limited bool
+	}{{corev1.ResourceCPU, w.CPU, false}, {corev1.ResourceMemory, w.Memory, true}} {
 		if amount.text == "" {
 			continue
 		}
-		q, err := quantity.Parse(amount.text)
-		if err != nil || q.Sign() <= 0 {
-			return fmt.Errorf("%s: %.40q is no amount; write one such as %s", amount.name, amount.text, amount.example)
+		q, err := quantity.Positive(amount.text)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", amount.name, err)
 		}
-		put(&spec.Resources.Requests, amount.of, q)
+		put(&spec.Resources.Requests, amount.name, q)
 		if amount.limited {
-			put(&spec.Resources.Limits, amount.of, q)
+			put(&spec.Resources.Limits, amount.name, q)
 		}
 	}
 	if w.GPUs > 0 {
 		put(&spec.Resources.Limits, gpus, *resource.NewQuantity(w.GPUs, resource.DecimalSI))
 	}
-	if w.HomeSize != "" {
-		if _, err := quantity.Parse(w.HomeSize); err != nil {
-			return fmt.Errorf("homeSize: %.40q is no amount of storage; write one such as 10Gi", w.HomeSize)
-		}
-		spec.Home.Size = w.HomeSize
-	}
 	if w.IdleTimeout != "" {
-		idle, err := time.ParseDuration(w.IdleTimeout)
-		if err != nil || idle < 0 {
-			return fmt.Errorf("idleTimeout: invalid duration %.40q: use a value such as 90m or 24h, or 0s for no timeout", w.IdleTimeout)
+		idle, err := timespan.ParseOrZero(w.IdleTimeout)
+		if err != nil {
+			return nil, fmt.Errorf("idleTimeout: %w, or 0 for no timeout", err)
 		}
 		spec.IdleTimeout = &metav1.Duration{Duration: idle}
 	}
@@ -85,7 +105,7 @@ func (w *Wish) Set(spec *v1alpha1.NotebookSpec) error {
 		}
 		spec.Spark.Executors = cmp.Or(w.Executors, spec.Spark.Executors)
 	}
-	return nil
+	return notes, nil
 }
 
 func put(list *corev1.ResourceList, name corev1.ResourceName, q resource.Quantity) {

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
@@ -18,12 +19,14 @@ const minSize = 1_000_000
 
 const sizeHint = "use a value such as 512Mi or 16Gi"
 
+func errInvalidSize(text string) error { return fmt.Errorf("invalid size %.40q: %s", text, sizeHint) }
+
 // ParseSize parses a memory or disk size of at least one megabyte. It also accepts forms such as 512m, 4g and 4GB,
 // and then returns a note for the user, such as `"512m" was taken as 512Mi`.
 func ParseSize(text string) (size resource.Quantity, note string, err error) {
 	corrected, ok := KubernetesSize(text)
 	if size, err = Parse(corrected); !ok || err != nil || size.Sign() <= 0 {
-		return resource.Quantity{}, "", fmt.Errorf("invalid size %.40q: %s", text, sizeHint)
+		return resource.Quantity{}, "", errInvalidSize(text)
 	}
 	if err := CheckSize(size); err != nil {
 		return resource.Quantity{}, "", err
@@ -36,10 +39,11 @@ func ParseSize(text string) (size resource.Quantity, note string, err error) {
 
 // ParseBinarySize is like [ParseSize], but every unit is a power of 1024: 4g, 4G and 4GB are all 4Gi.
 func ParseBinarySize(text string) (resource.Quantity, error) {
-	if number, exponent, _, ok := splitSize(text); ok {
-		text = number + binarySuffixes[exponent]
+	number, exponent, _, ok := splitSize(text)
+	if !ok {
+		return resource.Quantity{}, errInvalidSize(text)
 	}
-	size, _, err := ParseSize(text)
+	size, _, err := ParseSize(number + binarySuffixes[exponent])
 	return size, err
 }
 
@@ -127,4 +131,28 @@ func SparkSize(text string) (string, bool) {
 		number, exponent = strconv.FormatFloat(size*1024, 'f', -1, 64), exponent-1
 	}
 	return number + unitLetters[exponent:exponent+1], true
+}
+
+// CheckResources applies [CheckSize] to the memory of a container. The error names the field.
+func CheckResources(path string, r *corev1.ResourceRequirements) error {
+	if err := CheckSize(r.Limits[corev1.ResourceMemory]); err != nil {
+		return fmt.Errorf("%s.limits.memory: %w", path, err)
+	}
+	if err := CheckSize(r.Requests[corev1.ResourceMemory]); err != nil {
+		return fmt.Errorf("%s.requests.memory: %w", path, err)
+	}
+	return nil
+}
+
+// ParseVolumeSize parses the size of a volume in a custom resource. It applies [CheckSize] only to a new volume, because
+// some storage classes ignore the size, so an existing volume of a few bytes can be in use.
+func ParseVolumeSize(text string, isNew bool) (resource.Quantity, error) {
+	size, err := Parse(text)
+	if err != nil {
+		return size, errInvalidSize(text)
+	}
+	if isNew {
+		err = CheckSize(size)
+	}
+	return size, err
 }

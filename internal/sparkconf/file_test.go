@@ -63,8 +63,8 @@ func TestAFileOfAnUnknownEncodingIsRefusedByItsLine(t *testing.T) {
 		file []byte
 		want string
 	}{
-		"a code page of Windows": {latin, "line 2 is not in UTF-8; save the file as UTF-8"},
-		"UTF-16 without a mark":  {unmarked, "line 1 has zero bytes"},
+		"a code page of Windows": {latin, "line 2 is not UTF-8 text (byte 0xDC): save the file as UTF-8"},
+		"UTF-16 without a mark":  {unmarked, "line 1 is not UTF-8 text (byte 0x00)"},
 		"more than can be kept":  {slices.Repeat([]byte("spark.a 1\n"), 300_000), "spark.properties has 2.9 MiB, more than the 1 MiB that a ConfigMap can hold"},
 	} {
 		if got, err := ReadPropertiesFile(tc.file); err == nil || !strings.Contains(err.Error(), tc.want) {

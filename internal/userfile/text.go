@@ -33,7 +33,7 @@ func read[T any](path string, parse func([]byte) (T, error)) (result T, err erro
 }
 
 // Text returns UTF-8 or UTF-16 text as UTF-8 with LF line endings and without a byte-order mark. It refuses other
-// encodings, such as Latin-1, because they cannot be told apart.
+// encodings, such as Latin-1, because a guess could corrupt the text.
 func Text(data []byte) ([]byte, error) {
 	text, err := decode(data)
 	if err != nil {

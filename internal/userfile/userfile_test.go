@@ -115,8 +115,29 @@ func TestPublicKeys(t *testing.T) {
 	}
 }
 
+func TestYAML(t *testing.T) {
+	for _, valid := range []string{
+		"a: |\n  x:\n  \tmake\n  ```\n  \u00a0y\n", "{\n\t\"a\": 1\n}", "a: \"b:\u00a0c\"", "a: 10\u00a0km", "# a:\u00a0b\n", "a: [unrelated",
+	} {
+		if got, err := YAML([]byte(valid)); err != nil || string(got) != valid {
+			t.Errorf("%q: got %q, error %v", valid, got, err)
+		}
+	}
+	for input, want := range map[string]string{
+		"a:\n\tb: 1\n":                 "line 2 is indented with a tab",
+		"a:\n\u00a0\u00a0b: 1\n":       "line 2 has a no-break space (U+00A0)",
+		"a: 1\nb:\u00a02\nc: 3\n":      "line 2 has a no-break space",
+		"a: 1\n---\n\u200bb: 2\n":      "line 3 has an invisible character (U+200B)",
+		"```yaml\na: 1\n```\n":         "line 1 is a Markdown code fence",
+		"```json\n{\n\t\"a\": 1}\n```": "line 1 is a Markdown code fence",
+	} {
+		_, err := YAML([]byte(input))
+		wantError(t, input, err, want)
+	}
+}
+
 func FuzzReaders(f *testing.F) {
-	for _, seed := range []string{envFile, utf16Of(unicode.BigEndian, envFile), "\xff\xfe\x00", "ssh-ed25519 AAAA", "A='\n"} {
+	for _, seed := range []string{envFile, utf16Of(unicode.BigEndian, envFile), "\xff\xfe\x00", "ssh-ed25519 AAAA", "A='\n", "a:\n\t- \u00a0b\n```"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -133,5 +154,6 @@ func FuzzReaders(f *testing.F) {
 			}
 		}
 		_, _ = PublicKeys(data)
+		_, _ = YAML(data)
 	})
 }

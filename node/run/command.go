@@ -25,6 +25,7 @@ import (
 	"muster.sh/muster/internal/configflags"
 	"muster.sh/muster/internal/devices"
 	"muster.sh/muster/internal/heap"
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/netd/networks"
 	"muster.sh/muster/node/kubelet"
@@ -211,7 +212,7 @@ func newRun() *cobra.Command {
 	fs.IntVar(&o.KubeletPort, "kubelet-port", 10250, "the port of that")
 	fs.IntVar(&o.MetricsPort, "metrics-port", 10265, "the port on which metrics are served over HTTPS, to those whom the API server lets read them; 0 for none")
 	fs.StringVar(&o.CDI, "cdi", "/var/run/cdi", "the folder where the container runtime reads of devices")
-	fs.DurationVar(&o.Interval, "interval", 750*time.Millisecond, "how often to ask the kubelet who has what")
+	fs.Var(timespan.NewFlag(&o.Interval, 750*time.Millisecond), "interval", "how often to poll the kubelet for resource assignments")
 	fs.StringVar(&kubeconfig, "kubeconfig", "", "of the cluster (default: that in which the pod runs)")
 	logging.Add(fs, "DEBUG, INFO, WARN or ERROR")
 	return cmd

@@ -3,7 +3,6 @@ package auth
 import (
 	"crypto/rand"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -37,7 +37,7 @@ func (s *Sessions) oauth(r *http.Request) (*oauth2.Config, error) {
 		c.Scopes = slices.DeleteFunc(append(c.Scopes, oidc.ScopeOfflineAccess), func(scope string) bool { return !slices.Contains(its.Scopes, scope) })
 	}
 	if s.options.SecretFile != "" {
-		secret, err := os.ReadFile(s.options.SecretFile)
+		secret, err := userfile.ReadText(s.options.SecretFile)
 		if err != nil {
 			return nil, err
 		}

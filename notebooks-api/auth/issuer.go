@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"muster.sh/muster/internal/claims"
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -90,7 +90,7 @@ func NewIssuer(o OIDC, config *rest.Config) (*Issuer, error) {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	if o.CAFile != "" {
-		text, err := os.ReadFile(o.CAFile)
+		text, err := userfile.ReadText(o.CAFile)
 		if err != nil {
 			return nil, err
 		}

@@ -28,6 +28,8 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
 	"github.com/pressly/goose/v3/lock"
+
+	"muster.sh/muster/internal/userfile"
 )
 
 // never is the time of what has not come yet.
@@ -83,7 +85,7 @@ func OpenExisting(database string) (*Store, error) {
 // can be changed.
 func OpenNamedIn(file string) (*Store, error) {
 	read := func() (string, error) {
-		text, err := os.ReadFile(file)
+		text, err := userfile.ReadText(file)
 		return strings.TrimSpace(string(text)), err
 	}
 	database, err := read()

@@ -6,11 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	documents "k8s.io/apimachinery/pkg/util/yaml"
@@ -18,7 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/jobview"
-	"muster.sh/muster/internal/manifest"
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/internal/yamlalias"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -70,10 +68,7 @@ func invalid(err error, cure string) error {
 
 // decodeText returns a request body as UTF-8 without surrounding white space.
 func decodeText(body []byte) ([]byte, error) {
-	text, err := io.ReadAll(io.LimitReader(manifest.Decoded(bytes.NewReader(body)), 2*maxManifest))
-	if err == nil && !utf8.Valid(text) {
-		err = errors.New("is not in UTF-8; save it as UTF-8")
-	}
+	text, err := userfile.YAML(body)
 	if err != nil {
 		return nil, invalid(err, "")
 	}

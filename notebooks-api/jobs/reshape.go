@@ -115,6 +115,13 @@ func (r *Reshape) applyRequest(o *unstructured.Unstructured, path []string) erro
 		return problem.New(http.StatusConflict, "the container of the job can't be read", "Submit it again with another manifest.")
 	}
 	for name, text := range r.Body.Request {
+		if name == "memory" && text != "0" {
+			size, _, err := quantity.ParseSize(text)
+			if err != nil {
+				return problem.New(http.StatusBadRequest, "request.memory: "+err.Error(), "Correct the request.")
+			}
+			text = size.String()
+		}
 		if _, err := quantity.Parse(text); err != nil {
 			return problem.New(http.StatusBadRequest, fmt.Sprintf("request: %.64q of %.64s is no amount", text, name), "Write one such as 4, 500m or 16Gi.")
 		}

@@ -54,9 +54,6 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 	if err := r.Wishes.apply(kind, o); err != nil {
 		return nil, err
 	}
-	if s.warnings, err = correctMemory(kind, o.Object); err != nil {
-		return nil, err
-	}
 	unheeded, err := a.checker.Check(kind, o)
 	if err != nil {
 		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest; a field may be misspelt, or at another level.")

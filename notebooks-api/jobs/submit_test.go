@@ -153,7 +153,7 @@ func TestWhoSubmitsClaimsNothingOfOthers(t *testing.T) {
 func TestWhatIsMisspeltIsRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		strings.Replace(plain, "parallelism", "paralellism", 1):                                           `unknown field "spec.paralellism"`,
-		strings.Replace(plain, "image: x", "image: x, resources: {limits: {memory: 1024mm}}", 1):          `spec.template.spec.containers[0].resources.limits.memory: "1024mm" is no amount of memory; write 2Gi or 1024Mi`,
+		strings.Replace(plain, "image: x", "image: x, resources: {limits: {memory: 1024mm}}", 1):          `spec.template.spec.containers[0].resources.limits.memory: invalid size "1024mm": use a value such as 2Gi or 1024Mi`,
 		strings.Replace(plain, "parallelism: 3", "parallelism: many", 1):                                  "parallelism",
 		`{apiVersion: batch/v1, kind: Job}`:                                                               "has no spec",
 		`{apiVersion: batch/v1, kind: Job, spec: 1}`:                                                      "spec",

@@ -186,10 +186,11 @@ func TestAKernelThatCannotStartSaysWhyWherePeopleRead(t *testing.T) {
 	for why, variables := range map[string]map[string]string{
 		"waiting for capacity: 1 pod with 1 CPU":    {timeoutVariable: "7"},
 		"can't start: no node has 100 GPUs":         nil,
-		"KERNEL_MEMORY: \"lots\" is no amount":      {memoryVariable: "lots"},
+		"that is only 8 bytes":                      {memoryVariable: "8"},
+		"KERNEL_MEMORY: invalid size":               {memoryVariable: "lots"},
 		"KERNEL_GPUS: \"one\" is no number of GPUs": {gpusVariable: "one"},
 		"KERNEL_MAX_WAIT: invalid duration":         {maxWaitVariable: "a while"},
-		"KERNEL_CPUS: \"-1\" is no number of CPUs":  {cpusVariable: "-1"},
+		"KERNEL_CPUS: invalid quantity":             {cpusVariable: "-1"},
 	} {
 		c.full = why
 		status, text := ask(t, "ann", http.MethodPost, url+"/api/kernels", Wanted{Name: "python3", Variables: variables})

@@ -94,7 +94,7 @@ func (a *API) manifest(o *order, caller *auth.Caller) ([]byte, error) {
 		if _, err := timespan.Parse(wait); err != nil {
 			return nil, wrong(maxWaitVariable, err.Error())
 		}
-		job.Annotations[v1alpha1.MaxWaitAnnotation] = wait
+		job.Annotations[v1alpha1.MaxWaitAnnotation] = timespan.Normalize(wait)
 	}
 	if o.notebook != nil {
 		text, err := json.Marshal(o.notebook)
@@ -175,13 +175,13 @@ func (o *order) command() []string {
 }
 
 func resourcesOf(o *order) (r corev1.ResourceRequirements, err error) {
-	cpus, err := quantity.Parse(cmp.Or(o.variables[cpusVariable], o.spec.CPUs))
-	if err != nil || cpus.Sign() <= 0 {
-		return r, wrong(cpusVariable, fmt.Sprintf("%.40q is no number of CPUs; write 2 or 500m", cmp.Or(o.variables[cpusVariable], o.spec.CPUs)))
-	}
-	memory, err := amount(cmp.Or(o.variables[memoryVariable], o.spec.Memory))
+	cpus, err := quantity.Positive(cmp.Or(o.variables[cpusVariable], o.spec.CPUs))
 	if err != nil {
-		return r, err
+		return r, wrong(cpusVariable, err.Error())
+	}
+	memory, err := quantity.ParseBinarySize(cmp.Or(o.variables[memoryVariable], o.spec.Memory))
+	if err != nil {
+		return r, wrong(memoryVariable, err.Error())
 	}
 	r.Requests = corev1.ResourceList{corev1.ResourceCPU: cpus, corev1.ResourceMemory: memory}
 	r.Limits = corev1.ResourceList{corev1.ResourceMemory: memory}
@@ -195,19 +195,6 @@ func resourcesOf(o *order) (r corev1.ResourceRequirements, err error) {
 		r.Limits[gpu] = *resource.NewQuantity(int64(gpus), resource.DecimalSI)
 	}
 	return r, nil
-}
-
-var written = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) *([kmgt]?)i?b?$`)
-
-// amount reads memory as people write it: 4g, 4 GB and 4Gi are the same.
-func amount(text string) (resource.Quantity, error) {
-	if found := written.FindStringSubmatch(strings.ToLower(strings.TrimSpace(text))); found != nil {
-		unit := map[string]string{"k": "Ki", "m": "Mi", "g": "Gi", "t": "Ti"}[found[2]]
-		if memory, err := quantity.Parse(found[1] + unit); err == nil && memory.Sign() > 0 {
-			return memory, nil
-		}
-	}
-	return resource.Quantity{}, wrong(memoryVariable, fmt.Sprintf("%.40q is no amount of memory; write 4Gi or 512Mi", text))
 }
 
 var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)

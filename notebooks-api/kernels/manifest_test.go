@@ -9,6 +9,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/notebooks-api/auth"
 )
 
@@ -77,7 +78,7 @@ podTemplate:
 
 func TestMemoryIsReadAsPeopleWriteIt(t *testing.T) {
 	for text, want := range map[string]string{"4g": "4Gi", "4G": "4Gi", "4 GB": "4Gi", "4GiB": "4Gi", "1024m": "1Gi", "1.5Gi": "1536Mi", "1073741824": "1073741824", "": "", "0": "", "-1g": "", "4x": "", "1e30": ""} {
-		got, err := amount(text)
+		got, err := quantity.ParseBinarySize(text)
 		if (err == nil) != (want != "") || err == nil && got.String() != want {
 			t.Errorf("%q is %s, %v", text, got.String(), err)
 		}

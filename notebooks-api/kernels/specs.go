@@ -16,6 +16,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"muster.sh/muster/internal/timespan"
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -88,6 +90,10 @@ func (s Specs) all() (map[string]*Spec, error) {
 
 func readSpec(name string, text []byte) (*Spec, error) {
 	its := &Spec{}
+	text, err := userfile.YAML(text)
+	if err != nil {
+		return nil, err
+	}
 	if err := yaml.UnmarshalStrict(text, its); err != nil {
 		return nil, err
 	}
@@ -104,9 +110,8 @@ func readSpec(name string, text []byte) (*Spec, error) {
 	if len(its.Command) == 0 {
 		its.Command = defaultCommand
 	}
-	var err error
-	if its.idle, err = time.ParseDuration(cmp.Or(its.IdleTimeout, defaultIdle)); err != nil || its.idle < 0 {
-		return nil, fmt.Errorf("idleTimeout: %.40q is no time; write 30m or 8h, or 0 for never", its.IdleTimeout)
+	if its.idle, err = timespan.ParseOrZero(cmp.Or(its.IdleTimeout, defaultIdle)); err != nil {
+		return nil, fmt.Errorf("idleTimeout: %w, or 0 for no timeout", err)
 	}
 	return its, nil
 }

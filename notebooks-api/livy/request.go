@@ -2,6 +2,7 @@ package livy
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,8 +14,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"muster.sh/muster/internal/manifest"
 	"muster.sh/muster/internal/spelling"
+	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -87,7 +88,7 @@ func (number) Schema(huma.Registry) *huma.Schema {
 
 // read reads the body of a request, whatever Unicode it was saved in.
 func read(body []byte, into any) error {
-	decoder := json.NewDecoder(manifest.Decoded(bytes.NewReader(body)))
+	decoder := json.NewDecoder(bytes.NewReader(userfile.Content(body)))
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(into)
 	if err == nil {
@@ -101,6 +102,9 @@ func read(body []byte, into any) error {
 	cure := "Send a JSON object, as Livy's documentation has it."
 	if errors.Is(err, io.EOF) {
 		err = errors.New("it is empty")
+	}
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		err = fmt.Errorf("%s must not be a JSON %s", cmp.Or(wrong.Field, "the body"), wrong.Value)
 	}
 	if quoted, unknown := strings.CutPrefix(err.Error(), "json: unknown field "); unknown {
 		name, _ := strconv.Unquote(quoted)

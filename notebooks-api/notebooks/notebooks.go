@@ -170,7 +170,7 @@ const fieldManager = "muster-api"
 
 func (a *API) create(ctx context.Context, r *CreateRequest) (*Created, error) {
 	caller := auth.From(ctx)
-	nb, err := r.Body.Notebook(cmp.Or(r.Body.Namespace, caller.Home()), r.Body.Name)
+	nb, notes, err := r.Body.Notebook(cmp.Or(r.Body.Namespace, caller.Home()), r.Body.Name)
 	if err != nil {
 		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the request.")
 	}
@@ -195,6 +195,7 @@ func (a *API) create(ctx context.Context, r *CreateRequest) (*Created, error) {
 		return nil, problem.Of(err)
 	}
 	response := a.told(&r.Address, o)
+	response.Body.Warnings = notes
 	if r.DryRun != "" {
 		response.Body.Forecast = a.forecast(ctx, nb)
 		return &Created{Status: http.StatusOK, Body: response.Body}, nil
@@ -243,7 +244,8 @@ func (a *API) change(ctx context.Context, r *ChangeRequest) (*Told, error) {
 	if invalid := loose.Problem(nb); invalid != "" { // An update would drop the invalid fields.
 		return nil, problem.New(http.StatusConflict, invalid, fmt.Sprintf("Fix it first: kubectl -n %s edit notebook.muster.sh %s", nb.Namespace, nb.Name))
 	}
-	if err := r.Body.Set(&nb.Spec); err != nil {
+	notes, err := r.Body.Set(&nb.Spec)
+	if err != nil {
 		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the request.")
 	}
 	server.Note(ctx, "notebook", r.ID)
@@ -254,7 +256,9 @@ func (a *API) change(ctx context.Context, r *ChangeRequest) (*Told, error) {
 	if o, err = a.in(nb.Namespace).Update(ctx, o, metav1.UpdateOptions{FieldManager: fieldManager}); err != nil {
 		return nil, problem.Of(err)
 	}
-	return a.told(&r.Address, o), nil
+	response := a.told(&r.Address, o)
+	response.Body.Warnings = notes
+	return response, nil
 }
 
 func (a *API) stop(ctx context.Context, r *One, yes bool) (*Told, error) {

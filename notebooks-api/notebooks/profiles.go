@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/userfile"
 )
 
 // Profile is settings that an administrator has prepared.
@@ -37,7 +37,7 @@ func (a *API) readProfiles() (map[string]config.NotebookProfile, error) {
 	if a.options.Profiles == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(a.options.Profiles)
+	text, err := userfile.ReadYAML(a.options.Profiles)
 	if err != nil {
 		return nil, err
 	}

@@ -38,6 +38,7 @@ type Notebook struct {
 	IdleSince      time.Time `json:"idleSince,omitzero" doc:"Since when nobody has used it."`
 	StopsAt        time.Time `json:"stopsAt,omitzero" doc:"When it is stopped if nobody uses it until then."`
 
+	Warnings []string       `json:"warnings,omitempty" doc:"In the response to a create or change request: the values that were rewritten, such as 512m to 512Mi."`
 	Forecast *jobs.Forecast `json:"forecast,omitempty" doc:"In the answer to a dry run: when it would start."`
 }
 

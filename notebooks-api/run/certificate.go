@@ -1,10 +1,13 @@
 package run
 
 import (
+	"cmp"
 	"crypto/tls"
 	"os"
 	"sync"
 	"time"
+
+	"muster.sh/muster/internal/userfile"
 )
 
 // certificate is one in files that somebody renews.
@@ -24,7 +27,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if err == nil && file.ModTime().Equal(c.written) && c.current != nil {
 		return c.current, nil
 	}
-	pair, err := tls.LoadX509KeyPair(c.cert, c.key)
+	pair, err := loadKeyPair(c.cert, c.key)
 	if err != nil && c.current != nil {
 		return c.current, nil
 	}
@@ -36,4 +39,14 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		c.written = file.ModTime()
 	}
 	return c.current, nil
+}
+
+// loadKeyPair is like [tls.LoadX509KeyPair], but accepts files with a byte-order mark.
+func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := userfile.ReadContent(certFile)
+	key, keyErr := userfile.ReadContent(keyFile)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }

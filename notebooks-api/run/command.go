@@ -24,6 +24,7 @@ import (
 
 	"muster.sh/muster/internal/configflags"
 	"muster.sh/muster/internal/heap"
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/notebooks-api/server"
 )
@@ -78,7 +79,7 @@ no more, unless --impersonate-groups is set. /docs describes the API.`,
 	fs.StringVar(&f.Artifacts.Address, "artifacts-address", "", "where pods find this server to read them, such as http://muster-api.muster.svc")
 	fs.Var(&f.artifactSize, "artifact-size", "how large one of them may be")
 	fs.Var(&f.artifactsQuota, "artifacts-quota", "how much each namespace may keep; unless you set this flag, also at most a fifth of the volume")
-	fs.DurationVar(&f.Artifacts.Life, "artifacts-life", 30*24*time.Hour, "how long after its upload a file is kept")
+	fs.Var(timespan.NewFlag(&f.Artifacts.Life, 30*24*time.Hour), "artifacts-life", "how long after its upload a file is kept")
 	fs.StringVar(&f.HistoryServer, "history-server", "", "the URL of Spark's history server, whose pages are shown of jobs that have ended")
 	fs.StringVar(&f.LogStore, "log-store", "", "the URL of a VictoriaLogs that vlagent fills with the logs of pods, for those that are gone; nobody else should reach it")
 	fs.StringVar(&f.Prometheus, "prometheus", "", "the URL of a Prometheus with the metrics of muster-node or DCGM's exporter, by which usage tells what GPUs were idle")
@@ -91,8 +92,8 @@ no more, unless --impersonate-groups is set. /docs describes the API.`,
 	fs.StringVar(&f.DatabaseFile, "database-file", "", "a file, such as that of a Secret, with what --database would say; a new password in it is used at once")
 	fs.IntVar(&f.HistoryDays, "history-days", 365, "for how many days to keep the history of jobs that are gone, and usage; 0 keeps it for ever")
 	fs.BoolVar(&f.BindNamespaces, "bind-namespaces", false, "set this if the scheduler has queues.bindNamespaces, so that usage is billed to the queue that the scheduler charges")
-	fs.DurationVar(&f.Linger, "linger", 5*time.Second, "how long requests are still taken after the signal to end")
-	fs.DurationVar(&f.Patience, "patience", 20*time.Second, "how long those under way may take then")
+	fs.Var(timespan.NewFlag(&f.Linger, 5*time.Second), "linger", "how long requests are still taken after the signal to end")
+	fs.Var(timespan.NewFlag(&f.Patience, 20*time.Second), "patience", "how long those under way may take then")
 	f.logging.Add(fs, "DEBUG, INFO, WARN or ERROR; INFO has a line for each change, DEBUG for each request")
 	version.AddFlag(cmd)
 	cmd.AddCommand(newOpenAPI())
@@ -131,7 +132,7 @@ func (f *flags) serving() (*tls.Config, error) {
 	if f.certificate == "" && f.key == "" {
 		return nil, nil
 	}
-	if _, err := tls.LoadX509KeyPair(f.certificate, f.key); err != nil {
+	if _, err := loadKeyPair(f.certificate, f.key); err != nil {
 		return nil, fmt.Errorf("--tls-cert-file and --tls-private-key-file: %w", err)
 	}
 	current := &certificate{cert: f.certificate, key: f.key}

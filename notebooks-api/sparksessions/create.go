@@ -21,6 +21,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/quantity"
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -109,7 +111,7 @@ func (a *API) sweep(ctx context.Context, namespace string) {
 // connect is the SparkConnect that somebody means.
 func (a *API) connect(r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.SparkConnect, error) {
 	asked := &r.Body
-	idle, err := time.ParseDuration(asked.Idle)
+	idle, err := timespan.ParseOrZero(asked.Idle)
 	if err != nil || idle < time.Minute {
 		return nil, problem.New(http.StatusBadRequest, fmt.Sprintf("idleTimeout: %.40q is no time of a minute or more", asked.Idle), "Write 30m or 8h.")
 	}
@@ -166,6 +168,9 @@ func podSpec(cores int32, memory string) sparkv1alpha1.SparkPodSpec {
 	var spec sparkv1alpha1.SparkPodSpec
 	if cores > 0 {
 		spec.Cores = &cores
+	}
+	if size, ok := quantity.SparkSize(memory); ok {
+		memory = size
 	}
 	if memory != "" {
 		spec.Memory = &memory

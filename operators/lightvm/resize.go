@@ -9,6 +9,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/operators/lightvm/plan"
 )
 
@@ -28,6 +29,10 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	}
 	resized := plan.Resize(vm, pod)
 	if resized == nil {
+		return nil
+	}
+	if err := quantity.CheckResources("spec.resources", &vm.Spec.Resources); err != nil {
+		step.Hold(vm, "LightVMResizePending", err.Error())
 		return nil
 	}
 	step.Status.Message = plan.Resizing

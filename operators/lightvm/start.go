@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
 )
@@ -26,6 +27,9 @@ const soon = 2 * time.Second
 func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan.Step) error {
 	if problem := loose.Problem(vm); problem != "" {
 		return r.refused(ctx, vm, step, onepod.Hindrance(problem))
+	}
+	if err := quantity.CheckResources("spec.resources", &vm.Spec.Resources); err != nil {
+		return r.refused(ctx, vm, step, onepod.Hindrance(err.Error()))
 	}
 	if plan.Image(vm, r.Options) == "" {
 		return r.refused(ctx, vm, step, onepod.Hindrance("it has no image; set spec.image, or have an administrator set lightVMs.machineImage of Muster's chart"))

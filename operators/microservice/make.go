@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/internal/servicespec"
 	"muster.sh/muster/operators/microservice/plan"
 )
@@ -37,6 +38,10 @@ func refused(reason, format string, values ...any) error {
 func (r *Reconciler) make(ctx context.Context, ms *v1alpha1.Microservice, now *sight) (*plan.Version, *plan.Course, error) {
 	if problem := loose.Problem(ms); problem != "" {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", problem)
+	}
+	// Only the limit is checked: a service that requests a few bytes can run.
+	if err := quantity.CheckSize(ms.Spec.Resources.Limits[corev1.ResourceMemory]); err != nil {
+		return nil, nil, refused(plan.ReasonInvalid, "spec.resources.limits.memory: %s", err)
 	}
 	history, err := servicespec.History(now.revisions)
 	if err != nil {

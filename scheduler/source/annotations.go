@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/sparkconf"
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -83,8 +84,8 @@ func positiveTime(annotations map[string]string, key string) (time.Duration, err
 	if !ok {
 		return 0, nil
 	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 {
+	d, err := timespan.ParseOrZero(text)
+	if err != nil || d == 0 {
 		return 0, fmt.Errorf("the annotation %s=%.64q is not a time; set it to one such as 90s or 10m", key, text)
 	}
 	return d, nil

@@ -24,7 +24,7 @@ func (f *fixture) deletesOwnVolumes(t *testing.T) {
 		{"api", "Notebook", "home", func(name string) string {
 			return f.request(t, http.MethodDelete, f.APIURL()+"/v1/notebooks/"+testcluster.Namespace+"."+name+"?home=true")
 		}, "204", `"keptHome":"team-data"`},
-		{"cli", "Notebook", "home", func(name string) string { return f.muster("notebook", "delete", name, "--home") }, "with its home", "team-data was kept"},
+		{"cli", "Notebook", "home", func(name string) string { return f.muster("notebook", "delete", name, "--home") }, "cli-home was deleted", "team-data was kept"},
 		{"vm", "LightVM", "disk", func(name string) string { return f.muster("vm", "delete", name, "--disk") }, "deleted", "team-data was kept"},
 	} {
 		const manifest = `{apiVersion: muster.sh/v1alpha1, kind: %s, metadata: {name: %s}, spec: {image: lab, %s: {%s}}}`
@@ -33,18 +33,40 @@ func (f *fixture) deletesOwnVolumes(t *testing.T) {
 		f.awaitStatus(t, own, "claimName")
 		f.awaitStatus(t, shared, "claimName")
 		claim := tc.name + "-" + tc.volume
-		guest := f.create(t, fmt.Sprintf(manifest, tc.kind, tc.name+"-guest", tc.volume, "claimName: "+claim))
-		requireText(t, tc.remove(own.GetName()), "was not deleted", tc.kind+" "+guest.GetName()+" also uses PersistentVolumeClaim "+claim)
-		if !exists(claim) {
-			t.Errorf("%s was deleted although %s uses it", claim, guest.GetName())
+		for kind, volume := range map[string]string{"Notebook": "home", "LightVM": "disk"} {
+			name := tc.name + "-guest"
+			if kind != tc.kind {
+				name = tc.name // A Notebook and a LightVM can have the same name.
+			}
+			guest := f.create(t, fmt.Sprintf(manifest, kind, name, volume, "claimName: "+claim))
+			requireText(t, tc.remove(own.GetName()), "was not deleted", kind+" "+name+" also uses PersistentVolumeClaim "+claim)
+			if !exists(claim) {
+				t.Errorf("%s was deleted although %s %s uses it", claim, kind, name)
+			}
+			f.remove(t, guest)
 		}
-		f.remove(t, guest)
 		requireText(t, tc.remove(own.GetName()), tc.deleted)
 		requireText(t, tc.remove(shared.GetName()), tc.kept)
 		if exists(claim) || !exists("team-data") {
 			t.Errorf("%s: its own claim exists: %t, the team's claim exists: %t", tc.name, exists(claim), exists("team-data"))
 		}
 	}
+}
+
+func (f *fixture) reportsTinySizes(t *testing.T) {
+	const manifest = `{apiVersion: muster.sh/v1alpha1, kind: %s, metadata: {name: tiny}, spec: {image: lab, %s}}`
+	const memory, hint = "resources: {limits: {memory: 512m}}", "thousandths of a byte: use 512Mi"
+	for _, tc := range []struct{ kind, spec, want string }{
+		{"Notebook", memory, hint}, {"LightVM", memory, hint}, {"Microservice", "ports: [{port: 80}], " + memory, hint},
+		{"Notebook", `home: {size: "20"}`, "only 20 bytes"}, {"LightVM", `disk: {size: "20"}`, "only 20 bytes"},
+	} {
+		object := f.create(t, fmt.Sprintf(manifest, tc.kind, tc.spec))
+		f.awaitStatus(t, object, tc.want)
+		f.remove(t, object)
+	}
+	requireText(t, f.muster("notebook", "create", "units", "--image=lab", "--memory=512m", "--idle-timeout=1d"), `"512m" was taken as 512Mi`, "created")
+	requireText(t, f.muster("notebook", "delete", "units"), "deleted")
+	requireText(t, f.muster("notebook", "create", "units", "--image=lab", "--memory=8"), "only 8 bytes")
 }
 
 func (f *fixture) keepsAddresses(t *testing.T) {

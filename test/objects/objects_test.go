@@ -48,6 +48,7 @@ func TestObjectsDoNotHarmEachOther(t *testing.T) {
 	f.token = token.Status.Token
 
 	t.Run("only volumes that Muster created are deleted", f.deletesOwnVolumes)
+	t.Run("sizes of a few bytes are reported", f.reportsTinySizes)
 	t.Run("invalid sizes and durations are refused with an example", f.explainsInvalidValues)
 	t.Run("a replaced VM keeps its address", f.keepsAddresses)
 	t.Run("a resize waits for quota", f.resizesWithinQuota)

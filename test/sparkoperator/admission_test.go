@@ -111,7 +111,13 @@ func (s *stage) refusesAtOnce(ctx context.Context, t *testing.T) {
 	}), "metadata.annotations[muster.sh/infrastructure-retries]: is not a whole number from 0 to 1000")
 	s.requireRefused(ctx, t, "a time in words", pi("wrong-timeout", func(app *application) {
 		app.Annotations = map[string]string{muster.StartTimeoutAnnotation: "soon"}
-	}), "metadata.annotations[muster.sh/start-timeout]: is not a time")
+	}), "metadata.annotations[muster.sh/start-timeout]: is not a duration")
+	for _, timeout := range []string{"0", ".5h", "600", "1d", "1 Day 12 hours", "P1DT6H", "PT10M"} {
+		app := pi("timeout", func(app *application) { app.Annotations = map[string]string{muster.StartTimeoutAnnotation: timeout} })
+		if err := s.client.Create(ctx, app, client.DryRunAll); err != nil {
+			t.Errorf("start timeout %q: %v", timeout, err)
+		}
+	}
 	samples := testcluster.Samples(t, "github.com/kubeflow/spark-operator/v2", "examples", "SparkApplication", "ScheduledSparkApplication", "SparkConnect")
 	if len(samples) < 14 {
 		t.Errorf("there are only %d samples", len(samples))

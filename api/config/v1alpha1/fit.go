@@ -123,7 +123,7 @@ func expected(t reflect.Type, err error) string {
 	}
 	switch t {
 	case reflect.TypeFor[metav1.Duration]():
-		return "must be a duration such as 90s or 10m" + because
+		return "must be a duration such as 90s, 10m or 24h (the largest unit is h)" + because
 	case reflect.TypeFor[resource.Quantity]():
 		return "must be an amount such as 256Mi" + because
 	}

@@ -9,6 +9,8 @@ import (
 	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"sigs.k8s.io/json"
+
+	"muster.sh/muster/internal/userfile"
 )
 
 // LoadScheduler reads the file of a SchedulerConfiguration, fills in defaults
@@ -60,6 +62,10 @@ type configuration interface {
 }
 
 func parse(data []byte, c configuration, is *metav1.TypeMeta, kind string) error {
+	data, err := userfile.YAML(data)
+	if err != nil {
+		return err
+	}
 	fitting, faults := fit(data, reflect.TypeOf(c).Elem())
 	if fitting == nil {
 		return utilerrors.NewAggregate(faults)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"muster.sh/muster/internal/localcluster"
+	"muster.sh/muster/internal/timespan"
 )
 
 func newTokenCommand() *cobra.Command {
@@ -36,7 +37,7 @@ in every namespace what an administrator of the namespace may.`,
 		},
 	}
 	addDirFlag(command, &dir)
-	command.Flags().DurationVar(&lasts, "duration", lasts, "how long the token is valid")
+	command.Flags().Var(timespan.NewFlag(&lasts, lasts), "duration", "how long the token is valid")
 	return command
 }
 

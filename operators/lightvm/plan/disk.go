@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/internal/vmpod"
 )
 
@@ -29,9 +29,9 @@ func Disk(vm *v1alpha1.LightVM) (*corev1.PersistentVolumeClaim, error) {
 	if d.Ephemeral || d.ClaimName != "" {
 		return nil, nil
 	}
-	size, err := resource.ParseQuantity(cmp.Or(d.Size, diskSize))
+	size, err := quantity.ParseVolumeSize(cmp.Or(d.Size, diskSize), vm.Status.ClaimName == "")
 	if err != nil {
-		return nil, fmt.Errorf("spec.disk.size: %q is no amount of storage; write one such as 10Gi", d.Size)
+		return nil, fmt.Errorf("spec.disk.size: %w", err)
 	}
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: vm.Namespace, Name: ClaimName(vm), Labels: labels(vm)},

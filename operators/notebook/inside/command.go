@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"muster.sh/muster/internal/timespan"
 )
 
 // options are what the pod's command line says.
@@ -40,7 +42,7 @@ RStudio, whichever the image has, and serves it on the pod's loopback address.`,
 	fs.StringVar(&o.kind, "kind", "jupyterlab", "jupyterlab, code-server or rstudio")
 	fs.StringVar(&o.path, "path", "/", "the path by which browsers know the server, with a slash at its end")
 	fs.StringVar(&o.home, "home", os.Getenv("HOME"), "the user's folder")
-	fs.DurationVar(&o.idle, "idle-timeout", 0, "end the server when nobody has used it for so long; 0 is never")
+	fs.Var(timespan.NewFlag(&o.idle, 0), "idle-timeout", "end the server after it has been idle for this long; 0 is never")
 	fs.StringArrayVar(&o.sparkConf, "spark-conf", nil, "a setting of Spark, as KEY=VALUE, for sessions that don't say otherwise")
 	fs.StringVar(&o.ending, "termination-log", "/dev/termination-log", "where to write why the server has ended")
 	return cmd

@@ -30,9 +30,9 @@ func Home(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings) (*corev1.Persiste
 	if s.Home.Ephemeral || s.Home.ClaimName != "" {
 		return nil, nil
 	}
-	size, err := quantity.Parse(cmp.Or(s.Home.Size, homeSize))
+	size, err := quantity.ParseVolumeSize(cmp.Or(s.Home.Size, homeSize), nb.Status.ClaimName == "")
 	if err != nil {
-		return nil, fmt.Errorf("home.size: %q is no amount of storage; write one such as 10Gi", s.Home.Size)
+		return nil, fmt.Errorf("home.size: %w", err)
 	}
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: nb.Namespace, Name: ClaimName(nb, s), Labels: labels(nb)},

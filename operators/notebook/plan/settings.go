@@ -11,6 +11,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/quantity"
 )
 
 // Settings are those of a Notebook, with what its profile says where it says nothing. Of maps, such as
@@ -29,6 +30,9 @@ func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookPr
 	}
 	if merged.Image == "" {
 		return nil, fmt.Errorf("it has no image; set spec.image, or spec.profile to one of %s", listed(profiles))
+	}
+	if err := quantity.CheckResources("spec.resources", &merged.Resources); err != nil {
+		return nil, err
 	}
 	if merged.Server == "" {
 		merged.Server = v1alpha1.JupyterLab

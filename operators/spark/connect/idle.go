@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	muster "muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/timespan"
 )
 
 // idleCondition is that of a SparkConnect whose server has ended because nobody used it.
@@ -19,7 +20,7 @@ func Idle(conn *v1alpha1.SparkConnect, now time.Time) (over bool, left time.Dura
 	if meta.IsStatusConditionTrue(conn.Status.Conditions, idleCondition) {
 		return true, 0
 	}
-	limit, err := time.ParseDuration(conn.Annotations[muster.IdleTimeoutAnnotation])
+	limit, err := timespan.ParseOrZero(conn.Annotations[muster.IdleTimeoutAnnotation])
 	ready := meta.FindStatusCondition(conn.Status.Conditions, string(v1alpha1.SparkConnectConditionServerPodReady))
 	if err != nil || limit <= 0 || ready == nil || ready.Status != metav1.ConditionTrue {
 		return false, 0

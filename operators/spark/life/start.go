@@ -11,6 +11,7 @@ import (
 	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/timespan"
 )
 
 // hindrance is why a driver doesn't start, as far as it is worth telling.
@@ -87,7 +88,7 @@ const defaultStartTimeout = time.Hour
 
 // startTimeout is for how long a driver may try to start on its node; 0 is for ever.
 func (l *life) startTimeout() time.Duration {
-	limit, err := time.ParseDuration(l.App.Annotations[v1alpha1.StartTimeoutAnnotation])
+	limit, err := timespan.ParseOrZero(l.App.Annotations[v1alpha1.StartTimeoutAnnotation])
 	if err != nil {
 		return defaultStartTimeout // There is none, or the submission was refused.
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -32,9 +31,9 @@ func validate(app *v1beta2.SparkApplication) field.ErrorList {
 		}
 	}
 	if text, set := app.Annotations[v1alpha1.StartTimeoutAnnotation]; set {
-		if limit, err := time.ParseDuration(text); err != nil || limit < 0 {
+		if _, err := timespan.ParseOrZero(text); err != nil {
 			errs = append(errs, field.Invalid(field.NewPath("metadata", "annotations").Key(v1alpha1.StartTimeoutAnnotation), text,
-				"is not a time; write one such as 90s or 10m, or 0 for none"))
+				"is not a duration; use a value such as 90s, 10m or 1d, or 0 for no timeout"))
 		}
 	}
 	if text, set := app.Annotations[v1alpha1.TimeLimitAnnotation]; set {

@@ -71,8 +71,11 @@ spec:
     message: "metadata.annotations[muster.sh/infrastructure-retries]: is not a whole number from 0 to 1000; write one such as 3"
   - expression: >-
       variables.kind != 'sparkapplications' ||
-      object.metadata.?annotations[?'muster.sh/start-timeout'].orValue('0').matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)$')
-    message: "metadata.annotations[muster.sh/start-timeout]: is not a time; write one such as 90s or 10m, or 0 for none"
+      object.metadata.?annotations[?'muster.sh/start-timeout'].orValue('0').matches(
+        '(?i)^[[:space:]]*([0-9]+|[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)(ns|us|µs|μs|ms|s|m|h))+)|' +
+        '([0-9]+([.][0-9]+)? *(ms|s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?) *)+|' +
+        'p([0-9.]+[wd])+|p([0-9.]+[wd])*t([0-9.]+[hms])+)[[:space:]]*$')
+    message: "metadata.annotations[muster.sh/start-timeout]: is not a duration; use a value such as 90s, 10m or 1d, or 0 for no timeout"
   - expression: variables.spec.?mode.orValue('cluster') == 'cluster'
     messageExpression: "variables.path + '.mode: is not supported; write cluster'"
     message: "mode: is not supported; write cluster"
