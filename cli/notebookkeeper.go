@@ -15,6 +15,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebookspec"
+	"muster.sh/muster/internal/volumeusers"
 )
 
 // notebookKeeper creates, stops and deletes notebooks: the cluster itself, or Muster's server.
@@ -51,7 +52,8 @@ func (d direct) deleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home 
 	if !home {
 		return true, d.Delete(ctx, nb, client.Preconditions{UID: &nb.UID})
 	}
-	return d.deleteWithVolume(ctx, nb, v1alpha1.NotebookLabel, nb.Status.ClaimName)
+	outcome, err := volumeusers.DeleteWithClaim(ctx, d.cluster, nb, v1alpha1.NotebookLabel, nb.Status.ClaimName)
+	return outcome == volumeusers.Kept, err
 }
 
 const notebooksPath = "/v1/notebooks"

@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -51,20 +52,19 @@ func DeleteWithClaim(ctx context.Context, c client.Client, owner client.Object, 
 	return outcome, nil
 }
 
-// checkUnshared returns an error if another object of the owner's kind uses a claim.
+// checkUnshared returns an error if another Notebook or LightVM uses a claim.
 func checkUnshared(ctx context.Context, c client.Client, owner client.Object, claim string) error {
-	kind, err := c.GroupVersionKindFor(owner)
-	if err != nil {
-		return err
-	}
-	all := &unstructured.UnstructuredList{}
-	all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-	if err := c.List(ctx, all, client.InNamespace(owner.GetNamespace())); err != nil {
-		return fmt.Errorf("nothing was deleted: cannot check whether PersistentVolumeClaim %s is shared: %w", claim, err)
-	}
-	if other := Other(all.Items, owner.GetName(), claim); other != "" {
-		return apistatus.Conflict("%s was not deleted: %s %s also uses PersistentVolumeClaim %s; delete %[3]s first, or keep the volume",
-			owner.GetName(), kind.Kind, other, claim)
+	other, err := Find(func(kind schema.GroupVersionKind, _ schema.GroupVersionResource) (*unstructured.UnstructuredList, error) {
+		all := &unstructured.UnstructuredList{}
+		all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
+		return all, c.List(ctx, all, client.InNamespace(owner.GetNamespace()))
+	}, owner, claim)
+	switch {
+	case err != nil:
+		return fmt.Errorf("nothing was deleted: %w", err)
+	case other != "":
+		return apistatus.Conflict("%s was not deleted: %s also uses PersistentVolumeClaim %s; delete %[2]s first, or keep the volume",
+			owner.GetName(), other, claim)
 	}
 	return nil
 }

@@ -33,26 +33,13 @@ func Find(list Lister, owner metav1.Object, claim string) (string, error) {
 		if err != nil {
 			return "", fmt.Errorf("cannot check whether a %s uses PersistentVolumeClaim %s: %w", kind, claim, err)
 		}
-		self := ""
-		if slices.ContainsFunc(objects.Items, func(o unstructured.Unstructured) bool { return o.GetUID() == owner.GetUID() }) {
-			self = owner.GetName()
-		}
-		if other := Other(objects.Items, self, claim); other != "" {
-			return kind + " " + other, nil
+		for i := range objects.Items {
+			if o := &objects.Items[i]; o.GetUID() != owner.GetUID() && o.GetDeletionTimestamp() == nil && uses(o, claim) {
+				return kind + " " + o.GetName(), nil
+			}
 		}
 	}
 	return "", nil
-}
-
-// Other returns the name of an object other than owner that uses a claim, or "" if there is none.
-// The objects must be of one kind and namespace.
-func Other(objects []unstructured.Unstructured, owner, claim string) string {
-	for i := range objects {
-		if o := &objects[i]; o.GetName() != owner && o.GetDeletionTimestamp() == nil && uses(o, claim) {
-			return o.GetName()
-		}
-	}
-	return ""
 }
 
 func uses(object *unstructured.Unstructured, claim string) bool {

@@ -25,7 +25,7 @@ func (f *fixture) deletesOwnVolumes(t *testing.T) {
 			return f.request(t, http.MethodDelete, f.APIURL()+"/v1/notebooks/"+testcluster.Namespace+"."+name+"?home=true")
 		}, "204", `"keptHome":"team-data"`},
 		{"cli", "Notebook", "home", func(name string) string { return f.muster("notebook", "delete", name, "--home") }, "cli-home was deleted", "team-data was kept"},
-		{"vm", "LightVM", "disk", func(name string) string { return f.muster("vm", "delete", name, "--disk") }, "deleted", "team-data was kept"},
+		{"vm", "LightVM", "disk", func(name string) string { return f.muster("vm", "delete", name, "--disk") }, "vm-disk, was deleted", "team-data was kept"},
 	} {
 		const manifest = `{apiVersion: muster.sh/v1alpha1, kind: %s, metadata: {name: %s}, spec: {image: lab, %s: {%s}}}`
 		own := f.create(t, fmt.Sprintf(manifest, tc.kind, tc.name, tc.volume, ""))
