@@ -64,7 +64,8 @@ func (f *fixture) reportsTinySizes(t *testing.T) {
 		f.awaitStatus(t, object, tc.want)
 		f.remove(t, object)
 	}
-	requireText(t, f.muster("notebook", "create", "units", "--image=lab", "--memory=512m", "--idle-timeout=1d"), `"512m" was taken as 512Mi`, "created")
+	requireText(t, f.muster("notebook", "create", "units", "--image=lab", "--memory=512m", "--idle-timeout=1d"), "created")
+	requireText(t, f.request(t, http.MethodGet, f.APIURL()+"/v1/notebooks/"+testcluster.Namespace+".units"), `"memory":"512Mi"`)
 	requireText(t, f.muster("notebook", "delete", "units"), "deleted")
 	requireText(t, f.muster("notebook", "create", "units", "--image=lab", "--memory=8"), "only 8 bytes")
 }
