@@ -158,7 +158,7 @@ func (c *caller) deploy(cmd *cobra.Command, name string, d *deployment) error {
 	case err != nil:
 		return err
 	}
-	printWarnings(cmd, d.Warnings())
+	printNotes(cmd, d.Warnings()...)
 	if d.dryRun {
 		ms.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("Microservice"))
 		if err := (servicespec.Client{Objects: on}).Preview(ctx, ms, &d.Options); err != nil {
@@ -174,12 +174,6 @@ func (c *caller) deploy(cmd *cobra.Command, name string, d *deployment) error {
 		return nil
 	}
 	return on.awaitService(ctx, out, name, d.timeout)
-}
-
-func printWarnings(cmd *cobra.Command, warnings []string) {
-	for _, warning := range warnings {
-		fmt.Fprintln(cmd.ErrOrStderr(), "Warning:", warning)
-	}
 }
 
 // openService connects and returns the service with a name.

@@ -31,7 +31,7 @@ be changed while the machine runs.`,
 			if err != nil {
 				return err
 			}
-			printWarnings(cmd, o.Warnings())
+			printNotes(cmd, o.Warnings()...)
 			ctx, out := cmd.Context(), cmd.OutOrStdout()
 			vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: on.namespace, Name: args[0]}}
 			if err := vms.Create(ctx, vm, o); meta.IsNoMatchError(err) {

@@ -22,7 +22,7 @@ func newVMResize(c *caller) *cobra.Command {
 			return "", vms.Resize(ctx, vm, size)
 		},
 	})
-	cmd.PreRun = func(cmd *cobra.Command, _ []string) { printWarnings(cmd, size.Warnings()) }
+	cmd.PreRun = func(cmd *cobra.Command, _ []string) { printNotes(cmd, size.Warnings()...) }
 	cmd.Flags().StringVar(&size.CPU, "cpu", "", "how many CPUs it is to have, such as 2 or 500m")
 	cmd.Flags().StringVar(&size.Memory, "memory", "", "how much memory it is to have, such as 4Gi")
 	cmd.Flags().StringVar(&size.Disk, "disk", "", "how large its disk is to be, such as 20Gi")

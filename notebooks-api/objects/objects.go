@@ -49,6 +49,9 @@ func New(config *rest.Config, as *http.Client) (*API, error) {
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
 		muster.NotebookResource.Group + "/" + muster.NotebookResource.Resource: true, muster.MicroserviceResource.Group + "/" + muster.MicroserviceResource.Resource: true,
 	}
+	for _, resource := range []string{"muster.sh/lightvms", "/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
+		readable[resource] = true
+	}
 	for _, kind := range []*jobview.Kind{jobview.Spark, jobview.TensorFlow, jobview.Gang, jobview.SparkSchedule, jobview.Schedule} {
 		of := kind.Resource()
 		readable[of.Group+"/"+of.Resource] = true

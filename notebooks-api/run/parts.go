@@ -2,10 +2,12 @@ package run
 
 import (
 	"context"
+	"net/http"
 
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/notebooks-api/artifacts"
 	"muster.sh/muster/notebooks-api/auth"
+	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/console"
 	"muster.sh/muster/notebooks-api/livy"
 	"muster.sh/muster/notebooks-api/notebooks"
@@ -16,6 +18,7 @@ import (
 	"muster.sh/muster/notebooks-api/sparksessions"
 	"muster.sh/muster/notebooks-api/ui"
 	"muster.sh/muster/notebooks-api/usage"
+	"muster.sh/muster/notebooks-api/workloads"
 )
 
 // parts are those of the API, in the order of the alphabet. A new one is a line here, and a function in a
@@ -35,6 +38,7 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 	newSparkSessions,
 	newUI,
 	newUsage,
+	newWorkloads,
 }
 
 func newArtifacts(ctx context.Context, p *platform) (server.Part, error) {
@@ -88,4 +92,8 @@ func newUI(_ context.Context, p *platform) (server.Part, error) {
 
 func newUsage(_ context.Context, p *platform) (server.Part, error) {
 	return usage.New(p.past.store, p.past.recorder, p.access), nil
+}
+
+func newWorkloads(_ context.Context, p *platform) (server.Part, error) {
+	return workloads.New(p.bare, &http.Client{Transport: budget.Transport{Next: p.by.Transport}})
 }

@@ -63,6 +63,7 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s.fails("a TFJob serves no pages", "tf/train has no UI; Spark applications have one", "ui", "train")
 	s.endsConnect()
 	c.RequireNoFault(t, 0)
+	s.managesWorkloads()
 	s.loses()
 }
 

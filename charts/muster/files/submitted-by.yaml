@@ -11,7 +11,7 @@ spec:
     - {apiGroups: [""], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [pods]}
     - {apiGroups: [batch], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [jobs, cronjobs]}
     - {apiGroups: [kubeflow.org], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [tfjobs]}
-    - {apiGroups: [muster.sh], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [notebooks]}
+    - {apiGroups: [muster.sh], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [notebooks, microservices, lightvms]}
     - apiGroups: [sparkoperator.k8s.io]
       apiVersions: ["*"]
       operations: [CREATE, UPDATE]
