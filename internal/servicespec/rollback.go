@@ -67,8 +67,8 @@ func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number 
 	return summary, err
 }
 
-// withoutSteps is the number that an earlier version gets when a service goes back to it. It has shown what it is
-// worth, and needs no steps.
+// withoutSteps returns the value of rollout.promote for a rollback. An earlier version has already served, so it
+// skips the canary steps.
 func withoutSteps(ms *v1alpha1.Microservice, history []Version, to int64) int64 {
 	last, trial := history[len(history)-1].Number, ms.Status.Rollout
 	switch {
@@ -80,7 +80,7 @@ func withoutSteps(ms *v1alpha1.Microservice, history []Version, to int64) int64 
 	return last + 1
 }
 
-// choose finds a version in a history: that of a number, or else the one before what a service is to be now.
+// choose returns the version with the given number. For 0, it returns the version before the current spec.
 func choose(history []Version, now *v1alpha1.MicroserviceVersion, to int64) (*Version, error) {
 	if to == 0 {
 		at := len(history) - 1

@@ -8,7 +8,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-// Who goes back to a version needs no steps, and has the next new one take them.
+// A rollback skips the canary steps, but the next new version does not.
 func TestAnEarlierVersionNeedsNoSteps(t *testing.T) {
 	history := []Version{{Number: 1}, {Number: 2}, {Number: 4}}
 	for name, tc := range map[string]struct {
@@ -28,7 +28,7 @@ func TestAnEarlierVersionNeedsNoSteps(t *testing.T) {
 	for i := range history {
 		history[i].Spec.Image = fmt.Sprint(history[i].Number)
 	}
-	for image, want := range map[string]int64{"4": 2, "2": 1} { // Who has aborted version 4 is at 2.
+	for image, want := range map[string]int64{"4": 2, "2": 1} { // After version 4 is aborted, the spec is version 2.
 		if v, err := choose(history, &v1alpha1.MicroserviceVersion{Image: image}, 0); err != nil || v.Number != want {
 			t.Errorf("the one before %s is %v (%v)", image, v, err)
 		}

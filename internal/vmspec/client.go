@@ -103,9 +103,9 @@ func (c Client) patchSpec(ctx context.Context, vm *v1alpha1.LightVM, spec map[st
 	return c.Objects.Patch(ctx, vm, client.RawPatch(types.MergePatchType, patch))
 }
 
-// Deletion reports what happened to the disk of a deleted VM.
+// Deletion reports whether the disk of a deleted VM was deleted or kept.
 type Deletion struct {
-	Disk      volumeusers.Outcome `json:"disk" enum:"Deleted,Kept,None" doc:"What happened to the disk. None means that the VM had no persistent disk."`
+	Disk      volumeusers.Outcome `json:"disk" enum:"Deleted,Kept,None" doc:"Whether the disk was deleted or kept. None means that the VM had no persistent disk."`
 	ClaimName string              `json:"claimName,omitempty" doc:"The PersistentVolumeClaim of the disk."`
 }
 

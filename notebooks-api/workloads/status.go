@@ -14,7 +14,7 @@ type Workload struct {
 	ID        string    `json:"id" doc:"The namespace and the name, such as team.shop."`
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
-	User      string    `json:"user,omitempty" doc:"The user who created it through this API."`
+	User      string    `json:"user,omitempty" doc:"Its creator, if it was created through this API."`
 	Created   time.Time `json:"created,omitzero"`
 
 	Warnings []string `json:"warnings,omitempty" doc:"Values of the request that were corrected."`

@@ -46,7 +46,7 @@ type NewVM struct {
 // VMSize is the body of a request that resizes a VM.
 type VMSize vmspec.Size
 
-// VMDeletion reports what happened to the disk of a deleted VM.
+// VMDeletion reports whether the disk of a deleted VM was deleted or kept.
 type VMDeletion vmspec.Deletion
 
 type createVMRequest struct{ Body NewVM }
