@@ -25,12 +25,11 @@ func newDoctor(c *caller) *cobra.Command {
 	a, how := &asker{caller: c}, ""
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Look for what keeps Muster from working, and say the cure", Args: cobra.NoArgs,
-		Long: `doctor looks at a cluster for what keeps Muster, or its users' jobs, from working: versions,
-definitions, rights, schedulers and operators that do the same work, queues without namespaces,
-webhooks that nobody serves. It changes nothing. An administrator sees most: for others it says what
-it could not look at.
+		Long: `doctor checks versions, CRDs, RBAC, queues, unreachable webhooks, competing schedulers and operators,
+and the service accounts of Spark drivers in the namespace. It changes nothing. Run it as an
+administrator; for other users it lists the checks that it could not run.
 
-It ends with 0 if there is no fault, whatever it warns of, and with 2 if there is one.`,
+The exit status is 2 if there is a fault, and 0 if there are only warnings.`,
 		Example: "  muster doctor\n  muster doctor -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r, err := a.examine(cmd.Context())

@@ -60,8 +60,8 @@ var operatorsMicroserviceRules []byte
 //go:embed files/operators-lightvm-rules.yaml
 var operatorsLightVMRules []byte
 
-//go:embed files/notebook-spark-rules.yaml
-var notebookSparkRules []byte
+//go:embed files/spark-driver-rules.yaml
+var sparkDriverRules []byte
 
 //go:embed files/operators-ingress-rules.yaml
 var operatorsIngressRules []byte
@@ -317,12 +317,19 @@ func JobRoles() []rbacv1.ClusterRole {
 	return []rbacv1.ClusterRole{role("edit", jobsEditRules), role("view", jobsViewRules)}
 }
 
-// NotebookSparkRole are the rights of Notebooks with Spark, which muster-operators gives them.
+// NotebookSparkRole returns the role that muster-operators binds for Notebooks with Spark.
 func NotebookSparkRole() rbacv1.ClusterRole {
+	role := SparkDriverRole()
+	role.Name = "muster-notebook-spark"
+	return role
+}
+
+// SparkDriverRole returns the role that lets a Spark driver manage its executors.
+func SparkDriverRole() rbacv1.ClusterRole {
 	return rbacv1.ClusterRole{
 		TypeMeta:   metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: "ClusterRole"},
-		ObjectMeta: metav1.ObjectMeta{Name: "muster-notebook-spark"},
-		Rules:      parse[[]rbacv1.PolicyRule](notebookSparkRules),
+		ObjectMeta: metav1.ObjectMeta{Name: "muster-spark-driver"},
+		Rules:      parse[[]rbacv1.PolicyRule](sparkDriverRules),
 	}
 }
 

@@ -178,6 +178,19 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  name: muster-spark-driver
+  labels:
+    app.kubernetes.io/name: muster
+    app.kubernetes.io/component: jobs
+    app.kubernetes.io/instance: muster
+rules:
+- apiGroups: [""]
+  resources: [pods, services, configmaps, persistentvolumeclaims]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
   name: muster-notebook-spark
   labels:
     app.kubernetes.io/name: muster
@@ -224,6 +237,20 @@ rules:
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [create]
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [serviceaccounts]
+  resourceNames: [default]
+  verbs: [get]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [rolebindings]
+  verbs: [create]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [clusterroles]
+  resourceNames: [muster-spark-driver]
+  verbs: [bind]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch, update]
@@ -260,12 +287,6 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [patch]
-- apiGroups: [""]
-  resources: [serviceaccounts]
-  verbs: [create]
-- apiGroups: [rbac.authorization.k8s.io]
-  resources: [rolebindings]
-  verbs: [create]
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles]
   resourceNames: [muster-notebook-spark]

@@ -84,6 +84,7 @@ var checks = []struct {
 	{"Objects", (*examination).objects},
 	{"JobAPI", (*examination).jobAPI},
 	{"Rights", (*examination).rights},
+	{"SparkDrivers", (*examination).sparkDrivers},
 	{"OtherSchedulers", (*examination).otherSchedulers},
 	{"OtherOperators", (*examination).otherOperators},
 	{"Queues", (*examination).queues},

@@ -38,8 +38,9 @@ type world struct {
 	minor      string
 	kube       []runtime.Object
 	objects    []runtime.Object
-	denied     string // a resource that Muster may not touch
-	hidden     string // a resource that who asks may not list
+	denied     string   // a resource that Muster may not touch
+	hidden     string   // a resource that who asks may not list
+	unbound    []string // users without any permission
 	webhook    func(*corev1.Pod)
 	schedulers *appsv1.Deployment
 	operators  *appsv1.Deployment
@@ -170,7 +171,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 	kube.Discovery().(*fakediscovery.FakeDiscovery).FakedServerVersion = &apiversion.Info{Major: "1", Minor: w.minor}
 	kube.PrependReactor("create", "subjectaccessreviews", func(a clienttesting.Action) (bool, runtime.Object, error) {
 		review := a.(clienttesting.CreateAction).GetObject().(*authorizationv1.SubjectAccessReview)
-		review.Status.Allowed = review.Spec.ResourceAttributes.Resource != w.denied
+		review.Status.Allowed = review.Spec.ResourceAttributes.Resource != w.denied && !slices.Contains(w.unbound, review.Spec.User)
 		return true, review, nil
 	})
 	kube.PrependReactor("create", "pods", func(a clienttesting.Action) (bool, runtime.Object, error) {
@@ -222,6 +223,18 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 		"a clean cluster":   {func(*world) {}, nil},
 		"an old Kubernetes": {func(w *world) { w.minor = "33+" }, []string{"Fault Kubernetes: Kubernetes is 1.33, and Muster needs 1.34"}},
 		"a new Kubernetes":  {func(w *world) { w.minor = "38" }, []string{"Warning Kubernetes: Kubernetes is 1.38"}},
+		"a Spark account without its role": {func(w *world) {
+			w.unbound = []string{"system:serviceaccount:nlp:default", "system:serviceaccount:nlp:spark"}
+			w.kube = append(w.kube, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "nlp", Name: "spark"}}, &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "nlp", Name: "pi-driver", Labels: map[string]string{"spark-role": "driver"}},
+			})
+		}, []string{
+			"Warning SparkDrivers: Spark drivers cannot run executors as service account nlp/default: it may not create configmaps, create pods, delete pods and 3 more. Affected pods: pi-driver.",
+			"Warning SparkDrivers: Spark drivers cannot run executors as service account nlp/spark:",
+		}},
+		"a Spark account with its role": {func(w *world) {
+			w.kube = append(w.kube, &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: "nlp", Name: "spark"}})
+		}, nil},
 		"a definition is missing": {func(w *world) { w.objects = w.objects[1:] },
 			[]string{"Fault Definitions: The definition reservations.muster.sh is missing"}},
 		"Volcano's definition of queues": {func(w *world) {

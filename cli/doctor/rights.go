@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -88,12 +89,8 @@ func (p *program) operatorsRights() []authorizationv1.ResourceAttributes {
 	return all
 }
 
-// may says which of some rights a program lacks.
-func (e *examination) may(ctx context.Context, p *program, questions []authorizationv1.ResourceAttributes) ([]Finding, error) {
-	account := p.Spec.Template.Spec.ServiceAccountName
-	if account == "" {
-		account = "default"
-	}
+// denied returns the actions that a service account may not perform, sorted.
+func (e *examination) denied(ctx context.Context, namespace, account string, questions []authorizationv1.ResourceAttributes) ([]string, error) {
 	var lock sync.Mutex
 	var lacks []string
 	group, ctx := errgroup.WithContext(ctx)
@@ -101,8 +98,8 @@ func (e *examination) may(ctx context.Context, p *program, questions []authoriza
 	for _, question := range questions {
 		group.Go(func() error {
 			answer, err := e.Kube.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
-				User:               "system:serviceaccount:" + p.Namespace + ":" + account,
-				Groups:             []string{"system:serviceaccounts", "system:serviceaccounts:" + p.Namespace, "system:authenticated"},
+				User:               "system:serviceaccount:" + namespace + ":" + account,
+				Groups:             []string{"system:serviceaccounts", "system:serviceaccounts:" + namespace, "system:authenticated"},
 				ResourceAttributes: &question,
 			}}, metav1.CreateOptions{})
 			if err == nil && !answer.Status.Allowed {
@@ -113,10 +110,18 @@ func (e *examination) may(ctx context.Context, p *program, questions []authoriza
 			return err
 		})
 	}
-	if err := group.Wait(); err != nil || len(lacks) == 0 {
+	err := group.Wait()
+	slices.Sort(lacks)
+	return lacks, err
+}
+
+// may reports the permissions that a program lacks.
+func (e *examination) may(ctx context.Context, p *program, questions []authorizationv1.ResourceAttributes) ([]Finding, error) {
+	account := cmp.Or(p.Spec.Template.Spec.ServiceAccountName, "default")
+	lacks, err := e.denied(ctx, p.Namespace, account, questions)
+	if err != nil || len(lacks) == 0 {
 		return nil, err
 	}
-	slices.Sort(lacks)
 	missing := len(lacks)
 	lacks = slices.Compact(lacks) // one may be missing in several namespaces
 	problem := fmt.Sprintf("%s lacks %d of its %d rights: it may not %s.", p.name(), missing, len(questions), list(lacks))

@@ -61,8 +61,8 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 		for _, class := range chart.RuntimeClasses() {
 			objects = append(objects, class)
 		}
-		ofNotebooks := chart.NotebookSparkRole()
-		objects = append(objects, &ofNotebooks)
+		notebookRole, driverRole := chart.NotebookSparkRole(), chart.SparkDriverRole()
+		objects = append(objects, &notebookRole, &driverRole)
 		rules, err := operatorsRules(spec.Operators.Config)
 		if err != nil {
 			return nil, err

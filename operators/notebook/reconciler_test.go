@@ -89,7 +89,7 @@ func TestAnIdleNotebookIsStoppedUntilSomebodyStartsIt(t *testing.T) {
 	if nb := r.settle(); nb.Status.ClaimName != "lab-home" {
 		t.Errorf("it has no home: %+v", nb.Status)
 	}
-	if err := r.Live.Get(t.Context(), client.ObjectKey{Namespace: "team", Name: plan.SparkAccount}, &rbacv1.RoleBinding{}); err != nil {
+	if err := r.Live.Get(t.Context(), client.ObjectKey{Namespace: "team", Name: "notebook-spark"}, &rbacv1.RoleBinding{}); err != nil {
 		t.Errorf("its Spark has no rights: %v", err)
 	}
 	pod := r.pod()

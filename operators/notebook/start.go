@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
+	"muster.sh/muster/operators/sparkaccount"
 )
 
 // recheck is how soon a Notebook is tried again whose pod can't be created, of which no news may come.
@@ -79,7 +80,7 @@ func needed(nb *v1alpha1.Notebook, settings *v1alpha1.NotebookSettings) ([]clien
 		objects = append(objects, home)
 	}
 	if settings.Spark != nil && settings.ServiceAccountName == "" {
-		account, rights := plan.SparkAccess(nb.Namespace)
+		account, rights := sparkaccount.Notebook.Objects(nb.Namespace)
 		objects = append(objects, account, rights)
 	}
 	return objects, nil

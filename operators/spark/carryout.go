@@ -176,6 +176,9 @@ func (r *Reconciler) submit(ctx context.Context, app *v1beta2.SparkApplication, 
 			return *instead, nil
 		}
 	}
+	if err := r.assignAccount(ctx, app, planned.Driver); err != nil {
+		return life.Step{}, err
+	}
 	switch err := r.create(ctx, planned); {
 	case err == nil:
 		return life.Submitted(app, planned), nil

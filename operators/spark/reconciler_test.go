@@ -10,6 +10,7 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1alpha1"
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -44,6 +45,10 @@ type world struct {
 	refuse error
 	// judge is what it answers where a creation is only tried.
 	judge error
+	// defaultDenied is true if the default service account may not create pods.
+	defaultDenied bool
+	// refuseAccount is the error for creating a service account.
+	refuseAccount error
 	// ingress is what the administrator says of Ingresses.
 	ingress plan.IngressOptions
 	created map[string]int
@@ -67,6 +72,13 @@ func newWorld(t *testing.T, app client.Object) *world {
 			Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
 				if len((&client.CreateOptions{}).ApplyOptions(opts).DryRun) > 0 {
 					return w.judge
+				}
+				if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
+					review.Status.Allowed = !w.defaultDenied
+					return nil
+				}
+				if _, ok := o.(*corev1.ServiceAccount); ok && w.refuseAccount != nil {
+					return w.refuseAccount
 				}
 				return w.write(func() error {
 					if w.refuse != nil {

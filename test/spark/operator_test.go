@@ -2,6 +2,7 @@ package spark
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -29,6 +30,7 @@ func sparkApplication(s *story) {
 	apps, app := s.SparkClient(s.T), s.sparkApplication(a)
 	app.Spec.SparkConf["spark.ui.enabled"] = "true" // which tells of progress
 	tellsEvents(app)
+	app.Spec.Driver.ServiceAccount = nil // The operator provides an account.
 	app.Spec.Driver.Sidecars = []corev1.Container{{Name: "beside", Image: s.spark.Dist.ImageName, Command: []string{"tini", "--", "sleep", "infinity"}}}
 	s.must(apps.Create(s.ctx, app))
 	leave := s.meet(a, 0)
@@ -37,6 +39,7 @@ func sparkApplication(s *story) {
 	running := testcluster.AwaitSparkApplicationThat(s.ctx, s.T, apps, client.ObjectKeyFromObject(app), "has begun its tasks", func(app *v1beta2.SparkApplication) bool {
 		return app.Annotations[v1alpha1.ProgressAnnotation] == told
 	})
+	s.requireOnlyTheDriverHasAnAccount(a)
 	log := s.follow(a.name)
 	s.requireSays("Successfully registered with driver", "logs", a.name, "--executor", "1")
 	ui, awaitEndOfUI := s.openUI(a.name)
@@ -55,6 +58,19 @@ func sparkApplication(s *story) {
 	awaitEndOfUI()
 	s.requireHistory(ended)
 	s.must(apps.Delete(s.ctx, app))
+}
+
+// requireOnlyTheDriverHasAnAccount checks that executors, which run user code too, do not get the driver's permissions.
+func (s *story) requireOnlyTheDriverHasAnAccount(a application) {
+	pods, err := s.Client().CoreV1().Pods(namespace).List(s.ctx, metav1.ListOptions{LabelSelector: "sparkoperator.k8s.io/app-name=" + a.name})
+	s.must(err)
+	accounts := map[string]string{}
+	for _, pod := range pods.Items {
+		accounts[pod.Labels["spark-role"]] = pod.Spec.ServiceAccountName
+	}
+	if want := map[string]string{"driver": "muster-spark", "executor": "default"}; !maps.Equal(accounts, want) {
+		s.Errorf("got service accounts %v, want %v", accounts, want)
+	}
 }
 
 // sparkApplication is an application as a user would write it, with the settings that

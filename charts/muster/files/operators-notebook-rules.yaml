@@ -17,14 +17,7 @@
   resources: [persistentvolumeclaims]
   verbs: [patch]
 
-# Notebooks with Spark run as an account that may create executors in its namespace. The role is the only
-# one that is given away.
-- apiGroups: [""]
-  resources: [serviceaccounts]
-  verbs: [create]
-- apiGroups: [rbac.authorization.k8s.io]
-  resources: [rolebindings]
-  verbs: [create]
+# Notebooks with Spark run as an account that may create executors in its namespace.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles]
   resourceNames: [muster-notebook-spark]

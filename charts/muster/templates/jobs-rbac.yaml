@@ -14,6 +14,15 @@ metadata:
 rules:
 {{ $.Files.Get (printf "files/jobs-%s-rules.yaml" $role) }}
 {{- end }}
+---
+# The permissions of Spark drivers. The operators bind this role in the namespaces of SparkApplications.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: muster-spark-driver
+  labels: {{- include "muster.jobsLabels" . | nindent 4 }}
+rules:
+{{ .Files.Get "files/spark-driver-rules.yaml" }}
 {{- if contains "notebook" (include "muster.controllers" .) }}
 ---
 # The rights of Notebooks with Spark. The operators bind it in the namespaces of these.
@@ -23,6 +32,6 @@ metadata:
   name: muster-notebook-spark
   labels: {{- include "muster.jobsLabels" . | nindent 4 }}
 rules:
-{{ .Files.Get "files/notebook-spark-rules.yaml" }}
+{{ .Files.Get "files/spark-driver-rules.yaml" }}
 {{- end }}
 {{- end }}

@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebookpod"
+	"muster.sh/muster/operators/sparkaccount"
 )
 
 // Options are the administrator's.
@@ -63,7 +64,7 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 		pod.Spec.InitContainers = []corev1.Container{installer(o.Image)}
 	}
 	if s.Spark != nil && s.ServiceAccountName == "" {
-		pod.Spec.ServiceAccountName = SparkAccount
+		pod.Spec.ServiceAccountName = sparkaccount.Notebook.Name
 	}
 	return pod
 }

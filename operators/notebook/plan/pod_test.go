@@ -51,7 +51,7 @@ func TestThePodIsChargedAndHasWhatSparkNeeds(t *testing.T) {
 	if pod.Labels[v1alpha1.QueueLabel] != "research" || pod.Annotations[v1alpha1.GangMembersAnnotation] != "1" || pod.Spec.SchedulerName != "muster" {
 		t.Errorf("nobody charges it: %v %v", pod.Labels, pod.Annotations)
 	}
-	if pod.Spec.ServiceAccountName != SparkAccount || !*pod.Spec.AutomountServiceAccountToken {
+	if pod.Spec.ServiceAccountName != "notebook-spark" || !*pod.Spec.AutomountServiceAccountToken {
 		t.Error("Spark could create no executors")
 	}
 	args := pod.Spec.Containers[0].Args

@@ -6,31 +6,10 @@ import (
 	"slices"
 	"strconv"
 
-	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebookpod"
 	"muster.sh/muster/internal/podtext"
 )
-
-const (
-	// SparkAccount is whom Notebooks with Spark run as: it may create executors.
-	SparkAccount = "notebook-spark"
-	// SparkRole is the ClusterRole with the rights of that account, which the chart makes.
-	SparkRole = "muster-notebook-spark"
-)
-
-// SparkAccess is the account of a namespace's Notebooks with Spark, and its rights there. They are the same
-// for all, and stay.
-func SparkAccess(namespace string) (*corev1.ServiceAccount, *rbacv1.RoleBinding) {
-	meta := metav1.ObjectMeta{Namespace: namespace, Name: SparkAccount, Labels: map[string]string{v1alpha1.ManagedByLabel: v1alpha1.ManagedBy}}
-	return &corev1.ServiceAccount{ObjectMeta: meta}, &rbacv1.RoleBinding{
-		ObjectMeta: meta, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: SparkRole},
-		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: namespace, Name: SparkAccount}},
-	}
-}
 
 // sparkArgs tell the pod the settings of Spark's client mode. What only the pod knows, such as its address,
 // it adds itself.

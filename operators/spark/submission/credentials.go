@@ -19,6 +19,11 @@ const (
 	tokenInCredentials = "oauth-token"
 )
 
+// HasDriverCredentials reports whether the settings give the driver a token or a client certificate for the API server.
+func HasDriverCredentials(conf map[string]string) bool {
+	return conf[keyToken] != "" || conf[keyMountedToken] != "" || conf[prefixCredentials+"mounted.clientCertFile"] != ""
+}
+
 // credentials are those that the driver has for the API server: a service account, or
 // a token of its own in a Secret.
 func (b *builder) credentials() {

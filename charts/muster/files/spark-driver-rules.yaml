@@ -1,5 +1,4 @@
-# What Notebooks with Spark may do in their namespace: Spark's driver, which runs in them, creates and deletes
-# its executors.
+# The permissions of a Spark driver in its namespace: it creates and deletes its executors.
 - apiGroups: [""]
   resources: [pods, services, configmaps, persistentvolumeclaims]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]

@@ -1,0 +1,98 @@
+package spark
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apiserver/pkg/authentication/serviceaccount"
+	"k8s.io/apiserver/pkg/authentication/user"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/eventnote"
+	"muster.sh/muster/operators/spark/submission"
+	"muster.sh/muster/operators/sparkaccount"
+)
+
+const (
+	defaultAccount = "default"
+	// accountTTL is how long the driver account of a namespace is cached, so that a burst of submissions looks it up once.
+	accountTTL = 5 * time.Second
+)
+
+// driverAccount is the identity for the drivers in a namespace that name no service account.
+type driverAccount struct {
+	// name is empty if the default account may create pods.
+	name string
+	// pullSecrets are the image pull secrets of the default account, which the executors use too.
+	pullSecrets []corev1.LocalObjectReference
+}
+
+// assignAccount gives a driver without an identity a service account that may create executors. It changes only the
+// pod and not Spark's settings, so the executors do not inherit the account.
+func (r *Reconciler) assignAccount(ctx context.Context, app *v1beta2.SparkApplication, driver *corev1.Pod) error {
+	spec := &driver.Spec
+	if spec.ServiceAccountName != "" || spec.DeprecatedServiceAccount != "" || !ptr.Deref(spec.AutomountServiceAccountToken, true) ||
+		submission.HasDriverCredentials(app.Spec.SparkConf) {
+		return nil
+	}
+	account, err := r.driverAccount(ctx, app.Namespace)
+	if refused(err) { // A program that creates no executors can still run as the default account.
+		r.Events.Eventf(app, nil, corev1.EventTypeWarning, "SparkDriverAccountUnavailable", "Reconcile", "%s", eventnote.Fit(
+			"The driver runs as the service account default. Set spec.driver.serviceAccount to an account that may create pods. Cause: "+err.Error()))
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	spec.ServiceAccountName, spec.DeprecatedServiceAccount = account.name, account.name
+	if len(spec.ImagePullSecrets) == 0 {
+		spec.ImagePullSecrets = slices.Clone(account.pullSecrets)
+	}
+	return nil
+}
+
+// driverAccount returns the driver account of a namespace, and creates it if necessary.
+func (r *Reconciler) driverAccount(ctx context.Context, namespace string) (driverAccount, error) {
+	key := namespace + " driver account"
+	if account, found := r.answers.get(key); found {
+		return account.(driverAccount), nil
+	}
+	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+		User:               serviceaccount.MakeUsername(namespace, defaultAccount),
+		Groups:             append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
+		ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"},
+	}}
+	if err := r.Client.Create(ctx, review); err != nil {
+		return driverAccount{}, fmt.Errorf("check the permissions of the default service account: %w", err)
+	}
+	var account driverAccount
+	if !review.Status.Allowed {
+		var err error
+		if account, err = r.createAccount(ctx, namespace); err != nil {
+			return driverAccount{}, err
+		}
+	}
+	r.answers.keep(key, account, accountTTL)
+	return account, nil
+}
+
+// createAccount creates the ServiceAccount and its RoleBinding. It leaves existing objects unchanged.
+func (r *Reconciler) createAccount(ctx context.Context, namespace string) (driverAccount, error) {
+	var fallback corev1.ServiceAccount
+	if err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: defaultAccount}, &fallback); client.IgnoreNotFound(err) != nil {
+		return driverAccount{}, fmt.Errorf("read the default service account: %w", err)
+	}
+	account, binding := sparkaccount.Application.Objects(namespace)
+	for _, object := range []client.Object{account, binding} {
+		if err := client.IgnoreAlreadyExists(r.Client.Create(ctx, object)); err != nil {
+			return driverAccount{}, named(err, object)
+		}
+	}
+	return driverAccount{name: account.Name, pullSecrets: fallback.ImagePullSecrets}, nil
+}
