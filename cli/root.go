@@ -5,6 +5,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -24,6 +25,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/subcommand"
 	"muster.sh/muster/internal/version"
 )
 
@@ -47,7 +49,9 @@ A job is named NAME, or spark/NAME or tf/NAME where there is one of each kind.`,
 	version.AddFlag(root)
 	c := &caller{flags: flags}
 	root.AddCommand(newSubmit(c), newJobs(c), newStatus(c), newLogs(c), newKill(c), newSuspend(c), newResume(c), newUI(c), newExplain(c), newWhatIf(c), newQueues(c), newTop(c), newUsage(c), newNotebook(c), newService(c), newVM(c), newNodes(c), newDoctor(c), newDemo(c), newLogin(c), newLogout())
+	root.AddCommand(newVersion(c))
 	inItsWords(root)
+	subcommand.RejectUnknown(root)
 	return root
 }
 
@@ -82,7 +86,7 @@ func (c tolerantClient) Watch(ctx context.Context, list client.ObjectList, optio
 }
 
 func (c *caller) connect() (*cluster, error) {
-	namespace, config, err := c.names()
+	namespace, config, err := c.requireCluster()
 	if err != nil {
 		return nil, err
 	}
@@ -133,6 +137,27 @@ func (c *caller) names() (string, *rest.Config, error) {
 	}
 	return namespace, config, nil
 }
+
+// requireCluster is like names, but fails if nothing is configured. client-go would then connect to localhost:8080.
+func (c *caller) requireCluster() (string, *rest.Config, error) {
+	namespace, config, err := c.names()
+	if err != nil || config.Host != fallbackServer || *c.flags.APIServer != "" {
+		return namespace, config, err
+	}
+	kubeconfig, err := c.flags.ToRawKubeConfigLoader().RawConfig()
+	switch {
+	case err != nil:
+		return "", nil, err
+	case len(kubeconfig.Contexts) == 0:
+		return "", nil, errors.New(`no kubeconfig and no login found: set --kubeconfig or $KUBECONFIG, or run "muster login URL"`)
+	case cmp.Or(*c.flags.Context, *c.flags.ClusterName, kubeconfig.CurrentContext) == "":
+		return "", nil, errors.New(`the kubeconfig has no current context: set --context, or run "muster login URL"`)
+	}
+	return namespace, config, nil
+}
+
+// fallbackServer is the address that client-go uses if no cluster is configured.
+const fallbackServer = "http://localhost:8080"
 
 // elsewhere says how to name another place than the one that can't be reached.
 func (c *caller) elsewhere() string {

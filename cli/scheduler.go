@@ -68,7 +68,7 @@ func (a *asker) alternatives(ctx context.Context, g *explainv1.Gang) []explainv1
 
 // client asks through the API server.
 func (a *asker) client() (*visibility.Client, error) {
-	_, config, err := a.names()
+	_, config, err := a.requireCluster()
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster.sh/muster/internal/localcluster"
+	"muster.sh/muster/internal/subcommand"
 	"muster.sh/muster/internal/version"
 )
 
@@ -35,6 +36,7 @@ from there; "down --purge" removes it.`,
 	version.AddFlag(root)
 	root.AddCommand(newUpCommand(), newDownCommand(), newStatusCommand(), newKubeconfigCommand(), newTokenCommand(),
 		newLogsCommand(), newLoadImageCommand(), newLoadNotebooksCommand(), newLoadVMsCommand(), newKubectlStub(), newSuperviseCommand())
+	subcommand.RejectUnknown(root)
 	return root
 }
 

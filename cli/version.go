@@ -1,0 +1,76 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/version"
+)
+
+// versionTimeout limits how long "muster version" waits for the server or the cluster.
+const versionTimeout = 5 * time.Second
+
+func newVersion(c *caller) *cobra.Command {
+	var clientOnly bool
+	cmd := &cobra.Command{
+		Use: "version", Short: "Show the versions of the client and of the server or scheduler", Args: cobra.NoArgs,
+		Long: `version prints the version of this client. After "muster login", it also prints the version of the
+server. With a kubeconfig, it prints the scheduler's image, which needs permission to list Deployments
+in all namespaces. If only the client's version is available, the command warns and succeeds.`,
+		Example: "  muster version\n  muster version --client",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := fmt.Fprintln(cmd.OutOrStdout(), "Client:", version.Get()); err != nil || clientOnly {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), versionTimeout)
+			defer cancel()
+			line, err := c.remoteVersion(ctx)
+			if err != nil {
+				cmd.PrintErrln("Warning: cannot get the version of the server or scheduler:", err)
+				return nil
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), line)
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&clientOnly, "client", false, "show only the version of the client")
+	return cmd
+}
+
+// remoteVersion returns a line with the server's version or, without a login, with the scheduler's image.
+func (c *caller) remoteVersion(ctx context.Context) (string, error) {
+	s, err := c.server()
+	if err != nil {
+		return "", err
+	}
+	if s != nil {
+		var description struct{ Info struct{ Version string } }
+		err := s.get(ctx, "/openapi.json", &description)
+		return "Server: " + short(description.Info.Version), err
+	}
+	on, err := c.connect()
+	if err != nil {
+		return "", err
+	}
+	schedulers, err := on.pods.AppsV1().Deployments(metav1.NamespaceAll).List(ctx,
+		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=muster,app.kubernetes.io/component=scheduler"})
+	if err != nil {
+		return "", err
+	}
+	var images []string
+	for i := range schedulers.Items {
+		images = append(images, schedulers.Items[i].Spec.Template.Spec.Containers[0].Image)
+	}
+	if len(images) == 0 {
+		return "", errors.New("the cluster has no Deployment of the scheduler")
+	}
+	slices.Sort(images)
+	return "Scheduler: " + strings.Join(slices.Compact(images), ", "), nil
+}

@@ -1,0 +1,55 @@
+// Package subcommand makes a command tree reject mistyped subcommands at every level. By default, cobra does so
+// only below the root. Elsewhere it prints help and succeeds, so a script does not notice the mistake.
+package subcommand
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// maxTypos is the maximum edit distance of a suggestion. Two swapped letters count as 2.
+const maxTypos = 2
+
+// RejectUnknown makes every command group below root fail on an unknown subcommand and suggest similar names.
+// Call it after all commands are added.
+func RejectUnknown(root *cobra.Command) {
+	root.InitDefaultCompletionCmd() // Otherwise cobra adds this group only when the root runs.
+	for _, cmd := range root.Commands() {
+		guard(cmd)
+	}
+}
+
+func guard(cmd *cobra.Command) {
+	if !cmd.HasSubCommands() {
+		return
+	}
+	for _, child := range cmd.Commands() {
+		guard(child)
+	}
+	if !cmd.Runnable() { // cobra validates the arguments only of commands that can run.
+		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+	}
+	cmd.SuggestionsMinimumDistance = maxTypos
+	cmd.Args = rejectArgs
+	// In "vm stpo t1 --wait", the flag is unknown only because the subcommand is mistyped.
+	cmd.SetFlagErrorFunc(func(failed *cobra.Command, err error) error {
+		if args := failed.Flags().Args(); failed == cmd && len(args) > 0 {
+			return rejectArgs(cmd, args)
+		}
+		return err
+	})
+}
+
+// rejectArgs returns an error in the format that cobra uses for the root.
+func rejectArgs(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	hint := fmt.Sprintf("; see %q", cmd.CommandPath()+" --help")
+	if names := cmd.SuggestionsFor(args[0]); len(names) > 0 {
+		hint = "\n\nDid you mean this?\n\t" + strings.Join(names, "\n\t")
+	}
+	return fmt.Errorf("unknown command %q for %q%s", args[0], cmd.CommandPath(), hint)
+}
