@@ -9,6 +9,7 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apiserver/pkg/authentication/serviceaccount"
 	"k8s.io/apiserver/pkg/authentication/user"
 	"k8s.io/utils/ptr"
@@ -63,7 +64,7 @@ func (r *Reconciler) driverAccount(ctx context.Context, namespace string) (drive
 	if account, found := r.answers.get(key); found {
 		return account.(driverAccount), nil
 	}
-	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+	review := &authorizationv1.LocalSubjectAccessReview{ObjectMeta: metav1.ObjectMeta{Namespace: namespace}, Spec: authorizationv1.SubjectAccessReviewSpec{
 		User:               serviceaccount.MakeUsername(namespace, defaultAccount),
 		Groups:             append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
 		ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"},

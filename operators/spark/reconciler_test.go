@@ -73,7 +73,7 @@ func newWorld(t *testing.T, app client.Object) *world {
 				if len((&client.CreateOptions{}).ApplyOptions(opts).DryRun) > 0 {
 					return w.judge
 				}
-				if review, ok := o.(*authorizationv1.SubjectAccessReview); ok {
+				if review, ok := o.(*authorizationv1.LocalSubjectAccessReview); ok {
 					review.Status.Allowed = !w.defaultDenied
 					return nil
 				}

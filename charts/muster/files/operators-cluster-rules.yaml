@@ -39,8 +39,11 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [create]
-# A driver that names no service account gets an account that may create executors, with the image pull
-# secrets of the default account.
+# If the default service account may not create pods, a driver that names no account gets an account that
+# may, with the image pull secrets of the default account.
+- apiGroups: [authorization.k8s.io]
+  resources: [localsubjectaccessreviews]
+  verbs: [create]
 - apiGroups: [""]
   resources: [serviceaccounts]
   verbs: [create]

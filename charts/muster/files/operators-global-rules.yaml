@@ -21,8 +21,7 @@
   resources: [ipreservations]
   verbs: [get, list, watch, create, update, delete]
 
-# Who may read the operators' metrics, and whether a default service account may create pods.
-# These creates change nothing.
+# Who may read the operators' metrics. These creates change nothing.
 - apiGroups: [authentication.k8s.io]
   resources: [tokenreviews]
   verbs: [create]
