@@ -3,6 +3,7 @@
 package subcommand
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -28,15 +29,22 @@ func guard(cmd *cobra.Command) {
 	for _, child := range cmd.Commands() {
 		guard(child)
 	}
+	validate := cmd.Args
 	if !cmd.Runnable() { // cobra validates the arguments only of commands that can run.
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+		validate = nil
 	}
 	cmd.SuggestionsMinimumDistance = maxTypos
-	cmd.Args = rejectArgs
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		if validate != nil && (len(args) == 0 || len(cmd.SuggestionsFor(args[0])) == 0) {
+			return validate(cmd, args)
+		}
+		return rejectArgs(cmd, args)
+	}
 	// In "vm stpo t1 --wait", the flag is unknown only because the subcommand is mistyped.
 	cmd.SetFlagErrorFunc(func(failed *cobra.Command, err error) error {
 		if args := failed.Flags().Args(); failed == cmd && len(args) > 0 {
-			return rejectArgs(cmd, args)
+			return cmp.Or(cmd.Args(cmd, args), err)
 		}
 		return err
 	})
