@@ -33,7 +33,7 @@ type rule struct {
 var rules = map[string]rule{
 	"ordered":    {pure: true},
 	"resource":   {pure: true},
-	"gang":       {pure: true, knows: "resource numa"},
+	"gang":       {pure: true, knows: "resource numa internal/cause"},
 	"numa":       {pure: true, knows: "resource"},
 	"cluster":    {pure: true, knows: "ordered resource numa gang", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
 	"ledger":     {pure: true, knows: "resource numa gang cluster ordered"},

@@ -13,7 +13,7 @@ const Prefix = "muster.sh/"
 
 // annotations are all that users may write or Muster does.
 var annotations = []string{
-	AfterAnnotation, AfterFailureAnnotation, AfterStateAnnotation, ApplicationAnnotation, BelowMinimumAnnotation, BelowMinimumTimeoutAnnotation, CancelledByAnnotation, ConnectGenerationAnnotation,
+	AfterAnnotation, AfterFailureAnnotation, AfterStateAnnotation, ApplicationAnnotation, BelowMinimumAnnotation, BelowMinimumTimeoutAnnotation, CancelledByAnnotation, CauseAnnotation, ConnectGenerationAnnotation,
 	ExposedGenerationAnnotation, GangLabel, GangMembersAnnotation, IdempotencyKeyAnnotation, IdleTimeoutAnnotation, IgnoredFieldsAnnotation, InfrastructureRetriesAnnotation, KernelHeldAnnotation, KernelNotebookAnnotation, LastCheckpointAnnotation, LastUsedAnnotation, LockedAnnotation, LossesAnnotation, MaxWaitAnnotation,
 	MinExecutorsAnnotation, MovableAnnotation, NonPreemptibleAnnotation, NotifyStateAnnotation, NotifyURLAnnotation, PreferredTopologyAnnotation, ProgressAnnotation,
 	QueueMaxExpectedAnnotation, QueueMaxNonPreemptibleAnnotation, QueueMaxPriorityAnnotation, QueueMaxRuntimeAnnotation,

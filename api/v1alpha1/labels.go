@@ -61,6 +61,9 @@ const (
 	// and gives them access to it. Volcano's annotation scheduling.volcano.sh/queue-name counts if
 	// there is no label.
 	QueueLabel = "muster.sh/queue"
+	// VerdictPodCondition is the type of a condition that the scheduler adds to one waiting pod of a gang. Its reason is
+	// a code for the cause of the wait. The condition stays on the pod after the pod gets a node.
+	VerdictPodCondition = "muster.sh/LastVerdict"
 	// QueuePodCondition is the type of a condition that the scheduler adds to a bound pod whose queue or gang was
 	// changed. Its message is the name of the queue that the pod stays charged to.
 	QueuePodCondition = "muster.sh/Queue"
@@ -114,6 +117,9 @@ const (
 	// such as "0-39,41". The Job is created with suspend: true, and Muster starts it without these.
 	SucceededIndexesAnnotation = "muster.sh/succeeded-indexes"
 
+	// CauseAnnotation is written by the operators on a job. It has the code of the job's last failure, obstacle or
+	// cancellation, and a checksum of the message that the code belongs to. Read the cause through the CLI or the HTTP API.
+	CauseAnnotation = "muster.sh/cause"
 	// StartTimeoutAnnotation is on a SparkApplication how long its driver may take to start once
 	// it has a node and its init containers have ended, such as 10m: its image may never come.
 	// After that the run has failed. "0" is for ever. Without it that is an hour.

@@ -123,7 +123,7 @@ type searches struct {
 	// rejection is why the filters rejected the last plan.
 	rejection gang.Veto
 	// unplaceable is why the gang failed its last probe, and probed identifies a probe that is under way.
-	unplaceable gang.Words
+	unplaceable gang.Verdict
 	probed      Epoch
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
@@ -205,7 +205,7 @@ func newGroup(id gang.ID) *group {
 // forgetObstacles clears the reasons why earlier searches for victims failed.
 func (s *searches) forgetObstacles() {
 	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, gang.Veto{}, false
-	s.unplaceable, s.probed = gang.Words{}, 0
+	s.unplaceable, s.probed = gang.Verdict{}, 0
 }
 
 // blocksNobody reports whether other gangs may pass a gang that waits for capacity, because waiting would

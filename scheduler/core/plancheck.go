@@ -57,6 +57,8 @@ type planCheck struct {
 	round        int
 	avoid        map[string]bool
 	alternatives bool
+	// maxGrowth, if positive, limits the members that a growing gang claims capacity for.
+	maxGrowth int
 }
 
 // checkOf returns the gang's check, or nil if it has none that is still valid.
@@ -78,7 +80,7 @@ func (m *Machine) planChecked(e PlanChecked) {
 	}
 	g.check.result, g.check.expires = &e.Result, m.now.Add(resultTimeout)
 	if e.Rejection == nil {
-		m.setUnplaceable(g, gang.Words{})
+		m.setUnplaceable(g, gang.Verdict{})
 	}
 	if g.preempts == nil {
 		g.pace[g.check.kind].Next = m.now

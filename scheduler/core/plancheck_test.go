@@ -296,3 +296,14 @@ func TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim(t *testing.T) {
 	s.want(7, 1)
 	s.wantEvictions(1)
 }
+
+func TestAGangGrowsAsFarAsTheFiltersAllow(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 0)
+	s.queues(named("a", "b")...)
+	s.keepApart("b", "b", byNode)
+	s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 32, shape: one})
+	s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 12, shape: filtered(1)})
+	s.want(28, 4)
+	s.wantEvictions(4)
+}

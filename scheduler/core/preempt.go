@@ -1,6 +1,8 @@
 package core
 
 import (
+	"cmp"
+	"math"
 	"strings"
 	"time"
 
@@ -66,10 +68,13 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	} else if q := m.victimsQuery(g, m.queueEntry(g), kind); m.preemptAsChecked(g, q, c) {
 		return true
 	} else if !m.nextRound(g, c) {
-		m.noteVainSearch(g, q)
-		return false
+		if g.growth <= 1 {
+			m.noteVainSearch(g, q)
+			return false
+		}
+		c = &planCheck{avoid: map[string]bool{}, maxGrowth: g.growth / 2} // the filters may accept fewer members
 	}
-	q, found, ok := m.search(g, kind, c.avoid)
+	q, found, ok := m.search(g, kind, c)
 	switch {
 	case !ok, g.growth > 0 && len(found.Units) == 0: // without victims, growth must respect the booking
 		if c.round == 0 && g.rejection.Reason != "" { // nothing has confirmed it
@@ -108,9 +113,9 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 // search looks for victims off some nodes. A growing gang settles for half as many members until it
 // finds enough victims. If plans are checked, the check replaces the gang's vetoes: a victim may be
 // their cause.
-func (m *Machine) search(g *group, kind preemption.Kind, avoid map[string]bool) (q *preemption.Query, found preemption.Found, ok bool) {
+func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preemption.Query, found preemption.Found, ok bool) {
 	if g.growth = 0; m.isGrowing(g) {
-		g.growth = max(m.growthWithinShare(g), 1)
+		g.growth = max(min(m.growthWithinShare(g), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
 	}
 	for ; ; g.growth /= 2 {
 		q = m.victimsQuery(g, m.queueEntry(g), kind)
@@ -120,8 +125,8 @@ func (m *Machine) search(g *group, kind preemption.Kind, avoid map[string]bool) 
 			requests[0].Excluded = m.nodeVetoTest(g)
 		}
 		for _, r := range requests {
-			if q.Request = r; len(avoid) > 0 {
-				q.Request = excluding(r, func(node string) bool { return avoid[node] })
+			if q.Request = r; len(c.avoid) > 0 {
+				q.Request = excluding(r, func(node string) bool { return c.avoid[node] })
 			}
 			if found, ok = q.Find(m.book); !ok && kind == preemption.Reclaim {
 				found, ok = m.searchDespiteBudgets(g, q)

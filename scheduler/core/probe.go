@@ -31,7 +31,7 @@ func (m *Machine) probe(g *group) {
 		p.Members = append(p.Members, preemption.PlannedMember{Pod: mem.ID, Want: want})
 	}
 	if len(p.Members) == 0 {
-		m.setUnplaceable(g, gang.Words{})
+		m.setUnplaceable(g, gang.Verdict{})
 		return
 	}
 	slices.SortStableFunc(p.Members, func(a, b preemption.PlannedMember) int {
@@ -55,14 +55,14 @@ func (m *Machine) nodesLargeEnough(s *gang.Shape) (nodes []string) {
 // noteProbe records the result of a probe.
 func (m *Machine) noteProbe(g *group, r *preemption.Result) {
 	if g.probed = 0; r.Rejection == nil || g.phase != Waiting {
-		m.setUnplaceable(g, gang.Words{})
+		m.setUnplaceable(g, gang.Verdict{})
 	} else {
 		m.setUnplaceable(g, gang.Unplaceable(r.Rejection.Veto, r.Placed))
 	}
 }
 
-func (m *Machine) setUnplaceable(g *group, why gang.Words) {
-	if g.unplaceable.Summary != why.Summary {
+func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
+	if g.unplaceable.Words.Summary != why.Words.Summary {
 		m.touch(g)
 		m.nothingToOffer = false
 	}
@@ -70,4 +70,4 @@ func (m *Machine) setUnplaceable(g *group, why gang.Words) {
 }
 
 // isUnplaceable reports whether the last probe found that the filters reject the gang whatever ends.
-func (s *searches) isUnplaceable() bool { return s.unplaceable.Summary != "" }
+func (s *searches) isUnplaceable() bool { return s.unplaceable.Unplaceable }

@@ -76,11 +76,14 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.Behind:
 		return gang.Verdict{Code: code, Queue: m.queueOf(g), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g)}
 	case code == gang.Barred:
-		return gang.Verdict{Code: code, Queue: m.queueOf(g), Detail: m.deniedReason(g)}
+		name := m.queueOf(g)
+		return gang.Verdict{Code: code, Queue: name, Detail: m.deniedReason(g), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
 	case code == gang.BackedOff:
 		return gang.Verdict{Code: code, Queue: m.queueOf(g), Words: m.explainBackoff(g)}
-	case code == gang.NoRoom && g.isUnplaceable():
-		return gang.Verdict{Code: code, Words: g.unplaceable} // the free capacity of the nodes is irrelevant
+	case g.isUnplaceable() && (code == gang.NoRoom || code == gang.OverQuota || code == gang.Vetoed): // capacity and quota are irrelevant
+		v := g.unplaceable
+		v.Code, v.Queue = code, m.queueOf(g)
+		return v
 	case code == gang.OverQuota, code == gang.NeverInQueue:
 		return g.preferBorrower(gang.Verdict{Code: code, Queue: m.queueOf(g), Words: g.quota.lacks.Words()})
 	case code == gang.MakingRoom:
@@ -125,8 +128,6 @@ func (g *group) describeMissingRoles() []string {
 // preferBorrower says instead who has borrowed what a gang waits for, if it is that.
 func (g *group) preferBorrower(v gang.Verdict) gang.Verdict {
 	switch {
-	case g.isUnplaceable() && v.Code != gang.NeverInQueue && v.Code != gang.TooBig:
-		v.Words = g.unplaceable
 	case v.Code == gang.OverQuota && g.borrower.Summary != "":
 		v.Words = g.borrower // how full the queue is has nothing to do with it
 	case v.Code == gang.NoRoom && g.rejection.Reason != "":

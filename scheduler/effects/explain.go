@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -51,7 +52,13 @@ func (e *Effects) show(ctx context.Context, w *explainWrite) error {
 		w.evented = true
 	}
 	if waiting != nil && !w.conditioned && waits(w.Verdict.Code) {
-		if err := e.cfg.setScheduled(ctx, waiting, e.reason(w.Verdict.Code), w.Verdict.Say().Summary, w.decided); err != nil {
+		summary := w.Verdict.Say().Summary
+		// Autoscalers read the reason of PodScheduled, so the cause needs a condition of its own.
+		verdict := v1.PodCondition{
+			Type: v1alpha1.VerdictPodCondition, Status: v1.ConditionTrue, Reason: string(w.Verdict.Cause()), Message: summary,
+			LastTransitionTime: metav1.NewTime(w.decided),
+		}
+		if err := e.cfg.setScheduled(ctx, waiting, e.reason(w.Verdict.Code), summary, w.decided, verdict); err != nil {
 			return err
 		}
 		w.conditioned = true
@@ -126,7 +133,7 @@ func (e *Effects) reason(c gang.Code) string {
 
 // setScheduled says on a pod why it is not scheduled. The UID in the patch makes sure
 // that it is this pod and not a later one of the same name.
-func (c *Config) setScheduled(ctx context.Context, p *v1.Pod, reason, message string, since time.Time) error {
+func (c *Config) setScheduled(ctx context.Context, p *v1.Pod, reason, message string, since time.Time, more ...v1.PodCondition) error {
 	condition := v1.PodCondition{
 		Type: v1.PodScheduled, Status: v1.ConditionFalse, Reason: reason, Message: message,
 		LastTransitionTime: metav1.NewTime(since),
@@ -136,14 +143,14 @@ func (c *Config) setScheduled(ctx context.Context, p *v1.Pod, reason, message st
 			condition.LastTransitionTime = old.LastTransitionTime
 		}
 	}
-	return c.setCondition(ctx, p, condition)
+	return c.setCondition(ctx, p, condition, more...)
 }
 
 // setCondition sets a condition of a pod, unless that is gone, or another has its name.
-func (c *Config) setCondition(ctx context.Context, p *v1.Pod, condition v1.PodCondition) error {
+func (c *Config) setCondition(ctx context.Context, p *v1.Pod, condition v1.PodCondition, more ...v1.PodCondition) error {
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": p.UID},
-		"status":   map[string]any{"conditions": []v1.PodCondition{condition}},
+		"status":   map[string]any{"conditions": append([]v1.PodCondition{condition}, more...)},
 	})
 	if err != nil {
 		return err

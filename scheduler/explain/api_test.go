@@ -116,7 +116,7 @@ func TestAGangIsToldWithPlaceReasonAndSince(t *testing.T) {
 		Owner: v1.Object{APIVersion: "scheduling.volcano.sh/v1beta1", Kind: "PodGroup", Name: "fourth"},
 		Queue: "default", Place: 1, Phase: "Waiting", Created: gangtest.Epoch0.Add(4 * time.Second), Minimum: 2,
 		Verdict: v1.Verdict{
-			Code: "NoRoom", Since: gangtest.Epoch0.Add(4 * time.Second), Placed: 1, Wanted: 2, Nodes: 2,
+			Code: "NoRoom", Cause: "InsufficientCapacity", Since: gangtest.Epoch0.Add(4 * time.Second), Placed: 1, Wanted: 2, Nodes: 2,
 			Message:  "waiting for capacity: 2 pods with 1 CPU each. 1 fits now. Of 2 nodes: 2 not enough CPU. Wait, or ask for fewer or smaller pods.",
 			Summary:  "waiting for capacity: 2 pods with 1 CPU each",
 			Evidence: []string{"1 fits now.", "Of 2 nodes: 2 not enough CPU."},

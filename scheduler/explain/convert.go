@@ -43,7 +43,8 @@ func objectOf(o gang.Object) v1.Object {
 func verdictOf(of *gang.Verdict) v1.Verdict {
 	words := of.Say()
 	v := v1.Verdict{
-		Code: string(of.Code), Message: words.String(), Summary: words.Summary, Evidence: words.Evidence, Cure: words.Cure,
+		Code: string(of.Code), Cause: string(of.Cause()), NeedsAction: of.Cause().NeedsAction(),
+		Message: words.String(), Summary: words.Summary, Evidence: words.Evidence, Cure: words.Cure,
 		Role: of.Role, Placed: of.Placed, Wanted: of.Wanted, Missing: amountsOf(of.Missing), Nodes: of.Nodes,
 	}
 	for _, c := range slices.SortedFunc(maps.Keys(of.RuledOut), func(a, b gang.Constraint) int {

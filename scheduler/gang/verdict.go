@@ -100,6 +100,10 @@ type Verdict struct {
 	HeldBy Holder `json:"heldBy,omitempty"`
 	// Unsure says that there may be a way to place all that was not found.
 	Unsure bool `json:"unsure,omitempty"`
+	// Closed reports that a barred gang only waits for its queue to open.
+	Closed bool `json:"closed,omitempty"`
+	// Unplaceable reports that Veto would hold even if all other gangs ended.
+	Unplaceable bool `json:"unplaceable,omitempty"`
 	// Veto is the last one of a member's own cycle.
 	Veto Veto `json:"veto,omitzero"`
 	// Queue that is charged, where that matters.

@@ -69,14 +69,14 @@ func PreemptionWouldNotHelp(v Veto) Words {
 
 // Unplaceable describes a gang that kube-scheduler's filters would reject even if all other gangs ended. The filters
 // accept the given number of its pods.
-func Unplaceable(v Veto, placed int) Words {
+func Unplaceable(v Veto, placed int) Verdict {
 	v.Node = "" // all nodes reject the pod
 	w := Verdict{Veto: v}.vetoed()
 	if placed > 0 {
 		w.Evidence = append(w.Evidence, "Only "+Plural(placed, "pod", "pods")+" could be placed, even if all other jobs ended.")
 	}
 	w.Evidence = append(w.Evidence, "No pods are preempted, because that would not help. Other jobs can start first.")
-	return w
+	return Verdict{Unplaceable: true, Veto: v, Words: w}
 }
 
 // WaitingForVictims says for which victims a gang waits: those who are moved have capacity elsewhere.

@@ -79,6 +79,23 @@ func (t *Tree) Runtime(queue string, says time.Duration) time.Duration {
 // DeniedReason says why gangs of a namespace can't use a queue and, after a semicolon, the cure; nothing
 // if they can. It does not tell of other tenants.
 func (t *Tree) DeniedReason(name, namespace string) string {
+	if reason := t.lastingDenial(name, namespace); reason != "" {
+		return reason
+	}
+	for at := t.nodes[name]; at != nil; at = at.parent {
+		if at.Closed {
+			return fmt.Sprintf("queue %s is closed; name another, or wait", at.Name)
+		}
+	}
+	return ""
+}
+
+// IsOnlyClosed reports whether gangs of a namespace could use a queue if it were open.
+func (t *Tree) IsOnlyClosed(name, namespace string) bool {
+	return t.lastingDenial(name, namespace) == "" && t.DeniedReason(name, namespace) != ""
+}
+
+func (t *Tree) lastingDenial(name, namespace string) string {
 	n := t.nodes[name]
 	switch {
 	case n == nil || (!n.declared && name != Default && n != t.root):
@@ -89,11 +106,6 @@ func (t *Tree) DeniedReason(name, namespace string) string {
 		return fmt.Sprintf("namespace %s may not use queue %s; %s, or ask for access", namespace, name, t.instead(namespace))
 	case n.problem != "":
 		return fmt.Sprintf("queue %s is invalid: %s", name, n.problem)
-	}
-	for at := n; at != nil; at = at.parent {
-		if at.Closed {
-			return fmt.Sprintf("queue %s is closed; name another, or wait", at.Name)
-		}
 	}
 	return ""
 }

@@ -103,6 +103,10 @@ type Object struct {
 type Verdict struct {
 	// Code is its kind, and that of the event: the event's reason is Gang and the code.
 	Code string `json:"code"`
+	// Cause is the code that the status of a job shows for this verdict. It is empty while the gang does not wait.
+	Cause string `json:"cause,omitempty"`
+	// NeedsAction reports whether the gang waits until a person changes something.
+	NeedsAction bool `json:"needsAction,omitempty"`
 	// Message is all of it in one text: the summary, the evidence and the cure.
 	Message string `json:"message"`
 	// Summary is one short sentence, never cut: what is missing, and where. It stays true as

@@ -1,0 +1,168 @@
+// Package cause lists the codes for why a workload waits, is unhealthy or has failed. The component that knows the
+// cause writes the code beside its message. Programs read the code, and never the message.
+package cause
+
+import "slices"
+
+// Reason is a coarse class of causes. The HTTP API has it as an enum, so the list is closed.
+type Reason string
+
+// The reasons of workloads that are queued, and then of workloads that have failed or were cancelled.
+const (
+	ReasonStarting           Reason = "Starting"
+	ReasonWaitingForTurn     Reason = "WaitingForTurn"
+	ReasonWaitingForQuota    Reason = "WaitingForQuota"
+	ReasonWaitingForCapacity Reason = "WaitingForCapacity"
+	ReasonWaitingForOthers   Reason = "WaitingForOthers"
+	ReasonImageUnavailable   Reason = "ImageUnavailable"
+	ReasonCannotStart        Reason = "CannotStart"
+
+	ReasonOutOfMemory      Reason = "OutOfMemory"
+	ReasonDeadlineExceeded Reason = "DeadlineExceeded"
+	ReasonEndedByCluster   Reason = "EndedByCluster"
+	ReasonRefused          Reason = "Refused"
+	ReasonProgramFailed    Reason = "ProgramFailed"
+	ReasonDependencyFailed Reason = "DependencyFailed"
+	ReasonNotStartedInTime Reason = "NotStartedInTime"
+)
+
+// Code is a cause. Later releases can add codes.
+type Code string
+
+// The codes. All describes each one.
+const (
+	Starting               Code = "Starting"
+	WaitingForPods         Code = "WaitingForPods"
+	WaitingForTurn         Code = "WaitingForTurn"
+	OverQuota              Code = "OverQuota"
+	ResourceQuotaExceeded  Code = "ResourceQuotaExceeded"
+	InsufficientCapacity   Code = "InsufficientCapacity"
+	WaitingForPreemption   Code = "WaitingForPreemption"
+	Unschedulable          Code = "Unschedulable"
+	Waiting                Code = "Waiting"
+	WaitingForDependencies Code = "WaitingForDependencies"
+	QueueClosed            Code = "QueueClosed"
+	ConstraintsNotMet      Code = "ConstraintsNotMet"
+	SchedulerUnavailable   Code = "SchedulerUnavailable"
+
+	ImagePullFailed        Code = "ImagePullFailed"
+	Blocked                Code = "Blocked"
+	ContainerConfigInvalid Code = "ContainerConfigInvalid"
+	ContainerCannotStart   Code = "ContainerCannotStart"
+	VolumeUnavailable      Code = "VolumeUnavailable"
+	ConstraintsCannotBeMet Code = "ConstraintsCannotBeMet"
+	NeverFits              Code = "NeverFits"
+	ExceedsQueueLimit      Code = "ExceedsQueueLimit"
+	QueueNotAllowed        Code = "QueueNotAllowed"
+	SchedulerUnknown       Code = "SchedulerUnknown"
+	PodRefused             Code = "PodRefused"
+	InvalidSetting         Code = "InvalidSetting"
+	RolledBack             Code = "RolledBack"
+
+	OOMKilled        Code = "OOMKilled"
+	ProgramFailed    Code = "ProgramFailed"
+	CrashLoop        Code = "CrashLoop"
+	PodsFailed       Code = "PodsFailed"
+	Evicted          Code = "Evicted"
+	DeadlineExceeded Code = "DeadlineExceeded"
+	DependencyFailed Code = "DependencyFailed"
+	MaxWaitExceeded  Code = "MaxWaitExceeded"
+	StartTimeout     Code = "StartTimeout"
+)
+
+// Info describes a code.
+type Info struct {
+	Code Code
+	// Queued and Failed are the reasons of a workload with this cause in these states. Failed is empty for causes
+	// that are no failure of a pod or a job.
+	Queued, Failed Reason
+	// NeedsAction reports whether the cause lasts until a person changes something.
+	NeedsAction bool
+	Description string
+}
+
+// All describes every code. The first code with a reason is the most general one.
+var All = []Info{
+	{Starting, ReasonStarting, "", false, "Its pods are being created or started."},
+	{WaitingForPods, ReasonStarting, "", false, "Some pods of its gang do not exist yet."},
+	{WaitingForTurn, ReasonWaitingForTurn, "", false, "Other jobs are ahead in its queue."},
+	{OverQuota, ReasonWaitingForQuota, "", false, "Its queue has no quota left."},
+	{ResourceQuotaExceeded, ReasonWaitingForQuota, "", false, "A ResourceQuota of its namespace is used up."},
+	{InsufficientCapacity, ReasonWaitingForCapacity, "", false, "The cluster has too little free capacity."},
+	{WaitingForPreemption, ReasonWaitingForCapacity, "", false, "Other pods are being evicted for it."},
+	{Unschedulable, ReasonWaitingForCapacity, "", false, "No node accepts a pod that belongs to no gang."},
+	{Waiting, ReasonWaitingForOthers, "", false, "It waits for something that the message names."},
+	{WaitingForDependencies, ReasonWaitingForOthers, "", false, "It waits for the jobs in `muster.sh/after`."},
+	{QueueClosed, ReasonWaitingForOthers, "", false, "Its queue is closed."},
+	{ConstraintsNotMet, ReasonWaitingForOthers, "", false, "No node meets its pod affinity, topology spread or resource claims now."},
+	{SchedulerUnavailable, ReasonWaitingForOthers, "", true, "The scheduler does not respond."},
+
+	{ImagePullFailed, ReasonImageUnavailable, "", true, "An image cannot be pulled."},
+	{Blocked, ReasonCannotStart, "", true, "It cannot start for a cause that the message names."},
+	{ContainerConfigInvalid, ReasonCannotStart, "", true, "A container refers to a Secret, a ConfigMap or a key that does not exist, or has an invalid setting."},
+	{ContainerCannotStart, ReasonCannotStart, ReasonProgramFailed, true, "The node cannot create or start a container, for example because its command does not exist."},
+	{VolumeUnavailable, ReasonCannotStart, "", true, "A volume does not exist, is not bound, or cannot be mounted."},
+	{ConstraintsCannotBeMet, ReasonCannotStart, "", true, "No node would meet its pod affinity, topology spread or resource claims even if all other jobs ended."},
+	{NeverFits, ReasonCannotStart, "", true, "It would not fit even into the empty cluster."},
+	{ExceedsQueueLimit, ReasonCannotStart, "", true, "It needs more than its queue may ever use."},
+	{QueueNotAllowed, ReasonCannotStart, "", true, "Its queue does not exist, is invalid, or is not open to its namespace."},
+	{SchedulerUnknown, ReasonCannotStart, "", true, "Its pods name a scheduler that does not respond."},
+	{PodRefused, ReasonCannotStart, "", true, "The API server refuses its pods."},
+	{InvalidSetting, ReasonCannotStart, ReasonRefused, true, "A field or an annotation is invalid."},
+	{RolledBack, ReasonCannotStart, "", true, "The latest version of a service failed its checks."},
+
+	{OOMKilled, ReasonStarting, ReasonOutOfMemory, true, "A container or the JVM ran out of memory."},
+	{ProgramFailed, ReasonStarting, ReasonProgramFailed, false, "A program exited with an error."},
+	{CrashLoop, ReasonStarting, ReasonProgramFailed, true, "A container fails and is restarted in a loop."},
+	{PodsFailed, ReasonStarting, ReasonProgramFailed, false, "Its pods failed, and no longer exist."},
+	{Evicted, ReasonStarting, ReasonEndedByCluster, false, "A pod was evicted, preempted or deleted, or its node was lost."},
+	{DeadlineExceeded, ReasonStarting, ReasonDeadlineExceeded, false, "It ran longer than its time limit."},
+	{DependencyFailed, ReasonStarting, ReasonDependencyFailed, false, "A job that it waited for failed or was cancelled."},
+	{MaxWaitExceeded, ReasonStarting, ReasonNotStartedInTime, false, "It waited longer than `muster.sh/max-wait`."},
+	{StartTimeout, ReasonStarting, ReasonNotStartedInTime, false, "Its pods had nodes, but did not start within `muster.sh/start-timeout`."},
+}
+
+var byCode = func() map[Code]Info {
+	infos := map[Code]Info{}
+	for _, info := range All {
+		infos[info.Code] = info
+	}
+	return infos
+}()
+
+// Of returns the most general code with a reason, or "" if the reason is unknown.
+func Of(reason Reason) Code {
+	if reason == ReasonProgramFailed {
+		return ProgramFailed
+	}
+	i := slices.IndexFunc(All, func(info Info) bool { return reason != "" && (info.Queued == reason || info.Failed == reason) })
+	if i < 0 {
+		return ""
+	}
+	return All[i].Code
+}
+
+// IsKnown reports whether this release has the code.
+func (c Code) IsKnown() bool { return byCode[c].Code != "" }
+
+// IsFailure reports whether the code describes the end of a pod or a job.
+func (c Code) IsFailure() bool { return byCode[c].Failed != "" }
+
+// NeedsAction reports whether the cause lasts until a person changes something.
+func (c Code) NeedsAction() bool { return byCode[c].NeedsAction }
+
+// QueuedReason returns the reason of a queued workload with this cause.
+func (c Code) QueuedReason() Reason {
+	if !c.IsKnown() {
+		return ReasonWaitingForOthers
+	}
+	return byCode[c].Queued
+}
+
+// FailedReason returns the reason of a failed or cancelled workload with this cause.
+func (c Code) FailedReason() Reason {
+	if !c.IsFailure() {
+		return ReasonRefused
+	}
+	return byCode[c].Failed
+}

@@ -1,0 +1,27 @@
+package gang
+
+import (
+	"strings"
+
+	"muster.sh/muster/internal/cause"
+)
+
+var causes = map[Code]cause.Code{
+	Collecting: cause.WaitingForPods, Refused: cause.InvalidSetting, TooBig: cause.NeverFits, Barred: cause.QueueNotAllowed,
+	BackedOff: cause.Waiting, NeverInQueue: cause.ExceedsQueueLimit, OverQuota: cause.OverQuota, Behind: cause.WaitingForTurn,
+	NoRoom: cause.InsufficientCapacity, MakingRoom: cause.WaitingForPreemption, Vetoed: cause.ConstraintsNotMet,
+	NotStored: cause.Waiting, Short: cause.InsufficientCapacity, Leaving: cause.Evicted, Kept: cause.Blocked,
+}
+
+// Cause returns the code that the status of a workload shows for the verdict, or "" if the gang does not wait.
+func (v Verdict) Cause() cause.Code {
+	switch {
+	case v.Closed:
+		return cause.QueueClosed
+	case (v.Code == Vetoed || v.Unplaceable) && strings.HasPrefix(v.Veto.Check, "Volume"): // the names of kube-scheduler's plugins
+		return cause.VolumeUnavailable
+	case v.Unplaceable:
+		return cause.ConstraintsCannotBeMet
+	}
+	return causes[v.Code]
+}
