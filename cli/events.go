@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 // maxEvents is how many are shown, the latest.
@@ -33,18 +34,10 @@ func (c *cluster) eventsOf(ctx context.Context, j *job, pods []corev1.Pod) ([]ro
 	told := slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
 		return !its[e.InvolvedObject.UID] && (e.InvolvedObject.Kind != "PodGroup" || !groups[e.InvolvedObject.Name])
 	})
-	slices.SortStableFunc(told, func(a, b corev1.Event) int { return at(&a).Compare(at(&b)) })
+	slices.SortStableFunc(told, func(a, b corev1.Event) int { return jobview.LastSeen(&a).Compare(jobview.LastSeen(&b)) })
 	var rows []row
 	for _, e := range told[max(0, len(told)-maxEvents):] {
-		rows = append(rows, row{cells: []string{duration.HumanDuration(time.Since(at(&e))), e.Reason, e.Message}})
+		rows = append(rows, row{cells: []string{duration.HumanDuration(time.Since(jobview.LastSeen(&e))), e.Reason, e.Message}})
 	}
 	return rows, nil
-}
-
-// at is when an event was last seen.
-func at(e *corev1.Event) time.Time {
-	if e.Series != nil {
-		return e.Series.LastObservedTime.Time
-	}
-	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
 }

@@ -1,23 +1,27 @@
 package cli
 
 import (
+	"errors"
+
 	"github.com/spf13/cobra"
 
-	"muster.sh/muster/internal/after"
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/cause"
 )
 
 func newExplain(c *caller) *cobra.Command {
 	a, how := &asker{caller: c}, ""
 	cmd := &cobra.Command{
-		Use: "explain [KIND/]NAME", Short: "Say why a gang is where it is", Args: cobra.ExactArgs(1),
+		Use: "explain [KIND/]NAME", Short: "Explain why a workload is waiting", Args: cobra.ExactArgs(1),
 		Long: explainLong,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g, err := a.gang(cmd, args[0])
-			if err != nil {
-				// One that waits for other jobs has no pods yet, so that the scheduler doesn't know it.
-				if on, j, pods, unknown := a.open(cmd.Context(), args[0]); unknown == nil && how == "" && after.Holds(j.Object) && len(pods) == 0 {
-					return on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods)
+			if how == "" && (err == nil || errors.As(err, &noGangError{})) {
+				if shown, err := a.explainStatus(cmd, args[0], g); shown {
+					return err
 				}
+			}
+			if err != nil {
 				return err
 			}
 			if g.Phase == "Waiting" {
@@ -32,4 +36,22 @@ func newExplain(c *caller) *cobra.Command {
 	a.addFlags(cmd)
 	cmd.Flags().StringVarP(&how, "output", "o", "", "json or yaml")
 	return cmd
+}
+
+// explainStatus shows the status of a workload if the scheduler's record, which may be nil, does not explain it: the
+// workload has no gang, or its pods have nodes and do not run. It reports whether it did.
+func (a *asker) explainStatus(cmd *cobra.Command, name string, g *explainv1.Gang) (bool, error) {
+	on, j, pods, err := a.open(cmd.Context(), name)
+	if err != nil {
+		return false, nil //nolint:nilerr // The scheduler knows more kinds, such as Deployments.
+	}
+	seen := on.surroundingsOf(cmd.Context(), on.namespace).observed(j, pods)
+	if g != nil {
+		seen.Verdict = &g.Verdict
+	}
+	s := j.Status(seen)
+	if g != nil && (s.Cause == "" || s.Cause == cause.Starting || string(s.Cause) == g.Verdict.Cause) {
+		return false, nil
+	}
+	return true, on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods, &s)
 }

@@ -6,93 +6,126 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 var errNoKinds = errors.New("the cluster does not know such jobs; install Muster's chart, or apply charts/muster/crds")
 
-// find returns the job that a user names.
-func (c *cluster) find(ctx context.Context, named string) (*job, error) {
+// errMissingKind returns the error for a kind whose CRD the cluster lacks.
+func errMissingKind(k *kind) error {
+	if k.External {
+		return fmt.Errorf("the cluster has no CRD for %s; ask an administrator to install its operator", k.API)
+	}
+	return errNoKinds
+}
+
+// find returns the workload that a user names, among some kinds.
+func (c *cluster) find(ctx context.Context, named string, among []*kind) (*job, error) {
 	prefix, name, split := strings.Cut(named, "/")
 	if !split {
-		prefix, name = "", named
+		return c.findAmong(ctx, named, named, among)
 	}
-	var found []job
-	var hidden error
-	asked, unknown := 0, 0
-	for _, k := range findable {
-		if prefix != "" && prefix != k.Name || k == gangs && len(found) > 0 {
-			continue
-		}
-		if !k.IsBuiltIn() {
-			asked++
-		}
-		switch j, err := c.get(ctx, k, name); {
-		case meta.IsNoMatchError(err):
-			unknown++
-		case apierrors.IsNotFound(err):
-		case apierrors.IsForbidden(err):
-			hidden = err // Who may not see one kind may have a job of another.
-		case err != nil:
-			return nil, err
-		default:
-			found = append(found, *j)
-		}
+	switch k := jobview.Named(prefix); {
+	case k == nil:
+		return nil, fmt.Errorf("there is no kind %s; use one of %s", prefix, jobview.Names(among))
+	case !slices.Contains(among, k):
+		return nil, fmt.Errorf("%s is a %s, and this command is only for jobs; see \"muster --help\"", named, k.API)
+	default:
+		return c.findAmong(ctx, named, name, []*kind{k})
 	}
-	switch {
-	case len(found) == 1:
-		return &found[0], nil
-	case len(found) > 1:
+}
+
+func (c *cluster) findAmong(ctx context.Context, named, name string, kinds []*kind) (*job, error) {
+	jobs, errs := make([]*job, len(kinds)), make([]error, len(kinds))
+	var asking errgroup.Group
+	for i, k := range kinds {
+		asking.Go(func() error {
+			jobs[i], errs[i] = c.get(ctx, k, name)
+			return nil
+		})
+	}
+	_ = asking.Wait() // The errors are in errs.
+	found := preferred(slices.DeleteFunc(jobs, func(j *job) bool { return j == nil }))
+	switch len(found) {
+	case 0:
+	case 1:
+		return found[0], nil
+	default:
 		return nil, fmt.Errorf("there are a %s and a %s %s; say %s or %s", found[0].Kind.API, found[1].Kind.API, name, found[0].Name(), found[1].Name())
-	case hidden != nil:
-		return nil, hidden
-	case asked > 0 && unknown == asked:
-		return nil, errNoKinds
-	case prefix != "" && !slices.ContainsFunc(findable, func(k *kind) bool { return k.Name == prefix }):
-		return nil, fmt.Errorf("there is no kind %s of jobs; say spark/%[2]s, tf/%[2]s or job/%[2]s", prefix, name)
+	}
+	for i, err := range errs {
+		switch k := kinds[i]; {
+		case meta.IsNoMatchError(err) && (len(kinds) == 1 || k == jobview.Spark && meta.IsNoMatchError(errs[i+1])):
+			return nil, errMissingKind(k)
+		case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
+		case !apierrors.IsForbidden(err) || len(kinds) == 1 || isCore(k):
+			return nil, err
+		}
 	}
 	return nil, noJobError{fmt.Errorf("there is no job %s in namespace %s; \"muster jobs -A\" lists all that there are", named, c.namespace)}
 }
 
-// noJobError is that of a name which no job has now.
+// isCore reports whether a kind is one of the three that a name without a prefix means first.
+func isCore(k *kind) bool {
+	return k == jobview.Spark || k == jobview.TensorFlow || k == jobview.Submitted
+}
+
+// preferred returns the workloads that a name without a prefix means. Scripts rely on this order: the core kinds,
+// then Jobs, and then all others.
+func preferred(found []*job) []*job {
+	for _, is := range []func(*kind) bool{isCore, func(k *kind) bool { return k == jobview.Gang }} {
+		if some := slices.DeleteFunc(slices.Clone(found), func(j *job) bool { return !is(j.Kind) }); len(some) > 0 {
+			return some
+		}
+	}
+	return found
+}
+
+// noJobError is the error for a name that no job has now.
 type noJobError struct{ error }
 
-// get returns the job of a kind that has a name.
+// get returns the workload of a kind that has a name.
 func (c *cluster) get(ctx context.Context, k *kind, name string) (*job, error) {
 	o := k.Object()
 	if err := c.Get(ctx, client.ObjectKey{Namespace: c.namespace, Name: name}, o); err != nil {
 		return nil, err
 	}
 	if !k.IsChosen(o) {
-		return nil, apierrors.NewNotFound(k.Version.WithResource(k.API).GroupResource(), name)
+		return nil, apierrors.NewNotFound(k.Resource().GroupResource(), name)
 	}
 	j := jobOf(k, o)
 	return &j, nil
 }
 
+// isOptional reports whether a list of jobs leaves out a kind after an error. The cluster may lack the kind, and a
+// role may predate it.
+func isOptional(k *kind, err error) bool {
+	return meta.IsNoMatchError(err) || apierrors.IsForbidden(err) && !isCore(k)
+}
+
 // jobsIn lists the jobs of a namespace, or of all.
 func (c *cluster) jobsIn(ctx context.Context, namespace string) ([]job, error) {
-	found := make([][]job, len(kinds))
-	var known atomic.Bool
+	found, missing := make([][]job, len(jobview.Jobs)), make([]bool, len(jobview.Jobs))
 	asking, ctx := errgroup.WithContext(ctx)
-	for i, k := range kinds {
+	for i, k := range jobview.Jobs {
 		asking.Go(func() error {
 			l := k.List()
 			err := c.List(ctx, l, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: k.Selector()})
-			if meta.IsNoMatchError(err) {
+			if missing[i] = k.IsBuiltIn() || meta.IsNoMatchError(err); isOptional(k, err) {
 				return nil
 			}
-			if !k.IsBuiltIn() {
-				known.Store(true)
-			}
 			for n := range l.Items {
-				found[i] = append(found[i], jobOf(k, &l.Items[n]))
+				if k.IsChosen(&l.Items[n]) {
+					found[i] = append(found[i], jobOf(k, &l.Items[n]))
+				}
 			}
 			return err
 		})
@@ -101,16 +134,17 @@ func (c *cluster) jobsIn(ctx context.Context, namespace string) ([]job, error) {
 		return nil, err
 	}
 	all := slices.Concat(found...)
-	if len(all) == 0 && !known.Load() {
+	if len(all) == 0 && !slices.Contains(missing, false) {
 		return nil, errNoKinds
 	}
 	return all, nil
 }
 
-// podsOf lists the pods of a job, by role.
+// podsOf lists the pods of a workload, by role.
 func (c *cluster) podsOf(ctx context.Context, j *job) ([]corev1.Pod, error) {
-	var pods corev1.PodList
-	err := c.List(ctx, &pods, client.InNamespace(j.Object.GetNamespace()), client.MatchingLabels{j.Kind.Label: j.Kind.LabelOf(j.Object)})
-	j.Kind.SortPods(pods.Items)
-	return pods.Items, err
+	return j.ListPods(func(selector string) ([]corev1.Pod, error) {
+		var pods corev1.PodList
+		err := c.List(ctx, &pods, &client.ListOptions{Namespace: j.Object.GetNamespace(), Raw: &metav1.ListOptions{LabelSelector: selector}})
+		return pods.Items, err
+	})
 }

@@ -19,9 +19,9 @@ func showGang(out io.Writer, g *explainv1.Gang) error {
 	v := &g.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
 	if v.Code == codeRunning {
-		summary = strings.Join(append([]string{summary}, v.Evidence...), ". ")
+		summary = strings.TrimSuffix(strings.Join(append([]string{summary + "."}, v.Evidence...), " "), ".")
 	}
-	lines := append(t.sentence(toneOfCode(v.Code, summary), summary), "")
+	lines := append(t.sentence(toneOfVerdict(v), summary), "")
 	lines = append(lines, t.lines(factsOf(g))...)
 	_, err := fmt.Fprintln(out, strings.Join(lines, "\n"))
 	return err
@@ -30,15 +30,20 @@ func showGang(out io.Writer, g *explainv1.Gang) error {
 // codeRunning is that of a gang whose minimum runs. What else there is to say of one belongs to it.
 const codeRunning = "Running"
 
-// toneOfCode is that of a verdict: one of a gang that runs asks nothing of anybody.
-func toneOfCode(code, summary string) tone {
-	switch code {
-	case codeRunning, "Reserved":
+// toneOfVerdict returns the tone of a verdict.
+func toneOfVerdict(v *explainv1.Verdict) tone {
+	switch {
+	case v.Code == codeRunning || v.Code == "Reserved":
 		return calm
-	case "Refused", "TooBig", "Barred", "NeverInQueue", "Kept": // An older scheduler says it in other words.
+	case needsAction(v):
 		return acts
 	}
-	return toneOf(summary)
+	return waits
+}
+
+// needsAction reports whether a gang waits until a person changes something. An earlier scheduler sends no cause.
+func needsAction(v *explainv1.Verdict) bool {
+	return v.NeedsAction || v.Cause == "" && slices.Contains([]string{"Refused", "TooBig", "Barred", "NeverInQueue"}, v.Code)
 }
 
 // factsOf are what there is to say of a gang beside its summary.
@@ -110,8 +115,7 @@ func isRow(v *explainv1.Verdict, said string) bool {
 
 // startOf is when a gang starts, as far as that is known.
 func startOf(g *explainv1.Gang) string {
-	switch g.Verdict.Code {
-	case "Refused", "TooBig", "Barred", "NeverInQueue":
+	if g.Phase != "Leaving" && needsAction(&g.Verdict) {
 		return "never, unless it or the cluster changes"
 	}
 	s := g.Start

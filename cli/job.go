@@ -1,30 +1,80 @@
 package cli
 
 import (
-	"slices"
+	"context"
+	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/jobview"
 )
 
-// job is one of any kind, as it is shown on a terminal.
+// job is a workload of any kind.
 type job struct{ jobview.Job }
 
 type kind = jobview.Kind
 
-// The kinds that the command knows.
-var (
-	spark      = jobview.Spark
-	tensorflow = jobview.TensorFlow
-	submitted  = jobview.Submitted
-	kinds      = []*kind{spark, tensorflow, submitted}
+// spark is the kind that "muster submit spark" creates.
+var spark = jobview.Spark
 
-	// findable are those that can be named. Lists leave out Jobs, which are found where nothing else has the
-	// name.
-	gangs    = jobview.Gang
-	findable = append(slices.Clip(kinds), gangs)
-)
-
-// jobOf is what there is to show of an object that is stored.
+// jobOf reads a stored object.
 func jobOf(k *kind, stored *unstructured.Unstructured) job { return job{k.Stored(stored)} }
+
+// surroundings is the evidence that all workloads of a namespace, or of all namespaces, share.
+type surroundings struct {
+	warnings jobview.Warnings
+	queues   map[string]string
+}
+
+// surroundingsOf reads the warnings and the queues of a namespace, or of all. It leaves out what the user may not read.
+func (c *cluster) surroundingsOf(ctx context.Context, namespace string) *surroundings {
+	s := &surroundings{jobview.Warnings{}, map[string]string{}}
+	var events corev1.EventList
+	_ = c.List(ctx, &events, client.InNamespace(namespace), client.MatchingFields{"type": corev1.EventTypeWarning})
+	for i := range events.Items {
+		s.warnings.Note(&events.Items[i])
+	}
+	namespaces := corev1.NamespaceList{Items: make([]corev1.Namespace, 1)}
+	if namespace == "" {
+		_ = c.List(ctx, &namespaces)
+	} else {
+		_ = c.Get(ctx, client.ObjectKey{Name: namespace}, &namespaces.Items[0])
+	}
+	for i := range namespaces.Items {
+		s.queues[namespaces.Items[i].Name] = jobview.QueueOf(&namespaces.Items[i])
+	}
+	return s
+}
+
+// observed returns the evidence about a workload.
+func (s *surroundings) observed(j *job, pods []corev1.Pod) jobview.Observed {
+	return jobview.Observed{Pods: j.Kind.InspectAll(pods), Warnings: s.warnings, NamespaceQueue: s.queues[j.Object.GetNamespace()], Now: time.Now()}
+}
+
+// statusOf returns the status of one workload.
+func (c *cluster) statusOf(ctx context.Context, j *job, pods []corev1.Pod) jobview.Status {
+	return j.Status(c.surroundingsOf(ctx, j.Object.GetNamespace()).observed(j, pods))
+}
+
+// headline returns the progress of a job, or why it makes none.
+func (j *job) headline(s *jobview.Status) (string, tone) {
+	switch {
+	case s.NeedsAction:
+		return s.Message, acts
+	case j.Progress != "" && !j.Ended && s.State != jobview.Suspended && s.State != jobview.Cancelled:
+		return j.Progress, calm // Members above the minimum may wait.
+	case s.Cause == "" || s.Message == "":
+		return s.Message, calm
+	}
+	return s.Message, waits
+}
+
+// toneOf returns the tone of a workload's own status.
+func toneOf(k *kind, o client.Object) tone {
+	j := job{k.Of(o)}
+	s := j.Status(jobview.Observed{})
+	_, as := j.headline(&s)
+	return as
+}

@@ -17,8 +17,9 @@ func newJobs(c *caller) *cobra.Command {
 	all, watch, how := false, false, ""
 	cmd := &cobra.Command{
 		Use: "jobs", Short: "List jobs of all kinds", Args: cobra.NoArgs,
-		Long: `Lists SparkApplications, TFJobs, and applications that spark-submit has started, which are
-named by the pod of their driver. One that waits tells for what.`,
+		Long: `Lists jobs and schedules of all kinds, with the progress of each job or the reason why it waits or has
+failed. An application that spark-submit has started is named after its driver pod. Notebooks, services
+and VMs have their own commands.`,
 		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			on, err := c.connect()
@@ -61,11 +62,7 @@ func (c *cluster) showJobs(ctx context.Context, out io.Writer, how string) error
 	if err != nil {
 		return err
 	}
-	list, err := c.listOf(jobs)
-	if err != nil {
-		return err
-	}
-	return printAs(out, how, list)
+	return printAs(out, how, listOf(jobs))
 }
 
 // jobsByAge are all jobs, the youngest last.
@@ -79,18 +76,14 @@ func (c *cluster) jobsByAge(ctx context.Context) ([]job, error) {
 }
 
 // listOf is a List of jobs as the API has them.
-func (c *cluster) listOf(jobs []job) (*corev1.List, error) {
+func listOf(jobs []job) *corev1.List {
 	list := &corev1.List{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "List"}, Items: []runtime.RawExtension{}}
 	for i := range jobs {
 		o := jobs[i].Object
-		kind, err := c.GroupVersionKindFor(o)
-		if err != nil {
-			return nil, err
-		}
-		o.GetObjectKind().SetGroupVersionKind(kind) // a typed list leaves it out
+		o.GetObjectKind().SetGroupVersionKind(jobs[i].Kind.Object().GroupVersionKind()) // a typed list leaves it out
 		list.Items = append(list.Items, runtime.RawExtension{Object: o})
 	}
-	return list, nil
+	return list
 }
 
 func orDash(s string) string {

@@ -81,11 +81,11 @@ func TestProgressIsShownWhileAJobRuns(t *testing.T) {
 		if j.Progress != want {
 			t.Errorf("%s: the progress is %q", state, j.Progress)
 		}
-		c := &cluster{WithWatch: fake.NewClientBuilder().Build(), namespace: "a"}
-		if row := j.row(nil); row.cells[5] != orDash(want) {
+		s := j.Status(jobview.Observed{})
+		if row := j.row(&s); row.cells[5] != orDash(want) {
 			t.Errorf("%s: the row is %q", state, row)
 		}
-		if line := c.line(t.Context(), &j); !strings.HasSuffix(line, "pods run"+strings.TrimSuffix(", "+want, ", ")) {
+		if line := j.line(&s); !strings.HasSuffix(line, "pods run"+strings.TrimSuffix(", "+want, ", ")) {
 			t.Errorf("%s: who waits for it sees %q", state, line)
 		}
 	}
@@ -98,7 +98,7 @@ func TestOneThatCannotBeReadHidesNoOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	var objects []client.Object
-	for _, k := range []*kind{spark, tensorflow} {
+	for _, k := range []*kind{spark, jobview.TensorFlow} {
 		known.AddKnownTypeWithName(k.Version.WithKind(k.API), &unstructured.Unstructured{})
 		known.AddKnownTypeWithName(k.Version.WithKind(k.API+"List"), &unstructured.UnstructuredList{})
 		for name, spec := range map[string]string{"fits": "{}", "wrong": "{driver: {template: {spec: 1}}, tfReplicaSpecs: 1}"} {
@@ -117,12 +117,17 @@ func TestOneThatCannotBeReadHidesNoOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	table := strings.Join(strings.Fields(out.String()), " ")
-	for _, want := range []string{"spark/fits - NEW 0/2 ", "spark/wrong - NEW 0/2 ", "spec.driver.template.spec: invalid value 1", "tf/fits - New ", "tf/wrong - New ", "spec.tfReplicaSpecs: invalid value 1"} {
+	for _, want := range []string{"spark/fits default Queued 0/2 ", "spark/wrong default Queued 0/2 ", "spec.driver.template.spec: invalid value 1", "tf/fits default Queued ", "tf/wrong default Queued ", "spec.tfReplicaSpecs: invalid value 1"} {
 		if !strings.Contains(table, want) {
 			t.Errorf("%q is not in it:\n%s", want, &out)
 		}
 	}
-	if j, err := c.find(t.Context(), "spark/wrong"); err != nil || !strings.Contains(j.Reason, "spec.driver.template.spec: ") {
+	if j, err := c.find(t.Context(), "spark/wrong", jobview.All); err != nil || !strings.Contains(j.Message, "spec.driver.template.spec: ") {
 		t.Errorf("it is found as %+v, %v", j, err)
 	}
+}
+
+func headlineOf(j *job, pods []corev1.Pod) (string, tone) {
+	s := j.Status((&surroundings{}).observed(j, pods))
+	return j.headline(&s)
 }

@@ -1,15 +1,20 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
+	"time"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 )
 
@@ -20,11 +25,16 @@ type keeper interface {
 	// corrected, or has no effect.
 	create(ctx context.Context, o client.Object, dryRun bool) (warnings []string, err error)
 	suspend(ctx context.Context, j *job, yes bool) error
+	// cancel suspends a job and records who did it, or deletes a job that cannot be suspended.
+	cancel(ctx context.Context, j *job) error
 	// kill deletes a job, and what would have it come back.
 	kill(ctx context.Context, j *job) error
 	// copyLog prints the log of a job.
 	copyLog(ctx context.Context, to io.Writer, j *job, w *wantedLog) error
 }
+
+// defaultSchedulerName is the scheduler of a submitted Job that names none.
+const defaultSchedulerName = "muster"
 
 // direct has the API server do it.
 type direct struct{ *cluster }
@@ -34,20 +44,57 @@ func (d direct) create(ctx context.Context, o client.Object, dryRun bool) ([]str
 	if dryRun {
 		options = append(options, client.DryRunAll)
 	}
+	k := jobview.Named(o.GetObjectKind().GroupVersionKind().Kind)
+	if manifest, is := o.(*unstructured.Unstructured); is && k != nil {
+		if err := k.Complete(manifest, defaultSchedulerName); err != nil {
+			return nil, err
+		}
+		if !k.HasGoType() {
+			options = append(options, client.FieldValidation(metav1.FieldValidationStrict))
+		}
+	}
 	err := d.Create(ctx, o, options...)
 	if meta.IsNoMatchError(err) {
-		return nil, errNoKinds
+		return nil, errMissingKind(cmp.Or(k, jobview.Spark))
 	}
 	return nil, err
 }
 
 func (d direct) suspend(ctx context.Context, j *job, yes bool) error {
+	return d.setSuspended(ctx, j, yes, nil)
+}
+
+func (d direct) cancel(ctx context.Context, j *job) error {
+	if !j.Kind.CanSuspend() {
+		return d.kill(ctx, j)
+	}
+	user := "a user"
+	if review, err := d.pods.AuthenticationV1().SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{}); err == nil {
+		user = review.Status.UserInfo.Username
+	}
+	return d.setSuspended(ctx, j, true, user+" at "+time.Now().UTC().Format(time.RFC3339))
+}
+
+// setSuspended suspends or resumes a job. The value cancelledBy is nil unless the job is cancelled.
+func (d direct) setSuspended(ctx context.Context, j *job, yes bool, cancelledBy any) error {
+	patch := func(o client.Object, fields map[string]any) error {
+		text, err := json.Marshal(fields)
+		if err != nil {
+			return err
+		}
+		return d.Patch(ctx, o, client.RawPatch(types.MergePatchType, text))
+	}
 	object, fields := j.Suspending(yes)
-	patch, err := json.Marshal(fields)
-	if err != nil {
+	if object != j.Object {
+		if err := patch(object, fields); err != nil {
+			return err
+		}
+		fields = map[string]any{}
+	}
+	if err := unstructured.SetNestedField(fields, cancelledBy, "metadata", "annotations", v1alpha1.CancelledByAnnotation); err != nil {
 		return err
 	}
-	return d.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch))
+	return patch(j.Object, fields)
 }
 
 func (d direct) kill(ctx context.Context, j *job) error {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 func newKill(c *caller) *cobra.Command {
@@ -13,6 +15,23 @@ func newKill(c *caller) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.forEach(cmd, args, func(on *cluster, j *job) (string, error) {
 				return "killed", on.kill(cmd.Context(), j)
+			})
+		},
+	}
+}
+
+func newCancel(c *caller) *cobra.Command {
+	return &cobra.Command{
+		Use: "cancel NAME...", Short: "Stop jobs, and keep their objects", Args: cobra.MinimumNArgs(1),
+		Long: `Stops the pods of jobs. Unlike with "muster kill", a job stays in lists, in the state Cancelled, and
+"muster resume" runs it again. An application that spark-submit has started is deleted.`,
+		Example: "  muster cancel pi tf/train",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.forEach(cmd, args, func(on *cluster, j *job) (string, error) {
+				if j.Ended {
+					return "", fmt.Errorf("%s has ended: it is %s", j.Name(), j.Phase())
+				}
+				return "cancelled", on.cancel(cmd.Context(), j)
 			})
 		},
 	}
@@ -39,7 +58,7 @@ func (c *caller) suspend(cmd *cobra.Command, names []string, yes bool) error {
 	return c.forEach(cmd, names, func(on *cluster, j *job) (string, error) {
 		switch {
 		case j.Ended:
-			return "", fmt.Errorf("%s has ended: it is %s", j.Name(), j.State)
+			return "", fmt.Errorf("%s has ended: it is %s", j.Name(), j.Phase())
 		case !j.Kind.CanSuspend():
 			return "", fmt.Errorf("%s can't be suspended or resumed: spark-submit has started it, and nobody could start it again; \"muster kill\" ends it", j.Name())
 		}
@@ -55,7 +74,7 @@ func (c *caller) forEach(cmd *cobra.Command, names []string, do func(*cluster, *
 		return err
 	}
 	for _, name := range names {
-		j, err := on.find(cmd.Context(), name)
+		j, err := on.find(cmd.Context(), name, jobview.Jobs)
 		if err != nil {
 			return err
 		}

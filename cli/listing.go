@@ -3,10 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strings"
 
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,27 +16,25 @@ const listHead = 3
 
 // list is the table of all jobs.
 func (c *cluster) list(ctx context.Context) (*table, error) {
-	var jobs []job
-	pods := make([]map[client.ObjectKey][]corev1.Pod, len(kinds))
-	asking, ctx := errgroup.WithContext(ctx)
-	asking.Go(func() (err error) {
-		jobs, err = c.jobsByAge(ctx)
-		return err
-	})
-	for i, k := range kinds {
-		asking.Go(func() (err error) {
-			pods[i], err = c.podsBy(ctx, k)
-			return err
-		})
-	}
-	if err := asking.Wait(); err != nil {
+	jobs, err := c.jobsByAge(ctx)
+	if err != nil {
 		return nil, err
 	}
-	l := &table{summary: c.summary(jobs), headings: []string{"JOB", "QUEUE", "STATE", "PODS", ageHeading, "PROGRESS OR REASON"}}
+	pods, err := c.podsOfAll(ctx, jobs)
+	if err != nil {
+		return nil, err
+	}
+	around, statuses := c.surroundingsOf(ctx, c.namespace), make([]jobview.Status, len(jobs))
 	for i := range jobs {
-		j := &jobs[i]
-		its := pods[slices.Index(kinds, j.Kind)][client.ObjectKey{Namespace: j.Object.GetNamespace(), Name: j.Kind.LabelOf(j.Object)}]
-		l.rows = append(l.rows, j.row(its))
+		var own []corev1.Pod
+		for _, g := range jobs[i].PodGroups() {
+			own = append(own, pods[g]...)
+		}
+		statuses[i] = jobs[i].Status(around.observed(&jobs[i], own))
+	}
+	l := &table{summary: c.summary(statuses), headings: []string{"JOB", "QUEUE", "STATE", "PODS", ageHeading, "PROGRESS OR REASON"}}
+	for i := range jobs {
+		l.rows = append(l.rows, jobs[i].row(&statuses[i]))
 	}
 	if c.namespace == "" {
 		l.namespaces(func(row int) string { return jobs[row].Object.GetNamespace() })
@@ -47,22 +42,33 @@ func (c *cluster) list(ctx context.Context) (*table, error) {
 	return l, nil
 }
 
-// podsBy are the pods of a kind, by their namespaces and labels.
-func (c *cluster) podsBy(ctx context.Context, k *kind) (map[client.ObjectKey][]corev1.Pod, error) {
-	var list corev1.PodList
-	if err := c.List(ctx, &list, client.InNamespace(c.namespace), client.MatchingLabelsSelector{Selector: k.PodSelector()}); err != nil {
-		return nil, err
-	}
-	pods := map[client.ObjectKey][]corev1.Pod{}
-	for _, p := range list.Items {
-		key := client.ObjectKey{Namespace: p.Namespace, Name: p.Labels[k.Label]}
-		pods[key] = append(pods[key], p)
+// podsOfAll returns the pods of some jobs, with one request for each label.
+func (c *cluster) podsOfAll(ctx context.Context, jobs []job) (map[jobview.PodGroup][]corev1.Pod, error) {
+	pods, listed := map[jobview.PodGroup][]corev1.Pod{}, map[string]bool{}
+	for i := range jobs {
+		for _, g := range jobs[i].PodGroups() {
+			if listed[g.Label] {
+				continue
+			}
+			listed[g.Label] = true
+			var list corev1.PodList
+			if err := c.List(ctx, &list, client.InNamespace(c.namespace), client.HasLabels{g.Label}); err != nil {
+				return nil, err
+			}
+			for _, pod := range list.Items {
+				for _, group := range jobview.GroupsOf(&pod, jobview.Jobs) {
+					if group.Label == g.Label {
+						pods[group] = append(pods[group], pod)
+					}
+				}
+			}
+		}
 	}
 	return pods, nil
 }
 
 // summary says how many jobs run.
-func (c *cluster) summary(jobs []job) string {
+func (c *cluster) summary(jobs []jobview.Status) string {
 	switch {
 	case len(jobs) > 0:
 	case c.namespace != "":
@@ -72,10 +78,10 @@ func (c *cluster) summary(jobs []job) string {
 	}
 	run, ended := 0, 0
 	for i := range jobs {
-		switch {
-		case jobs[i].Ended:
+		switch jobs[i].State {
+		case jobview.Succeeded, jobview.Failed, jobview.Cancelled:
 			ended++
-		case jobs[i].Runs():
+		case jobview.PhaseRunning:
 			run++
 		}
 	}
@@ -92,30 +98,27 @@ func (c *cluster) summary(jobs []job) string {
 // ageHeading is the heading of what changes with time alone.
 const ageHeading = "AGE"
 
-// row tells of one job.
-func (j *job) row(pods []corev1.Pod) row {
-	run := fmt.Sprintf("%d/%d", jobview.Running(pods), max(j.Wanted, len(pods)))
-	if j.Ended {
+// row returns the row of a job.
+func (j *job) row(s *jobview.Status) row {
+	run := podCount(j, s)
+	if j.Ended || j.Kind.IsSchedule() {
 		run = "-"
 	}
-	text, as := j.tells(pods)
-	return row{cells: []string{j.Name(), orDash(j.Queue), j.State, run, duration.HumanDuration(j.Age()), orDash(text)}, tone: as}
+	text, as := j.headline(s)
+	return row{cells: []string{j.Name(), s.Queue, string(s.State), run, duration.HumanDuration(j.Age()), orDash(text)}, tone: as}
 }
 
-// tells is how far a job is, or why it is no farther.
-func (j *job) tells(pods []corev1.Pod) (string, tone) {
-	reason := j.Reason
-	switch {
-	case j.Failed:
-		return reason, acts
-	case j.Ended, strings.EqualFold(j.State, "suspended"):
-		return reason, calm
+// podCount returns the running pods of a job and the pods that it should have, such as 2/4.
+func podCount(j *job, s *jobview.Status) string {
+	running, present := 0, 0
+	for i := range s.Pods {
+		switch s.Pods[i].Phase {
+		case corev1.PodRunning:
+			running++
+			present++
+		case corev1.PodPending:
+			present++
+		}
 	}
-	if why := jobview.WaitsFor(pods); why != "" && (reason == "" || strings.HasSuffix(reason, why)) {
-		reason = why // An operator has put a word before what the scheduler says.
-	}
-	if j.Progress != "" && toneOf(reason) != acts {
-		return j.Progress, calm // Members above the minimum may wait.
-	}
-	return reason, toneOf(reason)
+	return fmt.Sprintf("%d/%d", running, max(j.Wanted, present))
 }

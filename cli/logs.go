@@ -35,7 +35,7 @@ type wantedLog struct {
 func newLogs(c *caller) *cobra.Command {
 	w, executor, since := &wantedLog{}, 0, ""
 	cmd := &cobra.Command{
-		Use: "logs NAME", Short: "Print the log of a job's driver, chief, or another pod, or find lines in those of all", Args: cobra.ExactArgs(1),
+		Use: "logs [KIND/]NAME", Short: "Print or search the logs of a workload", Args: cobra.ExactArgs(1),
 		Long: `Prints the log of the driver or chief, or of another pod. --all prints those of all pods as one, each
 line with its time and the role of its pod. So does --grep, unless a role is named.`,
 		Example: "  muster logs -f pi\n  muster logs pi --executor 2\n  muster logs train --role worker-1\n  muster logs --since 2h --grep errno=2 train",
@@ -52,9 +52,12 @@ line with its time and the role of its pod. So does --grep, unless a role is nam
 			if err != nil {
 				return err
 			}
-			j, err := on.find(cmd.Context(), args[0])
+			j, err := on.find(cmd.Context(), args[0], jobview.All)
 			if err != nil {
 				return c.copyGoneLog(cmd, on.namespace, args[0], w, err)
+			}
+			if j.Kind.Class == jobview.ServerClass { // The server's job routes do not serve these.
+				return direct{on}.copyLog(cmd.Context(), cmd.OutOrStdout(), j, w)
 			}
 			return on.copyLog(cmd.Context(), cmd.OutOrStdout(), j, w)
 		},
@@ -79,12 +82,8 @@ func (c *caller) copyGoneLog(cmd *cobra.Command, namespace, named string, w *wan
 	}
 	var list struct{ Items []struct{ ID string } }
 	query := url.Values{"gone": {"true"}, "namespace": {namespace}, "name": {path.Base(named)}, "limit": {"1"}}
-	if prefix, _, split := strings.Cut(named, "/"); split {
-		for _, k := range findable {
-			if k.Name == prefix {
-				query.Set("kind", k.API)
-			}
-		}
+	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
+		query.Set("kind", jobview.Named(prefix).API)
 	}
 	if err := s.ask(cmd.Context(), question{path: jobsPath, query: query}, &list); err != nil || len(list.Items) == 0 {
 		return missing
@@ -122,7 +121,7 @@ func (d direct) copyLog(ctx context.Context, to io.Writer, j *job, w *wantedLog)
 		return d.copyAll(ctx, to, j, pods, w)
 	}
 	if pod.Spec.NodeName == "" {
-		return notRunning(pod)
+		return d.notRunning(ctx, j, pods, pod)
 	}
 	log, err := d.openLog(ctx, j, pod, w)
 	if err != nil {
@@ -132,8 +131,8 @@ func (d direct) copyLog(ctx context.Context, to io.Writer, j *job, w *wantedLog)
 	return joblog.Find(to, log, w.text)
 }
 
-func notRunning(pod *corev1.Pod) error {
-	return fmt.Errorf("pod %s does not run yet: %s", pod.Name, jobview.WaitsFor([]corev1.Pod{*pod}))
+func (d direct) notRunning(ctx context.Context, j *job, pods []corev1.Pod, pod *corev1.Pod) error {
+	return fmt.Errorf("pod %s does not run yet: %s", pod.Name, cmp.Or(d.statusOf(ctx, j, pods).Message, "it has just been created"))
 }
 
 // openLog opens the log of a pod. Of several, each line has its time.
@@ -159,7 +158,7 @@ func (d direct) copyAll(ctx context.Context, to io.Writer, j *job, pods []corev1
 	all := &joblog.Reader{Out: to, Text: w.text}
 	logs := logsOf(pods)
 	if len(logs) == 0 {
-		return notRunning(&pods[0])
+		return d.notRunning(ctx, j, pods, &pods[0])
 	}
 	if w.follow {
 		all.Ended = func(ctx context.Context) bool {

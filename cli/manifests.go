@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -13,10 +14,11 @@ import (
 	"k8s.io/cli-runtime/pkg/resource"
 	kjson "sigs.k8s.io/json"
 
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/manifest"
 )
 
-// manifests are files with jobs of a kind.
+// manifests are files with workloads of one kind, or of any kind if kind is nil.
 type manifests struct {
 	kind *kind
 	// files are named as for kubectl: a folder, a pattern and a URL are some, and - is the
@@ -66,20 +68,28 @@ func (m *manifests) read(in io.Reader) (jobs []*unstructured.Unstructured, warni
 		jobs, warnings = append(jobs, manifest.Unsaved(job)), append(warnings, unheeded...)
 	}
 	if len(jobs) == 0 {
-		return nil, nil, fmt.Errorf("there is no %s in %s", m.kind.API, strings.Join(m.files, ", "))
+		what := "manifest"
+		if m.kind != nil {
+			what = m.kind.API
+		}
+		return nil, nil, fmt.Errorf("there is no %s in %s", what, strings.Join(m.files, ", "))
 	}
 	return jobs, warnings, nil
 }
 
 // check refuses another kind, and what doesn't fit it.
 func (m *manifests) check(checker *manifest.Checker, job *unstructured.Unstructured) (warnings []string, err error) {
-	switch got := job.GroupVersionKind(); {
-	case got.Kind != m.kind.API:
-		return nil, fmt.Errorf("has a %s, and %q submits %ss", got.Kind, "muster submit "+m.kind.Name, m.kind.API)
-	case got.GroupVersion() != m.kind.Version:
-		return nil, fmt.Errorf("has a %s of %s; write apiVersion: %s", got.Kind, got.GroupVersion(), m.kind.Version)
+	got := job.GroupVersionKind()
+	k := cmp.Or(m.kind, jobview.Named(got.Kind))
+	switch {
+	case m.kind != nil && got.Kind != k.API:
+		return nil, fmt.Errorf("has a %s, and %q submits %ss", got.Kind, "muster submit "+k.Name, k.API)
+	case k == nil || got.Kind != k.API || !k.CanSubmit():
+		return nil, fmt.Errorf("has a %s, which is not a kind of workload; see \"muster submit --help\", or use kubectl apply", got.Kind)
+	case got.GroupVersion() != k.Version:
+		return nil, fmt.Errorf("has a %s of %s; write apiVersion: %s", got.Kind, got.GroupVersion(), k.Version)
 	}
-	return checker.Check(m.kind, job)
+	return checker.Check(k, job)
 }
 
 // asWritten refuses documents in JSON which don't say what they are, or say something twice.

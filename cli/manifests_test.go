@@ -11,6 +11,8 @@ import (
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 const aJob = `apiVersion: kubeflow.org/v1
@@ -60,7 +62,7 @@ func TestFilesAreReadAsKubectlReadsThem(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m := manifests{kind: tensorflow, files: []string{write(t, "job.yaml", text)}}
+			m := manifests{kind: jobview.TensorFlow, files: []string{write(t, "job.yaml", text)}}
 			for range 2 {
 				jobs, _, err := m.read(strings.NewReader(text))
 				if err != nil {

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 )
 
@@ -68,9 +69,9 @@ func toldOf(nb *v1alpha1.Notebook) (string, tone) {
 	case s.Phase == v1alpha1.NotebookStopped:
 		return s.Message, calm
 	case s.EstimatedStart != nil:
-		return fmt.Sprintf("%s; starts in %s at the latest", s.Message, duration.HumanDuration(max(0, time.Until(s.EstimatedStart.Time)))), toneOf(s.Message)
+		return fmt.Sprintf("%s; starts in %s at the latest", s.Message, duration.HumanDuration(max(0, time.Until(s.EstimatedStart.Time)))), toneOf(jobview.Notebook, nb)
 	default:
-		return s.Message, toneOf(s.Message)
+		return s.Message, toneOf(jobview.Notebook, nb)
 	}
 }
 

@@ -14,10 +14,9 @@ import (
 	"muster.sh/muster/internal/visibility"
 )
 
-const explainLong = `Asks the scheduler why a gang is where it is. NAME is that of anything the gang's pods
-belong to: a SparkApplication, TFJob, PodGroup, Job, CronJob, Deployment, StatefulSet,
-ReplicaSet, or a pod. Where several have that name, KIND chooses: spark/pi, tf/train,
-job/train, deploy/web.`
+const explainLong = `Explains why a workload waits, does not start, or has failed, and asks the scheduler when it will start.
+NAME is a job, notebook, service or VM, or any other object that pods belong to, such as a PodGroup or a
+Deployment. If several have that name, KIND chooses: spark/pi, tf/train, job/train, vm/dev, deploy/web.`
 
 // gang asks for the one that a user names.
 func (a *asker) gang(cmd *cobra.Command, text string) (*explainv1.Gang, error) {
@@ -37,8 +36,11 @@ func (a *asker) gang(cmd *cobra.Command, text string) (*explainv1.Gang, error) {
 			return nil, err
 		}
 	}
-	return nil, fmt.Errorf("the scheduler knows no gang %s in namespace %s; it needs pods that have not ended, with schedulerName muster, or another that it serves, and a queue or a gang; why others wait: kubectl describe pod", text, namespace)
+	return nil, noGangError{fmt.Errorf("the scheduler knows no gang %s in namespace %s; it needs pods that have not ended, with schedulerName muster, or another that it serves, and a queue or a gang; why others wait: kubectl describe pod", text, namespace)}
 }
+
+// noGangError is the error for a name that means no single gang.
+type noGangError struct{ error }
 
 // maxTold bounds of how many gangs that a name may mean it is asked where they are.
 const maxTold = 5

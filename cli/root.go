@@ -48,7 +48,7 @@ A job is named NAME, or spark/NAME or tf/NAME where there is one of each kind.`,
 	flags.AddFlags(root.PersistentFlags())
 	version.AddFlag(root)
 	c := &caller{flags: flags}
-	root.AddCommand(newSubmit(c), newJobs(c), newStatus(c), newLogs(c), newKill(c), newSuspend(c), newResume(c), newUI(c), newExplain(c), newWhatIf(c), newQueues(c), newTop(c), newUsage(c), newNotebook(c), newService(c), newVM(c), newNodes(c), newDoctor(c), newDemo(c), newLogin(c), newLogout())
+	root.AddCommand(newSubmit(c), newJobs(c), newStatus(c), newLogs(c), newKill(c), newCancel(c), newSuspend(c), newResume(c), newUI(c), newExplain(c), newWhatIf(c), newQueues(c), newTop(c), newUsage(c), newNotebook(c), newService(c), newVM(c), newNodes(c), newDoctor(c), newDemo(c), newLogin(c), newLogout())
 	root.AddCommand(newVersion(c))
 	inItsWords(root)
 	subcommand.RejectUnknown(root)
@@ -173,7 +173,7 @@ func (c *caller) open(ctx context.Context, named string) (*cluster, *job, []core
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	j, err := on.find(ctx, named)
+	j, err := on.find(ctx, named, jobview.All)
 	if err != nil {
 		return nil, nil, nil, err
 	}

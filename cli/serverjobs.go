@@ -47,6 +47,10 @@ func (s *server) suspend(ctx context.Context, j *job, yes bool) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: pathOf(j) + verb}, nil)
 }
 
+func (s *server) cancel(ctx context.Context, j *job) error {
+	return s.ask(ctx, question{method: http.MethodPost, path: pathOf(j) + ":cancel"}, nil)
+}
+
 func (s *server) kill(ctx context.Context, j *job) error {
 	return s.ask(ctx, question{method: http.MethodDelete, path: pathOf(j)}, nil)
 }

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/servicespec"
 )
@@ -37,7 +38,7 @@ func serviceTable(services []v1alpha1.Microservice, namespace string) *table {
 		ms := &services[i]
 		text, as := strings.TrimPrefix(where(&ms.Status), " at "), calm
 		if why := cmp.Or(loose.Problem(ms), ms.Status.Message); why != "" {
-			text, as = strings.TrimPrefix(text+"; "+why, "; "), toneOf(why)
+			text, as = strings.TrimPrefix(text+"; "+why, "; "), toneOf(jobview.Microservice, ms)
 		}
 		t.rows = append(t.rows, row{tone: as, cells: []string{
 			ms.Name, orDash(ms.Status.Ready), number(ms.Status.Version), duration.HumanDuration(time.Since(ms.CreationTimestamp.Time)), orDash(text),

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -49,7 +50,7 @@ func TestApplicationsOfSparkSubmitAreJobs(t *testing.T) {
 		t.Errorf("listed are\n%s", &out)
 	}
 	for _, named := range []string{"nightly-driver", "pod/nightly-driver"} {
-		j, err := c.find(t.Context(), named)
+		j, err := c.find(t.Context(), named, jobview.All)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,18 +66,18 @@ func TestApplicationsOfSparkSubmitAreJobs(t *testing.T) {
 		}
 	}
 	for _, other := range []string{"pi-driver", "nightly-executor"} {
-		if j, err := c.find(t.Context(), other); err == nil {
+		if j, err := c.find(t.Context(), other, jobview.All); err == nil {
 			t.Errorf("%s is a job: %s", other, j.Name())
 		}
 	}
-	j, err := c.find(t.Context(), "nightly-driver")
+	j, err := c.find(t.Context(), "nightly-driver", jobview.All)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := (direct{c}).kill(t.Context(), j); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.find(t.Context(), "nightly-driver"); err == nil || apierrors.IsNotFound(err) {
+	if _, err := c.find(t.Context(), "nightly-driver", jobview.All); err == nil || apierrors.IsNotFound(err) {
 		t.Errorf("once it is killed, it is found with %v", err)
 	}
 }
@@ -84,11 +85,11 @@ func TestApplicationsOfSparkSubmitAreJobs(t *testing.T) {
 func TestADriverThatHasFailedSaysHow(t *testing.T) {
 	driver, _ := sparkPods("nightly", corev1.PodFailed, nil)
 	driver.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "spark-kubernetes-driver", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}}}}
-	if j := submitted.Of(driver); !j.Failed || !strings.Contains(j.Reason, "137 (OOMKilled)") {
+	if j := jobview.Submitted.Of(driver); !j.Failed || !strings.Contains(j.Message, "ran out of memory (OOMKilled)") {
 		t.Errorf("it is %+v", j)
 	}
 	driver.Status.Reason, driver.Status.Message = "Evicted", "the node was low on memory"
-	if j := submitted.Of(driver); !strings.Contains(j.Reason, "Evicted: the node was low on memory") {
+	if j := jobview.Submitted.Of(driver); !strings.Contains(j.Message, "Evicted: the node was low on memory") {
 		t.Errorf("it is %+v", j)
 	}
 }
@@ -110,14 +111,14 @@ func TestASchedulerThatNobodyRunsIsNamed(t *testing.T) {
 		as   tone
 	}{
 		"a scheduler that isn't there":      {[]corev1.Pod{pod("volcano", time.Hour)}, "scheduler volcano, which its pods name", acts},
-		"our own, which is down":            {[]corev1.Pod{pod("muster", time.Hour)}, "ask an administrator", waits},
+		"our own, which is down":            {[]corev1.Pod{pod("muster", time.Hour)}, "ask an administrator", acts},
 		"one that has had no time yet":      {[]corev1.Pod{pod("volcano", time.Second)}, "", calm},
 		"one that has told another pod why": {[]corev1.Pod{pod("muster", time.Hour), looked}, "waiting for capacity", waits},
 		"members above the minimum":         {[]corev1.Pod{pod("muster", time.Hour), bound}, "", calm},
 		"a pod that is held back":           {[]corev1.Pod{gated}, "", calm},
 	} {
-		j := &job{}
-		if got, as := j.tells(tc.pods); !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") || as != tc.as {
+		j := jobFrom(jobview.Gang, &batchv1.Job{})
+		if got, as := headlineOf(&j, tc.pods); !strings.Contains(got, tc.want) || (got == "") != (tc.want == "") || as != tc.as {
 			t.Errorf("%s: %q in %q, not %q", name, got, as, tc.want)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,26 +19,33 @@ import (
 )
 
 func newStatus(c *caller) *cobra.Command {
-	return &cobra.Command{
-		Use: "status NAME", Short: "Show a job, its pods, and why it waits", Args: cobra.ExactArgs(1),
-		Example: "  muster status pi\n  muster status tf/train",
+	how := ""
+	cmd := &cobra.Command{
+		Use: "status [KIND/]NAME", Short: "Show a workload, its pods, and why it waits or has failed", Args: cobra.ExactArgs(1),
+		Example: "  muster status pi\n  muster status tf/train\n  muster status service/shop -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			on, j, pods, err := c.open(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			return on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods)
+			s := on.statusOf(cmd.Context(), j, pods)
+			if how != "" {
+				return printAs(cmd.OutOrStdout(), how, s)
+			}
+			return on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods, &s)
 		},
 	}
+	cmd.Flags().StringVarP(&how, "output", "o", "", "json or yaml")
+	return cmd
 }
 
-func (c *cluster) showStatus(ctx context.Context, out io.Writer, j *job, pods []corev1.Pod) error {
+func (c *cluster) showStatus(ctx context.Context, out io.Writer, j *job, pods []corev1.Pod, s *jobview.Status) error {
 	t := terminalOf(out)
-	text, as := j.tells(pods)
+	text, as := j.headline(s)
 	if text == "" || text == j.Progress {
-		text = strings.ToLower(j.State)
+		text = strings.ToLower(string(s.State))
 	}
-	about := j.about(pods)
+	about := j.about(s)
 	if words := c.lastWords(ctx, j, pods); !strings.Contains(text, words) {
 		about.say("Log", words)
 	}
@@ -45,7 +53,7 @@ func (c *cluster) showStatus(ctx context.Context, out io.Writer, j *job, pods []
 	lines = append(lines, t.lines(&about.table)...)
 	if len(pods) > 0 {
 		lines = append(lines, "")
-		lines = append(lines, t.lines(&table{headings: []string{"ROLE", "PODS", "PHASE", "NODE"}, rows: j.roles(pods), numbers: 1})...)
+		lines = append(lines, t.lines(podTable(s.Pods))...)
 	}
 	if _, err := fmt.Fprintln(out, strings.Join(lines, "\n")); err != nil {
 		return err
@@ -73,47 +81,72 @@ func (t terminal) sentence(as tone, text string) []string {
 	return lines
 }
 
-// about is what else there is to say of a job.
-func (j *job) about(pods []corev1.Pod) *facts {
+// about returns the facts below the headline.
+func (j *job) about(s *jobview.Status) *facts {
 	var f facts
-	if slices.ContainsFunc(pods, jobview.IsUnschedulable) && !j.Ended {
+	if !j.Ended && slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }) {
 		f.say("Start", "ask: muster explain "+j.Name())
 	}
-	its := []string{j.Kind.API, "namespace " + j.Object.GetNamespace()}
-	if j.Queue != "" {
-		its = append(its, "queue "+j.Queue)
+	label := "Job"
+	if j.Kind.Class == jobview.ServerClass {
+		label = "Kind"
 	}
-	f.say("Job", strings.Join(append(its, j.State, duration.HumanDuration(j.Age())+" old"), ", "))
+	f.say(label, fmt.Sprintf("%s, namespace %s, queue %s, %s, %s old", j.Kind.API, j.Object.GetNamespace(), s.Queue, s.State, duration.HumanDuration(j.Age())))
+	f.say("Cause", causeText(s))
 	f.say("Progress", j.Progress)
+	var requests []string
+	for _, name := range slices.Sorted(maps.Keys(s.Requests)) {
+		amount := s.Requests[name]
+		requests = append(requests, string(name)+"="+amount.String())
+	}
+	f.say("Requests", strings.Join(requests, ", "))
 	return &f
 }
 
-// roles are pods by their roles: those with consecutive numbers that are alike in one row.
-func (j *job) roles(pods []corev1.Pod) []row {
-	var rows []row
+// causeText returns the codes of a status, such as "OOMKilled (OutOfMemory)".
+func causeText(s *jobview.Status) string {
+	if s.Reason == "" || string(s.Reason) == string(s.Cause) {
+		return string(s.Cause)
+	}
+	return fmt.Sprintf("%s (%s)", s.Cause, s.Reason)
+}
+
+// podTable lists pods by role. Equal pods with consecutive numbers share a row. The last two columns appear only if
+// a pod has restarted or exited with an error.
+func podTable(pods []jobview.PodStatus) *table {
+	l := &table{headings: []string{"ROLE", "PODS", "PHASE", "NODE"}, numbers: 1}
+	troubled := slices.ContainsFunc(pods, func(p jobview.PodStatus) bool { return p.Restarts > 0 || p.ExitCode != nil && *p.ExitCode != 0 })
+	if troubled {
+		l.headings = append(l.headings, "RESTARTS", "LAST EXIT")
+	}
+	cells := func(p *jobview.PodStatus) []string {
+		return []string{string(p.Phase), orDash(p.Node), strconv.Itoa(int(p.Restarts)), exitText(p)}[:len(l.headings)-2]
+	}
 	for i := 0; i < len(pods); {
-		name, first := jobview.SplitRole(j.Kind.Role(&pods[i]))
+		name, first := jobview.SplitRole(pods[i].Role)
 		n := 1
 		for ; i+n < len(pods); n++ {
-			its, number := jobview.SplitRole(j.Kind.Role(&pods[i+n]))
-			if its != name || first < 0 || number != first+n || phaseOf(&pods[i]) != phaseOf(&pods[i+n]) || pods[i].Spec.NodeName != pods[i+n].Spec.NodeName {
+			next, number := jobview.SplitRole(pods[i+n].Role)
+			if next != name || first < 0 || number != first+n || !slices.Equal(cells(&pods[i]), cells(&pods[i+n])) {
 				break
 			}
 		}
-		role := j.Kind.Role(&pods[i])
+		role := pods[i].Role
 		if n > 1 {
 			role += ".." + strconv.Itoa(first+n-1)
 		}
-		rows = append(rows, row{cells: []string{role, strconv.Itoa(n), phaseOf(&pods[i]), orDash(pods[i].Spec.NodeName)}})
+		l.rows = append(l.rows, row{cells: append([]string{role, strconv.Itoa(n)}, cells(&pods[i])...)})
 		i += n
 	}
-	return rows
+	return l
 }
 
-// phaseOf is where a pod is in its life.
-func phaseOf(pod *corev1.Pod) string {
-	if pod.DeletionTimestamp != nil {
-		return "Terminating"
+func exitText(p *jobview.PodStatus) string {
+	switch {
+	case p.ExitCode == nil:
+		return "-"
+	case p.OOMKilled:
+		return fmt.Sprintf("%d (OOMKilled)", *p.ExitCode)
 	}
-	return string(pod.Status.Phase)
+	return strconv.Itoa(int(*p.ExitCode))
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
@@ -21,25 +21,36 @@ import (
 )
 
 func newSubmit(c *caller) *cobra.Command {
+	s := &submission{caller: c}
 	cmd := &cobra.Command{
-		Use: "submit", Short: "Submit jobs",
-		Example: "  muster submit tf -f train.yaml\n  muster submit spark -f pi.yaml --wait",
+		Use: "submit -f FILE", Short: "Submit jobs",
+		Long: `Submits manifests of these kinds: SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet,
+ScheduledSparkApplication, CronJob, SparkConnect, Notebook, Microservice and LightVM.
+The pods of a Job start together, unless its manifest sets muster.sh/gang-members.`,
+		Example: "  muster submit -f job.yaml --wait\n  muster submit spark --image spark:4.0.0 pi.py",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
+				return fmt.Errorf("unknown command %q for \"muster submit\"; did you mean %q?", args[0], similar[0])
+			}
+			return fmt.Errorf("unexpected argument %q; to submit a file, run \"muster submit -f %s\"", args[0], args[0])
+		},
+		SuggestionsMinimumDistance: 2,
+		RunE:                       func(cmd *cobra.Command, _ []string) error { return s.submitFiles(cmd) },
 	}
+	s.addFlags(cmd)
 	cmd.AddCommand(newSubmitSpark(c), newSubmitTF(c))
 	return cmd
 }
 
 func newSubmitTF(c *caller) *cobra.Command {
-	s := &submission{caller: c, manifests: manifests{kind: tensorflow}}
+	s := &submission{caller: c, manifests: manifests{kind: jobview.TensorFlow}}
 	cmd := &cobra.Command{
 		Use: "tf -f FILE", Short: "Submit TFJobs", Args: cobra.NoArgs,
 		Example: "  muster submit tf -f train.yaml --wait\n  muster submit tf -f nightly/ -f extra.json",
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if len(s.files) == 0 {
-				return errors.New("name a file with -f; - is the standard input")
-			}
-			return s.submitFiles(cmd)
-		},
+		RunE:    func(cmd *cobra.Command, _ []string) error { return s.submitFiles(cmd) },
 	}
 	s.addFlags(cmd)
 	return cmd
@@ -64,6 +75,9 @@ func (s *submission) addFlags(cmd *cobra.Command) {
 
 // submitFiles submits all that files have, or nothing if something of it is wrong.
 func (s *submission) submitFiles(cmd *cobra.Command) error {
+	if len(s.files) == 0 {
+		return errors.New("name a file with -f; - is the standard input")
+	}
 	jobs, warnings, err := s.read(cmd.InOrStdin())
 	if err != nil {
 		return err
@@ -117,14 +131,16 @@ func (s *submission) submit(cmd *cobra.Command, objects []client.Object) error {
 		if o.GetNamespace() != on.namespace {
 			where = " in namespace " + o.GetNamespace()
 		}
-		fmt.Fprintf(out, "%s/%s submitted%s\n", s.kind.Name, o.GetName(), where)
+		fmt.Fprintf(out, "%s/%s submitted%s\n", s.kindOf(o).Name, o.GetName(), where)
 	}
 	if len(refused) > 0 || !s.wait {
 		return errors.Join(refused...)
 	}
 	var failed []error
 	for _, o := range objects {
-		failed = append(failed, on.await(cmd.Context(), out, s.kind, o))
+		if k := s.kindOf(o); k.Class == jobview.JobClass { // Others do not end.
+			failed = append(failed, on.await(cmd.Context(), out, k, o))
+		}
 	}
 	return errors.Join(failed...)
 }
@@ -151,6 +167,11 @@ func (s *submission) create(ctx context.Context, on *cluster, o client.Object, d
 		o.SetNamespace(on.namespace)
 	}
 	return on.create(ctx, o, dryRun)
+}
+
+// kindOf returns the kind of an object that is submitted.
+func (s *submission) kindOf(o client.Object) *kind {
+	return cmp.Or(s.kind, jobview.Named(o.GetObjectKind().GroupVersionKind().Kind))
 }
 
 // printAll prints objects as they would be created.
@@ -201,9 +222,11 @@ func (c *cluster) await(ctx context.Context, out io.Writer, k *kind, o client.Ob
 				w.Stop()
 				return fmt.Errorf("%s was deleted", j.Name())
 			}
-			if shown.show(c.line(ctx, &j)); j.Ended || j.Phase() == jobview.Cancelled {
+			pods, _ := c.podsOf(ctx, &j) // A user may be allowed to see only the job.
+			s := c.statusOf(ctx, &j, pods)
+			if shown.show(j.line(&s)); j.Ended || s.State == jobview.Cancelled {
 				w.Stop()
-				return j.outcome()
+				return j.outcome(&s)
 			}
 		}
 		if ctx.Err() != nil {
@@ -212,18 +235,13 @@ func (c *cluster) await(ctx context.Context, out io.Writer, k *kind, o client.Ob
 	}
 }
 
-// line tells of the state of a job.
-func (c *cluster) line(ctx context.Context, j *job) string {
-	line := j.Name() + " " + j.State
-	var pods []corev1.Pod
+// line returns the status of a job in one line.
+func (j *job) line(s *jobview.Status) string {
+	line := j.Name() + " " + string(s.State)
 	if !j.Ended {
-		its, err := c.podsOf(ctx, j)
-		if err == nil {
-			pods = its
-			line += fmt.Sprintf(", %d/%d pods run", jobview.Running(pods), max(j.Wanted, len(pods)))
-		}
+		line += ", " + podCount(j, s) + " pods run"
 	}
-	switch text, _ := j.tells(pods); text {
+	switch text, _ := j.headline(s); text {
 	case "":
 	case j.Progress:
 		line += ", " + short(text)
@@ -233,12 +251,12 @@ func (c *cluster) line(ctx context.Context, j *job) string {
 	return line
 }
 
-func (j *job) outcome() error {
-	if j.Phase() == jobview.Cancelled {
+func (j *job) outcome(s *jobview.Status) error {
+	if s.State == jobview.Cancelled {
 		return fmt.Errorf("%s was %s", j.Name(), j.Cancellation())
 	}
 	if j.Failed {
-		return fmt.Errorf("%s has failed: %s", j.Name(), short(j.Reason))
+		return fmt.Errorf("%s has failed: %s", j.Name(), short(s.Message))
 	}
 	return nil
 }

@@ -40,19 +40,6 @@ const (
 	ends  tone = "\x1b[0m"
 )
 
-// toneOf is that of a reason, whose first words say who must act.
-func toneOf(reason string) tone {
-	switch reason = strings.ToLower(reason); {
-	case reason == "":
-		return calm
-	case strings.HasPrefix(reason, "can't start yet"):
-		return waits
-	case strings.HasPrefix(reason, "can't"), strings.HasPrefix(reason, "failed"):
-		return acts
-	}
-	return waits
-}
-
 func (t terminal) paint(as tone, text string) string {
 	if !t.coloured || as == calm || text == "" {
 		return text

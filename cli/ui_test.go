@@ -22,6 +22,8 @@ import (
 	"k8s.io/client-go/rest"
 	clienttesting "k8s.io/client-go/testing"
 	streaming "k8s.io/cri-streaming/pkg/streaming/portforward"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 func TestOnlyARunningDriverHasAUI(t *testing.T) {
@@ -31,7 +33,7 @@ func TestOnlyARunningDriverHasAUI(t *testing.T) {
 	over.Status.DriverInfo.WebUIAddress = "10.0.0.1:4040"
 	told := over.DeepCopy()
 	told.Status.DriverInfo.WebUIAddress = "https://history/history/spark-1/"
-	train := jobFrom(tensorflow, &kubeflow.TFJob{ObjectMeta: metav1.ObjectMeta{Name: "train"}})
+	train := jobFrom(jobview.TensorFlow, &kubeflow.TFJob{ObjectMeta: metav1.ObjectMeta{Name: "train"}})
 	driver := func(phase corev1.PodPhase, ports ...corev1.ContainerPort) corev1.Pod {
 		return corev1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Name: "pi-driver", Labels: map[string]string{"spark-role": "driver"}},

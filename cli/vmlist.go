@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 )
 
@@ -30,7 +31,7 @@ func vmTable(vms []v1alpha1.LightVM, namespace string) *table {
 	running := 0
 	for i := range vms {
 		vm := &vms[i]
-		s, uptime, as := &vm.Status, "", toneOf(vm.Status.Message)
+		s, uptime, as := &vm.Status, "", toneOf(jobview.LightVM, vm)
 		switch s.Phase {
 		case v1alpha1.LightVMRunning:
 			running++

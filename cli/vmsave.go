@@ -165,7 +165,7 @@ func (c *cluster) awaitRunning(ctx context.Context, pod *corev1.Pod, say func(st
 		case now.Status.Phase != corev1.PodPending:
 			return fmt.Errorf("pod %s, which reads the disk, has ended: %s", pod.Name, now.Status.Message)
 		}
-		if why := jobview.WaitsFor([]corev1.Pod{*now}); why != "" && why != told {
+		if why := jobview.LightVM.Obstacle(time.Now(), *now).Message; why != "" && why != told {
 			told = why
 			say(short(why))
 		}

@@ -6,6 +6,8 @@ import (
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 // The operator of TFJobs tells of such a pod by an event alone.
@@ -18,11 +20,11 @@ func TestAJobSaysThatItsImageCannotBeHad(t *testing.T) {
 	}
 	starts := pod("train-worker-0", corev1.ContainerStateWaiting{Reason: "ContainerCreating"})
 	stays := pod("train-worker-1", corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "no such host"})
-	j := jobFrom(tensorflow, &kubeflow.TFJob{})
-	if text, as := j.tells([]corev1.Pod{starts, stays}); text != "can't start: train-worker-1: ErrImagePull: no such host" || as != acts {
+	j := jobFrom(jobview.TensorFlow, &kubeflow.TFJob{})
+	if text, as := headlineOf(&j, []corev1.Pod{starts, stays}); text != "can't start: train-worker-1: ErrImagePull: no such host" || as != acts {
 		t.Errorf("it says %q", text)
 	}
-	if text, _ := j.tells([]corev1.Pod{starts}); text != "" {
+	if text, _ := headlineOf(&j, []corev1.Pod{starts}); text != "" {
 		t.Errorf("of a pod that starts it says %q", text)
 	}
 }

@@ -9,8 +9,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 const (
@@ -82,15 +83,12 @@ func (s *screen) linesOf(l *table) []string {
 
 // follow sends something with each change of a job or of its pods, until the context ends.
 func (c *cluster) follow(ctx context.Context, changed chan<- struct{}) error {
-	for _, k := range kinds {
-		if err := c.followList(ctx, changed, k.List(), client.MatchingLabelsSelector{Selector: k.Selector()}); err != nil && !meta.IsNoMatchError(err) {
-			return err
-		}
-		if err := c.followList(ctx, changed, &corev1.PodList{}, client.MatchingLabelsSelector{Selector: k.PodSelector()}); err != nil {
+	for _, k := range jobview.Jobs {
+		if err := c.followList(ctx, changed, k.List(), client.MatchingLabelsSelector{Selector: k.Selector()}); err != nil && !isOptional(k, err) {
 			return err
 		}
 	}
-	return nil
+	return c.followList(ctx, changed, &corev1.PodList{})
 }
 
 func (c *cluster) followList(ctx context.Context, changed chan<- struct{}, list client.ObjectList, options ...client.ListOption) error {

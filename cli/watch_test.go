@@ -40,12 +40,12 @@ func TestWhatBecomesOfJobsIsShownUntilItIsInterrupted(t *testing.T) {
 		t.Fatalf("no line begins with %q", want)
 	}
 	await("JOB  QUEUE  STATE  PODS  PROGRESS OR REASON")
-	await("spark/pi  -  NEW  0/2")
+	await("spark/pi  default  Queued  0/2")
 	app.Status.AppState = sparkv1beta2.ApplicationState{State: sparkv1beta2.ApplicationStateFailed, ErrorMessage: "no such image"}
 	if err := objects.Status().Update(ctx, app); err != nil {
 		t.Fatal(err)
 	}
-	await("spark/pi  -  FAILED  -  no such image")
+	await("spark/pi  default  Failed  -  no such image")
 	if err := objects.Create(ctx, &kubeflow.TFJob{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "train"}}); err != nil {
 		t.Fatal(err)
 	}

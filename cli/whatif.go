@@ -200,5 +200,5 @@ func (s *supposed) lines(t terminal, told *foretold) []string {
 	if told.Evicted != "" {
 		g.Start = &explainv1.Start{Unknown: "these would be evicted for it, unless others end before: " + told.Evicted}
 	}
-	return append(append(t.sentence(toneOfCode(v.Code, summary), summary), ""), t.lines(factsOf(g))...)
+	return append(append(t.sentence(toneOfVerdict(v), summary), ""), t.lines(factsOf(g))...)
 }

@@ -146,7 +146,13 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
 rules:
 - apiGroups: [kubeflow.org]
-  resources: [tfjobs]
+  resources: [tfjobs, pytorchjobs]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [ray.io]
+  resources: [rayjobs]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [sparkoperator.k8s.io]
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]
@@ -166,7 +172,13 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [kubeflow.org]
-  resources: [tfjobs]
+  resources: [tfjobs, pytorchjobs]
+  verbs: [get, list, watch]
+- apiGroups: [ray.io]
+  resources: [rayjobs]
+  verbs: [get, list, watch]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
   verbs: [get, list, watch]
 - apiGroups: [sparkoperator.k8s.io]
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]

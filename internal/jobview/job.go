@@ -1,6 +1,7 @@
 package jobview
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -9,48 +10,75 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/loose"
 )
 
-// Job is one of any kind, as it is shown.
+// Job is a workload of any kind, with the state that its own object reports. See Status for the whole state.
 type Job struct {
 	Kind   *Kind
 	Object client.Object
-	Queue  string
-	// State is a word of the kind's own, and Reason why it is in it, if there is more to
-	// say.
-	State, Reason string
+	// Queue is the queue that the object names.
+	Queue string
+	// State is the kind's own word for the state. Cause and Message explain it, if the object does.
+	State   string
+	Cause   cause.Code
+	Message string
 	// Progress is how far it has come, if that is known.
 	Progress string
-	// Ended says that nothing more becomes of it, and Failed that it did not end well.
-	Ended, Failed bool
-	// Started and Finished are when, as far as that is known.
+	// Ended reports whether the state is final, and Failed whether the workload has failed.
+	Ended, Failed     bool
 	Started, Finished time.Time
-	// Paused says that it is to be suspended, or is. Controllers may take a moment.
+	// Paused reports whether the spec suspends the workload. Its controller may take a moment.
 	Paused bool
-	// Wanted is how many pods it has when it is complete, of those that are known.
+	// Wanted is the number of pods when all of them run, as far as it is known.
 	Wanted int
-	// Indexes are those of an array; nil for other jobs.
+	// Indexes is nil unless the job is an indexed Job.
 	Indexes *Indexes
+
+	requests corev1.ResourceList
 }
 
-// Stored returns the view of a stored object. Fields that cannot be decoded are
-// the reason, unless the job has ended for another reason.
+// Stored reads a stored object. Fields that cannot be decoded are the cause, unless the job has ended for another one.
 func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
+	if k.typed == nil {
+		return k.Of(stored)
+	}
 	o := k.typed(stored)
 	j := k.Of(o)
-	if problem := loose.Problem(o); problem != "" && (!j.Ended || j.Reason == "") {
-		j.Reason = problem
+	if problem := loose.Problem(o); problem != "" && (!j.Ended || j.Message == "") {
+		j.Cause, j.Message = cause.InvalidSetting, problem
 	}
 	return j
 }
 
-// Of is what there is to show of an object of the kind's Go type.
+// Of reads an object of the kind's Go type.
 func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
 	j.Kind, j.Object = k, o
+	j.requests = requestsOf(j.PodSets())
 	j.waitForOthers()
+	text := j.Message
+	if j.Phase() == Cancelled {
+		j.Cause, text = "", o.GetAnnotations()[v1alpha1.CancelledByAnnotation]
+	}
+	if text != "" {
+		j.Cause = cmp.Or(recordedCause(o, text), j.Cause, legacyCause(j.Phase(), text))
+	}
 	return j
+}
+
+// Compact returns the job without the spec and status of its object, for a server that keeps all jobs. Status and
+// Phase work on the result.
+func (j *Job) Compact() Job {
+	compact, o := *j, &metav1.PartialObjectMetadata{}
+	o.Namespace, o.Name, o.UID = j.Object.GetNamespace(), j.Object.GetName(), j.Object.GetUID()
+	if by := j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation]; by != "" {
+		o.Annotations = map[string]string{v1alpha1.CancelledByAnnotation: by}
+	}
+	compact.Object = o
+	return compact
 }
 
 // Name is how users name it where there may be others of other kinds.
@@ -61,17 +89,6 @@ func (j *Job) Age() time.Duration { return time.Since(j.Object.GetCreationTimest
 
 // Runs says whether what it starts with runs.
 func (j *Job) Runs() bool { return strings.EqualFold(j.State, "running") }
-
-// Running counts the pods that run.
-func Running(pods []corev1.Pod) int {
-	n := 0
-	for i := range pods {
-		if pods[i].Status.Phase == corev1.PodRunning {
-			n++
-		}
-	}
-	return n
-}
 
 func timeOf(t *metav1.Time) time.Time {
 	if t == nil {

@@ -32,7 +32,7 @@ func TestStatesAreTold(t *testing.T) {
 		t.Errorf("a dynamic one of another queue is %+v", j)
 	}
 	app.Status.AppState = sparkv1beta2.ApplicationState{State: sparkv1beta2.ApplicationStateFailed, ErrorMessage: "driver failed"}
-	if j := jobview.Spark.Of(app); !j.Ended || !j.Failed || j.Reason != "driver failed" {
+	if j := jobview.Spark.Of(app); !j.Ended || !j.Failed || j.Message != "driver failed" {
 		t.Errorf("a failed one is %+v", j)
 	}
 	tf := &kubeflow.TFJob{Spec: kubeflow.TFJobSpec{TFReplicaSpecs: map[kubeflow.ReplicaType]*kubeflow.ReplicaSpec{"PS": {Replicas: ptr.To[int32](2)}, "Chief": {}}}}
@@ -42,16 +42,16 @@ func TestStatesAreTold(t *testing.T) {
 	}
 	condition(kubeflow.JobCreated, corev1.ConditionTrue)
 	condition(kubeflow.JobRunning, corev1.ConditionTrue)
-	if j := jobview.TensorFlow.Of(tf); j.State != "Running" || j.Queue != "b" || j.Wanted != 3 || j.Reason != "" {
+	if j := jobview.TensorFlow.Of(tf); j.State != "Running" || j.Queue != "b" || j.Wanted != 3 || j.Message != "" {
 		t.Errorf("a running job is %+v", j)
 	}
 	tf.Status.Conditions[0].Reason, tf.Status.Conditions[0].Message = v1alpha1.TFJobHindered, "waiting for ResourceQuota team"
-	if j := jobview.TensorFlow.Of(tf); j.State != "Running" || j.Reason != "waiting for ResourceQuota team" {
+	if j := jobview.TensorFlow.Of(tf); j.State != "Running" || j.Message != "waiting for ResourceQuota team" {
 		t.Errorf("one that misses a pod is %+v", j)
 	}
 	tf.Status.Conditions[1].Status = corev1.ConditionFalse
 	condition(kubeflow.JobFailed, corev1.ConditionTrue)
-	if j := jobview.TensorFlow.Of(tf); !j.Failed || j.Reason != "it is so" {
+	if j := jobview.TensorFlow.Of(tf); !j.Failed || j.Message != "it is so" {
 		t.Errorf("a failed one is %+v", j)
 	}
 }

@@ -1,99 +1,196 @@
-// Package jobview tells of jobs of all kinds what people ask: in which state one is and why,
-// which queue it charges, and which of its pods is which. The command muster and the HTTP API
-// show the same by it.
+// Package jobview is the workload model: the registry of kinds, and the status of a workload of any kind.
+// The CLI, the HTTP API and the operators all use it, so they report the same status.
+//
+// To add a kind, write one file that declares its Kind, add it to All, and add its RBAC rules to the chart.
 package jobview
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/loose"
 )
 
-// Kind is a kind of jobs.
+// All lists every kind. If workloads of several kinds have the same name, they are offered in this order.
+var All = []*Kind{
+	Spark, TensorFlow, Submitted, Gang, PyTorch, Ray, JobSet, SparkSchedule, Schedule, SparkConnect, Notebook, Microservice, LightVM,
+}
+
+// Jobs lists the kinds that lists of jobs show. Scripts delete the jobs that they list, so it has no servers.
+var Jobs = slices.DeleteFunc(slices.Clone(All), func(k *Kind) bool { return k.Class == ServerClass })
+
+// Class groups kinds by how long their workloads live.
+type Class int
+
+// The classes.
+const (
+	// JobClass workloads run to completion.
+	JobClass Class = iota
+	// ScheduleClass workloads create jobs, and have no pods of their own.
+	ScheduleClass
+	// ServerClass workloads run until they are stopped.
+	ServerClass
+)
+
+// Kind describes a kind of workload.
 type Kind struct {
-	// Name as users write it, such as spark, and API as Kubernetes has it.
+	// Name is the prefix that users write, such as spark, and API is the Kubernetes kind.
 	Name, API string
 	Version   schema.GroupVersion
-	// Templates are the paths of pod templates that its definition takes whatever they are.
+	// Aliases are accepted prefixes besides Name, API and the name of the resource.
+	Aliases []string
+	Class   Class
+	// External reports whether another project provides the CRD and its operator. A cluster may lack them.
+	External bool
+	// Templates are the paths of the pod templates that the CRD does not validate.
 	Templates []string
-	// Role of a pod, such as driver or worker-1.
-	Role func(*corev1.Pod) string
-	// Container is the name of the one that works in a pod, whatever runs beside it.
-	Container func(*corev1.Pod) string
-	// Label is the label of its pods that has its name, or that of its group.
+	// Label is the pod label whose value identifies the workload. See LabelOf.
 	Label string
-	// HasUI says that its driver serves pages.
+	// Role returns the role of a pod, such as driver or worker-1.
+	Role func(*corev1.Pod) string
+	// Container returns the name of the main container of a pod.
+	Container func(*corev1.Pod) string
+	// HasUI reports whether the driver serves a web UI.
 	HasUI bool
+	// Deadline is the path of the field that limits the runtime in seconds, or nil.
+	Deadline []string
 
-	// selected are the labels that its objects have, where not all of them are jobs.
+	// selected is a label selector for the objects that are workloads of this kind, and chosen is a further test.
 	selected string
-	// chosen tells its jobs among objects where no label does.
-	chosen func(client.Object) bool
-	// typed makes an object of the Go type, whatever is stored.
+	chosen   func(client.Object) bool
+	// typed decodes a stored object. If it is nil, the kind has no Go type, and read gets the stored object.
 	typed func(*unstructured.Unstructured) client.Object
-	// read tells what there is to show of one. Use Of.
+	// read returns the state that the object itself reports.
 	read func(client.Object) Job
-	// Pods that have the label unless are another kind's.
-	unless string
-	group  func(client.Object) string
-	// suspend is the path of the field that has a job suspended; nil where that can't be.
+	// group returns the value of Label. Defaults to the name of the object.
+	group func(client.Object) string
+	// secondLabel selects more pods, with the value that secondGroup returns.
+	secondLabel string
+	secondGroup func(client.Object) string
+	// claims reports whether a pod that has one of the labels belongs to this kind. Defaults to true.
+	claims func(*corev1.Pod) bool
+	// runsWithPods reports whether the workload is running as soon as one of its pods is.
+	runsWithPods bool
+	// podSets returns the pods that the object declares. It is nil if only the operator can compute them.
+	podSets func(client.Object) []PodSet
+	// suspend is the path of the field that suspends the workload, or nil.
 	suspend []string
-	// lead is in which order roles are looked for whose log is shown by default.
+	// suspendAlso is the path of another field that must be true while the workload is suspended, or nil.
+	suspendAlso []string
+	// queueFields returns the paths of the fields that name the queue and the PriorityClass. It is nil if they cannot change.
+	queueFields func(client.Object) (queue, priority [][]string)
+	// complete fills in the defaults of a manifest that is submitted.
+	complete func(o *unstructured.Unstructured, schedulerName string) error
+	// lead lists the roles whose log is shown by default, in order of preference.
 	lead []string
 }
 
-// LabelOf is the value of the label that pods of a job have.
-func (k *Kind) LabelOf(job client.Object) string {
-	if k.group != nil {
-		return k.group(job)
+// Named returns the kind with a name or alias in any letter case, or nil.
+func Named(name string) *Kind {
+	name, _, _ = strings.Cut(strings.ToLower(name), ".") // kubectl accepts a group, too
+	for _, k := range All {
+		if name == k.Name || name == strings.ToLower(k.API) || name == k.Resource().Resource || slices.Contains(k.Aliases, name) {
+			return k
+		}
 	}
-	return job.GetName()
+	return nil
 }
 
-// IsBuiltIn says whether every cluster knows the API's kind.
+// Names returns the names of kinds, separated by commas.
+func Names(kinds []*Kind) string {
+	names := make([]string, len(kinds))
+	for i, k := range kinds {
+		names[i] = k.Name
+	}
+	return strings.Join(names, ", ")
+}
+
+// Resource returns the kind's resource in the Kubernetes API.
+func (k *Kind) Resource() schema.GroupVersionResource {
+	return k.Version.WithResource(strings.ToLower(k.API) + "s")
+}
+
+// IsBuiltIn reports whether every cluster has the kind.
 func (k *Kind) IsBuiltIn() bool {
 	return k.Version == corev1.SchemeGroupVersion || k.Version == batchv1.SchemeGroupVersion
 }
 
-// IsChosen says whether an object of the API's kind is a job of this one.
+// IsSchedule reports whether the kind creates jobs instead of pods.
+func (k *Kind) IsSchedule() bool { return k.Class == ScheduleClass }
+
+// HasGoType reports whether NewScheme knows the kind.
+func (k *Kind) HasGoType() bool { return k.typed != nil }
+
+// CanSubmit reports whether users can submit a manifest of the kind.
+func (k *Kind) CanSubmit() bool { return k != Submitted }
+
+// IsChosen reports whether an object of the Kubernetes kind is a workload of this kind.
 func (k *Kind) IsChosen(o client.Object) bool {
-	return selector(k.selected).Matches(labels.Set(o.GetLabels())) && (k.chosen == nil || k.chosen(o))
+	return k.Selector().Matches(labels.Set(o.GetLabels())) && (k.chosen == nil || k.chosen(o))
 }
 
-// Selector selects its jobs among the objects of the API's kind.
-func (k *Kind) Selector() labels.Selector { return selector(k.selected) }
-
-// PodSelector selects all pods of its jobs.
-func (k *Kind) PodSelector() labels.Selector {
-	its := k.Label
-	if k.unless != "" {
-		its += ",!" + k.unless
-	}
-	return selector(its)
-}
-
-func selector(text string) labels.Selector {
-	parsed, err := labels.Parse(text)
+// Selector returns a selector that all workloads of the kind match.
+func (k *Kind) Selector() labels.Selector {
+	parsed, err := labels.Parse(k.selected)
 	if err != nil {
-		panic(err) // It is written in this package.
+		panic(err) // The selectors are constants of this package.
 	}
 	return parsed
 }
 
-// Object is an object of the kind as it is stored, still empty; List is one of such objects.
-// A typed list would be refused as a whole for one object that doesn't fit the type.
+// Object returns an empty object of the kind.
 func (k *Kind) Object() *unstructured.Unstructured {
 	o := &unstructured.Unstructured{}
 	o.SetGroupVersionKind(k.Version.WithKind(k.API))
 	return o
 }
 
-// List is an empty list of stored objects.
+// List returns an empty list. It is unstructured, because one object that cannot be decoded would fail a typed list.
 func (k *Kind) List() *unstructured.UnstructuredList {
 	l := &unstructured.UnstructuredList{}
 	l.SetGroupVersionKind(k.Version.WithKind(k.API + "List"))
 	return l
 }
+
+// Complete fills in the defaults of a manifest that is submitted, so that its pods start as a gang.
+func (k *Kind) Complete(o *unstructured.Unstructured, schedulerName string) error {
+	if k.complete == nil {
+		return nil
+	}
+	return k.complete(o, schedulerName)
+}
+
+// decode returns the fields of an object that has no Go type. It leaves out a spec or a status that does not fit.
+func decode[T any](o client.Object) *T {
+	fields, fitting := new(T), map[string]any{}
+	if stored, ok := o.(*unstructured.Unstructured); ok {
+		for _, part := range []string{"spec", "status"} {
+			// Check also refuses quantities that are expensive to parse.
+			if loose.Check(map[string]any{part: stored.Object[part]}, fields) == nil {
+				fitting[part] = stored.Object[part]
+			}
+		}
+	}
+	_ = runtime.DefaultUnstructuredConverter.FromUnstructured(fitting, fields) // Both parts fit.
+	return fields
+}
+
+// defaultContainer returns the container that kubectl would choose.
+func defaultContainer(p *corev1.Pod) string {
+	if len(p.Spec.Containers) == 0 {
+		return ""
+	}
+	return cmp.Or(p.Annotations["kubectl.kubernetes.io/default-container"], p.Spec.Containers[0].Name)
+}
+
+// nameSuffix returns the random part of a pod's generated name.
+func nameSuffix(p *corev1.Pod) string { return p.Name[strings.LastIndexByte(p.Name, '-')+1:] }

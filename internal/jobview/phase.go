@@ -26,6 +26,7 @@ var words = map[string]Phase{
 	"resuming": Queued, "restarting": Queued, "submission_failed": Queued, "waiting": Queued,
 	"running": PhaseRunning, "succeeding": PhaseRunning, "failing": PhaseRunning, "unknown": PhaseRunning,
 	"suspending": Suspended, "suspended": Suspended, "scheduled": Scheduled,
+	"stopping": Suspended, "stopped": Suspended,
 }
 
 // Phase is where the job is in its life.

@@ -10,13 +10,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// SortPods sorts pods by their roles: worker-2 is before worker-10.
+// SortPods sorts pods by their roles: worker-2 is before worker-10. Of pods with the same role, the newest is first.
 func (k *Kind) SortPods(pods []corev1.Pod) {
 	slices.SortStableFunc(pods, func(a, b corev1.Pod) int {
-		as, an := SplitRole(k.Role(&a))
-		bs, bn := SplitRole(k.Role(&b))
-		return cmp.Or(strings.Compare(as, bs), cmp.Compare(an, bn))
+		return cmp.Or(CompareRoles(k.Role(&a), k.Role(&b)), b.CreationTimestamp.Compare(a.CreationTimestamp.Time))
 	})
+}
+
+// CompareRoles orders roles by name, and then by number.
+func CompareRoles(a, b string) int {
+	as, an := SplitRole(a)
+	bs, bn := SplitRole(b)
+	return cmp.Or(strings.Compare(as, bs), cmp.Compare(an, bn))
 }
 
 // SplitRole returns the name of a role and the number of its member, or -1.

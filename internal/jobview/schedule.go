@@ -1,16 +1,17 @@
 package jobview
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/sparkspec"
 )
@@ -23,7 +24,8 @@ const (
 
 // SparkSchedule makes Spark applications at its times.
 var SparkSchedule = &Kind{
-	Name: "sparkschedule", API: "ScheduledSparkApplication",
+	Name: "sparkschedule", API: "ScheduledSparkApplication", Class: ScheduleClass,
+	Aliases:   []string{"scheduledsparkapp"},
 	Version:   sparkv1beta2.SchemeGroupVersion,
 	Templates: []string{"spec.template.driver.template", "spec.template.executor.template"},
 	typed:     loose.Reader[sparkv1beta2.ScheduledSparkApplication](),
@@ -37,7 +39,7 @@ func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 		j.State = suspended
 	}
 	if s.Status.ScheduleState == sparkv1beta2.ScheduleStateFailedValidation {
-		j.State, j.Reason, j.Failed = string(s.Status.ScheduleState), s.Status.Reason, true
+		j.State, j.Cause, j.Message, j.Failed = string(s.Status.ScheduleState), cause.InvalidSetting, s.Status.Reason, true
 	}
 	if last := s.Status.LastRunName; last != "" {
 		j.Progress = "last run " + last
@@ -47,7 +49,8 @@ func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 
 // Schedule makes gangs at its times: it is a CronJob whose pods start together.
 var Schedule = &Kind{
-	Name: "cronjob", API: "CronJob",
+	Name: "cronjob", API: "CronJob", Class: ScheduleClass,
+	Aliases: []string{"cj"},
 	Version: batchv1.SchemeGroupVersion,
 	chosen: func(o client.Object) bool {
 		return annotated(o, "spec", "jobTemplate", "spec", "template", "metadata", "annotations")
@@ -55,6 +58,27 @@ var Schedule = &Kind{
 	typed:   loose.Reader[batchv1.CronJob](),
 	read:    func(o client.Object) Job { return readSchedule(o.(*batchv1.CronJob)) },
 	suspend: []string{"spec", "suspend"},
+	complete: func(o *unstructured.Unstructured, schedulerName string) error {
+		if err := passOnAnnotations(o); err != nil {
+			return err
+		}
+		return completeJob(o, schedulerName, "spec", "jobTemplate", "spec")
+	},
+}
+
+// passOnAnnotations copies the annotations that apply to each run from a CronJob to its Job template.
+func passOnAnnotations(o *unstructured.Unstructured) error {
+	for _, key := range v1alpha1.OfRuns {
+		path := []string{"spec", "jobTemplate", "metadata", "annotations", key}
+		value, set := o.GetAnnotations()[key]
+		if _, overridden, _ := unstructured.NestedString(o.Object, path...); !set || overridden {
+			continue
+		}
+		if err := unstructured.SetNestedField(o.Object, value, path...); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func readSchedule(s *batchv1.CronJob) Job {
@@ -71,6 +95,3 @@ func readSchedule(s *batchv1.CronJob) Job {
 	}
 	return j
 }
-
-// IsSchedule says whether the kind has no pods of its own: it makes jobs.
-func (k *Kind) IsSchedule() bool { return cmp.Or(k.Label, k.unless) == "" }

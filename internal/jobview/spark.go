@@ -16,6 +16,7 @@ import (
 // Spark are SparkApplications.
 var Spark = &Kind{
 	Name: "spark", API: "SparkApplication",
+	Aliases: []string{"sparkapp"},
 	Version: sparkv1beta2.SchemeGroupVersion,
 	typed:   sparkspec.Read, Templates: sparkspec.Templates,
 	read:    func(o client.Object) Job { return readSpark(o.(*sparkv1beta2.SparkApplication)) },
@@ -30,12 +31,16 @@ var Spark = &Kind{
 	Container: sparkconf.ContainerName,
 	lead:      []string{"driver"},
 	HasUI:     true,
+	queueFields: func(client.Object) (queue, priority [][]string) {
+		return [][]string{{"spec", "batchSchedulerOptions", "queue"}},
+			[][]string{{"spec", "driver", "priorityClassName"}, {"spec", "executor", "priorityClassName"}}
+	},
 }
 
 func readSpark(app *sparkv1beta2.SparkApplication) Job {
 	state := app.Status.AppState
 	j := Job{
-		State: cmp.Or(string(state.State), "NEW"), Reason: state.ErrorMessage,
+		State: cmp.Or(string(state.State), "NEW"), Message: state.ErrorMessage,
 		Queue: sparkspec.Queue(app), Wanted: 1 + sparkspec.FirstExecutors(&app.Spec),
 	}
 	j.Failed = state.State == sparkv1beta2.ApplicationStateFailed

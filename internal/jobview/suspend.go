@@ -3,10 +3,12 @@ package jobview
 import (
 	sparkv1alpha1 "github.com/kubeflow/spark-operator/v2/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/cause"
 )
 
 // CanSuspend says whether jobs of the kind can be suspended and resumed.
@@ -17,10 +19,10 @@ const waiting = "Waiting"
 
 // waitForOthers has a job tell that it waits for others. To its own kind it is only suspended.
 func (j *Job) waitForOthers() {
-	if j.Ended || j.Runs() || j.Kind.IsSchedule() || !after.Holds(j.Object) || j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation] != "" {
+	if j.Ended || j.Runs() || j.Kind.Class != JobClass || !after.Holds(j.Object) || j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation] != "" {
 		return
 	}
-	j.State, j.Reason, j.Paused = waiting, after.Why(j.Object), false
+	j.State, j.Cause, j.Message, j.Paused = waiting, cause.WaitingForDependencies, after.Why(j.Object), false
 	if after.StateOf(j.Object).Paused {
 		j.State, j.Paused = suspended, true
 	}
@@ -47,11 +49,28 @@ func (j *Job) Suspending(yes bool) (client.Object, map[string]any) {
 
 // Suspending is the merge patch that has a job of the kind suspended or resumed.
 func (k *Kind) Suspending(yes bool) map[string]any {
-	var patch any = yes
-	for i := len(k.suspend) - 1; i >= 0; i-- {
-		patch = map[string]any{k.suspend[i]: patch}
+	patch := map[string]any{}
+	_ = unstructured.SetNestedField(patch, yes, k.suspend...) // The patch has only maps.
+	if yes && k.suspendAlso != nil {
+		_ = unstructured.SetNestedField(patch, true, k.suspendAlso...)
 	}
-	return patch.(map[string]any)
+	return patch
+}
+
+// Unsuspend removes the suspension from a manifest.
+func (k *Kind) Unsuspend(o *unstructured.Unstructured) {
+	if k.CanSuspend() {
+		unstructured.RemoveNestedField(o.Object, k.suspend...)
+	}
+}
+
+// QueueFields returns the paths of the fields that name the queue and the PriorityClass of a job. A list is empty if
+// the setting cannot change.
+func (j *Job) QueueFields() (queue, priority [][]string) {
+	if j.Kind.queueFields == nil {
+		return nil, nil
+	}
+	return j.Kind.queueFields(j.Object)
 }
 
 // ConnectOf is the SparkConnect whose server an application runs, or nil. The application follows

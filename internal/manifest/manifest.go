@@ -41,6 +41,9 @@ func NewChecker() (*Checker, error) {
 // have is none that is wrong where the definition takes any, as it does in pod templates of Spark:
 // a warning reports it. Check first rewrites sizes such as 512m and durations such as 1d in the job.
 func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (warnings []string, err error) {
+	if !kind.HasGoType() { // The API server validates it.
+		return nil, nil
+	}
 	if warnings, err = normalizeUnits(job); err != nil {
 		return nil, Named(job, err)
 	}

@@ -3,13 +3,14 @@ package visibility
 import (
 	"cmp"
 	"strings"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 // kindNames are Kubernetes' names of what users write in short. They may also write them as
 // Kubernetes does, in the plural, and with the group.
 var kindNames = map[string]string{
-	"spark": "SparkApplication", "sparkapp": "SparkApplication", "tf": "TFJob", "pg": "PodGroup", "deploy": "Deployment",
-	"sts": "StatefulSet", "rs": "ReplicaSet", "cj": "CronJob", "po": "Pod", "js": "JobSet", "lws": "LeaderWorkerSet",
+	"pg": "PodGroup", "deploy": "Deployment", "sts": "StatefulSet", "rs": "ReplicaSet", "po": "Pod", "lws": "LeaderWorkerSet",
 }
 
 // Meaning is something that the pods of a gang belong to. Without a kind it may be of any.
@@ -22,12 +23,21 @@ func Meanings(text string) []Meaning {
 		kind, name = "", text
 	}
 	kind, _, _ = strings.Cut(strings.ToLower(kind), ".")
+	if k := jobview.Named(kind); k != nil {
+		kind = k.API
+	}
 	kind = cmp.Or(kindNames[kind], strings.TrimSuffix(kind, "s"))
 	all := []Meaning{{kind, name}}
 	// A job of these may have a gang before it has pods, which tell whose they are.
 	switch strings.ToLower(kind) {
-	case "tfjob":
+	case "tfjob", "pytorchjob":
 		all = append(all, Meaning{"podgroup", name})
+	case "rayjob":
+		all = append(all, Meaning{"podgroup", "ray-" + name + "-pg"})
+	case "microservice":
+		all = append(all, Meaning{"Deployment", name})
+	case "sparkconnect":
+		all = append(all, Meaning{"SparkApplication", name})
 	case "sparkapplication", "":
 		all = append(all, Meaning{"", name + "-driver"})
 	}

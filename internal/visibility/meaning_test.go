@@ -9,7 +9,7 @@ func TestAGangIsNamedByWhatItBelongsTo(t *testing.T) {
 	for text, want := range map[string]string{
 		"train":                        "[{ train} { train-driver}]",
 		"tf/train":                     "[{TFJob train} {podgroup train}]",
-		"tfjobs.kubeflow.org/train":    "[{tfjob train} {podgroup train}]",
+		"tfjobs.kubeflow.org/train":    "[{TFJob train} {podgroup train}]",
 		"spark/pi":                     "[{SparkApplication pi} { pi-driver}]",
 		"deploy/web":                   "[{Deployment web}]",
 		"deployment.apps/web":          "[{deployment web}]",

@@ -35,7 +35,7 @@ func (a *API) readAll(ctx context.Context, r *LogRequest) (*huma.StreamResponse,
 		return nil, err
 	}
 	if len(pods) == 0 && (a.logStore == nil || its.job.State == Queued) {
-		return nil, problem.New(http.StatusConflict, "no pod of the job runs yet: "+cmp.Or(a.index.why(its.pods), "they have just been created"), "Ask again when the job runs. Pods that are gone have no log here.")
+		return nil, problem.New(http.StatusConflict, "no pod of the job runs yet: "+cmp.Or(a.index.status(its).Message, "they have just been created"), "Ask again when the job runs. Pods that are gone have no log here.")
 	}
 	reserve := logReserver(ctx)
 	if err := reserve(len(pods)); err != nil {

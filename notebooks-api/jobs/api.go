@@ -117,25 +117,3 @@ func (a *API) await(ctx context.Context, id string) *record {
 	}
 	return a.index.get(id)
 }
-
-// view is what the caller is told of a job. Why its pods wait belongs to who may see pods.
-func (a *API) view(ctx context.Context, job Job, pods owner) (Job, error) {
-	if job.State != Queued {
-		return job, nil
-	}
-	why := a.index.why(pods)
-	if why == "" {
-		return job, nil
-	}
-	allowed, err := a.access.May(ctx, "list", podResource, job.Namespace)
-	if allowed {
-		job.Message, job.Reason = why, reasonOf(Queued, why)
-	}
-	return job, err
-}
-
-// viewOfObject is the same of an object as it is now.
-func (a *API) viewOfObject(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured) (Job, error) {
-	r := recordOf(kind, o)
-	return a.view(ctx, r.job, r.pods)
-}

@@ -66,7 +66,7 @@ func (a *API) cancelJob(ctx context.Context, c *Change) (*Told, error) {
 			return nil, err
 		}
 		view := viewOf(job)
-		view.State, view.Reason, view.Message = Cancelled, "", "deleted, as there is nothing of it but its pods"
+		view.State, view.Reason, view.Cause, view.Message = Cancelled, "", "", "deleted, as there is nothing of it but its pods"
 		return &Told{Status: http.StatusOK, Body: view}, nil
 	}
 	by := auth.From(ctx).Name + " at " + time.Now().UTC().Format(time.RFC3339)

@@ -1,22 +1,17 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
-	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/utils/ptr"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
@@ -63,7 +58,7 @@ func (a *API) foretell(ctx context.Context, namespace string, question explainv1
 		return f
 	}
 	f.Place, f.Verdict, f.Start = told.Ahead+1, told.Verdict, "unknown"
-	if told.Verdict != nil && slices.Contains(hopeless, told.Verdict.Code) {
+	if told.Verdict != nil && told.Verdict.NeedsAction {
 		f.Place, f.Start = 0, "never"
 	}
 	return f
@@ -98,9 +93,6 @@ func (a *API) glance(ctx context.Context, s *submission) *Forecast {
 	return a.forecast(ctx, s.kind, s.object, nil)
 }
 
-// hopeless are the codes of verdicts that time doesn't change.
-var hopeless = []string{"Refused", "TooBig", "Barred", "NeverInQueue"}
-
 var errNoPods = errors.New("it starts no pods by itself")
 
 // membersOf are the pods that a job starts with.
@@ -112,15 +104,6 @@ func (a *API) membersOf(job *jobview.Job) ([]explainv1.Members, error) {
 			return nil, fmt.Errorf("%s must be a whole number", v1alpha1.GangMembersAnnotation)
 		}
 		return []explainv1.Members{{Count: count, Template: o.Spec.Template}}, nil
-	case *kubeflow.TFJob:
-		var members []explainv1.Members
-		for role, replicas := range o.Spec.TFReplicaSpecs {
-			if replicas != nil {
-				members = append(members, explainv1.Members{Role: strings.ToLower(string(role)), Count: int(ptr.Deref(replicas.Replicas, 1)), Template: replicas.Template})
-			}
-		}
-		slices.SortFunc(members, func(x, y explainv1.Members) int { return cmp.Compare(x.Role, y.Role) })
-		return members, nil
 	case *sparkv1beta2.SparkApplication:
 		planned, err := plan.Make(o, plan.NewSubmission(o), plan.Options{SchedulerName: a.schedulerName})
 		if err != nil {
@@ -136,7 +119,14 @@ func (a *API) membersOf(job *jobview.Job) ([]explainv1.Members, error) {
 		}
 		return members, nil
 	}
-	return nil, errNoPods
+	var members []explainv1.Members
+	for _, set := range job.PodSets() {
+		members = append(members, explainv1.Members{Role: set.Role, Count: set.Count, Template: set.Template})
+	}
+	if len(members) == 0 {
+		return nil, errNoPods
+	}
+	return members, nil
 }
 
 func templateOf(pod *corev1.Pod) corev1.PodTemplateSpec {

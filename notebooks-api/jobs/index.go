@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -28,9 +27,8 @@ type Index struct {
 	// byKey are the jobs that were submitted with an idempotency key.
 	byKey map[submissionKey]*record
 	// byPods are jobs by whose their pods are.
-	byPods map[owner]*record
-	// waits are why pods wait, by whose they are.
-	waits map[owner]map[string]string
+	byPods map[jobview.PodGroup]*record
+	evidence
 	// told is what each of these jobs waits for, as the history has it.
 	told map[string]string
 	// followers are told that something has changed of a job, by its id.
@@ -54,11 +52,13 @@ type record struct {
 	labels  labels.Set
 	version string
 	key     submissionKey
-	pods    owner
+	stored  jobview.Job
+	groups  []jobview.PodGroup
+	// wait is the message for callers who may list pods, if it differs from the message of job.
+	wait string
+	// recorded is the job as the history has it.
+	recorded *Job
 }
-
-// owner is whose pods are: the value of a label in a namespace.
-type owner struct{ namespace, label, value string }
 
 // submissionKey tells submissions apart.
 type submissionKey struct{ namespace, user, key string }
@@ -66,20 +66,17 @@ type submissionKey struct{ namespace, user, key string }
 // NewIndex returns an empty one.
 func NewIndex() *Index {
 	return &Index{
-		byID: map[string]*record{}, byKey: map[submissionKey]*record{}, byPods: map[owner]*record{},
-		waits: map[owner]map[string]string{}, told: map[string]string{}, followers: map[string]map[chan struct{}]bool{},
+		byID: map[string]*record{}, byKey: map[submissionKey]*record{}, byPods: map[jobview.PodGroup]*record{},
+		evidence: newEvidence(), told: map[string]string{}, followers: map[string]map[chan struct{}]bool{},
 		gone: cache.NewLRUExpireCache(maxGone),
 	}
 }
 
 func recordOf(kind *jobview.Kind, o *unstructured.Unstructured) *record {
 	seen := kind.Stored(o)
-	r := &record{kind: kind, job: viewOf(&seen), labels: o.GetLabels(), version: o.GetResourceVersion()}
+	r := &record{kind: kind, job: viewOf(&seen), labels: o.GetLabels(), version: o.GetResourceVersion(), stored: seen.Compact(), groups: seen.PodGroups()}
 	if key := o.GetAnnotations()[v1alpha1.IdempotencyKeyAnnotation]; key != "" {
 		r.key = submissionKey{r.job.Namespace, r.job.User, key}
-	}
-	if !kind.IsSchedule() {
-		r.pods = owner{r.job.Namespace, kind.Label, kind.LabelOf(o)}
 	}
 	return r
 }
@@ -104,21 +101,35 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 		if order, err := resourceversion.CompareResourceVersion(r.version, known.version); err == nil && order < 0 {
 			return
 		}
+		r.recorded = known.recorded
+		x.dropGroups(known)
+	}
+	if x.compute(r); x.recorder != nil && r.isNews() {
+		r.recorded = new(r.job)
+		x.recorder.Add(r.seen(time.Now()))
 	}
 	x.set(r)
 }
 
-func (x *Index) set(r *record) {
-	if x.recorder != nil && r.isNews(x.byID[r.job.ID]) {
-		x.recorder.Add(r.seen(time.Now()))
+func (x *Index) dropGroups(r *record) {
+	for _, g := range r.groups {
+		if x.byPods[g] == r {
+			delete(x.byPods, g)
+		}
 	}
+}
+
+func (x *Index) set(r *record) {
 	at, found := slices.BinarySearchFunc(x.ordered, r, byAge)
 	if found {
 		x.ordered[at] = r
 	} else {
 		x.ordered = slices.Insert(x.ordered, at, r)
 	}
-	x.byID[r.job.ID], x.byPods[r.pods] = r, r
+	x.byID[r.job.ID] = r
+	for _, g := range r.groups {
+		x.byPods[g] = r
+	}
 	x.noteWait(r)
 	if r.key.key != "" {
 		x.byKey[r.key] = r
@@ -144,9 +155,7 @@ func (x *Index) drop(id string) {
 	if x.byKey[r.key] == r {
 		delete(x.byKey, r.key)
 	}
-	if x.byPods[r.pods] == r {
-		delete(x.byPods, r.pods)
-	}
+	x.dropGroups(r)
 	x.tell(id)
 }
 
@@ -219,21 +228,6 @@ func (x *Index) all() []*record {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	return slices.Clone(x.ordered)
-}
-
-// why is what the pods of a job wait for, or empty.
-func (x *Index) why(of owner) string {
-	x.mu.RLock()
-	defer x.mu.RUnlock()
-	return x.whyOf(of)
-}
-
-func (x *Index) whyOf(of owner) string {
-	its := x.waits[of]
-	if len(its) == 0 {
-		return ""
-	}
-	return its[slices.Min(slices.Collect(maps.Keys(its)))]
 }
 
 // shelf is the part of the index that has the objects of one kind, as a reflector fills it.

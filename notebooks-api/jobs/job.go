@@ -7,6 +7,7 @@ package jobs
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -24,7 +25,7 @@ type Job struct {
 	Kind      string    `json:"kind" example:"SparkApplication" doc:"The kind of the job's object."`
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
-	Queue     string    `json:"queue,omitempty" doc:"The queue that the job names. Without one it charges that of its namespace."`
+	Queue     string    `json:"queue,omitempty" doc:"The queue that the job names. See effectiveQueue."`
 	User      string    `json:"user,omitempty" doc:"Who submitted it through this API. Jobs created with kubectl have none."`
 	State     State     `json:"state"`
 	Reason    Reason    `json:"reason,omitempty"`
@@ -37,6 +38,14 @@ type Job struct {
 	Finished  time.Time `json:"finished,omitzero" doc:"When it ended, if its object tells."`
 	Deleted   time.Time `json:"deleted,omitzero" doc:"When its object was deleted. Only an answer to gone=true has such jobs."`
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The id of the job that it repeats."`
+
+	Cause          string            `json:"cause,omitempty" example:"ImagePullFailed" doc:"A finer code than reason, also for a running job that has a problem. Later releases can add codes."`
+	NeedsAction    bool              `json:"needsAction,omitempty" doc:"The job has failed, or has a problem that lasts until a person changes something."`
+	EffectiveQueue string            `json:"effectiveQueue,omitempty" doc:"The queue that is charged: the one that the job names, or else the namespace's queue."`
+	Requests       map[string]string `json:"requests,omitempty" doc:"The sum of the resource requests of its pods. For Spark, it covers only the pods that exist."`
+	Actions        []string          `json:"actions,omitempty" doc:"The changes that its kind supports: suspend, retry, changeQueue, changePriority and reshape."`
+
+	PodStatuses []jobview.PodStatus `json:"podStatuses,omitempty" doc:"Up to 200 of its pods, first the pods with a problem. Lists leave it out."`
 
 	History []Phase   `json:"history,omitempty" doc:"The states that it has had, the first one first. Lists leave it out."`
 	Waits   []Waited  `json:"waits,omitempty" doc:"What its pods have waited for in the last day, the first one first. Lists leave it out."`
@@ -123,18 +132,33 @@ func viewOf(j *jobview.Job) Job {
 	annotations := o.GetAnnotations()
 	view := Job{
 		ID: string(o.GetUID()), Kind: j.Kind.API, Namespace: o.GetNamespace(), Name: cmp.Or(o.GetName(), o.GetGenerateName()),
-		Queue: j.Queue, User: annotations[v1alpha1.SubmittedByAnnotation], State: stateOf(j), Message: j.Reason, Progress: j.Progress,
+		Queue: j.Queue, User: annotations[v1alpha1.SubmittedByAnnotation], Actions: actionsOf(j), Progress: j.Progress,
 		Pods: j.Wanted, Created: utc(o.GetCreationTimestamp().Time), Started: utc(j.Started), Finished: utc(j.Finished),
 		RetryOf: annotations[v1alpha1.RetryOfAnnotation],
 	}
 	if x := j.Indexes; x != nil {
 		view.Indexes = &Indexes{x.Total, x.Succeeded, x.Failed, x.Running, x.Waiting(), x.SucceededOnes, x.FailedOnes}
 	}
-	if view.State == Cancelled {
-		view.Message = j.Cancellation()
-	}
-	view.Reason = reasonOf(view.State, view.Message)
+	status := j.Status(jobview.Observed{})
+	view.show(&status)
 	return view
+}
+
+// actionsOf returns the changes that the kind of a job supports.
+func actionsOf(j *jobview.Job) []string {
+	queue, priority := j.QueueFields()
+	sets := j.PodSets()
+	var actions []string
+	for name, supported := range map[string]bool{
+		"suspend": j.Kind.CanSuspend(), "retry": j.Kind.CanSubmit() && !j.Kind.IsSchedule(),
+		"changeQueue": len(queue) > 0, "changePriority": len(priority) > 0, "reshape": len(sets) > 0 && sets[0].SetCount != nil,
+	} {
+		if supported {
+			actions = append(actions, name)
+		}
+	}
+	slices.Sort(actions)
+	return actions
 }
 
 func utc(t time.Time) time.Time {

@@ -21,7 +21,7 @@ import (
 type Filter struct {
 	Namespace string  `query:"namespace" doc:"Jobs of this namespace. Without it, of all that you may see."`
 	Name      string  `query:"name" doc:"Jobs of this name."`
-	Queue     string  `query:"queue" doc:"Jobs that name this queue."`
+	Queue     string  `query:"queue" doc:"Jobs that are charged to this queue."`
 	User      string  `query:"user" doc:"Jobs that this user has submitted here."`
 	Kind      string  `query:"kind" doc:"Jobs whose objects are of this kind, such as SparkApplication."`
 	State     []State `query:"state" doc:"Jobs in one of these states, separated by commas."`
@@ -34,7 +34,7 @@ type Filter struct {
 func (f *Filter) matches(r *record, chosen labels.Selector) bool {
 	j := &r.job
 	is := func(wanted, its string) bool { return wanted == "" || wanted == its }
-	return is(f.Namespace, j.Namespace) && is(f.Name, j.Name) && is(f.Queue, j.Queue) && is(f.User, j.User) && is(f.Kind, j.Kind) &&
+	return is(f.Namespace, j.Namespace) && is(f.Name, j.Name) && is(f.Queue, j.EffectiveQueue) && is(f.User, j.User) && is(f.Kind, j.Kind) &&
 		(len(f.State) == 0 || slices.Contains(f.State, j.State)) &&
 		(f.Since.IsZero() || !j.Created.Before(f.Since.Time)) && (f.Before.IsZero() || j.Created.Before(f.Before.Time)) &&
 		chosen.Matches(r.labels)
@@ -95,7 +95,7 @@ func (a *API) page(ctx context.Context, f *Filter, cursor string, limit int) (jo
 		if !sees(r) {
 			continue
 		}
-		job, err := a.view(ctx, r.job, r.pods)
+		job, err := a.view(ctx, r)
 		if err != nil {
 			return nil, "", err
 		}
@@ -128,7 +128,7 @@ type place struct {
 const (
 	// maxPlaces bounds for how many namespaces and kinds it is asked in one request, and
 	// atOnce how many of these questions are sent at the same time.
-	maxPlaces = 512
+	maxPlaces = 1024
 	atOnce    = 16
 )
 

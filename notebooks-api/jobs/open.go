@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -29,12 +28,12 @@ func (a *API) Pods(ctx context.Context, job *jobview.Job) ([]corev1.Pod, error) 
 
 // chosenPods are those that have more labels. Of several that are one member, the last one is first.
 func (a *API) chosenPods(ctx context.Context, job *jobview.Job, more ...string) ([]corev1.Pod, error) {
-	selector := strings.Join(append([]string{job.Kind.Label + "=" + job.Kind.LabelOf(job.Object)}, more...), ",")
-	list, err := a.cluster.CoreV1().Pods(job.Object.GetNamespace()).List(ctx, metav1.ListOptions{LabelSelector: selector})
-	if err != nil {
-		return nil, problem.Of(err)
-	}
-	slices.SortFunc(list.Items, func(a, b corev1.Pod) int { return b.CreationTimestamp.Compare(a.CreationTimestamp.Time) })
-	job.Kind.SortPods(list.Items)
-	return list.Items, nil
+	return job.ListPods(func(selector string) ([]corev1.Pod, error) {
+		options := metav1.ListOptions{LabelSelector: strings.Join(append([]string{selector}, more...), ",")}
+		list, err := a.cluster.CoreV1().Pods(job.Object.GetNamespace()).List(ctx, options)
+		if err != nil {
+			return nil, problem.Of(err)
+		}
+		return list.Items, nil
+	})
 }

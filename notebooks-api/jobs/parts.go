@@ -44,7 +44,7 @@ func (a *API) Select(ctx context.Context, f *Filter) ([]Labelled, error) {
 		if !sees(r) {
 			continue
 		}
-		job, err := a.view(ctx, r.job, r.pods)
+		job, err := a.view(ctx, r)
 		if err != nil {
 			return nil, err
 		}

@@ -202,10 +202,10 @@ func jobOf(its *history.Gone) (Job, error) {
 	if err := json.Unmarshal(its.Shown, &job); err != nil {
 		return job, err
 	}
-	job.Deleted = its.Deleted
+	job.Deleted, job.Actions = its.Deleted, nil
 	if !job.State.isEnd() {
 		job.Message = "deleted while it was " + strings.ToLower(string(job.State))
-		job.State, job.Reason = Cancelled, ""
+		job.State, job.Reason, job.Cause, job.NeedsAction = Cancelled, "", "", false
 	}
 	return job, nil
 }

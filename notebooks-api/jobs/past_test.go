@@ -65,11 +65,11 @@ func TestOnlyChangesOfStateAreWritten(t *testing.T) {
 		{job: Job{State: Failed, Progress: "2/3"}}:                  true,
 		{job: Job{State: Running, Message: "waiting for capacity"}}: true,
 	} {
-		if now.isNews(before) != want {
+		if now.recorded = &before.job; now.isNews() != want {
 			t.Errorf("%+v is taken for the other", now.job)
 		}
 	}
-	if !before.isNews(nil) {
+	if !before.isNews() {
 		t.Error("a new job is no news")
 	}
 }

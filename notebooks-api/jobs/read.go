@@ -30,7 +30,7 @@ const (
 )
 
 // submittable are the kinds that can be submitted.
-var submittable = slices.DeleteFunc(slices.Clone(kinds), func(k *jobview.Kind) bool { return k == jobview.Submitted })
+var submittable = slices.DeleteFunc(slices.Clone(kinds), func(k *jobview.Kind) bool { return !k.CanSubmit() })
 
 // read makes an object of a manifest in JSON or YAML, in whatever Unicode encoding and with whatever
 // line ends it was saved.

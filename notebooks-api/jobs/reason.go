@@ -50,7 +50,3 @@ var reasons = []described[Reason]{
 func (Reason) Schema(huma.Registry) *huma.Schema {
 	return schemaOf("Why the job waits, has failed or was cancelled.", reasons)
 }
-
-func reasonOf(state State, message string) Reason {
-	return Reason(jobview.ReasonOf(jobview.Phase(state), message))
-}

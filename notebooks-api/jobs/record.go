@@ -31,11 +31,11 @@ func (x *Index) Inventory() []history.Thing {
 
 // isNews says whether a job has changed in what the history tells. Its progress does all the time, and
 // is written with what comes next.
-func (r *record) isNews(before *record) bool {
-	if before == nil {
+func (r *record) isNews() bool {
+	if r.recorded == nil {
 		return true
 	}
-	a, b := &before.job, &r.job
+	a, b := r.recorded, &r.job
 	return a.State != b.State || a.Reason != b.Reason || a.Message != b.Message || !a.Finished.Equal(b.Finished)
 }
 
@@ -46,7 +46,7 @@ func (r *record) seen(now time.Time) history.Note {
 
 // noteWait has the history know what a job waits for, if that has changed.
 func (x *Index) noteWait(r *record) {
-	why := x.whyOf(r.pods)
+	why := r.wait
 	if x.recorder == nil || x.told[r.job.ID] == why {
 		return
 	}
@@ -67,7 +67,7 @@ func (r *record) deleted(now time.Time) history.Note {
 func (r *record) entry(deleted time.Time) *history.Job {
 	j := &r.job
 	return &history.Job{
-		ID: j.ID, Kind: j.Kind, Namespace: j.Namespace, Name: j.Name, Queue: j.Queue, Submitter: j.User, State: string(j.State),
+		ID: j.ID, Kind: j.Kind, Namespace: j.Namespace, Name: j.Name, Queue: j.EffectiveQueue, Submitter: j.User, State: string(j.State),
 		Version: r.number(), Created: j.Created, Deleted: deleted, Labels: r.labels, Shown: j,
 	}
 }

@@ -7,13 +7,11 @@ import (
 	"fmt"
 	"net/http"
 
-	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/notebooks-api/problem"
@@ -59,45 +57,29 @@ func (a *API) requeue(ctx context.Context, r *Requeue) (*Told, error) {
 	}
 	state := stateOf(job)
 	held := state == Suspended || after.Holds(job.Object)
+	queueFields, priorityFields := job.QueueFields()
 	switch {
-	case job.Kind == jobview.Submitted || job.Kind.IsSchedule():
+	case len(queueFields) == 0:
 		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the queue of a %s can't be changed here", job.Kind.API), "Change its manifest, or submit it again.")
-	case job.Kind == jobview.Gang && priority != "":
-		return nil, problem.New(http.StatusConflict, "Kubernetes doesn't let the priority of a Job be changed", "Cancel it, and submit it again with another priorityClassName.")
+	case len(priorityFields) == 0 && priority != "":
+		return nil, problem.New(http.StatusConflict, "Kubernetes doesn't let the priority of a "+job.Kind.API+" be changed", "Cancel it, and submit it again with another priorityClassName.")
 	case held, job.Kind == jobview.Spark && state == Queued:
 	case state == Queued:
 		return nil, problem.New(http.StatusConflict, "the job has pods already, which keep their queue and priority", "POST …:suspend first, and …:resume after the change.")
 	default:
 		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the job no longer waits: it is %s", state), "Cancel it, and submit it again.")
 	}
-	return a.patchJob(ctx, &r.Change, job, requeued(job, queue, priority))
-}
-
-// requeued is the merge patch that changes queue and priority, as far as they are given.
-func requeued(job *jobview.Job, queue, priority string) map[string]any {
-	fields := map[string]any{}
-	set := func(value string, path ...string) {
-		if value != "" {
-			_ = unstructured.SetNestedField(fields, value, path...) // There are only maps.
-		}
-	}
-	switch job.Kind {
-	case jobview.Spark:
-		set(queue, "spec", "batchSchedulerOptions", "queue")
-		set(priority, "spec", "driver", "priorityClassName")
-		set(priority, "spec", "executor", "priorityClassName")
-	case jobview.TensorFlow:
-		set(queue, "spec", "runPolicy", "schedulingPolicy", "queue")
-		set(priority, "spec", "runPolicy", "schedulingPolicy", "priorityClass")
-		for role, replicas := range job.Object.(*kubeflow.TFJob).Spec.TFReplicaSpecs {
-			if replicas != nil && replicas.Template.Spec.PriorityClassName != "" { // which would win
-				set(priority, "spec", "tfReplicaSpecs", string(role), "template", "spec", "priorityClassName")
+	patch := map[string]any{}
+	set := func(value string, paths [][]string) {
+		for _, path := range paths {
+			if value != "" {
+				_ = unstructured.SetNestedField(patch, value, path...) // The patch has only maps.
 			}
 		}
-	case jobview.Gang:
-		set(queue, "spec", "template", "metadata", "labels", v1alpha1.QueueLabel)
 	}
-	return fields
+	set(queue, queueFields)
+	set(priority, priorityFields)
+	return a.patchJob(ctx, &r.Change, job, patch)
 }
 
 // patchJob changes fields of a job, if it is still the version that the caller means.
@@ -108,7 +90,9 @@ func (a *API) patchJob(ctx context.Context, c *Change, job *jobview.Job, fields 
 		return nil, err
 	}
 	// It may have started since it was looked at, so that it has to be this version in any case.
-	fields["metadata"] = map[string]any{"uid": job.Object.GetUID(), "resourceVersion": job.Object.GetResourceVersion()}
+	guarded := unstructured.Unstructured{Object: fields}
+	guarded.SetUID(job.Object.GetUID())
+	guarded.SetResourceVersion(job.Object.GetResourceVersion())
 	patch, err := json.Marshal(fields)
 	if err != nil {
 		return nil, err

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/notebooks-api/problem"
@@ -20,7 +20,7 @@ import (
 type Reshape struct {
 	Change
 	Body struct {
-		Role    string            `json:"role,omitempty" doc:"Of a TFJob: whose pods, such as worker."`
+		Role    string            `json:"role,omitempty" doc:"Of a TFJob or a PyTorchJob: whose pods, such as worker."`
 		Count   int               `json:"count" minimum:"1" maximum:"10000" doc:"How many pods."`
 		Request explainv1.Amounts `json:"request" doc:"What each of them requests."`
 	} `nameHint:"ReshapeJobRequest"`
@@ -68,39 +68,19 @@ func (a *API) reshapeJob(ctx context.Context, r *Reshape) (*Told, error) {
 
 // apply changes the manifest of a job.
 func (r *Reshape) apply(kind *jobview.Kind, o *unstructured.Unstructured) error {
-	var err error
-	set := func(value any, path ...string) {
-		if err == nil {
-			err = unstructured.SetNestedField(o.Object, value, path...)
-		}
-	}
-	template := []string{"spec", "template"}
-	switch kind {
-	case jobview.Gang:
-		count := int64(r.Body.Count)
-		set(count, "spec", "parallelism")
-		set(count, "spec", "completions")
-		set(fmt.Sprint(count), "spec", "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation)
-	case jobview.TensorFlow:
-		roles, _, _ := unstructured.NestedMap(o.Object, "spec", "tfReplicaSpecs")
-		its := ""
-		for role := range roles {
-			if strings.EqualFold(role, r.Body.Role) {
-				its = role
-			}
-		}
-		if its == "" {
-			return problem.New(http.StatusBadRequest, fmt.Sprintf("the job has no role %.64q", r.Body.Role), "Name one of its tfReplicaSpecs.")
-		}
-		set(int64(r.Body.Count), "spec", "tfReplicaSpecs", its, "replicas")
-		template = []string{"spec", "tfReplicaSpecs", its, "template"}
-	default:
+	job := kind.Stored(o)
+	sets := job.PodSets()
+	if len(sets) == 0 || sets[0].SetCount == nil {
 		return problem.New(http.StatusConflict, fmt.Sprintf("the pods of a %s can't be changed here", kind.API), "Submit it again with another manifest.")
 	}
-	if err != nil {
+	i := slices.IndexFunc(sets, func(s jobview.PodSet) bool { return s.Role == "" || strings.EqualFold(s.Role, r.Body.Role) })
+	if i < 0 {
+		return problem.New(http.StatusBadRequest, fmt.Sprintf("the job has no role %.64q", r.Body.Role), "Name one of the roles in its manifest.")
+	}
+	if err := sets[i].SetCount(o, int64(r.Body.Count)); err != nil {
 		return problem.New(http.StatusBadRequest, err.Error(), "Submit it again with another manifest.")
 	}
-	return r.applyRequest(o, append(template, "spec", "containers"))
+	return r.applyRequest(o, slices.Concat(sets[i].TemplatePath, []string{"spec", "containers"}))
 }
 
 // applyRequest changes what the only container requests, and its limits where it has some. How much each of

@@ -33,7 +33,7 @@ func (a *API) retryJob(ctx context.Context, r *RetryRequest) (*Told, error) {
 	job := its.kind.Stored(o)
 	state := stateOf(&job)
 	switch {
-	case its.kind == jobview.Submitted:
+	case !its.kind.CanSubmit():
 		return nil, problem.New(http.StatusConflict, "the job can't be run again: spark-submit has started it", "Submit it again, or as a SparkApplication.")
 	case !job.Ended && state != Cancelled:
 		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the job has not ended: it is %s", state), "Wait for its end, or cancel it first.")
@@ -73,7 +73,7 @@ func again(kind *jobview.Kind, o *unstructured.Unstructured) *submission {
 	}
 	annotations[v1alpha1.RetryOfAnnotation] = before
 	o.SetAnnotations(annotations)
-	resume(kind, o)
+	kind.Unsuspend(o)
 	if kind == jobview.Gang {
 		// The API server has made these for the pods of the old one.
 		unstructured.RemoveNestedField(o.Object, "spec", "selector")
@@ -83,15 +83,6 @@ func again(kind *jobview.Kind, o *unstructured.Unstructured) *submission {
 		}
 	}
 	return &submission{kind: kind, object: o}
-}
-
-// resume takes out of a manifest that it is suspended.
-func resume(kind *jobview.Kind, o *unstructured.Unstructured) {
-	if kind == jobview.TensorFlow {
-		unstructured.RemoveNestedField(o.Object, "spec", "runPolicy", "suspend")
-		return
-	}
-	unstructured.RemoveNestedField(o.Object, "spec", "suspend")
 }
 
 // leaveOut has an array that is run again begin without what has succeeded. The operators start it.

@@ -42,6 +42,7 @@ func (a *API) Register(api huma.API) {
 		OperationID: "submit-job", Method: http.MethodPost, Path: path, Tags: []string{tag}, DefaultStatus: http.StatusCreated,
 		Summary: "Submit a job",
 		Description: "The body is the manifest of one job, as JSON or YAML: a SparkApplication, a TFJob, a Job (whose containers start together), a ScheduledSparkApplication or a CronJob. " +
+			"If their operators are installed, it can also be a PyTorchJob, a RayJob or a JobSet. " +
 			"Without a name it gets one. With the header Idempotency-Key the same request makes one job, however often it is sent, and another request with the key is refused.",
 		MaxBodyBytes: maxManifest, BodyReadTimeout: server.BodyTimeout,
 		Errors: problem.Statuses(403, 404, 409, 413),

@@ -99,7 +99,7 @@ func (f *follower) next(ctx context.Context) (string, error) {
 		f.ended = true
 		return "event: deleted\ndata: {}\n\n", nil
 	}
-	job, err := f.view(ctx, now.job, now.pods)
+	job, err := f.view(ctx, now)
 	if err != nil {
 		return "", err
 	}
@@ -218,7 +218,7 @@ func (a *API) openLog(ctx context.Context, r *LogRequest) (io.ReadCloser, *corev
 		}
 	}
 	if pod.Spec.NodeName == "" {
-		return nil, nil, problem.New(http.StatusConflict, fmt.Sprintf("pod %s does not run yet: %s", pod.Name, cmp.Or(jobview.WaitsFor([]corev1.Pod{*pod}), a.index.why(its.pods), "it has just been created")), "Ask again when the job runs.")
+		return nil, nil, problem.New(http.StatusConflict, fmt.Sprintf("pod %s does not run yet: %s", pod.Name, cmp.Or(a.index.status(its).Message, "it has just been created")), "Ask again when the job runs.")
 	}
 	if err := budget.From(ctx).Take(budget.Relay); err != nil {
 		return nil, nil, err

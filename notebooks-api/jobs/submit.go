@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"strconv"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -113,62 +112,10 @@ func digestOf(fields map[string]any, namespace string, wishes Wishes) string {
 
 // complete fills in what those leave out who only want their containers run as a gang.
 func (a *API) complete(s *submission) error {
-	path := []string{"spec"}
-	switch s.kind {
-	case jobview.Schedule:
-		path = []string{"spec", "jobTemplate", "spec"}
-		if err := passOn(s.object); err != nil {
-			return err
-		}
-	case jobview.Gang:
-	default:
-		return nil // The operators do it.
+	if err := s.kind.Complete(s.object, a.schedulerName); err != nil {
+		return problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest. /docs has an example.")
 	}
-	spec, _, err := unstructured.NestedMap(s.object.Object, path...)
-	if err != nil || spec == nil {
-		return noSpec(strings.Join(path, "."))
-	}
-	if s.object.GetAnnotations()[v1alpha1.AfterAnnotation] != "" { // which a CronJob has for its Jobs
-		spec["suspend"] = true // Else its pods could start before anybody sees that it is to wait.
-	}
-	spareLost(spec)
-	template := []string{"template", "spec", "schedulerName"}
-	if name, _, _ := unstructured.NestedString(spec, template...); name == "" {
-		err = unstructured.SetNestedField(spec, a.schedulerName, template...)
-	}
-	members := []string{"template", "metadata", "annotations", v1alpha1.GangMembersAnnotation}
-	if _, declared, _ := unstructured.NestedString(spec, members...); !declared && err == nil {
-		err = unstructured.SetNestedField(spec, strconv.FormatInt(together(spec), 10), members...)
-	}
-	if err != nil {
-		return problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest.")
-	}
-	return unstructured.SetNestedMap(s.object.Object, spec, path...)
-}
-
-// spareLost has pods that are evicted, preempted or lost with their nodes not count as failures of a Job,
-// which has a field for it but no default.
-func spareLost(spec map[string]any) {
-	policy, _, _ := unstructured.NestedString(spec, "template", "spec", "restartPolicy")
-	if _, said := spec["podFailurePolicy"]; said || policy != "Never" { // Others can't have it.
-		return
-	}
-	spec["podFailurePolicy"] = map[string]any{"rules": []any{map[string]any{
-		"action": "Ignore", "onPodConditions": []any{map[string]any{"type": "DisruptionTarget", "status": "True"}},
-	}}}
-}
-
-// together is how many pods of a Job start together that doesn't say so: all that run at once, unless
-// it has more to do than that, one after the other.
-func together(spec map[string]any) int64 {
-	parallelism, found, err := unstructured.NestedInt64(spec, "parallelism")
-	if err != nil || !found {
-		return 1
-	}
-	if completions, found, err := unstructured.NestedInt64(spec, "completions"); err == nil && found && completions != parallelism {
-		return 1
-	}
-	return max(1, parallelism)
+	return nil
 }
 
 // name names a job that has no name. With a key it has always the same one, so that the API server
@@ -194,7 +141,7 @@ func (s *submission) annotate(user string) {
 	if annotations == nil {
 		annotations = map[string]string{}
 	}
-	for _, ours := range []string{v1alpha1.CancelledByAnnotation, v1alpha1.IdempotencyKeyAnnotation, v1alpha1.RequestDigestAnnotation} {
+	for _, ours := range []string{v1alpha1.CancelledByAnnotation, v1alpha1.CauseAnnotation, v1alpha1.IdempotencyKeyAnnotation, v1alpha1.RequestDigestAnnotation} {
 		delete(annotations, ours)
 	}
 	annotations[v1alpha1.SubmittedByAnnotation] = user
@@ -218,6 +165,9 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 		}
 	}
 	options := metav1.CreateOptions{FieldManager: fieldManager}
+	if !s.kind.HasGoType() {
+		options.FieldValidation = metav1.FieldValidationStrict
+	}
 	if s.dryRun {
 		options.DryRun = []string{metav1.DryRunAll}
 	}
@@ -238,6 +188,8 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 		return nil, false, nameTaken(s.object)
 	case apierrors.IsNotFound(err) && strings.Contains(err.Error(), "namespaces"):
 		return nil, false, problem.New(http.StatusNotFound, "there is no namespace "+s.object.GetNamespace(), "Name another, in the manifest or by ?namespace=.")
+	case apierrors.IsNotFound(err) && s.kind.External:
+		return nil, false, problem.New(http.StatusBadRequest, "the cluster has no CRD for "+s.kind.API, "Ask an administrator to install its operator.")
 	case apierrors.IsNotFound(err) && !s.kind.IsBuiltIn():
 		return nil, false, problem.New(http.StatusBadRequest, "the cluster doesn't know "+s.kind.API+"s", "Have an administrator install Muster's chart, with operators.enabled.")
 	}

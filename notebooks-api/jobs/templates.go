@@ -175,6 +175,9 @@ func countListItems(value any) (count int) {
 }
 
 func mergeAs(kind *jobview.Kind, template, manifest map[string]any) (map[string]any, error) {
+	if !kind.HasGoType() {
+		return nil, fmt.Errorf("a template for a %s cannot be combined with a manifest", kind.API)
+	}
 	known, err := jobview.NewScheme()
 	if err != nil {
 		return nil, err

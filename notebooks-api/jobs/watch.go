@@ -20,8 +20,8 @@ import (
 	"muster.sh/muster/internal/jobview"
 )
 
-// kinds are those that the API serves.
-var kinds = []*jobview.Kind{jobview.Spark, jobview.TensorFlow, jobview.Gang, jobview.Submitted, jobview.SparkSchedule, jobview.Schedule}
+// kinds are the kinds that /v1/jobs serves.
+var kinds = jobview.Jobs
 
 // Watcher fills an index.
 type Watcher struct {
@@ -55,7 +55,18 @@ func (w *Watcher) Run(ctx context.Context) {
 	for _, kind := range kinds {
 		running.Go(func() { w.follow(ctx, kind) })
 	}
-	running.Go(func() { w.followWaits(ctx) })
+	x := w.index
+	var pods cache.ReflectorStore = store[corev1.Pod]{x, x.setPod, x.dropPod, x.clearPods, w.once()}
+	if w.pods != nil {
+		pods = both{w.pods, pods}
+	}
+	running.Go(func() { w.followCore(ctx, "pods", "", &corev1.Pod{}, pods) })
+	// These two only refine a status, so the server is ready without them.
+	events := store[corev1.Event]{x, x.setEvent, x.warnings.Forget, func() { clear(x.warnings) }, nil}
+	running.Go(func() { w.followCore(ctx, "events", "type="+corev1.EventTypeWarning, &corev1.Event{}, events) })
+	namespaces := store[corev1.Namespace]{x, x.setNamespace, func(n *corev1.Namespace) { delete(x.queues, n.Name) }, func() {}, nil}
+	running.Go(func() { w.followCore(ctx, "namespaces", "", &corev1.Namespace{}, namespaces) })
+	running.Go(func() { x.keepFresh(ctx) })
 	running.Wait()
 }
 
@@ -82,12 +93,14 @@ func (w *Watcher) follow(ctx context.Context, kind *jobview.Kind) {
 			return objects.Watch(ctx, o)
 		},
 	}
-	for {
+	for first := true; ; first = false {
 		_, err := objects.List(ctx, metav1.ListOptions{Limit: 1})
-		if !apierrors.IsNotFound(err) {
+		if !apierrors.IsNotFound(err) && (!kind.External || !apierrors.IsForbidden(err)) {
 			break
 		}
-		w.log.Info("the cluster doesn't know a kind of jobs", "kind", kind.API)
+		if first {
+			w.log.Info("jobs of a kind are not served until they can be listed", "kind", kind.API, "error", err)
+		}
 		ready()
 		select {
 		case <-ctx.Done():
@@ -106,17 +119,12 @@ type listed struct{ *cache.ListWatch }
 // IsWatchListSemanticsUnSupported is how a reflector asks for that.
 func (listed) IsWatchListSemanticsUnSupported() bool { return true }
 
-// followWaits keeps why pods wait for a node. Others are watched only for who asks for them.
-func (w *Watcher) followWaits(ctx context.Context) {
-	chosen := "spec.nodeName=,status.phase=" + string(corev1.PodPending)
-	var store cache.ReflectorStore = waitingOnce{waiting{w.index}, w.once()}
-	if w.pods != nil {
-		chosen, store = "", both{w.pods, store}
-	}
-	source := cache.NewFilteredListWatchFromClient(w.cluster.CoreV1().RESTClient(), "pods", metav1.NamespaceAll, func(o *metav1.ListOptions) {
-		o.FieldSelector = chosen
+// followCore fills a store with the objects of a core resource that match a field selector.
+func (w *Watcher) followCore(ctx context.Context, resource, selector string, object runtime.Object, into cache.ReflectorStore) {
+	source := cache.NewFilteredListWatchFromClient(w.cluster.CoreV1().RESTClient(), resource, metav1.NamespaceAll, func(o *metav1.ListOptions) {
+		o.FieldSelector = selector
 	})
-	cache.NewReflectorWithOptions(listed{source}, &corev1.Pod{}, store, cache.ReflectorOptions{Name: "pods"}).RunWithContext(ctx)
+	cache.NewReflectorWithOptions(listed{source}, object, into, cache.ReflectorOptions{Name: resource}).RunWithContext(ctx)
 }
 
 // both are two stores that one watch fills.
@@ -144,14 +152,3 @@ func (b both) Replace(objects []any, version string) error {
 
 // Resync has nothing to do.
 func (b both) Resync() error { return nil }
-
-type waitingOnce struct {
-	waiting
-	ready func()
-}
-
-// Replace notes that it is complete.
-func (w waitingOnce) Replace(objects []any, version string) error {
-	defer w.ready()
-	return w.waiting.Replace(objects, version)
-}

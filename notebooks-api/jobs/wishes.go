@@ -113,19 +113,3 @@ func checkWishes(its map[string]string) error {
 	}
 	return nil
 }
-
-// passOn has the Jobs of a CronJob get the annotations that are for each of them.
-func passOn(o *unstructured.Unstructured) error {
-	for _, key := range v1alpha1.OfRuns {
-		path := []string{"spec", "jobTemplate", "metadata", "annotations", key}
-		if value, set := o.GetAnnotations()[key]; set {
-			if _, said, _ := unstructured.NestedString(o.Object, path...); said {
-				continue
-			}
-			if err := unstructured.SetNestedField(o.Object, value, path...); err != nil {
-				return problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest.")
-			}
-		}
-	}
-	return nil
-}

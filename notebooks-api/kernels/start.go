@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/lastwords"
 	"muster.sh/muster/notebooks-api/auth"
@@ -85,8 +86,8 @@ func (a *API) awaitStart(ctx context.Context, o *order, its *kernel) error {
 		case hasEnded(pod):
 			return endedAtOnce(pod)
 		default:
-			if why := jobview.WaitsFor([]corev1.Pod{*pod}); isHopeless(why) {
-				return never(why)
+			if f := jobview.Gang.Obstacle(time.Now(), *pod); isHopeless(f.Cause) {
+				return never(f.Message)
 			}
 		}
 		select {
@@ -110,7 +111,7 @@ func (a *API) awaitStart(ctx context.Context, o *order, its *kernel) error {
 // waitsFor is why a kernel has not started.
 func (a *API) waitsFor(ctx context.Context, job *jobs.Job, pod *corev1.Pod) string {
 	if pod != nil {
-		return cmp.Or(jobview.WaitsFor([]corev1.Pod{*pod}), "its pod is starting")
+		return cmp.Or(jobview.Gang.Obstacle(time.Now(), *pod).Message, "its pod is starting")
 	}
 	if now, _, err := a.jobs.Look(context.WithoutCancel(ctx), job.ID); err == nil && now.Message != "" {
 		return now.Message
@@ -122,12 +123,6 @@ func never(why string) error {
 	return problem.New(http.StatusConflict, "the kernel can't start: "+strings.TrimPrefix(why, "can't start: "), "")
 }
 
-// isHopeless says whether time doesn't cure what a pod waits for.
-func isHopeless(why string) bool {
-	reason := jobview.ReasonOf(jobview.Queued, why)
-	return why != "" && (reason == jobview.ImageUnavailable || reason == jobview.CannotStart)
-}
-
 // endedAtOnce says why a kernel has ended as soon as it was started.
 func endedAtOnce(pod *corev1.Pod) error {
 	why := "its pod has " + string(pod.Status.Phase)
@@ -137,4 +132,9 @@ func endedAtOnce(pod *corev1.Pod) error {
 		}
 	}
 	return problem.New(http.StatusConflict, "the kernel has ended at its start: "+why, "Its image has to have the kernel's program.")
+}
+
+// isHopeless reports whether waiting cannot help a kernel. A volume may still be provisioned, and a scheduler may restart.
+func isHopeless(code cause.Code) bool {
+	return code.NeedsAction() && code != cause.VolumeUnavailable && code != cause.SchedulerUnavailable
 }

@@ -20,7 +20,6 @@ import (
 	"github.com/danielgtaylor/huma/v2/adapters/humachi"
 	"k8s.io/client-go/rest"
 
-	muster "muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/api/visibility/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/notebooks-api/budget"
@@ -45,14 +44,13 @@ func New(config *rest.Config, as *http.Client) (*API, error) {
 		return nil, err
 	}
 	readable := map[string]bool{
-		"/pods": true, "/pods/log": true, "/events": true,
+		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true,
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
-		muster.NotebookResource.Group + "/" + muster.NotebookResource.Resource: true, muster.MicroserviceResource.Group + "/" + muster.MicroserviceResource.Resource: true,
 	}
-	for _, resource := range []string{"muster.sh/lightvms", "/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
+	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
 		readable[resource] = true
 	}
-	for _, kind := range []*jobview.Kind{jobview.Spark, jobview.TensorFlow, jobview.Gang, jobview.SparkSchedule, jobview.Schedule} {
+	for _, kind := range jobview.All {
 		of := kind.Resource()
 		readable[of.Group+"/"+of.Resource] = true
 	}

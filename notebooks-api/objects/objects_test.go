@@ -15,10 +15,10 @@ func TestNothingIsPassedOnButJobsAndWhatTheirPodsSay(t *testing.T) {
 		"/version": true, "/api": true, "/apis": true, "/api/v1": true, "/apis/batch/v1": true,
 		"/api/v1/pods": true, "/api/v1/namespaces/a/pods": true, "/api/v1/namespaces/a/pods/p": true, "/api/v1/namespaces/a/pods/p/log": true,
 		"/api/v1/namespaces/a/events": true, "/apis/batch/v1/namespaces/a/jobs/j": true, "/apis/sparkoperator.k8s.io/v1beta2/sparkapplications": true,
-		"/apis/visibility.muster.sh/v1alpha1/queues": true,
+		"/apis/visibility.muster.sh/v1alpha1/queues": true, "/api/v1/namespaces": true, "/api/v1/namespaces/a": true, "/apis/ray.io/v1/rayjobs": true,
 
 		"": false, "/": false, "/healthz": false, "/version/x": false, "/metrics": false,
-		"/api/v1/namespaces": false, "/api/v1/namespaces/a": false, "/api/v1/namespaces/pods": false, "/api/v1/namespaces/a/secrets": false, "/api/v1/secrets": false,
+		"/api/v1/namespaces/a/secrets": false, "/api/v1/secrets": false,
 		"/api/v1/namespaces/a/pods/p/exec": false, "/api/v1/namespaces/a/pods/p/proxy/log": false, "/api/v1/namespaces/a/services/s/proxy": false,
 		"/api/v1/namespaces/a/pods/../secrets": false, "/api/v1/namespaces/a//secrets": false, "/api/v1/watch/secrets": false, "/api/v1/proxy/pods": false,
 		"/apis/apps/v1/pods": false, "/apis/rbac.authorization.k8s.io/v1/clusterroles": false,

@@ -72,15 +72,13 @@ type notifyState struct {
 // notificationOf is what there is to tell of a job, or nil while it has not ended.
 func notificationOf(k kind, o client.Object) *Notification {
 	j := k.Of(o)
-	phase, why := j.Phase(), j.Reason
+	status := j.Status(jobview.Observed{})
+	phase, why := status.State, status.Message
 	if !slices.Contains([]jobview.Phase{jobview.Succeeded, jobview.Failed, jobview.Cancelled}, phase) {
 		return nil
 	}
-	if phase == jobview.Cancelled {
-		why = j.Cancellation()
-	}
 	n := &Notification{
-		ID: o.GetUID(), Kind: k.API, Namespace: o.GetNamespace(), Name: o.GetName(), State: phase, Reason: jobview.ReasonOf(phase, why),
+		ID: o.GetUID(), Kind: k.API, Namespace: o.GetNamespace(), Name: o.GetName(), State: phase, Reason: status.Reason,
 		Created: o.GetCreationTimestamp().UTC(), Started: j.Started.UTC(), Finished: j.Finished.UTC(),
 	}
 	which := fmt.Sprint(n.ID, phase, j.Finished.Unix()) // A job may be resumed or edited, and end again.

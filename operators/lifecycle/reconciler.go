@@ -81,7 +81,7 @@ func patience(k kind, o client.Object, now time.Time) (left time.Duration, over 
 
 // giveUp cancels a job that has waited for too long.
 func (r *Reconciler) giveUp(ctx context.Context, o client.Object) error {
-	why := jobview.WaitedTooLong + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
+	why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
 	err := r.patch(ctx, o, r.kind.Suspending(true), map[string]any{v1alpha1.CancelledByAnnotation: cancelled(why)})
 	if err == nil {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "CancelledAfterWait", "Reconcile", "cancelled: %s", why)

@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/operators/lightvm/plan"
@@ -80,13 +80,13 @@ func (r *Reconciler) refused(ctx context.Context, vm *v1alpha1.LightVM, step *pl
 	if onepod.Passes(err) {
 		step.After = soon
 	}
-	return r.hinder(ctx, vm, why)
+	return r.hinder(ctx, vm, onepod.CauseOf(err), why)
 }
 
 // hinder says why there is no pod yet.
-func (r *Reconciler) hinder(ctx context.Context, vm *v1alpha1.LightVM, why string) error {
+func (r *Reconciler) hinder(ctx context.Context, vm *v1alpha1.LightVM, code cause.Code, why string) error {
 	status := vm.Status
 	status.Phase, status.Message = v1alpha1.LightVMWaiting, why
-	status.Reason = string(jobview.ReasonOf(jobview.Queued, why))
+	status.Reason = string(code.QueuedReason())
 	return r.setStatus(ctx, vm, status, &plan.Event{Type: corev1.EventTypeWarning, Reason: "LightVMHindered", Message: why})
 }

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
@@ -102,13 +102,13 @@ func (r *Reconciler) refused(ctx context.Context, nb *v1alpha1.Notebook, step *p
 	if onepod.Passes(err) {
 		step.After = soon
 	}
-	return r.hinder(ctx, nb, why)
+	return r.hinder(ctx, nb, onepod.CauseOf(err), why)
 }
 
 // hinder says why there is no pod yet.
-func (r *Reconciler) hinder(ctx context.Context, nb *v1alpha1.Notebook, why string) error {
+func (r *Reconciler) hinder(ctx context.Context, nb *v1alpha1.Notebook, code cause.Code, why string) error {
 	status := nb.Status
 	status.Phase, status.Message = v1alpha1.NotebookWaiting, why
-	status.Reason = string(jobview.ReasonOf(jobview.Queued, why))
+	status.Reason = string(code.QueuedReason())
 	return r.setStatus(ctx, nb, status, &plan.Event{Type: corev1.EventTypeWarning, Reason: "NotebookHindered", Message: why})
 }

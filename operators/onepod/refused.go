@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/operators/refusal"
 )
 
@@ -49,6 +50,17 @@ func Meaning(err error) string {
 		return "can't start: " + err.Error()
 	}
 	return ""
+}
+
+// CauseOf returns the cause of an error that has a Meaning.
+func CauseOf(err error) cause.Code {
+	switch {
+	case Passes(err):
+		return cause.Waiting
+	case apierrors.IsForbidden(err):
+		return refusal.Of(err).Cause
+	}
+	return cause.Blocked
 }
 
 // Kind is one whose objects are a pod each. Label is on what is made for them, with the name of the object.

@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	podresource "k8s.io/component-helpers/resource"
+
+	"muster.sh/muster/internal/cause"
 )
 
 // overQuota tells a quota that is in use from one that is too small, whoever uses it.
@@ -28,11 +30,13 @@ func overQuota(quota string, requested, used, limited corev1.ResourceList, besid
 	}
 	if len(never) > 0 {
 		return Refusal{
+			Cause: cause.PodRefused,
 			Short: "can't start: it needs more than ResourceQuota " + quota + " allows",
 			More:  strings.Join(never, ", ") + ". Ask for less, or have an administrator raise it.",
 		}
 	}
 	return Refusal{
+		Cause: cause.ResourceQuotaExceeded,
 		Short: "waiting for ResourceQuota " + quota,
 		More:  strings.Join(full, ", ") + ". Delete pods, or have an administrator raise it.",
 	}

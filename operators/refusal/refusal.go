@@ -8,12 +8,15 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/internal/cause"
 )
 
 // Refusal is what an answer means.
 type Refusal struct {
 	// Final says that the pod is not taken as it is, at any time.
 	Final bool
+	Cause cause.Code
 	// Short is a sentence on what is the matter; More has the numbers, and what helps. What
 	// is not final begins with who must act: "waiting for", "can't start".
 	Short, More string
@@ -42,11 +45,11 @@ func Of(err error, beside ...*corev1.Pod) Refusal {
 	}
 	switch {
 	case outOfRange.MatchString(text):
-		return Refusal{Final: true, Short: text, More: "Keep to the namespace's LimitRange."}
+		return Refusal{Final: true, Cause: cause.PodRefused, Short: text, More: "Keep to the namespace's LimitRange."}
 	case insecure.MatchString(text):
-		return Refusal{Final: true, Short: text, More: "Change the securityContext, or use a namespace that allows it."}
+		return Refusal{Final: true, Cause: cause.PodRefused, Short: text, More: "Change the securityContext, or use a namespace that allows it."}
 	}
-	return Refusal{Short: "can't start yet: " + text, More: "It is tried again."}
+	return Refusal{Cause: cause.Waiting, Short: "can't start yet: " + text, More: "It is tried again."}
 }
 
 // reason is what an error says after "pods NAME is forbidden: ", which holds for one pod.
@@ -71,7 +74,7 @@ func incompleteFor(quota, text string) Refusal {
 	}
 	slices.Sort(containers)
 	return Refusal{
-		Final: true, Containers: slices.Compact(containers),
+		Final: true, Cause: cause.PodRefused, Containers: slices.Compact(containers),
 		Short: "ResourceQuota " + quota + " demands " + strings.Join(resources, " and "),
 		More:  "Set them, or have an administrator set defaults by a LimitRange.",
 	}

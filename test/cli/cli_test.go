@@ -75,7 +75,7 @@ func (s *story) keepsJobs() {
 	s.says("tf/train submitted", "submit", "tf", "-f", "-")
 	s.runs("train-", 3)
 	s.tells("Running")
-	s.says("tf/train  -      Running  3/3", "jobs")
+	s.says("tf/train  default  Running  3/3", "jobs")
 	s.says("worker-0", "status", "train")
 	s.says("tf/train suspended", "suspend", "train")
 	s.runs("train-", 0)
@@ -89,7 +89,7 @@ func (s *story) keepsJobs() {
 	s.says("spark/pi submitted", append(pi, "local:///opt/spark/examples/jars/spark-examples.jar", "1000")...)
 	s.runs("pi-", 3)
 	s.says("executor-1", "status", "spark/pi")
-	s.says("spark/etl COMPLETED", "submit", "spark", "--wait", "--image", "spark:4.0.4", "--num-executors", "1",
+	s.says("spark/etl Succeeded", "submit", "spark", "--wait", "--image", "spark:4.0.4", "--num-executors", "1",
 		"--conf", "spark.muster.simulated.duration=1s", "--name", "etl", "--class", "A", "local:///app.jar")
 	s.fails("pi can't have two drivers, as its name is taken", "already", append(pi, "local:///app.jar")...)
 
@@ -112,7 +112,8 @@ func (s *story) endsJobs() {
 	s.says("tf/pi killed", "kill", "tf/pi", "spark/pi", "big", "etl")
 	s.runs("pi-", 0)
 	s.fails("what is gone is not there", "there is no job pi in namespace default", "status", "pi")
-	s.fails("a kind that is not there is none", "there is no kind ray of jobs; say spark/pi, tf/pi or job/pi", "status", "ray/pi")
+	s.fails("a kind that is not there is none", "there is no kind flink; use one of spark, tf, ", "status", "flink/pi")
+	s.fails("the operator of a kind is not installed", "the cluster has no CRD for RayJob", "status", "ray/pi")
 	s.says("default    tf/train", "jobs", "-A")
 }
 
@@ -147,7 +148,7 @@ func (s *story) knowsSparkSubmit() {
 	if err := s.Apply(s.ctx, driver); err != nil {
 		s.Fatal(err)
 	}
-	s.says("pod/nightly-driver  -", "jobs")
+	s.says("pod/nightly-driver  default", "jobs")
 	s.fails("nobody can start it again", "spark-submit has started it", "suspend", "nightly-driver")
 	s.says("pod/nightly-driver killed", "kill", "nightly-driver")
 	s.runs("nightly-driver", 0)

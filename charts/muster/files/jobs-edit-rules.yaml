@@ -1,7 +1,13 @@
 # What who may edit a namespace may do with its jobs. Their status is the operators' to write, and
 # queues and reservations are the administrators' alone.
 - apiGroups: [kubeflow.org]
-  resources: [tfjobs]
+  resources: [tfjobs, pytorchjobs]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [ray.io]
+  resources: [rayjobs]
+  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [sparkoperator.k8s.io]
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]

@@ -1,6 +1,12 @@
 # What who may view a namespace may do with its jobs.
 - apiGroups: [kubeflow.org]
-  resources: [tfjobs]
+  resources: [tfjobs, pytorchjobs]
+  verbs: [get, list, watch]
+- apiGroups: [ray.io]
+  resources: [rayjobs]
+  verbs: [get, list, watch]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
   verbs: [get, list, watch]
 - apiGroups: [sparkoperator.k8s.io]
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]

@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/podend"
 	"muster.sh/muster/internal/podloss"
@@ -64,7 +65,7 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 	case pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
 		return ended(step, pod)
 	case ptr.Deref(pod.Spec.HostUsers, true) && !hasDataVolume(pod):
-		return giveUp(step, "the cluster ignores hostUsers: false, and root of the machine would be root of its node; have an administrator turn on the feature gate UserNamespacesSupport, or set lightVMs.dataVolumes of Muster's chart")
+		return giveUp(step, cause.InvalidSetting, "the cluster ignores hostUsers: false, and root of the machine would be root of its node; have an administrator turn on the feature gate UserNamespacesSupport, or set lightVMs.dataVolumes of Muster's chart")
 	case vm.Generation != vm.Status.PodGeneration && IsOutdated(vm, pod, o):
 		step.become(v1alpha1.LightVMWaiting, string(jobview.Starting), "its pod is created anew, as it is to be now")
 		step.Delete = true
@@ -151,8 +152,8 @@ func reboots(state corev1.ContainerState) bool {
 
 // starting is one whose pod waits for a node, or for its image and its system.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
-	why := jobview.WaitsFor([]corev1.Pod{*pod})
-	reason := string(jobview.ReasonOf(jobview.Queued, why))
+	obstacle := jobview.LightVM.Obstacle(now, *pod)
+	why, reason := obstacle.Message, string(cmp.Or(obstacle.Cause, cause.Starting).QueuedReason())
 	scheduled := podend.TrueSince(pod, corev1.PodScheduled)
 	if scheduled.IsZero() {
 		step.become(v1alpha1.LightVMWaiting, reason, cmp.Or(why, "waiting for the scheduler"))
@@ -163,7 +164,7 @@ func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 		patience = stuckFor
 	}
 	if waited >= patience {
-		return giveUp(step, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its system has not started"), patience))
+		return giveUp(step, cause.InvalidSetting, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its system has not started"), patience))
 	}
 	step.After = patience - waited
 	if why == "" && podend.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() {
@@ -210,7 +211,7 @@ func ended(step Step, pod *corev1.Pod) Step {
 		step.Event = &Event{corev1.EventTypeNormal, "LightVMStopped", step.Status.Message}
 		step.Stop, step.Delete = true, true
 	default:
-		return giveUp(step, why)
+		return giveUp(step, jobview.LightVM.FailureOf(pod).Cause, why)
 	}
 	return step
 }
@@ -221,8 +222,8 @@ func saysHow(end corev1.ContainerStateTerminated) bool {
 }
 
 // giveUp releases the capacity of one that can't start.
-func giveUp(step Step, why string) Step {
-	step.become(v1alpha1.LightVMFailed, string(jobview.ReasonOf(jobview.Failed, why)), why)
+func giveUp(step Step, code cause.Code, why string) Step {
+	step.become(v1alpha1.LightVMFailed, string(code.FailedReason()), why)
 	step.Event = &Event{corev1.EventTypeWarning, "LightVMFailed", why}
 	step.Stop, step.Delete = true, true
 	return step

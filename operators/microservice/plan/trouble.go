@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
 	appsv1 "k8s.io/api/apps/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/refusal"
 )
@@ -22,7 +24,7 @@ func trouble(seen *Seen) (reason, why string) {
 		for _, c := range d.Status.Conditions {
 			if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
 				its := refusal.Of(errors.New(c.Message)) // The words are those of the API server.
-				return string(jobview.ReasonOf(jobview.Queued, its.Short)), its.Short + ". " + its.More
+				return string(its.Cause.QueuedReason()), its.Short + ". " + its.More
 			}
 		}
 	}
@@ -37,14 +39,15 @@ func trouble(seen *Seen) (reason, why string) {
 		}
 		waiting = append(waiting, *pod)
 	}
-	why = jobview.WaitsFor(waiting)
-	reason = string(jobview.ReasonOf(jobview.Queued, why))
-	switch {
-	case why == "":
+	// Without a time, a scheduler that does not respond is not reported.
+	obstacle := jobview.Microservice.Obstacle(time.Time{}, waiting...)
+	reason, why = string(obstacle.Cause.QueuedReason()), obstacle.Message
+	switch obstacle.Cause {
+	case "":
 		return startingReason, "waiting until they are started, and their readinessProbe succeeds"
-	case reason == string(jobview.ImageUnavailable):
+	case cause.ImagePullFailed:
 		why += ". Correct spec.image, or name a Secret for its registry in spec.imagePullSecrets"
-	case strings.Contains(why, "CreateContainerConfigError"):
+	case cause.ContainerConfigInvalid:
 		why += ". Create it, or correct spec.env"
 	}
 	return reason, why

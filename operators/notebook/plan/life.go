@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/notebookpod"
 	"muster.sh/muster/internal/podend"
@@ -93,8 +94,8 @@ func stopped(step Step, pod *corev1.Pod) Step {
 
 // starting is one whose pod waits for a node, or for its image and its server.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
-	why := jobview.WaitsFor([]corev1.Pod{*pod})
-	reason := string(jobview.ReasonOf(jobview.Queued, why))
+	obstacle := jobview.Notebook.Obstacle(now, *pod)
+	why, reason := obstacle.Message, string(cmp.Or(obstacle.Cause, cause.Starting).QueuedReason())
 	scheduled := podend.TrueSince(pod, corev1.PodScheduled)
 	if scheduled.IsZero() {
 		estimated := step.Status.EstimatedStart
@@ -111,7 +112,7 @@ func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 		step.become(v1alpha1.NotebookStarting, reason, cmp.Or(why, "its image is fetched, and its server starts"))
 		return step
 	}
-	return giveUp(step, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its server has not started"), patience))
+	return giveUp(step, cause.InvalidSetting, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its server has not started"), patience))
 }
 
 // ended is one whose server has ended by itself, or because nobody has used it.
@@ -136,12 +137,12 @@ func failed(step Step, pod *corev1.Pod) Step {
 		step.Delete = true
 		return step
 	}
-	return giveUp(step, why)
+	return giveUp(step, jobview.Notebook.FailureOf(pod).Cause, why)
 }
 
 // giveUp releases the capacity of one that can't start.
-func giveUp(step Step, why string) Step {
-	step.become(v1alpha1.NotebookFailed, string(jobview.ReasonOf(jobview.Failed, why)), why)
+func giveUp(step Step, code cause.Code, why string) Step {
+	step.become(v1alpha1.NotebookFailed, string(code.FailedReason()), why)
 	step.Event = &Event{corev1.EventTypeWarning, "NotebookFailed", why}
 	step.Stop, step.Delete = true, true
 	return step

@@ -1,0 +1,159 @@
+package jobview
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/podloss"
+)
+
+// Gang are Kubernetes Jobs whose pods start together. Others are none of Muster's.
+var Gang = &Kind{
+	Name: "job", API: "Job",
+	Version: batchv1.SchemeGroupVersion,
+	chosen: func(o client.Object) bool {
+		return annotated(o, "spec", "template", "metadata", "annotations") && o.GetLabels()[jobSetName] == ""
+	},
+	typed:   loose.Reader[batchv1.Job](),
+	read:    func(o client.Object) Job { return readGang(o.(*batchv1.Job)) },
+	suspend: []string{"spec", "suspend"},
+	Label:   batchv1.JobNameLabel,
+	Role: func(p *corev1.Pod) string {
+		return "pod-" + cmp.Or(p.Labels[batchv1.JobCompletionIndexAnnotation], nameSuffix(p))
+	},
+	Container:    defaultContainer,
+	Deadline:     []string{"spec", "activeDeadlineSeconds"},
+	runsWithPods: true,
+	podSets: func(o client.Object) []PodSet {
+		spec := &o.(*batchv1.Job).Spec
+		return []PodSet{{Count: podsAtOnce(spec), Template: spec.Template, TemplatePath: []string{"spec", "template"}, SetCount: resizeJob}}
+	},
+	queueFields: func(client.Object) (queue, priority [][]string) {
+		return [][]string{{"spec", "template", "metadata", "labels", v1alpha1.QueueLabel}}, nil
+	},
+	complete: func(o *unstructured.Unstructured, schedulerName string) error {
+		return completeJob(o, schedulerName, "spec")
+	},
+}
+
+// podsAtOnce returns the number of pods that a Job starts with.
+func podsAtOnce(spec *batchv1.JobSpec) int {
+	parallelism := ptr.Deref(spec.Parallelism, 1)
+	return int(min(parallelism, ptr.Deref(spec.Completions, parallelism)))
+}
+
+func resizeJob(o *unstructured.Unstructured, count int64) error {
+	return errors.Join(
+		unstructured.SetNestedField(o.Object, count, "spec", "parallelism"),
+		unstructured.SetNestedField(o.Object, count, "spec", "completions"),
+		unstructured.SetNestedField(o.Object, strconv.FormatInt(count, 10), "spec", "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation),
+	)
+}
+
+// completeJob fills in the defaults of the Job spec at a path.
+func completeJob(o *unstructured.Unstructured, schedulerName string, path ...string) error {
+	spec, _, err := unstructured.NestedMap(o.Object, path...)
+	if err != nil || spec == nil {
+		return fmt.Errorf("the manifest has no %s", strings.Join(path, "."))
+	}
+	if o.GetAnnotations()[v1alpha1.AfterAnnotation] != "" {
+		spec["suspend"] = true // Its pods could start before the operators see that it must wait.
+	}
+	if policy, _, _ := unstructured.NestedString(spec, "template", "spec", "restartPolicy"); policy == "Never" && spec["podFailurePolicy"] == nil {
+		// Pods that are evicted, preempted or lost with their node do not count as failures.
+		spec["podFailurePolicy"] = map[string]any{"rules": []any{map[string]any{
+			"action": "Ignore", "onPodConditions": []any{map[string]any{"type": "DisruptionTarget", "status": "True"}},
+		}}}
+	}
+	setDefault := func(value string, field ...string) error {
+		if text, _, _ := unstructured.NestedString(spec, field...); text != "" {
+			return nil
+		}
+		return unstructured.SetNestedField(spec, value, field...)
+	}
+	err = cmp.Or(
+		setDefault(schedulerName, "template", "spec", "schedulerName"),
+		setDefault(strconv.FormatInt(defaultGangSize(spec), 10), "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation),
+	)
+	if err != nil {
+		return err
+	}
+	return unstructured.SetNestedMap(o.Object, spec, path...)
+}
+
+// defaultGangSize returns the parallelism of a Job, or 1 if the Job has more completions than that.
+func defaultGangSize(spec map[string]any) int64 {
+	parallelism, found, err := unstructured.NestedInt64(spec, "parallelism")
+	if err != nil || !found {
+		return 1
+	}
+	if completions, found, err := unstructured.NestedInt64(spec, "completions"); err == nil && found && completions != parallelism {
+		return 1
+	}
+	return max(1, parallelism)
+}
+
+// annotated says whether a pod template declares a gang, from which the scheduler learns it. The
+// path is that of the template's annotations.
+func annotated(o client.Object, path ...string) bool {
+	stored, ok := o.(*unstructured.Unstructured)
+	if !ok {
+		return false
+	}
+	annotations, _, _ := unstructured.NestedMap(stored.Object, path...)
+	return annotations[v1alpha1.GangMembersAnnotation] != nil
+}
+
+func readGang(gang *batchv1.Job) Job {
+	j := Job{State: "Pending", Queue: QueueOf(&gang.Spec.Template), Wanted: podsAtOnce(&gang.Spec)}
+	j.Paused, j.Indexes = ptr.Deref(gang.Spec.Suspend, false), IndexesOf(gang)
+	j.Started, j.Finished = timeOf(gang.Status.StartTime), timeOf(gang.Status.CompletionTime)
+	if ptr.Deref(gang.Status.Ready, 0) > 0 {
+		j.State = "Running"
+	}
+	if completions := ptr.Deref(gang.Spec.Completions, 0); completions > 1 && gang.Status.Succeeded > 0 {
+		j.Progress = "pods " + strconv.Itoa(int(gang.Status.Succeeded)) + "/" + strconv.Itoa(int(completions))
+	}
+	for _, c := range gang.Status.Conditions {
+		if c.Status != corev1.ConditionTrue || j.Ended {
+			continue
+		}
+		switch c.Type {
+		case batchv1.JobComplete:
+			j.State, j.Ended = "Complete", true
+		case batchv1.JobFailed:
+			j.State, j.Ended, j.Failed = "Failed", true, true
+			j.Cause, j.Message = cause.PodsFailed, c.Reason+": "+c.Message
+			if c.Reason == batchv1.JobReasonDeadlineExceeded {
+				j.Cause = cause.DeadlineExceeded
+				if why := podloss.TooMany(gang); why != "" { // The operators end such a Job with a deadline in the past.
+					j.Cause, j.Message = cause.Evicted, "failed: "+why
+				}
+			}
+			j.Finished = c.LastTransitionTime.Time
+		case batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet: // The final condition follows when its pods have ended.
+			j.State = "Running"
+		case batchv1.JobSuspended:
+			j.State = "Suspended"
+		}
+	}
+	if x := j.Indexes; x != nil && j.Failed { // Nothing is tried again.
+		x.Failed, x.Running = x.Total-x.Succeeded, 0
+	}
+	if j.Paused && !j.Ended && gang.Annotations[v1alpha1.SucceededIndexesAnnotation] != "" {
+		j.State, j.Cause, j.Message = "Waiting", cause.Starting, "starting: muster-operators leave out the indexes that have succeeded"
+	}
+	return j
+}

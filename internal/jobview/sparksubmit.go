@@ -1,0 +1,44 @@
+package jobview
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/sparkconf"
+)
+
+// Submitted are applications that spark-submit has started. The pod of its driver is all that
+// there is of one, and has its name.
+var Submitted = &Kind{
+	Name: "pod", API: "Pod",
+	Version:   corev1.SchemeGroupVersion,
+	selected:  sparkconf.LabelRole + "=" + sparkconf.RoleDriver + ",!" + Spark.Label,
+	typed:     loose.Reader[corev1.Pod](),
+	read:      func(o client.Object) Job { return readDriver(o.(*corev1.Pod)) },
+	Label:     sparkconf.LabelAppID,
+	claims:    func(p *corev1.Pod) bool { return p.Labels[Spark.Label] == "" },
+	group:     func(o client.Object) string { return o.GetLabels()[sparkconf.LabelAppID] },
+	Role:      Spark.Role,
+	Container: Spark.Container,
+	lead:      Spark.lead,
+	HasUI:     true,
+}
+
+func readDriver(driver *corev1.Pod) Job {
+	j := Job{State: string(driver.Status.Phase), Queue: driver.Labels[v1alpha1.QueueLabel], Wanted: 1}
+	j.Started = timeOf(driver.Status.StartTime)
+	j.Failed = driver.Status.Phase == corev1.PodFailed
+	j.Ended = j.Failed || driver.Status.Phase == corev1.PodSucceeded
+	for _, status := range driver.Status.ContainerStatuses {
+		if exit := status.State.Terminated; exit != nil && j.Ended && exit.FinishedAt.After(j.Finished) {
+			j.Finished = exit.FinishedAt.Time
+		}
+	}
+	if j.Failed {
+		f := Spark.FailureOf(driver)
+		j.Cause, j.Message = f.Cause, f.Message
+	}
+	return j
+}

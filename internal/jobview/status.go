@@ -1,0 +1,253 @@
+package jobview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/lastwords"
+)
+
+// Observed is the evidence about a workload besides its object. Each part is optional.
+type Observed struct {
+	Pods []PodStatus
+	// Warnings are the latest warnings about the workload and its pods. See Note.
+	Warnings Warnings
+	// Verdict is the scheduler's verdict. Without it, the copy in the status of a waiting pod is used.
+	Verdict *explainv1.Verdict
+	// NamespaceQueue is the queue that the namespace names. See QueueOf.
+	NamespaceQueue string
+	Now            time.Time
+}
+
+// Status is the status of a workload, as every view shows it.
+type Status struct {
+	State Phase `json:"state"`
+	// Reason is set for the states Queued and Failed, and for jobs that the operators have cancelled. Cause is finer,
+	// and is also set for a running workload that has a problem.
+	Reason  Reason     `json:"reason,omitempty"`
+	Cause   cause.Code `json:"cause,omitempty"`
+	Message string     `json:"message,omitempty"`
+	// NeedsAction reports whether the workload stays as it is until a person changes something.
+	NeedsAction bool `json:"needsAction"`
+	// Queue is the queue that is charged.
+	Queue string `json:"queue"`
+	// Requests is the sum of the requests of all pods. For Spark, it covers only the pods that exist.
+	Requests corev1.ResourceList `json:"requests,omitempty"`
+	Pods     []PodStatus         `json:"pods,omitempty"`
+}
+
+// Finding is a cause with its message.
+type Finding struct {
+	Cause   cause.Code
+	Message string
+}
+
+// Status computes the status of the workload. It is a pure function.
+func (j *Job) Status(seen Observed) Status {
+	s := Status{State: j.Phase(), Queue: cmp.Or(j.Queue, seen.NamespaceQueue, "default"), Requests: j.requests, Pods: seen.withWarnings()}
+	seen.Pods = s.Pods
+	if j.Kind.podSets == nil {
+		for i := range s.Pods {
+			s.Requests = addRequests(s.Requests, s.Pods[i].requests, 1)
+		}
+	}
+	if s.State == Queued && j.Kind.runsWithPods && slices.ContainsFunc(s.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodRunning }) {
+		s.State = PhaseRunning
+	}
+	f := Finding{j.Cause, j.Message}
+	switch s.State {
+	case Failed:
+		f = j.whyFailed(&seen)
+		s.Reason = f.Cause.FailedReason()
+	case Cancelled:
+		f = Finding{j.Cause, j.Cancellation()}
+		if f.Cause != "" {
+			s.Reason = f.Cause.FailedReason()
+		}
+	case Queued:
+		f = j.whyQueued(&seen)
+		s.Reason = f.Cause.QueuedReason()
+	case PhaseRunning:
+		f = j.whyUnhealthy(&seen)
+	}
+	s.Cause, s.Message = f.Cause, f.Message
+	s.NeedsAction = s.State == Failed || s.State != Cancelled && f.Cause.NeedsAction()
+	return s
+}
+
+// whyFailed prefers the first failed pod if the object reports only that some pod failed.
+func (j *Job) whyFailed(seen *Observed) Finding {
+	if j.Cause == cause.PodsFailed || j.Cause == "" {
+		if pod := first(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() }); pod != nil {
+			if j.Message == "" {
+				return Finding{pod.Cause, pod.Message}
+			}
+			return Finding{pod.Cause, pod.Message + ". " + j.Message}
+		}
+	}
+	return Finding{cmp.Or(j.Cause, cause.InvalidSetting), j.Message}
+}
+
+func (j *Job) whyQueued(seen *Observed) Finding {
+	if j.Cause == cause.WaitingForDependencies || j.Cause == cause.InvalidSetting {
+		return Finding{j.Cause, j.Message}
+	}
+	if f := seen.Obstacle(); f.Cause != "" {
+		return f
+	}
+	if j.Cause != "" && j.Cause != cause.Starting {
+		return Finding{j.Cause, j.Message}
+	}
+	if w, ok := seen.Warnings[j.Object.GetUID()]; ok && !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.created.After(w.at) }) {
+		return w.Finding
+	}
+	if pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() }); pod != nil &&
+		!slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
+		return Finding{pod.Cause, "waiting to retry: " + pod.Message}
+	}
+	return Finding{cause.Starting, j.Message}
+}
+
+// whyUnhealthy returns the problem of a running workload, if it has one. Pods that only wait for capacity are normal.
+func (j *Job) whyUnhealthy(seen *Observed) Finding {
+	if f := seen.Obstacle(); f.Cause.NeedsAction() || f.Cause != "" && j.Message == "" && j.Progress == "" {
+		return f
+	}
+	return Finding{j.Cause, j.Message}
+}
+
+// schedulerPatience is how long a scheduler may take to look at a pod.
+const schedulerPatience = 30 * time.Second
+
+// Obstacle returns why some of the pods do not run, or the zero Finding.
+func (seen *Observed) Obstacle() Finding {
+	if pod := first(seen.Pods, func(p *PodStatus) bool {
+		return p.Node != "" && p.Cause != "" && !p.hasEnded() && p.Phase != Terminating
+	}); pod != nil {
+		return Finding{pod.Cause, pod.Message}
+	}
+	if v := seen.Verdict; v != nil && v.Cause != "" {
+		return Finding{cause.Code(v.Cause), cmp.Or(v.Summary, v.Message)}
+	}
+	if pod := last(seen.Pods, func(p *PodStatus) bool { return p.Node == "" && p.Cause != "" && p.Phase == corev1.PodPending }); pod != nil {
+		return Finding{pod.Cause, pod.Message}
+	}
+	// The scheduler answers for a gang on one pod only, so it is silent only if no pod has an answer.
+	silent := ""
+	for i := range seen.Pods {
+		switch p := &seen.Pods[i]; {
+		case p.Node != "" && !p.hasEnded():
+			return Finding{}
+		case p.silentScheduler != "" && seen.Now.Sub(p.created) > schedulerPatience:
+			silent = p.silentScheduler
+		}
+	}
+	switch silent {
+	case "":
+		return Finding{}
+	case "muster", corev1.DefaultSchedulerName:
+		return Finding{cause.SchedulerUnavailable, fmt.Sprintf("can't start yet: scheduler %s doesn't answer; ask an administrator whether it runs", silent)}
+	}
+	return Finding{cause.SchedulerUnknown,
+		fmt.Sprintf("can't start: scheduler %s, which its pods name, doesn't answer; have an administrator run it, or remove schedulerName", silent)}
+}
+
+// Obstacle returns why some of the kind's pods do not run, or the zero Finding.
+func (k *Kind) Obstacle(now time.Time, pods ...corev1.Pod) Finding {
+	seen := Observed{Pods: k.InspectAll(pods), Now: now}
+	return seen.Obstacle()
+}
+
+// first returns the matching pod whose cause arose first, and last the one whose cause arose last. Both return nil
+// if none matches, and do not depend on the order of the pods.
+func first(pods []PodStatus, matches func(*PodStatus) bool) *PodStatus {
+	return choose(pods, matches, 1)
+}
+func last(pods []PodStatus, matches func(*PodStatus) bool) *PodStatus {
+	return choose(pods, matches, -1)
+}
+
+func choose(pods []PodStatus, matches func(*PodStatus) bool, order int) (chosen *PodStatus) {
+	for i := range pods {
+		p := &pods[i]
+		if matches(p) && (chosen == nil || cmp.Or(order*p.since.Compare(chosen.since), cmp.Compare(p.Name, chosen.Name)) < 0) {
+			chosen = p
+		}
+	}
+	return chosen
+}
+
+// Warnings holds the latest warning about each object. Some obstacles appear only in events.
+type Warnings map[types.UID]Warning
+
+// Warning is an event that explains why a pod does not exist or does not start.
+type Warning struct {
+	Finding
+	at time.Time
+}
+
+// WarningCauses maps the reasons of the events that matter to a status.
+var WarningCauses = map[string]cause.Code{
+	"FailedMount": cause.VolumeUnavailable, "FailedAttachVolume": cause.VolumeUnavailable,
+	"FailedCreatePodSandBox": cause.ContainerCannotStart, "FailedCreate": cause.PodRefused,
+}
+
+// Note records an event, if it is a warning that matters and is the latest one about its object.
+func (w Warnings) Note(e *corev1.Event) {
+	code, at := WarningCauses[e.Reason], LastSeen(e)
+	if old, known := w[e.InvolvedObject.UID]; code == "" || e.Type != corev1.EventTypeWarning || known && old.at.After(at) {
+		return
+	}
+	w[e.InvolvedObject.UID] = Warning{Finding{code, "can't start: " + e.InvolvedObject.Name + ": " + lastwords.Printable(e.Message)}, at}
+}
+
+// Forget removes an event that has expired, unless a later one has replaced it.
+func (w Warnings) Forget(e *corev1.Event) {
+	if old, known := w[e.InvolvedObject.UID]; known && !old.at.After(LastSeen(e)) && WarningCauses[e.Reason] != "" {
+		delete(w, e.InvolvedObject.UID)
+	}
+}
+
+// LastSeen returns when an event last occurred.
+func LastSeen(e *corev1.Event) time.Time {
+	if e.Series != nil {
+		return e.Series.LastObservedTime.Time
+	}
+	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
+}
+
+// withWarnings returns the pods. A pod that has a node and is still being created gets the cause of its latest warning.
+func (seen *Observed) withWarnings() []PodStatus {
+	pods := seen.Pods
+	for i := range pods {
+		w, warned := seen.Warnings[pods[i].uid]
+		if !warned || !pods[i].creating || pods[i].Cause != "" {
+			continue
+		}
+		if &pods[0] == &seen.Pods[0] {
+			pods = slices.Clone(pods)
+		}
+		pods[i].Cause, pods[i].Message = w.Cause, w.Message
+	}
+	return pods
+}
+
+// QueueOf returns the queue that a namespace or another object names, or "".
+func QueueOf(o metav1.Object) string {
+	return cmp.Or(o.GetLabels()[v1alpha1.QueueLabel], o.GetAnnotations()["scheduling.volcano.sh/queue-name"])
+}
+
+// FailureOf returns why a pod of the kind has failed.
+func (k *Kind) FailureOf(pod *corev1.Pod) Finding {
+	s := k.Inspect(pod)
+	return Finding{cmp.Or(s.Cause, cause.ProgramFailed), cmp.Or(s.Message, "pod "+pod.Name+" failed")}
+}

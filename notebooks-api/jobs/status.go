@@ -1,0 +1,85 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"muster.sh/muster/internal/jobview"
+)
+
+// maxPodStatuses bounds the pods in a response. Pods with a problem come first.
+const maxPodStatuses = 200
+
+// show copies a status into the response.
+func (j *Job) show(s *jobview.Status) {
+	j.State, j.Reason, j.Cause, j.Message, j.NeedsAction = State(s.State), Reason(s.Reason), string(s.Cause), s.Message, s.NeedsAction
+	j.EffectiveQueue, j.Requests = s.Queue, nil
+	for name, amount := range s.Requests {
+		if j.Requests == nil {
+			j.Requests = map[string]string{}
+		}
+		j.Requests[string(name)] = amount.String()
+	}
+}
+
+// compute sets the status of a record from the evidence. Record.job gets the status for callers who may not list
+// pods: the state, and the cause of a failure. Why pods wait is in record.wait.
+func (x *Index) compute(r *record) {
+	seen := x.observed(r)
+	s := r.stored.Status(seen)
+	if r.wait = ""; s.State != jobview.Failed {
+		own := r.stored.Status(jobview.Observed{NamespaceQueue: seen.NamespaceQueue})
+		if s.Message != own.Message {
+			r.wait = s.Message
+		}
+		if own.State != s.State {
+			own.State, own.Reason, own.Cause = s.State, "", ""
+		}
+		s = own
+	}
+	r.job.show(&s)
+}
+
+// status returns the whole status of a job now.
+func (x *Index) status(r *record) jobview.Status {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return r.stored.Status(x.observed(r))
+}
+
+// view returns a job as the caller may see it in a list.
+func (a *API) view(ctx context.Context, r *record) (Job, error) {
+	job, _, err := a.viewWithPods(ctx, r)
+	return job, err
+}
+
+// viewWithPods also returns the pods of the job, if the caller may list pods.
+func (a *API) viewWithPods(ctx context.Context, r *record) (Job, []jobview.PodStatus, error) {
+	job, s := r.job, a.index.status(r)
+	if len(s.Pods) == 0 && s.Message == job.Message {
+		return job, nil, nil
+	}
+	allowed, err := a.access.May(ctx, "list", podResource, job.Namespace)
+	if !allowed {
+		return job, nil, err
+	}
+	job.show(&s)
+	return job, s.Pods, err
+}
+
+// viewOfObject returns a job as it is now, with its pods.
+func (a *API) viewOfObject(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured) (Job, error) {
+	r := recordOf(kind, o)
+	a.index.mu.RLock()
+	a.index.compute(r)
+	a.index.mu.RUnlock()
+	job, pods, err := a.viewWithPods(ctx, r)
+	slices.SortFunc(pods, func(a, b jobview.PodStatus) int {
+		return cmp.Or(cmp.Compare(min(len(b.Cause), 1), min(len(a.Cause), 1)), jobview.CompareRoles(a.Role, b.Role), cmp.Compare(a.Name, b.Name))
+	})
+	job.PodStatuses = pods[:min(len(pods), maxPodStatuses)]
+	return job, err
+}
