@@ -34,12 +34,11 @@ func NewRoot(called string) *cobra.Command {
 	flags := genericclioptions.NewConfigFlags(true)
 	root := &cobra.Command{
 		Use:   "muster",
-		Short: "Submit jobs, and see what becomes of them",
-		Long: `muster submits Spark applications and TFJobs, shows where they are and why they wait,
-and ends them. It speaks to the API server, with the kubeconfig, context and namespace
-that kubectl would use.
+		Short: "Run and inspect jobs, notebooks, services and VMs",
+		Long: `muster submits and manages jobs, notebooks, services and VMs, and explains why they wait or fail.
+It uses the same kubeconfig, context and namespace as kubectl, or the server of "muster login".
 
-A job is named NAME, or spark/NAME or tf/NAME where there is one of each kind.`,
+Name a workload as NAME, or as KIND/NAME if several kinds have that name, such as spark/pi or job/train.`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	if strings.HasPrefix(filepath.Base(called), "kubectl-") {
@@ -50,6 +49,7 @@ A job is named NAME, or spark/NAME or tf/NAME where there is one of each kind.`,
 	c := &caller{flags: flags}
 	root.AddCommand(newSubmit(c), newJobs(c), newStatus(c), newLogs(c), newKill(c), newCancel(c), newSuspend(c), newResume(c), newUI(c), newExplain(c), newWhatIf(c), newQueues(c), newTop(c), newUsage(c), newNotebook(c), newService(c), newVM(c), newNodes(c), newDoctor(c), newDemo(c), newLogin(c), newLogout())
 	root.AddCommand(newVersion(c))
+	c.addCompletions(root)
 	inItsWords(root)
 	subcommand.RejectUnknown(root)
 	return root
