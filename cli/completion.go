@@ -21,7 +21,7 @@ import (
 // completionTimeout limits how long the shell waits for names.
 const completionTimeout = 5 * time.Second
 
-// completedKinds maps a top-level command to the kinds that its NAME argument, or that of its subcommands, accepts.
+// completedKinds maps a top-level command to the kinds that the command and its subcommands accept as NAME.
 var completedKinds = map[string][]*jobview.Kind{
 	"status": jobview.All, "logs": jobview.All, "explain": jobview.All,
 	"kill": jobview.Jobs, "cancel": jobview.Jobs, "suspend": jobview.Jobs, "resume": jobview.Jobs,
