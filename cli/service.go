@@ -29,7 +29,7 @@ func newService(c *caller) *cobra.Command {
 		Long: `A service has pods that are charged to a queue, a name in the cluster, and if you wish a host or an
 address outside of it. It is a Microservice, which kubectl can change, too.`,
 	}
-	cmd.AddCommand(newServiceDeploy(c), newServiceList(c), newServiceStatus(c), newServicePromote(c), newServiceAbort(c), newServiceRollback(c), newServiceDelete(c))
+	cmd.AddCommand(newServiceDeploy(c), newServiceList(c), newServiceStatus(c), newServiceLogs(c), newServicePromote(c), newServiceAbort(c), newServiceRollback(c), newServiceDelete(c))
 	return cmd
 }
 

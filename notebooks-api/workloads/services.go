@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/servicespec"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -87,7 +88,7 @@ func serviceOf(ms *v1alpha1.Microservice, seen *evidence) Service {
 }
 
 func (a *API) serviceResponse(ctx context.Context, ms *v1alpha1.Microservice, warnings ...string) *Response[Service] {
-	view := serviceOf(ms, a.observe(ctx, ms.Namespace, ms.Name))
+	view := serviceOf(ms, a.observe(ctx, jobview.Microservice, ms.Namespace, ms.Name))
 	view.Warnings = warnings
 	return &Response[Service]{view}
 }
@@ -105,7 +106,7 @@ func (a *API) listServices(ctx context.Context, r *ListRequest) (*Response[Servi
 	if err := a.objects.List(ctx, list, client.InNamespace(namespace)); err != nil {
 		return nil, problem.Of(err)
 	}
-	seen, items := a.observe(ctx, namespace, ""), make([]Service, len(list.Items))
+	seen, items := a.observe(ctx, jobview.Microservice, namespace, ""), make([]Service, len(list.Items))
 	for i := range items {
 		items[i] = serviceOf(&list.Items[i], seen)
 	}

@@ -2,11 +2,17 @@ package workloads
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/notebooks-api/jobs"
 )
 
 // Workload holds the fields that services and VMs share. The status fields have the same meaning as for a job.
@@ -17,16 +23,81 @@ type Workload struct {
 	User      string    `json:"user,omitempty" doc:"Its creator, if it was created through this API."`
 	Created   time.Time `json:"created,omitzero"`
 
+	State          jobs.State          `json:"state"`
+	Reason         jobs.Reason         `json:"reason,omitempty"`
+	Cause          string              `json:"cause,omitempty" example:"ImagePullFailed" doc:"A finer code than reason. Later releases can add codes."`
+	Message        string              `json:"message,omitempty" doc:"Why it is in this state, for people."`
+	NeedsAction    bool                `json:"needsAction,omitempty" doc:"It has a problem that lasts until a person changes something."`
+	EffectiveQueue string              `json:"effectiveQueue" doc:"The queue that is charged."`
+	Requests       map[string]string   `json:"requests,omitempty" doc:"The sum of the resource requests of its pods."`
+	PodStatuses    []jobview.PodStatus `json:"podStatuses,omitempty" doc:"Up to 200 of its pods, first the pods with a problem. Lists leave it out."`
+
 	Warnings []string `json:"warnings,omitempty" doc:"Values of the request that were corrected."`
 }
 
-type evidence struct{}
+const maxPodStatuses = 200
 
-func (a *API) observe(context.Context, string, string) *evidence { return &evidence{} }
+// evidence holds the inputs for the status of the workloads of one kind in one namespace.
+type evidence struct {
+	kind *jobview.Kind
+	// pods is keyed by the name of the workload. They are left out of the items of a list.
+	pods   map[string][]corev1.Pod
+	isList bool
+	shared jobview.Observed
+}
 
+// observe reads the evidence for one workload, or for all if name is empty. It skips objects that it cannot read,
+// because the operator also reports a status, and a successful change must not get an error response.
+func (a *API) observe(ctx context.Context, kind *jobview.Kind, namespace, name string) *evidence {
+	e := &evidence{kind: kind, pods: map[string][]corev1.Pod{}, isList: name == ""}
+	e.shared = jobview.Observed{Warnings: jobview.Warnings{}, Now: time.Now()}
+	if ns := (&corev1.Namespace{}); a.objects.Get(ctx, client.ObjectKey{Name: namespace}, ns) == nil {
+		e.shared.NamespaceQueue = jobview.QueueOf(ns)
+	}
+	var selector client.ListOption = client.MatchingLabels{kind.Label: name}
+	if e.isList {
+		selector = client.HasLabels{kind.Label}
+	}
+	pods, events := &corev1.PodList{}, &corev1.EventList{}
+	if a.objects.List(ctx, pods, client.InNamespace(namespace), selector) != nil {
+		return e
+	}
+	anyPending := false
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		owner := pod.Labels[kind.Label]
+		e.pods[owner] = append(e.pods[owner], *pod)
+		anyPending = anyPending || pod.Status.Phase == corev1.PodPending
+	}
+	if anyPending && a.objects.List(ctx, events, client.InNamespace(namespace), client.MatchingFields{"type": corev1.EventTypeWarning}) == nil {
+		for i := range events.Items {
+			e.shared.Warnings.Note(&events.Items[i])
+		}
+	}
+	return e
+}
+
+// describe returns the shared fields of a Microservice or LightVM.
 func (e *evidence) describe(object client.Object) Workload {
-	return Workload{
+	seen := e.shared
+	seen.Pods = e.kind.InspectAll(e.pods[object.GetName()])
+	job := e.kind.Of(object)
+	if invalid := loose.Problem(object); invalid != "" {
+		job.Cause, job.Message = cause.InvalidSetting, invalid
+	}
+	s := job.Status(seen)
+	w := Workload{
 		ID: idOf(object), Namespace: object.GetNamespace(), Name: object.GetName(),
 		User: object.GetAnnotations()[v1alpha1.SubmittedByAnnotation], Created: object.GetCreationTimestamp().UTC(),
+		State: jobs.State(s.State), Reason: jobs.Reason(s.Reason), Cause: string(s.Cause), Message: s.Message,
+		NeedsAction: s.NeedsAction, EffectiveQueue: s.Queue, Requests: map[string]string{},
 	}
+	for name, amount := range s.Requests {
+		w.Requests[string(name)] = amount.String()
+	}
+	if !e.isList {
+		slices.SortStableFunc(s.Pods, func(a, b jobview.PodStatus) int { return min(len(b.Cause), 1) - min(len(a.Cause), 1) })
+		w.PodStatuses = s.Pods[:min(len(s.Pods), maxPodStatuses)]
+	}
+	return w
 }

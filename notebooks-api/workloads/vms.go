@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/vmspec"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
@@ -92,7 +93,7 @@ func vmOf(vm *v1alpha1.LightVM, seen *evidence) VM {
 }
 
 func (a *API) vmResponse(ctx context.Context, vm *v1alpha1.LightVM, warnings ...string) *Response[VM] {
-	view := vmOf(vm, a.observe(ctx, vm.Namespace, vm.Name))
+	view := vmOf(vm, a.observe(ctx, jobview.LightVM, vm.Namespace, vm.Name))
 	view.Warnings = warnings
 	return &Response[VM]{view}
 }
@@ -110,7 +111,7 @@ func (a *API) listVMs(ctx context.Context, r *ListRequest) (*Response[VMList], e
 	if err := a.objects.List(ctx, list, client.InNamespace(namespace)); err != nil {
 		return nil, problem.Of(err)
 	}
-	seen, items := a.observe(ctx, namespace, ""), make([]VM, len(list.Items))
+	seen, items := a.observe(ctx, jobview.LightVM, namespace, ""), make([]VM, len(list.Items))
 	for i := range items {
 		items[i] = vmOf(&list.Items[i], seen)
 	}

@@ -93,9 +93,10 @@ func (s *story) deploysService(token string) {
 	s.says("serves version 2", deploy("--image", "shop:2", "--wait")...)
 	s.says("goes back to version 1, shop:1", "service", "rollback", "shop", "--wait")
 	s.says("shop:1 (serves)", "service", "status", "shop")
+	s.fails("a service has its own roles", "pod-", "service", "logs", "shop", "--role", "driver")
 	s.fails("there is no canary", "no canary rollout", "service", "promote", "shop")
 	s.fails("there is no canary", "no canary rollout", "service", "abort", "shop")
-	for _, want := range []string{`"user":"` + ann} {
+	for _, want := range []string{`"state":"Running"`, `"user":"` + ann, `"memory":"1Gi"`, `"podStatuses":[{`} {
 		s.responds(token, "GET /v1/services/ann.shop", "", http.StatusOK, want)
 	}
 	s.responds(token, "GET /v1/kubernetes/api/v1/namespaces/ann/secrets", "", http.StatusForbidden, "")
@@ -127,7 +128,7 @@ func (s *story) createsVM(token string) {
 	s.fails("it is stopped", "is not running", "vm", "reboot", "t1")
 	s.says("light VM t1 has its size", "vm", "resize", "t1", "--cpu", "2", "--memory", "2g", "--wait")
 	s.says("light VM t1 runs", "vm", "start", "t1", "--wait")
-	for _, want := range []string{`"user":"` + ann} {
+	for _, want := range []string{`"state":"Running"`, `"user":"` + ann, `"requests":{"cpu":"2","memory":"2Gi"}`} {
 		s.responds(token, "GET /v1/vms", "", http.StatusOK, want)
 	}
 }
