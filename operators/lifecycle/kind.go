@@ -25,8 +25,6 @@ type kind struct {
 	list   func() client.ObjectList
 	// runs is the controller without which there are no such jobs; empty for Kubernetes' own.
 	runs config.Controller
-	// deadline is the path of the field that bounds how long one runs; nil where it is the pods'.
-	deadline []string
 }
 
 var kinds = []kind{
@@ -35,11 +33,11 @@ var kinds = []kind{
 		object: func() client.Object { return &sparkv1beta2.SparkApplication{} }, list: func() client.ObjectList { return &sparkv1beta2.SparkApplicationList{} },
 	},
 	{
-		Kind: jobview.TensorFlow, runs: config.TensorFlowController, deadline: []string{"spec", "runPolicy", "activeDeadlineSeconds"},
+		Kind: jobview.TensorFlow, runs: config.TensorFlowController,
 		object: func() client.Object { return &kubeflow.TFJob{} }, list: func() client.ObjectList { return &kubeflow.TFJobList{} },
 	},
 	{
-		Kind: jobview.Gang, deadline: []string{"spec", "activeDeadlineSeconds"},
+		Kind:   jobview.Gang,
 		object: func() client.Object { return &batchv1.Job{} }, list: func() client.ObjectList { return &batchv1.JobList{} },
 	},
 }
@@ -51,6 +49,10 @@ type facts struct {
 	taken bool
 	// begun says that some of its pods have run.
 	begun bool
+	// starting reports whether a pod may not have started yet. It is false for Spark, whose operator has its own timeout.
+	starting bool
+	// inQueue reports whether the defaults of a queue apply.
+	inQueue bool
 	// since is from when its deadline counts.
 	since time.Time
 	// deadline in seconds; nil for none.
@@ -68,17 +70,36 @@ func factsOf(job client.Object) facts {
 	case *kubeflow.TFJob:
 		f := facts{suspended: ptr.Deref(o.Spec.RunPolicy.Suspend, false), since: timeOf(o.Status.StartTime), deadline: o.Spec.RunPolicy.ActiveDeadlineSeconds}
 		f.taken = !f.since.IsZero()
-		for _, r := range o.Status.ReplicaStatuses {
-			f.begun = f.begun || r.Active+r.Succeeded+r.Failed > 0
+		var wanted, started int32
+		for _, r := range o.Spec.TFReplicaSpecs {
+			if r != nil {
+				wanted += ptr.Deref(r.Replicas, 1)
+			}
 		}
+		for _, r := range o.Status.ReplicaStatuses {
+			if r != nil {
+				started += r.Active + r.Succeeded + r.Failed
+			}
+		}
+		f.begun, f.starting, f.inQueue = started > 0, f.taken && started < wanted, true
 		return f
 	case *batchv1.Job:
 		f := facts{suspended: ptr.Deref(o.Spec.Suspend, false), since: timeOf(o.Status.StartTime), deadline: o.Spec.ActiveDeadlineSeconds}
 		f.begun = ptr.Deref(o.Status.Ready, 0)+o.Status.Succeeded+o.Status.Failed > 0
 		f.taken = f.begun // Kubernetes has a start for it at once.
+		f.starting, f.inQueue = o.Status.Active > ptr.Deref(o.Status.Ready, 0), isInQueue(o)
 		return f
 	}
 	return facts{}
+}
+
+// isInQueue reports whether a Job is a gang or names a queue. It excludes the Jobs of other controllers, such as
+// JobSet, which would undo a cancellation.
+func isInQueue(job *batchv1.Job) bool {
+	if owner := metav1.GetControllerOf(job); owner != nil && owner.Kind != jobview.Schedule.API {
+		return false
+	}
+	return job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != "" || jobview.QueueOf(&job.Spec.Template) != ""
 }
 
 func timeOf(t *metav1.Time) time.Time {
@@ -97,9 +118,14 @@ func slim(object any) (any, error) {
 		o.Spec = sparkv1beta2.SparkApplicationSpec{Suspend: o.Spec.Suspend}
 		o.Status.ExecutorState = nil
 	case *kubeflow.TFJob:
-		o.ManagedFields, o.Spec.TFReplicaSpecs = nil, nil
+		o.ManagedFields = nil
+		for _, r := range o.Spec.TFReplicaSpecs {
+			if r != nil {
+				r.Template = corev1.PodTemplateSpec{}
+			}
+		}
 	case *batchv1.Job:
-		o.ManagedFields, o.Spec.Template = nil, corev1.PodTemplateSpec{}
+		o.ManagedFields, o.Spec.Template.Spec = nil, corev1.PodSpec{}
 	}
 	return object, nil
 }
@@ -127,5 +153,5 @@ var heeded = []string{
 // concerned says whether there is anything to do here for a job.
 func concerned(o client.Object) bool {
 	its := o.GetAnnotations()
-	return after.Holds(o) || slices.ContainsFunc(heeded, func(key string) bool { return its[key] != "" })
+	return after.Holds(o) || mayTimeOut(o) || slices.ContainsFunc(heeded, func(key string) bool { return its[key] != "" })
 }

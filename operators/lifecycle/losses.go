@@ -142,7 +142,7 @@ func (r *Reconciler) lose(ctx context.Context, o client.Object) (changed bool, e
 	}
 	n, fields := len(losses.Times), map[string]any{}
 	if n > most && r.kind.IsBuiltIn() {
-		fields = nested(r.kind.deadline, 1)
+		fields = nested(r.kind.Deadline, 1)
 	}
 	if err := r.patch(ctx, o, fields, map[string]any{bookkeeping.Losses: losses.Annotation()}); err != nil {
 		r.lost.put(name, seen...)

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/lifecycle/notify"
 )
@@ -27,6 +28,8 @@ import (
 type Notifier struct {
 	kind   kind
 	Client client.Client
+	// Live lists the pods of failed jobs.
+	Live   client.Reader
 	Events events.EventRecorder
 	Send   func(ctx context.Context, to, id string, body []byte) error
 	turns  *turns
@@ -55,6 +58,7 @@ type Notification struct {
 	Name         string         `json:"name"`
 	State        jobview.Phase  `json:"state"`
 	Reason       jobview.Reason `json:"reason,omitempty"`
+	Cause        cause.Code     `json:"cause,omitempty"`
 	Created      time.Time      `json:"created,omitzero"`
 	Started      time.Time      `json:"started,omitzero"`
 	Finished     time.Time      `json:"finished,omitzero"`
@@ -73,17 +77,17 @@ type notifyState struct {
 func notificationOf(k kind, o client.Object) *Notification {
 	j := k.Of(o)
 	status := j.Status(jobview.Observed{})
-	phase, why := status.State, status.Message
+	phase := status.State
 	if !slices.Contains([]jobview.Phase{jobview.Succeeded, jobview.Failed, jobview.Cancelled}, phase) {
 		return nil
 	}
 	n := &Notification{
-		ID: o.GetUID(), Kind: k.API, Namespace: o.GetNamespace(), Name: o.GetName(), State: phase, Reason: status.Reason,
+		ID: o.GetUID(), Kind: k.API, Namespace: o.GetNamespace(), Name: o.GetName(), State: phase, Reason: status.Reason, Cause: status.Cause,
 		Created: o.GetCreationTimestamp().UTC(), Started: j.Started.UTC(), Finished: j.Finished.UTC(),
 	}
 	which := fmt.Sprint(n.ID, phase, j.Finished.Unix()) // A job may be resumed or edited, and end again.
 	if phase == jobview.Cancelled {
-		which += why
+		which += j.Cancellation()
 	}
 	sum := sha256.Sum256([]byte(which))
 	n.Notification = hex.EncodeToString(sum[:16])
@@ -112,6 +116,15 @@ func (n *Notifier) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Re
 		return ctrl.Result{RequeueAfter: busy}, nil
 	}
 	defer n.turns.give(request.Namespace)
+	if what.State == jobview.Failed { // The ID does not depend on the pods, which may be gone at the next attempt.
+		job := n.kind.Of(o)
+		pods, err := listPods(ctx, n.Live, &job, "status.phase!=Succeeded")
+		if err != nil {
+			return ctrl.Result{}, err
+		}
+		status := job.Status(jobview.Observed{Pods: n.kind.InspectAll(pods), Now: now})
+		what.Reason, what.Cause = status.Reason, status.Cause
+	}
 	body, err := json.Marshal(what)
 	if err != nil {
 		return ctrl.Result{}, err

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"testing"
 	"time"
@@ -11,11 +12,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/lifecycle/notify"
 )
@@ -78,6 +81,37 @@ func TestEachEndIsToldByItself(t *testing.T) {
 	job.Status.Conditions = nil
 	if told := notificationOf(k, job); told != nil {
 		t.Errorf("of a job that runs is told %+v", told)
+	}
+}
+
+func TestNotificationHasTheCauseFromThePods(t *testing.T) {
+	job := ended()
+	job.Status.Conditions[0] = batchv1.JobCondition{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, Reason: batchv1.JobReasonBackoffLimitExceeded}
+	pod := podOf(gangKind, job, corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
+		Name: "main", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}},
+	}}})
+	cluster := newFakeCluster(job, pod)
+	var sent Notification
+	n := &Notifier{kind: gangKind, Client: cluster, Live: cluster, turns: newTurns(), Send: func(_ context.Context, _, _ string, body []byte) error {
+		return json.Unmarshal(body, &sent)
+	}}
+	if _, err := n.Reconcile(t.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(job)}); err != nil {
+		t.Fatal(err)
+	}
+	if sent.Reason != jobview.OutOfMemory || sent.Cause != cause.OOMKilled || sent.Notification != notificationOf(gangKind, job).Notification {
+		t.Errorf("got %+v, want an OOM kill under the ID that the job has without pods", sent)
+	}
+}
+
+// If an ID changed, an upgrade would send the notification of an ended job again.
+func TestNotificationIDsAreStable(t *testing.T) {
+	cancelled := ended()
+	cancelled.Status.Conditions, cancelled.Spec.Suspend = nil, ptr.To(true)
+	cancelled.Annotations[v1alpha1.CancelledByAnnotation] = "ann"
+	for want, job := range map[string]*batchv1.Job{"e5b94ad197c97ab5dd65da3dd26b8e45": ended(), "8e93f24ea6ff051acd7b1102df07da65": cancelled} {
+		if got := notificationOf(gangKind, job); got.Notification != want {
+			t.Errorf("%s: got ID %s, want %s", got.State, got.Notification, want)
+		}
 	}
 }
 

@@ -12,14 +12,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/eventnote"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/timespan"
+	"muster.sh/muster/operators/starttimeout"
 )
 
 // Reconciler starts jobs of a kind after others, and bounds for how long they run.
@@ -34,7 +38,10 @@ type Reconciler struct {
 	Events events.EventRecorder
 	gone   *gone
 	// lost sees lost pods; nil where the job's own controller counts them.
-	lost *witness
+	lost   *witness
+	queues *starttimeout.Defaults
+	// startChecks holds the time before which no pod of a job can time out. See startCheck.
+	startChecks *cache.LRUExpireCache
 }
 
 // Reconcile does the next step of one job.
@@ -54,14 +61,24 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		}
 	}
 	left, over := patience(r.kind, o, time.Now())
-	step := r.limit
 	switch {
 	case over:
-		step = r.giveUp
+		why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
+		return ctrl.Result{}, unlessStale(r.cancel(ctx, o, cause.MaxWaitExceeded, "CancelledAfterWait", why))
 	case after.Holds(o):
-		step = r.wait
+		return ctrl.Result{RequeueAfter: left}, unlessStale(r.wait(ctx, o))
 	}
-	return ctrl.Result{RequeueAfter: left}, unlessStale(step(ctx, o))
+	if err := r.limit(ctx, o); err != nil {
+		return ctrl.Result{}, unlessStale(err)
+	}
+	next, err := r.limitStart(ctx, o, time.Now())
+	if err != nil {
+		return ctrl.Result{}, unlessStale(err)
+	}
+	if left > 0 && (next == 0 || left < next) {
+		next = left
+	}
+	return ctrl.Result{RequeueAfter: next}, nil
 }
 
 // patience is how long a job may still wait for its start, if there is a bound, and whether that is over.
@@ -79,19 +96,19 @@ func patience(k kind, o client.Object, now time.Time) (left time.Duration, over 
 	return max(left, 0), left <= 0
 }
 
-// giveUp cancels a job that has waited for too long.
-func (r *Reconciler) giveUp(ctx context.Context, o client.Object) error {
-	why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
-	err := r.patch(ctx, o, r.kind.Suspending(true), map[string]any{v1alpha1.CancelledByAnnotation: cancelled(why)})
+// cancel suspends a job, marks it as cancelled, and sends an event with the given reason.
+func (r *Reconciler) cancel(ctx context.Context, o client.Object, code cause.Code, reason, why string) error {
+	err := r.patch(ctx, o, r.kind.Suspending(true), cancellation(code, why))
 	if err == nil {
-		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "CancelledAfterWait", "Reconcile", "cancelled: %s", why)
+		r.Events.Eventf(o, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", eventnote.Fit("cancelled: "+why))
 	}
 	return err
 }
 
-// cancelled says that it is from here that a job was cancelled, when, and why.
-func cancelled(why string) string {
-	return fmt.Sprintf("%s at %s: %s", jobview.Operator, time.Now().UTC().Format(time.RFC3339), why)
+// cancellation returns the annotations of a job that the operators cancel now.
+func cancellation(code cause.Code, why string) map[string]any {
+	by := fmt.Sprintf("%s at %s: %s", jobview.Operator, time.Now().UTC().Format(time.RFC3339), why)
+	return map[string]any{v1alpha1.CancelledByAnnotation: by, v1alpha1.CauseAnnotation: jobview.CauseAnnotation(code, by)}
 }
 
 // wait starts a job if all that it waits for have succeeded.
@@ -117,7 +134,7 @@ func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
 		}
 	case after.Cancel:
 		fields = r.kind.Suspending(true)
-		annotations[v1alpha1.CancelledByAnnotation] = cancelled(d.Why)
+		maps.Copy(annotations, cancellation(cause.DependencyFailed, d.Why))
 	}
 	if err := r.patch(ctx, o, fields, annotations); err != nil || len(annotations) == 0 {
 		return err
@@ -164,7 +181,7 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 
 // limit has a job's own deadline follow its time limit.
 func (r *Reconciler) limit(ctx context.Context, o client.Object) error {
-	if r.kind.deadline == nil {
+	if r.kind.Deadline == nil {
 		return nil
 	}
 	now := factsOf(o)
@@ -186,7 +203,7 @@ func (r *Reconciler) limit(ctx context.Context, o client.Object) error {
 		}
 		deadline, state = step.state.Deadline, string(text)
 	}
-	return r.patch(ctx, o, nested(r.kind.deadline, deadline), map[string]any{v1alpha1.TimeLimitStateAnnotation: state})
+	return r.patch(ctx, o, nested(r.kind.Deadline, deadline), map[string]any{v1alpha1.TimeLimitStateAnnotation: state})
 }
 
 // began is when the first pod of a job began to run since it was taken up; zero if none has.

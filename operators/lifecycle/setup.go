@@ -10,6 +10,7 @@ import (
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -27,6 +28,7 @@ import (
 	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/lifecycle/notify"
+	"muster.sh/muster/operators/starttimeout"
 	"muster.sh/muster/operators/view"
 )
 
@@ -51,15 +53,18 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 			return fmt.Errorf("index jobs by what they wait for: %w", err)
 		}
 	}
-	gone := newGone()
+	gone, queues := newGone(), starttimeout.NewDefaults(own.GetAPIReader())
 	for _, k := range there {
-		r := &Reconciler{kind: k, all: there, Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator), gone: gone}
+		r := &Reconciler{
+			kind: k, all: there, Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
+			gone: gone, queues: queues, startChecks: utilcache.NewLRUExpireCache(maxStartChecks),
+		}
 		b := ctrl.NewControllerManagedBy(mgr).Named("lifecycle-" + k.Name).
 			WatchesRawSource(source.Kind(own.GetCache(), k.object(), &handler.TypedEnqueueRequestForObject[client.Object]{}, predicate.NewTypedPredicateFuncs(concerned)))
 		for _, other := range there {
 			b = b.WatchesRawSource(source.Kind(own.GetCache(), other.object(), r.afterEndsOf(own, other)))
 		}
-		if k.deadline != nil { // Others count their own losses.
+		if k.Deadline != nil { // Others count their own losses.
 			if r.lost, err = newWitness(mgr, k, c.Namespaces); err != nil {
 				return err
 			}
@@ -92,7 +97,7 @@ func addNotifiers(mgr ctrl.Manager, own cluster.Cluster, there []kind, c *config
 	}
 	sender, turns := notify.New(c.Hosts, networks), newTurns()
 	for _, k := range there {
-		n := &Notifier{kind: k, Client: own.GetClient(), Events: mgr.GetEventRecorder(jobview.Operator), Send: sender.Send, turns: turns}
+		n := &Notifier{kind: k, Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator), Send: sender.Send, turns: turns}
 		err := ctrl.NewControllerManagedBy(mgr).Named("notify-" + k.Name).
 			WithOptions(controller.Options{MaxConcurrentReconciles: atOnce}).
 			WatchesRawSource(source.Kind(own.GetCache(), k.object(), &handler.TypedEnqueueRequestForObject[client.Object]{}, newEnds(k))).

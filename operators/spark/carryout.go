@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -17,8 +18,10 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/bookkeeping"
 	"muster.sh/muster/internal/eventnote"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/spark/admission"
 	"muster.sh/muster/operators/spark/life"
 	"muster.sh/muster/operators/spark/plan"
@@ -28,9 +31,6 @@ import (
 // after what time to look again; zero is never.
 func (r *Reconciler) carryOut(ctx context.Context, seen life.Seen, step life.Step) (time.Duration, error) {
 	app := seen.App.DeepCopy()
-	if err := r.remember(ctx, app, step.Losses); err != nil {
-		return 0, err
-	}
 	if err := r.setStatus(ctx, app, step); err != nil {
 		return 0, err
 	}
@@ -73,13 +73,21 @@ func (r *Reconciler) end(ctx context.Context, app *v1beta2.SparkApplication, ste
 	return nil
 }
 
-// remember stores losses, unless the application has changed since it was observed.
-func (r *Reconciler) remember(ctx context.Context, app *v1beta2.SparkApplication, losses *life.Losses) error {
-	if losses == nil {
+// remember stores the losses and the cause of a step, unless the application has changed since it was observed.
+func (r *Reconciler) remember(ctx context.Context, app *v1beta2.SparkApplication, step life.Step) error {
+	if step.Losses == nil && step.Cause == "" {
 		return nil
 	}
 	old := app.DeepCopy()
-	metav1.SetMetaDataAnnotation(&app.ObjectMeta, bookkeeping.Losses, losses.Annotation())
+	if step.Losses != nil {
+		metav1.SetMetaDataAnnotation(&app.ObjectMeta, bookkeeping.Losses, step.Losses.Annotation())
+	}
+	if step.Cause != "" {
+		metav1.SetMetaDataAnnotation(&app.ObjectMeta, v1alpha1.CauseAnnotation, jobview.CauseAnnotation(step.Cause, step.Status.AppState.ErrorMessage))
+	}
+	if maps.Equal(app.Annotations, old.Annotations) {
+		return nil
+	}
 	if err := r.Client.Patch(ctx, app, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{})); err != nil {
 		return staleIfConflict(err)
 	}
@@ -87,8 +95,11 @@ func (r *Reconciler) remember(ctx context.Context, app *v1beta2.SparkApplication
 	return nil
 }
 
-// setStatus stores a status that is new, and tells of it.
+// setStatus stores the annotations and then the status of a step, and sends its events.
 func (r *Reconciler) setStatus(ctx context.Context, app *v1beta2.SparkApplication, step life.Step) error {
+	if err := r.remember(ctx, app, step); err != nil {
+		return err
+	}
 	if !equality.Semantic.DeepEqual(app.Status, step.Status) {
 		app.Status = step.Status
 		version := app.ResourceVersion

@@ -15,8 +15,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/sparkconf"
+	"muster.sh/muster/internal/sparkspec"
 	"muster.sh/muster/operators/spark/life"
 	"muster.sh/muster/operators/spark/plan"
+	"muster.sh/muster/operators/starttimeout"
 )
 
 // Reconciler brings SparkApplications on, each by one step at a time.
@@ -31,6 +33,8 @@ type Reconciler struct {
 	written  written
 	expected expected
 	answers  answers
+	// queues is nil if queues have no default start timeouts.
+	queues *starttimeout.Defaults
 }
 
 // errStale says that the application has changed since it was observed. The news of
@@ -101,7 +105,13 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 			seen.Executors = append(seen.Executors, *pod)
 		}
 	}
-	return seen, r.lookForDriver(ctx, &seen)
+	if err := r.lookForDriver(ctx, &seen); err != nil {
+		return seen, err
+	}
+	if driver := life.CurrentDriver(seen.App, seen.Drivers); r.queues != nil && driver != nil && !starttimeout.Since(driver).IsZero() {
+		seen.QueueStartTimeout, err = r.queues.For(ctx, name.Namespace, sparkspec.Queue(seen.App))
+	}
+	return seen, err
 }
 
 // lookForDriver makes sure that a driver is gone before that is taken for granted: the

@@ -25,6 +25,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	muster "muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/spark/life"
 	"muster.sh/muster/operators/spark/plan"
 )
@@ -354,6 +357,15 @@ func TestAFailedApplicationIsRunAgain(t *testing.T) {
 	w.becomes(corev1.PodFailed)
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateFailed)
+	w.requireCause(cause.ProgramFailed)
+}
+
+func (w *world) requireCause(want cause.Code) {
+	w.t.Helper()
+	app := w.app()
+	if got := app.Annotations[muster.CauseAnnotation]; got != jobview.CauseAnnotation(want, app.Status.AppState.ErrorMessage) {
+		w.t.Errorf("%q has the cause %q, want %s", app.Status.AppState.ErrorMessage, got, want)
+	}
 }
 
 func TestAnApplicationIsSuspendedAndResumed(t *testing.T) {
@@ -450,6 +462,7 @@ func TestAQuotaIsWaitedFor(t *testing.T) {
 	if why := w.app().Status.AppState.ErrorMessage; !strings.Contains(why, "exceeded quota: small") || again <= 0 || again > time.Minute {
 		t.Errorf("it says %q, and is tried again after %s", why, again)
 	}
+	w.requireCause(cause.ResourceQuotaExceeded)
 	w.quota = false
 	w.settle()
 	w.requireState(v1beta2.ApplicationStateSubmitted)

@@ -27,6 +27,7 @@ import (
 	"muster.sh/muster/operators/spark/metrics"
 	"muster.sh/muster/operators/spark/plan"
 	"muster.sh/muster/operators/spark/schedule"
+	"muster.sh/muster/operators/starttimeout"
 	"muster.sh/muster/operators/view"
 )
 
@@ -87,7 +88,7 @@ func addApplications(mgr ctrl.Manager, own cluster.Cluster, options Options) err
 	}
 	r := &Reconciler{
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(OperatorName), Options: options,
-		answers: newAnswers(),
+		answers: newAnswers(), queues: starttimeout.NewDefaults(own.GetAPIReader()),
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named("sparkapplication").
 		WithOptions(controller.Options{MaxConcurrentReconciles: options.Workers, UsePriorityQueue: ptr.To(true)}).

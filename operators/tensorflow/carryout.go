@@ -15,6 +15,9 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -41,6 +44,9 @@ func (r *Reconciler) carryOut(ctx context.Context, seen *plan.Observed, p *plan.
 	if !errors.As(err, &h) {
 		return err
 	}
+	if err := r.recordCause(ctx, job, h.cause, h.short); err != nil {
+		return err
+	}
 	if err := r.setStatus(ctx, job, plan.Hindered(job, h.short, time.Now()), nil); err != nil {
 		return err
 	}
@@ -64,6 +70,15 @@ func (r *Reconciler) remember(ctx context.Context, job *kubeflow.TFJob, p *plan.
 	}
 	countRestarts(job, p.Restarted)
 	return nil
+}
+
+// recordCause stores the cause of a message that the status is about to get.
+func (r *Reconciler) recordCause(ctx context.Context, job *kubeflow.TFJob, code cause.Code, message string) error {
+	value := jobview.CauseAnnotation(code, message)
+	if job.Annotations[v1alpha1.CauseAnnotation] == value {
+		return nil
+	}
+	return r.remember(ctx, job, &plan.Plan{Remember: map[string]string{v1alpha1.CauseAnnotation: value}})
 }
 
 // setStatus stores a status that is new, and tells of it.

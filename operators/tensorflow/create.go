@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/operators/refusal"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
@@ -19,6 +20,7 @@ import (
 // hindrance is why an object of a job can't be created now. Later it may be, and no news may
 // tell when: it is tried again after a while.
 type hindrance struct {
+	cause cause.Code
 	short string // for the job's status
 	more  string // for the event; empty where time alone cures it, and nobody need be told
 }
@@ -41,7 +43,7 @@ func (r *Reconciler) create(ctx context.Context, job *kubeflow.TFJob, object cli
 	case final && !plan.Runs(&job.Status):
 		return r.refuse(ctx, job, err)
 	case final: // the mistake came later, and may be mended
-		err = &hindrance{"can't start: " + err.Error(), "The others go on."}
+		err = &hindrance{cause.PodRefused, "can't start: " + err.Error(), "The others go on."}
 	case errors.As(err, &h) && h.more == "":
 		return err
 	}
@@ -62,13 +64,13 @@ func (r *Reconciler) meaning(ctx context.Context, job *kubeflow.TFJob, object cl
 	case apierrors.IsInvalid(err):
 		return true, err
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
-		return false, &hindrance{short: "can't start: its namespace is being deleted"}
+		return false, &hindrance{cause: cause.Blocked, short: "can't start: its namespace is being deleted"}
 	case apierrors.IsForbidden(err):
 		refused := refusal.Of(err, beside...)
 		if refused.Final {
 			return true, plan.Unacceptable(object, refused)
 		}
-		return false, &hindrance{refused.Short, refused.More}
+		return false, &hindrance{refused.Cause, refused.Short, refused.More}
 	}
 	return false, err
 }
@@ -90,9 +92,10 @@ func (r *Reconciler) checkOwner(ctx context.Context, job *kubeflow.TFJob, object
 		return nil
 	case err != nil, stored.DeletionTimestamp != nil, owner != nil && owner.Kind == kubeflow.TFJobKind && owner.Name == job.Name:
 		// It goes with the job that had this name before, or has just gone.
-		return &hindrance{short: fmt.Sprintf("waiting for an earlier %s %s to be gone", gvk.Kind, object.GetName())}
+		return &hindrance{cause: cause.Waiting, short: fmt.Sprintf("waiting for an earlier %s %s to be gone", gvk.Kind, object.GetName())}
 	}
 	return &hindrance{
+		cause.Blocked,
 		fmt.Sprintf("can't start: %s %s exists, and is not the job's", gvk.Kind, object.GetName()),
 		"Delete it, or give the job another name.",
 	}
@@ -102,6 +105,9 @@ func (r *Reconciler) checkOwner(ctx context.Context, job *kubeflow.TFJob, object
 func (r *Reconciler) refuse(ctx context.Context, job *kubeflow.TFJob, why error) error {
 	status := plan.Refused(job, why, time.Now())
 	last := status.Conditions[len(status.Conditions)-1]
+	if err := r.recordCause(ctx, job, cause.InvalidSetting, last.Message); err != nil {
+		return err
+	}
 	err := r.setStatus(ctx, job, status, []plan.Event{{Type: corev1.EventTypeWarning, Reason: last.Reason, Message: last.Message}})
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -87,6 +88,11 @@ func queueNotes(annotations map[string]string, bound bool) []string {
 	}
 	if set && !bound && len(namesIn(list)) == 0 {
 		notes = append(notes, fmt.Sprintf("annotation %s is empty, so every namespace may use this queue that may use the one above; list some, remove it, or set queues.bindNamespaces, with which it admits nobody", v1alpha1.QueueNamespacesAnnotation))
+	}
+	if text, set := annotations[v1alpha1.StartTimeoutAnnotation]; set {
+		if _, err := timespan.ParseOrZero(text); err != nil {
+			notes = append(notes, fmt.Sprintf("annotation %s has no effect: %v", v1alpha1.StartTimeoutAnnotation, err))
+		}
 	}
 	if path, set := annotations[volcano.KubeHierarchyAnnotationKey]; set {
 		notes = append(notes, fmt.Sprintf("annotation %s=%.64q has no effect; write the queue above into spec.parent, and its weight into spec.weight", volcano.KubeHierarchyAnnotationKey, path))

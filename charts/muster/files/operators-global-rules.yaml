@@ -5,6 +5,11 @@
   resources: [queues]
   verbs: [get]
 
+# A job's default start timeout is on its queue, which its namespace may name.
+- apiGroups: [""]
+  resources: [namespaces]
+  verbs: [get]
+
 # After a LightVM grows, the operators wait until the scheduler has charged its queue.
 - apiGroups: [visibility.muster.sh]
   resources: [queues]

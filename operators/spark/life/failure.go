@@ -7,18 +7,20 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/lastwords"
+	"muster.sh/muster/internal/podloss"
 )
 
 // exits are what codes of Spark's and of containers mean, and what cures it. What a program says
 // of itself comes first.
 var exits = map[int32]struct{ meaning, cure string }{
-	11:  {"its executors failed too often", ""},
-	52:  {"it ran out of Java's memory", "Raise spec.driver.memory"},
-	101: {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
-	124: {"it ran longer than spark.driver.timeout", ""},
-	126: {"its command can't be executed", "Check that spec.image has Spark"},
-	127: {"its command isn't there", "Check that spec.image has Spark"},
+	11:              {"its executors failed too often", ""},
+	exitOutOfMemory: {"it ran out of Java's memory", "Raise spec.driver.memory"},
+	101:             {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
+	exitTimeout:     {"it ran longer than spark.driver.timeout", ""},
+	126:             {"its command can't be executed", "Check that spec.image has Spark"},
+	127:             {"its command isn't there", "Check that spec.image has Spark"},
 }
 
 const oomKilled = "OOMKilled"
@@ -60,6 +62,27 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 		cure = "See muster logs " + l.App.Name
 	}
 	return fmt.Sprintf("driver exited with code %d%s. %s", exit.ExitCode, why, cure)
+}
+
+// The exit codes with which Spark reports that the JVM ran out of memory, and that spark.driver.timeout has passed.
+const exitOutOfMemory, exitTimeout = 52, 124
+
+// failureCause returns the code for the message that failure returns.
+func failureCause(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) cause.Code {
+	switch {
+	case pod.Status.Reason == "DeadlineExceeded":
+		return cause.DeadlineExceeded
+	case pod.Status.Reason == "Evicted" || podloss.Disrupted(pod) || endedBy(pod) != "":
+		return cause.Evicted
+	case exit == nil:
+		return cause.ProgramFailed
+	// An OutOfMemoryError in the main thread ends the JVM with exit code 1.
+	case exit.Reason == oomKilled || exit.ExitCode == exitOutOfMemory || strings.Contains(lastwords.In(exit.Message), "OutOfMemoryError"):
+		return cause.OOMKilled
+	case exit.ExitCode == exitTimeout:
+		return cause.DeadlineExceeded
+	}
+	return cause.ProgramFailed
 }
 
 // endedBy says how somebody else has ended a driver, such as by an eviction. It is empty if nobody

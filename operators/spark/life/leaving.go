@@ -6,6 +6,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/internal/cause"
 )
 
 // unconfirmed is how long after its time a driver that was deleted is waited for. Its
@@ -40,7 +42,7 @@ func (l *life) succeedsFormer() bool {
 	}
 	driver := l.Former[0]
 	_, why := l.silence(driver)
-	l.become(l.state(), cmp.Or(why, fmt.Sprintf("waiting for driver %s to end, of the deleted application of this name", driver.Name)))
+	l.becomeBecause(l.state(), cause.Waiting, cmp.Or(why, fmt.Sprintf("waiting for driver %s to end, of the deleted application of this name", driver.Name)))
 	l.step.After = untilGone
 	return false
 }
@@ -53,6 +55,6 @@ func (l *life) vacant() bool {
 		wait, why := l.silence(driver)
 		l.step.After, told = max(l.step.After, wait, untilGone), told+why
 	}
-	l.become(l.state(), told)
+	l.becomeBecause(l.state(), cause.Waiting, told)
 	return vacant
 }

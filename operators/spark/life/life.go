@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/operators/spark/plan"
 )
 
@@ -31,6 +32,8 @@ type Seen struct {
 	MaxExecutors int
 	// HistoryServer is the URL of Spark's history server, or empty.
 	HistoryServer string
+	// QueueStartTimeout is the default start timeout of the application's queue, or nil.
+	QueueStartTimeout *time.Duration
 }
 
 // Step is what comes next. Losses and status are stored before anything else is done.
@@ -38,6 +41,9 @@ type Step struct {
 	// Losses are to be remembered before the status is; nil if there is nothing new.
 	Losses *Losses
 	Status v1beta2.SparkApplicationStatus
+	// Cause is the cause of the error message in Status, and is stored before it. It is empty if it is already
+	// stored, or if the pods show it.
+	Cause cause.Code
 	// Submit asks for the objects of the submission that the status tells of. What has
 	// become of that is told by Submitted, or Refused.
 	Submit bool
@@ -119,7 +125,14 @@ func (l *life) interrupt() {
 }
 
 func (l *life) become(state v1beta2.ApplicationStateType, message string) {
-	l.step.Status.AppState = v1beta2.ApplicationState{State: state, ErrorMessage: message}
+	l.becomeBecause(state, "", message)
+}
+
+func (l *life) becomeBecause(state v1beta2.ApplicationStateType, code cause.Code, message string) {
+	if message == "" {
+		code = ""
+	}
+	l.step.Status.AppState, l.step.Cause = v1beta2.ApplicationState{State: state, ErrorMessage: message}, code
 }
 
 // submit begins a submission once there is no other driver, or goes on with one.

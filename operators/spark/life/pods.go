@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/sparkconf"
 	"muster.sh/muster/operators/spark/plan"
 )
@@ -19,13 +20,13 @@ func (l *life) watch() {
 	l.executors()
 	driver := CurrentDriver(l.App, l.Drivers)
 	if driver == nil {
-		l.fail("driver pod is gone")
+		l.fail(cause.Evicted, "driver pod is gone")
 		l.lose()
 		return
 	}
 	wait, silent := l.silence(driver)
 	if silent != "" {
-		l.fail(silent)
+		l.fail(cause.Evicted, silent)
 		l.lose()
 		return
 	}
@@ -35,7 +36,8 @@ func (l *life) watch() {
 		l.become(v1beta2.ApplicationStateSubmitted, l.hindrance(driver))
 		l.limitStart(driver)
 	case corev1.PodRunning:
-		l.become(v1beta2.ApplicationStateRunning, l.stuckExecutor(driver))
+		code, why := l.stuckExecutor(driver)
+		l.becomeBecause(v1beta2.ApplicationStateRunning, code, why)
 	case corev1.PodSucceeded:
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 		l.become(v1beta2.ApplicationStateSucceeding, "")
@@ -44,7 +46,7 @@ func (l *life) watch() {
 			l.again(left)
 			break
 		}
-		l.fail(l.failure(driver, exit))
+		l.fail(failureCause(driver, exit), l.failure(driver, exit))
 		if lost(driver) {
 			l.lose()
 		}
@@ -82,9 +84,9 @@ func CurrentDriver(app *v1beta2.SparkApplication, drivers []*corev1.Pod) *corev1
 	return nil
 }
 
-func (l *life) fail(message string) {
+func (l *life) fail(code cause.Code, message string) {
 	l.step.Status.TerminationTime = metav1.NewTime(l.Now)
-	l.become(v1beta2.ApplicationStateFailing, message)
+	l.becomeBecause(v1beta2.ApplicationStateFailing, code, message)
 }
 
 // sparkPhase is what Spark has come to in a pod: a sidecar may still run.

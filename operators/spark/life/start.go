@@ -8,10 +8,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
+	"k8s.io/utils/ptr"
 	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/timespan"
+	"muster.sh/muster/operators/starttimeout"
 )
 
 // hindrance is why a driver doesn't start, as far as it is worth telling.
@@ -66,21 +69,21 @@ func stuck(pod *corev1.Pod) string {
 
 // stuckExecutor tells of the first executor that can't start on its node, or that only a
 // scheduler of its own could start. Others that wait for capacity are no trouble: an application goes
-// on without them.
-func (l *life) stuckExecutor(driver *corev1.Pod) string {
-	first, why := "", ""
+// on without them. The code is empty if the pod's own status shows the cause.
+func (l *life) stuckExecutor(driver *corev1.Pod) (code cause.Code, why string) {
+	first := ""
 	for i := range l.Executors {
 		pod := &l.Executors[i]
 		if pod.DeletionTimestamp != nil || first != "" && first < pod.Name {
 			continue
 		}
 		if trouble := stuck(pod); trouble != "" {
-			first, why = pod.Name, fmt.Sprintf("executor %s can't start: %s", pod.Name, trouble)
+			first, code, why = pod.Name, "", fmt.Sprintf("executor %s can't start: %s", pod.Name, trouble)
 		} else if pod.Spec.SchedulerName != driver.Spec.SchedulerName && l.unanswered(pod) != "" {
-			first, why = pod.Name, fmt.Sprintf("executor %s %s", pod.Name, l.unanswered(pod))
+			first, code, why = pod.Name, cause.SchedulerUnknown, fmt.Sprintf("executor %s %s", pod.Name, l.unanswered(pod))
 		}
 	}
-	return why
+	return code, why
 }
 
 // defaultStartTimeout is time for the largest image.
@@ -90,53 +93,21 @@ const defaultStartTimeout = time.Hour
 func (l *life) startTimeout() time.Duration {
 	limit, err := timespan.ParseOrZero(l.App.Annotations[v1alpha1.StartTimeoutAnnotation])
 	if err != nil {
-		return defaultStartTimeout // There is none, or the submission was refused.
+		return ptr.Deref(l.QueueStartTimeout, defaultStartTimeout) // There is none, or the submission was refused.
 	}
 	return limit
 }
 
 // limitStart gives up a driver that doesn't start on its node: its image may never come.
 func (l *life) limitStart(driver *corev1.Pod) {
-	limit, since := l.startTimeout(), startable(driver)
-	if limit <= 0 || since.IsZero() || driver.DeletionTimestamp != nil {
+	limit, since := l.startTimeout(), starttimeout.Since(driver)
+	if limit <= 0 || since.IsZero() {
 		return
 	}
 	if left := since.Add(limit).Sub(l.Now); left > 0 {
 		l.step.After = left
 		return
 	}
-	l.fail(fmt.Sprintf("driver didn't start on its node within %s: %s", duration.HumanDuration(limit), cmp.Or(stuck(driver), "kubectl describe pod "+driver.Name+" may say why")))
+	l.fail(cause.StartTimeout, fmt.Sprintf("driver didn't start on its node within %s: %s", duration.HumanDuration(limit), cmp.Or(stuck(driver), "kubectl describe pod "+driver.Name+" may say why")))
 	l.step.Delete = append(l.step.Delete, driver) // It could start while another run is waited for.
-}
-
-// startable is since when a driver could have started: it has a node, and no init container
-// works for it any more. It is zero before that.
-func startable(driver *corev1.Pod) time.Time {
-	var since time.Time
-	begun := map[corev1.PodConditionType]bool{}
-	for _, c := range driver.Status.Conditions {
-		if c.Status == corev1.ConditionTrue && (c.Type == corev1.PodScheduled || c.Type == corev1.PodInitialized) {
-			begun[c.Type] = true
-			since = later(since, c.LastTransitionTime.Time)
-		}
-	}
-	if !begun[corev1.PodScheduled] {
-		return time.Time{}
-	}
-	for _, status := range driver.Status.InitContainerStatuses {
-		if status.State.Running != nil && !begun[corev1.PodInitialized] && stuck(driver) == "" {
-			return time.Time{}
-		}
-		if ended := status.State.Terminated; ended != nil {
-			since = later(since, ended.FinishedAt.Time)
-		}
-	}
-	return since
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

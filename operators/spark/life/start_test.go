@@ -8,8 +8,10 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 )
 
 func waits(name, reason, message string) corev1.ContainerStatus {
@@ -27,6 +29,7 @@ func TestADriverThatCannotStartIsGivenUp(t *testing.T) {
 	copies := corev1.ContainerStatus{Name: "copy", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}}
 	for name, tc := range map[string]struct {
 		limit string // the annotation
+		queue *time.Duration
 		pod   corev1.PodStatus
 		state v1beta2.ApplicationStateType
 		why   string
@@ -42,6 +45,10 @@ func TestADriverThatCannotStartIsGivenUp(t *testing.T) {
 			limit: "90s", pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 2*time.Minute)}}, state: "FAILING", why: "within 90s: kubectl describe pod pi-driver"},
 		"its user waits for ever": {
 			limit: "0", pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 72*time.Hour)}, ContainerStatuses: noImage}, state: "SUBMITTED", why: "no such image"},
+		"its queue has a default": {
+			queue: ptr.To(time.Minute), pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 2*time.Minute)}}, state: "FAILING", why: "within 60s"},
+		"its own timeout overrides the queue's": {
+			limit: "5m", queue: ptr.To(time.Minute), pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 2*time.Minute)}}, state: "SUBMITTED", after: 3 * time.Minute},
 		"an init container works for hours": {
 			pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 5*time.Hour)}, InitContainerStatuses: []corev1.ContainerStatus{copies}}, state: "SUBMITTED"},
 		"an init container has just ended": {
@@ -55,10 +62,13 @@ func TestADriverThatCannotStartIsGivenUp(t *testing.T) {
 			if tc.limit != "" {
 				app.Annotations = map[string]string{v1alpha1.StartTimeoutAnnotation: tc.limit}
 			}
-			step := Next(Seen{App: app, Now: now, Drivers: driverOf(app, corev1.PodPending, func(pod *corev1.Pod) {
+			step := Next(Seen{App: app, Now: now, QueueStartTimeout: tc.queue, Drivers: driverOf(app, corev1.PodPending, func(pod *corev1.Pod) {
 				pod.Status = tc.pod
 				pod.Status.Phase = corev1.PodPending
 			})})
+			if (step.Cause == cause.StartTimeout) != (tc.state == "FAILING") {
+				t.Errorf("got cause %q", step.Cause)
+			}
 			got := step.Status.AppState
 			if got.State != tc.state || !strings.Contains(got.ErrorMessage, tc.why) || step.After != tc.after || (len(step.Delete) == 1) != (tc.state == "FAILING") {
 				t.Errorf("it is %+v, looked at after %s, and %d drivers are deleted", got, step.After, len(step.Delete))

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/operators/spark/plan"
 )
 
@@ -76,7 +77,7 @@ func pause(app *v1beta2.SparkApplication, shortest time.Duration, now time.Time)
 // Awaiting is the step after a submission that something is in the way of which is about to go.
 // The same submission is tried again soon.
 func Awaiting(app *v1beta2.SparkApplication, what error, now time.Time) Step {
-	step := Step{Status: *app.Status.DeepCopy(), After: pause(app, shortestAwaiting, now)}
+	step := Step{Status: *app.Status.DeepCopy(), Cause: cause.Waiting, After: pause(app, shortestAwaiting, now)}
 	step.Status.AppState.ErrorMessage = "waiting: " + what.Error()
 	return step
 }
@@ -84,7 +85,7 @@ func Awaiting(app *v1beta2.SparkApplication, what error, now time.Time) Step {
 // Held is the step after a submission that exceeded the namespace's quota. The same
 // submission is tried again after a while.
 func Held(app *v1beta2.SparkApplication, why error, now time.Time) Step {
-	step := Step{Status: *app.Status.DeepCopy(), After: pause(app, shortestHold, now)}
+	step := Step{Status: *app.Status.DeepCopy(), Cause: cause.ResourceQuotaExceeded, After: pause(app, shortestHold, now)}
 	const waiting = "waiting for the namespace's ResourceQuota"
 	if strings.HasPrefix(step.Status.AppState.ErrorMessage, waiting) {
 		return step // What is used of the quota changes all the time.
@@ -98,20 +99,20 @@ func Held(app *v1beta2.SparkApplication, why error, now time.Time) Step {
 
 // FailedForNow is the step after a submission that came to nothing, and may be tried again.
 func FailedForNow(app *v1beta2.SparkApplication, why error) Step {
-	return failed(app, v1beta2.ApplicationStateFailedSubmission, why)
+	return failed(app, v1beta2.ApplicationStateFailedSubmission, cause.PodRefused, why)
 }
 
 // FailedForGood is the step after a submission of which no other try can end differently.
 func FailedForGood(app *v1beta2.SparkApplication, why error, now time.Time) Step {
-	step := failed(app, v1beta2.ApplicationStateFailed, why)
+	step := failed(app, v1beta2.ApplicationStateFailed, cause.InvalidSetting, why)
 	step.Status.TerminationTime = metav1.NewTime(now)
 	return step
 }
 
-func failed(app *v1beta2.SparkApplication, state v1beta2.ApplicationStateType, why error) Step {
+func failed(app *v1beta2.SparkApplication, state v1beta2.ApplicationStateType, code cause.Code, why error) Step {
 	status := *app.Status.DeepCopy()
 	status.AppState = v1beta2.ApplicationState{State: state, ErrorMessage: why.Error()}
-	return Step{Status: status, Events: []Event{{
+	return Step{Status: status, Cause: code, Events: []Event{{
 		corev1.EventTypeWarning, common.EventSparkApplicationSubmissionFailed, "can't submit: " + why.Error(),
 	}}}
 }

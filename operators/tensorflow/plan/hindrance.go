@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
@@ -9,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 )
 
 // Hindered is the status of a job that can't have all its pods now.
@@ -46,6 +48,10 @@ func (p *planner) tellHindrance() {
 		return
 	}
 	why := p.unanswered()
+	// While no pod has a node, the pods show the cause.
+	if why != "" && slices.ContainsFunc(p.seen.Pods, func(pod *corev1.Pod) bool { return pod.Spec.NodeName != "" }) {
+		p.recordCause(cause.SchedulerUnknown, why)
+	}
 	if explain(&p.Status, p.job.Name, why, p.seen.Now) && why != "" {
 		p.tell(corev1.EventTypeWarning, "SetPodTemplateSchedulerName", why)
 	}

@@ -15,7 +15,10 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 )
 
@@ -195,6 +198,11 @@ func (p *planner) remember(key, value string) {
 		p.Remember = map[string]string{}
 	}
 	p.Remember[key] = value
+}
+
+// recordCause stores the cause of a message in the status.
+func (p *planner) recordCause(code cause.Code, message string) {
+	p.remember(v1alpha1.CauseAnnotation, jobview.CauseAnnotation(code, message))
 }
 
 func asJSON(what any) string {

@@ -87,7 +87,7 @@ func (p *planner) tellOfIgnored() {
 }
 
 // own are annotations in which a job remembers what has become of it.
-var own = map[string]bool{bookkeeping.Restarts: true, bookkeeping.Succeeded: true, bookkeeping.Losses: true}
+var own = map[string]bool{bookkeeping.Restarts: true, bookkeeping.Succeeded: true, bookkeeping.Losses: true, v1alpha1.CauseAnnotation: true}
 
 // gangAnnotations are the job's annotations that are for Muster's scheduler. Of those that don't exist
 // the job's events tell.

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/operators/refusal"
 )
 
@@ -17,6 +18,7 @@ import (
 func (p *planner) refuse(err error) {
 	if condition(&p.Status, kubeflow.JobCreated) == nil {
 		p.Status = Refused(p.job, err, p.seen.Now)
+		p.recordCause(cause.InvalidSetting, invalid(err))
 	}
 	p.tell(corev1.EventTypeWarning, reason(refusalReason), invalid(err))
 }

@@ -61,22 +61,28 @@ func (p *planner) pastBackoffLimit() bool {
 		return false
 	}
 	_, fresh := p.toReplace()
-	return len(fresh) > 0 && restartsOf(p.job).Count+len(fresh) > int(*limit) ||
-		p.restartsInPlace() >= max(*limit, 1)
+	inPlace := int32(0)
+	for _, pod := range p.restartedInPlace() {
+		inPlace += restartCount(pod)
+	}
+	return len(fresh) > 0 && restartsOf(p.job).Count+len(fresh) > int(*limit) || inPlace >= max(*limit, 1)
 }
 
-// restartsInPlace counts containers that kubelets have started again.
-func (p *planner) restartsInPlace() int32 {
-	n := int32(0)
+// restartedInPlace returns the running pods in which the kubelet has restarted a container.
+func (p *planner) restartedInPlace() (pods []*corev1.Pod) {
 	for _, r := range p.roles {
-		if r.spec.RestartPolicy == kubeflow.RestartPolicyNever {
-			continue
-		}
 		for _, pod := range r.podsIn(running) {
-			for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
-				n += c.RestartCount
+			if r.spec.RestartPolicy != kubeflow.RestartPolicyNever && restartCount(pod) > 0 {
+				pods = append(pods, pod)
 			}
 		}
+	}
+	return pods
+}
+
+func restartCount(pod *corev1.Pod) (n int32) {
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		n += c.RestartCount
 	}
 	return n
 }

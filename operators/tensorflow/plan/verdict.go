@@ -12,6 +12,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/podloss"
 )
 
@@ -32,10 +34,11 @@ func (p *planner) end() bool {
 		p.finish(kubeflow.JobSucceeded, fmt.Sprintf("TFJob %s/%s successfully completed.", p.job.Namespace, p.job.Name), "")
 		return true
 	}
-	why, cure := p.whyFailed()
+	code, why, cure := p.whyFailed()
 	if why == "" {
 		return false
 	}
+	p.recordCause(code, why)
 	p.finish(kubeflow.JobFailed, why, cure)
 	return true
 }
@@ -53,29 +56,51 @@ func (p *planner) hasSucceeded() bool {
 }
 
 // whyFailed says why the job can't go on, and what may help; or nothing if it can.
-func (p *planner) whyFailed() (why, cure string) {
+func (p *planner) whyFailed() (code cause.Code, why, cure string) {
 	for _, r := range p.roles {
 		final := slices.DeleteFunc(r.podsIn(failed), r.retries)
 		if n := len(final); n > 0 && !p.canDoWithout(r, n) {
+			pod, failure := firstFailure(final)
 			if p.cleanPodPolicy() != kubeflow.CleanPodPolicyAll {
-				cure = fmt.Sprintf("See muster logs tf/%s --role %s", p.job.Name, strings.TrimPrefix(final[0].Name, p.job.Name+"-"))
+				cure = fmt.Sprintf("See muster logs tf/%s --role %s", p.job.Name, strings.TrimPrefix(pod.Name, p.job.Name+"-"))
 			}
-			return fmt.Sprintf("failed: %s failed", countOfKind(n, r.kind)), cure
+			if n > 1 {
+				failure.Message = fmt.Sprintf("%s failed. First, %s", countOfKind(n, r.kind), failure.Message)
+			}
+			return failure.Cause, "failed: " + failure.Message, cure
 		}
 	}
 	if why := podloss.TooMany(p.job); why != "" {
-		return "failed: " + why, "Raise " + v1alpha1.InfrastructureRetriesAnnotation + ", or see why nodes are lost."
+		return cause.Evicted, "failed: " + why, "Raise " + v1alpha1.InfrastructureRetriesAnnotation + ", or see why nodes are lost."
 	}
 	if p.pastBackoffLimit() {
-		return "failed: " + usedUp(*p.job.Spec.RunPolicy.BackoffLimit), "Raise backoffLimit, or see why pods fail."
+		_, pods := p.toReplace()
+		if len(pods) == 0 {
+			pods = p.restartedInPlace()
+		}
+		_, failure := firstFailure(pods)
+		return failure.Cause, "failed: " + usedUp(*p.job.Spec.RunPolicy.BackoffLimit) + ": " + failure.Message, "Raise backoffLimit, or see why pods fail."
 	}
 	if p.pastDeadline() {
 		if limit := p.job.Annotations[v1alpha1.TimeLimitAnnotation]; limit != "" && p.job.Annotations[v1alpha1.TimeLimitStateAnnotation] != "" {
-			return "failed: it ran longer than " + limit, "Raise " + v1alpha1.TimeLimitAnnotation + "."
+			return cause.DeadlineExceeded, "failed: it ran longer than " + limit, "Raise " + v1alpha1.TimeLimitAnnotation + "."
 		}
-		return "failed: it ran longer than " + span(p.deadline()), "Raise activeDeadlineSeconds."
+		return cause.DeadlineExceeded, "failed: it ran longer than " + span(p.deadline()), "Raise activeDeadlineSeconds."
 	}
-	return "", ""
+	return "", "", ""
+}
+
+// firstFailure returns the pod that failed first, and why it failed. The other pods often fail as a consequence.
+// There must be at least one pod.
+func firstFailure(pods []*corev1.Pod) (*corev1.Pod, jobview.Finding) {
+	pod := slices.MinFunc(pods, func(a, b *corev1.Pod) int { return podloss.At(a).Compare(podloss.At(b)) }).DeepCopy()
+	// A container that has been restarted counts with its last exit.
+	for _, statuses := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
+		for i := range statuses {
+			statuses[i].State.Running = nil
+		}
+	}
+	return pod, jobview.TensorFlow.FailureOf(pod)
 }
 
 // canDoWithout tells whether the job goes on without n failed replicas of a role: a

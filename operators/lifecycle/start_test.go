@@ -1,0 +1,152 @@
+package lifecycle
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/cache"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/operators/starttimeout"
+)
+
+var tfKind, gangKind = kinds[1], kinds[2]
+
+// fakeCluster counts lists, and ignores field selectors because the fake client supports only equality.
+type fakeCluster struct {
+	client.Client
+	lists int
+}
+
+func newFakeCluster(objects ...client.Object) *fakeCluster {
+	known := runtime.NewScheme()
+	for _, add := range []func(*runtime.Scheme) error{scheme.AddToScheme, kubeflow.AddToScheme, volcano.AddToScheme} {
+		utilruntime.Must(add(known))
+	}
+	return &fakeCluster{Client: fake.NewClientBuilder().WithScheme(known).WithObjects(objects...).Build()}
+}
+
+func (c *fakeCluster) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	c.lists++
+	o := (&client.ListOptions{}).ApplyOptions(options)
+	o.FieldSelector = nil
+	return c.Client.List(ctx, list, o)
+}
+
+func podOf(k kind, job client.Object, status corev1.PodStatus) *corev1.Pod {
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: job.GetNamespace(), Name: "x-0", UID: "pod", Labels: map[string]string{k.Label: job.GetName()},
+			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(job, k.Version.WithKind(k.API))},
+		},
+		Spec: corev1.PodSpec{NodeName: "n", Containers: []corev1.Container{{Name: "main"}}}, Status: status,
+	}
+}
+
+func TestStartTimeout(t *testing.T) {
+	now := time.Unix(1_900_000_000, 0)
+	started := &metav1.Time{Time: now.Add(-24 * time.Hour)}
+	meta := func(timeout string) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "1", Annotations: map[string]string{v1alpha1.StartTimeoutAnnotation: timeout}}
+	}
+	job := func(timeout, queue string) *batchv1.Job {
+		j := &batchv1.Job{ObjectMeta: meta(timeout), Status: batchv1.JobStatus{StartTime: started, Active: 2, Ready: ptr.To[int32](1)}}
+		j.Spec.Template.Labels = map[string]string{v1alpha1.QueueLabel: queue}
+		return j
+	}
+	ofJobSet := job("", "default")
+	ofJobSet.OwnerReferences = []metav1.OwnerReference{{Kind: "JobSet", Controller: ptr.To(true)}}
+	tf := &kubeflow.TFJob{ObjectMeta: meta(""), Status: kubeflow.JobStatus{
+		StartTime: started, ReplicaStatuses: map[kubeflow.ReplicaType]*kubeflow.ReplicaStatus{"PS": {Active: 1}},
+	}}
+	tf.Spec.TFReplicaSpecs = map[kubeflow.ReplicaType]*kubeflow.ReplicaSpec{"PS": {}, "Worker": {}}
+	for name, tc := range map[string]struct {
+		kind    kind
+		job     client.Object
+		bound   time.Duration // how long the pod has had a node
+		waiting string
+		next    time.Duration
+		lists   int
+		message string
+	}{
+		"image":                       {kind: gangKind, job: job("10m", ""), bound: 10 * time.Minute, waiting: "ErrImagePull", message: "within 10m: can't start: x-0: ErrImagePull"},
+		"volume":                      {kind: gangKind, job: job("10m", ""), bound: time.Hour, message: `secret "keys" not found`},
+		"default of the named queue":  {kind: gangKind, job: job("", "default"), bound: time.Hour, message: "within 30m"},
+		"TFJob in the default queue":  {kind: tfKind, job: tf, bound: time.Hour, message: "within 30m"},
+		"invalid value":               {kind: gangKind, job: job("soon", "default"), bound: time.Hour, message: "within 30m"},
+		"not due":                     {kind: gangKind, job: job("10m", ""), bound: 570 * time.Second, next: 30 * time.Second, lists: 1},
+		"queued for a day":            {kind: gangKind, job: job("45s", ""), next: 45 * time.Second, lists: 1},
+		"younger than the timeout":    {kind: gangKind, job: job("2d", ""), bound: time.Hour, next: starttimeout.Refresh},
+		"turned off":                  {kind: gangKind, job: job("0", "default"), bound: time.Hour, next: starttimeout.Refresh},
+		"queue without a default":     {kind: gangKind, job: job("", "other"), bound: time.Hour, next: starttimeout.Refresh},
+		"Job outside of all queues":   {kind: gangKind, job: job("", ""), bound: time.Hour},
+		"Job of another's controller": {kind: gangKind, job: ofJobSet, bound: time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pod := podOf(tc.kind, tc.job, corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
+				Name: "main", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: tc.waiting}},
+			}}})
+			if tc.bound > 0 {
+				pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(now.Add(-tc.bound))}}
+			}
+			cluster := newFakeCluster(tc.job, pod, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "a"}},
+				&volcano.Queue{ObjectMeta: metav1.ObjectMeta{Name: "default", Annotations: meta("30m").Annotations}},
+				&corev1.Event{
+					ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "e"}, InvolvedObject: corev1.ObjectReference{UID: pod.UID},
+					Type: corev1.EventTypeWarning, Reason: "FailedMount", Message: `secret "keys" not found`,
+				})
+			r := &Reconciler{
+				kind: tc.kind, Client: cluster, Live: cluster, Events: events.NewFakeRecorder(10),
+				queues: starttimeout.NewDefaults(cluster), startChecks: cache.NewLRUExpireCache(1),
+			}
+			read := func() client.Object {
+				o := tc.kind.object()
+				if err := cluster.Get(t.Context(), client.ObjectKeyFromObject(tc.job), o); err != nil {
+					t.Fatal(err)
+				}
+				_, _ = slim(o) // It never fails.
+				return o
+			}
+			for range 2 {
+				if next, err := r.limitStart(t.Context(), read(), now); err != nil || next != tc.next {
+					t.Fatalf("got next check in %s, %v; want %s", next, err, tc.next)
+				}
+			}
+			j := tc.kind.Of(read())
+			switch s := j.Status(jobview.Observed{}); {
+			case tc.message == "" && (s.State == jobview.Cancelled || cluster.lists != tc.lists):
+				t.Errorf("got %+v after %d lists, want no cancellation and %d lists", s, cluster.lists, tc.lists)
+			case tc.message != "" && (s.State != jobview.Cancelled || s.Cause != cause.StartTimeout || !strings.Contains(s.Message, tc.message)):
+				t.Errorf("got %+v, want a start timeout with %q", s, tc.message)
+			}
+		})
+	}
+}
+
+// Package after cannot import the registry, which imports it.
+func TestAfterAcceptsEveryNameOfTheKinds(t *testing.T) {
+	for _, k := range kinds {
+		for _, name := range append([]string{k.Name, k.API, k.Resource().Resource}, k.Aliases...) {
+			if refs, err := after.Parse(name + "/x"); err != nil || refs[0].Kind != k.Name {
+				t.Errorf("Parse(%s/x) = %v, %v; want kind %s", name, refs, err, k.Name)
+			}
+		}
+	}
+}

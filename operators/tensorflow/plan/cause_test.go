@@ -1,0 +1,64 @@
+package plan_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
+)
+
+func TestFailureIsExplainedWithoutPods(t *testing.T) {
+	limited := func(job *kubeflow.TFJob) {
+		job.Spec.TFReplicaSpecs["Worker"].Template.Spec.Containers[0].Resources.Limits = corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("64Mi")}
+	}
+	ended := func(code int32, reason string, after time.Duration) corev1.ContainerState {
+		return corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: code, Reason: reason, FinishedAt: metav1.NewTime(start.Add(after))}}
+	}
+	status := func(phase corev1.PodPhase, c corev1.ContainerStatus) corev1.PodStatus {
+		c.Name = "tensorflow"
+		return corev1.PodStatus{Phase: phase, ContainerStatuses: []corev1.ContainerStatus{c}}
+	}
+	for name, tc := range map[string]struct {
+		job     *kubeflow.TFJob
+		life    func(*world)
+		cause   cause.Code
+		message string
+	}{
+		"misleading name": {newJob("Worker=1", func(job *kubeflow.TFJob) { job.Name = "train-preemption-study" }), func(w *world) { w.exit("preemption-study-worker-0", 1) },
+			cause.ProgramFailed, "pod train-preemption-study-worker-0 failed with exit code 1"},
+		"first of two failures": {newJob("Worker=2", limited), func(w *world) {
+			w.set("worker-0", status(corev1.PodFailed, corev1.ContainerStatus{State: ended(1, "Error", 2*time.Second)}))
+			w.set("worker-1", status(corev1.PodFailed, corev1.ContainerStatus{State: ended(137, "OOMKilled", time.Second)}))
+		}, cause.OOMKilled, "2 workers failed. First, pod train-worker-1 ran out of memory (OOMKilled) at its limit of 64Mi"},
+		"no restart left": {newJob("Worker=1", restarts(kubeflow.RestartPolicyExitCode), backoffLimit(0)), func(w *world) { w.exit("worker-0", 130) },
+			cause.ProgramFailed, "no restart: pod train-worker-0 failed with exit code 130"},
+		"restarted in place": {newJob("Worker=1", restarts(kubeflow.RestartPolicyOnFailure), backoffLimit(2)), func(w *world) {
+			w.set("worker-0", status(corev1.PodRunning, corev1.ContainerStatus{
+				RestartCount: 2, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}, LastTerminationState: ended(3, "Error", 0),
+			}))
+		}, cause.CrashLoop, "pod train-worker-0 keeps failing, last with exit code 3"},
+		"invalid": {newJob("Worker=1", cleans("Some")), func(*world) {}, cause.InvalidSetting, "invalid: "},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(tc.job)
+			w.must()
+			if got := w.job.Annotations[v1alpha1.CauseAnnotation]; got != "" && w.is() != kubeflow.JobFailed {
+				t.Errorf("a healthy job has the cause %s", got)
+			}
+			tc.life(w)
+			w.must()
+			j := jobview.TensorFlow.Of(w.job)
+			if w.job.Annotations[v1alpha1.CauseAnnotation] != jobview.CauseAnnotation(tc.cause, j.Message) || !strings.Contains(j.Message, tc.message) {
+				t.Errorf("got %q with annotations %v, want %s: %q", j.Message, w.job.Annotations, tc.cause, tc.message)
+			}
+		})
+	}
+}
