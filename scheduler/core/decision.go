@@ -107,7 +107,7 @@ type Explain struct {
 	Gated bool `json:",omitempty"`
 }
 
-// ExplainExtra says to one of the members above the minimum of a gang why they wait.
+// ExplainExtra shows a verdict on one pod only: a member above the minimum, or a pod that came after its gang was refused.
 type ExplainExtra struct {
 	Gang    gang.ID
 	Pod     gang.PodID

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
@@ -38,6 +39,9 @@ func (m *Machine) explain(g *group) {
 	} else if m.collectsInTime(g) {
 		return
 	}
+	if code == gang.Refused && code == g.explained {
+		m.showRefusalOnPod(g)
+	}
 	if code == g.explained && !m.hasNews(g) || code == gang.Reserved && g.complete {
 		return // nor is it a start where others come in the place of some that have ended
 	}
@@ -59,6 +63,18 @@ func (m *Machine) explain(g *group) {
 		g.shown.pod = waiting[0]
 	}
 	m.decide(Explain{Gang: g.decl.ID, Owner: g.decl.Owner, Verdict: v, Waiting: waiting, Gated: len(g.decl.Gates) > 0})
+}
+
+// showRefusalOnPod shows the verdict of a refused gang on a waiting pod, if no such pod has it. A gang is usually refused
+// before its first pod is known.
+func (m *Machine) showRefusalOnPod(g *group) {
+	if m.waitsForNode(g.shown.pod) {
+		return
+	}
+	if i := slices.IndexFunc(g.order, func(mem *member) bool { return m.waitsForNode(mem.ID) }); i >= 0 {
+		g.shown.pod = g.order[i].ID
+		m.decide(ExplainExtra{Gang: g.decl.ID, Pod: g.shown.pod, Verdict: g.refused})
+	}
 }
 
 // collectsInTime says that it is too early to complain of missing members.

@@ -144,3 +144,20 @@ func TestAGangThatHasRunIsNotSaidToStart(t *testing.T) {
 		t.Errorf("it is told %q", *told)
 	}
 }
+
+func TestTheFirstPodOfARefusedGangShowsWhy(t *testing.T) {
+	s, w := newSteady(t.Fatalf), &workload{name: "typo", minimum: 1, replicas: 2, shape: one}
+	shownOn := 0
+	s.Observe = func(_ core.Stamped, out []core.Decision) {
+		for _, d := range out {
+			if e, is := d.(core.ExplainExtra); is && e.Verdict.Code == gang.Refused {
+				shownOn++
+			}
+		}
+	}
+	s.Send(core.GangRefused{ID: w.id(), Verdict: gang.Verdict{Code: gang.Refused, Detail: "a typo"}})
+	s.workloads = append(s.workloads, w)
+	if s.run(time.Hour); shownOn != 1 {
+		t.Errorf("the verdict is shown on a pod %d times", shownOn)
+	}
+}
