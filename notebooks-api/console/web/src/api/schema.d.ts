@@ -455,7 +455,7 @@ export interface paths {
         put?: never;
         /**
          * Submit a job
-         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, a TFJob, a Job (whose containers start together), a ScheduledSparkApplication or a CronJob. Without a name it gets one. With the header Idempotency-Key the same request makes one job, however often it is sent, and another request with the key is refused.
+         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, a TFJob, a Job (whose containers start together), a ScheduledSparkApplication or a CronJob. If their operators are installed, it can also be a PyTorchJob, a RayJob or a JobSet. Without a name it gets one. With the header Idempotency-Key the same request makes one job, however often it is sent, and another request with the key is refused.
          */
         post: operations["submit-job"];
         delete?: never;
@@ -858,6 +858,111 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/services": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List services */
+        get: operations["list-services"];
+        put?: never;
+        /** Create a service */
+        post: operations["create-service"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a service */
+        get: operations["get-service"];
+        put?: never;
+        post?: never;
+        /** Delete a service */
+        delete: operations["delete-service"];
+        options?: never;
+        head?: never;
+        /** Change or scale a service */
+        patch: operations["change-service"];
+        trace?: never;
+    };
+    "/v1/services/{id}/versions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List the versions of a service */
+        get: operations["list-service-versions"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}:abort": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Abort the canary rollout */
+        post: operations["abort-service"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}:promote": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Promote the canary at once */
+        post: operations["promote-service"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}:rollback": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Roll back to an earlier version */
+        post: operations["rollback-service"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/spark-sessions": {
         parameters: {
             query?: never;
@@ -928,6 +1033,110 @@ export interface paths {
         get: operations["get-usage"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List VMs */
+        get: operations["list-vms"];
+        put?: never;
+        /** Create a VM */
+        post: operations["create-vm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a VM */
+        get: operations["get-vm"];
+        put?: never;
+        post?: never;
+        /** Delete a VM */
+        delete: operations["delete-vm"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}:reboot": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Reboot a running VM */
+        post: operations["reboot-vm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}:resize": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Change the CPUs, memory or disk of a VM */
+        post: operations["resize-vm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}:start": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Start a stopped VM */
+        post: operations["start-vm"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}:stop": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Stop a VM and release its capacity */
+        post: operations["stop-vm"];
         delete?: never;
         options?: never;
         head?: never;
@@ -1171,6 +1380,13 @@ export interface components {
             role?: string;
         };
         Job: {
+            /** @description The changes that its kind supports: suspend, retry, changeQueue, changePriority and reshape. */
+            actions?: string[] | null;
+            /**
+             * @description A finer code than reason, also for a running job that has a problem. Later releases can add codes.
+             * @example ImagePullFailed
+             */
+            cause?: string;
             /** @description Who has changed it through this API. Lists leave it out. */
             changes?: components["schemas"]["JobChange"][] | null;
             /** Format: date-time */
@@ -1180,6 +1396,8 @@ export interface components {
              * @description When its object was deleted. Only an answer to gone=true has such jobs.
              */
             deleted?: string;
+            /** @description The queue that is charged: the one that the job names, or else the namespace's queue. */
+            effectiveQueue?: string;
             /**
              * Format: date-time
              * @description When it ended, if its object tells.
@@ -1204,6 +1422,10 @@ export interface components {
             message?: string;
             name: string;
             namespace: string;
+            /** @description The job has failed, or has a problem that lasts until a person changes something. */
+            needsAction?: boolean;
+            /** @description Up to 200 of its pods, first the pods with a problem. Lists leave it out. */
+            podStatuses?: components["schemas"]["PodStatus"][] | null;
             /**
              * Format: int64
              * @description How many pods it has when all are running.
@@ -1214,13 +1436,17 @@ export interface components {
              * @example jobs 1/2, stages 3/8, tasks 120/400
              */
             progress?: string;
-            /** @description The queue that the job names. Without one it charges that of its namespace. */
+            /** @description The queue that the job names. See effectiveQueue. */
             queue?: string;
             /**
              * @description Why the job waits, has failed or was cancelled. Starting: its pods are being created and started; WaitingForTurn: other jobs of its queue are first; WaitingForQuota: its queue or namespace has no quota left; WaitingForCapacity: the cluster has too little free capacity now; WaitingForOthers: it waits for something else, which the message names; ImageUnavailable: an image can't be pulled; CannotStart: it never starts unless the job, its queue or the cluster changes; OutOfMemory: it used more memory than its limit; DeadlineExceeded: it ran longer than its limit; EndedByCluster: it was evicted or deleted, or its node was lost; Refused: its manifest is invalid; ProgramFailed: its program failed; see its log; DependencyFailed: a job that it waited for has failed or was cancelled; NotStartedInTime: it has waited for longer than it was to.
              * @enum {string}
              */
             reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
+            /** @description The sum of the resource requests of its pods. For Spark, it covers only the pods that exist. */
+            requests?: {
+                [key: string]: string;
+            };
             /** @description The id of the job that it repeats. */
             retryOf?: string;
             /**
@@ -1488,6 +1714,88 @@ export interface components {
                 [key: string]: string;
             };
         };
+        NewService: {
+            /** @description The query that checks each canary step, such as traefik or envoy. */
+            check?: string;
+            /** @description The command and its arguments. Defaults to the image's command. */
+            command?: string[] | null;
+            /** @description The CPU request of each pod, such as 2 or 500m. */
+            cpu?: string;
+            /** @description Variables to set as NAME=VALUE, or to remove as NAME-. */
+            env?: string[] | null;
+            /** @description Variables from existing Secrets, as NAME=SECRET/KEY. */
+            envSecrets?: string[] | null;
+            /** @description Files from existing Secrets, as PATH=SECRET/KEY. */
+            fileSecrets?: string[] | null;
+            /** @description The content of text files, by path in the container. */
+            files?: {
+                [key: string]: string;
+            };
+            /** @description All external host names, such as shop.example.com. */
+            hosts?: string[] | null;
+            /** @description The container image. A new service needs one. */
+            image?: string;
+            /** @description The duration of each canary step. Defaults to 1m. */
+            interval?: string;
+            /** @description Exposes the TCP and UDP ports through a load balancer. */
+            loadBalancer?: boolean;
+            /**
+             * Format: int32
+             * @description Turns autoscaling on, up to this number of pods.
+             */
+            maxReplicas?: number;
+            /** @description The memory request and limit of each pod, such as 512Mi. */
+            memory?: string;
+            /** @description Lowercase letters, digits and dashes. */
+            name: string;
+            /** @description Defaults to the namespace of the caller's service account, or default. */
+            namespace?: string;
+            /** @description All ports, such as 8080 for HTTP, or 7000/udp. */
+            ports?: string[] | null;
+            /** @description The path of the readiness probe, such as /healthz. */
+            probe?: string;
+            /** @description The queue that the pods are charged to. Defaults to the namespace's queue. */
+            queue?: string;
+            /**
+             * Format: int32
+             * @description The number of pods, or their minimum number with autoscaling.
+             */
+            replicas?: number;
+            /** @description Secret values by variable name. Each new value is stored in a new Secret, and is never returned. */
+            secrets?: {
+                [key: string]: string;
+            };
+            /** @description The percentages of requests that a canary gets, such as 5, 25 and 100. */
+            steps?: number[] | null;
+        };
+        NewVM: {
+            /** @description The IP address from the pool. Defaults to a free address. */
+            address?: string;
+            /** @description The number of CPUs, such as 2 or 500m. A new VM defaults to 1. */
+            cpu?: string;
+            /** @description The size of the disk, which can only grow. A new VM defaults to 10Gi. */
+            disk?: string;
+            /** @description Ports to open on the cluster's nodes. */
+            expose?: number[] | null;
+            /** @description A script that root runs at the first start of a new disk. */
+            firstStart?: string;
+            /** @description An image with systemd and sshd. Defaults to the administrator's image. */
+            image?: string;
+            /** @description The amount of memory, such as 4Gi. A new VM defaults to 1Gi. */
+            memory?: string;
+            /** @description Lowercase letters, digits and dashes. */
+            name: string;
+            /** @description Defaults to the namespace of the caller's service account, or default. */
+            namespace?: string;
+            /** @description The IPPool that gives the VM a fixed IP address. */
+            pool?: string;
+            /** @description The queue that the VM is charged to. Defaults to the namespace's queue. */
+            queue?: string;
+            /** @description Public keys that log in as root. They are stored in the Secret NAME-ssh-keys. */
+            sshKeys?: string[] | null;
+            /** @description An existing Secret with public keys, instead of sshKeys. */
+            sshKeysSecret?: string;
+        };
         Node: {
             allocatable: {
                 [key: string]: string;
@@ -1572,6 +1880,8 @@ export interface components {
             url: string;
             /** @description Who has created it. */
             user?: string;
+            /** @description In the response to a create or change request: the values that were rewritten, such as 512m to 512Mi. */
+            warnings?: string[] | null;
         };
         NotebookList: {
             items: components["schemas"]["Notebook"][] | null;
@@ -1655,6 +1965,36 @@ export interface components {
             /** Format: int64 */
             count: number;
             node: string;
+            role?: string;
+        };
+        PodStatus: {
+            /** @description Why the pod does not run. See the cause of a job. */
+            cause?: string;
+            /**
+             * Format: int32
+             * @description The last exit code of the container that failed, or else of the main container.
+             */
+            exitCode?: number;
+            /** @description The error line in the termination message of that container. */
+            lastError?: string;
+            /**
+             * @description The memory limit of the container that was killed.
+             * @example 64Mi
+             */
+            memoryLimit?: string;
+            message?: string;
+            name: string;
+            node?: string;
+            /** @description That container was killed because it ran out of memory. */
+            oomKilled?: boolean;
+            /** @description The phase of the pod, or Terminating. */
+            phase: string;
+            /**
+             * Format: int32
+             * @description The restarts of all of its containers.
+             */
+            restarts: number;
+            /** @example worker-1 */
             role?: string;
         };
         Problem: {
@@ -1746,7 +2086,7 @@ export interface components {
             request: {
                 [key: string]: string;
             };
-            /** @description Of a TFJob: whose pods, such as worker. */
+            /** @description Of a TFJob or a PyTorchJob: whose pods, such as worker. */
             role?: string;
         };
         ResourceHours: {
@@ -1767,6 +2107,130 @@ export interface components {
         };
         ServerVersion: {
             version: string;
+        };
+        Service: {
+            /** @description The addresses and ports of its load balancer. */
+            addresses?: string[] | null;
+            /**
+             * Format: int64
+             * @description The version of the current or failed canary rollout.
+             */
+            canaryVersion?: number;
+            /**
+             * @description A finer code than reason. Later releases can add codes.
+             * @example ImagePullFailed
+             */
+            cause?: string;
+            /** Format: date-time */
+            created?: string;
+            /** @description The queue that is charged. */
+            effectiveQueue: string;
+            /** @description The namespace and the name, such as team.shop. */
+            id: string;
+            image: string;
+            /** @description Why it is in this state, for people. */
+            message?: string;
+            name: string;
+            namespace: string;
+            /** @description It has a problem that lasts until a person changes something. */
+            needsAction?: boolean;
+            /** @description Up to 200 of its pods, first the pods with a problem. Lists leave it out. */
+            podStatuses?: components["schemas"]["PodStatus"][] | null;
+            /**
+             * @description The number of ready pods, and the desired number.
+             * @example 2/3
+             */
+            ready?: string;
+            /**
+             * @description Why the job waits, has failed or was cancelled. Starting: its pods are being created and started; WaitingForTurn: other jobs of its queue are first; WaitingForQuota: its queue or namespace has no quota left; WaitingForCapacity: the cluster has too little free capacity now; WaitingForOthers: it waits for something else, which the message names; ImageUnavailable: an image can't be pulled; CannotStart: it never starts unless the job, its queue or the cluster changes; OutOfMemory: it used more memory than its limit; DeadlineExceeded: it ran longer than its limit; EndedByCluster: it was evicted or deleted, or its node was lost; Refused: its manifest is invalid; ProgramFailed: its program failed; see its log; DependencyFailed: a job that it waited for has failed or was cancelled; NotStartedInTime: it has waited for longer than it was to.
+             * @enum {string}
+             */
+            reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
+            /** @description The sum of the resource requests of its pods. */
+            requests?: {
+                [key: string]: string;
+            };
+            /**
+             * @description Where the job is in its life. Queued: it waits, or its pods are starting; Running: its driver, chief or first pod runs; Suspended: its pods are stopped until it is resumed; Succeeded: it has ended successfully; Failed: it has failed, or can't run as it is written; Cancelled: a user has cancelled it through this API, or deleted it before its end, or it could not start as it was to; Scheduled: it creates jobs on a schedule.
+             * @enum {string}
+             */
+            state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+            /** @description The URL at its first host, or else inside the cluster. */
+            url?: string;
+            /** @description Its creator, if it was created through this API. */
+            user?: string;
+            /**
+             * Format: int64
+             * @description The latest version that all pods have run.
+             */
+            version?: number;
+            /** @description Values of the request that were corrected. */
+            warnings?: string[] | null;
+        };
+        ServiceChange: {
+            /** @description The query that checks each canary step, such as traefik or envoy. */
+            check?: string;
+            /** @description The command and its arguments. Defaults to the image's command. */
+            command?: string[] | null;
+            /** @description The CPU request of each pod, such as 2 or 500m. */
+            cpu?: string;
+            /** @description Variables to set as NAME=VALUE, or to remove as NAME-. */
+            env?: string[] | null;
+            /** @description Variables from existing Secrets, as NAME=SECRET/KEY. */
+            envSecrets?: string[] | null;
+            /** @description Files from existing Secrets, as PATH=SECRET/KEY. */
+            fileSecrets?: string[] | null;
+            /** @description The content of text files, by path in the container. */
+            files?: {
+                [key: string]: string;
+            };
+            /** @description All external host names, such as shop.example.com. */
+            hosts?: string[] | null;
+            /** @description The container image. A new service needs one. */
+            image?: string;
+            /** @description The duration of each canary step. Defaults to 1m. */
+            interval?: string;
+            /** @description Exposes the TCP and UDP ports through a load balancer. */
+            loadBalancer?: boolean;
+            /**
+             * Format: int32
+             * @description Turns autoscaling on, up to this number of pods.
+             */
+            maxReplicas?: number;
+            /** @description The memory request and limit of each pod, such as 512Mi. */
+            memory?: string;
+            /** @description All ports, such as 8080 for HTTP, or 7000/udp. */
+            ports?: string[] | null;
+            /** @description The path of the readiness probe, such as /healthz. */
+            probe?: string;
+            /** @description The queue that the pods are charged to. Defaults to the namespace's queue. */
+            queue?: string;
+            /**
+             * Format: int32
+             * @description The number of pods, or their minimum number with autoscaling.
+             */
+            replicas?: number;
+            /** @description Secret values by variable name. Each new value is stored in a new Secret, and is never returned. */
+            secrets?: {
+                [key: string]: string;
+            };
+            /** @description The percentages of requests that a canary gets, such as 5, 25 and 100. */
+            steps?: number[] | null;
+        };
+        ServiceList: {
+            items: components["schemas"]["Service"][] | null;
+        };
+        ServiceVersion: {
+            /** Format: date-time */
+            created: string;
+            image: string;
+            /** Format: int64 */
+            number: number;
+            /** @description Whether this is the latest version that all pods have run. */
+            serving: boolean;
+        };
+        ServiceVersionList: {
+            items: components["schemas"]["ServiceVersion"][] | null;
         };
         SessionKernelRequest: {
             /** @description Variables of the kernel. KERNEL_NAMESPACE, KERNEL_QUEUE, KERNEL_IMAGE, KERNEL_CPUS, KERNEL_MEMORY, KERNEL_GPUS and KERNEL_MAX_WAIT choose how it runs. */
@@ -1926,7 +2390,83 @@ export interface components {
             /** Format: date-time */
             until: string;
         };
+        VM: {
+            /** @description Its IP address in the cluster. */
+            address?: string;
+            /**
+             * @description A finer code than reason. Later releases can add codes.
+             * @example ImagePullFailed
+             */
+            cause?: string;
+            /** @description The PersistentVolumeClaim of its disk. */
+            claimName?: string;
+            /** Format: date-time */
+            created?: string;
+            diskSize?: string;
+            /** @description The queue that is charged. */
+            effectiveQueue: string;
+            /** @description Its name in the cluster's DNS. */
+            hostname?: string;
+            /** @description The namespace and the name, such as team.shop. */
+            id: string;
+            image?: string;
+            /** @description Why it is in this state, for people. */
+            message?: string;
+            name: string;
+            namespace: string;
+            /** @description It has a problem that lasts until a person changes something. */
+            needsAction?: boolean;
+            node?: string;
+            /** @description The phase of the LightVM: Waiting, Starting, Running, Stopping, Stopped or Failed. */
+            phase: string;
+            /** @description Up to 200 of its pods, first the pods with a problem. Lists leave it out. */
+            podStatuses?: components["schemas"]["PodStatus"][] | null;
+            /**
+             * @description Why the job waits, has failed or was cancelled. Starting: its pods are being created and started; WaitingForTurn: other jobs of its queue are first; WaitingForQuota: its queue or namespace has no quota left; WaitingForCapacity: the cluster has too little free capacity now; WaitingForOthers: it waits for something else, which the message names; ImageUnavailable: an image can't be pulled; CannotStart: it never starts unless the job, its queue or the cluster changes; OutOfMemory: it used more memory than its limit; DeadlineExceeded: it ran longer than its limit; EndedByCluster: it was evicted or deleted, or its node was lost; Refused: its manifest is invalid; ProgramFailed: its program failed; see its log; DependencyFailed: a job that it waited for has failed or was cancelled; NotStartedInTime: it has waited for longer than it was to.
+             * @enum {string}
+             */
+            reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
+            /** @description The sum of the resource requests of its pods. */
+            requests?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: date-time
+             * @description When its system last started.
+             */
+            started?: string;
+            /**
+             * @description Where the job is in its life. Queued: it waits, or its pods are starting; Running: its driver, chief or first pod runs; Suspended: its pods are stopped until it is resumed; Succeeded: it has ended successfully; Failed: it has failed, or can't run as it is written; Cancelled: a user has cancelled it through this API, or deleted it before its end, or it could not start as it was to; Scheduled: it creates jobs on a schedule.
+             * @enum {string}
+             */
+            state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+            /** @description Its creator, if it was created through this API. */
+            user?: string;
+            /** @description Values of the request that were corrected. */
+            warnings?: string[] | null;
+        };
+        VMDeletion: {
+            /** @description The PersistentVolumeClaim of the disk. */
+            claimName?: string;
+            /**
+             * @description Whether the disk was deleted or kept. None means that the VM had no persistent disk.
+             * @enum {string}
+             */
+            disk: "Deleted" | "Kept" | "None";
+        };
+        VMList: {
+            items: components["schemas"]["VM"][] | null;
+        };
+        VMSize: {
+            /** @description The number of CPUs, such as 2 or 500m. A new VM defaults to 1. */
+            cpu?: string;
+            /** @description The size of the disk, which can only grow. A new VM defaults to 10Gi. */
+            disk?: string;
+            /** @description The amount of memory, such as 4Gi. A new VM defaults to 1Gi. */
+            memory?: string;
+        };
         Verdict: {
+            cause?: string;
             code: string;
             cure?: string;
             evidence?: string[] | null;
@@ -1934,6 +2474,7 @@ export interface components {
             missing?: {
                 [key: string]: string;
             };
+            needsAction?: boolean;
             /** Format: int64 */
             nodes?: number;
             /** Format: int64 */
@@ -3671,7 +4212,7 @@ export interface operations {
                 namespace?: string;
                 /** @description Jobs of this name. */
                 name?: string;
-                /** @description Jobs that name this queue. */
+                /** @description Jobs that are charged to this queue. */
                 queue?: string;
                 /** @description Jobs that this user has submitted here. */
                 user?: string;
@@ -3855,7 +4396,7 @@ export interface operations {
                 "application/json": {
                     apiVersion: string;
                     /** @enum {string} */
-                    kind: "SparkApplication" | "TFJob" | "Job" | "ScheduledSparkApplication" | "CronJob";
+                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "ScheduledSparkApplication" | "CronJob";
                     metadata?: {
                         name?: string;
                         namespace?: string;
@@ -3870,7 +4411,7 @@ export interface operations {
                 "application/yaml": {
                     apiVersion: string;
                     /** @enum {string} */
-                    kind: "SparkApplication" | "TFJob" | "Job" | "ScheduledSparkApplication" | "CronJob";
+                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "ScheduledSparkApplication" | "CronJob";
                     metadata?: {
                         name?: string;
                         namespace?: string;
@@ -6917,6 +7458,994 @@ export interface operations {
             };
         };
     };
+    "list-services": {
+        parameters: {
+            query?: {
+                /** @description Defaults to the namespace of the caller's service account, or default. */
+                namespace?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceList"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "create-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewService"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "delete-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "change-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ServiceChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "list-service-versions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceVersionList"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "abort-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceVersion"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "promote-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "rollback-service": {
+        parameters: {
+            query?: {
+                /** @description The number of the version. Defaults to the previous version. */
+                to?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceVersion"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "list-spark-sessions": {
         parameters: {
             query?: {
@@ -7466,6 +8995,872 @@ export interface operations {
             };
             /** @description Forbidden */
             403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "list-vms": {
+        parameters: {
+            query?: {
+                /** @description Defaults to the namespace of the caller's service account, or default. */
+                namespace?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VMList"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "create-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewVM"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VM"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VM"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "delete-vm": {
+        parameters: {
+            query?: {
+                /** @description Also delete the disk with all files, if Muster created it for this VM. */
+                disk?: boolean;
+            };
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VMDeletion"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "reboot-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "resize-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["VMSize"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VM"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "start-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VM"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "stop-vm": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The namespace and the name, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["VM"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -14,7 +14,7 @@ import { History } from './History'
 import { Log } from './Log'
 import { Members } from './Members'
 import { Stages, stagesOf } from './Stages'
-import { answerOf } from './answer'
+import { answerOf, explains } from './answer'
 import { Waiting } from './Waiting'
 
 const ended = ['Succeeded', 'Failed', 'Cancelled']
@@ -31,7 +31,7 @@ export default function JobPage() {
       <Failed of={job} />
       <Top job={job.data} />
       <Answer job={job.data} gang={gang.data ?? null} />
-      {job.data.state === 'Queued' && gang.data && <Waiting job={job.data} gang={gang.data} />}
+      {job.data.state === 'Queued' && gang.data && explains(gang.data, job.data) && <Waiting job={job.data} gang={gang.data} />}
       {job.data.state === 'Running' && <Stages job={job.data} />}
       {job.data.state === 'Running' && gang.data && <Members gang={gang.data} />}
       {(job.data.state === 'Running' || isOver) && <Log key={id} id={id} live={!isOver} />}
@@ -43,6 +43,7 @@ export default function JobPage() {
 
 function Top({ job }: { job: Job }) {
   const now = useNow()
+  const queue = job.effectiveQueue ?? job.queue
   const since = job.state === 'Running' ? (job.started ?? job.created) : job.created
   return (
     <div className="crumb">
@@ -50,7 +51,7 @@ function Top({ job }: { job: Job }) {
       <span><Cell mark={markOf(job)} /> {job.state.toLowerCase()}{since && !ended.includes(job.state) && ` for ${span(now.getTime() - new Date(since).getTime())}`}</span>
       <span>
         {kindName(job.kind)} in {job.namespace}
-        {job.queue && <>, queue <Link className="link" to={`/jobs?queue=${encodeURIComponent(job.queue)}`}>{job.queue}</Link></>}
+        {queue && <>, queue <Link className="link" to={`/jobs?queue=${encodeURIComponent(queue)}`}>{queue}</Link></>}
       </span>
       {job.pods ? <span>{count(job.pods, 'pod')}</span> : null}
       {job.user && <span>by {nameOf(job.user)}</span>}

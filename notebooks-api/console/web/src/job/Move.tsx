@@ -5,11 +5,9 @@ import { type Job, Problem, api, dataOf } from '../api/client'
 import { allQueues } from '../api/queries'
 import { Sure } from '../ui/Sure'
 
-const movable = ['SparkApplication', 'TFJob', 'Job']
-
 // isMovable says whether a job can still charge another queue.
-export function isMovable({ state, kind }: Job): boolean {
-  return movable.includes(kind) && (state === 'Queued' || state === 'Suspended')
+export function isMovable({ state, actions }: Job): boolean {
+  return (actions ?? []).includes('changeQueue') && (state === 'Queued' || state === 'Suspended')
 }
 
 const [tries, pause] = [60, 1000]
@@ -36,7 +34,7 @@ async function move({ id = '', state, kind }: Job, queue: string): Promise<Job> 
 // Move has a job that waits charge another queue.
 export function Move({ job }: { job: Job }) {
   const client = useQueryClient()
-  const queues = (useQuery(allQueues).data ?? []).filter(({ name, state }, _, all) => state === 'Open' && name !== job.queue && !all.some(({ parent }) => parent === name))
+  const queues = (useQuery(allQueues).data ?? []).filter(({ name, state }, _, all) => state === 'Open' && name !== job.effectiveQueue && !all.some(({ parent }) => parent === name))
   const [chosen, choose] = useState('')
   const queue = chosen || queues[0]?.name
   const moving = useMutation({ mutationFn: (to: string) => move(job, to), onSettled: () => client.invalidateQueries() })

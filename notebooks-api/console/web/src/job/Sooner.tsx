@@ -49,7 +49,7 @@ export function Sooner({ job, gang }: { job: Job; gang: Gang }) {
               {one.foretold.starts ? <td className="has">now</td> : <td className="wants">in its turn</td>}
               <td className="wide"><details><summary>{one.if}</summary><pre tabIndex={0}>{changeOf(one)}</pre></details></td>
               <td>
-                {reshapable.includes(job.kind) && (
+                {(job.actions ?? []).includes('reshape') && (
                   <Sure
                     label="Run it so" name={one.if} question={<>Submit <span className="m">{job.name}</span> anew?</>} disabled={reshaping.isPending} act={() => reshaping.mutate(one)}
                     consequence={`It gets ${changeOf(one).split('\n')[0] ?? ''}, and the job that waits now is cancelled. Its program has to cope with that.`}
@@ -72,8 +72,6 @@ export function Sooner({ job, gang }: { job: Job; gang: Gang }) {
 }
 
 const neverStarts = ({ verdict }: Alternative['foretold']) => verdict !== undefined && isHopeless(verdict)
-
-const reshapable = ['Job', 'TFJob']
 
 // useReshaping submits a job anew as an alternative has it, and goes there.
 function useReshaping(id: string) {

@@ -9,11 +9,14 @@ export interface Answer {
   time?: { at: string; means: string; more?: string; mark?: 'ill' }
 }
 
-const hopeless = ['Refused', 'TooBig', 'Barred', 'NeverInQueue']
+// isHopeless reports whether a gang waits until a person changes something.
+export function isHopeless({ needsAction }: Gang['verdict']): boolean {
+  return needsAction === true
+}
 
-// isHopeless says that time alone doesn't start a gang.
-export function isHopeless({ code }: Gang['verdict']): boolean {
-  return hopeless.includes(code)
+// explains reports whether the scheduler's record explains why a job is queued. It does not once the pods have nodes.
+export function explains({ verdict }: Gang, job: Job): boolean {
+  return verdict.cause !== undefined && (job.needsAction !== true || verdict.cause === job.cause)
 }
 
 export function answerOf(job: Job, gang: Gang | null, stages: Stages | null, now: Date): Answer {
@@ -21,8 +24,9 @@ export function answerOf(job: Job, gang: Gang | null, stages: Stages | null, now
   const message = told(job.message ?? '', now)
   switch (job.state) {
     case 'Queued':
-      return gang ? waiting(gang, now) : { sentence: sentence(message) || 'Its pods are being created.', more: rest(message) }
+      return gang && explains(gang, job) ? waiting(gang, now) : { sentence: sentence(message) || 'Its pods are starting.', more: rest(message) }
     case 'Running':
+      if (job.needsAction) return { sentence: sentence(message), more: rest(message) }
       return { ...(stageOf(stages) ?? { sentence: progressOf(job) }), ...(gang?.ends && { time: until(new Date(gang.ends), now, 'ends about then') }) }
     case 'Suspended':
       return { sentence: 'It is suspended until somebody resumes it.', more: message }

@@ -27,7 +27,7 @@ export function JobRow({ job, now, chosen, index, measure }: Props) {
       <td><Cell mark={markOf(job)} label={job.state} /></td>
       <td><Link className="m" to={`/jobs/${job.id ?? ''}`}>{job.name}</Link></td>
       <td className="x">{job.namespace}</td>
-      <td className="x">{job.queue}</td>
+      <td className="x">{job.effectiveQueue ?? job.queue}</td>
       <td className="x q">{kindName(job.kind)}</td>
       <td className="n x">{job.pods}</td>
       <td className="wide">{does(job, now)}</td>
@@ -38,7 +38,7 @@ export function JobRow({ job, now, chosen, index, measure }: Props) {
 
 function does(job: Job, now: Date) {
   const tasks = /tasks (\d+)\/(\d+)/.exec(job.progress ?? '')
-  if (job.state === 'Running' && tasks) {
+  if (job.state === 'Running' && tasks && !job.needsAction) {
     const [done, all] = [Number(tasks[1]), Number(tasks[2])]
     return (
       <>

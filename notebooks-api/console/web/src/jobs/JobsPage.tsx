@@ -50,7 +50,7 @@ function summary(jobs: Job[]): string {
   const stuck = jobs.filter(isStuck).length
   if (running + waiting === 0) return 'No job runs or waits.'
   const first = `${count(running, 'job runs', 'jobs run')}, ${waiting === 0 ? 'none waits' : count(waiting, 'waits', 'wait')}.`
-  return stuck === 0 ? first : `${first} ${count(stuck, 'won’t start by itself', 'won’t start by themselves')}.`
+  return stuck === 0 ? first : `${first} ${count(stuck, 'needs your action', 'need your action')}.`
 }
 
 function Filters({ jobs, filter, change }: { jobs: Job[]; filter: Filter; change: (field: keyof Filter, value: string) => void }) {

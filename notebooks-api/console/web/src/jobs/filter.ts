@@ -31,7 +31,7 @@ export function useFilter(): [Filter, (field: keyof Filter, value: string) => vo
 export function matches(job: Job, { text, queue, kind, namespace, reason }: Filter): boolean {
   const is = (wanted: string, its: string | undefined) => wanted === '' || wanted === its
   return (
-    is(queue, job.queue) && is(kind, job.kind) && is(namespace, job.namespace) && is(reason, job.reason) &&
+    is(queue, job.effectiveQueue ?? job.queue) && is(kind, job.kind) && is(namespace, job.namespace) && is(reason, job.reason) &&
     (text === '' || `${job.namespace}/${job.name} ${job.message ?? ''} ${job.user ?? ''}`.toLowerCase().includes(text.toLowerCase()))
   )
 }

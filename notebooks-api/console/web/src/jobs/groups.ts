@@ -7,15 +7,13 @@ export interface Group {
   jobs: Job[]
 }
 
-const stuck = ['CannotStart', 'ImageUnavailable']
-
-// isStuck says that time alone doesn't start a job.
+// isStuck reports whether a job that has not ended needs a person to act.
 export function isStuck(job: Job): boolean {
-  return job.state === 'Queued' && stuck.includes(job.reason ?? '')
+  return job.needsAction === true && (job.state === 'Queued' || job.state === 'Running')
 }
 
 const groups: { title: string; has: (job: Job) => boolean }[] = [
-  { title: 'Won’t start by themselves', has: isStuck },
+  { title: 'Need your action', has: isStuck },
   { title: 'Wait', has: (job) => job.state === 'Queued' },
   { title: 'Run', has: (job) => job.state === 'Running' },
   { title: 'Are suspended', has: (job) => job.state === 'Suspended' },

@@ -35,7 +35,7 @@ export default function OverviewPage() {
       <title>Overview · Muster</title>
       <h1 className="say">
         {resource && queues.data ? fullness(queues.data, resource) : 'Overview'}{' '}
-        {jobs.data?.whole && (waiting === 0 ? 'No job waits.' : <>{count(waiting, 'job waits', 'jobs wait')}{stuck > 0 ? <>; <Link to="/jobs">{count(stuck, 'won’t start by itself', 'won’t start by themselves')}</Link></> : ''}.</>)}
+        {jobs.data?.whole && (waiting === 0 ? 'No job waits.' : <>{count(waiting, 'job waits', 'jobs wait')}{stuck > 0 ? <>; <Link to="/jobs">{count(stuck, 'job needs your action', 'jobs need your action')}</Link></> : ''}.</>)}
       </h1>
       {resource && queues.data && <p className="say-2">{free(queues.data, resource)}</p>}
       <Failed of={queues} />

@@ -14,8 +14,8 @@ export function Stuck({ jobs, now }: { jobs: Job[]; now: Date }) {
   const stuck = jobs.filter(isStuck).sort((a, b) => (a.created ?? '').localeCompare(b.created ?? ''))
   return (
     <section>
-      <div className="head"><h2>Won’t start by themselves</h2></div>
-      {stuck.length === 0 && <p className="q">Nobody has to do anything.</p>}
+      <div className="head"><h2>Need your action</h2></div>
+      {stuck.length === 0 && <p className="q">No job needs your action.</p>}
       <ul className="why">
         {stuck.slice(0, most).map((job) => (
           <li key={job.id}>

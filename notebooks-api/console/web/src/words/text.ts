@@ -28,6 +28,8 @@ const kinds: Record<string, string> = {
   SparkApplication: 'Spark',
   ScheduledSparkApplication: 'Spark, scheduled',
   TFJob: 'TensorFlow',
+  PyTorchJob: 'PyTorch',
+  RayJob: 'Ray',
   CronJob: 'Job, scheduled',
   LightVM: 'Light VM',
   Microservice: 'Service',
