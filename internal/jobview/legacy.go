@@ -31,7 +31,7 @@ var legacyFailures = []prefix{
 	{"failed: it ran longer than", cause.DeadlineExceeded},
 	{"driver was ", cause.Evicted}, {"driver failed: Evicted", cause.Evicted}, {"driver pod is gone", cause.Evicted},
 	{"driver didn't start", cause.StartTimeout},
-	{"driver ", cause.ProgramFailed}, {"failed: ", cause.ProgramFailed},
+	{"driver ", cause.ProgramFailed}, {"failed: ", cause.PodsFailed},
 }
 
 // legacyCause returns the cause of a message of an earlier release, or "".

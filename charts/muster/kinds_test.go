@@ -1,0 +1,41 @@
+package chart
+
+import (
+	"os"
+	"testing"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/component-helpers/auth/rbac/validation"
+	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/internal/jobview"
+)
+
+func TestTheRulesCoverEveryRegisteredKind(t *testing.T) {
+	for file, c := range map[string]struct {
+		kinds []*jobview.Kind
+		verbs []string
+	}{
+		"api-cluster-rules.yaml": {jobview.Jobs, []string{"list", "watch"}},
+		"jobs-view-rules.yaml":   {jobview.All, []string{"get", "list", "watch"}},
+		"jobs-edit-rules.yaml":   {jobview.All, []string{"get", "list", "watch", "create", "patch", "delete"}},
+	} {
+		var rules []rbacv1.PolicyRule
+		text, err := os.ReadFile("files/" + file)
+		if err == nil {
+			err = yaml.Unmarshal(text, &rules)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, k := range c.kinds {
+			if k.IsBuiltIn() && file != "api-cluster-rules.yaml" { // Kubernetes' own roles have these.
+				continue
+			}
+			needed := rbacv1.PolicyRule{APIGroups: []string{k.Version.Group}, Resources: []string{k.Resource().Resource}, Verbs: c.verbs}
+			if covered, missing := validation.Covers(rules, []rbacv1.PolicyRule{needed}); !covered {
+				t.Errorf("%s lacks %v", file, missing)
+			}
+		}
+	}
+}

@@ -1,0 +1,146 @@
+package jobview_test
+
+import (
+	"encoding/json"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/jobview/mishaps"
+)
+
+func stored(t *testing.T, k *jobview.Kind, fields string) jobview.Job {
+	t.Helper()
+	o := k.Object()
+	if err := yaml.Unmarshal([]byte("{metadata: {name: preemption-study}, "+fields+"}"), &o.Object); err != nil {
+		t.Fatal(err)
+	}
+	text, _ := json.Marshal(o.Object)
+	_ = o.UnmarshalJSON([]byte(`{"apiVersion": "` + k.Version.String() + `", "kind": "` + k.API + `", ` + string(text[1:])))
+	return k.Stored(o)
+}
+
+func condition(kind, more string) string {
+	return `status: {conditions: [{type: ` + kind + `, status: "True", ` + more + `}]}`
+}
+
+// own has, for each kind, the status of an object while its pod runs and after its pod has failed. The operators of
+// the kinds without the latter record the cause themselves.
+var own = map[*jobview.Kind]map[jobview.Phase]string{
+	jobview.Gang:         {jobview.Failed: condition("Failed", "reason: BackoffLimitExceeded")},
+	jobview.TensorFlow:   {jobview.PhaseRunning: condition("Running", "")},
+	jobview.PyTorch:      {jobview.PhaseRunning: condition("Running", ""), jobview.Failed: condition("Failed", "message: 1 Worker failed")},
+	jobview.JobSet:       {jobview.Failed: condition("Failed", "reason: FailedJobs")},
+	jobview.Ray:          {jobview.PhaseRunning: "status: {jobDeploymentStatus: Running}", jobview.Failed: "status: {jobDeploymentStatus: Failed, reason: SubmissionFailed}"},
+	jobview.Spark:        {jobview.PhaseRunning: "status: {applicationState: {state: RUNNING}}"},
+	jobview.Submitted:    {jobview.PhaseRunning: "status: {phase: Running}"},
+	jobview.SparkConnect: {jobview.PhaseRunning: "status: {state: Ready}", jobview.Failed: "status: {state: Failed}"},
+	jobview.Notebook:     {jobview.PhaseRunning: "status: {phase: Running}"},
+	jobview.LightVM:      {jobview.PhaseRunning: "status: {phase: Running}"},
+	jobview.Microservice: {},
+}
+
+// The recordings come from a real kubelet: go test ./test/status -record.
+func TestEveryKindReportsEveryMishap(t *testing.T) {
+	var recordings map[string]mishaps.Recording
+	text, err := os.ReadFile("testdata/mishaps.json")
+	if err == nil {
+		err = json.Unmarshal(text, &recordings)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, k := range jobview.All {
+		statuses, listed := own[k]
+		if k.IsSchedule() {
+			continue
+		} else if !listed {
+			t.Fatalf("the test lacks the kind %s", k.API)
+		}
+		for _, m := range mishaps.All {
+			r := recordings[m.Name]
+			j := stored(t, k, statuses[m.State])
+			if m.State == jobview.Failed && statuses[m.State] == "" {
+				if f := k.FailureOf(&r.Pod); f.Cause != m.Cause || !strings.Contains(f.Message, m.Says) {
+					t.Errorf("%s, %s: the failure is %+v", k.API, m.Name, f)
+				}
+				continue
+			}
+			seen := jobview.Observed{Pods: k.InspectAll([]corev1.Pod{r.Pod}), Warnings: jobview.Warnings{}, NamespaceQueue: "home"}
+			for i := range r.Events {
+				seen.Warnings.Note(&r.Events[i])
+			}
+			for _, j := range []jobview.Job{j, j.Compact()} {
+				s := j.Status(seen)
+				if s.State != m.State || s.Reason != m.Reason || s.Cause != m.Cause || s.NeedsAction != m.NeedsAction || s.Queue != "home" ||
+					!strings.Contains(s.Message, m.Says) {
+					t.Errorf("%s, %s: the status is %+v", k.API, m.Name, s)
+				}
+			}
+		}
+	}
+}
+
+func TestOnlyMessagesOfEarlierReleasesAreReadAsText(t *testing.T) {
+	const failure = "driver exited with code 1: DeadlineExceeded, evicted, OOMKilled. See muster logs preemption-study"
+	failed := func(message, annotation string) cause.Code {
+		status, _ := json.Marshal(message)
+		j := stored(t, jobview.Spark, "status: {applicationState: {state: FAILED, errorMessage: "+string(status)+"}}")
+		j.Object.SetAnnotations(map[string]string{v1alpha1.CauseAnnotation: annotation})
+		j = jobview.Spark.Of(j.Object)
+		return j.Status(jobview.Observed{}).Cause
+	}
+	for _, c := range []struct {
+		message, annotation string
+		want                cause.Code
+	}{
+		{failure, "", cause.ProgramFailed},
+		{"driver exited with code 137 (OOMKilled). Raise spec.driver.memory", "", cause.OOMKilled},
+		{"driver was ended by the cluster: PreemptionByScheduler", "", cause.Evicted},
+		{`spec.driver.memory: Invalid value: "much"`, "", cause.InvalidSetting},
+		{"any wording", jobview.CauseAnnotation(cause.Evicted, "any wording"), cause.Evicted},
+		{failure, jobview.CauseAnnotation(cause.Evicted, "an earlier failure"), cause.ProgramFailed},
+	} {
+		if got := failed(c.message, c.annotation); got != c.want {
+			t.Errorf("%q with the annotation %q has the cause %s, want %s", c.message, c.annotation, got, c.want)
+		}
+	}
+}
+
+func TestRequestsIncludeLimitsWithoutARequest(t *testing.T) {
+	j := stored(t, jobview.JobSet, `spec: {replicatedJobs: [{name: w, replicas: 2, template: {spec: {parallelism: 3, template: {spec: {
+  containers: [{resources: {requests: {cpu: 500m}, limits: {cpu: 2, nvidia.com/gpu: 1}}}]}}}}}]}`)
+	requests := j.Status(jobview.Observed{}).Requests
+	if gpus := requests["nvidia.com/gpu"]; j.Wanted != 6 || requests.Cpu().String() != "3" || gpus.String() != "6" {
+		t.Errorf("%d pods request %v", j.Wanted, requests)
+	}
+}
+
+func TestEachNameMeansOneKind(t *testing.T) {
+	for _, k := range jobview.All {
+		for _, name := range slices.Concat(k.Aliases, []string{k.Name, k.API, k.Resource().GroupResource().String()}) {
+			if got := jobview.Named(name); got != k {
+				t.Errorf("%s means %v, want %s", name, got, k.API)
+			}
+		}
+	}
+}
+
+func TestTheManualListsEveryCause(t *testing.T) {
+	page, err := os.ReadFile("../../docs/status.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, info := range cause.All {
+		if row := "| `" + string(info.Code) + "` | " + info.Description + " |"; !strings.Contains(string(page), row) {
+			t.Errorf("docs/status.md lacks the row %s", row)
+		}
+	}
+}
