@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -21,8 +22,39 @@ func (m *Machine) claim(g *group) need {
 	if g.growth == 0 {
 		return m.need(g)
 	}
-	members := m.allowedMembers(g, nil)
+	members := m.growthMembers(g)
 	return need{members: members[:min(g.growth, len(members))]}
+}
+
+// growthMembers returns the waiting members above the minimum, in the order in which the gang reclaims for them.
+func (m *Machine) growthMembers(g *group) []*member {
+	members := m.allowedMembers(g, nil)
+	if g.growsFirst == "" {
+		return members
+	}
+	var first, rest []*member
+	for _, mem := range members {
+		if mem.want() == g.growsFirst {
+			first = append(first, mem)
+		} else {
+			rest = append(rest, mem)
+		}
+	}
+	return append(first, rest...)
+}
+
+// growOtherMembers lets the next search of a growing gang begin with members of another role or shape. Otherwise
+// members that cannot start would block the others.
+func (m *Machine) growOtherMembers(g *group) {
+	var wants []string
+	for _, mem := range m.allowedMembers(g, nil) {
+		if want := mem.want(); !slices.Contains(wants, want) {
+			wants = append(wants, want)
+		}
+	}
+	if tried := max(slices.Index(wants, g.growsFirst), 0); len(wants) > 1 {
+		g.growsFirst = wants[(tried+1)%len(wants)]
+	}
 }
 
 // reclaimForRunning evicts others for the running gangs that have a claim.
@@ -54,13 +86,13 @@ func (m *Machine) mayGrow(g *group) bool {
 	if !m.queues.IsShared() {
 		return false
 	}
-	members := m.allowedMembers(g, nil)
+	members := m.growthMembers(g)
 	return len(members) > 0 && m.queues.IsWithinShare(m.queueOf(g), members[0].Shape.Request) && m.deniedReason(g) == ""
 }
 
 // growthWithinShare returns how many waiting members above the minimum fit the share of the gang's queue.
 func (m *Machine) growthWithinShare(g *group) int {
-	members := m.allowedMembers(g, nil)
+	members := m.growthMembers(g)
 	sums := make([]resource.Vector, len(members))
 	var sum resource.Vector
 	for i, mem := range members {

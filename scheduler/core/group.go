@@ -120,6 +120,8 @@ type searches struct {
 	growth     int
 	forRunning bool
 	check      *planCheck
+	// growsFirst is the role and shape of the members that the gang reclaims for first. Defaults to the oldest members.
+	growsFirst string
 	// rejection is why the filters rejected the last plan.
 	rejection gang.Veto
 	// unplaceable is why the gang failed its last probe, and probed identifies a probe that is under way.

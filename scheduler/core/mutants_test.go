@@ -246,6 +246,10 @@ var mutantsOfScenarios = map[string]mutant{
 		"(!lacks.Behind || m.isOwedQuota(g))", "!lacks.Behind"},
 	"TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim": {"a stale cache aborts a start after evictions", "latch.go",
 		"if m.awaitsCache(g, mem, e) {", "if false {"},
+	"TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang": {"a gang that others may pass cancels their preemption", "preempt.go",
+		" && !g.blocksNobody(): // its gang", ": // its gang"},
+	"TestMembersThatCannotStartDoNotStopTheGrowthOfOthers": {"a gang grows only by its oldest members", "claim.go",
+		"len(wants) > 1 {", "false {"},
 	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
 		"&& g.beyondShare && !m.isBeyondShare(g) {", "&& false {"},
 }

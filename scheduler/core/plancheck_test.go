@@ -307,3 +307,39 @@ func TestAGangGrowsAsFarAsTheFiltersAllow(t *testing.T) {
 	s.want(28, 4)
 	s.wantEvictions(4)
 }
+
+// A gang with minResources evicts exclusively: no gang behind it starts meanwhile.
+func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
+	s := occupied(t, 2)
+	s.Missing = func(m *core.Member) string {
+		return map[string]string{"typo": `persistentvolumeclaim "data" not found`}[s.of[m.ID].name]
+	}
+	s.submit(workload{name: "typo", minimum: 1, replicas: 1, shape: filtered(8), priority: 20})
+	next := s.submit(workload{name: "next", minimum: 1, shape: one, priority: 10})
+	g := s.Gangs[next.id()]
+	g.MinResources = resource.Vector{MilliCPU: 6000}
+	s.Declare(g)
+	next.replicas = 1
+	s.run(30 * time.Second)
+	s.want(1, 0, 1)
+	if len(s.evictions) != 1 {
+		t.Errorf("%d pods were evicted", len(s.evictions))
+	}
+}
+
+func TestMembersThatCannotStartDoNotStopTheGrowthOfOthers(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 0)
+	s.queues(named("a", "b")...)
+	s.Missing = func(m *core.Member) string {
+		return map[bool]string{true: `persistentvolumeclaim "data" not found`}[m.Shape.NeedsFullCycle]
+	}
+	s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 16, shape: one})
+	b := s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 1, shape: one})
+	b.replicas, b.shape = 3, filtered(1)
+	s.run(time.Minute)
+	b.replicas, b.shape = 7, one
+	s.run(3 * time.Minute)
+	s.want(11, 5)
+	s.wantEvictions(5)
+}

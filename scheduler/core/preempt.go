@@ -23,7 +23,7 @@ func (m *Machine) preemptForCapacity(g *group) bool {
 	switch pre := m.preemptions.Exclusive(); {
 	case pre == nil: // nobody loses by consolidation, so that comes first
 		return (m.tryPreempt(g, preemption.Consolidate) || m.tryPreempt(g, preemption.Reclaim)) && !g.preempts.Exclusive
-	case pre != g.preempts: // its gang comes later
+	case pre != g.preempts && !g.blocksNobody(): // its gang comes later
 		m.cancelPreemption(pre, "an earlier gang waits for room")
 	}
 	return false
@@ -158,6 +158,9 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 		if next := m.nextLate(g); !until.After(m.now) || !next.IsZero() && next.Before(until) {
 			until = next
 		}
+	}
+	if g.growth > 0 {
+		m.growOtherMembers(g)
 	}
 	g.growth = 0
 	pace.NoteVain(m.now, until, m.evictionLimits(q.Kind))
