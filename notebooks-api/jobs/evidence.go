@@ -135,12 +135,17 @@ func (x *Index) refresh() {
 	defer x.mu.Unlock()
 	for id := range x.stale {
 		if old := x.byID[id]; old != nil {
-			r := *old
-			x.compute(&r)
-			x.set(&r)
+			x.recompute(old)
 		}
 	}
 	clear(x.stale)
+}
+
+// recompute replaces a record with a copy that has the current status, and returns the copy.
+func (x *Index) recompute(old *record) *record {
+	r := *old
+	x.set(&r)
+	return &r
 }
 
 // store is a cache.ReflectorStore that passes objects of one type to the index, under its lock.

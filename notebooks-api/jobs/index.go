@@ -58,6 +58,8 @@ type record struct {
 	wait string
 	// recorded is the job as the history has it.
 	recorded *Job
+	// recordedVersion is the version under which the history stores recorded.
+	recordedVersion int64
 }
 
 // submissionKey tells submissions apart.
@@ -101,12 +103,11 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 		if order, err := resourceversion.CompareResourceVersion(r.version, known.version); err == nil && order < 0 {
 			return
 		}
-		r.recorded = known.recorded
+		if x.stale[r.job.ID] { // The history gets the state that callers could see until now.
+			known = x.recompute(known)
+		}
+		r.recorded, r.recordedVersion = known.recorded, known.recordedVersion
 		x.dropGroups(known)
-	}
-	if x.compute(r); x.recorder != nil && r.isNews() {
-		r.recorded = new(r.job)
-		x.recorder.Add(r.seen(time.Now()))
 	}
 	x.set(r)
 }
@@ -119,7 +120,13 @@ func (x *Index) dropGroups(r *record) {
 	}
 }
 
+// set computes the status of a record, stores the record, and passes any change to the history.
 func (x *Index) set(r *record) {
+	if x.compute(r); x.recorder != nil && r.isNews() {
+		// Pods can change the status without a new version of the object.
+		r.recorded, r.recordedVersion = new(r.job), max(r.number(), r.recordedVersion+1)
+		x.recorder.Add(r.seen(time.Now()))
+	}
 	at, found := slices.BinarySearchFunc(x.ordered, r, byAge)
 	if found {
 		x.ordered[at] = r

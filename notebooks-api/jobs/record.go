@@ -80,11 +80,8 @@ func (r *record) state(now time.Time) *history.State {
 	return &history.State{Job: j.ID, Version: r.number(), Since: now, State: string(j.State), Reason: string(j.Reason), Message: j.Message}
 }
 
-// number is the version of the object. Kubernetes promises that it is one, which grows.
+// number returns the version of the record in the history. Resource versions are integers that increase.
 func (r *record) number() int64 {
-	n, err := strconv.ParseInt(r.version, 10, 64)
-	if err != nil {
-		return 0
-	}
-	return n
+	n, _ := strconv.ParseInt(r.version, 10, 64)
+	return max(n, r.recordedVersion)
 }
