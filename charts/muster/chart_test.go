@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	visibility "muster.sh/muster/api/visibility/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 // grants says whether rules allow a verb on a resource of a group.
@@ -129,6 +130,11 @@ func TestTenantsHaveRightsToJobsAlone(t *testing.T) {
 	var jobs []string
 	for _, crd := range JobDefinitions() {
 		jobs = append(jobs, crd.Spec.Group+"/"+crd.Spec.Names.Plural)
+	}
+	for _, kind := range jobview.All {
+		if kind.External {
+			jobs = append(jobs, kind.Resource().Group+"/"+kind.Resource().Resource)
+		}
 	}
 	slices.Sort(jobs)
 	for _, role := range JobRoles() {

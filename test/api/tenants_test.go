@@ -33,12 +33,15 @@ var made = map[string]string{
 	"/v1/spark-sessions": `{"namespace": "a", "serverMemory": "100g", "conf": {"spark.kubernetes.container.image": "spark:4.0.4"}}`,
 	"/livy/sessions":     `{"driverMemory": "100g", "conf": {"spark.kubernetes.container.image": "spark:4.0.4", "spark.kubernetes.namespace": "a"}}`,
 	"/v1/notebooks":      `{"name": "NAME", "profile": "small", "memory": "100Gi"}`,
+	"/v1/services":       `{"namespace": "a", "name": "NAME", "image": "shop", "ports": ["8080"], "memory": "100Gi"}`,
+	"/v1/vms":            `{"namespace": "a", "name": "NAME", "image": "machine", "memory": "100Gi"}`,
 }
 
 // bodies are of operations that want one.
 var bodies = map[string]string{
 	"change-job": `{"queue": "default"}`, "reshape-job": `{"count": 1, "request": {"cpu": "1"}}`, "change-notebook": `{"memory": "90Gi"}`,
 	"change-kernel-session": `{"name": "x"}`, "livy-run-statement": `{"code": "1"}`,
+	"change-service": `{"replicas": 2}`, "resize-vm": `{"memory": "90Gi"}`,
 }
 
 // aims has operations that name no job, aimed at what is a's.
@@ -63,6 +66,14 @@ var aims = map[string]func(*testing.T) request{
 		return request{path: "/gateway/api/sessions", body: `{"path": "x.ipynb", "kernel": ` + kernelOfA + `}`}
 	},
 	"list-spark-sessions": func(*testing.T) request { return request{path: "/v1/spark-sessions?namespace=a"} },
+	"list-services":       func(*testing.T) request { return request{path: "/v1/services?namespace=a"} },
+	"list-vms":            func(*testing.T) request { return request{path: "/v1/vms?namespace=a"} },
+	"create-service":      func(*testing.T) request { return intruderAt("/v1/services") },
+	"create-vm":           func(*testing.T) request { return intruderAt("/v1/vms") },
+}
+
+func intruderAt(path string) request {
+	return request{path: path, body: strings.Replace(made[path], "NAME", "intruder", 1)}
 }
 
 const kernelOfA = `{"env": {"KERNEL_NAMESPACE": "a", "KERNEL_IMAGE": "python"}}`
