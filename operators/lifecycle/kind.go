@@ -153,5 +153,5 @@ var heeded = []string{
 // concerned says whether there is anything to do here for a job.
 func concerned(o client.Object) bool {
 	its := o.GetAnnotations()
-	return after.Holds(o) || mayTimeOut(o) || slices.ContainsFunc(heeded, func(key string) bool { return its[key] != "" })
+	return after.Holds(o) || mayTimeOut(o) || failsByEviction(o) || slices.ContainsFunc(heeded, func(key string) bool { return its[key] != "" })
 }

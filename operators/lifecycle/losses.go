@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -27,7 +28,7 @@ import (
 )
 
 // witness sees pods of a kind of jobs that are evicted, preempted or lost with their nodes, which may be gone
-// a moment later. It looks at those of Kubernetes' Jobs only once one bounds how often that may happen: clusters have many.
+// a moment later. Clusters have many pods of Jobs, so it watches them only once a Job needs its losses recorded.
 type witness struct {
 	pods cache.Cache
 	// watch has a controller follow a source.
@@ -127,7 +128,7 @@ func (r *Reconciler) lose(ctx context.Context, o client.Object) (changed bool, e
 	if err != nil {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "LossesNotCounted", "Reconcile", "%s", err)
 	}
-	if !limited {
+	if !limited && !failsByEviction(o) {
 		return false, nil
 	}
 	if err := r.lost.begin(); err != nil {
@@ -139,6 +140,9 @@ func (r *Reconciler) lose(ctx context.Context, o client.Object) (changed bool, e
 	}
 	if !changed {
 		return false, nil
+	}
+	if !limited {
+		return true, r.recordLosses(ctx, o, &losses, seen)
 	}
 	n, fields := len(losses.Times), map[string]any{}
 	if n > most && r.kind.IsBuiltIn() {
@@ -154,4 +158,23 @@ func (r *Reconciler) lose(ctx context.Context, o client.Object) (changed bool, e
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "PodsLost", "Reconcile", "pods were lost. Loss %d of %d that costs no retry", n, most)
 	}
 	return true, nil
+}
+
+// failsByEviction reports whether an object is a gang Job that an eviction can fail, and whose losses have no limit.
+// Its losses are recorded, because the evicted pod is deleted and only they can then explain the failure.
+func failsByEviction(o client.Object) bool {
+	job, isJob := o.(*batchv1.Job)
+	return isJob && job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != "" && podloss.CountsAsFailure(job) &&
+		job.Annotations[v1alpha1.InfrastructureRetriesAnnotation] == ""
+}
+
+// recordLosses stores the losses of a Job for its status. The Job fails at the same time, so the patch has no
+// precondition on its version.
+func (r *Reconciler) recordLosses(ctx context.Context, o client.Object, losses *podloss.Losses, seen []loss) error {
+	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
+	err := r.patch(ctx, anyVersion, map[string]any{}, map[string]any{bookkeeping.Losses: losses.Annotation()})
+	if err != nil {
+		r.lost.put(client.ObjectKeyFromObject(o), seen...)
+	}
+	return err
 }

@@ -51,6 +51,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
+	if failsByEviction(o) && endOf(r.kind, o) == after.Failed {
+		_, err := r.lose(ctx, o) // The Job can fail before its lost pod is seen here.
+		return ctrl.Result{}, unlessStale(err)
+	}
 	if o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, nil
