@@ -98,6 +98,8 @@ type client struct {
 	mu   sync.Mutex
 	last []byte // the header of the last cell that it has run
 	held held
+	// reported is the last obstacle that was shown, with the header of its cell. Only relay uses it.
+	reported string
 }
 
 // serve passes messages on until the client or the kernel has gone.
@@ -281,6 +283,12 @@ func (c *client) relay(ctx context.Context) error {
 			}
 			pause = time.Second // It ends, or gets another pod.
 		}
+		if pod != nil && pod.Status.Phase == corev1.PodPending {
+			c.reportObstacle(ctx)
+			if pod.Spec.NodeName != "" {
+				pause = min(pause, obstacleInterval)
+			}
+		}
 		select {
 		case <-ctx.Done():
 		case pod = <-pods:
@@ -288,6 +296,26 @@ func (c *client) relay(ctx context.Context) error {
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// obstacleInterval is how often a pod that has a node and does not start is checked. Some obstacles appear only in events.
+const obstacleInterval = 2 * time.Second
+
+// reportObstacle shows below the last cell why the kernel does not start, if a person must act. It shows each cause
+// once for a cell.
+func (c *client) reportObstacle(ctx context.Context) {
+	c.mu.Lock()
+	cell := string(c.last)
+	c.mu.Unlock()
+	if cell == "" {
+		return
+	}
+	k, err := c.find(ctx, c.kernel.ID)
+	if err != nil || !k.NeedsAction || c.reported == k.Cause+cell {
+		return
+	}
+	c.reported = k.Cause + cell
+	_ = c.notice(ctx, "The kernel has not started ("+k.Cause+"): "+k.Message) // The reader of the socket notices if it has broken.
 }
 
 // isRefused says whether the caller may not reach the kernel, now or any more.

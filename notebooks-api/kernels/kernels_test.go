@@ -378,3 +378,25 @@ func TestProgramsWithoutAPageGetTheirSocketWithTheKernel(t *testing.T) {
 		t.Errorf("it was connected with %s", text)
 	}
 }
+
+func TestACellShowsWhyItsKernelIsStuck(t *testing.T) {
+	c, url := serve(t, python)
+	c.full = "waiting for capacity: 1 pod with 1 CPU"
+	id := start(t, "ann", url, map[string]string{maxWaitVariable: "1h"})
+	c.mu.Lock()
+	job := c.jobs[id]
+	job.Cause, job.Message, job.NeedsAction = "VolumeUnavailable", `secret "tls" not found`, true
+	pod := job.pod.DeepCopy()
+	pod.Spec.NodeName, pod.Status.Conditions = "node", nil
+	job.show(pod)
+	c.mu.Unlock()
+	s := connect(t, "ann", url, id, "s")
+	cell := s.run("say hello")
+	if got := s.next(cell, "stream"); !strings.Contains(got, "(VolumeUnavailable): secret") {
+		t.Errorf("the cell shows %s", got)
+	}
+	c.free()
+	if got := s.next(cell, "stream"); !strings.Contains(got, "hello") {
+		t.Errorf("after the start, the cell shows %s", got)
+	}
+}

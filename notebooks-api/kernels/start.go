@@ -81,13 +81,14 @@ func (a *API) awaitStart(ctx context.Context, o *order, its *kernel) error {
 			}
 			const pause = 50 * time.Millisecond
 			again = time.After(pause)
-		case late && (patient || pod.Spec.NodeName != ""):
-			return nil
 		case hasEnded(pod):
 			return endedAtOnce(pod)
 		default:
 			if f := jobview.Gang.Obstacle(time.Now(), *pod); isHopeless(f.Cause) {
 				return never(f.Message)
+			}
+			if late && (patient || pod.Spec.NodeName != "") {
+				return nil
 			}
 		}
 		select {
