@@ -10,6 +10,8 @@ import (
 	"github.com/google/uuid"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/jobview"
 )
 
 const jobsPath = "/v1/jobs"
@@ -22,9 +24,12 @@ func (s *server) create(ctx context.Context, o client.Object, dryRun bool) ([]st
 		return nil, err
 	}
 	q := question{method: http.MethodPost, path: jobsPath, body: manifest}
+	if k := jobview.Named(o.GetObjectKind().GroupVersionKind().Kind); k != nil {
+		q.path = k.SubmitPath()
+	}
 	if dryRun {
 		q.query = url.Values{"dryRun": {"All"}}
-	} else { // The same question, asked again, makes no second job.
+	} else if q.path == jobsPath { // The same question, asked again, makes no second job.
 		q.header = map[string]string{"Idempotency-Key": uuid.NewString()}
 	}
 	var made struct {

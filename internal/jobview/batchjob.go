@@ -142,7 +142,7 @@ func readGang(gang *batchv1.Job) Job {
 					j.Cause, j.Message = cause.Evicted, "failed: "+why
 				}
 			}
-			j.Finished = c.LastTransitionTime.Time
+			j.Finished, j.evicted = c.LastTransitionTime.Time, podloss.Fatal(gang)
 		case batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet: // The final condition follows when its pods have ended.
 			j.State = "Running"
 		case batchv1.JobSuspended:

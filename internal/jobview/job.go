@@ -38,6 +38,8 @@ type Job struct {
 	Indexes *Indexes
 
 	requests corev1.ResourceList
+	// evicted is when a pod was evicted that made the job fail, or zero.
+	evicted time.Time
 }
 
 // Stored reads a stored object. Fields that cannot be decoded are the cause, unless the job has ended for another one.
@@ -49,6 +51,9 @@ func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 	j := k.Of(o)
 	if problem := loose.Problem(o); problem != "" && (!j.Ended || j.Message == "") {
 		j.Cause, j.Message = cause.InvalidSetting, problem
+	}
+	if phase := j.Phase(); k.planned != nil && (phase == Queued || phase == Suspended) {
+		j.requests = k.planned(o)
 	}
 	return j
 }

@@ -82,6 +82,8 @@ type Kind struct {
 	runsWithPods bool
 	// podSets returns the pods that the object declares. It is nil if only the operator can compute them.
 	podSets func(client.Object) []PodSet
+	// planned returns the requests of a workload without pod sets that has not started. It may be slow, or nil.
+	planned func(client.Object) corev1.ResourceList
 	// suspend is the path of the field that suspends the workload, or nil.
 	suspend []string
 	// suspendAlso is the path of another field that must be true while the workload is suspended, or nil.

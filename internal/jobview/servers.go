@@ -14,6 +14,14 @@ import (
 	"muster.sh/muster/internal/loose"
 )
 
+// SubmitPath returns the route of the HTTP API that takes a manifest of the kind.
+func (k *Kind) SubmitPath() string {
+	if k.Class == ServerClass {
+		return "/v1/" + k.Name + "s:submit"
+	}
+	return "/v1/jobs"
+}
+
 // Notebook is the kind of Notebooks.
 var Notebook = &Kind{
 	Name: "notebook", API: "Notebook", Aliases: []string{"nb"}, Class: ServerClass,

@@ -11,6 +11,8 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/sparkconf"
 	"muster.sh/muster/internal/sparkspec"
+	"muster.sh/muster/operators/spark/admission"
+	"muster.sh/muster/operators/spark/plan"
 )
 
 // Spark are SparkApplications.
@@ -31,6 +33,7 @@ var Spark = &Kind{
 	Container: sparkconf.ContainerName,
 	lead:      []string{"driver"},
 	HasUI:     true,
+	planned:   func(o client.Object) corev1.ResourceList { return plannedRequests(o.(*sparkv1beta2.SparkApplication)) },
 	queueFields: func(client.Object) (queue, priority [][]string) {
 		return [][]string{{"spec", "batchSchedulerOptions", "queue"}},
 			[][]string{{"spec", "driver", "priorityClassName"}, {"spec", "executor", "priorityClassName"}}
@@ -51,4 +54,21 @@ func readSpark(app *sparkv1beta2.SparkApplication) Job {
 	j.Finished = app.Status.TerminationTime.Time
 	j.Ended = j.Failed || state.State == sparkv1beta2.ApplicationStateCompleted
 	return j
+}
+
+// plannedRequests returns the requests of the driver and of the executors that an application needs to start, as its
+// operator computes them. It returns nil if the spec is invalid.
+func plannedRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
+	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{})
+	if err != nil {
+		return nil
+	}
+	gang, err := admission.GangOf(planned.Objects)
+	if err != nil {
+		return nil
+	}
+	return requestsOf([]PodSet{
+		{Count: 1, Template: corev1.PodTemplateSpec{Spec: gang.Driver.Spec}},
+		{Count: gang.Executors, Template: corev1.PodTemplateSpec{Spec: gang.Executor.Spec}},
+	})
 }

@@ -40,7 +40,7 @@ type Status struct {
 	NeedsAction bool `json:"needsAction"`
 	// Queue is the queue that is charged.
 	Queue string `json:"queue"`
-	// Requests is the sum of the requests of all pods. For Spark, it covers only the pods that exist.
+	// Requests is the sum of the requests of all pods. For running Spark applications, it covers the pods that exist.
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 	Pods     []PodStatus         `json:"pods,omitempty"`
 }
@@ -55,7 +55,7 @@ type Finding struct {
 func (j *Job) Status(seen Observed) Status {
 	s := Status{State: j.Phase(), Queue: cmp.Or(j.Queue, seen.NamespaceQueue, "default"), Requests: j.requests, Pods: seen.withWarnings()}
 	seen.Pods = s.Pods
-	if j.Kind.podSets == nil {
+	if j.Kind.podSets == nil && j.requests == nil {
 		for i := range s.Pods {
 			s.Requests = addRequests(s.Requests, s.Pods[i].requests, 1)
 		}
@@ -92,6 +92,9 @@ func (j *Job) whyFailed(seen *Observed) Finding {
 				return Finding{pod.Cause, pod.Message}
 			}
 			return Finding{pod.Cause, pod.Message + ". " + j.Message}
+		}
+		if !j.evicted.IsZero() {
+			return Finding{cause.Evicted, "a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339) + ". " + j.Message}
 		}
 	}
 	return Finding{cmp.Or(j.Cause, cause.InvalidSetting), j.Message}

@@ -144,3 +144,32 @@ func TestTheManualListsEveryCause(t *testing.T) {
 		}
 	}
 }
+
+func TestAQueuedSparkApplicationRequestsWhatItsSpecDeclares(t *testing.T) {
+	j := stored(t, jobview.Spark, `spec: {type: Scala, sparkVersion: 4.0.0, image: spark, mainClass: Pi, mainApplicationFile: "local:///pi.jar",
+  driver: {cores: 1, memory: 1g}, executor: {instances: 3, cores: 2, memory: 4g, memoryOverhead: 1g, gpu: {name: nvidia.com/gpu, quantity: 1}}}`)
+	requests := j.Status(jobview.Observed{}).Requests
+	if gpus := requests["nvidia.com/gpu"]; requests.Cpu().String() != "7" || requests.Memory().String() != "16768Mi" || gpus.String() != "3" {
+		t.Errorf("it requests %s CPUs, %s of memory and %s GPUs", requests.Cpu(), requests.Memory(), &gpus)
+	}
+}
+
+func TestARecordedLossExplainsAFailureWithoutPods(t *testing.T) {
+	const ignore = `podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget, status: "True"}]}]}`
+	for _, c := range []struct {
+		spec, failed string
+		want         cause.Code
+	}{
+		{"", "00:00:02", cause.Evicted},
+		{"", "00:10:00", cause.PodsFailed},
+		{"template: {spec: {terminationGracePeriodSeconds: 600}}", "00:10:00", cause.Evicted},
+		{ignore, "00:00:02", cause.PodsFailed},
+	} {
+		j := stored(t, jobview.Gang, "spec: {"+c.spec+"}, "+condition("Failed", `reason: BackoffLimitExceeded, lastTransitionTime: "2026-01-01T`+c.failed+`Z"`))
+		j.Object.SetAnnotations(map[string]string{v1alpha1.LossesAnnotation: `{"times": [1767225600]}`}) // 00:00:00
+		j = jobview.Gang.Of(j.Object)
+		if got := j.Status(jobview.Observed{}).Cause; got != c.want {
+			t.Errorf("a Job with {%s} that failed at %s has the cause %s, want %s", c.spec, c.failed, got, c.want)
+		}
+	}
+}

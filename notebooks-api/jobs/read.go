@@ -167,6 +167,9 @@ func kindOf(o *unstructured.Unstructured) (*jobview.Kind, error) {
 		}
 	}
 	title := fmt.Sprintf("a %s is no job", o.GetKind())
+	if kind := jobview.Named(o.GetKind()); kind != nil && kind.Class == jobview.ServerClass {
+		return nil, problem.New(http.StatusBadRequest, title, "Send it to POST "+kind.SubmitPath()+".")
+	}
 	if o.GetKind() == "" {
 		title = "the manifest has no kind"
 	}

@@ -49,6 +49,7 @@ func (a *API) Register(api huma.API) {
 	}
 	huma.Register(api, submit, a.submitJob)
 	describeBody(api, submit.Path)
+	a.registerServers(api)
 	huma.Register(api, operation("list-jobs", http.MethodGet, path, "List jobs, the newest first", 400, 403), a.listJobs)
 	huma.Register(api, operation("get-job", http.MethodGet, pathJob, "Get a job", 400, 404), a.getJob)
 	remove := operation("delete-job", http.MethodDelete, pathJob, "Delete a job and everything that belongs to it", 403, 404, 412)

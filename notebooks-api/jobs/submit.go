@@ -62,11 +62,20 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 	if err := checkWishes(o.GetAnnotations()); err != nil {
 		return nil, err
 	}
-	if o.GetNamespace() != "" && r.Namespace != "" && o.GetNamespace() != r.Namespace {
-		return nil, problem.New(http.StatusBadRequest, fmt.Sprintf("the request names namespace %s, and the manifest %s", r.Namespace, o.GetNamespace()), "Leave one of them out.")
+	if err := checkNamespace(o, r.Namespace); err != nil {
+		return nil, err
 	}
 	o.SetNamespace(cmp.Or(o.GetNamespace(), r.Namespace, auth.From(ctx).Home()))
 	return s, a.complete(s)
+}
+
+// checkNamespace returns a problem if the manifest and the request name different namespaces.
+func checkNamespace(o *unstructured.Unstructured, requested string) error {
+	if o.GetNamespace() == "" || requested == "" || o.GetNamespace() == requested {
+		return nil
+	}
+	return problem.New(http.StatusBadRequest, fmt.Sprintf("the request names namespace %s, and the manifest %s", requested, o.GetNamespace()),
+		"Leave one of them out.")
 }
 
 // manifestOf is the manifest of a request, over the template that it names.
@@ -174,7 +183,7 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 	in := a.objects.Resource(s.kind.Resource()).Namespace(s.object.GetNamespace())
 	o, err = in.Create(ctx, s.object, options)
 	switch {
-	case err == nil && !s.dryRun:
+	case err == nil && !s.dryRun && s.kind.Class != jobview.ServerClass:
 		a.index.put(s.kind, o) // so that the next request finds it here already
 		return o, false, nil
 	case apierrors.IsAlreadyExists(err) && s.key != "":

@@ -31,6 +31,7 @@ import (
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 	"muster.sh/muster/notebooks-api/tunnel"
+	"muster.sh/muster/notebooks-api/workloads"
 )
 
 // Options are the administrator's.
@@ -45,6 +46,8 @@ type Options struct {
 	PublicURL string
 	// SchedulerName is the scheduler of Notebooks, and Image has Muster's program for their pods.
 	SchedulerName, Image string
+	// Statuses computes the status that all views share. If it is nil, responses have only the status of the object.
+	Statuses *workloads.API
 }
 
 // Scheduler foretells what would become of pods, with the rights of the caller in the context.
@@ -208,7 +211,9 @@ func (a *API) get(ctx context.Context, r *One) (*Told, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Told{Body: a.viewOf(&r.Address, nb, a.profiles())}, nil
+	view := a.viewOf(&r.Address, nb, a.profiles())
+	a.statusWriter(ctx, nb.Namespace, nb.Name)(&view, nb)
+	return &Told{Body: view}, nil
 }
 
 // ListRequest says where.
@@ -218,14 +223,18 @@ type ListRequest struct {
 }
 
 func (a *API) list(ctx context.Context, r *ListRequest) (*List, error) {
-	found, err := a.in(cmp.Or(r.Namespace, auth.From(ctx).Home())).List(ctx, metav1.ListOptions{})
+	namespace := cmp.Or(r.Namespace, auth.From(ctx).Home())
+	found, err := a.in(namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, problem.Of(err)
 	}
-	list, profiles := &List{}, a.profiles()
+	list, profiles, addStatus := &List{}, a.profiles(), a.statusWriter(ctx, namespace, "")
 	list.Body.Items = []Notebook{}
 	for i := range found.Items {
-		list.Body.Items = append(list.Body.Items, a.viewOf(&r.Address, typed(&found.Items[i]), profiles))
+		nb := typed(&found.Items[i])
+		view := a.viewOf(&r.Address, nb, profiles)
+		addStatus(&view, nb)
+		list.Body.Items = append(list.Body.Items, view)
 	}
 	return list, nil
 }

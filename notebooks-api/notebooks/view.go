@@ -2,6 +2,7 @@ package notebooks
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -9,6 +10,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/notebookpod"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -29,6 +31,10 @@ type Notebook struct {
 	Message   string `json:"message,omitempty" doc:"The same for people, and what helps."`
 	URL       string `json:"url" doc:"Where people open it, and start it again."`
 	Home      string `json:"home,omitempty" doc:"The PersistentVolumeClaim of its home, which outlives it."`
+
+	Cause          string `json:"cause,omitempty" example:"ImagePullFailed" doc:"A finer code than reason, as for a job. Only in responses to GET."`
+	NeedsAction    bool   `json:"needsAction,omitempty" doc:"It has a problem that lasts until a person changes something. Only in responses to GET."`
+	EffectiveQueue string `json:"effectiveQueue,omitempty" doc:"The queue that is charged. Only in responses to GET."`
 
 	Resources map[string]string `json:"resources,omitempty" doc:"What it requests, its profile included."`
 
@@ -91,6 +97,19 @@ func (a *API) viewOf(at *Address, nb *v1alpha1.Notebook, profiles map[string]con
 		view.Server, view.Resources = string(its.Server), requested(&its.Resources)
 	}
 	return view
+}
+
+// statusWriter returns a function that adds the shared status to the view of a Notebook. The name is empty for a list.
+func (a *API) statusWriter(ctx context.Context, namespace, name string) func(*Notebook, *v1alpha1.Notebook) {
+	if a.options.Statuses == nil {
+		return func(*Notebook, *v1alpha1.Notebook) {}
+	}
+	describe := a.options.Statuses.Describer(ctx, jobview.Notebook, namespace, name)
+	return func(view *Notebook, nb *v1alpha1.Notebook) {
+		s := describe(nb)
+		view.Cause, view.NeedsAction, view.EffectiveQueue = s.Cause, s.NeedsAction, s.EffectiveQueue
+		view.Reason, view.Message = cmp.Or(string(s.Reason), view.Reason), cmp.Or(s.Message, view.Message)
+	}
 }
 
 func (a *API) told(at *Address, o *unstructured.Unstructured) *Told {

@@ -65,6 +65,10 @@ func newLivy(_ context.Context, p *platform) (server.Part, error) {
 func newNotebooks(_ context.Context, p *platform) (server.Part, error) {
 	o := p.Notebooks
 	o.PublicURL, o.SchedulerName, o.Image = p.Sessions.PublicURL, p.SchedulerName, p.Kernels.Image
+	var err error
+	if o.Statuses, err = workloadsAPI(p); err != nil {
+		return nil, err
+	}
 	return notebooks.New(p.as.Objects, p.jobs, p.pods, p.sessions, o)
 }
 
@@ -94,6 +98,8 @@ func newUsage(_ context.Context, p *platform) (server.Part, error) {
 	return usage.New(p.past.store, p.past.recorder, p.access), nil
 }
 
-func newWorkloads(_ context.Context, p *platform) (server.Part, error) {
+func newWorkloads(_ context.Context, p *platform) (server.Part, error) { return workloadsAPI(p) }
+
+func workloadsAPI(p *platform) (*workloads.API, error) {
 	return workloads.New(p.bare, &http.Client{Transport: budget.Transport{Next: p.by.Transport}})
 }

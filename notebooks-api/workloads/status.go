@@ -77,7 +77,13 @@ func (a *API) observe(ctx context.Context, kind *jobview.Kind, namespace, name s
 	return e
 }
 
-// describe returns the shared fields of a Microservice or LightVM.
+// Describer returns a function that computes the shared fields of the workloads of a kind in a namespace. If name is
+// not empty, it reads the evidence only for that workload.
+func (a *API) Describer(ctx context.Context, kind *jobview.Kind, namespace, name string) func(client.Object) Workload {
+	return a.observe(ctx, kind, namespace, name).describe
+}
+
+// describe returns the shared fields of a workload.
 func (e *evidence) describe(object client.Object) Workload {
 	seen := e.shared
 	seen.Pods = e.kind.InspectAll(e.pods[object.GetName()])
