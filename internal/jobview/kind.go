@@ -80,6 +80,9 @@ type Kind struct {
 	claims func(*corev1.Pod) bool
 	// runsWithPods reports whether the workload is running as soon as one of its pods is.
 	runsWithPods bool
+	// resubmitsDriver reports whether a failed driver is replaced after a delay. The workload counts as running
+	// meanwhile, like the SparkApplication that runs it.
+	resubmitsDriver bool
 	// podSets returns the pods that the object declares. It is nil if only the operator can compute them.
 	podSets func(client.Object) []PodSet
 	// planned returns the requests of a workload without pod sets that has not started. It may be slow, or nil.

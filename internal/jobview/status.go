@@ -64,6 +64,12 @@ func (j *Job) Status(seen Observed) Status {
 		s.State = PhaseRunning
 	}
 	f := Finding{j.Cause, j.Message}
+	if j.Kind.resubmitsDriver && (s.State == Queued || s.State == PhaseRunning) {
+		if driver := last(s.Pods, func(p *PodStatus) bool { return p.Role == "driver" && p.Phase == corev1.PodFailed }); driver != nil {
+			s.State, s.Cause, s.Message, s.NeedsAction = PhaseRunning, driver.Cause, driver.Message, driver.Cause.NeedsAction()
+			return s
+		}
+	}
 	switch s.State {
 	case Failed:
 		f = j.whyFailed(&seen)
