@@ -2,36 +2,51 @@
 package status
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
+	kubeletconfig "k8s.io/kubelet/config/v1beta1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/yaml"
 
-	"muster.sh/muster/cli"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/jobview/mishaps"
 	"muster.sh/muster/internal/localcluster"
 	"muster.sh/muster/internal/slowtest"
 	"muster.sh/muster/internal/sparkdist"
+	"muster.sh/muster/operators/spark/plan"
 	"muster.sh/muster/test/testcluster"
 )
 
 var record = flag.Bool("record", false, "store the pods and events for the tests of internal/jobview")
 
+var only = flag.String("kinds", "", "the prefixes of the kinds to test, separated by commas (default: all)")
+
+var patience = flag.Duration("patience", 4*time.Minute, "how long to wait for the mishaps of one kind")
+
 const fixtures = `
 {apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue, metadata: {name: home}, spec: {}}
 ---
-{apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue, metadata: {name: full}, spec: {capability: {cpu: 10m}}}
+{apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue, metadata: {name: full}, spec: {capability: {cpu: 1}}}
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: default, labels: {muster.sh/queue: home}}}
 ---
@@ -42,128 +57,240 @@ kind: Pod
 metadata: {name: holder, labels: {muster.sh/queue: full}}
 spec:
   schedulerName: muster
-  containers: [{name: main, image: %s, imagePullPolicy: Never, command: [sleep, "3600"], resources: {requests: {cpu: 10m}}}]
+  containers: [{name: main, image: %s, imagePullPolicy: Never, command: [sleep, "3600"], resources: {requests: {cpu: 1}}}]
 `
-
-// manifests turn a name, a restart policy and a pod template into a workload.
-var manifests = map[*jobview.Kind]string{
-	jobview.Gang: `{apiVersion: batch/v1, kind: Job, metadata: {name: %s}, spec: {backoffLimit: %[4]d, template: %[3]s}}`,
-	jobview.TensorFlow: `{apiVersion: kubeflow.org/v1, kind: TFJob, metadata: {name: %s, labels: %[5]s, annotations: %[6]s},
-  spec: {tfReplicaSpecs: {Worker: {replicas: 1, restartPolicy: %[2]s, template: %[3]s}}}}`,
-}
-
-func manifestOf(kind *jobview.Kind, m *mishaps.Mishap) string {
-	policy, retries, container := "Never", 0, "tensorflow"
-	if m.Restarts {
-		policy, retries = "OnFailure", 100
-	}
-	labels, annotations := "{"+m.Labels+"}", "{"+m.Annotations+"}"
-	template := fmt.Sprintf(`{metadata: {labels: %s, annotations: %s}, spec: {restartPolicy: %s, terminationGracePeriodSeconds: 0, volumes: [%s],
-  containers: [{name: %s, image: %q, imagePullPolicy: Never, terminationMessagePolicy: FallbackToLogsOnError, command: [sh, -c, %q], %s}]}}`,
-		labels, annotations, policy, m.Volume, container, m.ImageOr(sparkdist.NotebookImage), m.Script, m.Container)
-	return fmt.Sprintf(manifests[kind], m.Name, policy, template, retries, labels, annotations)
-}
 
 type fixture struct {
 	*testcluster.Cluster
-	token string
+	objects client.Client
+	token   string
 }
 
-func TestAllViewsAgreeOnEachMishap(t *testing.T) {
-	slowtest.Skip(t)
-	ctx := testcluster.Within(t, 20*time.Minute)
-	f := fixture{Cluster: testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, CPUs: 4, Operators: true, API: true})}
-	archive, err := localcluster.NotebookImage(ctx, nil)
+func start(ctx context.Context, t *testing.T) *fixture {
+	t.Helper()
+	f := &fixture{Cluster: testcluster.StartReal(ctx, t, testcluster.RealSpec{
+		Nodes: 1, CPUs: 16, Operators: true, API: true,
+		Kubelet: func(c *kubeletconfig.KubeletConfiguration) { c.VolumeStatsAggPeriod.Duration = 5 * time.Second },
+	})}
+	notebook, err := localcluster.NotebookImage(ctx, nil)
 	must(t, err)
-	must(t, f.LoadImage(ctx, archive))
+	must(t, f.LoadImage(ctx, notebook))
+	machine, err := localcluster.MachineImage(ctx)
+	must(t, err)
+	must(t, f.LoadImage(ctx, machine))
 	f.token, err = localcluster.APIToken(ctx, f.Client(), time.Hour)
+	must(t, err)
+	log.SetLogger(logr.Discard()) // Otherwise controller-runtime prints a stack trace.
+	f.objects, err = client.New(f.RESTConfig(), client.Options{})
 	must(t, err)
 	objects, err := testcluster.Objects(fmt.Sprintf(fixtures, sparkdist.NotebookImage))
 	must(t, err)
 	must(t, f.Apply(ctx, objects...))
 	must(t, f.Pods.Await(ctx, "the queue is full", func(pods []*corev1.Pod) bool { return testcluster.Count(pods, testcluster.Bound) > 0 }))
+	t.Setenv("MUSTER_CONFIG", t.TempDir()+"/login")
+	_, err = run(ctx, f.token, "login", f.APIURL(), "--token-stdin")
+	must(t, err)
+	return f
+}
 
-	for kind := range manifests {
-		for i := range mishaps.All {
-			_, err := f.muster(ctx, "---\n"+manifestOf(kind, &mishaps.All[i]), "submit", "-f", "-")
-			must(t, err)
+func TestAllViewsAgreeOnEachMishap(t *testing.T) {
+	slowtest.Skip(t)
+	ctx := testcluster.Within(t, 40*time.Minute)
+	f := start(ctx, t)
+	for i := range columns {
+		if c := &columns[i]; *only == "" || slices.Contains(strings.Split(*only, ","), c.kind.Name) {
+			t.Run(c.kind.Name, func(t *testing.T) { f.crossWithMishaps(ctx, t, c) })
 		}
+	}
+	t.Run("a Job whose pod was evicted and deleted", func(t *testing.T) { f.evictsAndDeletes(ctx, t) })
+	t.Run("Livy", func(t *testing.T) { f.livyShowsTheCause(ctx, t) })
+}
+
+// cell is one workload with one mishap.
+type cell struct {
+	mishap mishaps.Mishap
+	// kind and name identify the workload whose views are checked. For a schedule, kind is nil until it has a run.
+	kind *jobview.Kind
+	name string
+	// shown is when a view first showed the mishap, and agreed is when all did.
+	shown, agreed time.Time
+	disagreement  error
+}
+
+// crossWithMishaps runs all mishaps of one kind at the same time, and deletes the workloads afterwards.
+func (f *fixture) crossWithMishaps(ctx context.Context, t *testing.T, c *column) {
+	var cells []*cell
+	for _, m := range mishaps.All {
+		if why := c.impossible[m.Name]; why != "" {
+			t.Run(m.Name, func(t *testing.T) { t.Skip("cannot happen:", why) })
+			continue
+		}
+		if adapt := c.differences[m.Name]; adapt != nil {
+			adapt(&m)
+		}
+		one := &cell{mishap: m, name: c.kind.Name + "-" + m.Name}
+		if c.runs == nil {
+			one.kind = c.kind
+		}
+		cells = append(cells, one)
+		must(t, f.submit(ctx, c.kind, c.manifest(one.name, &m)))
 	}
 	submitted, recorded := time.Now(), map[string]mishaps.Recording{}
-	for kind := range manifests {
-		for i := range mishaps.All {
-			m := &mishaps.All[i]
-			t.Run(kind.Name+"/"+m.Name, func(t *testing.T) {
-				var disagreement error
-				err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, max(3*time.Minute-time.Since(submitted), 10*time.Second), true, func(context.Context) (bool, error) {
-					if kind == jobview.Gang {
-						recorded[m.Name] = f.recording(ctx, t, m)
-					}
-					disagreement = f.compare(ctx, kind, m)
-					return disagreement == nil, nil
-				})
-				if err != nil {
-					t.Error(disagreement)
+	_ = wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, *patience, true, func(context.Context) (bool, error) {
+		done := true
+		for _, one := range cells {
+			if !one.agreed.IsZero() {
+				continue
+			}
+			if one.kind == nil {
+				one.disagreement = f.findRun(ctx, c, one)
+			}
+			if one.kind != nil {
+				if *record && c.kind == jobview.Gang {
+					recorded[one.mishap.Name] = f.recording(ctx, t, one.name)
 				}
-			})
+				f.compare(ctx, one)
+			}
+			done = done && !one.agreed.IsZero()
 		}
+		return done, nil
+	}) // Each cell has its own error.
+	for _, one := range cells {
+		t.Run(one.mishap.Name, func(t *testing.T) {
+			must(t, one.disagreement)
+			t.Logf("all views agreed %.1f s after the submission, and %.1f s after the first view showed it",
+				one.agreed.Sub(submitted).Seconds(), one.agreed.Sub(one.shown).Seconds())
+		})
 	}
-	if *record {
+	if len(recorded) > 0 {
 		text, err := json.MarshalIndent(recorded, "", " ")
 		must(t, err)
 		must(t, os.WriteFile("../../internal/jobview/testdata/mishaps.json", append(text, '\n'), 0o600))
 	}
+	must(t, f.objects.DeleteAllOf(ctx, c.kind.Object(), client.InNamespace(testcluster.Namespace),
+		client.MatchingLabelsSelector{Selector: c.kind.Selector()}, client.PropagationPolicy(metav1.DeletePropagationBackground)))
 }
 
-// view is the part of a status that the CLI and the HTTP API have in common.
-type view struct {
-	ID, Name, State, Reason, Cause, Message, Queue, EffectiveQueue string
-	NeedsAction                                                    bool
+// compare checks all views of a cell once.
+func (f *fixture) compare(ctx context.Context, c *cell) {
+	began := time.Now()
+	fromCLI, fromAPI := f.checkStatus(ctx, c.kind, c.name, &c.mishap), f.checkAPI(ctx, c.kind, c.name, &c.mishap)
+	if c.shown.IsZero() && (fromCLI == nil || fromAPI == nil) {
+		c.shown = began
+	}
+	if c.disagreement = errors.Join(fromCLI, fromAPI); c.disagreement == nil {
+		c.disagreement = f.checkText(ctx, c.kind, c.name, &c.mishap)
+	}
+	if c.disagreement == nil {
+		c.agreed = time.Now()
+	}
 }
 
-// compare returns the first view that does not show a mishap. The console shows the responses of the HTTP API.
-func (f *fixture) compare(ctx context.Context, kind *jobview.Kind, m *mishaps.Mishap) error {
-	name := kind.Name + "/" + m.Name
-	var fromCLI, single view
-	var list struct{ Items []view }
-	text, err := f.muster(ctx, "", "status", name, "-o", "json")
-	if err == nil {
-		err = json.Unmarshal([]byte(text), &fromCLI)
+// submit creates a workload as a user does after "muster login".
+func (f *fixture) submit(ctx context.Context, kind *jobview.Kind, manifest string) error {
+	if kind == jobview.Submitted {
+		return f.sparkSubmit(ctx, manifest)
 	}
-	if err == nil {
-		err = f.get(ctx, "/v1/jobs?kind="+kind.API+"&name="+m.Name+"&queue="+m.QueueOr("home"), &list)
-	}
-	if err != nil || len(list.Items) != 1 {
-		return fmt.Errorf("the API lists %+v: %w", list.Items, err)
-	}
-	if err := f.get(ctx, "/v1/jobs/"+list.Items[0].ID, &single); err != nil {
+	_, err := run(ctx, "---\n"+manifest, "submit", "-n", testcluster.Namespace, "-f", "-")
+	return err
+}
+
+// sparkSubmit creates the objects that spark-submit creates for an application. The tests of the planner compare them
+// with a real Spark's.
+func (f *fixture) sparkSubmit(ctx context.Context, manifest string) error {
+	app := &sparkv1beta2.SparkApplication{}
+	if err := yaml.UnmarshalStrict([]byte(manifest), app); err != nil {
 		return err
 	}
-	fromCLI.EffectiveQueue = fromCLI.Queue
-	for where, v := range map[string]view{"muster status": fromCLI, "the API's list": list.Items[0], "the API": single} {
-		if v.State != string(m.State) || v.Reason != string(m.Reason) || v.Cause != string(m.Cause) || v.NeedsAction != m.NeedsAction ||
-			v.EffectiveQueue != m.QueueOr("home") || !strings.Contains(v.Message, m.Says) {
-			return fmt.Errorf("%s has %+v, want %+v", where, v, *m)
+	app.Namespace, app.UID, app.Spec.Driver.PodName = testcluster.Namespace, types.UID(app.Name), &app.Name
+	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{SchedulerName: "muster"})
+	if err != nil {
+		return err
+	}
+	delete(planned.Driver.Labels, jobview.Spark.Label)
+	planned.Driver.OwnerReferences = nil
+	for _, o := range planned.Owned {
+		if err := f.objects.Create(ctx, o); err != nil {
+			return err
 		}
 	}
-	for _, args := range [][]string{{"status", name}, {"explain", name}, {"jobs"}} {
-		text, err := f.muster(ctx, "", args...)
-		if _, row, found := strings.Cut(text, "\n"+name+" "); found && args[0] == "jobs" {
-			if text, _, _ = strings.Cut(row, "\n"); !strings.Contains(text, " "+string(m.State)+" ") {
-				return fmt.Errorf("muster jobs has the row %q", text)
-			}
-		}
-		if err != nil || !strings.Contains(strings.ToLower(text), strings.ToLower(m.Says)) {
-			return fmt.Errorf("muster %s does not contain %q: %w\n%s", args[0], m.Says, err, text)
-		}
-	}
-	return nil
+	return f.objects.Create(ctx, planned.Driver)
 }
 
-func (f *fixture) recording(ctx context.Context, t *testing.T, m *mishaps.Mishap) (r mishaps.Recording) {
+// findRun points the cell of a schedule at its first run, and suspends the schedule.
+func (f *fixture) findRun(ctx context.Context, c *column, one *cell) error {
+	runs := c.runs.List()
+	if err := f.objects.List(ctx, runs, client.InNamespace(testcluster.Namespace)); err != nil {
+		return err
+	}
+	for i := range runs.Items {
+		if owner := metav1.GetControllerOf(&runs.Items[i]); owner != nil && owner.Name == one.name {
+			_, err := f.muster(ctx, "suspend", c.kind.Name+"/"+one.name)
+			if err == nil {
+				one.kind, one.name = c.runs, runs.Items[i].GetName()
+			}
+			return err
+		}
+	}
+	return errors.New("the schedule has no run")
+}
+
+// await waits until all views show the mishap of a cell.
+func (f *fixture) await(ctx context.Context, t *testing.T, c *cell) {
+	t.Helper()
+	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, *patience, true, func(context.Context) (bool, error) {
+		f.compare(ctx, c)
+		return c.disagreement == nil, nil
+	})
+	must(t, cmp.Or(c.disagreement, err))
+}
+
+// evictsAndDeletes evicts a pod as "kubectl drain" does. Its Job has no pod failure policy, so it fails.
+func (f *fixture) evictsAndDeletes(ctx context.Context, t *testing.T) {
+	c := &cell{kind: jobview.Gang, name: "drained", mishap: mishaps.Mishap{
+		Script: "sleep 3600", Annotations: `muster.sh/gang-members: "1"`, State: jobview.PhaseRunning,
+	}}
+	objects, err := testcluster.Objects("---\n" + fmt.Sprintf(`{apiVersion: batch/v1, kind: Job, metadata: {name: drained, namespace: %s}, spec: %s}`,
+		testcluster.Namespace, strings.Replace(jobSpec(&c.mishap), "restartPolicy:", "schedulerName: muster, restartPolicy:", 1)))
+	must(t, err)
+	must(t, f.Apply(ctx, objects...))
+	f.await(ctx, t, c)
+	pod := f.recording(ctx, t, c.name).Pod.Name
+	must(t, f.Client().PolicyV1().Evictions(testcluster.Namespace).Evict(ctx, &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: testcluster.Namespace, Name: pod},
+	}))
+	must(t, f.Pods.Await(ctx, "the pod is deleted", func(pods []*corev1.Pod) bool {
+		return !slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return p.Name == pod })
+	}))
+	c.mishap = mishaps.Mishap{State: jobview.Failed, Reason: jobview.EndedByCluster, Cause: cause.Evicted, NeedsAction: true, Says: "evicted"}
+	f.await(ctx, t, c)
+}
+
+// livyShowsTheCause starts a batch and a session whose drivers lack a Secret. Livy's clients print the field log.
+func (f *fixture) livyShowsTheCause(ctx context.Context, t *testing.T) {
+	conf := fmt.Sprintf(`"conf": {"spark.kubernetes.container.image": %q, "spark.version": "4.0.0",
+  "spark.kubernetes.driver.secretKeyRef.PASSWORD": "db:password"}`,
+		sparkdist.NotebookImage)
+	for path, body := range map[string]string{"/livy/batches": `{"file": "local:///pi.py", ` + conf + `}`, "/livy/sessions": `{"kind": "pyspark", ` + conf + `}`} {
+		var created struct {
+			ID  int
+			Log []string
+		}
+		must(t, f.call(ctx, http.MethodPost, path, body, &created))
+		err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, *patience, true, func(context.Context) (bool, error) {
+			err := f.call(ctx, http.MethodGet, fmt.Sprint(path, "/", created.ID), "", &created)
+			return strings.Contains(strings.Join(created.Log, "\n"), `secret "db" not found`), err
+		})
+		if err != nil {
+			t.Errorf("%s has the log %q: %v", path, created.Log, err)
+		}
+	}
+}
+
+func (f *fixture) recording(ctx context.Context, t *testing.T, job string) (r mishaps.Recording) {
 	t.Helper()
 	core := f.Client().CoreV1()
-	pods, err := core.Pods(testcluster.Namespace).List(ctx, metav1.ListOptions{LabelSelector: jobview.Gang.Label + "=" + m.Name})
+	pods, err := core.Pods(testcluster.Namespace).List(ctx, metav1.ListOptions{LabelSelector: jobview.Gang.Label + "=" + job})
 	must(t, err)
 	if len(pods.Items) == 0 {
 		return r
@@ -172,30 +299,6 @@ func (f *fixture) recording(ctx context.Context, t *testing.T, m *mishaps.Mishap
 	events, err := core.Events(testcluster.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "type=Warning,involvedObject.name=" + pod.Name})
 	must(t, err)
 	return mishaps.Record(pod, events.Items)
-}
-
-func (f *fixture) muster(ctx context.Context, in string, args ...string) (string, error) {
-	var out bytes.Buffer
-	root := cli.NewRoot("muster")
-	root.SetArgs(append([]string{"--kubeconfig", f.Kubeconfig()}, args...))
-	root.SetIn(strings.NewReader(in))
-	root.SetOut(&out)
-	err := root.ExecuteContext(ctx)
-	return out.String(), err
-}
-
-func (f *fixture) get(ctx context.Context, path string, into any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, f.APIURL()+path, http.NoBody)
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Authorization", "Bearer "+f.token)
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	return json.NewDecoder(response.Body).Decode(into)
 }
 
 func must(t *testing.T, err error) {
