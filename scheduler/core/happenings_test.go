@@ -454,7 +454,7 @@ func (h *history) editGang() {
 func (h *history) shrinkJob() {
 	if id, ok := pick(h, "gang", h.Gangs, func(id gang.ID) bool { g := h.Gangs[id]; return !g.Expects() }); ok {
 		g := h.Gangs[id]
-		if g.MaxNeeded = nil; !h.chance("needs all again", 3) {
+		if g.MaxNeeded, g.Refills = nil, true; !h.chance("needs all again", 3) {
 			g.MaxNeeded = new(h.number("needed", 0, 3))
 		}
 		h.Declare(g)

@@ -19,6 +19,9 @@ func (m *Machine) gangSet(decl gang.Gang) {
 		if !slices.Equal(g.decl.Gates, decl.Gates) {
 			m.reviewed[decl.ID] = true
 		}
+		if decl.Refills && !g.decl.Refills {
+			m.touch(g)
+		}
 		if g.decl = decl; reflect.DeepEqual(before, g.minimums()) {
 			return
 		}
@@ -43,7 +46,7 @@ func (m *Machine) gangSet(decl gang.Gang) {
 
 // withoutProgress clears the fields that change while a gang runs and that do not invalidate its plan.
 func withoutProgress(decl gang.Gang) gang.Gang {
-	decl.Saved, decl.Gates, decl.MaxNeeded, decl.Roles = time.Time{}, nil, nil, slices.Clone(decl.Roles)
+	decl.Saved, decl.Gates, decl.MaxNeeded, decl.Refills, decl.Roles = time.Time{}, nil, nil, false, slices.Clone(decl.Roles)
 	for i := range decl.Roles {
 		decl.Roles[i].MaxNeeded = nil
 	}

@@ -250,6 +250,8 @@ var mutantsOfScenarios = map[string]mutant{
 		" && !g.blocksNobody(): // its gang", ": // its gang"},
 	"TestMembersThatCannotStartDoNotStopTheGrowthOfOthers": {"a gang grows only by its oldest members", "claim.go",
 		"len(wants) > 1 {", "false {"},
+	"TestReplacementsOfSucceededMembersJoinTheMinimum": {"replacements of succeeded members stay elastic", "serve.go",
+		"	m.refillMinimum(g)\n", ""},
 	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
 		"&& g.beyondShare && !m.isBeyondShare(g) {", "&& false {"},
 }

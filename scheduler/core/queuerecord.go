@@ -31,13 +31,15 @@ func (m *Machine) QueueRecords() []QueueRecord {
 }
 
 // Pending returns the requests of each queue's own waiting gangs: their existing and expected members, and at
-// least their MinResources.
+// least their MinResources. It includes the members that running gangs wait for.
 func (m *Machine) Pending() map[string]resource.Vector {
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
-		if g.phase == Waiting {
-			name := m.queueOf(g)
+		switch name := m.queueOf(g); {
+		case g.phase == Waiting:
 			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
+		case g.phase == Started:
+			out[name] = out[name].Add(m.queues.Pending(g.decl.ID))
 		}
 	}
 	return out

@@ -186,3 +186,14 @@ func TestQueuesAreToldWithTheirGangs(t *testing.T) {
 		}
 	}
 }
+
+func TestPendingIncludesTheWaitingMembersOfRunningGangs(t *testing.T) {
+	w := world(1, 2)
+	id := w.Group("elastic", 1, one)
+	for _, name := range []string{"a", "b", "c"} {
+		w.Pod(id, "", name, one)
+	}
+	if got := w.Machine.Pending()["default"].MilliCPU; got != 2000 {
+		t.Errorf("%dm of CPU is pending, want 2000m", got)
+	}
+}

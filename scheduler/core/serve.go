@@ -108,6 +108,7 @@ func (m *Machine) updateSlots(g *group) {
 	m.adoptBound(g)
 	m.claimSlots(g)
 	m.rebalance(g)
+	m.refillMinimum(g)
 	m.setListed(m.belowMinimum, g, !m.need(g).empty())
 	m.setListed(m.withUnplaced, g, len(m.heldWithoutSlot(g)) > 0)
 	g.fillResults = fillResults{}
@@ -185,6 +186,23 @@ func (m *Machine) rebalance(g *group) {
 			m.freeSlots(g, s.ID)
 		case !s.Elastic && lack < 0:
 			m.book.SetElastic(s.ID, true)
+		}
+	}
+}
+
+// refillMinimum moves running elastic members into the minimum, in place of members that have succeeded.
+func (m *Machine) refillMinimum(g *group) {
+	if !g.decl.Refills || sum(g.ended) == 0 {
+		return
+	}
+	for _, s := range m.book.OfGang(g.decl.ID) {
+		if mem := m.members[s.Claimant]; !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting {
+			continue
+		}
+		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 {
+			m.book.SetElastic(s.ID, false)
+		} else {
+			g.ended[s.Role]++ // The cap leaves no place in the minimum.
 		}
 	}
 }

@@ -3,6 +3,7 @@ package core_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
@@ -82,4 +83,26 @@ func TestAGangDoesNotWaitForPodsThatItsOwnerWillNotCreate(t *testing.T) {
 	wantBound(t, w, next, 0)
 	needs(w, g.ID, 1) // its index has failed permanently
 	wantBound(t, w, next, 3)
+}
+
+func TestReplacementsOfSucceededMembersJoinTheMinimum(t *testing.T) {
+	w := world(1, 4)
+	g := gangtest.Group("array", 4)
+	g.Refills = true
+	w.Declare(g)
+	for i := range 4 {
+		w.Pod(g.ID, "", fmt.Sprintf("array-%d", i), one)
+	}
+	for i := range 6 {
+		w.End(fmt.Sprintf("array-%d", i), core.Succeeded)
+		w.Pod(g.ID, "", fmt.Sprintf("array-%d", i+4), one)
+	}
+	next := w.Group("next", 2, one)
+	w.Pass(time.Minute)
+	wantBound(t, w, g.ID, 4)
+	wantBound(t, w, next, 0)
+
+	w.End("array-6", core.Succeeded)
+	w.End("array-7", core.Succeeded)
+	wantBound(t, w, next, 2)
 }

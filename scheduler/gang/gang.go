@@ -58,6 +58,9 @@ type Gang struct {
 	// MaxNeeded caps the minimum at the number of pods that the gang's owners will still run at once,
 	// such as the last wave of a Job. Nil means no cap.
 	MaxNeeded *int `json:"maxNeeded,omitempty"`
+	// Refills is true if the gang's owners replace members that succeed, as a Job with more completions than
+	// parallelism does. A replacement joins the minimum once it runs.
+	Refills bool `json:"refills,omitempty"`
 	// Gates are the sorted names of the scheduling gates that hold back pods of the gang.
 	Gates []string `json:"gates,omitempty"`
 	// MinResources is capacity that must be free over the whole cluster before the

@@ -30,7 +30,7 @@ var queueAmounts = []struct {
 	{amountDesc("used", "What a queue and those below it are charged for"), func(_ *queueFigures, r *core.QueueRecord) resource.Vector { return r.Used }},
 	{amountDesc("fair_share", "A queue's part of the usable capacity at the current demand"), func(_ *queueFigures, r *core.QueueRecord) resource.Vector { return r.FairShare }},
 	{amountDesc("borrowed", "What a queue uses beyond what it deserves"), func(_ *queueFigures, r *core.QueueRecord) resource.Vector { return r.Borrowed }},
-	{amountDesc("pending", "What the waiting gangs of a queue ask for"), func(q *queueFigures, r *core.QueueRecord) resource.Vector { return q.pending[r.Name] }},
+	{amountDesc("pending", "Requests of a queue's waiting gangs and pods"), func(q *queueFigures, r *core.QueueRecord) resource.Vector { return q.pending[r.Name] }},
 }
 
 func amountDesc(name, help string) *prometheus.Desc {

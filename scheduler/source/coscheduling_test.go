@@ -64,7 +64,7 @@ func TestCoschedulingsPodGroupThatMakesNoSenseIsRefused(t *testing.T) {
 		},
 		"no number": {
 			map[string]any{"minMember": "many"},
-			`the PodGroup can't be read: spec.minMember: invalid value "many": use a 32-bit integer`,
+			`the PodGroup can't be read: spec.minMember: invalid value "many": use a 32-bit integer, without quotes`,
 		},
 	} {
 		d := coschedulingGroups.declaration(newCoschedulingGroup(c.spec))

@@ -96,8 +96,6 @@ type group struct {
 	// done is how many members, by role, had ended well before the first of those
 	// came that are known to core. It counts the ends of these itself.
 	done map[string]int
-	// newWave is true if every member was unbound when it joined, since the group last had no members.
-	newWave bool
 	// told is the last event about the gang, if there was one.
 	told core.Event
 	// vacancy is of interest when all members have gone, and empty before any has come.
@@ -135,7 +133,7 @@ func (c *collector) groupEvent(g *group) core.Event {
 	slices.SortFunc(e.Roles, func(a, b gang.Role) int { return cmp.Compare(a.Name, b.Name) })
 	e.MinResources, e.Gates = c.devices.canonicalVector(e.MinResources), c.gatesOf(e.ID)
 	c.capMinimum(&e, len(g.members))
-	if !g.newWave || !c.isWholeJob(&e) {
+	if !e.Refills { // Otherwise the cap already covers the succeeded pods.
 		g.leaveOutDone(&e)
 	}
 	return core.GangSet{Gang: e}
@@ -160,9 +158,8 @@ func (c *collector) joinGroup(p *pod, of membership) {
 	news := len(g.members) == 0 || !g.roles[p.role]
 	if len(g.members) == 0 {
 		g.countDone()
-		g.hasQueue, g.newWave = false, true
+		g.hasQueue = false
 	}
-	g.newWave = g.newWave && !p.isBound()
 	if kept := keptQueue(p.obj); kept != "" && p.isBound() {
 		news = true
 		c.setGroupQueue(g, kept)

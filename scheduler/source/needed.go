@@ -189,31 +189,23 @@ func isJob(o *metav1.OwnerReference) bool {
 }
 
 // capMinimum sets MaxNeeded of a gang and of its roles, where the Jobs need fewer pods than the minimum.
+// It sets Refills if the Jobs account for the whole minimum.
 func (c *collector) capMinimum(e *gang.Gang, members int) {
 	jobs, ok := c.currentJobs(e.ID, e.Min())
 	if !ok {
 		return
 	}
-	others := members // pods of other controllers
+	others, accounted := members, 0 // others are the pods of other controllers
 	byRole := map[string][]*job{}
 	for _, j := range jobs {
 		others -= j.members
+		accounted += j.share(e.Min())
 		byRole[j.role] = append(byRole[j.role], j)
 	}
-	e.MaxNeeded = maxNeeded(jobs, e.Min(), others)
+	e.MaxNeeded, e.Refills = maxNeeded(jobs, e.Min(), others), others == 0 && accounted >= e.Min()
 	for i := range e.Roles {
 		e.Roles[i].MaxNeeded = maxNeeded(byRole[e.Roles[i].Name], e.Roles[i].Min, 0)
 	}
-}
-
-// isWholeJob reports whether a gang is one active Job that accounts for the whole minimum. The cap of such a gang
-// already covers its succeeded pods, so they must not lower the minimum as well.
-func (c *collector) isWholeJob(e *gang.Gang) bool {
-	if kindOf(e.ID) != kindJob {
-		return false
-	}
-	jobs, _ := c.currentJobs(e.ID, e.Min())
-	return len(jobs) == 1 && jobs[0].share(e.Min()) >= e.Min()
 }
 
 // currentJobs returns the Jobs of a gang's current run. It reports false if the Jobs do not show how many pods

@@ -169,12 +169,21 @@ func TestLaterWaveOfAJobStartsTogether(t *testing.T) {
 	}
 }
 
-func TestSucceededPodsLowerTheMinimumOutsideANewWave(t *testing.T) {
+func TestARestartKeepsTheMinimumOfAJobThatReplacesItsPods(t *testing.T) {
+	v := newView(t)
+	v.setPod(newPod("done", ofJob("4"), on("n1"), phaseOf(v1.PodSucceeded)))
+	v.setPod(newPod("p", ofJob("4"), on("n1")))
+	v.setJob(newJob("1", 4, 8, done(1)))
+	if g := v.sync().gangs["job/team/j/1"]; g.Min() != 4 || g.MaxNeeded != nil || !g.Refills {
+		t.Errorf("got %+v, want a minimum of 4 that is refilled", g)
+	}
+}
+
+func TestSucceededPodsLowerTheMinimumIfNoJobAccountsForIt(t *testing.T) {
 	for name, c := range map[string]struct {
 		job    *batchv1.Job
 		member *v1.Pod
 	}{
-		"a wave that already runs":        {newJob("1", 4, 8, done(1)), newPod("p", ofJob("4"), on("n1"))},
 		"a suspended Job":                 {newJob("1", 4, 8, done(1), suspended), newPod("p", ofJob("4"))},
 		"a parallelism below the minimum": {newJob("1", 3, 8, done(1)), newPod("p", ofJob("4"))},
 	} {
