@@ -70,10 +70,23 @@ var aims = map[string]func(*testing.T) request{
 	"list-vms":            func(*testing.T) request { return request{path: "/v1/vms?namespace=a"} },
 	"create-service":      func(*testing.T) request { return intruderAt("/v1/services") },
 	"create-vm":           func(*testing.T) request { return intruderAt("/v1/vms") },
+	"submit-notebook":     func(*testing.T) request { return manifestAt("notebooks", "muster.sh/v1alpha1", "Notebook") },
+	"submit-service":      func(*testing.T) request { return manifestAt("services", "muster.sh/v1alpha1", "Microservice") },
+	"submit-vm":           func(*testing.T) request { return manifestAt("vms", "muster.sh/v1alpha1", "LightVM") },
+	"submit-sparkconnect": func(*testing.T) request {
+		return manifestAt("sparkconnects", "sparkoperator.k8s.io/v1alpha1", "SparkConnect")
+	},
 }
 
 func intruderAt(path string) request {
 	return request{path: path, body: strings.Replace(made[path], "NAME", "intruder", 1)}
+}
+
+func manifestAt(collection, version, kind string) request {
+	return request{
+		path: "/v1/" + collection + ":submit?namespace=a&dryRun=All",
+		body: `{"apiVersion": "` + version + `", "kind": "` + kind + `", "metadata": {"name": "intruder"}, "spec": {"image": "x"}}`,
+	}
 }
 
 const kernelOfA = `{"env": {"KERNEL_NAMESPACE": "a", "KERNEL_IMAGE": "python"}}`
