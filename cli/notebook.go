@@ -58,7 +58,7 @@ If there is a home of an earlier notebook of that name, the new one has it.`,
 	fs.Int64Var(&w.GPUs, "gpus", 0, "how many GPUs it has")
 	fs.StringVar(&w.Queue, "queue", "", "the queue that is charged")
 	fs.StringVar(&w.HomeSize, "home-size", "", "the size of its home, when that is created (default 10Gi)")
-	fs.StringVar(&w.IdleTimeout, "idle-timeout", "", "stop it when nobody has used it for so long, such as 2h or 1d; 0 is never")
+	fs.StringVar(&w.IdleTimeout, "idle-timeout", "", "stop the notebook after this idle time, such as 2h or 1d; 0 means never")
 	fs.BoolVar(&w.Spark, "spark", false, "have sessions of Spark start executors in the cluster")
 	fs.Int32Var(&w.Executors, "executors", 0, "how many executors a session of Spark has, which start together")
 	return cmd

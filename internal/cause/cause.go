@@ -74,7 +74,7 @@ const (
 type Info struct {
 	Code Code
 	// Queued and Failed are the reasons of a workload with this cause in these states. Failed is empty for causes
-	// that are no failure of a pod or a job.
+	// that never fail a pod or a job.
 	Queued, Failed Reason
 	// NeedsAction reports whether the cause lasts until a person changes something.
 	NeedsAction bool

@@ -105,8 +105,7 @@ func defaultGangSize(spec map[string]any) int64 {
 	return max(1, parallelism)
 }
 
-// annotated says whether a pod template declares a gang, from which the scheduler learns it. The
-// path is that of the template's annotations.
+// annotated reports whether a pod template declares a gang. The path leads to the template's annotations.
 func annotated(o client.Object, path ...string) bool {
 	stored, ok := o.(*unstructured.Unstructured)
 	if !ok {
