@@ -131,6 +131,8 @@ var makers = map[string]schema.GroupVersionResource{
 	"apps/v1 ReplicaSet":       appsv1.SchemeGroupVersion.WithResource("replicasets"),
 	"apps/v1 StatefulSet":      appsv1.SchemeGroupVersion.WithResource("statefulsets"),
 	"v1 ReplicationController": v1.SchemeGroupVersion.WithResource("replicationcontrollers"),
+	// KubeRay deletes the cluster of a RayJob that is suspended or has ended, but keeps its PodGroup.
+	"ray.io/v1 RayCluster": {Group: "ray.io", Version: "v1", Resource: "rayclusters"},
 }
 
 // wantsPods says whether a controller asks for any pod: it isn't scaled to none, and a Job is

@@ -98,7 +98,8 @@ func TestWhichControllersMakeOtherPods(t *testing.T) {
 		"a ReplicaSet":              {kind: "ReplicaSet", version: "apps/v1", found: &appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Replicas: ptr.To[int32](1)}}, want: true},
 		"one that is scaled to 0":   {kind: "ReplicaSet", version: "apps/v1", found: &appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Replicas: ptr.To[int32](0)}}},
 		"a StatefulSet scaled to 0": {kind: "StatefulSet", version: "apps/v1", found: &appsv1.StatefulSet{ObjectMeta: meta, Spec: appsv1.StatefulSetSpec{Replicas: ptr.To[int32](0)}}},
-		"one that can't be asked":   {kind: "RayCluster", version: "ray.io/v1", want: true},
+		"one that can't be asked":   {kind: "MPIJob", version: "kubeflow.org/v2beta1", want: true},
+		"a RayCluster that is gone": {kind: "RayCluster", version: "ray.io/v1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var objects []runtime.Object

@@ -118,6 +118,11 @@
   resources: [numatopologies]
   verbs: [get, list, watch]
 
+# The capacity of a RayJob is released when its cluster has been deleted.
+- apiGroups: [ray.io]
+  resources: [rayclusters]
+  verbs: [get]
+
 # What the stock plugins of kube-scheduler look at: spreading by owner,
 # disruption budgets, namespaces of pod affinity.
 - apiGroups: [""]
