@@ -7,6 +7,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 )
 
 func newExplain(c *caller) *cobra.Command {
@@ -50,7 +51,9 @@ func (a *asker) explainStatus(cmd *cobra.Command, name string, g *explainv1.Gang
 		seen.Verdict = &g.Verdict
 	}
 	s := j.Status(seen)
-	if g != nil && (s.Cause == "" || s.Cause == cause.Starting || string(s.Cause) == g.Verdict.Cause) {
+	// The gang of a RayJob outlives its pods.
+	active := s.State == jobview.Queued || s.State == jobview.PhaseRunning
+	if g != nil && active && (s.Cause == "" || s.Cause == cause.Starting || string(s.Cause) == g.Verdict.Cause) {
 		return false, nil
 	}
 	return true, on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods, &s)

@@ -38,7 +38,9 @@ func Meanings(text string) []Meaning {
 		all = append(all, Meaning{"Deployment", name})
 	case "sparkconnect":
 		all = append(all, Meaning{"SparkApplication", name})
-	case "sparkapplication", "":
+	case "":
+		all = append(all, Meaning{"", name + "-driver"}, Meaning{"podgroup", "ray-" + name + "-pg"})
+	case "sparkapplication":
 		all = append(all, Meaning{"", name + "-driver"})
 	}
 	return all

@@ -7,7 +7,7 @@ import (
 
 func TestAGangIsNamedByWhatItBelongsTo(t *testing.T) {
 	for text, want := range map[string]string{
-		"train":                        "[{ train} { train-driver}]",
+		"train":                        "[{ train} { train-driver} {podgroup ray-train-pg}]",
 		"tf/train":                     "[{TFJob train} {podgroup train}]",
 		"tfjobs.kubeflow.org/train":    "[{TFJob train} {podgroup train}]",
 		"spark/pi":                     "[{SparkApplication pi} { pi-driver}]",

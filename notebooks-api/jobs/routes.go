@@ -239,7 +239,11 @@ func (a *API) explainJob(ctx context.Context, r *ExplainRequest) (*Explanation, 
 	if its.kind.IsSchedule() {
 		return nil, problem.New(http.StatusConflict, errNoPods.Error(), "Ask about the jobs that it makes.")
 	}
-	for _, meaning := range visibility.Meanings(its.kind.API + "/" + o.GetName()) {
+	meanings := visibility.Meanings(its.kind.API + "/" + o.GetName())
+	if stored := its.kind.Stored(o); its.kind.External && (stored.Paused || stored.Ended) {
+		meanings = nil // The gang of a RayJob outlives its pods.
+	}
+	for _, meaning := range meanings {
 		gang, err := a.scheduler.Gang(ctx, o.GetNamespace(), meaning.Kind, meaning.Name)
 		var said *explainv1.Problem
 		switch {
