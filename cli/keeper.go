@@ -65,7 +65,7 @@ func (d direct) suspend(ctx context.Context, j *job, yes bool) error {
 }
 
 func (d direct) cancel(ctx context.Context, j *job) error {
-	if !j.Kind.CanSuspend() {
+	if !j.CanSuspend() {
 		return d.kill(ctx, j)
 	}
 	user := "a user"

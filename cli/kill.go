@@ -59,8 +59,8 @@ func (c *caller) suspend(cmd *cobra.Command, names []string, yes bool) error {
 		switch {
 		case j.Ended:
 			return "", fmt.Errorf("%s has ended: it is %s", j.Name(), j.Phase())
-		case !j.Kind.CanSuspend():
-			return "", fmt.Errorf("%s can't be suspended or resumed: spark-submit has started it, and nobody could start it again; \"muster kill\" ends it", j.Name())
+		case !j.CanSuspend():
+			return "", fmt.Errorf("%s can't be suspended or resumed: spark-submit has started it, or it is a RayJob on an existing cluster; \"muster kill\" ends it", j.Name())
 		}
 		return done, on.suspend(cmd.Context(), j, yes)
 	})

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/podloss"
 	"muster.sh/muster/internal/timespan"
 )
@@ -35,7 +35,7 @@ func (w *wishes) apply(jobs []client.Object) error {
 	if len(w.after) > 0 {
 		its[v1alpha1.AfterAnnotation] = strings.Join(w.after, ",")
 	}
-	if err := after.Check(its); err != nil {
+	if err := jobview.Awaitable.Check(its); err != nil {
 		return fmt.Errorf("--after: %w", err)
 	}
 	for _, span := range []struct{ flag, text, key string }{

@@ -120,10 +120,10 @@ const (
 	// CauseAnnotation is written by the operators on a job. It has the code of the job's last failure, obstacle or
 	// cancellation, and a checksum of the message that the code belongs to. Read the cause through the CLI or the HTTP API.
 	CauseAnnotation = "muster.sh/cause"
-	// StartTimeoutAnnotation is on a job how long a pod may take to start on its node, such as 10m. Running init
-	// containers do not count. After the timeout, a Job or a TFJob is cancelled, and the run of a SparkApplication fails.
-	// "0" means no timeout. On a Queue, it sets the default for that queue and the queues below it. Otherwise the
-	// default is one hour for the driver of a SparkApplication, and no timeout for other jobs.
+	// StartTimeoutAnnotation is on a workload how long a pod may take to start on its node, such as 10m. Running init
+	// containers do not count. After the timeout, a Spark driver fails, another job is cancelled, and a Notebook or a
+	// LightVM is stopped. "0" means no timeout. On a Queue, it sets the default for that queue and the queues below it.
+	// Otherwise the default is one hour for the driver of a SparkApplication, and no timeout for other workloads.
 	StartTimeoutAnnotation = "muster.sh/start-timeout"
 
 	// ProgressAnnotation is on a SparkApplication how far it has come, as its driver has told

@@ -8,6 +8,7 @@ import (
 	"k8s.io/component-helpers/auth/rbac/validation"
 	"sigs.k8s.io/yaml"
 
+	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/jobview"
 )
 
@@ -36,6 +37,18 @@ func TestTheRulesCoverEveryRegisteredKind(t *testing.T) {
 			if covered, missing := validation.Covers(rules, []rbacv1.PolicyRule{needed}); !covered {
 				t.Errorf("%s lacks %v", file, missing)
 			}
+		}
+	}
+}
+
+func TestTheOperatorsRulesCoverEveryManagedKind(t *testing.T) {
+	rules := OperatorsRules(&config.OperatorsConfiguration{
+		Controllers: []config.Controller{config.SparkController, config.TensorFlowController, config.LifecycleController},
+	})
+	for _, k := range append([]*jobview.Kind{jobview.Submitted}, jobview.Managed...) {
+		needed := rbacv1.PolicyRule{APIGroups: []string{k.Version.Group}, Resources: []string{k.Resource().Resource}, Verbs: []string{"list", "watch", "patch"}}
+		if covered, missing := validation.Covers(rules, []rbacv1.PolicyRule{needed}); !covered {
+			t.Errorf("the operators' rules lack %v", missing)
 		}
 	}
 }

@@ -32,6 +32,7 @@ func reasons(s *strings.Builder, root string) error {
 		{"Microservices", "operators/microservice"},
 		{"LightVMs", "operators/lightvm"},
 		{"jobs of any kind", "operators/lifecycle"},
+		{"workloads with a start timeout", "operators/starttimeout"},
 		{"nodes with GPUs, and pods that have some", "node"},
 	} {
 		found, err := events(root, program.dir)

@@ -12,6 +12,8 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
+var testKinds = Kinds{"spark": "spark", "sparkapplication": "spark", "tf": "tf", "tfjob": "tf", "job": "job"}
+
 func waiter(name, after, policy string) *metav1.ObjectMeta {
 	o := &metav1.ObjectMeta{Name: name, UID: "1", Annotations: map[string]string{v1alpha1.AfterAnnotation: after}}
 	if policy != "" {
@@ -63,14 +65,14 @@ func TestWhatBecomesOfAJobThatWaits(t *testing.T) {
 		"in a circle": {"a", "", []Job{job("me", Open), job("a", Open, Reference{"", "b"}), job("b", Open, self)}, Wait,
 			"can't start: it waits for itself: job/me after job/a after job/b after job/me"},
 		"for some that wait in a circle": {"a", "", []Job{job("me", Open), job("a", Open, Reference{"", "b"}), job("b", Open, Reference{"", "a"})}, Wait, "waiting for other jobs: job/a"},
-		"a kind that there is not":       {"pod/a", "", nil, Wait, `can't start: muster.sh/after: "pod/a" names no kind of jobs; write spark/NAME`},
+		"a kind that there is not":       {"pod/a", "", nil, Wait, `can't start: muster.sh/after: "pod/a" names no kind of jobs; write job/NAME, spark/NAME`},
 		"no name":                        {"a b", "", nil, Wait, `can't start: muster.sh/after: "a b" is no name of a job`},
 		"nothing":                        {" , ", "", nil, Wait, "names no job"},
 		"nobody any more":                {"", "", nil, Start, ""},
 		"an unknown policy":              {"a", "ignore", nil, Wait, "must be cancel, wait or start"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := Decide(waiter("me", tc.after, tc.policy), "job", finder(tc.jobs...))
+			d := testKinds.Decide(waiter("me", tc.after, tc.policy), "job", finder(tc.jobs...))
 			if d.Act != tc.act || !strings.Contains(d.Waits+d.Why, tc.says) || (d.Act == Start) != d.Started {
 				t.Errorf("it is decided %+v", d)
 			}
@@ -97,7 +99,7 @@ func TestNothingStartsBeforeWhatItWaitsFor(t *testing.T) {
 				jobs = append(jobs, job(name, end))
 				succeeded[name] = succeeded[name] || end == Succeeded
 			}
-			d := Decide(me, "job", finder(jobs...))
+			d := testKinds.Decide(me, "job", finder(jobs...))
 			all := !slices.ContainsFunc(names, func(n string) bool { return !succeeded[n] })
 			failed := slices.ContainsFunc(names, func(n string) bool { return !succeeded[n] && now[n] == Failed })
 			switch {
@@ -119,11 +121,11 @@ func TestWhoSuspendsAJobThatWaitsHasItWaitOn(t *testing.T) {
 	me := waiter("me", "a", "")
 	keep := func(s State) { me.Annotations[v1alpha1.AfterStateAnnotation] = s.Annotation() }
 	keep(Suspended(me, true))
-	if d := Decide(me, "job", finder(job("a", Succeeded))); d.Act != Wait || !Holds(me) {
+	if d := testKinds.Decide(me, "job", finder(job("a", Succeeded))); d.Act != Wait || !Holds(me) {
 		t.Errorf("a suspended job starts: %+v", d)
 	}
 	keep(Suspended(me, false))
-	if d := Decide(me, "job", finder(job("a", Open))); d.Act != Wait || !Holds(me) {
+	if d := testKinds.Decide(me, "job", finder(job("a", Open))); d.Act != Wait || !Holds(me) {
 		t.Errorf("once it is resumed it doesn't wait: %+v", d)
 	}
 	keep(Suspended(me, false))
@@ -142,7 +144,7 @@ func TestALongChainIsLookedAtInVainForACircle(t *testing.T) {
 		jobs = append(jobs, job(fmt.Sprint("j", i), Open, Reference{"job", fmt.Sprint("j", i+1)}))
 	}
 	asked, find := 0, finder(jobs...)
-	Decide(waiter("me", "j0", ""), "job", func(r Reference) []Job { asked++; return find(r) })
+	testKinds.Decide(waiter("me", "j0", ""), "job", func(r Reference) []Job { asked++; return find(r) })
 	if asked > maxLooked+1 {
 		t.Errorf("%d jobs are looked at", asked)
 	}

@@ -51,10 +51,10 @@ type Decision struct {
 
 // Decide decides what comes next for a job that waits. Find returns the jobs that a reference may
 // mean, of its namespace.
-func Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision {
+func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision {
 	d := Decision{State: StateOf(job)}
 	d.Waits = ""
-	refs, policy, err := read(job.GetAnnotations())
+	refs, policy, err := kinds.read(job.GetAnnotations())
 	if err != nil {
 		d.Waits = "can't start: " + err.Error()
 		return d
@@ -105,12 +105,12 @@ func Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision
 var policies = map[string]Act{"": Cancel, "cancel": Cancel, "wait": Wait, "start": Start}
 
 // read reads after which jobs one starts, and what becomes of it if one of them fails.
-func read(annotations map[string]string) ([]Reference, Act, error) {
+func (kinds Kinds) read(annotations map[string]string) ([]Reference, Act, error) {
 	text := annotations[v1alpha1.AfterAnnotation]
 	if text == "" {
 		return nil, Wait, nil
 	}
-	refs, err := Parse(text)
+	refs, err := kinds.Parse(text)
 	if err != nil {
 		return nil, Wait, fmt.Errorf("%s: %w", v1alpha1.AfterAnnotation, err)
 	}
@@ -122,8 +122,8 @@ func read(annotations map[string]string) ([]Reference, Act, error) {
 }
 
 // Check says what is wrong with the annotations of a job that is to wait.
-func Check(annotations map[string]string) error {
-	_, _, err := read(annotations)
+func (kinds Kinds) Check(annotations map[string]string) error {
+	_, _, err := kinds.read(annotations)
 	return err
 }
 

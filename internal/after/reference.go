@@ -4,6 +4,7 @@ package after
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,18 +22,14 @@ func (r Reference) String() string {
 	return r.Kind + "/" + r.Name
 }
 
-// kinds are those that can be waited for, by what people call them.
-var kinds = map[string]string{
-	"spark": "spark", "sparkapplication": "spark", "sparkapplications": "spark", "sparkapp": "spark",
-	"tf": "tf", "tfjob": "tf", "tfjobs": "tf",
-	"job": "job", "jobs": "job",
-}
+// Kinds maps the prefixes of references, in lower case, to the names of the kinds that jobs can wait for.
+type Kinds map[string]string
 
 // most is how many jobs one may wait for.
 const most = 100
 
 // Parse reads a list of references, with commas between them.
-func Parse(text string) ([]Reference, error) {
+func (kinds Kinds) Parse(text string) ([]Reference, error) {
 	var all []Reference
 	for _, item := range strings.Split(text, ",") {
 		item = strings.TrimSpace(item)
@@ -42,7 +39,8 @@ func Parse(text string) ([]Reference, error) {
 		r := Reference{Name: item}
 		if kind, name, has := strings.Cut(item, "/"); has {
 			if r = (Reference{kinds[strings.ToLower(kind)], name}); r.Kind == "" {
-				return nil, fmt.Errorf("%.80q names no kind of jobs; write spark/NAME, tf/NAME, job/NAME or only NAME", item)
+				names := slices.Compact(slices.Sorted(maps.Values(kinds)))
+				return nil, fmt.Errorf("%.80q names no kind of jobs; write %s/NAME or only NAME", item, strings.Join(names, "/NAME, "))
 			}
 		}
 		if len(validation.IsDNS1123Subdomain(r.Name)) > 0 {

@@ -9,6 +9,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -28,6 +29,7 @@ var Gang = &Kind{
 	},
 	typed:   loose.Reader[batchv1.Job](),
 	read:    func(o client.Object) Job { return readGang(o.(*batchv1.Job)) },
+	run:     func(o client.Object) Run { return gangRun(o.(*batchv1.Job)) },
 	suspend: []string{"spec", "suspend"},
 	Label:   batchv1.JobNameLabel,
 	Role: func(p *corev1.Pod) string {
@@ -155,4 +157,16 @@ func readGang(gang *batchv1.Job) Job {
 		j.State, j.Cause, j.Message = "Waiting", cause.Starting, "starting: muster-operators leave out the indexes that have succeeded"
 	}
 	return j
+}
+
+func gangRun(job *batchv1.Job) Run {
+	s, ready := &job.Status, ptr.Deref(job.Status.Ready, 0)
+	r := Run{Suspended: ptr.Deref(job.Spec.Suspend, false), Since: timeOf(s.StartTime), Deadline: job.Spec.ActiveDeadlineSeconds}
+	r.Begun, r.Starting = ready+s.Succeeded+s.Failed > 0, s.Active > ready
+	r.Taken = r.Begun // Kubernetes sets the start time at once.
+	// Other controllers, such as JobSet's, would undo a cancellation.
+	if owner := metav1.GetControllerOf(job); owner == nil || owner.Kind == "CronJob" {
+		r.InQueue = job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != "" || QueueOf(&job.Spec.Template) != ""
+	}
+	return r
 }

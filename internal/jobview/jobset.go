@@ -2,14 +2,19 @@ package jobview
 
 import (
 	"cmp"
+	"strconv"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/cause"
 )
 
@@ -17,6 +22,8 @@ const (
 	jobSetName  = "jobset.sigs.k8s.io/jobset-name"
 	jobSetJob   = "jobset.sigs.k8s.io/replicatedjob-name"
 	jobSetIndex = "jobset.sigs.k8s.io/job-index"
+	// jobSetExclusive makes the pods of each Job wait until its first pod has a node.
+	jobSetExclusive = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 )
 
 // JobSet is the kind of JobSets, which the JobSet controller runs.
@@ -29,25 +36,32 @@ var JobSet = &Kind{
 	},
 	Container:    defaultContainer,
 	suspend:      []string{"spec", "suspend"},
+	complete:     completeJobSet,
 	runsWithPods: true,
 	podSets:      func(o client.Object) []PodSet { return decode[jobSet](o).podSets() },
+	run:          func(o client.Object) Run { return decode[jobSet](o).run(o.GetCreationTimestamp().Time) },
 	read:         func(o client.Object) Job { return decode[jobSet](o).read() },
 }
 
 // jobSet has the fields of a JobSet that matter here.
 type jobSet struct {
 	Spec struct {
-		Suspend        bool `json:"suspend"`
+		Suspend       bool `json:"suspend"`
+		StartupPolicy struct {
+			Order string `json:"startupPolicyOrder"`
+		} `json:"startupPolicy"`
 		ReplicatedJobs []struct {
-			Name     string                  `json:"name"`
-			Replicas *int32                  `json:"replicas"`
-			Template batchv1.JobTemplateSpec `json:"template"`
+			Name      string                  `json:"name"`
+			DependsOn []struct{}              `json:"dependsOn"`
+			Replicas  *int32                  `json:"replicas"`
+			Template  batchv1.JobTemplateSpec `json:"template"`
 		} `json:"replicatedJobs"`
 	} `json:"spec"`
 	Status struct {
 		Conditions           []metav1.Condition `json:"conditions"`
 		ReplicatedJobsStatus []struct {
-			Ready int32 `json:"ready"`
+			Ready     int32 `json:"ready"`
+			Succeeded int32 `json:"succeeded"`
 		} `json:"replicatedJobsStatus"`
 	} `json:"status"`
 }
@@ -85,4 +99,50 @@ func (s *jobSet) read() Job {
 		}
 	}
 	return j
+}
+
+func (s *jobSet) run(created time.Time) Run {
+	// The status counts Jobs, so it does not show whether all pods have started.
+	r := Run{Suspended: s.Spec.Suspend, Since: created, Starting: true, InQueue: true}
+	if c := meta.FindStatusCondition(s.Status.Conditions, suspended); c != nil {
+		r.Since, r.Starting = c.LastTransitionTime.Time, c.Status != metav1.ConditionTrue
+	}
+	for _, jobs := range s.Status.ReplicatedJobsStatus {
+		r.Begun = r.Begun || jobs.Ready+jobs.Succeeded > 0
+	}
+	r.Taken = r.Begun
+	return r
+}
+
+// completeJobSet sets the scheduler of the pods. It makes them one gang, unless the manifest declares a gang or some
+// pods are created only after others have started.
+func completeJobSet(o *unstructured.Unstructured, schedulerName string) error {
+	s := decode[jobSet](o)
+	together := s.Spec.StartupPolicy.Order != "InOrder" && o.GetAnnotations()[jobSetExclusive] == ""
+	for i := range s.Spec.ReplicatedJobs {
+		r := &s.Spec.ReplicatedJobs[i]
+		together = together && len(r.DependsOn) == 0 && r.Template.Annotations[jobSetExclusive] == "" &&
+			r.Template.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] == "" &&
+			cmp.Or(r.Template.Spec.Template.Spec.SchedulerName, schedulerName) == schedulerName
+	}
+	members := countPods(s.podSets())
+	jobs, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "replicatedJobs")
+	list, _ := jobs.([]any)
+	for i := range min(len(list), len(s.Spec.ReplicatedJobs)) {
+		job, isObject := list[i].(map[string]any)
+		if !isObject {
+			continue
+		}
+		var err error
+		if s.Spec.ReplicatedJobs[i].Template.Spec.Template.Spec.SchedulerName == "" {
+			err = unstructured.SetNestedField(job, schedulerName, "template", "spec", "template", "spec", "schedulerName")
+		}
+		if err == nil && together && members > 0 {
+			err = unstructured.SetNestedField(job, strconv.Itoa(members), "template", "spec", "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -6,6 +6,7 @@ package jobview
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/loose"
 )
 
@@ -71,6 +73,8 @@ type Kind struct {
 	typed func(*unstructured.Unstructured) client.Object
 	// read returns the state that the object itself reports.
 	read func(client.Object) Job
+	// run returns the current run. It is nil if the annotations for order and time limits do not apply to the kind.
+	run func(client.Object) Run
 	// group returns the value of Label. Defaults to the name of the object.
 	group func(client.Object) string
 	// secondLabel selects more pods, with the value that secondGroup returns.
@@ -91,6 +95,8 @@ type Kind struct {
 	suspend []string
 	// suspendAlso is the path of another field that must be true while the workload is suspended, or nil.
 	suspendAlso []string
+	// suspendable reports whether a workload of a kind that has the field can be suspended. Defaults to true.
+	suspendable func(client.Object) bool
 	// queueFields returns the paths of the fields that name the queue and the PriorityClass. It is nil if they cannot change.
 	queueFields func(client.Object) (queue, priority [][]string)
 	// complete fills in the defaults of a manifest that is submitted.
@@ -159,6 +165,14 @@ func (k *Kind) Object() *unstructured.Unstructured {
 	return o
 }
 
+// New returns an empty object of the kind's Go type, or an unstructured object if the kind has no Go type.
+func (k *Kind) New() client.Object {
+	if k.typed == nil {
+		return k.Object()
+	}
+	return k.typed(k.Object())
+}
+
 // List returns an empty list. It is unstructured, because one object that cannot be decoded would fail a typed list.
 func (k *Kind) List() *unstructured.UnstructuredList {
 	l := &unstructured.UnstructuredList{}
@@ -168,6 +182,14 @@ func (k *Kind) List() *unstructured.UnstructuredList {
 
 // Complete fills in the defaults of a manifest that is submitted, so that its pods start as a gang.
 func (k *Kind) Complete(o *unstructured.Unstructured, schedulerName string) error {
+	if k.External && o.GetAnnotations()[v1alpha1.AfterAnnotation] != "" { // Its operator does not know that it must wait.
+		if k.suspendable != nil && !k.suspendable(o) {
+			return fmt.Errorf("this %s cannot be suspended, so it cannot wait for other jobs: remove %s", k.API, v1alpha1.AfterAnnotation)
+		}
+		if err := k.setSuspended(o.Object, true); err != nil {
+			return err
+		}
+	}
 	if k.complete == nil {
 		return nil
 	}

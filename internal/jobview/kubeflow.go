@@ -36,21 +36,35 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 	}
 	k.podSets = func(o client.Object) []PodSet { return parts(o).podSets(replicasField) }
 	k.read = func(o client.Object) Job {
-		j := parts(o).read(o)
+		j := parts(o).read()
 		j.Wanted = countPods(k.podSets(o))
-		if k.External && j.Failed {
+		if !k.External {
+			j.Queue = cmp.Or(j.Queue, o.GetLabels()[v1alpha1.QueueLabel])
+			return j
+		}
+		if j.Queue = cmp.Or(j.Queue, o.GetAnnotations()[volcanoQueue]); j.Failed {
 			j.Cause = cause.PodsFailed
 		}
 		return j
 	}
+	k.run = func(o client.Object) Run {
+		r := parts(o).run()
+		if k.External { // Its operator sets the start time even if the job must wait.
+			r.Taken, r.Deadline = r.Begun, nil
+		}
+		return r
+	}
 	k.queueFields = func(o client.Object) (queue, priority [][]string) {
 		priority = [][]string{{"spec", "runPolicy", "schedulingPolicy", "priorityClass"}}
 		for _, set := range k.podSets(o) {
-			if set.Template.Spec.PriorityClassName != "" { // It takes precedence.
+			if set.Template.Spec.PriorityClassName != "" || k.External { // It takes precedence, and coscheduling's PodGroup has none.
 				priority = append(priority, append(set.TemplatePath, "spec", "priorityClassName"))
 			}
 		}
-		return [][]string{{"spec", "runPolicy", "schedulingPolicy", "queue"}}, priority
+		if queue = [][]string{trainingQueueField}; k.External {
+			queue = append(queue, trainingQueueAnnotation)
+		}
+		return queue, priority
 	}
 	return k
 }
@@ -71,10 +85,10 @@ func (t training) podSets(field string) []PodSet {
 	return sets
 }
 
-func (t training) read(o client.Object) Job {
-	j := Job{State: "New", Queue: o.GetLabels()[v1alpha1.QueueLabel], Paused: ptr.Deref(t.policy.Suspend, false)}
+func (t training) read() Job {
+	j := Job{State: "New", Paused: ptr.Deref(t.policy.Suspend, false)}
 	if p := t.policy.SchedulingPolicy; p != nil {
-		j.Queue = cmp.Or(p.Queue, j.Queue)
+		j.Queue = p.Queue
 	}
 	j.Started, j.Finished = timeOf(t.status.StartTime), timeOf(t.status.CompletionTime)
 	hindrance := ""
@@ -92,4 +106,22 @@ func (t training) read(o client.Object) Job {
 		j.Message = hindrance // The message of the condition only repeats the state.
 	}
 	return j
+}
+
+func (t training) run() Run {
+	r := Run{Suspended: ptr.Deref(t.policy.Suspend, false), Since: timeOf(t.status.StartTime), Deadline: t.policy.ActiveDeadlineSeconds, InQueue: true}
+	var wanted, started int32
+	for _, spec := range t.replicas {
+		if spec != nil {
+			wanted += ptr.Deref(spec.Replicas, 1)
+		}
+	}
+	for _, status := range t.status.ReplicaStatuses {
+		if status != nil {
+			started += status.Active + status.Succeeded + status.Failed
+		}
+	}
+	r.Taken = !r.Since.IsZero()
+	r.Begun, r.Starting = started > 0, r.Taken && started < wanted
+	return r
 }

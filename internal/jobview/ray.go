@@ -3,6 +3,7 @@ package jobview
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -46,11 +47,12 @@ var Ray = &Kind{
 	suspend:   []string{"spec", "suspend"},
 	// KubeRay fails a RayJob that is suspended without this setting.
 	suspendAlso: []string{"spec", "shutdownAfterJobFinishes"},
-	lead:        []string{"submitter", "head"},
-	podSets:     func(o client.Object) []PodSet { return decode[rayJob](o).podSets() },
-	queueFields: func(client.Object) (queue, priority [][]string) {
-		return [][]string{{"metadata", "labels", rayQueue}}, [][]string{{"metadata", "labels", "ray.io/priority-class-name"}}
-	},
+	// KubeRay fails a suspended RayJob that uses an existing cluster, and leaves its program running.
+	suspendable: func(o client.Object) bool { return stringAt(o, "spec", "clusterSelector", rayCluster) == "" },
+	// The kind has no queueFields, because KubeRay never updates the queue or the priority of its PodGroup.
+	lead:    []string{"submitter", "head"},
+	podSets: func(o client.Object) []PodSet { return decode[rayJob](o).podSets() },
+	run:     func(o client.Object) Run { return decode[rayJob](o).run() },
 	read: func(o client.Object) Job {
 		j := decode[rayJob](o).read()
 		j.Queue = cmp.Or(o.GetLabels()[rayQueue], j.Queue)
@@ -132,4 +134,18 @@ func (r *rayJob) read() Job {
 		j.Cause, j.Message = cmp.Or(rayFailures[s.Reason], cause.PodsFailed), cmp.Or(s.Message, s.Reason, "the Ray job is "+s.JobStatus)
 	}
 	return j
+}
+
+func (r *rayJob) run() Run {
+	run := Run{Suspended: r.Spec.Suspend, Since: timeOf(r.Status.StartTime), InQueue: true}
+	switch r.Status.JobDeploymentStatus {
+	case "": // The start time is from the previous run, if there was one.
+		run.Begun, run.Since = !run.Since.IsZero(), time.Time{}
+	case "Running":
+		run.Begun, run.Taken = true, true
+		fallthrough
+	case "Initializing":
+		run.Starting = r.Spec.RayClusterSpec != nil // The pods of an existing cluster are shared with other jobs.
+	}
+	return run
 }

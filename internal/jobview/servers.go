@@ -55,8 +55,12 @@ var LightVM = &Kind{
 
 // readOnePod reads the status of a Notebook or a LightVM. A failed one can be started again, so it has not ended.
 func readOnePod(queue string, stopped bool, phase, reason, message string, started *metav1.Time) Job {
+	code := cause.Of(Reason(reason))
+	if Reason(reason) == NotStartedInTime { // Only jobs have muster.sh/max-wait.
+		code = cause.StartTimeout
+	}
 	return Job{
-		State: cmp.Or(phase, "New"), Cause: cause.Of(Reason(reason)), Message: message, Queue: queue,
+		State: cmp.Or(phase, "New"), Cause: code, Message: message, Queue: queue,
 		Paused: stopped, Failed: phase == "Failed", Started: timeOf(started), Wanted: 1,
 	}
 }

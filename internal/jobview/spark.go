@@ -22,6 +22,7 @@ var Spark = &Kind{
 	Version: sparkv1beta2.SchemeGroupVersion,
 	typed:   sparkspec.Read, Templates: sparkspec.Templates,
 	read:    func(o client.Object) Job { return readSpark(o.(*sparkv1beta2.SparkApplication)) },
+	run:     func(o client.Object) Run { return sparkRun(o.(*sparkv1beta2.SparkApplication)) },
 	suspend: []string{"spec", "suspend"},
 	Label:   "sparkoperator.k8s.io/app-name",
 	Role: func(p *corev1.Pod) string {
@@ -71,4 +72,12 @@ func plannedRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
 		{Count: 1, Template: corev1.PodTemplateSpec{Spec: gang.Driver.Spec}},
 		{Count: gang.Executors, Template: corev1.PodTemplateSpec{Spec: gang.Executor.Spec}},
 	})
+}
+
+func sparkRun(app *sparkv1beta2.SparkApplication) Run {
+	s := &app.Status
+	return Run{
+		Suspended: ptr.Deref(app.Spec.Suspend, false), Taken: s.SubmissionAttempts+s.ExecutionAttempts > 0, Since: s.LastSubmissionAttemptTime.Time,
+		Begun: s.ExecutionAttempts > 1 || s.ExecutionAttempts == 1 && s.AppState.State != sparkv1beta2.ApplicationStateSubmitted,
+	}
 }

@@ -2,6 +2,7 @@ package jobview
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -17,6 +18,7 @@ var Submitted = &Kind{
 	selected:  sparkconf.LabelRole + "=" + sparkconf.RoleDriver + ",!" + Spark.Label,
 	typed:     loose.Reader[corev1.Pod](),
 	read:      func(o client.Object) Job { return readDriver(o.(*corev1.Pod)) },
+	run:       func(o client.Object) Run { return driverRun(o.(*corev1.Pod)) },
 	Label:     sparkconf.LabelAppID,
 	claims:    func(p *corev1.Pod) bool { return p.Labels[Spark.Label] == "" },
 	group:     func(o client.Object) string { return o.GetLabels()[sparkconf.LabelAppID] },
@@ -39,6 +41,17 @@ func readDriver(driver *corev1.Pod) Job {
 	if j.Failed {
 		f := Spark.FailureOf(driver)
 		j.Cause, j.Message = f.Cause, f.Message
+		by := driver.Annotations[v1alpha1.CancelledByAnnotation]
+		if code := recordedCause(driver, by); code != "" { // The operators end a driver with a deadline in the past.
+			j.Cause, j.Message = code, "stopped by "+by
+		}
 	}
 	return j
+}
+
+func driverRun(driver *corev1.Pod) Run {
+	return Run{
+		Starting: driver.Status.Phase == corev1.PodPending && driver.Spec.NodeName != "" && driver.Annotations[v1alpha1.CancelledByAnnotation] == "",
+		InQueue:  metav1.GetControllerOf(driver) == nil,
+	}
 }

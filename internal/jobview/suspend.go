@@ -14,12 +14,17 @@ import (
 // CanSuspend says whether jobs of the kind can be suspended and resumed.
 func (k *Kind) CanSuspend() bool { return k.suspend != nil }
 
+// CanSuspend reports whether the job can be suspended and resumed. Cancelling another job deletes it.
+func (j *Job) CanSuspend() bool {
+	return j.Kind.CanSuspend() && (j.Kind.suspendable == nil || j.Kind.suspendable(j.Object))
+}
+
 // waiting is the state of a job that is suspended until others have succeeded.
 const waiting = "Waiting"
 
 // waitForOthers has a job tell that it waits for others. To its own kind it is only suspended.
 func (j *Job) waitForOthers() {
-	if j.Ended || j.Runs() || j.Kind.Class != JobClass || !after.Holds(j.Object) || j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation] != "" {
+	if j.Ended || j.Runs() || j.Kind.Class != JobClass || !after.Holds(j.Object) || j.Kind.External && !j.CanSuspend() || j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation] != "" {
 		return
 	}
 	j.State, j.Cause, j.Message, j.Paused = waiting, cause.WaitingForDependencies, after.Why(j.Object), false
@@ -50,11 +55,17 @@ func (j *Job) Suspending(yes bool) (client.Object, map[string]any) {
 // Suspending is the merge patch that has a job of the kind suspended or resumed.
 func (k *Kind) Suspending(yes bool) map[string]any {
 	patch := map[string]any{}
-	_ = unstructured.SetNestedField(patch, yes, k.suspend...) // The patch has only maps.
-	if yes && k.suspendAlso != nil {
-		_ = unstructured.SetNestedField(patch, true, k.suspendAlso...)
-	}
+	_ = k.setSuspended(patch, yes) // The patch has only maps.
 	return patch
+}
+
+func (k *Kind) setSuspended(fields map[string]any, yes bool) error {
+	if yes && k.suspendAlso != nil {
+		if err := unstructured.SetNestedField(fields, true, k.suspendAlso...); err != nil {
+			return err
+		}
+	}
+	return unstructured.SetNestedField(fields, yes, k.suspend...)
 }
 
 // Unsuspend removes the suspension from a manifest.

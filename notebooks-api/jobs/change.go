@@ -61,12 +61,12 @@ func (a *API) cancelJob(ctx context.Context, c *Change) (*Told, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !job.Kind.CanSuspend() { // Its driver's pod is all that there is.
+	if !job.CanSuspend() {
 		if err := a.delete(ctx, c); err != nil {
 			return nil, err
 		}
 		view := viewOf(job)
-		view.State, view.Reason, view.Cause, view.Message = Cancelled, "", "", "deleted, as there is nothing of it but its pods"
+		view.State, view.Reason, view.Cause, view.Message = Cancelled, "", "", "deleted, because it cannot be suspended"
 		return &Told{Status: http.StatusOK, Body: view}, nil
 	}
 	by := auth.From(ctx).Name + " at " + time.Now().UTC().Format(time.RFC3339)
@@ -86,8 +86,8 @@ func (a *API) pause(ctx context.Context, c *Change, yes bool) (*Told, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !job.Kind.CanSuspend() {
-		return nil, problem.New(http.StatusConflict, "the job can't be suspended or resumed: spark-submit has started it, and nobody could start it again", "POST …:cancel ends it.")
+	if !job.CanSuspend() {
+		return nil, problem.New(http.StatusConflict, "the job can't be suspended or resumed: spark-submit has started it, or it is a RayJob on an existing cluster", "POST …:cancel ends it.")
 	}
 	return a.suspend(ctx, c, job, yes, nil)
 }

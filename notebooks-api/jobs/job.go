@@ -150,7 +150,7 @@ func actionsOf(j *jobview.Job) []string {
 	sets := j.PodSets()
 	var actions []string
 	for name, supported := range map[string]bool{
-		"suspend": j.Kind.CanSuspend(), "retry": j.Kind.CanSubmit() && !j.Kind.IsSchedule(),
+		"suspend": j.CanSuspend(), "retry": j.Kind.CanSubmit() && !j.Kind.IsSchedule(),
 		"changeQueue": len(queue) > 0, "changePriority": len(priority) > 0, "reshape": len(sets) > 0 && sets[0].SetCount != nil,
 	} {
 		if supported {

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/podloss"
 	"muster.sh/muster/internal/timespan"
@@ -92,7 +91,7 @@ func noSpec(path string) error {
 
 // checkWishes refuses annotations that nobody could follow.
 func checkWishes(its map[string]string) error {
-	wrong := after.Check(its)
+	wrong := jobview.Awaitable.Check(its)
 	for _, key := range []string{v1alpha1.TimeLimitAnnotation, v1alpha1.MaxWaitAnnotation} {
 		if text, set := its[key]; set {
 			if _, err := timespan.Parse(text); err != nil {

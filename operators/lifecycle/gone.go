@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/jobview"
 )
 
 // gone remembers for a while jobs that were deleted, so that one which succeeded, and was deleted at
@@ -22,7 +23,7 @@ const (
 
 func newGone() *gone { return &gone{cache.NewLRUExpireCache(maxGone)} }
 
-func (g *gone) note(k kind, o client.Object) {
+func (g *gone) note(k *jobview.Kind, o client.Object) {
 	end := endOf(k, o)
 	if end != after.Succeeded {
 		end = after.Deleted
@@ -31,7 +32,7 @@ func (g *gone) note(k kind, o client.Object) {
 }
 
 // end is that of a job which was deleted; Open if there was none.
-func (g *gone) end(k kind, name types.NamespacedName) after.End {
+func (g *gone) end(k *jobview.Kind, name types.NamespacedName) after.End {
 	if end, found := g.known.Get(strings.Join([]string{k.Name, name.Namespace, name.Name}, "/")); found {
 		return end.(after.End)
 	}

@@ -24,7 +24,7 @@ func (r *Reconciler) spare(ctx context.Context, o client.Object) (bool, error) {
 		return false, nil
 	}
 	forget := map[string]any{v1alpha1.SucceededIndexesAnnotation: nil}
-	if now := factsOf(o); !now.suspended || !now.since.IsZero() {
+	if now := r.kind.RunOf(o); !now.Suspended || !now.Since.IsZero() {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "IndexesNotSpared", "Reconcile", "all indexes run: %s counts for a Job that is created with suspend: true", v1alpha1.SucceededIndexesAnnotation)
 		return true, r.patch(ctx, o, map[string]any{}, forget)
 	}

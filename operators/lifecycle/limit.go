@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/timespan"
 )
 
@@ -47,10 +48,10 @@ type limitStep struct {
 
 // nextLimit decides that. Began finds out when the first pod began to run, if one has since the job was
 // taken up.
-func nextLimit(job metav1.Object, now facts, began func() (time.Time, error)) (limitStep, error) {
+func nextLimit(job metav1.Object, now jobview.Run, began func() (time.Time, error)) (limitStep, error) {
 	text, last := job.GetAnnotations()[v1alpha1.TimeLimitAnnotation], limitStateOf(job)
-	ours := last != nil && now.deadline != nil && *now.deadline == last.Deadline
-	if now.deadline != nil && !ours {
+	ours := last != nil && now.Deadline != nil && *now.Deadline == last.Deadline
+	if now.Deadline != nil && !ours {
 		return limitStep{}, nil // It is the user's own, which says more.
 	}
 	remove := limitStep{change: last != nil}
@@ -62,10 +63,10 @@ func nextLimit(job metav1.Object, now facts, began func() (time.Time, error)) (l
 		remove.problem = fmt.Sprintf("%s has no effect: %v", v1alpha1.TimeLimitAnnotation, err)
 		return remove, nil
 	}
-	if now.suspended || !now.begun || now.since.IsZero() {
+	if now.Suspended || !now.Begun || now.Since.IsZero() {
 		return remove, nil
 	}
-	next := limitState{Job: job.GetUID(), Since: now.since.Unix()}
+	next := limitState{Job: job.GetUID(), Since: now.Since.Unix()}
 	if last != nil && last.Since == next.Since {
 		next.Waited = last.Waited
 	} else {

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 // A job is played whose deadline Kubernetes counts from when it is taken up, whatever is done to it
@@ -19,7 +20,7 @@ func TestATimeLimitCountsFromTheFirstPod(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		start := time.Unix(1_900_000_000, 0)
 		job := &metav1.ObjectMeta{UID: "1", Annotations: map[string]string{v1alpha1.TimeLimitAnnotation: "10s"}}
-		var now facts
+		var now jobview.Run
 		var first time.Time
 		look := func() {
 			step, err := nextLimit(job, now, func() (time.Time, error) { return first, nil })
@@ -29,33 +30,33 @@ func TestATimeLimitCountsFromTheFirstPod(t *testing.T) {
 			if !step.change {
 				return
 			}
-			now.deadline = nil
+			now.Deadline = nil
 			delete(job.Annotations, v1alpha1.TimeLimitStateAnnotation)
 			if step.state != nil {
 				text, err := json.Marshal(step.state)
 				if err != nil {
 					t.Fatal(err)
 				}
-				now.deadline, job.Annotations[v1alpha1.TimeLimitStateAnnotation] = ptr.To(step.state.Deadline), string(text)
+				now.Deadline, job.Annotations[v1alpha1.TimeLimitStateAnnotation] = ptr.To(step.state.Deadline), string(text)
 			}
 		}
 		for at := range rapid.IntRange(10, 60).Draw(t, "seconds") {
 			clock := start.Add(time.Duration(at) * time.Second)
 			switch rapid.SampledFrom([]string{"", "", "", "resume", "run", "suspend"}).Draw(t, "event") {
 			case "resume":
-				if now.since.IsZero() || now.suspended {
-					now.suspended, now.begun, now.since = false, false, clock
+				if now.Since.IsZero() || now.Suspended {
+					now.Suspended, now.Begun, now.Since = false, false, clock
 				}
 			case "run":
-				if !now.since.IsZero() && !now.suspended && !now.begun {
-					now.begun, first = true, clock
+				if !now.Since.IsZero() && !now.Suspended && !now.Begun {
+					now.Begun, first = true, clock
 				}
 			case "suspend":
-				now.suspended = true
+				now.Suspended = true
 			}
 			look()
-			ends := now.deadline != nil && !now.suspended && !clock.Before(now.since.Add(time.Duration(*now.deadline)*time.Second))
-			due := now.begun && !now.suspended && !clock.Before(first.Add(10*time.Second))
+			ends := now.Deadline != nil && !now.Suspended && !clock.Before(now.Since.Add(time.Duration(*now.Deadline)*time.Second))
+			due := now.Begun && !now.Suspended && !clock.Before(first.Add(10*time.Second))
 			if ends != due {
 				t.Fatalf("after %d s it ends: %t, is due: %t; %+v, first pod at %s", at, ends, due, now, first)
 			}
@@ -68,12 +69,12 @@ func TestATimeLimitCountsFromTheFirstPod(t *testing.T) {
 
 func TestADeadlineOfTheUsersOwnStays(t *testing.T) {
 	job := &metav1.ObjectMeta{UID: "1", Annotations: map[string]string{v1alpha1.TimeLimitAnnotation: "10s"}}
-	runs := facts{begun: true, since: time.Unix(1, 0), deadline: ptr.To[int64](5)}
+	runs := jobview.Run{Begun: true, Since: time.Unix(1, 0), Deadline: ptr.To[int64](5)}
 	began := func() (time.Time, error) { return time.Unix(3, 0), nil }
 	if step, err := nextLimit(job, runs, began); err != nil || step.change {
 		t.Errorf("it becomes %+v, %v", step.state, err)
 	}
-	runs.deadline = nil
+	runs.Deadline = nil
 	if step, err := nextLimit(job, runs, began); err != nil || !step.change || step.state.Deadline != 12 {
 		t.Errorf("a limit of 10 s after 2 s of waiting is %+v, %v", step.state, err)
 	}

@@ -23,6 +23,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/bookkeeping"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/podloss"
 	"muster.sh/muster/operators/view"
 )
@@ -46,7 +47,7 @@ type loss struct {
 }
 
 // newWitness returns one for a kind whose pods the job's own controller replaces.
-func newWitness(mgr ctrl.Manager, k kind, namespaces []string) (*witness, error) {
+func newWitness(mgr ctrl.Manager, k *jobview.Kind, namespaces []string) (*witness, error) {
 	of, err := labels.NewRequirement(k.Label, selection.Exists, nil)
 	if err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ import (
 // Notifier tells of the end of jobs of a kind. What is still to be told is a note on each job, so that
 // there is no queue that could run full or be lost.
 type Notifier struct {
-	kind   kind
+	kind   *jobview.Kind
 	Client client.Client
 	// Live lists the pods of failed jobs.
 	Live   client.Reader
@@ -74,7 +74,7 @@ type notifyState struct {
 }
 
 // notificationOf is what there is to tell of a job, or nil while it has not ended.
-func notificationOf(k kind, o client.Object) *Notification {
+func notificationOf(k *jobview.Kind, o client.Object) *Notification {
 	j := k.Of(o)
 	status := j.Status(jobview.Observed{})
 	phase := status.State
@@ -96,7 +96,7 @@ func notificationOf(k kind, o client.Object) *Notification {
 
 // Reconcile tells of the end of one job, if it has ended and its user wants that.
 func (n *Notifier) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	o := n.kind.object()
+	o := n.kind.New()
 	if err := n.Client.Get(ctx, request.NamespacedName, o); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}

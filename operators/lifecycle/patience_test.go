@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 func TestAJobWaitsForItsStartNoLongerThanItIsTo(t *testing.T) {
@@ -24,9 +25,9 @@ func TestAJobWaitsForItsStartNoLongerThanItIsTo(t *testing.T) {
 	job := func(suspended bool, since time.Duration, ready int32) *batchv1.Job {
 		return &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Suspend: &suspended}, Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: made.Add(since)}, Ready: ptr.To(ready)}}
 	}
-	spark, plain := kinds[0], kinds[len(kinds)-1]
+	spark, plain := jobview.Spark, jobview.Gang
 	for name, tc := range map[string]struct {
-		kind kind
+		kind *jobview.Kind
 		job  client.Object
 		at   time.Duration
 		left time.Duration

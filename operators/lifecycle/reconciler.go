@@ -28,9 +28,9 @@ import (
 
 // Reconciler starts jobs of a kind after others, and bounds for how long they run.
 type Reconciler struct {
-	kind kind
-	// all are the kinds that can be waited for.
-	all []kind
+	kind *jobview.Kind
+	// watched returns the kinds that jobs can wait for.
+	watched func() []watchedKind
 	// Client may read from a cache that is a little behind.
 	Client client.Client
 	// Live reads what is stored.
@@ -46,7 +46,7 @@ type Reconciler struct {
 
 // Reconcile does the next step of one job.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
-	o := r.kind.object()
+	o := r.kind.New()
 	if err := r.Client.Get(ctx, request.NamespacedName, o); err != nil {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, client.IgnoreNotFound(err)
@@ -55,7 +55,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		_, err := r.lose(ctx, o) // The Job can fail before its lost pod is seen here.
 		return ctrl.Result{}, unlessStale(err)
 	}
-	if o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open {
+	if job := r.kind.Of(o); o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open || !job.CanSuspend() {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}
@@ -72,27 +72,25 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	case after.Holds(o):
 		return ctrl.Result{RequeueAfter: left}, unlessStale(r.wait(ctx, o))
 	}
-	if err := r.limit(ctx, o); err != nil {
+	runtimeLeft, err := r.limit(ctx, o, time.Now())
+	if err != nil {
 		return ctrl.Result{}, unlessStale(err)
 	}
 	next, err := r.limitStart(ctx, o, time.Now())
 	if err != nil {
 		return ctrl.Result{}, unlessStale(err)
 	}
-	if left > 0 && (next == 0 || left < next) {
-		next = left
-	}
-	return ctrl.Result{RequeueAfter: next}, nil
+	return ctrl.Result{RequeueAfter: starttimeout.Sooner(next, starttimeout.Sooner(left, runtimeLeft))}, nil
 }
 
 // patience is how long a job may still wait for its start, if there is a bound, and whether that is over.
-func patience(k kind, o client.Object, now time.Time) (left time.Duration, over bool) {
+func patience(k *jobview.Kind, o client.Object, now time.Time) (left time.Duration, over bool) {
 	most, err := timespan.Parse(o.GetAnnotations()[v1alpha1.MaxWaitAnnotation])
-	j, its := k.Of(o), factsOf(o)
-	if err != nil || j.Phase() != jobview.Queued || its.begun || its.suspended && !after.Holds(o) {
+	j, run := k.Of(o), k.RunOf(o)
+	if err != nil || j.Phase() != jobview.Queued || run.Begun || run.Suspended && !after.Holds(o) {
 		return 0, false
 	}
-	since := its.since
+	since := run.Since
 	if since.IsZero() {
 		since = o.GetCreationTimestamp().Time
 	}
@@ -100,9 +98,14 @@ func patience(k kind, o client.Object, now time.Time) (left time.Duration, over 
 	return max(left, 0), left <= 0
 }
 
-// cancel suspends a job, marks it as cancelled, and sends an event with the given reason.
+// cancel suspends a job, marks it as cancelled, and sends an event with the given reason. A pod cannot be suspended, so
+// it gets a deadline in the past: its kubelet fails it, and it remains to show the cause.
 func (r *Reconciler) cancel(ctx context.Context, o client.Object, code cause.Code, reason, why string) error {
-	err := r.patch(ctx, o, r.kind.Suspending(true), cancellation(code, why))
+	fields := nested([]string{"spec", "activeDeadlineSeconds"}, 1)
+	if r.kind.CanSuspend() {
+		fields = r.kind.Suspending(true)
+	}
+	err := r.patch(ctx, o, fields, cancellation(code, why))
 	if err == nil {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", eventnote.Fit("cancelled: "+why))
 	}
@@ -117,23 +120,23 @@ func cancellation(code cause.Code, why string) map[string]any {
 
 // wait starts a job if all that it waits for have succeeded.
 func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
-	now, last := factsOf(o), after.StateOf(o)
-	if now.taken { // It was started before anybody said that it is to wait.
+	now, last := r.kind.RunOf(o), after.StateOf(o)
+	if now.Taken { // It started before it got the annotation.
 		last.Started = true
 		return r.patch(ctx, o, map[string]any{}, map[string]any{v1alpha1.AfterStateAnnotation: last.Annotation()})
 	}
-	d := after.Decide(o, r.kind.Name, r.finder(ctx, o.GetNamespace()))
+	d := jobview.Awaitable.Decide(o, r.kind.Name, r.finder(ctx, o.GetNamespace()))
 	annotations, fields := map[string]any{}, map[string]any{}
 	if text := d.Annotation(); text != o.GetAnnotations()[v1alpha1.AfterStateAnnotation] {
 		annotations[v1alpha1.AfterStateAnnotation] = text
 	}
 	switch d.Act {
 	case after.Wait:
-		if !now.suspended && r.kind.IsBuiltIn() { // The operators of others know that it waits.
+		if !now.Suspended && (r.kind.IsBuiltIn() || r.kind.External) { // Muster's own operators know that it waits.
 			fields = r.kind.Suspending(true)
 		}
 	case after.Start:
-		if now.suspended {
+		if now.Suspended {
 			fields = r.kind.Suspending(false)
 		}
 	case after.Cancel:
@@ -158,13 +161,14 @@ func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
 func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Reference) []after.Job {
 	return func(ref after.Reference) []after.Job {
 		var there, gone []after.Job
-		for _, k := range r.all {
+		for _, other := range r.watched() {
+			k := other.kind
 			if ref.Kind != "" && ref.Kind != k.Name {
 				continue
 			}
-			o, name := k.object(), types.NamespacedName{Namespace: namespace, Name: ref.Name}
+			o, name := k.New(), types.NamespacedName{Namespace: namespace, Name: ref.Name}
 			its := after.Job{Reference: after.Reference{Kind: k.Name, Name: ref.Name}}
-			if err := r.Client.Get(ctx, name, o); err != nil {
+			if err := other.Client.Get(ctx, name, o); err != nil {
 				if its.End = r.gone.end(k, name); its.End != after.Open {
 					gone = append(gone, its)
 				}
@@ -172,7 +176,7 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 			}
 			its.End = endOf(k, o)
 			if after.Holds(o) {
-				its.After, _ = after.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // It says itself what is wrong.
+				its.After, _ = jobview.Awaitable.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // That job reports its own error.
 			}
 			there = append(there, its)
 		}
@@ -183,41 +187,53 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 	}
 }
 
-// limit has a job's own deadline follow its time limit.
-func (r *Reconciler) limit(ctx context.Context, o client.Object) error {
-	if r.kind.Deadline == nil {
-		return nil
+// limit applies the time limit of a job. It sets the job's own deadline, except for external kinds: not all of their
+// operators have a deadline or notice a new one. It cancels such a job itself, and returns the time until then.
+func (r *Reconciler) limit(ctx context.Context, o client.Object, now time.Time) (left time.Duration, err error) {
+	if r.kind.Deadline == nil && !r.kind.External {
+		return 0, nil
 	}
-	now := factsOf(o)
-	step, err := nextLimit(o, now, func() (time.Time, error) { return r.began(ctx, o, now.since) })
+	run := r.kind.RunOf(o)
+	step, err := nextLimit(o, run, func() (time.Time, error) { return r.began(ctx, o, run.Since) })
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if step.problem != "" {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "TimeLimitIgnored", "Reconcile", "%s", step.problem)
 	}
 	if !step.change {
-		return nil
+		if step.state == nil || !r.kind.External {
+			return 0, nil
+		}
+		if left = time.Unix(step.state.Since+step.state.Deadline, 0).Sub(now); left > 0 {
+			return left, nil
+		}
+		why := "it ran longer than its time limit of " + o.GetAnnotations()[v1alpha1.TimeLimitAnnotation]
+		return 0, cmp.Or(r.cancel(ctx, o, cause.DeadlineExceeded, "CancelledAfterTimeLimit", why), errStale)
 	}
 	var deadline, state any
 	if step.state != nil {
 		text, err := json.Marshal(step.state)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		deadline, state = step.state.Deadline, string(text)
 	}
-	return r.patch(ctx, o, nested(r.kind.Deadline, deadline), map[string]any{v1alpha1.TimeLimitStateAnnotation: state})
+	fields := map[string]any{}
+	if !r.kind.External {
+		fields = nested(r.kind.Deadline, deadline)
+	}
+	return 0, r.patch(ctx, o, fields, map[string]any{v1alpha1.TimeLimitStateAnnotation: state})
 }
 
 // began is when the first pod of a job began to run since it was taken up; zero if none has.
 func (r *Reconciler) began(ctx context.Context, o client.Object, since time.Time) (first time.Time, err error) {
 	const enough = 500
-	var pods corev1.PodList
-	err = r.Live.List(ctx, &pods, client.InNamespace(o.GetNamespace()), client.MatchingLabels{r.kind.Label: r.kind.LabelOf(o)}, client.Limit(enough))
-	for i := range pods.Items {
-		s := &pods.Items[i].Status
-		if s.Phase != corev1.PodPending && s.StartTime != nil && !s.StartTime.Time.Before(since) && (first.IsZero() || s.StartTime.Time.Before(first)) {
+	job := r.kind.Of(o)
+	pods, err := listPods(ctx, r.Live, &job, "status.phase!=Pending", client.Limit(enough))
+	for i := range pods {
+		s := &pods[i].Status
+		if s.StartTime != nil && !s.StartTime.Time.Before(since) && (first.IsZero() || s.StartTime.Time.Before(first)) {
 			first = s.StartTime.Time
 		}
 	}
@@ -230,7 +246,7 @@ func (r *Reconciler) patch(ctx context.Context, o client.Object, fields, annotat
 
 // patch changes fields and annotations of a job in one step, unless it has changed since it was
 // observed. News of that is on its way, and leads to another step.
-func patch(ctx context.Context, c client.Client, k kind, o client.Object, fields, annotations map[string]any) error {
+func patch(ctx context.Context, c client.Client, k *jobview.Kind, o client.Object, fields, annotations map[string]any) error {
 	if len(fields) == 0 && len(annotations) == 0 {
 		return nil
 	}

@@ -2,15 +2,20 @@ package lifecycle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
+	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -19,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
@@ -32,51 +38,138 @@ import (
 	"muster.sh/muster/operators/view"
 )
 
-// AddToManager has a manager look after the jobs that there are by the configuration.
+// AddToManager adds the controllers for the kinds that Muster runs by the configuration, for Kubernetes' Jobs, and for
+// each external kind as soon as its CRD exists.
 func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	for _, add := range []func(*runtime.Scheme) error{sparkv1beta2.AddToScheme, kubeflow.AddToScheme} {
 		if err := add(mgr.GetScheme()); err != nil {
 			return err
 		}
 	}
-	there := slices.DeleteFunc(slices.Clone(kinds), func(k kind) bool { return k.runs != "" && !slices.Contains(c.Controllers, k.runs) })
-	only := map[client.Object]cache.ByObject{}
-	for _, k := range there {
-		only[k.object()] = cache.ByObject{Transform: slim}
+	var present, external []*jobview.Kind
+	only := map[client.Object]cache.ByObject{&corev1.Pod{}: pendingDrivers}
+	for _, k := range jobview.Managed {
+		if k.External {
+			external = append(external, k)
+		} else if operator, needed := operatorOf[k]; !needed || slices.Contains(c.Controllers, operator) {
+			present, only[k.New()] = append(present, k), cache.ByObject{Transform: slim}
+		}
 	}
 	own, err := view.New(mgr, string(config.LifecycleController), c.Namespaces, only)
 	if err != nil {
 		return err
 	}
-	for _, k := range there {
-		if err := own.GetFieldIndexer().IndexField(context.Background(), k.object(), byAwaited, awaited); err != nil {
-			return fmt.Errorf("index jobs by what they wait for: %w", err)
-		}
+	optional, err := view.NewOptional(mgr, c.Namespaces)
+	if err != nil {
+		return err
 	}
-	gone, queues := newGone(), starttimeout.NewDefaults(own.GetAPIReader())
-	for _, k := range there {
-		r := &Reconciler{
-			kind: k, all: there, Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
-			gone: gone, queues: queues, startChecks: utilcache.NewLRUExpireCache(maxStartChecks),
-		}
-		b := ctrl.NewControllerManagedBy(mgr).Named("lifecycle-" + k.Name).
-			WatchesRawSource(source.Kind(own.GetCache(), k.object(), &handler.TypedEnqueueRequestForObject[client.Object]{}, predicate.NewTypedPredicateFuncs(concerned)))
-		for _, other := range there {
-			b = b.WatchesRawSource(source.Kind(own.GetCache(), other.object(), r.afterEndsOf(own, other)))
-		}
-		if k.Deadline != nil { // Others count their own losses.
-			if r.lost, err = newWitness(mgr, k, c.Namespaces); err != nil {
-				return err
-			}
-		}
-		its, err := b.Build(view.Confine(r))
-		if err != nil {
+	networks := make([]netip.Prefix, len(c.Notifications.Networks))
+	for i, text := range c.Notifications.Networks {
+		if networks[i], err = netip.ParsePrefix(text); err != nil {
 			return err
 		}
-		if r.lost == nil {
-			continue
+	}
+	s := &controllers{
+		mgr: mgr, namespaces: c.Namespaces, gone: newGone(), queues: starttimeout.NewDefaults(own.GetAPIReader()),
+		send: notify.New(c.Notifications.Hosts, networks).Send, turns: newTurns(),
+	}
+	for _, k := range present {
+		if err := s.add(context.Background(), k, own); err != nil {
+			return err
 		}
-		r.lost.watch = its.Watch
+	}
+	for _, k := range external {
+		if err := mgr.Add(manager.RunnableFunc(func(ctx context.Context) error { return s.addWhenInstalled(ctx, k, optional) })); err != nil {
+			return err
+		}
+	}
+	return s.addDrivers(own)
+}
+
+// operatorOf has the kinds that are ignored unless one of Muster's controllers runs them.
+var operatorOf = map[*jobview.Kind]config.Controller{jobview.Spark: config.SparkController, jobview.TensorFlow: config.TensorFlowController}
+
+// controllers holds the controllers of all kinds, and the state that they share.
+type controllers struct {
+	mgr        ctrl.Manager
+	namespaces []string
+	gone       *gone
+	queues     *starttimeout.Defaults
+	send       func(ctx context.Context, to, id string, body []byte) error
+	turns      *turns
+
+	mu    sync.Mutex
+	kinds []watchedKind
+}
+
+// watchedKind is a kind whose controller exists.
+type watchedKind struct {
+	*Reconciler
+	cache cache.Cache
+	watch func(source.Source) error
+}
+
+// watched returns the kinds that have been added so far.
+func (s *controllers) watched() []watchedKind {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.kinds
+}
+
+// installCheck is how often the operators look for the CRD of an external kind.
+const installCheck = 15 * time.Second
+
+// addWhenInstalled waits until the jobs of an external kind can be listed, and then adds the kind.
+func (s *controllers) addWhenInstalled(ctx context.Context, k *jobview.Kind, in cluster.Cluster) error {
+	options, reported := []client.ListOption{client.Limit(1)}, false
+	if len(s.namespaces) > 0 {
+		options = append(options, client.InNamespace(s.namespaces[0]))
+	}
+	err := wait.PollUntilContextCancel(ctx, installCheck, true, func(ctx context.Context) (bool, error) {
+		err := in.GetAPIReader().List(ctx, k.List(), options...)
+		if err != nil && !meta.IsNoMatchError(err) && !reported {
+			s.mgr.GetLogger().Error(err, "jobs of this kind are ignored until they can be listed", "kind", k.API)
+			reported = true
+		}
+		return err == nil, nil
+	})
+	if err == nil {
+		err = s.add(ctx, k, in)
+	}
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // The manager is stopping.
+	}
+	return err
+}
+
+func (s *controllers) newReconciler(k *jobview.Kind, in cluster.Cluster) *Reconciler {
+	return &Reconciler{
+		kind: k, watched: s.watched, Client: in.GetClient(), Live: in.GetAPIReader(), Events: s.mgr.GetEventRecorder(jobview.Operator),
+		gone: s.gone, queues: s.queues, startChecks: utilcache.NewLRUExpireCache(maxStartChecks),
+	}
+}
+
+// add adds the controller and the notifier of a kind. The manager may be running.
+func (s *controllers) add(ctx context.Context, k *jobview.Kind, in cluster.Cluster) error {
+	if err := in.GetFieldIndexer().IndexField(ctx, k.New(), byAwaited, awaited); err != nil {
+		return fmt.Errorf("index %s objects by the jobs that they wait for: %w", k.API, err)
+	}
+	r := s.newReconciler(k, in)
+	if k.Deadline != nil && !k.External { // Other operators count their own losses.
+		var err error
+		if r.lost, err = newWitness(s.mgr, k, s.namespaces); err != nil {
+			return err
+		}
+	}
+	relevant := predicate.NewTypedPredicateFuncs(func(o client.Object) bool { return concerned(k, o) })
+	built, err := ctrl.NewControllerManagedBy(s.mgr).Named("lifecycle-" + k.Name).
+		WatchesRawSource(source.Kind(in.GetCache(), k.New(), &handler.TypedEnqueueRequestForObject[client.Object]{}, relevant)).
+		Build(view.Confine(r))
+	if err != nil {
+		return err
+	}
+	if r.lost != nil {
+		r.lost.watch = built.Watch
 		// Nothing keeps a TFJob's pod until it has been counted, so that one could come and go while the witness starts.
 		if !k.IsBuiltIn() {
 			if err := r.lost.begin(); err != nil {
@@ -84,29 +177,31 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 			}
 		}
 	}
-	return addNotifiers(mgr, own, there, &c.Notifications)
+	if err := s.connect(watchedKind{r, in.GetCache(), built.Watch}); err != nil {
+		return err
+	}
+	n := &Notifier{kind: k, Client: r.Client, Live: r.Live, Events: r.Events, Send: s.send, turns: s.turns}
+	return ctrl.NewControllerManagedBy(s.mgr).Named("notify-" + k.Name).
+		WithOptions(controller.Options{MaxConcurrentReconciles: atOnce}).
+		WatchesRawSource(source.Kind(in.GetCache(), k.New(), &handler.TypedEnqueueRequestForObject[client.Object]{}, newEnds(k))).
+		Complete(view.Confine(n))
 }
 
-func addNotifiers(mgr ctrl.Manager, own cluster.Cluster, there []kind, c *config.Notifications) error {
-	networks := make([]netip.Prefix, len(c.Networks))
-	for i, text := range c.Networks {
-		var err error
-		if networks[i], err = netip.ParsePrefix(text); err != nil {
-			return err
-		}
+// connect lets the jobs of a new kind wait for the jobs of all kinds, and the other way round.
+func (s *controllers) connect(added watchedKind) error {
+	s.mu.Lock()
+	others := s.kinds
+	s.kinds = append(slices.Clone(others), added)
+	s.mu.Unlock()
+	errs := []error{added.awaits(added)}
+	for _, other := range others {
+		errs = append(errs, added.awaits(other), other.awaits(added))
 	}
-	sender, turns := notify.New(c.Hosts, networks), newTurns()
-	for _, k := range there {
-		n := &Notifier{kind: k, Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator), Send: sender.Send, turns: turns}
-		err := ctrl.NewControllerManagedBy(mgr).Named("notify-" + k.Name).
-			WithOptions(controller.Options{MaxConcurrentReconciles: atOnce}).
-			WatchesRawSource(source.Kind(own.GetCache(), k.object(), &handler.TypedEnqueueRequestForObject[client.Object]{}, newEnds(k))).
-			Complete(view.Confine(n))
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return errors.Join(errs...)
+}
+
+func (w watchedKind) awaits(other watchedKind) error {
+	return w.watch(source.Kind(other.cache, other.kind.New(), w.afterEndsOf(other.kind)))
 }
 
 // byAwaited is the index of jobs by the names of those that they wait for.
@@ -116,7 +211,7 @@ func awaited(o client.Object) []string {
 	if !after.Holds(o) {
 		return nil
 	}
-	refs, _ := after.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // It is told when the job is looked at.
+	refs, _ := jobview.Awaitable.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // Reconcile reports the error.
 	names := make([]string, len(refs))
 	for i, r := range refs {
 		names[i] = r.Name
@@ -125,11 +220,14 @@ func awaited(o client.Object) []string {
 }
 
 // afterEndsOf has jobs looked at that wait for one of a kind which has come, ended, or gone.
-func (r *Reconciler) afterEndsOf(own cluster.Cluster, other kind) handler.TypedEventHandler[client.Object, reconcile.Request] {
+func (r *Reconciler) afterEndsOf(other *jobview.Kind) handler.TypedEventHandler[client.Object, reconcile.Request] {
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	wake := func(ctx context.Context, o client.Object, q queue) {
-		waiting := r.kind.list()
-		if err := own.GetClient().List(ctx, waiting, client.InNamespace(o.GetNamespace()), client.MatchingFields{byAwaited: o.GetName()}); err != nil {
+		var waiting client.ObjectList = r.kind.List()
+		if typed, err := r.Client.Scheme().New(waiting.GetObjectKind().GroupVersionKind()); err == nil {
+			waiting = typed.(client.ObjectList)
+		}
+		if err := r.Client.List(ctx, waiting, client.InNamespace(o.GetNamespace()), client.MatchingFields{byAwaited: o.GetName()}); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "can't tell who waits for a job", "job", client.ObjectKeyFromObject(o))
 			return
 		}
@@ -153,7 +251,7 @@ func (r *Reconciler) afterEndsOf(own cluster.Cluster, other kind) handler.TypedE
 }
 
 // newEnds chooses jobs that have just ended. What is noted on one that is being told of is no news.
-func newEnds(k kind) predicate.TypedFuncs[client.Object] {
+func newEnds(k *jobview.Kind) predicate.TypedFuncs[client.Object] {
 	which := func(o client.Object) string {
 		its := notificationOf(k, o)
 		if to := o.GetAnnotations()[v1alpha1.NotifyURLAnnotation]; to != "" && its != nil {

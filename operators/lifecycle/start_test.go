@@ -21,13 +21,10 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/starttimeout"
 )
-
-var tfKind, gangKind = kinds[1], kinds[2]
 
 // fakeCluster counts lists, and ignores field selectors because the fake client supports only equality.
 type fakeCluster struct {
@@ -50,7 +47,7 @@ func (c *fakeCluster) List(ctx context.Context, list client.ObjectList, options 
 	return c.Client.List(ctx, list, o)
 }
 
-func podOf(k kind, job client.Object, status corev1.PodStatus) *corev1.Pod {
+func podOf(k *jobview.Kind, job client.Object, status corev1.PodStatus) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: job.GetNamespace(), Name: "x-0", UID: "pod", Labels: map[string]string{k.Label: job.GetName()},
@@ -78,7 +75,7 @@ func TestStartTimeout(t *testing.T) {
 	}}
 	tf.Spec.TFReplicaSpecs = map[kubeflow.ReplicaType]*kubeflow.ReplicaSpec{"PS": {}, "Worker": {}}
 	for name, tc := range map[string]struct {
-		kind    kind
+		kind    *jobview.Kind
 		job     client.Object
 		bound   time.Duration // how long the pod has had a node
 		waiting string
@@ -86,18 +83,18 @@ func TestStartTimeout(t *testing.T) {
 		lists   int
 		message string
 	}{
-		"image":                       {kind: gangKind, job: job("10m", ""), bound: 10 * time.Minute, waiting: "ErrImagePull", message: "within 10m: can't start: x-0: ErrImagePull"},
-		"volume":                      {kind: gangKind, job: job("10m", ""), bound: time.Hour, message: `secret "keys" not found`},
-		"default of the named queue":  {kind: gangKind, job: job("", "default"), bound: time.Hour, message: "within 30m"},
-		"TFJob in the default queue":  {kind: tfKind, job: tf, bound: time.Hour, message: "within 30m"},
-		"invalid value":               {kind: gangKind, job: job("soon", "default"), bound: time.Hour, message: "within 30m"},
-		"not due":                     {kind: gangKind, job: job("10m", ""), bound: 570 * time.Second, next: 30 * time.Second, lists: 1},
-		"queued for a day":            {kind: gangKind, job: job("45s", ""), next: 45 * time.Second, lists: 1},
-		"younger than the timeout":    {kind: gangKind, job: job("2d", ""), bound: time.Hour, next: starttimeout.Refresh},
-		"turned off":                  {kind: gangKind, job: job("0", "default"), bound: time.Hour, next: starttimeout.Refresh},
-		"queue without a default":     {kind: gangKind, job: job("", "other"), bound: time.Hour, next: starttimeout.Refresh},
-		"Job outside of all queues":   {kind: gangKind, job: job("", ""), bound: time.Hour},
-		"Job of another's controller": {kind: gangKind, job: ofJobSet, bound: time.Hour},
+		"image":                       {kind: jobview.Gang, job: job("10m", ""), bound: 10 * time.Minute, waiting: "ErrImagePull", message: "within 10m: can't start: x-0: ErrImagePull"},
+		"volume":                      {kind: jobview.Gang, job: job("10m", ""), bound: time.Hour, message: `secret "keys" not found`},
+		"default of the named queue":  {kind: jobview.Gang, job: job("", "default"), bound: time.Hour, message: "within 30m"},
+		"TFJob in the default queue":  {kind: jobview.TensorFlow, job: tf, bound: time.Hour, message: "within 30m"},
+		"invalid value":               {kind: jobview.Gang, job: job("soon", "default"), bound: time.Hour, message: "within 30m"},
+		"not due":                     {kind: jobview.Gang, job: job("10m", ""), bound: 570 * time.Second, next: 30 * time.Second, lists: 1},
+		"queued for a day":            {kind: jobview.Gang, job: job("45s", ""), next: 45 * time.Second, lists: 1},
+		"younger than the timeout":    {kind: jobview.Gang, job: job("2d", ""), bound: time.Hour, next: starttimeout.Refresh},
+		"turned off":                  {kind: jobview.Gang, job: job("0", "default"), bound: time.Hour, next: starttimeout.Refresh},
+		"queue without a default":     {kind: jobview.Gang, job: job("", "other"), bound: time.Hour, next: starttimeout.Refresh},
+		"Job outside of all queues":   {kind: jobview.Gang, job: job("", ""), bound: time.Hour},
+		"Job of another's controller": {kind: jobview.Gang, job: ofJobSet, bound: time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod := podOf(tc.kind, tc.job, corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
@@ -117,7 +114,7 @@ func TestStartTimeout(t *testing.T) {
 				queues: starttimeout.NewDefaults(cluster), startChecks: cache.NewLRUExpireCache(1),
 			}
 			read := func() client.Object {
-				o := tc.kind.object()
+				o := tc.kind.New()
 				if err := cluster.Get(t.Context(), client.ObjectKeyFromObject(tc.job), o); err != nil {
 					t.Fatal(err)
 				}
@@ -137,16 +134,5 @@ func TestStartTimeout(t *testing.T) {
 				t.Errorf("got %+v, want a start timeout with %q", s, tc.message)
 			}
 		})
-	}
-}
-
-// Package after cannot import the registry, which imports it.
-func TestAfterAcceptsEveryNameOfTheKinds(t *testing.T) {
-	for _, k := range kinds {
-		for _, name := range append([]string{k.Name, k.API, k.Resource().Resource}, k.Aliases...) {
-			if refs, err := after.Parse(name + "/x"); err != nil || refs[0].Kind != k.Name {
-				t.Errorf("Parse(%s/x) = %v, %v; want kind %s", name, refs, err, k.Name)
-			}
-		}
 	}
 }

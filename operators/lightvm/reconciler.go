@@ -16,9 +16,11 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/eventnote"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/vmpod"
 	"muster.sh/muster/operators/lightvm/address"
 	"muster.sh/muster/operators/lightvm/plan"
+	"muster.sh/muster/operators/starttimeout"
 )
 
 // Reconciler brings LightVMs on, each by one step at a time.
@@ -33,6 +35,8 @@ type Reconciler struct {
 	Quota   *Quota
 	Events  events.EventRecorder
 	Options plan.Options
+	// StartTimeouts applies muster.sh/start-timeout. If it is nil, the annotation is ignored.
+	StartTimeouts *starttimeout.Defaults
 }
 
 // errStale says that a LightVM has changed since it was observed. The news of that is on its way, and leads to
@@ -56,6 +60,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	step := plan.Next(vm, pod, r.Options, time.Now())
+	if !step.Delete {
+		job := jobview.LightVM.Of(vm)
+		why, next := r.StartTimeouts.CheckPod(ctx, r.Events, &job, pod, time.Now())
+		if step.After = starttimeout.Sooner(step.After, next); why != "" {
+			step = plan.TimedOut(step, why)
+		}
+	}
 	switch err := r.carryOut(ctx, vm, pod, &step); {
 	case errors.Is(err, errStale):
 		return ctrl.Result{}, nil

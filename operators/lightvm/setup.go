@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/internal/visibility"
 	"muster.sh/muster/operators/lightvm/address"
 	"muster.sh/muster/operators/lightvm/plan"
+	"muster.sh/muster/operators/starttimeout"
 	"muster.sh/muster/operators/view"
 )
 
@@ -52,6 +53,7 @@ func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) err
 	r := &Reconciler{
 		Quota:  &Quota{Scheduler: scheduler},
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
+		StartTimeouts: starttimeout.NewDefaults(own.GetAPIReader()),
 		Options: plan.Options{
 			SchedulerName: c.SchedulerName, Image: c.Image, MachineImage: c.MachineImage, RuntimeClassName: c.RuntimeClassName, DataVolumes: c.DataVolumes,
 		},

@@ -17,9 +17,11 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/eventnote"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/notebookpod"
 	"muster.sh/muster/operators/notebook/plan"
+	"muster.sh/muster/operators/starttimeout"
 )
 
 // Reconciler brings Notebooks on, each by one step at a time.
@@ -31,6 +33,8 @@ type Reconciler struct {
 	Events   events.EventRecorder
 	Profiles map[string]config.NotebookProfile
 	Options  plan.Options
+	// StartTimeouts applies muster.sh/start-timeout. If it is nil, the annotation is ignored.
+	StartTimeouts *starttimeout.Defaults
 	// Ask asks a pod, by its address, since when it is idle. Nil asks none.
 	Ask func(ctx context.Context, address string) (notebookpod.Activity, error)
 	// Estimate asks the scheduler when a pod starts at the latest; zero if it doesn't know. Nil asks nobody.
@@ -57,6 +61,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	step := plan.Next(nb, pod, time.Now())
+	if !step.Delete {
+		job := jobview.Notebook.Of(nb)
+		why, next := r.StartTimeouts.CheckPod(ctx, r.Events, &job, pod, time.Now())
+		if step.After = starttimeout.Sooner(step.After, next); why != "" {
+			step = plan.TimedOut(step, why)
+		}
+	}
 	r.complete(ctx, &step, pod)
 	if problem := loose.Problem(nb); problem != "" && step.Status.Phase == v1alpha1.NotebookRunning {
 		if step.Status.Message = problem; nb.Status.Message != problem {

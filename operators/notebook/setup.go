@@ -21,6 +21,7 @@ import (
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/visibility"
 	"muster.sh/muster/operators/notebook/plan"
+	"muster.sh/muster/operators/starttimeout"
 	"muster.sh/muster/operators/view"
 )
 
@@ -47,8 +48,9 @@ func AddToManager(mgr ctrl.Manager, c *config.Notebooks, namespaces []string) er
 	}
 	r := &Reconciler{
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator), Profiles: c.Profiles,
-		Options: plan.Options{SchedulerName: c.SchedulerName, Image: c.Image, IdleTimeout: c.IdleTimeout.Duration},
-		Ask:     newAsker().ask, Estimate: estimates{scheduler}.of, Interval: c.ActivityInterval.Duration,
+		StartTimeouts: starttimeout.NewDefaults(own.GetAPIReader()),
+		Options:       plan.Options{SchedulerName: c.SchedulerName, Image: c.Image, IdleTimeout: c.IdleTimeout.Duration},
+		Ask:           newAsker().ask, Estimate: estimates{scheduler}.of, Interval: c.ActivityInterval.Duration,
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named(string(config.NotebookController)).
 		WithOptions(controller.Options{

@@ -4,7 +4,6 @@
 package view
 
 import (
-	"errors"
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -39,24 +38,39 @@ func Knows(mgr ctrl.Manager, kind schema.GroupVersionKind) (bool, error) {
 // The view tolerates custom resources that do not fit their Go type; see [loose.Problem]. The manager's readiness
 // check with the given name fails while the view cannot list or watch a kind.
 func New(mgr ctrl.Manager, name string, namespaces []string, only map[client.Object]cache.ByObject) (cluster.Cluster, error) {
-	objects, err := dynamic.NewForConfig(mgr.GetConfig())
+	own, factory, err := create(mgr, namespaces, func(o *cluster.Options) { o.Cache.ByObject = only })
 	if err != nil {
 		return nil, err
 	}
+	return own, mgr.AddReadyzCheck(name, factory.ready)
+}
+
+// NewOptional is like [New], for kinds whose CRDs can be installed and removed at any time. The view does not affect
+// the manager's readiness, and its client also reads unstructured objects from the cache.
+func NewOptional(mgr ctrl.Manager, namespaces []string) (cluster.Cluster, error) {
+	own, _, err := create(mgr, namespaces, func(o *cluster.Options) { o.Client.Cache = &client.CacheOptions{Unstructured: true} })
+	return own, err
+}
+
+func create(mgr ctrl.Manager, namespaces []string, option cluster.Option) (cluster.Cluster, *informers, error) {
+	objects, err := dynamic.NewForConfig(mgr.GetConfig())
+	if err != nil {
+		return nil, nil, err
+	}
 	live, err := client.New(mgr.GetConfig(), client.Options{Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper(), HTTPClient: mgr.GetHTTPClient()})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	factory := &informers{scheme: mgr.GetScheme(), mapper: mgr.GetRESTMapper(), objects: objects}
 	own, err := cluster.New(mgr.GetConfig(), func(o *cluster.Options) {
 		o.Scheme, o.Logger = mgr.GetScheme(), mgr.GetLogger()
 		o.Cache.DefaultTransform, o.Cache.DefaultNamespaces = cache.TransformStripManagedFields(), each(namespaces)
-		o.Cache.ByObject, o.Cache.NewInformer, o.NewClient = only, factory.create, newConfined
-	})
+		o.Cache.NewInformer, o.NewClient = factory.create, newConfined
+	}, option)
 	if err != nil {
-		return nil, fmt.Errorf("connect to the cluster: %w", err)
+		return nil, nil, fmt.Errorf("connect to the cluster: %w", err)
 	}
-	return tolerant{own, loose.Client{Client: live}}, errors.Join(mgr.Add(own), mgr.AddReadyzCheck(name, factory.ready))
+	return tolerant{own, loose.Client{Client: live}}, factory, mgr.Add(own)
 }
 
 // tolerant is a cluster whose API reader tolerates objects that do not fit their Go type.

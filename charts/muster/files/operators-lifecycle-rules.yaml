@@ -5,6 +5,16 @@
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [get, list, watch, patch]
+# Jobs that other operators run are suspended while they wait, and cancelled when they exceed a limit.
+- apiGroups: [kubeflow.org]
+  resources: [pytorchjobs]
+  verbs: [list, watch, patch]
+- apiGroups: [ray.io]
+  resources: [rayjobs]
+  verbs: [list, watch, patch]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets]
+  verbs: [list, watch, patch]
 # A Job that repeats the failed indexes of another starts with a status that has the other ones.
 - apiGroups: [batch]
   resources: [jobs/status]

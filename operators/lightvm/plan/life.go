@@ -221,6 +221,9 @@ func saysHow(end corev1.ContainerStateTerminated) bool {
 	return end.ExitCode == vmpod.ExitReboot || end.ExitCode == vmpod.ExitPowerOff
 }
 
+// TimedOut returns the step that stops a LightVM whose pod has exceeded its start timeout.
+func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeout, why) }
+
 // giveUp releases the capacity of one that can't start.
 func giveUp(step Step, code cause.Code, why string) Step {
 	step.become(v1alpha1.LightVMFailed, string(code.FailedReason()), why)

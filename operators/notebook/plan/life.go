@@ -140,6 +140,9 @@ func failed(step Step, pod *corev1.Pod) Step {
 	return giveUp(step, jobview.Notebook.FailureOf(pod).Cause, why)
 }
 
+// TimedOut returns the step that stops a Notebook whose pod has exceeded its start timeout.
+func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeout, why) }
+
 // giveUp releases the capacity of one that can't start.
 func giveUp(step Step, code cause.Code, why string) Step {
 	step.become(v1alpha1.NotebookFailed, string(code.FailedReason()), why)

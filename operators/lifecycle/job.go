@@ -1,0 +1,61 @@
+package lifecycle
+
+import (
+	"slices"
+
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/after"
+	"muster.sh/muster/internal/jobview"
+)
+
+// slim removes the pod templates from a cached job. They would take most of the memory, and are not read here.
+func slim(object any) (any, error) {
+	switch o := object.(type) {
+	case *sparkv1beta2.SparkApplication:
+		o.ManagedFields = nil
+		o.Spec = sparkv1beta2.SparkApplicationSpec{Suspend: o.Spec.Suspend}
+		o.Status.ExecutorState = nil
+	case *kubeflow.TFJob:
+		o.ManagedFields = nil
+		for _, r := range o.Spec.TFReplicaSpecs {
+			if r != nil {
+				r.Template = corev1.PodTemplateSpec{}
+			}
+		}
+	case *batchv1.Job:
+		o.ManagedFields, o.Spec.Template.Spec = nil, corev1.PodSpec{}
+	}
+	return object, nil
+}
+
+// endOf returns the outcome of a job, for the jobs that wait for it.
+func endOf(k *jobview.Kind, o client.Object) after.End {
+	j := k.Of(o)
+	switch j.Phase() {
+	case jobview.Succeeded:
+		return after.Succeeded
+	case jobview.Failed:
+		return after.Failed
+	case jobview.Cancelled:
+		return after.Cancelled
+	}
+	return after.Open
+}
+
+// heeded are annotations by which there is something to do here, besides waiting for others.
+var heeded = []string{
+	v1alpha1.TimeLimitAnnotation, v1alpha1.TimeLimitStateAnnotation, v1alpha1.MaxWaitAnnotation,
+	v1alpha1.InfrastructureRetriesAnnotation, v1alpha1.SucceededIndexesAnnotation,
+}
+
+// concerned reports whether a job needs to be reconciled.
+func concerned(k *jobview.Kind, o client.Object) bool {
+	annotations := o.GetAnnotations()
+	return after.Holds(o) || mayTimeOut(k, o) || failsByEviction(o) || slices.ContainsFunc(heeded, func(key string) bool { return annotations[key] != "" })
+}
