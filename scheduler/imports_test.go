@@ -46,7 +46,7 @@ var rules = map[string]rule{
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "ordered resource gang queue core api/explain/v1"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/sparkconf internal/deviceclaims internal/loose internal/quantity", objects: true},
+	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/sparkconf internal/deviceclaims internal/loose internal/quantity internal/timespan", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/eventnote internal/loose", objects: true},
 	// visibility is an API of the cluster, so it knows what others of them are like.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},

@@ -47,6 +47,12 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(),
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
 	}, q.Leaving)
+	var confined *confinement
+	if g.foundNoVictims { // Queues that exceed their share of the whole cluster lose first.
+		if confined = m.confinementOf(q.Request.Wants); confined != nil {
+			rights.Confine(confined.stranded)
+		}
+	}
 	lossOf := func(other *group) queue.Loss {
 		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: m.queueEntry(other).Priority, Late: m.holdsUp(other, g)}
 	}
@@ -60,6 +66,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	for v := range m.evictable(func(other *group) bool { return other != g && m.isStable(other) && mayLose(other) }) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || g.growth > 0 && !other.decl.SinglePod
+		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
 	}
 	preemption.RankByPriority(q.Units)

@@ -122,6 +122,8 @@ type searches struct {
 	check      *planCheck
 	// growsFirst is the role and shape of the members that the gang reclaims for first. Defaults to the oldest members.
 	growsFirst string
+	// foundNoVictims is true once a search for the current claim has failed.
+	foundNoVictims bool
 	// rejection is why the filters rejected the last plan.
 	rejection gang.Veto
 	// unplaceable is why the gang failed its last probe, and probed identifies a probe that is under way.
@@ -207,7 +209,7 @@ func newGroup(id gang.ID) *group {
 // forgetObstacles clears the reasons why earlier searches for victims failed.
 func (s *searches) forgetObstacles() {
 	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, gang.Veto{}, false
-	s.unplaceable, s.probed = gang.Verdict{}, 0
+	s.unplaceable, s.probed, s.foundNoVictims = gang.Verdict{}, 0, false
 }
 
 // blocksNobody reports whether other gangs may pass a gang that waits for capacity, because waiting would

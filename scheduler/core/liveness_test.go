@@ -213,6 +213,26 @@ func TestHistoriesOfConvergence(t *testing.T) {
 	})
 }
 
+// TestHistoriesOfPools confines workloads to some nodes. Evictions end although the gangs compute different shares.
+func TestHistoriesOfPools(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newTenancy(rt)
+		c.play(func(name, queue string) workload {
+			w := workload{name: name, queue: queue, minimum: c.number("minimum", 0, 2), shape: cores(int64(c.number("cores", 1, 2)))}
+			if w.replicas = max(w.minimum, 1) + c.number("more", 0, 12); c.resource == gpu {
+				w.shape = withGPUs(int64(c.number("cores", 1, 3)), 1)
+			}
+			if pool := rapid.SliceOfN(rapid.SampledFrom(slices.Sorted(maps.Keys(c.Nodes))), 0, 2).Draw(rt, "pool"); len(pool) > 0 {
+				w.shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: pool}}}
+			}
+			if c.number("tolerant", 0, 2) == 2 {
+				w.shape.Tolerations = []gang.Toleration{{Key: "dedicated", AnyValue: true}}
+			}
+			return w
+		})
+	})
+}
+
 // checkStarted looks for a gang without constraints that waits although it fits, and no gang is booked
 // before it.
 func (c *tenancy) checkStarted() {

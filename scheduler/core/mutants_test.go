@@ -177,7 +177,7 @@ var mutantsOfConsolidation = []mutant{
 // mutantsOfReclaim are bugs in reclaim.
 var mutantsOfReclaim = []mutant{
 	{"what a queue is entitled to is reclaimed from it", "../queue/reclaim.go",
-		"return left <= share.Get(name)", "return left <= 0"},
+		"return left <= share", "return left <= 0"},
 	{"a queue that borrows reclaims from others", "../queue/reclaim.go",
 		"if own.isWithinFair(part) {", "if true {"},
 	{"more is reclaimed than was lent", "../queue/reclaim.go",
@@ -252,6 +252,8 @@ var mutantsOfScenarios = map[string]mutant{
 		"len(wants) > 1 {", "false {"},
 	"TestReplacementsOfSucceededMembersJoinTheMinimum": {"replacements of succeeded members stay elastic", "serve.go",
 		"	m.refillMinimum(g)\n", ""},
+	"TestQueuesReachTheirShares/two_queues_share": {"capacity that neither gang can use counts between them", "preempt.go",
+		"g.foundNoVictims = true", "g.foundNoVictims = false"},
 	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
 		"&& g.beyondShare && !m.isBeyondShare(g) {", "&& false {"},
 }

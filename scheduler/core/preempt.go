@@ -154,6 +154,7 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 			g.beyondShare, m.reviewed[g.decl.ID] = beyond, true
 		}
 		m.probe(g)
+		g.foundNoVictims = true
 		until = m.budgetsHoldUntil(g.blockedSince)
 		if next := m.nextLate(g); !until.After(m.now) || !next.IsZero() && next.Before(until) {
 			until = next

@@ -39,6 +39,9 @@ func TestQueuesReachTheirShares(t *testing.T) {
 	tolerant.Tolerations = []gang.Toleration{{Key: "dedicated", AnyValue: true}}
 	onFirstNode := cores(2)
 	onFirstNode.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
+	tolerantOnSecondNode := tolerant
+	tolerantOnSecondNode.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n1"}}}}
+	guaranteed := queue.Spec{Name: "c", Guarantee: resource.Vector{MilliCPU: 4000}}
 	elastic := func(queue string, replicas int, shape gang.Shape) workload {
 		return workload{queue: queue, minimum: 1, replicas: replicas, shape: shape}
 	}
@@ -218,6 +221,29 @@ func TestQueuesReachTheirShares(t *testing.T) {
 		"a tainted node counts if a workload tolerates it": {
 			queues: named("a", "b"), before: closeNode("n1", true),
 			workloads: []workload{elastic("a", 16, tolerant), elastic("b", 16, tolerant)}, running: []int{8, 8}, evictions: 8,
+		},
+		"a tainted node does not count between gangs that do not tolerate it": {
+			queues: named("a", "b", "c"), before: closeNode("n1", true),
+			workloads: []workload{whole("c", 1, tolerantOnSecondNode), elastic("a", 16, one), elastic("b", 16, one)},
+			running:   []int{1, 4, 4}, evictions: 4,
+		},
+		"a guarantee holds although another queue tolerates a taint": {
+			queues: append(named("a", "b"), guaranteed), before: closeNode("n1", true),
+			workloads: []workload{whole("b", 1, tolerantOnSecondNode), elastic("a", 16, one), whole("c", 4, one)},
+			running:   []int{1, 4, 4}, evictions: 4,
+		},
+		"a guarantee holds in a node pool although the borrower is in another": {
+			queues: append(named("a", "b"), guaranteed), before: closeNode("n1", true),
+			workloads: []workload{elastic("b", 8, tolerantOnSecondNode), elastic("a", 8, one), whole("c", 4, one)},
+			running:   []int{8, 4, 4}, evictions: 4,
+		},
+		"two queues share the node that both select": {
+			queues:    named("a", "b"),
+			workloads: []workload{elastic("a", 8, onFirstNode), elastic("b", 8, onFirstNode)}, running: []int{2, 2}, evictions: 2,
+		},
+		"selecting a node does not evict a gang within its share that could run elsewhere": {
+			queues:    named("a", "b"),
+			workloads: []workload{whole("a", 1, cores(5)), whole("b", 2, onFirstNode)}, running: []int{1, 0},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

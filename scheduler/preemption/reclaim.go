@@ -54,6 +54,9 @@ func NewReclaimRights(book *ledger.Book, queues *queue.Tree, c *Claim, leaving [
 	return r
 }
 
+// Confine extends the rights of a claim that cannot use all nodes: see queue.ReclaimRights.Confine.
+func (r *ReclaimRights) Confine(stranded resource.Vector) { r.rights.Confine(stranded) }
+
 // RulesOut says that nothing of a gang may be evicted by right: see queue.ReclaimRights.
 func (r *ReclaimRights) RulesOut(l queue.Loss) bool { return r.rights.RulesOut(l) }
 
@@ -105,15 +108,15 @@ func (r *ReclaimRights) unusable(id gang.PodID) resource.Vector {
 // and sets of them are asked about again and again.
 func (r *ReclaimRights) Weigh(units []Unit) {
 	type key struct {
-		queue               string
-		priority            int64
-		elastic, late       bool
-		of, above, unusable string
+		queue                   string
+		priority                int64
+		elastic, late, confined bool
+		of, above, unusable     string
 	}
 	known := map[key]int{}
 	for i := range units {
 		l := units[i].Loss
-		k := key{l.Queue, l.Priority, l.Elastic, l.Late, l.Of.String(), l.AboveMinimum.String(), l.Unusable.String()}
+		k := key{l.Queue, l.Priority, l.Elastic, l.Late, l.Confined, l.Of.String(), l.AboveMinimum.String(), l.Unusable.String()}
 		kind, alike := known[k]
 		if !alike {
 			kind = len(r.losses)

@@ -24,6 +24,10 @@ type ReclaimRights struct {
 	neverPreempts bool
 	// leaving is what goes whatever is taken.
 	leaving []Loss
+	// exists reports whether the tree's demand includes the claim.
+	exists bool
+	// confined has the fair shares without the free capacity that the claim cannot use. It is nil unless Confine was called.
+	confined map[*node]resource.Vector
 	// grounds caches groundsAt.
 	grounds map[*node][]ground
 	// IgnoreReclaimable has it take from queues, too, that give nothing back.
@@ -40,7 +44,9 @@ type Loss struct {
 	// Late says that it runs for longer than it has declared, and the gang that waits was
 	// booked to start on its capacity.
 	Late bool
-	Of   resource.Vector
+	// Confined reports that its gang cannot use the stranded capacity of a confined claim either.
+	Confined bool
+	Of       resource.Vector
 	// AboveMinimum is the part of Of that a whole gang has above its minimum. The gang counts as borrowed
 	// only if it would without that part. Otherwise its minimum could reclaim the capacity back.
 	AboveMinimum resource.Vector
@@ -57,14 +63,21 @@ func (l *Loss) all() resource.Vector { return l.Of.Scale(max(l.Times, 1)) }
 // never preempts takes nothing because of its priority.
 func (t *Tree) ReclaimRights(e Entry, more resource.Vector, neverPreempts bool, leaving []Loss) *ReclaimRights {
 	t.update()
-	of := t.ensureQueue(e.Queue)
-	if pending := t.pending[e.Gang]; pending.queue == e.Queue && more.Fits(pending.charge.All) {
-		t.divide()
-	} else {
-		t.divideWith(e.Queue, more)
+	pending := t.pending[e.Gang]
+	r := &ReclaimRights{
+		tree: t, of: t.ensureQueue(e.Queue), more: more, priority: e.Priority, neverPreempts: neverPreempts, leaving: leaving,
+		exists: pending.queue == e.Queue && more.Fits(pending.charge.All), grounds: map[*node][]ground{},
 	}
-	return &ReclaimRights{
-		tree: t, of: of, more: more, priority: e.Priority, neverPreempts: neverPreempts, leaving: leaving, grounds: map[*node][]ground{},
+	r.divide()
+	return r
+}
+
+// divide brings the fair shares up to date, with the demand of the claim.
+func (r *ReclaimRights) divide() {
+	if r.exists {
+		r.tree.divide()
+	} else {
+		r.tree.divideWith(r.of.Name, r.more)
 	}
 }
 
@@ -122,7 +135,7 @@ func (r *ReclaimRights) allows(l Loss, gone map[*node]resource.Vector) bool {
 		return false
 	}
 	return slices.ContainsFunc(r.groundsAt(own), func(g ground) bool {
-		return g.isExceeded(path, l, gone) && (own.namedAmount(g.resource) > 0 || !r.comesWithDevices(g.resource, path, l, gone))
+		return r.isExceeded(g, path, l, gone) && (own.namedAmount(g.resource) > 0 || !r.comesWithDevices(g.resource, path, l, gone))
 	})
 }
 
@@ -146,9 +159,19 @@ func (n *node) namedAmount(name string) int64 {
 // ground is a right to reclaim one resource from queues that use more of it than their share.
 type ground struct {
 	resource string
-	// static selects the static share instead of the fair share.
-	static bool
+	share    shareKind
 }
+
+// shareKind selects the share that the other queues keep.
+type shareKind int
+
+const (
+	fairShare shareKind = iota
+	staticShare
+	// confinedShare is the fair share without the stranded capacity, and at least the amount that a queue names.
+	confinedShare
+	guaranteeOnly
+)
 
 // groundsAt returns the rights of a claim against the siblings of own, which is the claim's queue or
 // a queue above it.
@@ -163,14 +186,15 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 	}
 	for _, part := range r.tree.decisive(r.of, own, r.more, r.sum(nil)) {
 		if own.isWithinFair(part) {
-			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{resource: name}) })
+			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, fairShare}) })
+			grounds = append(grounds, r.confinedGrounds(own, part)...)
 		}
 	}
 	for _, part := range r.tree.namedParts(r.more) {
 		if own.isWithinFair(part) && own.isEntitledTo(part) {
 			part.Each(func(name string, _ int64) {
 				if !slices.Contains(own.parent.contended, name) {
-					grounds = append(grounds, ground{resource: name, static: true})
+					grounds = append(grounds, ground{name, staticShare})
 				}
 			})
 		}
@@ -181,15 +205,20 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 
 // isExceeded reports whether a loss frees the resource, and all queues on a path would still exceed their
 // share of it if they lost everything else that is gone.
-func (g ground) isExceeded(path []*node, l Loss, gone map[*node]resource.Vector) bool {
+func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*node]resource.Vector) bool {
 	name := g.resource
-	return l.Of.Get(name) > 0 && !slices.ContainsFunc(path, func(n *node) bool {
-		share := n.fair
-		if g.static {
-			share = n.entitled
+	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.Confined) && !slices.ContainsFunc(path, func(n *node) bool {
+		share := n.fair.Get(name)
+		switch g.share {
+		case staticShare:
+			share = n.entitled.Get(name)
+		case confinedShare:
+			share = max(r.confined[n].Get(name), n.namedAmount(name))
+		case guaranteeOnly:
+			share = n.guarantee().Get(name)
 		}
 		left := n.used.All.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
-		return left <= share.Get(name)
+		return left <= share
 	})
 }
 

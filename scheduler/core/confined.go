@@ -1,0 +1,53 @@
+package core
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/resource"
+)
+
+// confinement describes the usable nodes that taints or node affinity keep a claim from.
+type confinement struct {
+	// stranded is their free capacity.
+	stranded resource.Vector
+	others   []cluster.Row
+	// shared caches isSharedBy for each role and shape.
+	shared map[string]bool
+}
+
+// confinementOf returns the confinement of a claim, or nil if the claim can use every usable node.
+func (m *Machine) confinementOf(wants []planner.Want) *confinement {
+	c := &confinement{shared: map[string]bool{}}
+	m.book.Read(func(v cluster.View) {
+		for i := range v.Rows {
+			row := &v.Rows[i]
+			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&
+				!m.book.IsUnusable(row.Node.Name, m.tolerances.tolerate) {
+				c.stranded, c.others = c.stranded.Add(row.Free.Positive()), append(c.others, *row)
+			}
+		}
+	})
+	if len(c.others) == 0 {
+		return nil
+	}
+	return c
+}
+
+// isSharedBy reports whether no member of a gang could use the stranded capacity either.
+func (c *confinement) isSharedBy(g *group) bool {
+	return c != nil && !slices.ContainsFunc(g.order, func(mem *member) bool {
+		shared, known := c.shared[mem.want()]
+		if !known {
+			shared = !c.fits(&mem.Shape)
+			c.shared[mem.want()] = shared
+		}
+		return !shared
+	})
+}
+
+func (c *confinement) fits(s *gang.Shape) bool {
+	return slices.ContainsFunc(c.others, func(row cluster.Row) bool { return row.Takes(s) && s.Request.Fits(row.Free) })
+}

@@ -1,0 +1,46 @@
+package queue
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/resource"
+)
+
+// Fair shares divide the whole cluster. A gang that taints or node affinity confine to some nodes can find these
+// nodes held by queues that are within their shares. This file has the additional rights of such a gang.
+
+// Confine extends the rights of a claim that cannot use all nodes. Stranded is the free capacity of the other nodes.
+// It must be called before the rights are used.
+func (r *ReclaimRights) Confine(stranded resource.Vector) {
+	t := r.tree
+	restore := t.SupposeUnusable(t.nominal.Sub(t.total).Add(stranded))
+	r.divide()
+	r.confined = make(map[*node]resource.Vector, len(t.list))
+	for _, n := range t.list {
+		r.confined[n] = n.fair
+	}
+	restore()
+	r.divide()
+}
+
+// confinedGrounds returns the additional rights of a confined claim for one decisive part.
+func (r *ReclaimRights) confinedGrounds(own *node, part resource.Vector) (grounds []ground) {
+	if r.confined == nil {
+		return nil
+	}
+	if part.Fits(r.confined[own].Sub(own.used.All)) {
+		part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, confinedShare}) })
+	}
+	var guaranteed []ground
+	part.Each(func(name string, _ int64) {
+		if own.guarantee().Get(name) > 0 {
+			guaranteed = append(guaranteed, ground{name, guaranteeOnly})
+		}
+	})
+	if slices.ContainsFunc(guaranteed, func(g ground) bool {
+		return own.used.All.Get(g.resource)+part.Get(g.resource) > own.guarantee().Get(g.resource)
+	}) {
+		return grounds
+	}
+	return append(grounds, guaranteed...)
+}
