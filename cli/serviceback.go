@@ -77,7 +77,9 @@ func newServiceAbort(c *caller) *cobra.Command {
 
 func newServiceDelete(c *caller) *cobra.Command {
 	return &cobra.Command{
-		Use: "delete NAME...", Short: "Delete services with all that was made for them", Args: cobra.MinimumNArgs(1),
+		Use: "delete NAME...", Short: "Delete services and the objects that Muster created for them", Args: cobra.MinimumNArgs(1),
+		Long: `Deletes services with their pods, their versions and the Secrets that --secret created. A Secret that another
+service, VM or notebook uses is kept until that workload is deleted.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			on, err := c.connect()
 			if err != nil {

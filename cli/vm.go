@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -66,13 +67,14 @@ func newVMDelete(c *caller) *cobra.Command {
 	disk := false
 	cmd := &cobra.Command{
 		Use: "delete NAME...", Short: "Delete light VMs, but not their disks",
-		Long: "Deletes light VMs. Their disks stay, and are those of the next light VMs of these names. --disk deletes them too.",
+		Long: `Deletes light VMs. A disk is kept for the next VM of the same name, unless you set --disk.
+The Secret NAME-ssh-keys that --ssh-key created is deleted, unless another VM, service or notebook uses it.`,
 	}
 	c.vmCommand(cmd, vmVerb{
 		done: "deleted", reached: "is gone",
 		do: func(ctx context.Context, vms vmOperations, vm *v1alpha1.LightVM) (string, error) {
 			result, err := vms.Delete(ctx, vm, disk)
-			return describeDisk(vm.Namespace, result, disk), err
+			return strings.TrimSpace(describeKeys(result) + "\n" + describeDisk(vm.Namespace, result, disk)), err
 		},
 	})
 	cmd.Flags().BoolVar(&disk, "disk", false, "also delete the disks that Muster created for them, with all files")
@@ -92,6 +94,18 @@ func describeDisk(namespace string, result vmspec.Deletion, asked bool) string {
 		return "it had no disk to delete"
 	}
 	return ""
+}
+
+// describeKeys reports whether the Secret with the SSH keys of a deleted VM was deleted or kept.
+func describeKeys(result vmspec.Deletion) string {
+	if result.Keys == "" {
+		return ""
+	}
+	text := fmt.Sprintf("its SSH keys, Secret %s, were %s", result.SecretName, strings.ToLower(string(result.Keys)))
+	if result.KeysUsedBy != "" {
+		text += ": " + result.KeysUsedBy + " also uses them"
+	}
+	return text
 }
 
 // vmVerb is what a command does with each light VM that is named.

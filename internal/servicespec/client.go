@@ -91,7 +91,11 @@ func errNoCanary(ms *v1alpha1.Microservice) error {
 	return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
 }
 
-// Delete deletes a Microservice. The garbage collector then deletes the objects that it owns.
+// Delete deletes a Microservice. The garbage collector then deletes the objects that it owns, except Secrets that
+// another workload uses.
 func (c Client) Delete(ctx context.Context, ms *v1alpha1.Microservice) error {
+	if err := c.handOverSecrets(ctx, ms); err != nil {
+		return fmt.Errorf("nothing was deleted: %w", err)
+	}
 	return c.Objects.Delete(ctx, ms, client.Preconditions{UID: &ms.UID}, client.PropagationPolicy(metav1.DeletePropagationBackground))
 }

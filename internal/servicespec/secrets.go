@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/volumeusers"
 )
 
 // secretKey is the key of the value in a Secret that holds one variable.
@@ -85,8 +86,8 @@ func (s *secrets) isUnchanged(ctx context.Context, ms *v1alpha1.Microservice, na
 	return isOwn && string(current.Data[ref.Key]) == s.values[name], nil
 }
 
-// finish makes the service the owner of the new Secrets. If storing the service has failed with storeErr, finish
-// deletes the Secrets instead and returns that error.
+// finish makes the service the owner of the new Secrets, and an owner of the Secrets that it shares with other services.
+// If storing the service has failed with storeErr, finish deletes the new Secrets instead and returns that error.
 func (s *secrets) finish(ctx context.Context, ms *v1alpha1.Microservice, storeErr error) error {
 	ctx = context.WithoutCancel(ctx) // A Secret without an owner would never be deleted.
 	errs := []error{storeErr}
@@ -99,5 +100,31 @@ func (s *secrets) finish(ctx context.Context, ms *v1alpha1.Microservice, storeEr
 		secret.OwnerReferences = []metav1.OwnerReference{{APIVersion: v1alpha1.GroupVersion.String(), Kind: "Microservice", Name: ms.Name, UID: ms.UID}}
 		errs = append(errs, s.objects.Patch(ctx, secret, client.MergeFrom(old)))
 	}
+	if storeErr == nil {
+		errs = append(errs, volumeusers.ShareReferenced(ctx, s.objects, "Microservice", ms))
+	}
 	return errors.Join(errs...)
+}
+
+// handOverSecrets makes the other workloads that use a service's Secrets their owners. Workloads that were created from
+// a manifest are not owners yet.
+func (c Client) handOverSecrets(ctx context.Context, ms *v1alpha1.Microservice) error {
+	all := &corev1.SecretList{}
+	err := c.Objects.List(ctx, all, client.InNamespace(ms.Namespace), client.HasLabels{v1alpha1.MicroserviceLabel})
+	owned := slices.DeleteFunc(all.Items, func(s corev1.Secret) bool {
+		return !slices.ContainsFunc(s.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == ms.UID })
+	})
+	if err != nil || len(owned) == 0 {
+		return volumeusers.IgnoreUnreadable(err)
+	}
+	users, err := volumeusers.FindSecretUsers(ctx, c.Objects, ms)
+	if err != nil {
+		return err
+	}
+	for i := range owned {
+		if err := volumeusers.Share(ctx, c.Objects, &owned[i], users[owned[i].Name]...); err != nil {
+			return err
+		}
+	}
+	return nil
 }

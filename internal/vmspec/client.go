@@ -34,33 +34,50 @@ func (c Client) Create(ctx context.Context, vm *v1alpha1.LightVM, o *Options) er
 	if err != nil {
 		return apistatus.Invalid(err)
 	}
-	if err := c.Objects.Create(ctx, vm); err != nil || keys == nil {
+	if err := c.Objects.Create(ctx, vm); err != nil {
 		return err
 	}
-	// The VM owns the Secret, so the VM is created first. Its pod waits for the Secret.
-	keys.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(vm, v1alpha1.GroupVersion.WithKind("LightVM"))}
 	ctx = context.WithoutCancel(ctx)
-	if err := c.storeKeys(ctx, keys); err != nil {
+	if keys == nil {
+		return volumeusers.ShareReferenced(ctx, c.Objects, "LightVM", vm)
+	}
+	// The VM is created first, to reserve the name. Its pod waits for the Secret.
+	if err := c.storeKeys(ctx, vm, keys); err != nil {
 		return errors.Join(fmt.Errorf("store the keys: %w", err), c.Objects.Delete(ctx, vm))
 	}
 	return nil
 }
 
-// storeKeys creates a Secret, or replaces the Secret of a deleted VM that the garbage collector has not removed yet.
-func (c Client) storeKeys(ctx context.Context, keys *corev1.Secret) error {
+// storeKeys creates a Secret, or replaces the unused Secret of a deleted VM. Like a disk, the Secret has no owner,
+// because the garbage collector does not know which other VMs use it.
+func (c Client) storeKeys(ctx context.Context, vm *v1alpha1.LightVM, keys *corev1.Secret) error {
 	err := c.Objects.Create(ctx, keys)
 	if !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	existing := &corev1.Secret{}
-	if err := c.Objects.Get(ctx, client.ObjectKeyFromObject(keys), existing); err != nil {
+	existing, users, err := c.ownKeys(ctx, vm)
+	switch {
+	case err != nil:
 		return err
-	}
-	owner := metav1.GetControllerOf(existing)
-	if owner == nil || owner.Kind != "LightVM" || existing.Labels[v1alpha1.LightVMLabel] != keys.Labels[v1alpha1.LightVMLabel] {
+	case existing == nil:
 		return apistatus.Conflict("Secret %s already exists: use its keys with --ssh-keys-secret (sshKeysSecret in the API), or delete it", keys.Name)
+	case len(users) > 0:
+		return apistatus.Conflict("Secret %s already exists, and %s %s uses it: use its keys with --ssh-keys-secret (sshKeysSecret in the API), "+
+			"or choose another name", keys.Name, users[0].Kind, users[0].Name)
 	}
 	return c.Objects.Update(ctx, keys)
+}
+
+// ownKeys returns the Secret that Muster created for a VM's keys, and the other workloads that use it. The Secret is
+// nil if it does not exist or the caller may not read it.
+func (c Client) ownKeys(ctx context.Context, vm *v1alpha1.LightVM) (*corev1.Secret, []metav1.OwnerReference, error) {
+	keys := &corev1.Secret{}
+	err := c.Objects.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: keysName(vm)}, keys)
+	if err != nil || keys.Labels[v1alpha1.LightVMLabel] != vm.Name {
+		return nil, nil, volumeusers.IgnoreUnreadable(err)
+	}
+	users, err := volumeusers.FindSecretUsers(ctx, c.Objects, vm)
+	return keys, users[keys.Name], err
 }
 
 // SetStopped stops or starts a VM.
@@ -103,14 +120,44 @@ func (c Client) patchSpec(ctx context.Context, vm *v1alpha1.LightVM, spec map[st
 	return c.Objects.Patch(ctx, vm, client.RawPatch(types.MergePatchType, patch))
 }
 
-// Deletion reports whether the disk of a deleted VM was deleted or kept.
+// Deletion reports whether the disk and the SSH keys of a deleted VM were deleted or kept.
 type Deletion struct {
-	Disk      volumeusers.Outcome `json:"disk" enum:"Deleted,Kept,None" doc:"Whether the disk was deleted or kept. None means that the VM had no persistent disk."`
-	ClaimName string              `json:"claimName,omitempty" doc:"The PersistentVolumeClaim of the disk."`
+	Disk       volumeusers.Outcome `json:"disk" enum:"Deleted,Kept,None" doc:"Whether the disk was deleted or kept. None means that the VM had no persistent disk."`
+	ClaimName  string              `json:"claimName,omitempty" doc:"The PersistentVolumeClaim of the disk."`
+	Keys       volumeusers.Outcome `json:"keys,omitempty" enum:"Deleted,Kept" doc:"Whether the Secret that Muster created for the VM's SSH keys was deleted or kept."`
+	SecretName string              `json:"secretName,omitempty" doc:"The name of that Secret."`
+	KeysUsedBy string              `json:"keysUsedBy,omitempty" example:"LightVM t2" doc:"Another workload that uses that Secret."`
 }
 
-// Delete deletes a VM. With withDisk, it also deletes the disk, if Muster created the disk for this VM.
+// Delete deletes a VM, and the Secret that Muster created for its SSH keys unless another workload uses it. With
+// withDisk, it also deletes the disk, if Muster created the disk for this VM.
 func (c Client) Delete(ctx context.Context, vm *v1alpha1.LightVM, withDisk bool) (Deletion, error) {
+	keys, users, err := c.ownKeys(ctx, vm)
+	if err == nil && keys != nil { // Earlier releases made the VM the owner of the Secret.
+		err = volumeusers.Share(ctx, c.Objects, keys, users...)
+	}
+	if err != nil {
+		return Deletion{}, fmt.Errorf("nothing was deleted: %w", err)
+	}
+	result, err := c.deleteVM(ctx, vm, withDisk)
+	if err != nil || keys == nil {
+		return result, err
+	}
+	result.Keys, result.SecretName = volumeusers.Kept, keys.Name
+	if len(users) > 0 {
+		result.KeysUsedBy = users[0].Kind + " " + users[0].Name
+		return result, nil
+	}
+	switch err := c.Objects.Delete(context.WithoutCancel(ctx), keys, client.Preconditions{UID: &keys.UID}); {
+	case client.IgnoreNotFound(err) == nil:
+		result.Keys = volumeusers.Deleted
+	case !apierrors.IsForbidden(err):
+		return result, fmt.Errorf("light VM %s was deleted, but its Secret %s was not: %w", vm.Name, keys.Name, err)
+	}
+	return result, nil
+}
+
+func (c Client) deleteVM(ctx context.Context, vm *v1alpha1.LightVM, withDisk bool) (Deletion, error) {
 	claim := vm.Status.ClaimName
 	if !withDisk {
 		err := c.Objects.Delete(ctx, vm, client.Preconditions{UID: &vm.UID})

@@ -2,12 +2,14 @@ package vmspec
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/uuid"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -92,8 +94,46 @@ func TestDeleteReportsTheDisk(t *testing.T) {
 		c := newClient(t, vm, claim)
 		got, err := c.Delete(t.Context(), vm, tc.withDisk)
 		exists := c.Objects.Get(t.Context(), client.ObjectKeyFromObject(claim), claim) == nil
-		if err != nil || got != (Deletion{tc.want, "t1-disk"}) || exists != (tc.want == volumeusers.Kept) {
+		if err != nil || got != (Deletion{Disk: tc.want, ClaimName: "t1-disk"}) || exists != (tc.want == volumeusers.Kept) {
 			t.Errorf("%s: %+v, claim exists %t, error %v", name, got, exists, err)
 		}
+	}
+}
+
+func TestKeysThatAnotherVMUsesAreKept(t *testing.T) {
+	c, ctx := newClient(t), t.Context()
+	create := func(name string, o *Options) (*v1alpha1.LightVM, error) {
+		vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name, UID: uuid.NewUUID()}}
+		return vm, c.Create(ctx, vm, o)
+	}
+	own := &Options{SSHKeys: []string{publicKey}}
+	a, errA := create("a", own)
+	b, errB := create("b", &Options{SSHKeysSecret: "a-ssh-keys"})
+	secret, key := &corev1.Secret{}, client.ObjectKey{Namespace: "team", Name: "a-ssh-keys"}
+	if err := errors.Join(errA, errB, c.Objects.Get(ctx, key, secret)); err != nil || len(secret.OwnerReferences) > 0 {
+		t.Fatalf("owners %v, error %v; want no owner, so that kubectl delete keeps the Secret", secret.OwnerReferences, err)
+	}
+
+	// Earlier releases set an owner.
+	secret.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(a, v1alpha1.GroupVersion.WithKind("LightVM"))}
+	if err := c.Objects.Update(ctx, secret); err != nil {
+		t.Fatal(err)
+	}
+	got, err := c.Delete(ctx, a, false)
+	if err := errors.Join(err, c.Objects.Get(ctx, key, secret)); err != nil || got.Keys != volumeusers.Kept || got.KeysUsedBy != "LightVM b" {
+		t.Fatalf("%+v, error %v", got, err)
+	}
+	if !slices.ContainsFunc(secret.OwnerReferences, func(r metav1.OwnerReference) bool { return r.UID == b.UID }) {
+		t.Errorf("owners %v lack b", secret.OwnerReferences)
+	}
+	if _, err := create("a", own); err == nil || !strings.Contains(err.Error(), "LightVM b uses it") {
+		t.Errorf("replacing the keys of b: error %v", err)
+	}
+
+	_, errB = c.Delete(ctx, b, false)
+	a, errA = create("a", own)
+	got, err = c.Delete(ctx, a, false)
+	if err := errors.Join(errA, errB, err); err != nil || got.Keys != volumeusers.Deleted || c.Objects.Get(ctx, key, secret) == nil {
+		t.Errorf("unused keys: %+v, error %v", got, err)
 	}
 }

@@ -101,6 +101,9 @@ func (o *Options) set(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 	return o.setKeys(vm)
 }
 
+// keysName returns the name of the Secret that Muster creates for a VM's SSH keys.
+func keysName(vm *v1alpha1.LightVM) string { return vm.Name + "-ssh-keys" }
+
 func (o *Options) setKeys(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 	if len(o.SSHKeys) == 0 {
 		return nil, nil
@@ -109,7 +112,7 @@ func (o *Options) setKeys(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 		return nil, errors.New("set either sshKeys or sshKeysSecret, not both")
 	}
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: vm.Namespace, Name: vm.Name + "-ssh-keys", Labels: map[string]string{v1alpha1.LightVMLabel: vm.Name}},
+		ObjectMeta: metav1.ObjectMeta{Namespace: vm.Namespace, Name: keysName(vm), Labels: map[string]string{v1alpha1.LightVMLabel: vm.Name}},
 		StringData: map[string]string{},
 	}
 	for i, text := range o.SSHKeys {

@@ -1,4 +1,5 @@
-// Package volumeusers finds the Notebooks and LightVMs that use a PersistentVolumeClaim.
+// Package volumeusers finds the workloads that use a PersistentVolumeClaim or a Secret, so that deleting one workload
+// does not break another.
 package volumeusers
 
 import (

@@ -47,7 +47,7 @@ type NewVM struct {
 // VMSize is the body of a request that resizes a VM.
 type VMSize vmspec.Size
 
-// VMDeletion reports whether the disk of a deleted VM was deleted or kept.
+// VMDeletion reports whether the disk and the SSH keys of a deleted VM were deleted or kept.
 type VMDeletion vmspec.Deletion
 
 type createVMRequest struct{ Body NewVM }

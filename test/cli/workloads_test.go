@@ -65,7 +65,10 @@ func (s *story) managesWorkloads() {
 
 	s.logIn(owner)
 	s.says("service shop deleted", "service", "delete", "shop")
-	s.says("PersistentVolumeClaim t1-disk, was deleted\nlight VM t1 is gone", "vm", "delete", "t1", "--disk", "--wait")
+	s.says("t2", "vm", "create", "t2", "--image", "machine:1", "--ssh-keys-secret", "t1-ssh-keys")
+	s.says("Secret t1-ssh-keys, were kept: LightVM t2 also uses them\nits disk, PersistentVolumeClaim t1-disk, was deleted\nlight VM t1 is gone",
+		"vm", "delete", "t1", "--disk", "--wait")
+	s.says("light VM t2 is gone", "vm", "delete", "t2", "--disk", "--wait")
 	s.responds(owner, "GET /v1/services", "", http.StatusOK, `"items":[]`)
 	s.responds(owner, "GET /v1/vms", "", http.StatusOK, `"items":[]`)
 	s.audited("create-service ann.shop", "change-service ann.shop", "rollback-service ann.shop", "delete-service ann.shop",
