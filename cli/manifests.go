@@ -15,6 +15,7 @@ import (
 	kjson "sigs.k8s.io/json"
 
 	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/manifest"
 )
 
@@ -29,6 +30,10 @@ type manifests struct {
 
 // standardInput is how errors call it.
 const standardInput = "the standard input"
+
+// withoutKubectlAdvice shortens the errors of kubectl's reader, which suggest a flag that muster does not have.
+var withoutKubectlAdvice = strings.NewReplacer(
+	"error validating data: ", "", "; if you choose to ignore these errors, turn validation off with --validate=false", "")
 
 // read reads all jobs as kubectl does, and refuses what the API server would. Warnings tell
 // of what it would take, and nobody heed.
@@ -53,7 +58,7 @@ func (m *manifests) read(in io.Reader) (jobs []*unstructured.Unstructured, warni
 	}
 	found, err := builder.Do().Infos()
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, errors.New(withoutKubectlAdvice.Replace(err.Error()))
 	}
 	checker, err := manifest.NewChecker()
 	if err != nil {
@@ -100,12 +105,14 @@ func (asWritten) ValidateBytes(text []byte) error {
 	var object map[string]any
 	twice, err := kjson.UnmarshalStrict(text, &object)
 	switch {
+	case err != nil && bytes.HasPrefix(text, []byte("{")):
+		return loose.Explain(err)
 	case err != nil:
 		return errors.New("it is no object; a manifest has apiVersion, kind and metadata")
 	case object["kind"] == nil || object["apiVersion"] == nil:
 		return errors.New("it has no apiVersion or no kind; is it a manifest?")
 	}
-	return errors.Join(twice...)
+	return cmp.Or(errors.Join(twice...), manifest.CheckMetadata(object))
 }
 
 // checkFiles checks the files that a name or pattern selects, before kubectl's reader expands their aliases.

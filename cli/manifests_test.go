@@ -188,3 +188,26 @@ func write(t *testing.T, name, text string) string {
 	}
 	return file
 }
+
+func TestAValueOfTheWrongTypeIsReportedWithItsField(t *testing.T) {
+	for _, k := range jobview.All {
+		for fields, want := range map[string]string{
+			`metadata: {annotations: {muster.sh/time-limit: 7200}}`: "metadata.annotations.muster.sh/time-limit: invalid value 7200: use a string, in quotes",
+			`metadata: {labels: {a: true, b: null}}`:                "metadata.labels.a: invalid value true: use a string, in quotes",
+			`metadata: {name: [a]}`:                                 `metadata.name: invalid value ["a"]: use a string, in quotes`,
+			`metadata: 1`:                                           "metadata: invalid value 1: use an object",
+			`items: [{metadata: {name: 1}}]`:                        "items[0].metadata.name: invalid value 1: use a string, in quotes",
+			`items: 1`:                                              "items: invalid value 1: use a list",
+			`spec: []`:                                              "spec: invalid value []: use an object",
+		} {
+			if !k.CanSubmit() {
+				continue
+			}
+			m := manifests{files: []string{"-"}}
+			_, _, err := m.read(strings.NewReader("apiVersion: " + k.Version.String() + "\nkind: " + k.API + "\n" + fields))
+			if err == nil || !strings.HasSuffix(err.Error(), want) {
+				t.Errorf("%s with %s: got %v, want %q", k.API, fields, err, want)
+			}
+		}
+	}
+}

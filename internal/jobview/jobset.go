@@ -35,6 +35,7 @@ var JobSet = &Kind{
 		return p.Labels[jobSetJob] + "-" + p.Labels[jobSetIndex] + "-" + cmp.Or(p.Labels[batchv1.JobCompletionIndexAnnotation], nameSuffix(p))
 	},
 	Container:    defaultContainer,
+	Fields:       jobSet{},
 	suspend:      []string{"spec", "suspend"},
 	complete:     completeJobSet,
 	runsWithPods: true,

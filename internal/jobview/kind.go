@@ -65,6 +65,8 @@ type Kind struct {
 	HasUI bool
 	// Deadline is the path of the field that limits the runtime in seconds, or nil.
 	Deadline []string
+	// Fields is a struct with the fields that Muster reads. It is set only if the kind has no Go type.
+	Fields any
 
 	// selected is a label selector for the objects that are workloads of this kind, and chosen is a further test.
 	selected string

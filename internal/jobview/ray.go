@@ -43,6 +43,7 @@ var Ray = &Kind{
 		return p.Labels["ray.io/group"] + "-" + nameSuffix(p)
 	},
 	Container: defaultContainer,
+	Fields:    rayJob{},
 	Deadline:  []string{"spec", "activeDeadlineSeconds"},
 	suspend:   []string{"spec", "suspend"},
 	// KubeRay fails a RayJob that is suspended without this setting.

@@ -5,11 +5,13 @@ package manifest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer/json"
@@ -41,11 +43,11 @@ func NewChecker() (*Checker, error) {
 // have is none that is wrong where the definition takes any, as it does in pod templates of Spark:
 // a warning reports it. Check first rewrites sizes such as 512m and durations such as 1d in the job.
 func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (warnings []string, err error) {
-	if !kind.HasGoType() { // The API server validates it.
-		return nil, nil
-	}
 	if warnings, err = normalizeUnits(job); err != nil {
 		return nil, Named(job, err)
+	}
+	if !kind.HasGoType() { // The API server validates the other fields.
+		return warnings, Named(job, cmp.Or(CheckMetadata(job.Object), loose.Check(job.Object, kind.Fields)))
 	}
 	if typed, err := c.scheme.New(job.GroupVersionKind()); err == nil { // Otherwise the decoder reports the unknown kind.
 		if err := loose.Check(job.Object, typed); err != nil {
@@ -59,7 +61,7 @@ func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (war
 	_, _, err = c.reader.Decode(text, nil, nil)
 	strict, ok := runtime.AsStrictDecodingError(err)
 	if !ok {
-		return warnings, Named(job, err)
+		return warnings, Named(job, loose.Explain(err))
 	}
 	var wrong []error
 	for _, problem := range strict.Errors() {
@@ -73,6 +75,17 @@ func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (war
 	}
 	return warnings, Named(job, errors.Join(wrong...))
 }
+
+// header has the fields that are read before the kind of a manifest is known.
+type header struct {
+	metav1.TypeMeta `json:",inline"`
+	Metadata        metav1.ObjectMeta `json:"metadata"`
+	Items           []header          `json:"items"`
+}
+
+// CheckMetadata refuses values of the wrong type in the kind and metadata of a manifest, or of the items of a list.
+// Call it first: an unstructured object appears to have no annotations or labels if one of them is not a string.
+func CheckMetadata(object map[string]any) error { return loose.Check(object, header{}) }
 
 // Named says of which job an error is.
 func Named(job *unstructured.Unstructured, err error) error {

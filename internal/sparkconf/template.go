@@ -10,6 +10,7 @@ import (
 	kubejson "k8s.io/apimachinery/pkg/util/json"
 	"sigs.k8s.io/yaml"
 
+	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/yamlalias"
 )
 
@@ -39,7 +40,7 @@ func ReadTemplate(text string) (*corev1.Pod, error) {
 	}
 	pod := &corev1.Pod{}
 	if err := kubejson.Unmarshal(document, pod); err != nil {
-		return nil, templateError("is not a pod: " + err.Error())
+		return nil, templateError("is not a pod: " + loose.Explain(err).Error())
 	}
 	if pod.Kind != "" && pod.Kind != "Pod" {
 		return nil, templateError(fmt.Sprintf("is a %s, not a Pod", pod.Kind))

@@ -16,6 +16,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/manifest"
 	"muster.sh/muster/internal/userfile"
 	"muster.sh/muster/internal/yamlalias"
 	"muster.sh/muster/notebooks-api/problem"
@@ -55,9 +57,12 @@ func read(body []byte) (*unstructured.Unstructured, error) {
 	twice, err := kjson.UnmarshalStrict(asJSON, &fields)
 	switch {
 	case err != nil:
-		return nil, invalid(err, "Send a manifest as a JSON object, or as YAML.")
+		return nil, invalid(loose.Explain(err), "Send a manifest as a JSON object, or as YAML.")
 	case len(twice) > 0:
 		return nil, invalid(errors.Join(twice...), "Write each key once.")
+	}
+	if err := manifest.CheckMetadata(fields); err != nil {
+		return nil, invalid(err, "")
 	}
 	return &unstructured.Unstructured{Object: fields}, nil
 }

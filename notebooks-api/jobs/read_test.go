@@ -101,3 +101,15 @@ func FuzzReadDoesNotPanic(f *testing.F) {
 		}
 	})
 }
+
+func TestAValueOfTheWrongTypeIsReportedWithoutGoTypes(t *testing.T) {
+	for text, want := range map[string]string{
+		`metadata: {annotations: {a: 7200}}`: "metadata.annotations.a: invalid value 7200: use a string, in quotes",
+		`kind: [Job]`:                        `kind: invalid value ["Job"]: use a string`,
+		`{"spec": 1e999}`:                    "unexpected number 1e999: use a smaller number",
+	} {
+		if _, err := read([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", text, err, want)
+		}
+	}
+}

@@ -18,6 +18,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -195,8 +196,8 @@ func mergeAs(kind *jobview.Kind, template, manifest map[string]any) (map[string]
 		return nil, err
 	}
 	text, err := strategicpatch.StrategicMergePatch(below, above, object)
-	if err != nil {
-		return nil, err
+	if err != nil { // Its errors name Go types and no fields.
+		return nil, cmp.Or(loose.Check(manifest, object), loose.Explain(err))
 	}
 	merged, err := read(text)
 	return cmp.Or(merged, &unstructured.Unstructured{}).Object, err

@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -91,7 +92,7 @@ func read(body []byte, into any) error {
 		return nil
 	}
 	if err := json.Unmarshal(body, into); err != nil {
-		return problem.New(http.StatusBadRequest, "the request is no JSON of the right form: "+err.Error(), "")
+		return problem.New(http.StatusBadRequest, "the request is no JSON of the right form: "+loose.Explain(err).Error(), "")
 	}
 	return nil
 }

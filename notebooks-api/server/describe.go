@@ -5,6 +5,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -20,6 +21,10 @@ func (s *Server) describe(version string) huma.Config {
 	config.CreateHooks = nil
 	config.Components.Schemas = huma.NewMapRegistry("#/components/schemas/", newSchemaNamer())
 	config.RejectUnknownQueryParameters = true
+	// The schema accepts some numbers that the decoder refuses, such as 1.0 or 1e10 for a 32-bit integer.
+	format := huma.DefaultJSONFormat
+	format.Unmarshal = func(data []byte, into any) error { return loose.Explain(huma.DefaultJSONFormat.Unmarshal(data, into)) }
+	config.Formats = map[string]huma.Format{"application/json": format, "json": format}
 	config.Transformers = []huma.Transformer{func(ctx huma.Context, _ string, answer any) (any, error) {
 		if p, is := answer.(*problem.Problem); is && p.Cause() != nil && ctx.Context().Err() == nil { // Else the caller has left.
 			s.options.Log.Error(p.Title, "request", idOf(ctx.Context()), "error", p.Cause())

@@ -218,3 +218,25 @@ func TestTheServerEndsWithoutCuttingOffAnybody(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+type counter struct{}
+
+func (counter) Register(api huma.API) {
+	type request struct {
+		Body struct {
+			Count int32 `json:"count"`
+		}
+	}
+	huma.Post(api, "/v1/count", func(context.Context, *request) (*struct{}, error) { return &struct{}{}, nil })
+}
+
+func TestDecodingErrorsNameNoGoTypes(t *testing.T) {
+	h := server.New(server.Options{Callers: known{}, Requests: 1, Burst: 20, Patience: time.Minute, Log: slog.New(slog.DiscardHandler)}, counter{}).Handler()
+	for value, want := range map[string]string{"1.0": "count: unexpected number 1.0: use a 32-bit integer", "1e999": "use a smaller number", "true": "body.count"} {
+		r, w := httptest.NewRequest(http.MethodPost, "/v1/count", strings.NewReader(`{"count": `+value+`}`)), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer ann")
+		if h.ServeHTTP(w, r); !strings.Contains(w.Body.String(), want) || strings.Contains(w.Body.String(), "unmarshal") {
+			t.Errorf("%s: got %s, want %q", value, w.Body, want)
+		}
+	}
+}
