@@ -35,7 +35,7 @@ func (c *cluster) find(ctx context.Context, named string, among []*kind) (*job, 
 	}
 	switch k := jobview.Named(prefix); {
 	case k == nil:
-		return nil, fmt.Errorf("there is no kind %s; use one of %s", prefix, jobview.Names(among))
+		return nil, fmt.Errorf("there is no kind %s; use one of %s%s", prefix, jobview.Names(among), explainHint(named, among))
 	case !slices.Contains(among, k):
 		return nil, fmt.Errorf("%s is a %s, and this command is only for jobs; see \"muster --help\"", named, k.API)
 	default:
@@ -53,24 +53,39 @@ func (c *cluster) findAmong(ctx context.Context, named, name string, kinds []*ki
 		})
 	}
 	_ = asking.Wait() // The errors are in errs.
-	found := preferred(slices.DeleteFunc(jobs, func(j *job) bool { return j == nil }))
+	jobs = slices.DeleteFunc(jobs, func(j *job) bool { return j == nil })
+	found := preferred(jobs)
 	switch len(found) {
 	case 0:
 	case 1:
+		for _, other := range jobs {
+			if other != found[0] {
+				c.note.printf("using %s; for the %s of the same name, write %s", found[0].Name(), other.Kind.API, other.Name())
+			}
+		}
 		return found[0], nil
 	default:
 		return nil, fmt.Errorf("there are a %s and a %s %s; say %s or %s", found[0].Kind.API, found[1].Kind.API, name, found[0].Name(), found[1].Name())
 	}
 	for i, err := range errs {
 		switch k := kinds[i]; {
-		case meta.IsNoMatchError(err) && (len(kinds) == 1 || k == jobview.Spark && meta.IsNoMatchError(errs[i+1])):
+		case meta.IsNoMatchError(err) && len(kinds) == 1:
 			return nil, errMissingKind(k)
 		case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		case !apierrors.IsForbidden(err) || len(kinds) == 1 || isCore(k):
 			return nil, err
 		}
 	}
-	return nil, noJobError{fmt.Errorf("there is no job %s in namespace %s; \"muster jobs -A\" lists all that there are", named, c.namespace)}
+	return nil, noJobError{fmt.Errorf("there is no job %s in namespace %s; \"muster jobs -A\" lists all jobs%s",
+		named, c.namespace, explainHint(named, kinds))}
+}
+
+// explainHint returns the advice for a name that may belong to a gang of a kind that Muster does not manage.
+func explainHint(named string, among []*kind) string {
+	if len(among) != len(jobview.All) {
+		return ""
+	}
+	return fmt.Sprintf("; for a Deployment or another owner of pods, run \"muster explain %s\"", named)
 }
 
 // isCore reports whether a kind is one of the three that a name without a prefix means first.

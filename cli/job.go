@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/jobview"
+	"muster.sh/muster/internal/loose"
 )
 
 // job is a workload of any kind.
@@ -71,10 +73,23 @@ func (j *job) headline(s *jobview.Status) (string, tone) {
 	return s.Message, waits
 }
 
-// toneOf returns the tone of a workload's own status.
-func toneOf(k *kind, o client.Object) tone {
-	j := job{k.Of(o)}
-	s := j.Status(jobview.Observed{})
-	_, as := j.headline(&s)
-	return as
+// describer returns the status message of a workload, as "muster status" shows it, and its tone.
+type describer func(client.Object) (string, tone)
+
+// describer returns a describer for the notebooks, services or VMs that the pods belong to.
+func (s *surroundings) describer(k *kind, pods []corev1.Pod) describer {
+	byOwner := map[client.ObjectKey][]corev1.Pod{}
+	for i := range pods {
+		owner := client.ObjectKey{Namespace: pods[i].Namespace, Name: pods[i].Labels[k.Label]}
+		byOwner[owner] = append(byOwner[owner], pods[i])
+	}
+	return func(o client.Object) (string, tone) {
+		if problem := loose.Problem(o); problem != "" {
+			return problem, acts
+		}
+		j := job{k.Of(o)}
+		status := j.Status(s.observed(&j, byOwner[client.ObjectKeyFromObject(o)]))
+		text, as := j.headline(&status)
+		return cmp.Or(text, j.Message), as
+	}
 }

@@ -137,7 +137,7 @@ func (d direct) notRunning(ctx context.Context, j *job, pods []corev1.Pod, pod *
 
 // openLog opens the log of a pod. Of several, each line has its time.
 func (d direct) openLog(ctx context.Context, j *job, pod *corev1.Pod, w *wantedLog) (io.ReadCloser, error) {
-	options := &corev1.PodLogOptions{Follow: w.follow, Container: j.Kind.Container(pod), Timestamps: w.all}
+	options := &corev1.PodLogOptions{Follow: w.follow, Container: joblog.Container(pod, j.Kind.Container(pod)), Timestamps: w.all}
 	if !w.since.IsZero() {
 		options.SinceTime = &metav1.Time{Time: w.since}
 	}

@@ -162,10 +162,16 @@ func stateOf(n *corev1.Node) string {
 	if n.Spec.Unschedulable {
 		return "cordoned"
 	}
-	if ill := unhealthyGPUs(n); ill > 0 {
-		return fmt.Sprintf("%s, %s unhealthy", nodeReady, count(ill, "GPU"))
+	state := nodeReady
+	for _, taint := range n.Spec.Taints {
+		if taint.Effect != corev1.TaintEffectPreferNoSchedule {
+			state += ", tainted " + taint.ToString()
+		}
 	}
-	return nodeReady
+	if ill := unhealthyGPUs(n); ill > 0 {
+		state += fmt.Sprintf(", %s unhealthy", count(ill, "GPU"))
+	}
+	return state
 }
 
 // unhealthyGPUs are those, and parts of those, that the kubelet counts and gives nobody.

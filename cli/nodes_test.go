@@ -133,3 +133,12 @@ flannel.1  offloads.gro  on    on      tunnels  AlreadyOk (a GB to 10.244.1.0 co
 		t.Errorf("it says\n%s\nwant%s", got, want)
 	}
 }
+
+func TestTaintsThatKeepPodsAwayAreShown(t *testing.T) {
+	n := &corev1.Node{Spec: corev1.NodeSpec{Taints: []corev1.Taint{
+		{Key: "team", Value: "a", Effect: corev1.TaintEffectNoSchedule}, {Key: "old", Effect: corev1.TaintEffectPreferNoSchedule},
+	}}}
+	if got, want := stateOf(n), "ready, tainted team=a:NoSchedule"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

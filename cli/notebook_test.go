@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 func TestNotebooksTellSinceWhenTheyAreIdleAndWhyTheyWait(t *testing.T) {
@@ -22,7 +23,7 @@ func TestNotebooksTellSinceWhenTheyAreIdleAndWhyTheyWait(t *testing.T) {
 		of("lab", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookRunning, IdleSince: in(-110 * time.Minute), StopsAt: in(10 * time.Minute)}),
 		of("new", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookWaiting, Message: "waiting for capacity", EstimatedStart: in(time.Hour)}),
 		of("old", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookStopped, Message: "nobody has used it for 2h"}),
-	}, "team")
+	}, "team", (&surroundings{}).describer(jobview.Notebook, nil))
 	if tab.summary != "1 of 3 notebooks is running." {
 		t.Error(tab.summary)
 	}

@@ -11,23 +11,22 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
-	"muster.sh/muster/internal/loose"
 )
 
 func newNotebookList(c *caller) *cobra.Command {
 	l := ownList{
-		short:   "List notebooks, with what they wait for, or since when they are idle",
-		connect: c.connect, unknown: errNoNotebooks,
+		short: "List notebooks, with what they wait for, or since when they are idle",
+		kind:  jobview.Notebook, connect: c.connect, unknown: errNoNotebooks,
 		objects: func() client.ObjectList { return &v1alpha1.NotebookList{} },
-		table: func(l client.ObjectList, namespace string) *table {
-			return notebookTable(l.(*v1alpha1.NotebookList).Items, namespace) //nolint:forcetypeassert // it is what objects returned
+		table: func(l client.ObjectList, namespace string, describe describer) *table {
+			return notebookTable(l.(*v1alpha1.NotebookList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
 		},
 	}
 	return l.command()
 }
 
 // notebookTable is a table of notebooks, with their namespaces where they are of all.
-func notebookTable(notebooks []v1alpha1.Notebook, namespace string) *table {
+func notebookTable(notebooks []v1alpha1.Notebook, namespace string, describe describer) *table {
 	t := &table{headings: []string{"NOTEBOOK", "PROFILE", "STATE", ageHeading, "IDLE OR REASON"}}
 	running := 0
 	for i := range notebooks {
@@ -35,7 +34,7 @@ func notebookTable(notebooks []v1alpha1.Notebook, namespace string) *table {
 		if nb.Status.Phase == v1alpha1.NotebookRunning {
 			running++
 		}
-		text, as := toldOf(nb)
+		text, as := describeNotebook(nb, describe)
 		t.rows = append(t.rows, row{tone: as, cells: []string{
 			nb.Name, orDash(nb.Spec.Profile), string(cmp.Or(nb.Status.Phase, v1alpha1.NotebookWaiting)),
 			duration.HumanDuration(time.Since(nb.CreationTimestamp.Time)), orDash(text),
@@ -52,11 +51,11 @@ func notebookTable(notebooks []v1alpha1.Notebook, namespace string) *table {
 	return t
 }
 
-// toldOf is since when a notebook is idle, or why it doesn't run.
-func toldOf(nb *v1alpha1.Notebook) (string, tone) {
+// describeNotebook returns how long a notebook has been idle, or why it does not run.
+func describeNotebook(nb *v1alpha1.Notebook, describe describer) (string, tone) {
+	message, as := describe(nb)
 	switch s := &nb.Status; {
-	case loose.Problem(nb) != "":
-		return loose.Problem(nb), acts
+	case as == acts, s.Phase == v1alpha1.NotebookStopped:
 	case s.Phase == v1alpha1.NotebookRunning && s.StopsAt != nil && s.IdleSince != nil:
 		left := time.Until(s.StopsAt.Time)
 		text := "idle for " + duration.HumanDuration(time.Since(s.IdleSince.Time))
@@ -64,15 +63,10 @@ func toldOf(nb *v1alpha1.Notebook) (string, tone) {
 			return fmt.Sprintf("%s, stops in %s unless it is used", text, duration.HumanDuration(max(0, left))), waits
 		}
 		return text, calm
-	case s.Phase == v1alpha1.NotebookFailed:
-		return s.Message, acts
-	case s.Phase == v1alpha1.NotebookStopped:
-		return s.Message, calm
 	case s.EstimatedStart != nil:
-		return fmt.Sprintf("%s; starts in %s at the latest", s.Message, duration.HumanDuration(max(0, time.Until(s.EstimatedStart.Time)))), toneOf(jobview.Notebook, nb)
-	default:
-		return s.Message, toneOf(jobview.Notebook, nb)
+		message += fmt.Sprintf("; starts in %s at the latest", duration.HumanDuration(max(0, time.Until(s.EstimatedStart.Time))))
 	}
+	return message, as
 }
 
 // soon is how long before its end a notebook that nobody uses is marked.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
@@ -13,13 +14,14 @@ import (
 
 // ownList lists the objects of a kind of Muster's own.
 type ownList struct {
+	kind    *kind
 	short   string
 	connect func() (*cluster, error)
 	objects func() client.ObjectList
 	// unknown is what is said where the cluster doesn't know the kind.
 	unknown error
 	// table has the objects of a namespace, or of all if that is empty.
-	table func(l client.ObjectList, namespace string) *table
+	table func(l client.ObjectList, namespace string, describe describer) *table
 }
 
 func (l *ownList) command() *cobra.Command {
@@ -59,7 +61,10 @@ func (l *ownList) show(cmd *cobra.Command, on *cluster, how string) error {
 		list.GetObjectKind().SetGroupVersionKind(kind)
 		return printAs(cmd.OutOrStdout(), how, list)
 	}
-	_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(terminalOf(cmd.OutOrStdout()).lines(l.table(list, on.namespace)), "\n"))
+	var pods corev1.PodList
+	_ = on.List(cmd.Context(), &pods, client.InNamespace(on.namespace), client.HasLabels{l.kind.Label}) // The user may lack permission.
+	describe := on.surroundingsOf(cmd.Context(), on.namespace).describer(l.kind, pods.Items)
+	_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(terminalOf(cmd.OutOrStdout()).lines(l.table(list, on.namespace, describe)), "\n"))
 	return err
 }
 

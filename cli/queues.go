@@ -15,14 +15,16 @@ import (
 )
 
 func newQueues(c *caller) *cobra.Command {
-	return queuesCommand(c, "queues", "Show the tree of queues, with what each may use", queuesTable)
+	return queuesCommand(c, "queues", "Show the tree of queues, with what each may use", queuesTable, deservedGPUs)
 }
 
 func newTop(c *caller) *cobra.Command {
-	return queuesCommand(c, "top", "Show what each queue uses, has borrowed, and waits for", topTable)
+	return queuesCommand(c, "top", "Show what each queue uses, has borrowed, and waits for", topTable, func([]branch) []unit { return nil })
 }
 
-func queuesCommand(c *caller, use, short string, tableOf func([]branch, unit) *table) *cobra.Command {
+// queuesCommand returns a command that prints a table for one resource. Without --resource, it adds a table for each
+// resource that alsoShown returns.
+func queuesCommand(c *caller, use, short string, tableOf func([]branch, unit) *table, alsoShown func([]branch) []unit) *cobra.Command {
 	a, how, named := &asker{caller: c}, "", ""
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.NoArgs,
@@ -42,7 +44,16 @@ the one that --resource names.`,
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(terminalOf(cmd.OutOrStdout()).lines(tableOf(queues, of)), "\n"))
+			t := terminalOf(cmd.OutOrStdout())
+			lines := t.lines(tableOf(queues, of))
+			for _, other := range alsoShown(queues) {
+				if named == "" && other != of {
+					tab := tableOf(queues, other)
+					tab.summary = ""
+					lines = append(append(lines, ""), t.lines(tab)...)
+				}
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 			return err
 		},
 	}

@@ -46,7 +46,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	}
 	flags.AddFlags(root.PersistentFlags())
 	version.AddFlag(root)
-	c := &caller{flags: flags}
+	c := &caller{flags: flags, note: func(text string) { fmt.Fprintln(root.ErrOrStderr(), "Note:", plain(text)) }}
 	root.AddCommand(newSubmit(c), newJobs(c), newStatus(c), newLogs(c), newKill(c), newCancel(c), newSuspend(c), newResume(c), newUI(c), newExplain(c), newWhatIf(c), newQueues(c), newTop(c), newUsage(c), newNotebook(c), newService(c), newVM(c), newNodes(c), newDoctor(c), newDemo(c), newLogin(c), newLogout())
 	root.AddCommand(newVersion(c))
 	c.addCompletions(root)
@@ -58,6 +58,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 // caller is who calls, and where.
 type caller struct {
 	flags *genericclioptions.ConfigFlags
+	note  notifier
 
 	// What was found when the login was looked for.
 	looked bool
@@ -72,6 +73,16 @@ type cluster struct {
 	notebookKeeper
 	pods      kubernetes.Interface
 	namespace string
+	note      notifier
+}
+
+// notifier prints a note on the standard error. A nil notifier prints nothing.
+type notifier func(text string)
+
+func (n notifier) printf(format string, args ...any) {
+	if n != nil {
+		n(fmt.Sprintf(format, args...))
+	}
 }
 
 // tolerantClient reads custom resources even if some of their fields cannot be decoded.
@@ -109,7 +120,7 @@ func (c *caller) connect() (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	on := &cluster{WithWatch: tolerantClient{loose.Client{Client: objects}, objects}, pods: pods, namespace: namespace}
+	on := &cluster{WithWatch: tolerantClient{loose.Client{Client: objects}, objects}, pods: pods, namespace: namespace, note: c.note}
 	on.keeper, on.notebookKeeper = direct{on}, direct{on}
 	its, err := c.server()
 	if its != nil {

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 func TestServicesTellWhereTheyAreOrWhatIsTheMatter(t *testing.T) {
@@ -16,7 +17,7 @@ func TestServicesTellWhereTheyAreOrWhatIsTheMatter(t *testing.T) {
 		of("shop", v1alpha1.MicroserviceStatus{Ready: "3/3", Version: 2, URL: "https://shop.example", Addresses: []string{"192.0.2.4:7000/UDP"}}),
 		of("cart", v1alpha1.MicroserviceStatus{Message: "waiting for quota", URL: "http://cart.default"}),
 		of("new", v1alpha1.MicroserviceStatus{}),
-	}, "default")
+	}, "default", (&surroundings{}).describer(jobview.Microservice, nil))
 	for i, want := range []string{"https://shop.example, 192.0.2.4:7000/UDP", "http://cart.default; waiting for quota", "-"} {
 		if got := tab.rows[i].cells[4]; got != want {
 			t.Errorf("%s: %s, want %s", tab.rows[i].cells[0], got, want)

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -15,30 +14,30 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
-	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/servicespec"
 )
 
 func newServiceList(c *caller) *cobra.Command {
 	l := ownList{
-		short:   "List services, with where they are reached, and what is the matter",
-		connect: c.connect, unknown: errNoServices,
+		short: "List services, with where they are reached, and what is the matter",
+		kind:  jobview.Microservice, connect: c.connect, unknown: errNoServices,
 		objects: func() client.ObjectList { return &v1alpha1.MicroserviceList{} },
-		table: func(l client.ObjectList, namespace string) *table {
-			return serviceTable(l.(*v1alpha1.MicroserviceList).Items, namespace) //nolint:forcetypeassert // it is what objects returned
+		table: func(l client.ObjectList, namespace string, describe describer) *table {
+			return serviceTable(l.(*v1alpha1.MicroserviceList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
 		},
 	}
 	return l.command()
 }
 
 // serviceTable is a table of services, with their namespaces where they are of all.
-func serviceTable(services []v1alpha1.Microservice, namespace string) *table {
+func serviceTable(services []v1alpha1.Microservice, namespace string, describe describer) *table {
 	t := &table{headings: []string{"SERVICE", "READY", "VERSION", ageHeading, "WHERE, AND WHAT IS THE MATTER"}}
 	for i := range services {
 		ms := &services[i]
-		text, as := strings.TrimPrefix(where(&ms.Status), " at "), calm
-		if why := cmp.Or(loose.Problem(ms), ms.Status.Message); why != "" {
-			text, as = strings.TrimPrefix(text+"; "+why, "; "), toneOf(jobview.Microservice, ms)
+		text := strings.TrimPrefix(where(&ms.Status), " at ")
+		message, as := describe(ms)
+		if message != "" {
+			text = strings.TrimPrefix(text+"; "+message, "; ")
 		}
 		t.rows = append(t.rows, row{tone: as, cells: []string{
 			ms.Name, orDash(ms.Status.Ready), number(ms.Status.Version), duration.HumanDuration(time.Since(ms.CreationTimestamp.Time)), orDash(text),

@@ -94,6 +94,23 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	return unitOf(scarcest), nil
 }
 
+// deservedGPUs returns the GPU resources that any queue deserves.
+func deservedGPUs(queues []branch) []unit {
+	found := map[string]bool{}
+	for i := range queues {
+		for name := range queues[i].Deserved {
+			if isGPU(name) && amountOf(queues[i].Deserved, name) > 0 {
+				found[name] = true
+			}
+		}
+	}
+	var units []unit
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		units = append(units, unitOf(name))
+	}
+	return units
+}
+
 // scarcity is how much of what all queues deserve of a resource is used or wanted.
 func scarcity(queues []branch, name string) float64 {
 	wanted, there := 0.0, 0.0

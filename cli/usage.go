@@ -51,7 +51,7 @@ those of UTC. It needs Muster's server, which remembers pods that are gone.`,
 	f := cmd.Flags()
 	f.StringVar(&by, "by", "namespace", "namespace, queue or user")
 	f.StringVar(&per, "per", "", "day or month, to see each alone")
-	f.StringVar(&since, "since", "", "the first day, such as 2030-01-01 (default: the first of this month)")
+	f.StringVar(&since, "since", "", "the first day, such as 2030-01-01, or a duration before now, such as 7d (default: the first of this month)")
 	f.StringVar(&until, "until", "", "the last day, which counts whole (default: now)")
 	f.StringVar(&queue, "queue", "", "only what has charged this queue")
 	f.StringVarP(&how, "output", "o", "", "json, yaml, csv, or excel (CSV for Excel)")

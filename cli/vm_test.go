@@ -4,9 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 func TestVMsTellWhereTheyAreAndWhyTheyWait(t *testing.T) {
@@ -17,7 +19,7 @@ func TestVMsTellWhereTheyAreAndWhyTheyWait(t *testing.T) {
 	tab := vmTable([]v1alpha1.LightVM{
 		of("t1", v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMRunning, Address: "10.0.0.7", Node: "n1", StartedAt: &started}),
 		of("t2", v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMWaiting, Message: "waiting for capacity"}),
-	}, "team")
+	}, "team", (&surroundings{}).describer(jobview.LightVM, nil))
 	if tab.summary != "1 of 2 light VMs is running." {
 		t.Error(tab.summary)
 	}
@@ -53,5 +55,23 @@ func TestAnImageIsOfTheMachinesPlatform(t *testing.T) {
 func TestAShellReadsNamesAsTheyAre(t *testing.T) {
 	if got := quote("it's $HOME"); got != `'it'\''s $HOME'` {
 		t.Error(got)
+	}
+}
+
+func TestAListShowsTheCauseFromThePods(t *testing.T) {
+	const cause = `secret "keys" not found`
+	vm := v1alpha1.LightVM{
+		ObjectMeta: metav1.ObjectMeta{Name: "t1"}, Status: v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMStarting, Message: "a guess"},
+	}
+	pod := corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: "t1-vm", Labels: map[string]string{v1alpha1.LightVMLabel: "t1"}},
+		Spec:       corev1.PodSpec{NodeName: "n1", Containers: []corev1.Container{{Name: "main"}}},
+		Status: corev1.PodStatus{Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{{
+			Name: "main", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: cause}},
+		}}},
+	}
+	got := vmTable([]v1alpha1.LightVM{vm}, "team", (&surroundings{}).describer(jobview.LightVM, []corev1.Pod{pod})).rows[0]
+	if !strings.Contains(got.cells[5], cause) || got.tone != acts {
+		t.Errorf("got %+v, want %q", got, cause)
 	}
 }

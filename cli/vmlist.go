@@ -10,45 +10,36 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
-	"muster.sh/muster/internal/loose"
 )
 
 func newVMList(c *caller) *cobra.Command {
 	l := ownList{
-		short:   "List light VMs, with their addresses, or what they wait for",
-		connect: c.connect, unknown: errNoVMs,
+		short: "List light VMs, with their addresses, or what they wait for",
+		kind:  jobview.LightVM, connect: c.connect, unknown: errNoVMs,
 		objects: func() client.ObjectList { return &v1alpha1.LightVMList{} },
-		table: func(l client.ObjectList, namespace string) *table {
-			return vmTable(l.(*v1alpha1.LightVMList).Items, namespace) //nolint:forcetypeassert // it is what objects returned
+		table: func(l client.ObjectList, namespace string, describe describer) *table {
+			return vmTable(l.(*v1alpha1.LightVMList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
 		},
 	}
 	return l.command()
 }
 
 // vmTable is a table of light VMs, with their namespaces where they are of all.
-func vmTable(vms []v1alpha1.LightVM, namespace string) *table {
+func vmTable(vms []v1alpha1.LightVM, namespace string, describe describer) *table {
 	t := &table{headings: []string{"VM", "STATE", "ADDRESS", "NODE", "UPTIME", "REASON"}}
 	running := 0
 	for i := range vms {
 		vm := &vms[i]
-		s, uptime, as := &vm.Status, "", toneOf(jobview.LightVM, vm)
-		switch s.Phase {
-		case v1alpha1.LightVMRunning:
+		s, uptime := &vm.Status, ""
+		message, as := describe(vm)
+		if s.Phase == v1alpha1.LightVMRunning {
 			running++
-			if as = calm; s.StartedAt != nil {
+			if s.StartedAt != nil {
 				uptime = duration.HumanDuration(time.Since(s.StartedAt.Time))
 			}
-		case v1alpha1.LightVMStopped:
-			as = calm
-		case v1alpha1.LightVMFailed:
-			as = acts
-		}
-		problem := loose.Problem(vm)
-		if problem != "" {
-			as = acts
 		}
 		t.rows = append(t.rows, row{tone: as, cells: []string{
-			vm.Name, string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), orDash(s.Address), orDash(s.Node), orDash(uptime), orDash(cmp.Or(problem, s.Message, s.DataVolume)),
+			vm.Name, string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), orDash(s.Address), orDash(s.Node), orDash(uptime), orDash(cmp.Or(message, s.DataVolume)),
 		}})
 	}
 	if namespace == "" {

@@ -31,7 +31,7 @@ podGroups: {empty: Ignore}
 			`additionalSchedulerNames[1]: Invalid value: 7: must be text; put it into quotes`,
 			`backfill: Invalid value: 100: must be a mapping of fields to values`,
 			`gangs.maxAttempts: Invalid value: "many": must be a whole number`,
-			`gangs.retryAfter: Invalid value: 5: must be a duration such as 90s or 10m` + "\n",
+			`gangs.retryAfter: Invalid value: 5: must be a duration such as 90s, 10m or 24h (the largest unit is h)` + "\n",
 			`unknown field "schedulername"; did you mean schedulerName?`,
 			`placement.strategy: Unsupported value: "binpack"`,
 		}},

@@ -17,9 +17,21 @@ const maxTypos = 2
 // Call it after all commands are added.
 func RejectUnknown(root *cobra.Command) {
 	root.InitDefaultCompletionCmd() // Otherwise cobra adds this group only when the root runs.
+	root.InitDefaultHelpCmd()
 	for _, cmd := range root.Commands() {
-		guard(cmd)
+		if guard(cmd); cmd.Name() == "help" {
+			cmd.Args = rejectUnknownTopic
+		}
 	}
+}
+
+// rejectUnknownTopic validates the arguments of the help command.
+func rejectUnknownTopic(help *cobra.Command, args []string) error {
+	topic, rest, err := help.Root().Find(args)
+	if err != nil || !topic.HasSubCommands() {
+		return err
+	}
+	return rejectArgs(topic, rest)
 }
 
 func guard(cmd *cobra.Command) {

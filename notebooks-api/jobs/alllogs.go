@@ -146,7 +146,7 @@ func (a *API) logsOf(r *LogRequest, its *record, pods []corev1.Pod) []joblog.Pod
 		pod := &pods[i]
 		all[i] = joblog.Pod{ID: string(pod.UID), Role: cmp.Or(its.kind.Role(pod), pod.Name), Open: func(ctx context.Context) (io.ReadCloser, error) {
 			return a.logs.Open(ctx, logs.Request{
-				Namespace: pod.Namespace, Pod: pod.Name, Container: its.kind.Container(pod), Timestamps: true, Follow: r.Follow, Since: r.Since.Time, Tail: tail,
+				Namespace: pod.Namespace, Pod: pod.Name, Container: joblog.Container(pod, its.kind.Container(pod)), Timestamps: true, Follow: r.Follow, Since: r.Since.Time, Tail: tail,
 			})
 		}}
 	}

@@ -211,7 +211,7 @@ func (a *API) openLog(ctx context.Context, r *LogRequest) (io.ReadCloser, *corev
 	if err != nil {
 		return nil, nil, err
 	}
-	container := its.kind.Container(pod)
+	container := joblog.Container(pod, its.kind.Container(pod))
 	if r.Container != "" {
 		if container = r.Container; !slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == container }) {
 			return nil, nil, problem.New(http.StatusNotFound, fmt.Sprintf("pod %s has no container %.63s", pod.Name, container), "It has "+containersOf(pod)+".")

@@ -34,7 +34,7 @@ func New(store *history.Store, recorder *history.Recorder, access *auth.Access) 
 type Request struct {
 	By        string `query:"by" enum:"namespace,queue,user" default:"namespace" doc:"Whose usage is added up."`
 	Per       string `query:"per" enum:"day,month" doc:"Add up each day or month alone."`
-	Since     string `query:"since" maxLength:"40" example:"2030-01-01" doc:"The first day, or a time. Default: the first of this month. Days are those of UTC."`
+	Since     string `query:"since" maxLength:"40" example:"2030-01-01" doc:"The first day, a time, or a duration before now, such as 7d. Default: the first of this month. Days are those of UTC."`
 	Until     string `query:"until" maxLength:"40" example:"2030-01-31" doc:"The last day, which counts whole, or a time. Default: now."`
 	Namespace string `query:"namespace" doc:"Pods of this namespace. Without it, of all whose pods you may list."`
 	Queue     string `query:"queue" doc:"Pods that charge this queue."`

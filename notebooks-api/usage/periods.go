@@ -18,7 +18,7 @@ const maxPeriods = 400
 func moment(name, text string) (t time.Time, isDay bool, err error) {
 	if t, isDay, err = timespan.Moment(text); err != nil {
 		wrong, _, _ := strings.Cut(err.Error(), "; ")
-		err = problem.New(http.StatusBadRequest, name+": "+wrong, "Write a day such as 2030-01-31, or a time such as 2030-01-31T12:00:00Z.")
+		err = problem.New(http.StatusBadRequest, name+": "+wrong, "Write a day such as 2030-01-31, or a time such as 2030-01-31T12:00:00Z. Since can also be a duration such as 7d.")
 	}
 	return t, isDay, err
 }
@@ -40,7 +40,10 @@ func span(since, until string, now time.Time) (history.Period, error) {
 			p.Until = t
 		}
 	}
-	if since != "" {
+	// A number without a unit is more likely a year or a day, such as 20300131, than seconds.
+	if ago, err := timespan.Parse(since); err == nil && strings.Trim(since, "0123456789 ") != "" {
+		p.Since = now.Add(-ago)
+	} else if since != "" {
 		t, _, err := moment("since", since)
 		if err != nil {
 			return p, err

@@ -35,6 +35,8 @@ func TestDaysAreWholeAndTimesExact(t *testing.T) {
 		{"2030-03-14", "2030-12-31", "2030-03-14T00:00:00Z 2030-03-15T10:00:00Z"}, // as far as it is known
 		{"2030-03-16", "", "there is no time between"},
 		{"2030-02-02", "2030-02-01", "there is no time between"},
+		{"1d", "", "2030-03-14T10:00:00Z 2030-03-15T10:00:00Z"},
+		{"20300131", "", "is no day"},
 		{"31.1.2030", "", "is no day"},
 		{"", "2030-02-30", "is no day"},
 	} {

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
+)
+
+func TestANameIsResolvedWithAdvice(t *testing.T) {
+	known, err := jobview.NewScheme()
+	if err := errors.Join(err, v1alpha1.AddToScheme(known)); err != nil {
+		t.Fatal(err)
+	}
+	web := metav1.ObjectMeta{Namespace: "a", Name: "web"}
+	gang := &batchv1.Job{ObjectMeta: web}
+	gang.Spec.Template.Annotations = map[string]string{"muster.sh/gang-members": "1"}
+	withoutJobCRDs := interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+		if k := jobview.Named(o.GetObjectKind().GroupVersionKind().Kind); !k.IsBuiltIn() && k != jobview.Microservice {
+			return &meta.NoKindMatchError{}
+		}
+		return c.Get(ctx, key, o)
+	}}
+	objects := fake.NewClientBuilder().WithScheme(known).WithInterceptorFuncs(withoutJobCRDs).
+		WithObjects(gang, &v1alpha1.Microservice{ObjectMeta: web}).Build()
+	for name, want := range map[string]string{
+		"web":          "using job/web; for the Microservice of the same name, write service/web",
+		"job/web":      "",
+		"nosuch":       "there is no job nosuch in namespace a",
+		"shop":         `run "muster explain shop"`,
+		"deployment/x": `run "muster explain deployment/x"`,
+		"spark/pi":     "install Muster's chart",
+	} {
+		got := ""
+		c := &cluster{WithWatch: objects, namespace: "a", note: func(text string) { got += text }}
+		if _, err := c.find(t.Context(), name, jobview.All); err != nil {
+			got += err.Error()
+		}
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
