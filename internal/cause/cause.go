@@ -87,7 +87,7 @@ var All = []Info{
 	{WaitingForPods, ReasonStarting, "", false, "Some pods of its gang do not exist yet."},
 	{WaitingForTurn, ReasonWaitingForTurn, "", false, "Other jobs are ahead in its queue."},
 	{OverQuota, ReasonWaitingForQuota, "", false, "Its queue has no quota left."},
-	{ResourceQuotaExceeded, ReasonWaitingForQuota, "", false, "A ResourceQuota of its namespace is used up."},
+	{ResourceQuotaExceeded, ReasonWaitingForQuota, "", false, "A ResourceQuota of its namespace is used up, or is too small."},
 	{InsufficientCapacity, ReasonWaitingForCapacity, "", false, "The cluster has too little free capacity."},
 	{WaitingForPreemption, ReasonWaitingForCapacity, "", false, "Other pods are being evicted for it."},
 	{Unschedulable, ReasonWaitingForCapacity, "", false, "No node accepts a pod that belongs to no gang."},

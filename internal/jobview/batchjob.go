@@ -92,7 +92,37 @@ func completeJob(o *unstructured.Unstructured, schedulerName string, path ...str
 	if err != nil {
 		return err
 	}
+	if err := passOnQueue(spec, cmp.Or(queueAt(o.Object, path[:len(path)-1]...), QueueOf(o))); err != nil {
+		return err
+	}
 	return unstructured.SetNestedMap(o.Object, spec, path...)
+}
+
+// queueAt returns the queue that the object or template at a path names, or "".
+func queueAt(fields map[string]any, path ...string) string {
+	value, _, _ := unstructured.NestedFieldNoCopy(fields, path...)
+	object, _ := value.(map[string]any)
+	return QueueOf(&unstructured.Unstructured{Object: object})
+}
+
+// passOnQueue names a queue in the pod template of a Job spec, unless the template names one. The scheduler reads only pods.
+func passOnQueue(spec map[string]any, queue string) error {
+	if queue == "" || spec == nil || queueAt(spec, "template") != "" {
+		return nil
+	}
+	if labels, _, _ := unstructured.NestedFieldNoCopy(spec, "template", "metadata", "labels"); labels == nil {
+		unstructured.RemoveNestedField(spec, "template", "metadata", "labels") // An empty "labels:" in YAML is null.
+	}
+	return unstructured.SetNestedField(spec, queue, "template", "metadata", "labels", v1alpha1.QueueLabel)
+}
+
+// timeLimitOf returns the time limit of a Job that has a deadline. The deadline that the operators set for
+// muster.sh/time-limit also includes the time that the Job waited.
+func timeLimitOf(job *batchv1.Job) string {
+	if limit := job.Annotations[v1alpha1.TimeLimitAnnotation]; limit != "" && job.Annotations[v1alpha1.TimeLimitStateAnnotation] != "" {
+		return fmt.Sprintf("%.64s (%s)", limit, v1alpha1.TimeLimitAnnotation)
+	}
+	return fmt.Sprintf("%ds (spec.activeDeadlineSeconds)", *job.Spec.ActiveDeadlineSeconds)
 }
 
 // defaultGangSize returns the parallelism of a Job, or 1 if the Job has more completions than that.
@@ -119,6 +149,7 @@ func annotated(o client.Object, path ...string) bool {
 
 func readGang(gang *batchv1.Job) Job {
 	j := Job{State: "Pending", Queue: QueueOf(&gang.Spec.Template), Wanted: podsAtOnce(&gang.Spec)}
+	j.noteIgnoredQueue(gang)
 	j.Paused, j.Indexes = ptr.Deref(gang.Spec.Suspend, false), IndexesOf(gang)
 	j.Started, j.Finished = timeOf(gang.Status.StartTime), timeOf(gang.Status.CompletionTime)
 	if ptr.Deref(gang.Status.Ready, 0) > 0 {
@@ -138,7 +169,9 @@ func readGang(gang *batchv1.Job) Job {
 			j.State, j.Ended, j.Failed = "Failed", true, true
 			j.Cause, j.Message = cause.PodsFailed, c.Reason+": "+c.Message
 			if c.Reason == batchv1.JobReasonDeadlineExceeded {
-				j.Cause = cause.DeadlineExceeded
+				if j.Cause = cause.DeadlineExceeded; gang.Spec.ActiveDeadlineSeconds != nil {
+					j.Message = c.Reason + ": it ran longer than its time limit of " + timeLimitOf(gang)
+				}
 				if why := podloss.TooMany(gang); why != "" { // The operators end such a Job with a deadline in the past.
 					j.Cause, j.Message = cause.Evicted, "failed: "+why
 				}

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -40,6 +41,12 @@ type Job struct {
 	requests corev1.ResourceList
 	// evicted is when a pod was evicted that made the job fail, or zero.
 	evicted time.Time
+	// groupQueue is the queue that the operator passes on to a coscheduling PodGroup.
+	groupQueue string
+	// creators are the keys of the warnings about the objects that create the workload's pods. See nameKey.
+	creators []types.UID
+	// note describes a setting that has no effect.
+	note string
 }
 
 // Stored reads a stored object. Fields that cannot be decoded are the cause, unless the job has ended for another one.
@@ -79,6 +86,7 @@ func (k *Kind) Of(o client.Object) Job {
 func (j *Job) Compact() Job {
 	compact, o := *j, &metav1.PartialObjectMetadata{}
 	o.Namespace, o.Name, o.UID = j.Object.GetNamespace(), j.Object.GetName(), j.Object.GetUID()
+	o.CreationTimestamp = j.Object.GetCreationTimestamp()
 	if by := j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation]; by != "" {
 		o.Annotations = map[string]string{v1alpha1.CancelledByAnnotation: by}
 	}

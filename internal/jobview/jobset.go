@@ -41,7 +41,7 @@ var JobSet = &Kind{
 	runsWithPods: true,
 	podSets:      func(o client.Object) []PodSet { return decode[jobSet](o).podSets() },
 	run:          func(o client.Object) Run { return decode[jobSet](o).run(o.GetCreationTimestamp().Time) },
-	read:         func(o client.Object) Job { return decode[jobSet](o).read() },
+	read:         func(o client.Object) Job { return decode[jobSet](o).read(o) },
 }
 
 // jobSet has the fields of a JobSet that matter here.
@@ -76,11 +76,18 @@ func (s *jobSet) podSets() []PodSet {
 	return sets
 }
 
-func (s *jobSet) read() Job {
+// maxCreators bounds the Jobs of each replicated job whose warnings count. The Jobs share a template, so they fail alike.
+const maxCreators = 64
+
+func (s *jobSet) read(o client.Object) Job {
 	sets := s.podSets()
-	j := Job{State: "Pending", Paused: s.Spec.Suspend, Wanted: countPods(sets)}
-	for i := range sets {
-		j.Queue = cmp.Or(j.Queue, QueueOf(&sets[i].Template))
+	j := Job{State: "Pending", Paused: s.Spec.Suspend, Wanted: countPods(sets), Queue: queueOfSets(sets)}
+	j.noteIgnoredQueue(o)
+	for i := range s.Spec.ReplicatedJobs {
+		r := &s.Spec.ReplicatedJobs[i]
+		for n := range min(int(ptr.Deref(r.Replicas, 1)), maxCreators) {
+			j.creators = append(j.creators, nameKey("Job", o.GetNamespace(), o.GetName()+"-"+r.Name+"-"+strconv.Itoa(n)))
+		}
 	}
 	for _, jobs := range s.Status.ReplicatedJobsStatus {
 		if jobs.Ready > 0 {
@@ -126,7 +133,7 @@ func completeJobSet(o *unstructured.Unstructured, schedulerName string) error {
 			r.Template.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] == "" &&
 			cmp.Or(r.Template.Spec.Template.Spec.SchedulerName, schedulerName) == schedulerName
 	}
-	members := countPods(s.podSets())
+	members, queue := countPods(s.podSets()), QueueOf(o)
 	jobs, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "replicatedJobs")
 	list, _ := jobs.([]any)
 	for i := range min(len(list), len(s.Spec.ReplicatedJobs)) {
@@ -141,7 +148,9 @@ func completeJobSet(o *unstructured.Unstructured, schedulerName string) error {
 		if err == nil && together && members > 0 {
 			err = unstructured.SetNestedField(job, strconv.Itoa(members), "template", "spec", "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation)
 		}
-		if err != nil {
+		value, _, _ := unstructured.NestedFieldNoCopy(job, "template", "spec")
+		spec, _ := value.(map[string]any)
+		if err = cmp.Or(err, passOnQueue(spec, queue)); err != nil {
 			return err
 		}
 	}

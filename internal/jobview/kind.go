@@ -20,6 +20,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/loose"
+	"muster.sh/muster/internal/timespan"
 )
 
 // All lists every kind. If workloads of several kinds have the same name, they are offered in this order.
@@ -51,6 +52,8 @@ type Kind struct {
 	// Aliases are accepted prefixes besides Name, API and the name of the resource.
 	Aliases []string
 	Class   Class
+	// Runs is the kind of the jobs that a schedule creates. It is nil for other classes.
+	Runs *Kind
 	// External reports whether another project provides the CRD and its operator. A cluster may lack them.
 	External bool
 	// Templates are the paths of the pod templates that the CRD does not validate.
@@ -182,8 +185,15 @@ func (k *Kind) List() *unstructured.UnstructuredList {
 	return l
 }
 
-// Complete fills in the defaults of a manifest that is submitted, so that its pods start as a gang.
+// Complete fills in the defaults of a manifest that is submitted, so that its pods start as a gang. It rejects an
+// invalid start timeout, which the operators would ignore.
 func (k *Kind) Complete(o *unstructured.Unstructured, schedulerName string) error {
+	const key = v1alpha1.StartTimeoutAnnotation
+	for _, text := range []string{o.GetAnnotations()[key], stringAt(o, "spec", "jobTemplate", "metadata", "annotations", key)} {
+		if _, err := timespan.ParseOrZero(text); text != "" && err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+	}
 	if k.External && o.GetAnnotations()[v1alpha1.AfterAnnotation] != "" { // Its operator does not know that it must wait.
 		if k.suspendable != nil && !k.suspendable(o) {
 			return fmt.Errorf("this %s cannot be suspended, so it cannot wait for other jobs: remove %s", k.API, v1alpha1.AfterAnnotation)

@@ -39,10 +39,11 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 		j := parts(o).read()
 		j.Wanted = countPods(k.podSets(o))
 		if !k.External {
-			j.Queue = cmp.Or(j.Queue, o.GetLabels()[v1alpha1.QueueLabel])
+			j.Queue = TFJobQueue(o.(*kubeflow.TFJob))
 			return j
 		}
-		if j.Queue = cmp.Or(j.Queue, o.GetAnnotations()[volcanoQueue]); j.Failed {
+		j.groupQueue = o.GetAnnotations()[volcanoQueue]
+		if j.Queue = cmp.Or(j.Queue, j.groupQueue); j.Failed {
 			j.Cause = cause.PodsFailed
 		}
 		return j

@@ -40,6 +40,9 @@ type PodStatus struct {
 	silentScheduler string
 	// creating reports whether the pod has a node, and its volumes or its sandbox are not ready yet.
 	creating bool
+	// queue is the result of PodQueue, and coscheduled reports whether the pod names a coscheduling PodGroup.
+	queue       string
+	coscheduled bool
 	// requests are set if the kind has no pod sets.
 	requests corev1.ResourceList
 }
@@ -51,7 +54,7 @@ const Terminating corev1.PodPhase = "Terminating"
 func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	s := PodStatus{
 		Name: pod.Name, Role: k.Role(pod), Node: pod.Spec.NodeName, Phase: cmp.Or(pod.Status.Phase, corev1.PodPending),
-		uid: pod.UID, created: pod.CreationTimestamp.Time,
+		uid: pod.UID, created: pod.CreationTimestamp.Time, queue: PodQueue(pod), coscheduled: pod.Labels[coschedulingGroup] != "",
 	}
 	if k.podSets == nil && !s.hasEnded() {
 		s.requests = sparkconf.PodRequests(&pod.Spec)
@@ -98,7 +101,11 @@ func (s *PodStatus) inspectScheduling(pod *corev1.Pod) {
 		s.silentScheduler = pod.Spec.SchedulerName
 	case scheduled == nil || scheduled.Status != corev1.ConditionFalse || scheduled.Message == "":
 	case scheduled.Reason == corev1.PodReasonSchedulingGated:
-		s.Cause, s.Message = cause.Waiting, scheduled.Message
+		gates := make([]string, len(pod.Spec.SchedulingGates))
+		for i, gate := range pod.Spec.SchedulingGates {
+			gates[i] = gate.Name
+		}
+		s.set(cause.Waiting, "waiting for the scheduling gates of pod %s to be removed%s", pod.Name, withColon(Excerpt(strings.Join(gates, ", "))))
 	default:
 		s.Cause, s.Message = cmp.Or(legacyCause(Queued, scheduled.Message), cause.Unschedulable), scheduled.Message
 	}
@@ -125,7 +132,7 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 		c := &statuses[i]
 		s.Restarts += c.RestartCount
 		if w := c.State.Waiting; w != nil && waitingCauses[w.Reason] != "" && s.Cause == "" {
-			s.set(waitingCauses[w.Reason], "can't start: %s: %s: %s", pod.Name, w.Reason, lastwords.Printable(w.Message))
+			s.set(waitingCauses[w.Reason], "can't start: %s: %s: %s", pod.Name, w.Reason, Excerpt(w.Message))
 		}
 		end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 		if end == nil || failed || end.ExitCode == 0 && c.Name != main || s.Phase == corev1.PodSucceeded && c.Name != main {
@@ -159,7 +166,7 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 	case s.OOMKilled:
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled). It has no limit, so its node ran out", who)
 	case end.Reason == "StartError":
-		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, lastwords.Printable(end.Message))
+		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(end.Message))
 	case restarts:
 		s.set(cause.CrashLoop, "%s keeps failing, last with exit code %d%s", who, end.ExitCode, withColon(s.LastError))
 	default:

@@ -31,11 +31,10 @@ var (
 	trainingQueueAnnotation = []string{"metadata", "annotations", volcanoQueue}
 )
 
-const volcanoQueue = "scheduling.volcano.sh/queue-name"
-
 // completeQueue names the job's queue in both fields, so that it is charged however the operator is configured.
 func completeQueue(o *unstructured.Unstructured, _ string) error {
-	queue := cmp.Or(stringAt(o, trainingQueueField...), o.GetLabels()[v1alpha1.QueueLabel], stringAt(o, trainingQueueAnnotation...))
+	queue := cmp.Or(stringAt(o, trainingQueueField...), o.GetLabels()[v1alpha1.QueueLabel], stringAt(o, trainingQueueAnnotation...),
+		queueOfSets(training{replicas: decode[kubeflow.PyTorchJob](o).Spec.PyTorchReplicaSpecs}.podSets("")))
 	if queue == "" {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -57,6 +58,9 @@ var Ray = &Kind{
 	read: func(o client.Object) Job {
 		j := decode[rayJob](o).read()
 		j.Queue = cmp.Or(o.GetLabels()[rayQueue], j.Queue)
+		j.creators = []types.UID{
+			nameKey("RayCluster", o.GetNamespace(), stringAt(o, "status", "rayClusterName")), nameKey("Job", o.GetNamespace(), o.GetName()),
+		}
 		return j
 	},
 }

@@ -2,10 +2,12 @@ package jobview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -13,7 +15,6 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/loose"
-	"muster.sh/muster/internal/sparkspec"
 )
 
 // The states of what makes jobs at its times.
@@ -24,7 +25,7 @@ const (
 
 // SparkSchedule makes Spark applications at its times.
 var SparkSchedule = &Kind{
-	Name: "sparkschedule", API: "ScheduledSparkApplication", Class: ScheduleClass,
+	Name: "sparkschedule", API: "ScheduledSparkApplication", Class: ScheduleClass, Runs: Spark,
 	Aliases:   []string{"scheduledsparkapp"},
 	Version:   sparkv1beta2.SchemeGroupVersion,
 	Templates: []string{"spec.template.driver.template", "spec.template.executor.template"},
@@ -34,7 +35,7 @@ var SparkSchedule = &Kind{
 }
 
 func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
-	j := Job{State: scheduled, Queue: sparkspec.Queue(&sparkv1beta2.SparkApplication{Spec: s.Spec.Template})}
+	j := Job{State: scheduled, Queue: sparkQueue(&sparkv1beta2.SparkApplication{ObjectMeta: s.ObjectMeta, Spec: s.Spec.Template})}
 	if j.Paused = ptr.Deref(s.Spec.Suspend, false); j.Paused {
 		j.State = suspended
 	}
@@ -49,7 +50,7 @@ func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 
 // Schedule makes gangs at its times: it is a CronJob whose pods start together.
 var Schedule = &Kind{
-	Name: "cronjob", API: "CronJob", Class: ScheduleClass,
+	Name: "cronjob", API: "CronJob", Class: ScheduleClass, Runs: Gang,
 	Aliases: []string{"cj"},
 	Version: batchv1.SchemeGroupVersion,
 	chosen: func(o client.Object) bool {
@@ -82,7 +83,9 @@ func passOnAnnotations(o *unstructured.Unstructured) error {
 }
 
 func readSchedule(s *batchv1.CronJob) Job {
-	j := Job{State: scheduled, Queue: s.Spec.JobTemplate.Spec.Template.Labels[v1alpha1.QueueLabel]}
+	j := Job{State: scheduled, Queue: QueueOf(&s.Spec.JobTemplate.Spec.Template)}
+	j.noteIgnoredQueue(s)
+	j.noteIgnoredQueue(&s.Spec.JobTemplate)
 	if j.Paused = ptr.Deref(s.Spec.Suspend, false); j.Paused {
 		j.State = suspended
 	}
@@ -95,3 +98,21 @@ func readSchedule(s *batchv1.CronJob) Job {
 	}
 	return j
 }
+
+// LatestRun returns the newest active run of a schedule, or else its newest run, or nil. The objects are of Kind.Runs.
+func (j *Job) LatestRun(objects []unstructured.Unstructured) (latest *Job) {
+	for i := range objects {
+		o := &objects[i]
+		if !slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == j.Object.GetUID() }) {
+			continue
+		}
+		run := j.Kind.Runs.Stored(o)
+		if latest == nil || run.isActive() && !latest.isActive() ||
+			run.isActive() == latest.isActive() && o.GetCreationTimestamp().After(latest.Object.GetCreationTimestamp().Time) {
+			latest = &run
+		}
+	}
+	return latest
+}
+
+func (j *Job) isActive() bool { return j.Phase() == Queued || j.Phase() == PhaseRunning }

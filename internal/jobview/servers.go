@@ -3,6 +3,7 @@ package jobview
 import (
 	"cmp"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -101,6 +102,11 @@ func readMicroservice(ms *v1alpha1.Microservice) Job {
 				j.Cause = cause.Of(Reason(c.Reason))
 			}
 			break
+		}
+	}
+	if c := meta.FindStatusCondition(ms.Status.Conditions, string(appsv1.DeploymentReplicaFailure)); c != nil {
+		if code := cause.Code(c.Reason); code.IsKnown() && j.Cause == cause.Of(code.QueuedReason()) {
+			j.Cause = code // It is finer than the reason of the other conditions.
 		}
 	}
 	return j

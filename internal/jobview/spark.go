@@ -45,7 +45,7 @@ func readSpark(app *sparkv1beta2.SparkApplication) Job {
 	state := app.Status.AppState
 	j := Job{
 		State: cmp.Or(string(state.State), "NEW"), Message: state.ErrorMessage,
-		Queue: sparkspec.Queue(app), Wanted: 1 + sparkspec.FirstExecutors(&app.Spec),
+		Queue: sparkQueue(app), Wanted: 1 + sparkspec.FirstExecutors(&app.Spec),
 	}
 	j.Failed = state.State == sparkv1beta2.ApplicationStateFailed
 	if state.State == sparkv1beta2.ApplicationStateRunning {
@@ -55,6 +55,16 @@ func readSpark(app *sparkv1beta2.SparkApplication) Job {
 	j.Finished = app.Status.TerminationTime.Time
 	j.Ended = j.Failed || state.State == sparkv1beta2.ApplicationStateCompleted
 	return j
+}
+
+// sparkQueue returns the queue that the driver of an application will name, by Muster's label or Volcano's annotation.
+func sparkQueue(app *sparkv1beta2.SparkApplication) string {
+	driver := &app.Spec.Driver
+	queue := cmp.Or(sparkspec.Queue(app), driver.Annotations[volcanoQueue], app.Spec.SparkConf["spark.kubernetes.driver.annotation."+volcanoQueue])
+	if queue == "" && driver.Template != nil {
+		return QueueOf(driver.Template)
+	}
+	return queue
 }
 
 // plannedRequests returns the requests of the driver and of the executors that an application needs to start, as its

@@ -8,7 +8,6 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/loose"
-	"muster.sh/muster/internal/sparkspec"
 	"muster.sh/muster/operators/spark/connect"
 )
 
@@ -28,7 +27,7 @@ var SparkConnect = &Kind{
 }
 
 func readSparkConnect(conn *sparkv1alpha1.SparkConnect) Job {
-	j := Job{State: "Pending", Queue: sparkspec.Queue(connect.Application(conn)), Wanted: 1, Paused: conn.Annotations[v1alpha1.SuspendAnnotation] == "true"}
+	j := Job{State: "Pending", Queue: sparkQueue(connect.Application(conn)), Wanted: 1, Paused: conn.Annotations[v1alpha1.SuspendAnnotation] == "true"}
 	if ready := meta.FindStatusCondition(conn.Status.Conditions, string(sparkv1alpha1.SparkConnectConditionServerPodReady)); ready != nil {
 		j.Message = ready.Message
 	}

@@ -29,7 +29,7 @@ var Submitted = &Kind{
 }
 
 func readDriver(driver *corev1.Pod) Job {
-	j := Job{State: string(driver.Status.Phase), Queue: driver.Labels[v1alpha1.QueueLabel], Wanted: 1}
+	j := Job{State: string(driver.Status.Phase), Queue: QueueOf(driver), Wanted: 1}
 	j.Started = timeOf(driver.Status.StartTime)
 	j.Failed = driver.Status.Phase == corev1.PodFailed
 	j.Ended = j.Failed || driver.Status.Phase == corev1.PodSucceeded

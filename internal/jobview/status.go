@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/cause"
-	"muster.sh/muster/internal/lastwords"
 )
 
 // Observed is the evidence about a workload besides its object. Each part is optional.
@@ -53,7 +50,7 @@ type Finding struct {
 
 // Status computes the status of the workload. It is a pure function.
 func (j *Job) Status(seen Observed) Status {
-	s := Status{State: j.Phase(), Queue: cmp.Or(j.Queue, seen.NamespaceQueue, "default"), Requests: j.requests, Pods: seen.withWarnings()}
+	s := Status{State: j.Phase(), Queue: j.chargedQueue(&seen), Requests: j.requests, Pods: seen.withWarnings()}
 	seen.Pods = s.Pods
 	if j.Kind.podSets == nil && j.requests == nil {
 		for i := range s.Pods {
@@ -86,6 +83,9 @@ func (j *Job) Status(seen Observed) Status {
 		f = j.whyUnhealthy(&seen)
 	}
 	s.Cause, s.Message = f.Cause, f.Message
+	if j.note != "" && !j.Ended {
+		s.Message = strings.TrimSuffix(cmp.Or(s.Message, strings.ToLower(string(s.State))), ".") + ". " + j.note
+	}
 	s.NeedsAction = s.State == Failed || s.State != Cancelled && f.Cause.NeedsAction()
 	return s
 }
@@ -110,14 +110,16 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	if j.Cause == cause.WaitingForDependencies || j.Cause == cause.InvalidSetting {
 		return Finding{j.Cause, j.Message}
 	}
-	if f := seen.Obstacle(); f.Cause != "" {
-		return f
-	}
-	if j.Cause != "" && j.Cause != cause.Starting {
+	obstacle, refused := seen.Obstacle(), j.refusal(seen)
+	switch {
+	case obstacle.Cause == cause.WaitingForPods && refused.Cause != "": // The refusal explains why pods are missing.
+		return refused
+	case obstacle.Cause != "":
+		return obstacle
+	case j.Cause != "" && j.Cause != cause.Starting:
 		return Finding{j.Cause, j.Message}
-	}
-	if w, ok := seen.Warnings[j.Object.GetUID()]; ok && !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.created.After(w.at) }) {
-		return w.Finding
+	case refused.Cause != "":
+		return refused
 	}
 	if pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() }); pod != nil &&
 		!slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
@@ -139,7 +141,7 @@ const schedulerPatience = 30 * time.Second
 
 // Obstacle returns why some of the pods do not run, or the zero Finding.
 func (seen *Observed) Obstacle() Finding {
-	if pod := first(seen.Pods, func(p *PodStatus) bool {
+	if pod := first(seen.withWarnings(), func(p *PodStatus) bool {
 		return p.Node != "" && p.Cause != "" && !p.hasEnded() && p.Phase != Terminating
 	}); pod != nil {
 		return Finding{pod.Cause, pod.Message}
@@ -193,66 +195,6 @@ func choose(pods []PodStatus, matches func(*PodStatus) bool, order int) (chosen 
 		}
 	}
 	return chosen
-}
-
-// Warnings holds the latest warning about each object. Some obstacles appear only in events.
-type Warnings map[types.UID]Warning
-
-// Warning is an event that explains why a pod does not exist or does not start.
-type Warning struct {
-	Finding
-	at time.Time
-}
-
-// WarningCauses maps the reasons of the events that matter to a status.
-var WarningCauses = map[string]cause.Code{
-	"FailedMount": cause.VolumeUnavailable, "FailedAttachVolume": cause.VolumeUnavailable,
-	"FailedCreatePodSandBox": cause.ContainerCannotStart, "FailedCreate": cause.PodRefused,
-}
-
-// Note records an event, if it is a warning that matters and is the latest one about its object.
-func (w Warnings) Note(e *corev1.Event) {
-	code, at := WarningCauses[e.Reason], LastSeen(e)
-	if old, known := w[e.InvolvedObject.UID]; code == "" || e.Type != corev1.EventTypeWarning || known && old.at.After(at) {
-		return
-	}
-	w[e.InvolvedObject.UID] = Warning{Finding{code, "can't start: " + e.InvolvedObject.Name + ": " + lastwords.Printable(e.Message)}, at}
-}
-
-// Forget removes an event that has expired, unless a later one has replaced it.
-func (w Warnings) Forget(e *corev1.Event) {
-	if old, known := w[e.InvolvedObject.UID]; known && !old.at.After(LastSeen(e)) && WarningCauses[e.Reason] != "" {
-		delete(w, e.InvolvedObject.UID)
-	}
-}
-
-// LastSeen returns when an event last occurred.
-func LastSeen(e *corev1.Event) time.Time {
-	if e.Series != nil {
-		return e.Series.LastObservedTime.Time
-	}
-	return cmp.Or(e.LastTimestamp.Time, e.EventTime.Time, e.CreationTimestamp.Time)
-}
-
-// withWarnings returns the pods. A pod that has a node and is still being created gets the cause of its latest warning.
-func (seen *Observed) withWarnings() []PodStatus {
-	pods := seen.Pods
-	for i := range pods {
-		w, warned := seen.Warnings[pods[i].uid]
-		if !warned || !pods[i].creating || pods[i].Cause != "" {
-			continue
-		}
-		if &pods[0] == &seen.Pods[0] {
-			pods = slices.Clone(pods)
-		}
-		pods[i].Cause, pods[i].Message = w.Cause, w.Message
-	}
-	return pods
-}
-
-// QueueOf returns the queue that a namespace or another object names, or "".
-func QueueOf(o metav1.Object) string {
-	return cmp.Or(o.GetLabels()[v1alpha1.QueueLabel], o.GetAnnotations()["scheduling.volcano.sh/queue-name"])
 }
 
 // FailureOf returns why a pod of the kind has failed.

@@ -2,18 +2,22 @@ package jobview_test
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/jobview/mishaps"
+	"muster.sh/muster/operators/refusal"
 )
 
 func stored(t *testing.T, k *jobview.Kind, fields string) jobview.Job {
@@ -170,6 +174,141 @@ func TestARecordedLossExplainsAFailureWithoutPods(t *testing.T) {
 		j = jobview.Gang.Of(j.Object)
 		if got := j.Status(jobview.Observed{}).Cause; got != c.want {
 			t.Errorf("a Job with {%s} that failed at %s has the cause %s, want %s", c.spec, c.failed, got, c.want)
+		}
+	}
+}
+
+// manifest returns an object of a kind with its own metadata.
+func manifest(t *testing.T, k *jobview.Kind, text string) *unstructured.Unstructured {
+	t.Helper()
+	data, err := yaml.YAMLToJSON([]byte("{apiVersion: " + k.Version.String() + ", kind: " + k.API + ", " + text + "}"))
+	o := k.Object()
+	if err == nil {
+		err = o.UnmarshalJSON(data)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+func podsOf(t *testing.T, k *jobview.Kind, text string) []jobview.PodStatus {
+	t.Helper()
+	var pods []corev1.Pod
+	if err := yaml.Unmarshal([]byte("["+text+"]"), &pods); err != nil {
+		t.Fatal(err)
+	}
+	return k.InspectAll(pods)
+}
+
+func TestTheQueueIsTheOneThatIsCharged(t *testing.T) {
+	const (
+		label      = "metadata: {labels: {muster.sh/queue: q}}"
+		annotation = "metadata: {annotations: {scheduling.volcano.sh/queue-name: q}}"
+		field      = "spec: {runPolicy: {schedulingPolicy: {queue: field}}}"
+		grouped    = "{metadata: {labels: {scheduling.x-k8s.io/pod-group: g}}}"
+	)
+	for _, c := range []struct {
+		kind               *jobview.Kind
+		object, pods, want string
+	}{
+		{jobview.TensorFlow, "spec: {tfReplicaSpecs: {Worker: {template: {" + label + "}}}}", "", "q"},
+		{jobview.TensorFlow, "spec: {tfReplicaSpecs: {Worker: {template: {" + annotation + "}}}}", "", "q"},
+		{jobview.TensorFlow, label + ", " + field, "", "field"},
+		{jobview.Spark, "spec: {driver: {annotations: {scheduling.volcano.sh/queue-name: q}}}", "", "q"},
+		{jobview.Spark, "spec: {}", "{metadata: {labels: {spark-role: executor, muster.sh/queue: q}}}", "home"},
+		{jobview.SparkSchedule, label, "", "q"},
+		{jobview.Submitted, annotation, "", "q"},
+		{jobview.Schedule, "spec: {jobTemplate: {spec: {template: {" + annotation + "}}}}", "", "q"},
+		{jobview.Notebook, "spec: {profile: large}", "{" + label + "}", "q"},
+		{jobview.Gang, "spec: {}", "{" + label + ", status: {conditions: [{type: " + string(v1alpha1.QueuePodCondition) + ", message: kept}]}}", "kept"},
+		{jobview.Gang, "spec: {}", "{" + label + ", status: {phase: Failed}}", "home"},
+		{jobview.PyTorch, field, grouped, "home"},
+		{jobview.PyTorch, annotation + ", " + field, grouped, "q"},
+		{jobview.PyTorch, field, "{metadata: {labels: {muster.sh/queue: q}, annotations: {scheduling.k8s.io/group-name: g}}}", "field"},
+	} {
+		j := c.kind.Stored(manifest(t, c.kind, c.object))
+		j = j.Compact()
+		if got := j.Status(jobview.Observed{Pods: podsOf(t, c.kind, c.pods), NamespaceQueue: "home"}).Queue; got != c.want {
+			t.Errorf("%s {%s} with the pods [%s] has the queue %s, want %s", c.kind.API, c.object, c.pods, got, c.want)
+		}
+	}
+}
+
+func TestSubmissionPassesOnTheQueueAndChecksTheStartTimeout(t *testing.T) {
+	for k, spec := range map[*jobview.Kind]string{
+		jobview.Gang:     "{template: {metadata: {labels: null}}}",
+		jobview.Schedule: "{jobTemplate: {spec: {template: {}}}}",
+		jobview.JobSet:   "{replicatedJobs: [{name: w, template: {spec: {template: {}}}}]}",
+	} {
+		o := manifest(t, k, "metadata: {labels: {muster.sh/queue: q}}, spec: "+spec)
+		j := k.Stored(o)
+		if s := j.Status(jobview.Observed{}); s.Queue != "default" || !strings.Contains(s.Message, `Queue "q" is not charged`) {
+			t.Errorf("a %s from kubectl has the status %+v", k.API, s)
+		}
+		err := k.Complete(o, "muster")
+		j = k.Stored(o)
+		if s := j.Status(jobview.Observed{}); err != nil || s.Queue != "q" || s.Message != "" {
+			t.Errorf("a submitted %s has the status %+v, error %v", k.API, s, err)
+		}
+	}
+	for _, k := range jobview.All {
+		err := k.Complete(manifest(t, k, "metadata: {annotations: {muster.sh/start-timeout: soon}}"), "muster")
+		if err == nil || !strings.Contains(err.Error(), v1alpha1.StartTimeoutAnnotation) {
+			t.Errorf("%s with an invalid start timeout: error %v", k.API, err)
+		}
+	}
+}
+
+func TestEventsExplainRefusedPods(t *testing.T) {
+	const waiting = "{status: {conditions: [{type: " + string(v1alpha1.VerdictPodCondition) + ", reason: WaitingForPods}]}}"
+	for answer, want := range map[string]cause.Code{
+		"exceeded quota: team, requested: pods=1, used: pods=3, limited: pods=3":   cause.ResourceQuotaExceeded,
+		"exceeded quota: team, requested: pods=1, used: pods=0, limited: pods=0":   cause.ResourceQuotaExceeded,
+		`error looking up service account a/team: serviceaccount "team" not found`: cause.PodRefused,
+	} {
+		message := `Error creating: pods "x-0" is forbidden: ` + answer
+		if got := refusal.Of(errors.New(message)).Cause; got != want { // Muster's operators use this.
+			t.Errorf("%s: the operators report %s, want %s", answer, got, want)
+		}
+		for _, c := range []struct {
+			kind           *jobview.Kind
+			fields, reason string
+			about          corev1.ObjectReference
+		}{
+			{jobview.Gang, "spec: {}", "FailedCreate", corev1.ObjectReference{UID: "u"}},
+			{jobview.PyTorch, "spec: {}", "FailedCreatePod", corev1.ObjectReference{UID: "u"}},
+			{jobview.JobSet, "spec: {replicatedJobs: [{name: w, replicas: 2}]}", "FailedCreate", corev1.ObjectReference{Kind: "Job", Name: "x-w-1"}},
+			{jobview.Ray, "status: {rayClusterName: x-1}", "FailedToCreateWorkerPod", corev1.ObjectReference{Kind: "RayCluster", Name: "x-1"}},
+		} {
+			j, warnings := c.kind.Stored(manifest(t, c.kind, "metadata: {name: x, uid: u}, "+c.fields)), jobview.Warnings{}
+			warnings.Note(&corev1.Event{InvolvedObject: c.about, Type: corev1.EventTypeWarning, Reason: c.reason, Message: message, LastTimestamp: metav1.Now()})
+			for _, pods := range []string{"", waiting} {
+				if s := j.Status(jobview.Observed{Pods: podsOf(t, c.kind, pods), Warnings: warnings}); s.Cause != want || !strings.Contains(s.Message, "team") {
+					t.Errorf("%s, %s: the status is %+v", c.kind.API, answer, s)
+				}
+			}
+		}
+	}
+}
+
+func TestMessagesNameTheCause(t *testing.T) {
+	deadline := "spec: {activeDeadlineSeconds: 95}, " + condition("Failed", "reason: DeadlineExceeded")
+	warnings := jobview.Warnings{}
+	warnings.Note(&corev1.Event{
+		InvolvedObject: corev1.ObjectReference{UID: "p"}, Type: corev1.EventTypeWarning, Reason: "FailedCreatePodSandBox",
+		Message: strings.Repeat("failed to create the sandbox: ", 30) + "no addresses left",
+	})
+	for _, c := range []struct{ job, pods, want string }{
+		{deadline, "", "time limit of 95s"},
+		{"metadata: {annotations: {muster.sh/time-limit: 1m, " + v1alpha1.TimeLimitStateAnnotation + ": '{}'}}, " + deadline, "", "time limit of 1m"},
+		{"spec: {}", "{metadata: {uid: p}, spec: {nodeName: node}}", "no addresses left"},
+		{"spec: {}", `{spec: {schedulingGates: [{name: example.com/gate}]},
+  status: {conditions: [{type: PodScheduled, status: "False", reason: SchedulingGated, message: blocked}]}}`, "example.com/gate"},
+	} {
+		j := jobview.Gang.Stored(manifest(t, jobview.Gang, c.job))
+		if s := j.Status(jobview.Observed{Pods: podsOf(t, jobview.Gang, c.pods), Warnings: warnings}); !strings.Contains(s.Message, c.want) {
+			t.Errorf("got the message %q, want %q in it", s.Message, c.want)
 		}
 	}
 }

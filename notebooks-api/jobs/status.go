@@ -38,6 +38,7 @@ func (x *Index) compute(r *record) {
 		if own.State != s.State {
 			own.State, own.Reason, own.Cause = s.State, "", ""
 		}
+		own.Queue = s.Queue
 		s = own
 	}
 	r.job.show(&s)

@@ -25,7 +25,7 @@ func slim(object any) (any, error) {
 		o.ManagedFields = nil
 		for _, r := range o.Spec.TFReplicaSpecs {
 			if r != nil {
-				r.Template = corev1.PodTemplateSpec{}
+				r.Template.Spec = corev1.PodSpec{} // Its metadata can name the queue.
 			}
 		}
 	case *batchv1.Job:

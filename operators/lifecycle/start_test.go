@@ -74,6 +74,8 @@ func TestStartTimeout(t *testing.T) {
 		StartTime: started, ReplicaStatuses: map[kubeflow.ReplicaType]*kubeflow.ReplicaStatus{"PS": {Active: 1}},
 	}}
 	tf.Spec.TFReplicaSpecs = map[kubeflow.ReplicaType]*kubeflow.ReplicaSpec{"PS": {}, "Worker": {}}
+	labelled := tf.DeepCopy()
+	labelled.Spec.TFReplicaSpecs["Worker"].Template.Labels = map[string]string{v1alpha1.QueueLabel: "other"}
 	for name, tc := range map[string]struct {
 		kind    *jobview.Kind
 		job     client.Object
@@ -87,6 +89,7 @@ func TestStartTimeout(t *testing.T) {
 		"volume":                      {kind: jobview.Gang, job: job("10m", ""), bound: time.Hour, message: `secret "keys" not found`},
 		"default of the named queue":  {kind: jobview.Gang, job: job("", "default"), bound: time.Hour, message: "within 30m"},
 		"TFJob in the default queue":  {kind: jobview.TensorFlow, job: tf, bound: time.Hour, message: "within 30m"},
+		"TFJob with a template label": {kind: jobview.TensorFlow, job: labelled, bound: time.Hour, next: starttimeout.Refresh},
 		"invalid value":               {kind: jobview.Gang, job: job("soon", "default"), bound: time.Hour, message: "within 30m"},
 		"not due":                     {kind: jobview.Gang, job: job("10m", ""), bound: 570 * time.Second, next: 30 * time.Second, lists: 1},
 		"queued for a day":            {kind: jobview.Gang, job: job("45s", ""), next: 45 * time.Second, lists: 1},

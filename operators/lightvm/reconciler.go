@@ -20,6 +20,7 @@ import (
 	"muster.sh/muster/internal/vmpod"
 	"muster.sh/muster/operators/lightvm/address"
 	"muster.sh/muster/operators/lightvm/plan"
+	"muster.sh/muster/operators/onepod"
 	"muster.sh/muster/operators/starttimeout"
 )
 
@@ -91,6 +92,9 @@ func (r *Reconciler) podOf(ctx context.Context, vm *v1alpha1.LightVM) (*corev1.P
 // carryOut does what a step says, and stores the status first.
 func (r *Reconciler) carryOut(ctx context.Context, vm *v1alpha1.LightVM, pod *corev1.Pod, step *plan.Step) error {
 	vm = vm.DeepCopy()
+	if err := onepod.RecordCause(ctx, r.Client, vm, step.Cause, step.Status.Message); err != nil {
+		return err
+	}
 	if err := r.keepAddress(ctx, vm, pod, step); err != nil {
 		return err
 	}

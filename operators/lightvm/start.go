@@ -26,13 +26,13 @@ const soon = 2 * time.Second
 // so that little is made for a machine that can't start.
 func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan.Step) error {
 	if problem := loose.Problem(vm); problem != "" {
-		return r.refused(ctx, vm, step, onepod.Hindrance(problem))
+		return r.refused(ctx, vm, step, onepod.Invalid(problem))
 	}
 	if err := quantity.CheckResources("spec.resources", &vm.Spec.Resources); err != nil {
-		return r.refused(ctx, vm, step, onepod.Hindrance(err.Error()))
+		return r.refused(ctx, vm, step, onepod.Invalid(err.Error()))
 	}
 	if plan.Image(vm, r.Options) == "" {
-		return r.refused(ctx, vm, step, onepod.Hindrance("it has no image; set spec.image, or have an administrator set lightVMs.machineImage of Muster's chart"))
+		return r.refused(ctx, vm, step, onepod.Invalid("it has no image; set spec.image, or have an administrator set lightVMs.machineImage of Muster's chart"))
 	}
 	address, err := r.reserve(ctx, vm)
 	if err != nil {
@@ -85,6 +85,9 @@ func (r *Reconciler) refused(ctx context.Context, vm *v1alpha1.LightVM, step *pl
 
 // hinder says why there is no pod yet.
 func (r *Reconciler) hinder(ctx context.Context, vm *v1alpha1.LightVM, code cause.Code, why string) error {
+	if err := onepod.RecordCause(ctx, r.Client, vm, code, why); err != nil {
+		return err
+	}
 	status := vm.Status
 	status.Phase, status.Message = v1alpha1.LightVMWaiting, why
 	status.Reason = string(code.QueuedReason())

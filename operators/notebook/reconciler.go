@@ -21,6 +21,7 @@ import (
 	"muster.sh/muster/internal/loose"
 	"muster.sh/muster/internal/notebookpod"
 	"muster.sh/muster/operators/notebook/plan"
+	"muster.sh/muster/operators/onepod"
 	"muster.sh/muster/operators/starttimeout"
 )
 
@@ -126,6 +127,9 @@ func timeOf(t time.Time) *metav1.Time {
 // carryOut does what a step asks for.
 func (r *Reconciler) carryOut(ctx context.Context, nb *v1alpha1.Notebook, pod *corev1.Pod, step *plan.Step) error {
 	nb = nb.DeepCopy()
+	if err := onepod.RecordCause(ctx, r.Client, nb, step.Cause, step.Status.Message); err != nil {
+		return err
+	}
 	if err := r.setStatus(ctx, nb, step.Status, step.Event); err != nil {
 		return err
 	}

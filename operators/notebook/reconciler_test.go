@@ -20,6 +20,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/operators/notebook/plan"
 )
 
@@ -130,17 +132,18 @@ func TestItIsToldWhyThereIsNoPod(t *testing.T) {
 		calls  interceptor.Funcs
 		spec   v1alpha1.NotebookSpec
 		others []client.Object
-		reason string
+		cause  cause.Code
 		says   string
 	}{
-		"a quota is full":         {refuse, v1alpha1.NotebookSpec{NotebookSettings: of}, nil, "WaitingForQuota", "waiting for ResourceQuota team"},
-		"it has no image":         {interceptor.Funcs{}, v1alpha1.NotebookSpec{}, nil, "CannotStart", "spec.image"},
-		"there is no profile":     {interceptor.Funcs{}, v1alpha1.NotebookSpec{Profile: "large"}, nil, "CannotStart", "profile large"},
-		"somebody's pod is there": {interceptor.Funcs{}, v1alpha1.NotebookSpec{NotebookSettings: of}, []client.Object{foreign}, "CannotStart", "not the Notebook's"},
+		"a quota is full":         {refuse, v1alpha1.NotebookSpec{NotebookSettings: of}, nil, cause.ResourceQuotaExceeded, "waiting for ResourceQuota team"},
+		"it has no image":         {interceptor.Funcs{}, v1alpha1.NotebookSpec{}, nil, cause.InvalidSetting, "spec.image"},
+		"there is no profile":     {interceptor.Funcs{}, v1alpha1.NotebookSpec{Profile: "large"}, nil, cause.InvalidSetting, "profile large"},
+		"somebody's pod is there": {interceptor.Funcs{}, v1alpha1.NotebookSpec{NotebookSettings: of}, []client.Object{foreign}, cause.Blocked, "not the Notebook's"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nb := newRig(t, tc.calls, tc.spec, tc.others...).settle()
-			if nb.Status.Phase != v1alpha1.NotebookWaiting || nb.Status.Reason != tc.reason || !strings.Contains(nb.Status.Message, tc.says) {
+			if nb.Status.Phase != v1alpha1.NotebookWaiting || nb.Status.Reason != string(tc.cause.QueuedReason()) ||
+				jobview.Notebook.Of(nb).Cause != tc.cause || !strings.Contains(nb.Status.Message, tc.says) {
 				t.Errorf("it is %+v", nb.Status)
 			}
 		})

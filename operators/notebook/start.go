@@ -25,15 +25,15 @@ const soon = 2 * time.Second
 // start creates the pod of a Notebook, and before it what the pod needs.
 func (r *Reconciler) start(ctx context.Context, nb *v1alpha1.Notebook, step *plan.Step) error {
 	if problem := loose.Problem(nb); problem != "" {
-		return r.refused(ctx, nb, step, onepod.Hindrance(problem))
+		return r.refused(ctx, nb, step, onepod.Invalid(problem))
 	}
 	settings, err := plan.Settings(&nb.Spec, r.Profiles)
 	if err != nil {
-		return r.refused(ctx, nb, step, onepod.Hindrance(err.Error()))
+		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
 	}
 	objects, err := needed(nb, settings)
 	if err != nil {
-		return r.refused(ctx, nb, step, onepod.Hindrance(err.Error()))
+		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
 	}
 	for _, o := range objects {
 		if err := r.provide(ctx, o); err != nil {
@@ -107,6 +107,9 @@ func (r *Reconciler) refused(ctx context.Context, nb *v1alpha1.Notebook, step *p
 
 // hinder says why there is no pod yet.
 func (r *Reconciler) hinder(ctx context.Context, nb *v1alpha1.Notebook, code cause.Code, why string) error {
+	if err := onepod.RecordCause(ctx, r.Client, nb, code, why); err != nil {
+		return err
+	}
 	status := nb.Status
 	status.Phase, status.Message = v1alpha1.NotebookWaiting, why
 	status.Reason = string(code.QueuedReason())

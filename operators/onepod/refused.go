@@ -20,6 +20,15 @@ type Hindrance string
 // Error says it.
 func (h Hindrance) Error() string { return "can't start: " + string(h) }
 
+// Invalid is a Hindrance whose cause is an invalid field.
+type Invalid string
+
+// Error returns the message for the status.
+func (i Invalid) Error() string { return i.Unwrap().Error() }
+
+// Unwrap returns the Hindrance.
+func (i Invalid) Unwrap() error { return Hindrance(i) }
+
 // Passing is what is over in a moment, in words for people.
 type Passing string
 
@@ -57,6 +66,8 @@ func CauseOf(err error) cause.Code {
 	switch {
 	case Passes(err):
 		return cause.Waiting
+	case errors.As(err, new(Invalid)), apierrors.IsInvalid(err):
+		return cause.InvalidSetting
 	case apierrors.IsForbidden(err):
 		return refusal.Of(err).Cause
 	}

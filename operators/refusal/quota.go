@@ -30,7 +30,7 @@ func overQuota(quota string, requested, used, limited corev1.ResourceList, besid
 	}
 	if len(never) > 0 {
 		return Refusal{
-			Cause: cause.PodRefused,
+			Cause: cause.ResourceQuotaExceeded,
 			Short: "can't start: it needs more than ResourceQuota " + quota + " allows",
 			More:  strings.Join(never, ", ") + ". Ask for less, or have an administrator raise it.",
 		}

@@ -49,7 +49,7 @@ func Of(err error, beside ...*corev1.Pod) Refusal {
 	case insecure.MatchString(text):
 		return Refusal{Final: true, Cause: cause.PodRefused, Short: text, More: "Change the securityContext, or use a namespace that allows it."}
 	}
-	return Refusal{Cause: cause.Waiting, Short: "can't start yet: " + text, More: "It is tried again."}
+	return Refusal{Cause: cause.PodRefused, Short: "can't start yet: " + text, More: "It is tried again."}
 }
 
 // reason is what an error says after "pods NAME is forbidden: ", which holds for one pod.

@@ -1,6 +1,7 @@
 package spark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -14,6 +15,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/sparkconf"
 	"muster.sh/muster/internal/sparkspec"
 	"muster.sh/muster/operators/spark/life"
@@ -109,7 +111,8 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 		return seen, err
 	}
 	if driver := life.CurrentDriver(seen.App, seen.Drivers); r.queues != nil && driver != nil && !starttimeout.Since(driver).IsZero() {
-		seen.QueueStartTimeout, err = r.queues.For(ctx, name.Namespace, sparkspec.Queue(seen.App))
+		seen.QueueStartTimeout, err = r.queues.For(ctx, name.Namespace, cmp.Or(jobview.PodQueue(driver), sparkspec.Queue(seen.App)))
+		seen.StartObstacle = func() string { return starttimeout.Obstacle(ctx, r.Live, jobview.Spark, driver, seen.Now) }
 	}
 	return seen, err
 }

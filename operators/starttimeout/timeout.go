@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -54,24 +55,32 @@ func (t Timeout) End(pod *corev1.Pod) time.Time {
 
 // Message returns the message for a pod that has timed out.
 func (t Timeout) Message(ctx context.Context, live client.Reader, job *jobview.Job, pod *corev1.Pod, now time.Time) string {
-	return eventnote.Fit(fmt.Sprintf("a pod did not start on its node within %s: %s", timespan.Format(t.Duration), obstacle(ctx, live, job, pod, now)))
+	return eventnote.Fit(fmt.Sprintf("a pod did not start on its node within %s: %s", timespan.Format(t.Duration), Obstacle(ctx, live, job.Kind, pod, now)))
 }
 
-// obstacle returns why a pod does not start. Only events report a volume that cannot be mounted.
-func obstacle(ctx context.Context, live client.Reader, job *jobview.Job, pod *corev1.Pod, now time.Time) string {
-	if f := job.Kind.Obstacle(now, *pod); f.Message != "" {
+// Obstacle returns why a pod does not start on its node. Only events report a volume that cannot be mounted, or an
+// image that is still being pulled.
+func Obstacle(ctx context.Context, live client.Reader, kind *jobview.Kind, pod *corev1.Pod, now time.Time) string {
+	if f := kind.Obstacle(now, *pod); f.Message != "" {
 		return f.Message
 	}
 	var list corev1.EventList
 	if err := live.List(ctx, &list, client.InNamespace(pod.Namespace), client.MatchingFields{"involvedObject.uid": string(pod.UID)}); err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot list the events of a pod", "pod", pod.Name)
 	}
-	seen := jobview.Observed{Pods: []jobview.PodStatus{job.Kind.Inspect(pod)}, Warnings: jobview.Warnings{}, Now: now}
-	for i := range list.Items {
-		seen.Warnings.Note(&list.Items[i])
+	pending := fmt.Sprintf("pod %s was still pending on node %s", pod.Name, pod.Spec.NodeName)
+	// The scheduler's events are about the time before the pod had a node.
+	reports := slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
+		return e.Action == "Scheduling" || e.Action == "Binding" || e.Reason == "Scheduled" || e.Reason == "FailedScheduling"
+	})
+	if len(reports) == 0 {
+		return pending + ", which reported no cause. See kubectl events --for pod/" + pod.Name
 	}
-	return cmp.Or(job.Status(seen).Pods[0].Message,
-		fmt.Sprintf("pod %s was still pending on node %s. See kubectl events --for pod/%[1]s", pod.Name, pod.Spec.NodeName))
+	latest := slices.MaxFunc(reports, func(a, b corev1.Event) int {
+		// "Warning" sorts after "Normal".
+		return cmp.Or(cmp.Compare(a.Type, b.Type), jobview.LastSeen(&a).Compare(jobview.LastSeen(&b)))
+	})
+	return pending + ": " + latest.Reason + ": " + jobview.Excerpt(latest.Message)
 }
 
 // CheckPod checks the only pod of a workload, which may be nil. It returns a message if the pod has timed out.
@@ -81,7 +90,9 @@ func (d *Defaults) CheckPod(ctx context.Context, recorder events.EventRecorder, 
 	if d == nil || pod == nil || job.Paused || Since(pod).IsZero() {
 		return "", 0
 	}
-	timeout, err := d.TimeoutOf(ctx, recorder, job, true)
+	charged := *job
+	charged.Queue = cmp.Or(jobview.PodQueue(pod), job.Queue) // A profile can name the queue.
+	timeout, err := d.TimeoutOf(ctx, recorder, &charged, true)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "cannot check the start timeout")
 	}

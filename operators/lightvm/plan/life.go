@@ -38,6 +38,8 @@ type Event struct{ Type, Reason, Message string }
 // tells.
 type Step struct {
 	Status v1alpha1.LightVMStatus
+	// Cause is the cause of a failure. The status has only the coarse reason.
+	Cause cause.Code
 	// Stop has the machine stay stopped until somebody starts it.
 	Stop bool
 	// Create and Delete are about its pod.
@@ -164,7 +166,7 @@ func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 		patience = stuckFor
 	}
 	if waited >= patience {
-		return giveUp(step, cause.InvalidSetting, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its system has not started"), patience))
+		return giveUp(step, cmp.Or(obstacle.Cause, cause.StartTimeout), fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its system has not started"), patience))
 	}
 	step.After = patience - waited
 	if why == "" && podend.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() {
@@ -227,6 +229,7 @@ func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeo
 // giveUp releases the capacity of one that can't start.
 func giveUp(step Step, code cause.Code, why string) Step {
 	step.become(v1alpha1.LightVMFailed, string(code.FailedReason()), why)
+	step.Cause = code
 	step.Event = &Event{corev1.EventTypeWarning, "LightVMFailed", why}
 	step.Stop, step.Delete = true, true
 	return step

@@ -87,6 +87,7 @@ func TestAMachineThatHasNotStartedFollowsItsSpec(t *testing.T) {
 	for name, correct := range map[string]func(*v1alpha1.LightVMSpec){
 		"image": func(s *v1alpha1.LightVMSpec) { s.Image = "m:2" },
 		"keys":  func(s *v1alpha1.LightVMSpec) { s.SSHKeys = "keys" },
+		"queue": func(s *v1alpha1.LightVMSpec) { s.Queue = "other" },
 		"disk":  func(s *v1alpha1.LightVMSpec) { s.Disk.ClaimName = "mine" },
 	} {
 		vm := machineOf("m:1")

@@ -74,10 +74,10 @@ func grantedAnnotation(file string) string { return "lightvm.muster.sh/" + vmpod
 // IsOutdated says whether a pod that was made of an earlier spec, and has not started, is another one than the machine
 // needs now. One that was made of this spec may differ, too: clusters change pods when they are created.
 func IsOutdated(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options) bool {
-	wanted := Pod(vm, o)
-	if pod.Spec.NodeName != "" { // It may never start there without what was corrected.
-		return pod.Status.Phase == corev1.PodPending && !slices.Equal(needs(wanted), needs(pod))
+	if pod.Spec.NodeName != "" && (pod.Status.Phase != corev1.PodPending || containerOf(pod).RestartCount > 0) {
+		return false
 	}
+	wanted := Pod(vm, o)
 	return Resize(vm, pod) != nil || wantsAddress(vm) || !slices.Equal(needs(wanted), needs(pod)) || wanted.Labels[v1alpha1.QueueLabel] != pod.Labels[v1alpha1.QueueLabel] ||
 		!maps.Equal(wanted.Spec.NodeSelector, pod.Spec.NodeSelector) ||
 		wanted.Spec.PriorityClassName != "" && wanted.Spec.PriorityClassName != pod.Spec.PriorityClassName

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -56,6 +57,11 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 	s.URL = inCluster(ms.Name, ms.Namespace, c.Serving)
 	s.reach(ms, seen, o)
 	s.scales(ms, seen.Autoscaler)
+	if refused := cmp.Or(refusalOf(seen.Deployment), refusalOf(seen.Next)); refused != nil {
+		s.set(string(appsv1.DeploymentReplicaFailure), yes(string(refused.Cause), refused.Short))
+	} else {
+		meta.RemoveStatusCondition(&s.Conditions, string(appsv1.DeploymentReplicaFailure))
+	}
 	s.Message = s.matter()
 	return s.MicroserviceStatus
 }

@@ -20,13 +20,8 @@ const startingReason = string(jobview.Starting)
 
 // trouble is why pods aren't ready, for programs and for people, and what helps.
 func trouble(seen *Seen) (reason, why string) {
-	if d := seen.Deployment; d != nil {
-		for _, c := range d.Status.Conditions {
-			if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-				its := refusal.Of(errors.New(c.Message)) // The words are those of the API server.
-				return string(its.Cause.QueuedReason()), its.Short + ". " + its.More
-			}
-		}
+	if refused := refusalOf(seen.Deployment); refused != nil {
+		return string(refused.Cause.QueuedReason()), refused.Short + ". " + refused.More
 	}
 	var waiting []corev1.Pod
 	for i := range seen.Pods {
@@ -51,6 +46,20 @@ func trouble(seen *Seen) (reason, why string) {
 		why += ". Create it, or correct spec.env"
 	}
 	return reason, why
+}
+
+// refusalOf returns why the API server refuses the pods of a Deployment, or nil. The Deployment may be nil.
+func refusalOf(d *appsv1.Deployment) *refusal.Refusal {
+	if d == nil {
+		return nil
+	}
+	for _, c := range d.Status.Conditions {
+		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
+			refused := refusal.Of(errors.New(c.Message)) // The message is the API server's.
+			return &refused
+		}
+	}
+	return nil
 }
 
 // isOver says whether others take the place of a pod. One that has failed was evicted, or refused by its node: if its

@@ -34,6 +34,8 @@ type Event struct{ Type, Reason, Message string }
 // tells.
 type Step struct {
 	Status v1alpha1.NotebookStatus
+	// Cause is the cause of a failure. The status has only the coarse reason.
+	Cause cause.Code
 	// Stop has the Notebook stay stopped until somebody starts it.
 	Stop bool
 	// Create and Delete are about its pod.
@@ -61,6 +63,9 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 		return ended(step, pod)
 	case pod.Status.Phase == corev1.PodFailed:
 		return failed(step, pod)
+	case isOutdated(nb, pod):
+		step.become(v1alpha1.NotebookWaiting, string(jobview.Starting), "its spec has changed, so its pod is being replaced")
+		step.Delete = true
 	case isReady(pod):
 		if s.Phase, s.Reason, s.Message, s.EstimatedStart = v1alpha1.NotebookRunning, "", "", nil; s.StartedAt == nil {
 			s.StartedAt = &metav1.Time{Time: now.Truncate(time.Second)}
@@ -112,7 +117,7 @@ func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 		step.become(v1alpha1.NotebookStarting, reason, cmp.Or(why, "its image is fetched, and its server starts"))
 		return step
 	}
-	return giveUp(step, cause.InvalidSetting, fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its server has not started"), patience))
+	return giveUp(step, cmp.Or(obstacle.Cause, cause.StartTimeout), fmt.Sprintf("%s; given up after %s", cmp.Or(why, "its server has not started"), patience))
 }
 
 // ended is one whose server has ended by itself, or because nobody has used it.
@@ -146,6 +151,7 @@ func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeo
 // giveUp releases the capacity of one that can't start.
 func giveUp(step Step, code cause.Code, why string) Step {
 	step.become(v1alpha1.NotebookFailed, string(code.FailedReason()), why)
+	step.Cause = code
 	step.Event = &Event{corev1.EventTypeWarning, "NotebookFailed", why}
 	step.Stop, step.Delete = true, true
 	return step

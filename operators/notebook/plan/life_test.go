@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 )
 
 var now = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -104,5 +105,31 @@ func TestAStoppedNotebookStaysSo(t *testing.T) {
 	nb.Status = v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookStopped, Reason: v1alpha1.NotebookIdle, Message: "nobody has used it for 2h"}
 	if step = Next(nb, nil, now); step.Status != nb.Status || step.Create {
 		t.Errorf("it has forgotten why: %+v", step)
+	}
+}
+
+func TestAPodThatNeverRanFollowsTheSpec(t *testing.T) {
+	nb := &v1alpha1.Notebook{ObjectMeta: metav1.ObjectMeta{Name: "lab", Generation: 1}}
+	pod := Pod(nb, &v1alpha1.NotebookSettings{}, Options{})
+	for _, c := range []struct {
+		generation int64
+		phase      corev1.PodPhase
+		replaced   bool
+	}{{1, corev1.PodPending, false}, {2, corev1.PodPending, true}, {2, corev1.PodRunning, false}} {
+		nb.Generation, pod.Status.Phase = c.generation, c.phase
+		if step := Next(nb, pod, now); step.Delete != c.replaced || step.Stop {
+			t.Errorf("%+v: got %+v", c, step)
+		}
+	}
+}
+
+func TestGivingUpKeepsTheCause(t *testing.T) {
+	for want, pod := range map[cause.Code]*corev1.Pod{
+		cause.ImagePullFailed: waiting(podIn(corev1.PodPending, scheduled(time.Hour)), "ImagePullBackOff", "no such image"),
+		cause.StartTimeout:    podIn(corev1.PodPending, scheduled(2*time.Hour)),
+	} {
+		if step := Next(&v1alpha1.Notebook{}, pod, now); step.Cause != want {
+			t.Errorf("got %+v, want the cause %s", step, want)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -30,6 +31,9 @@ const (
 	folder = "/muster"
 	// usersGroup may write to the home, as in Jupyter's own images.
 	usersGroup = 100
+	// generationAnnotation records the generation of the Notebook that a pod was created from. The prefix is not
+	// muster.sh/, under which the scheduler reports annotations that it does not know.
+	generationAnnotation = "notebook.muster.sh/generation"
 )
 
 func labels(nb *v1alpha1.Notebook) map[string]string {
@@ -42,7 +46,7 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: nb.Namespace, Name: notebookpod.Name(nb.Name), Labels: labels(nb),
-			Annotations:     map[string]string{v1alpha1.GangMembersAnnotation: "1"},
+			Annotations:     map[string]string{v1alpha1.GangMembersAnnotation: "1", generationAnnotation: strconv.FormatInt(nb.Generation, 10)},
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(nb, v1alpha1.GroupVersion.WithKind("Notebook"))},
 		},
 		Spec: corev1.PodSpec{
@@ -67,6 +71,12 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 		pod.Spec.ServiceAccountName = sparkaccount.Notebook.Name
 	}
 	return pod
+}
+
+// isOutdated reports whether a pod has never run, and was created from an earlier spec.
+func isOutdated(nb *v1alpha1.Notebook, pod *corev1.Pod) bool {
+	generation, err := strconv.ParseInt(pod.Annotations[generationAnnotation], 10, 64)
+	return err == nil && generation < nb.Generation && pod.Status.Phase == corev1.PodPending
 }
 
 func podSecurity(s *v1alpha1.NotebookSettings) *corev1.PodSecurityContext {

@@ -34,6 +34,8 @@ type Seen struct {
 	HistoryServer string
 	// QueueStartTimeout is the default start timeout of the application's queue, or nil.
 	QueueStartTimeout *time.Duration
+	// StartObstacle looks up in events why the driver does not start. It may be nil.
+	StartObstacle func() string
 }
 
 // Step is what comes next. Losses and status are stored before anything else is done.

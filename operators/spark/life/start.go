@@ -108,6 +108,10 @@ func (l *life) limitStart(driver *corev1.Pod) {
 		l.step.After = left
 		return
 	}
-	l.fail(cause.StartTimeout, fmt.Sprintf("driver didn't start on its node within %s: %s", duration.HumanDuration(limit), cmp.Or(stuck(driver), "kubectl describe pod "+driver.Name+" may say why")))
+	why := stuck(driver)
+	if why == "" && l.StartObstacle != nil {
+		why = l.StartObstacle()
+	}
+	l.fail(cause.StartTimeout, fmt.Sprintf("driver didn't start on its node within %s: %s", duration.HumanDuration(limit), cmp.Or(why, "kubectl describe pod "+driver.Name+" may say why")))
 	l.step.Delete = append(l.step.Delete, driver) // It could start while another run is waited for.
 }

@@ -13,6 +13,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/jobview"
 )
 
 // minimum is how many replicas start together, in all and by role. Below the number
@@ -42,10 +43,6 @@ func (p *planner) scheduling() kubeflow.SchedulingPolicy {
 	return kubeflow.SchedulingPolicy{}
 }
 
-func (p *planner) queue() string {
-	return cmp.Or(p.scheduling().Queue, p.job.Labels[v1alpha1.QueueLabel])
-}
-
 // join makes a pod a member of the job's gang.
 func (p *planner) join(pod *corev1.Pod, r role) {
 	pod.Spec.SchedulerName = cmp.Or(pod.Spec.SchedulerName, p.opts.SchedulerName)
@@ -63,7 +60,7 @@ func (p *planner) join(pod *corev1.Pod, r role) {
 		// Examples name a PodGroup that training-operator made; here nobody does.
 		delete(pod.Annotations, volcano.KubeGroupNameAnnotationKey)
 		delete(pod.Annotations, volcano.VolcanoGroupNameAnnotationKey)
-		if queue := p.queue(); queue != "" {
+		if queue := jobview.TFJobQueue(p.job); queue != "" {
 			pod.Labels[v1alpha1.QueueLabel] = queue
 		}
 	}
@@ -107,7 +104,7 @@ func (p *planner) wantedGroup() *volcano.PodGroup {
 func (p *planner) fill(spec *volcano.PodGroupSpec) {
 	spec.MinMember, spec.MinTaskMember = p.minimum()
 	policy := p.scheduling()
-	spec.Queue = cmp.Or(p.queue(), spec.Queue)
+	spec.Queue = cmp.Or(jobview.TFJobQueue(p.job), spec.Queue)
 	spec.PriorityClassName = policy.PriorityClass
 	if policy.MinResources != nil {
 		resources := corev1.ResourceList(*policy.MinResources)

@@ -1,0 +1,27 @@
+package onepod
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
+)
+
+// RecordCause stores the cause of a message that the status of an object is about to get. The status itself has only
+// the coarse reason. An empty code stores nothing.
+func RecordCause(ctx context.Context, c client.Client, o client.Object, code cause.Code, message string) error {
+	value, annotations := jobview.CauseAnnotation(code, message), o.GetAnnotations()
+	if code == "" || annotations[v1alpha1.CauseAnnotation] == value {
+		return nil
+	}
+	old := o.DeepCopyObject().(client.Object)
+	if annotations == nil {
+		annotations = map[string]string{}
+	}
+	annotations[v1alpha1.CauseAnnotation] = value
+	o.SetAnnotations(annotations)
+	return client.IgnoreNotFound(c.Patch(ctx, o, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{})))
+}
