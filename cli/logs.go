@@ -37,7 +37,8 @@ func newLogs(c *caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "logs [KIND/]NAME", Short: "Print or search the logs of a workload", Args: cobra.ExactArgs(1),
 		Long: `Prints the log of the driver or chief, or of another pod. --all prints those of all pods as one, each
-line with its time and the role of its pod. So does --grep, unless a role is named.`,
+line with its time and the role of its pod. So does --grep, unless a role is named.
+For a schedule, it prints the log of the latest run.`,
 		Example: "  muster logs -f pi\n  muster logs pi --executor 2\n  muster logs train --role worker-1\n  muster logs --since 2h --grep errno=2 train",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if executor > 0 {
@@ -55,6 +56,14 @@ line with its time and the role of its pod. So does --grep, unless a role is nam
 			j, err := on.find(cmd.Context(), args[0], jobview.All)
 			if err != nil {
 				return c.copyGoneLog(cmd, on.namespace, args[0], w, err)
+			}
+			if j.Kind.IsSchedule() {
+				if j, err = on.latestRun(cmd.Context(), j); err != nil {
+					return err
+				} else if j == nil {
+					return fmt.Errorf("%s has no runs, so it has no logs", args[0])
+				}
+				fmt.Fprintln(cmd.ErrOrStderr(), "Latest run:", j.Name())
 			}
 			if j.Kind.Class == jobview.ServerClass { // The server's job routes do not serve these.
 				return direct{on}.copyLog(cmd.Context(), cmd.OutOrStdout(), j, w)

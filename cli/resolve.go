@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/visibility"
@@ -16,7 +17,8 @@ import (
 
 const explainLong = `Explains why a workload waits, does not start, or has failed, and asks the scheduler when it will start.
 NAME is a job, notebook, service or VM, or any other object that pods belong to, such as a PodGroup or a
-Deployment. If several have that name, KIND chooses: spark/pi, tf/train, job/train, vm/dev, deploy/web.`
+Deployment. If several have that name, KIND chooses: spark/pi, tf/train, job/train, vm/dev, deploy/web.
+For a schedule, it also explains the latest run.`
 
 // gang asks for the one that a user names.
 func (a *asker) gang(cmd *cobra.Command, text string) (*explainv1.Gang, error) {
@@ -60,4 +62,16 @@ func (a *asker) errSeveral(ctx context.Context, namespace, text string, choices 
 		}
 	}
 	return fmt.Errorf("%s means several gangs; name one of them:%s", text, &list)
+}
+
+// latestRun returns the newest active run of a schedule, or else its newest run, or nil.
+func (c *cluster) latestRun(ctx context.Context, schedule *job) (*job, error) {
+	list := schedule.Kind.Runs.List()
+	if err := c.List(ctx, list, client.InNamespace(schedule.Object.GetNamespace())); err != nil {
+		return nil, fmt.Errorf("list the runs of %s: %w", schedule.Name(), err)
+	}
+	if run := schedule.LatestRun(list.Items); run != nil {
+		return &job{*run}, nil
+	}
+	return nil, nil
 }

@@ -32,20 +32,25 @@ func newStatus(c *caller) *cobra.Command {
 			if how != "" {
 				return printAs(cmd.OutOrStdout(), how, s)
 			}
-			return on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods, &s)
+			var hints facts
+			if !j.Ended && slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }) {
+				hints.say("Start", "ask: muster explain "+j.Name())
+			}
+			return on.showStatus(cmd.Context(), cmd.OutOrStdout(), j, pods, &s, &hints)
 		},
 	}
 	cmd.Flags().StringVarP(&how, "output", "o", "", "json or yaml")
 	return cmd
 }
 
-func (c *cluster) showStatus(ctx context.Context, out io.Writer, j *job, pods []corev1.Pod, s *jobview.Status) error {
+// showStatus prints a status. It adds its own facts to about.
+func (c *cluster) showStatus(ctx context.Context, out io.Writer, j *job, pods []corev1.Pod, s *jobview.Status, about *facts) error {
 	t := terminalOf(out)
 	text, as := j.headline(s)
 	if text == "" || text == j.Progress {
 		text = strings.ToLower(string(s.State))
 	}
-	about := j.about(s)
+	j.describe(about, s)
 	if words := c.lastWords(ctx, j, pods); !strings.Contains(text, words) {
 		about.say("Log", words)
 	}
@@ -81,12 +86,8 @@ func (t terminal) sentence(as tone, text string) []string {
 	return lines
 }
 
-// about returns the facts below the headline.
-func (j *job) about(s *jobview.Status) *facts {
-	var f facts
-	if !j.Ended && slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }) {
-		f.say("Start", "ask: muster explain "+j.Name())
-	}
+// describe adds the facts below the headline.
+func (j *job) describe(f *facts, s *jobview.Status) {
 	label := "Job"
 	if j.Kind.Class == jobview.ServerClass {
 		label = "Kind"
@@ -100,7 +101,6 @@ func (j *job) about(s *jobview.Status) *facts {
 		requests = append(requests, string(name)+"="+amount.String())
 	}
 	f.say("Requests", strings.Join(requests, ", "))
-	return &f
 }
 
 // causeText returns the codes of a status, such as "OOMKilled (OutOfMemory)".
