@@ -41,6 +41,7 @@ func objectPath(collection string, object metav1.Object) string {
 // remoteServices calls /v1/services.
 type remoteServices struct{ *server }
 
+// Create implements serviceOperations.
 func (s remoteServices) Create(ctx context.Context, ms *v1alpha1.Microservice, o *servicespec.Options) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: servicesPath, body: struct {
 		Namespace string `json:"namespace"`
@@ -49,31 +50,37 @@ func (s remoteServices) Create(ctx context.Context, ms *v1alpha1.Microservice, o
 	}{ms.Namespace, ms.Name, o}}, nil)
 }
 
+// Change implements serviceOperations.
 func (s remoteServices) Change(ctx context.Context, ms *v1alpha1.Microservice, o *servicespec.Options) error {
 	return s.ask(ctx, question{method: http.MethodPatch, path: objectPath(servicesPath, ms), body: o}, nil)
 }
 
+// Versions implements serviceOperations.
 func (s remoteServices) Versions(ctx context.Context, ms *v1alpha1.Microservice) ([]servicespec.VersionSummary, error) {
 	var list struct{ Items []servicespec.VersionSummary }
 	err := s.get(ctx, objectPath(servicesPath, ms)+"/versions", &list)
 	return list.Items, err
 }
 
+// Rollback implements serviceOperations.
 func (s remoteServices) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number int64) (v servicespec.VersionSummary, err error) {
 	query := url.Values{"to": {strconv.FormatInt(number, 10)}}
 	err = s.ask(ctx, question{method: http.MethodPost, path: objectPath(servicesPath, ms) + ":rollback", query: query}, &v)
 	return v, err
 }
 
+// Promote implements serviceOperations.
 func (s remoteServices) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(servicesPath, ms) + ":promote"}, nil)
 }
 
+// Abort implements serviceOperations.
 func (s remoteServices) Abort(ctx context.Context, ms *v1alpha1.Microservice) (v servicespec.VersionSummary, err error) {
 	err = s.ask(ctx, question{method: http.MethodPost, path: objectPath(servicesPath, ms) + ":abort"}, &v)
 	return v, err
 }
 
+// Delete implements serviceOperations.
 func (s remoteServices) Delete(ctx context.Context, ms *v1alpha1.Microservice) error {
 	return s.ask(ctx, question{method: http.MethodDelete, path: objectPath(servicesPath, ms)}, nil)
 }

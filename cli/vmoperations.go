@@ -38,6 +38,7 @@ const vmsPath = "/v1/vms"
 // remoteVMs calls /v1/vms.
 type remoteVMs struct{ *server }
 
+// Create implements vmOperations.
 func (s remoteVMs) Create(ctx context.Context, vm *v1alpha1.LightVM, o *vmspec.Options) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: vmsPath, body: struct {
 		Namespace string `json:"namespace"`
@@ -46,6 +47,7 @@ func (s remoteVMs) Create(ctx context.Context, vm *v1alpha1.LightVM, o *vmspec.O
 	}{vm.Namespace, vm.Name, o}}, nil)
 }
 
+// SetStopped implements vmOperations.
 func (s remoteVMs) SetStopped(ctx context.Context, vm *v1alpha1.LightVM, stopped bool) error {
 	verb := ":start"
 	if stopped {
@@ -54,14 +56,17 @@ func (s remoteVMs) SetStopped(ctx context.Context, vm *v1alpha1.LightVM, stopped
 	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + verb}, nil)
 }
 
+// Reboot implements vmOperations.
 func (s remoteVMs) Reboot(ctx context.Context, vm *v1alpha1.LightVM) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + ":reboot"}, nil)
 }
 
+// Resize implements vmOperations.
 func (s remoteVMs) Resize(ctx context.Context, vm *v1alpha1.LightVM, size vmspec.Size) error {
 	return s.ask(ctx, question{method: http.MethodPost, path: objectPath(vmsPath, vm) + ":resize", body: size}, nil)
 }
 
+// Delete implements vmOperations.
 func (s remoteVMs) Delete(ctx context.Context, vm *v1alpha1.LightVM, withDisk bool) (result vmspec.Deletion, err error) {
 	query := url.Values{"disk": {strconv.FormatBool(withDisk)}}
 	err = s.ask(ctx, question{method: http.MethodDelete, path: objectPath(vmsPath, vm), query: query}, &result)

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/bookkeeping"
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/jobview/mishaps"
@@ -170,7 +171,7 @@ func TestARecordedLossExplainsAFailureWithoutPods(t *testing.T) {
 		{ignore, "00:00:02", cause.PodsFailed},
 	} {
 		j := stored(t, jobview.Gang, "spec: {"+c.spec+"}, "+condition("Failed", `reason: BackoffLimitExceeded, lastTransitionTime: "2026-01-01T`+c.failed+`Z"`))
-		j.Object.SetAnnotations(map[string]string{v1alpha1.LossesAnnotation: `{"times": [1767225600]}`}) // 00:00:00
+		j.Object.SetAnnotations(map[string]string{bookkeeping.Losses: `{"times": [1767225600]}`}) // 00:00:00
 		j = jobview.Gang.Of(j.Object)
 		if got := j.Status(jobview.Observed{}).Cause; got != c.want {
 			t.Errorf("a Job with {%s} that failed at %s has the cause %s, want %s", c.spec, c.failed, got, c.want)

@@ -53,7 +53,7 @@ func guard(cmd *cobra.Command) {
 		}
 		return rejectArgs(cmd, args)
 	}
-	// In "vm stpo t1 --wait", the flag is unknown only because the subcommand is mistyped.
+	// In "vm stoop t1 --wait", the flag is unknown only because the subcommand is mistyped.
 	cmd.SetFlagErrorFunc(func(failed *cobra.Command, err error) error {
 		if args := failed.Flags().Args(); failed == cmd && len(args) > 0 {
 			return cmp.Or(cmd.Args(cmd, args), err)

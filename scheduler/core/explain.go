@@ -39,7 +39,7 @@ func (m *Machine) explain(g *group) {
 	} else if m.collectsInTime(g) {
 		return
 	}
-	if code == gang.Refused && code == g.explained {
+	if code == gang.Refused && g.explained == gang.Refused {
 		m.showRefusalOnPod(g)
 	}
 	if code == g.explained && !m.hasNews(g) || code == gang.Reserved && g.complete {

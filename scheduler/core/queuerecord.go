@@ -35,10 +35,10 @@ func (m *Machine) QueueRecords() []QueueRecord {
 func (m *Machine) Pending() map[string]resource.Vector {
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
-		switch name := m.queueOf(g); {
-		case g.phase == Waiting:
+		switch name := m.queueOf(g); g.phase {
+		case Waiting:
 			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
-		case g.phase == Started:
+		case Started:
 			out[name] = out[name].Add(m.queues.Pending(g.decl.ID))
 		}
 	}

@@ -196,7 +196,8 @@ func (m *Machine) refillMinimum(g *group) {
 		return
 	}
 	for _, s := range m.book.OfGang(g.decl.ID) {
-		if mem := m.members[s.Claimant]; !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting {
+		mem := m.members[s.Claimant]
+		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting {
 			continue
 		}
 		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 {
