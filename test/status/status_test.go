@@ -112,6 +112,8 @@ type cell struct {
 	// kind and name identify the workload whose views are checked. For a schedule, kind is nil until it has a run.
 	kind *jobview.Kind
 	name string
+	// schedule is the schedule that created the workload, as KIND/NAME, or empty.
+	schedule string
 	// shown is when a view first showed the mishap, and agreed is when all did.
 	shown, agreed time.Time
 	disagreement  error
@@ -181,6 +183,10 @@ func (f *fixture) compare(ctx context.Context, c *cell) {
 	if c.disagreement = errors.Join(fromCLI, fromAPI); c.disagreement == nil {
 		c.disagreement = f.checkText(ctx, c.kind, c.name, &c.mishap)
 	}
+	if c.disagreement == nil && c.schedule != "" {
+		text, err := f.muster(ctx, "explain", c.schedule)
+		c.disagreement = checkSays("explain "+c.schedule, text, err, &c.mishap)
+	}
 	if c.disagreement == nil {
 		c.agreed = time.Now()
 	}
@@ -227,7 +233,7 @@ func (f *fixture) findRun(ctx context.Context, c *column, one *cell) error {
 		if owner := metav1.GetControllerOf(&runs.Items[i]); owner != nil && owner.Name == one.name {
 			_, err := f.muster(ctx, "suspend", c.kind.Name+"/"+one.name)
 			if err == nil {
-				one.kind, one.name = c.runs, runs.Items[i].GetName()
+				one.schedule, one.kind, one.name = c.kind.Name+"/"+one.name, c.runs, runs.Items[i].GetName()
 			}
 			return err
 		}

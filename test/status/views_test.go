@@ -79,15 +79,9 @@ func (f *fixture) checkAPI(ctx context.Context, kind *jobview.Kind, name string,
 
 // checkText returns an error unless the text of "muster status", "explain" and "jobs" shows a mishap.
 func (f *fixture) checkText(ctx context.Context, kind *jobview.Kind, name string, m *mishaps.Mishap) error {
-	says := func(command, text string, err error) error {
-		if err != nil || !strings.Contains(strings.ToLower(strings.Join(strings.Fields(text), " ")), strings.ToLower(m.Says)) {
-			return errors.Join(err, fmt.Errorf("muster %s does not contain %q:\n%s", command, m.Says, text))
-		}
-		return nil
-	}
 	for _, command := range []string{"status", "explain"} {
 		text, err := f.muster(ctx, command, kind.Name+"/"+name)
-		if err := says(command, text, err); err != nil {
+		if err := checkSays(command, text, err, m); err != nil {
 			return err
 		}
 	}
@@ -103,7 +97,15 @@ func (f *fixture) checkText(ctx context.Context, kind *jobview.Kind, name string
 	case !isJob || !strings.Contains(" "+row, " "+string(m.State)+" "):
 		return fmt.Errorf("muster jobs has the row %q", row)
 	}
-	return says("jobs", row, nil)
+	return checkSays("jobs", row, nil, m)
+}
+
+// checkSays returns an error unless a command succeeded and its output names a mishap.
+func checkSays(command, text string, err error, m *mishaps.Mishap) error {
+	if err != nil || !strings.Contains(strings.ToLower(strings.Join(strings.Fields(text), " ")), strings.ToLower(m.Says)) {
+		return errors.Join(err, fmt.Errorf("muster %s does not contain %q:\n%s", command, m.Says, text))
+	}
+	return nil
 }
 
 // muster runs a command with the kubeconfig.
