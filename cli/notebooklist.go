@@ -15,11 +15,11 @@ import (
 
 func newNotebookList(c *caller) *cobra.Command {
 	l := ownList{
-		short: "List notebooks, with what they wait for, or since when they are idle",
+		short: "List notebooks with their status and idle time",
 		kind:  jobview.Notebook, connect: c.connect, unknown: errNoNotebooks,
 		objects: func() client.ObjectList { return &v1alpha1.NotebookList{} },
 		table: func(l client.ObjectList, namespace string, describe describer) *table {
-			return notebookTable(l.(*v1alpha1.NotebookList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
+			return notebookTable(l.(*v1alpha1.NotebookList).Items, namespace, describe) //nolint:forcetypeassert // objects returns this type.
 		},
 	}
 	return l.command()

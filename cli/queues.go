@@ -15,11 +15,11 @@ import (
 )
 
 func newQueues(c *caller) *cobra.Command {
-	return queuesCommand(c, "queues", "Show the tree of queues, with what each may use", queuesTable, deservedGPUs)
+	return queuesCommand(c, "queues", "Show the tree of queues and their quotas", queuesTable, deservedGPUs)
 }
 
 func newTop(c *caller) *cobra.Command {
-	return queuesCommand(c, "top", "Show what each queue uses, has borrowed, and waits for", topTable, func([]branch) []unit { return nil })
+	return queuesCommand(c, "top", "Show the usage, borrowed capacity and demand of each queue", topTable, func([]branch) []unit { return nil })
 }
 
 // queuesCommand returns a command that prints a table for one resource. Without --resource, it adds a table for each

@@ -19,11 +19,11 @@ import (
 
 func newServiceList(c *caller) *cobra.Command {
 	l := ownList{
-		short: "List services, with where they are reached, and what is the matter",
+		short: "List services with their addresses and status",
 		kind:  jobview.Microservice, connect: c.connect, unknown: errNoServices,
 		objects: func() client.ObjectList { return &v1alpha1.MicroserviceList{} },
 		table: func(l client.ObjectList, namespace string, describe describer) *table {
-			return serviceTable(l.(*v1alpha1.MicroserviceList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
+			return serviceTable(l.(*v1alpha1.MicroserviceList).Items, namespace, describe) //nolint:forcetypeassert // objects returns this type.
 		},
 	}
 	return l.command()

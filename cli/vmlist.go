@@ -14,11 +14,11 @@ import (
 
 func newVMList(c *caller) *cobra.Command {
 	l := ownList{
-		short: "List light VMs, with their addresses, or what they wait for",
+		short: "List light VMs with their addresses and status",
 		kind:  jobview.LightVM, connect: c.connect, unknown: errNoVMs,
 		objects: func() client.ObjectList { return &v1alpha1.LightVMList{} },
 		table: func(l client.ObjectList, namespace string, describe describer) *table {
-			return vmTable(l.(*v1alpha1.LightVMList).Items, namespace, describe) //nolint:forcetypeassert // it is what objects returned
+			return vmTable(l.(*v1alpha1.LightVMList).Items, namespace, describe) //nolint:forcetypeassert // objects returns this type.
 		},
 	}
 	return l.command()

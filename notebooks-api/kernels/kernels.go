@@ -92,7 +92,7 @@ func read(body []byte, into any) error {
 		return nil
 	}
 	if err := json.Unmarshal(body, into); err != nil {
-		return problem.New(http.StatusBadRequest, "the request is no JSON of the right form: "+loose.Explain(err).Error(), "")
+		return problem.New(http.StatusBadRequest, "invalid request body: "+loose.Explain(err).Error(), "")
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf16"
@@ -64,7 +65,7 @@ func (s *story) managesWorkloads() {
 	s.responds(other, "POST /v1/vms", `{"namespace": "ann", "name": "t2"}`, http.StatusForbidden, "")
 
 	s.logIn(owner)
-	s.says("service shop deleted", "service", "delete", "shop")
+	s.deletesServicesThatShareASecret()
 	s.says("t2", "vm", "create", "t2", "--image", "machine:1", "--ssh-keys-secret", "t1-ssh-keys")
 	s.says("Secret t1-ssh-keys, were kept: LightVM t2 also uses them\nits disk, PersistentVolumeClaim t1-disk, was deleted\nlight VM t1 is gone",
 		"vm", "delete", "t1", "--disk", "--wait")
@@ -106,6 +107,21 @@ func (s *story) deploysService(token string) {
 	s.responds(token, "PATCH /v1/services/ann.shop", `{"memory": "512m"}`, http.StatusOK, "was taken as 512Mi")
 	s.responds(token, "POST /v1/services", `{"name": "shop", "image": "a"}`, http.StatusConflict, "already exists")
 	s.responds(token, "POST /v1/services", `{"name": "big", "files": {"/a": "`+strings.Repeat("a", 1<<20)+`"}}`, http.StatusRequestEntityTooLarge, "")
+}
+
+func (s *story) deletesServicesThatShareASecret() {
+	secrets := s.Client().CoreV1().Secrets("ann")
+	own, err := secrets.List(s.ctx, metav1.ListOptions{LabelSelector: v1alpha1.MicroserviceLabel})
+	s.must(err)
+	name := own.Items[0].Name
+	s.says("cart", "service", "deploy", "cart", "--image", "cart:1", "--env-secret", "PASSWORD="+name+"/value")
+	s.says("service shop deleted", "service", "delete", "shop")
+	shared, err := secrets.Get(s.ctx, name, metav1.GetOptions{})
+	s.must(err)
+	if !slices.ContainsFunc(shared.OwnerReferences, func(r metav1.OwnerReference) bool { return r.Name == "cart" }) {
+		s.Errorf("the owners of Secret %s lack cart: %v", name, shared.OwnerReferences)
+	}
+	s.says("service cart deleted", "service", "delete", "cart")
 }
 
 func (s *story) createsVM(token string) {
