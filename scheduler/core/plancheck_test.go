@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -342,4 +343,39 @@ func TestMembersThatCannotStartDoNotStopTheGrowthOfOthers(t *testing.T) {
 	s.run(3 * time.Minute)
 	s.want(11, 5)
 	s.wantEvictions(5)
+}
+
+func TestAGangWithPodAffinityFindsADomainOrBlocksNobody(t *testing.T) {
+	for name, c := range map[string]struct {
+		// domains has the domain of each node, which has 4 CPUs.
+		domains       string
+		members, runs int
+	}{
+		"a host is too small":            {"abcd", 3, 0},
+		"a host is too small among many": {"abcdefghijklmnopqrst", 3, 0},
+		"a zone is too small":            {"aabb", 5, 0},
+		"the last zone is large enough":  {"abcc", 3, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(len(c.domains), 4, 0)
+			domain := map[string]rune{}
+			for i, d := range c.domains {
+				domain[fmt.Sprintf("n%d", i)] = d
+			}
+			s.Conflict = func(a, b *core.Member, nodeOfA, nodeOfB string) bool {
+				return s.of[a.ID].name == "near" && s.of[b.ID].name == "near" && domain[nodeOfA] != domain[nodeOfB]
+			}
+			s.Missing = func(m *core.Member) string {
+				return map[string]string{"typo": `persistentvolumeclaim "data" not found`}[s.of[m.ID].name]
+			}
+			together := filtered(2)
+			together.HasPodAffinity = true
+			s.submit(workload{name: "low", minimum: 1, replicas: 4 * len(c.domains), shape: one})
+			s.submit(workload{name: "typo", minimum: 1, replicas: 1, shape: filtered(2), priority: 10})
+			s.submit(workload{name: "near", minimum: c.members, replicas: c.members, shape: together, priority: 10})
+			s.submit(workload{name: "good", minimum: 2, replicas: 2, shape: one, priority: 10})
+			s.want(4*len(c.domains)-2-2*c.runs, 0, c.runs, 2)
+		})
+	}
 }

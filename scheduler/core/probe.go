@@ -19,20 +19,25 @@ func (m *Machine) probe(g *group) {
 	}
 	var p preemption.Probe
 	wants := map[string]int{}
-	for _, mem := range m.need(g).members {
+	lacking := m.need(g)
+	for _, mem := range lacking.members {
 		if !mem.Shape.NeedsFullCycle {
 			continue
 		}
 		want, known := wants[mem.want()]
 		if !known {
 			want, wants[mem.want()] = len(p.Nodes), len(p.Nodes)
-			p.Nodes = append(p.Nodes, m.nodesLargeEnough(&mem.Shape))
+			nodes, fit := m.nodesLargeEnough(&mem.Shape, len(lacking.members))
+			p.Nodes, p.Fit = append(p.Nodes, nodes), append(p.Fit, fit)
 		}
 		p.Members = append(p.Members, preemption.PlannedMember{Pod: mem.ID, Want: want})
 	}
 	if len(p.Members) == 0 {
 		m.setUnplaceable(g, gang.Verdict{})
 		return
+	}
+	if !lacking.hasPodAffinity() {
+		p.Fit = nil // The planner checks capacity. The members do not depend on each other.
 	}
 	slices.SortStableFunc(p.Members, func(a, b preemption.PlannedMember) int {
 		return cmp.Compare(len(p.Nodes[a.Want]), len(p.Nodes[b.Want]))
@@ -41,15 +46,21 @@ func (m *Machine) probe(g *group) {
 	m.decide(CheckPlan{Gang: g.decl.ID, Epoch: g.probed, Check: preemption.Check{Probe: &p}})
 }
 
-// nodesLargeEnough returns the nodes that would take a shape if they were empty.
-func (m *Machine) nodesLargeEnough(s *gang.Shape) (nodes []string) {
-	rows := m.book.Empty().Rows
+// nodesLargeEnough returns the nodes that would take a shape if they were empty, and how many times, up to a limit.
+// The nodes that take most come first.
+func (m *Machine) nodesLargeEnough(s *gang.Shape, limit int) (nodes []string, fit []int) {
+	rows, times := m.book.Empty().Rows, map[string]int{}
 	for i := range rows {
 		if rows[i].Takes(s) && s.Request.Fits(rows[i].Free) {
-			nodes = append(nodes, rows[i].Node.Name)
+			name := rows[i].Node.Name
+			nodes, times[name] = append(nodes, name), int(s.Request.Times(&rows[i].Free, int64(limit)))
 		}
 	}
-	return nodes
+	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(times[b], times[a]) })
+	for _, name := range nodes {
+		fit = append(fit, times[name])
+	}
+	return nodes, fit
 }
 
 // noteProbe records the result of a probe.

@@ -116,21 +116,41 @@ func (c *Check) Run(f Filters) Result {
 	if c.Alternatives == nil {
 		return Result{Rejection: c.verify(f)}
 	}
+	// Pod affinity ties a gang to the domain of its first member. If that domain cannot hold the gang, another may.
+	first, used := c.choose(f)
+	rest, others := *c, *c.Alternatives
+	rest.Alternatives, others.Wants = &others, slices.Clone(others.Wants)
+	for starts := 1; first.Rejection != nil && len(used) > 0 && starts < maxStarts; starts++ {
+		for i, w := range others.Wants {
+			others.Wants[i].Nodes = slices.DeleteFunc(slices.Clone(w.Nodes), func(node string) bool { return slices.Contains(used, node) })
+		}
+		f.Reset()
+		var next Result
+		if next, used = rest.choose(f); next.Rejection == nil {
+			return next
+		}
+	}
+	return first
+}
+
+// choose picks nodes and victims among the alternatives. If a member gets no node, it also returns the nodes of
+// the earlier members.
+func (c *Check) choose(f Filters) (result Result, used []string) {
 	p := newPlacer(c, f)
-	result, found := Result{}, Check{Members: slices.Clone(c.Members), Leaving: c.Leaving}
+	found := Check{Members: slices.Clone(c.Members), Leaving: c.Leaving}
 	for i := range found.Members {
 		m := &found.Members[i]
 		if r := p.place(m); r != nil {
-			return Result{Rejection: r}
+			return Result{Rejection: r}, result.Nodes
 		}
 		result.Nodes = append(result.Nodes, m.Node)
 	}
 	result.Victims, result.Blockers, found.Victims = p.victims()
 	f.Reset()
 	if r := found.verify(f); r != nil { // a later victim may be a pod that an earlier member needs
-		return Result{Rejection: r}
+		return Result{Rejection: r}, nil
 	}
-	return result
+	return result, nil
 }
 
 func (c *Check) verify(f Filters) *Rejection {
