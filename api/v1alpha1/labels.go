@@ -117,7 +117,7 @@ const (
 	// such as "0-39,41". The Job is created with suspend: true, and Muster starts it without these.
 	SucceededIndexesAnnotation = "muster.sh/succeeded-indexes"
 
-	// CauseAnnotation is written by the operators on a job. It has the code of the job's last failure, obstacle or
+	// CauseAnnotation is written by the operators on a workload. It has the code of its last failure, obstacle or
 	// cancellation, and a checksum of the message that the code belongs to. Read the cause through the CLI or the HTTP API.
 	CauseAnnotation = "muster.sh/cause"
 	// StartTimeoutAnnotation is on a workload how long a pod may take to start on its node, such as 10m. Running init
