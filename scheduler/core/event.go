@@ -211,6 +211,8 @@ type Parked struct {
 	Passing bool
 	// BindFailed says that the latch had opened and the bind itself failed.
 	BindFailed bool
+	// ClaimChanged reports that a claim changed during the cycle, usually because another member bound it.
+	ClaimChanged bool `json:",omitempty"`
 }
 
 // ReservationStored acknowledges StoreReservation.

@@ -105,8 +105,8 @@ func (m *Machine) parked(e Parked) {
 	if g.futile.evictedFor != "" && (e.BindFailed || e.Veto && mem.state >= reserved) {
 		g.futile.rejected = true
 	}
-	if m.awaitsCache(g, mem, e) {
-		mem.retries++
+	if m.triesAgain(g, mem, e) {
+		mem.retries, g.preBinds = mem.retries+1, false
 		m.releaseMember(mem, m.book.ClaimedBy(mem.ID), g.epoch, m.nodesToCheck(g))
 		return
 	}
@@ -149,11 +149,12 @@ func (m *Machine) parked(e Parked) {
 	m.retryMember(g, mem, s)
 }
 
-// awaitsCache reports whether a member of a starting gang should try its node again, because kube-scheduler's cache may
-// still have the victims. If the start were aborted, their replacements could take the capacity back.
-func (m *Machine) awaitsCache(g *group, mem *member, e Parked) bool {
-	return e.Passing && g.futile.evictedFor != "" && g.phase == Starting && g.epoch == e.Epoch && mem.state == released &&
-		!mem.roams && !mem.terminating && mem.retries < maxRetries && m.book.ClaimedBy(mem.ID) != nil
+// triesAgain reports whether a member of a starting gang should try its node again: its claim has changed, or
+// kube-scheduler's cache may still have the victims. If the start were aborted, other pods could take the capacity.
+func (m *Machine) triesAgain(g *group, mem *member, e Parked) bool {
+	staleCache := e.Passing && g.futile.evictedFor != "" && mem.state == released && !mem.roams
+	return (staleCache || e.ClaimChanged) && g.phase == Starting && g.epoch == e.Epoch &&
+		!mem.terminating && mem.retries < maxRetries && m.book.ClaimedBy(mem.ID) != nil
 }
 
 // retryMember releases a member of a started gang again: to its slot, or, if that was vetoed, to

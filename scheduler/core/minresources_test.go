@@ -75,3 +75,32 @@ func TestAFailedWorkerKeepsItsPartOfMinResources(t *testing.T) {
 	s.run(time.Minute)
 	s.want(2, 0)
 }
+
+// managerOnFirstNode is like manager, for pods that select the node n0.
+func (s *steady) managerOnFirstNode(name string, cpus int64) *workload {
+	shape := cores(2)
+	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
+	w := s.submit(workload{name: name, minimum: 1, shape: shape})
+	g := s.Gangs[w.id()]
+	g.MinResources = resource.Vector{MilliCPU: cpus * 1000}
+	s.Declare(g)
+	w.replicas = 1
+	s.run(time.Second)
+	return w
+}
+
+func TestManagersCannotFillANodePool(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 0)
+	a := s.managerOnFirstNode("a", 8)
+	s.managerOnFirstNode("b", 8)
+	a.replicas = 4
+	s.want(4, 0)
+}
+
+func TestMinResourcesBeyondTheManagersPoolAreReservedElsewhere(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 0)
+	s.managerOnFirstNode("a", 20)
+	s.want(1)
+}

@@ -245,7 +245,7 @@ var mutantsOfScenarios = map[string]mutant{
 	"TestAGangReclaimsQuotaFromASiblingWhileItsParentIsBehind": {"a gang behind another parent never searches", "preempt.go",
 		"(!lacks.Behind || m.isOwedQuota(g))", "!lacks.Behind"},
 	"TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim": {"a stale cache aborts a start after evictions", "latch.go",
-		"if m.awaitsCache(g, mem, e) {", "if false {"},
+		"if m.triesAgain(g, mem, e) {", "if false {"},
 	"TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang": {"a gang that others may pass cancels their preemption", "preempt.go",
 		" && !g.blocksNobody(): // its gang", ": // its gang"},
 	"TestMembersThatCannotStartDoNotStopTheGrowthOfOthers": {"a gang grows only by its oldest members", "claim.go",

@@ -166,6 +166,10 @@ func (m *Machine) request(g *group, n need) request {
 	for _, e := range n.expected {
 		add(wantKey(e.role.Name, &e.role.Shape), e.role.Name, &e.role.Shape, e.count)
 	}
+	if !r.MinFree.IsZero() { // Later pods are assumed to use the same node pool, unless it could never hold them.
+		r.MinFreeInPool = true
+		r.MinFreeInPool = r.MissingFree(m.book.Empty()).IsZero()
+	}
 	return r
 }
 

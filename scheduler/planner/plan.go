@@ -24,7 +24,7 @@ import (
 // quick. If it is not, the verdict is Unsure.
 func Plan(v cluster.View, r Request) ([]Share, gang.Verdict) {
 	if !r.MinFree.IsZero() {
-		if short := r.MinFree.Short(v.Total()); !short.IsZero() {
+		if short := r.MissingFree(v); !short.IsZero() {
 			return nil, gang.Verdict{Code: gang.NoRoom, Missing: short, MinFree: r.MinFree, Nodes: len(v.Rows)}
 		}
 	}

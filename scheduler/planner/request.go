@@ -1,8 +1,11 @@
 package planner
 
 import (
+	"slices"
+
 	"maps"
 
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/resource"
 )
@@ -20,6 +23,8 @@ type Request struct {
 	// MinFree must be free over the whole cluster, what the wants take of it
 	// included; mostly empty.
 	MinFree resource.Vector
+	// MinFreeInPool limits MinFree to the nodes that take a want.
+	MinFreeInPool bool
 	// Excluded says that a shape was vetoed on a node by its own cycle; nil if
 	// none ever was.
 	Excluded func(s *gang.Shape, node string) bool
@@ -31,6 +36,20 @@ type Request struct {
 	// Quick leaves out the search for what the quick ways miss: who plans thousands of times
 	// has no time for it.
 	Quick bool
+}
+
+// MissingFree returns the part of MinFree that is not free.
+func (r *Request) MissingFree(v cluster.View) resource.Vector {
+	if !r.MinFreeInPool {
+		return r.MinFree.Short(v.Total())
+	}
+	var free resource.Vector
+	for i := range v.Rows {
+		if row := &v.Rows[i]; slices.ContainsFunc(r.Wants, func(w Want) bool { return row.Takes(&w.Shape) }) {
+			free = free.Add(row.Free.Positive())
+		}
+	}
+	return r.MinFree.Short(free)
 }
 
 // Exact says whether the quick ways find an assignment for the request whenever there

@@ -1,10 +1,13 @@
 package plugin
 
 import (
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/informers"
 	"k8s.io/client-go/tools/cache"
 
@@ -65,6 +68,16 @@ func indexClaims(f informers.SharedInformerFactory) error {
 func (g guarded) isWaitedFor(pod *v1.Pod, epoch core.Epoch) bool {
 	return slices.ContainsFunc(claimsOf(pod), func(c claim) bool {
 		return !g.isBound(c) && g.isShared(pod, c, epoch)
+	})
+}
+
+// claimPollInterval and claimTimeout apply to awaitSharedClaims.
+const claimPollInterval, claimTimeout = 50 * time.Millisecond, time.Minute
+
+// awaitSharedClaims waits until the claims that a member shares with its gang are bound, or the start is aborted.
+func (g guarded) awaitSharedClaims(ctx context.Context, pod *v1.Pod, epoch core.Epoch) {
+	_ = wait.PollUntilContextTimeout(ctx, claimPollInterval, claimTimeout, false, func(context.Context) (bool, error) {
+		return !g.isWaitedFor(pod, epoch), nil
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	v1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	fwk "k8s.io/kube-scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/profile"
@@ -58,5 +59,11 @@ func (g guarded) RunPreBindPlugins(ctx context.Context, state fwk.CycleState, po
 	if err != nil {
 		return endedBy(err)
 	}
-	return g.Framework.RunPreBindPlugins(ctx, state, pod, node)
+	status := g.Framework.RunPreBindPlugins(ctx, state, pod, node)
+	if c.place == nil || !apierrors.IsConflict(status.AsError()) {
+		return status
+	}
+	// Members that share an unbound claim all try to bind it, and all but one get a conflict.
+	g.awaitSharedClaims(ctx, pod, c.place.Epoch)
+	return endedBy(&Refusal{Stale: true, ClaimChanged: true, Reason: status.Message()})
 }

@@ -15,7 +15,9 @@ type Refusal struct {
 	Stale bool
 	// BindFailed says that the latch had opened and the bind itself failed.
 	BindFailed bool
-	Reason     string
+	// ClaimChanged reports that a new cycle is needed because a claim has changed. Stale is also set.
+	ClaimChanged bool
+	Reason       string
 	// Cause may be nil.
 	Cause error
 }

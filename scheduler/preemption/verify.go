@@ -69,7 +69,7 @@ func (q *Query) Verify(book *ledger.Book, members []PlannedMember, victims []Vic
 	g := s.emptyScenario()
 	g.let(true, set...)
 	if len(set) < len(chosen) || !s.allowed(g.set) || s.lack(g.set) > 0 && !g.coverQuota() ||
-		!q.Request.MinFree.Fits(cluster.View{Rows: g.rows}.Total()) {
+		!q.Request.MissingFree(cluster.View{Rows: g.rows}).IsZero() {
 		return Found{}, false
 	}
 	found := Found{Cost: s.cost(g.set)}

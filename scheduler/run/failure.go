@@ -96,7 +96,7 @@ func explainFailure(ctx context.Context, status *fwk.Status, place core.Placemen
 	r := (*plugin.Refusal)(nil)
 	switch {
 	case errors.As(err, &r):
-		e.Plugin, e.Reason, e.BindFailed = plugin.Name, r.Reason, r.BindFailed
+		e.Plugin, e.Reason, e.BindFailed, e.ClaimChanged = plugin.Name, r.Reason, r.BindFailed, r.ClaimChanged
 		e.Veto = !r.Stale && !r.BindFailed
 		if r.Node != "" {
 			e.Node = r.Node
