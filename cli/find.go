@@ -54,6 +54,9 @@ func (c *cluster) findAmong(ctx context.Context, named, name string, kinds []*ki
 	}
 	_ = asking.Wait() // The errors are in errs.
 	jobs = slices.DeleteFunc(jobs, func(j *job) bool { return j == nil })
+	if whole := slices.DeleteFunc(slices.Clone(jobs), func(j *job) bool { return jobview.IsPartOfJob(j.Object) }); len(whole) > 0 {
+		jobs = whole
+	}
 	found := preferred(jobs)
 	switch len(found) {
 	case 0:

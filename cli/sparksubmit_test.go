@@ -89,7 +89,7 @@ func TestADriverThatHasFailedSaysHow(t *testing.T) {
 		t.Errorf("it is %+v", j)
 	}
 	driver.Status.Reason, driver.Status.Message = "Evicted", "the node was low on memory"
-	if j := jobview.Submitted.Of(driver); !strings.Contains(j.Message, "Evicted: the node was low on memory") {
+	if j := jobview.Submitted.Of(driver); !strings.Contains(j.Message, "nightly-driver was evicted: the node was low on memory") {
 		t.Errorf("it is %+v", j)
 	}
 }

@@ -73,7 +73,8 @@ func TestWhatBecomesOfAJobThatWaits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := testKinds.Decide(waiter("me", tc.after, tc.policy), "job", finder(tc.jobs...))
-			if d.Act != tc.act || !strings.Contains(d.Waits+d.Why, tc.says) || (d.Act == Start) != d.Started {
+			if d.Act != tc.act || !strings.Contains(d.Waits+d.Why, tc.says) || (d.Act == Start) != d.Started ||
+				d.Invalid != strings.HasPrefix(d.Waits, "can't start") {
 				t.Errorf("it is decided %+v", d)
 			}
 		})

@@ -53,10 +53,10 @@ type Decision struct {
 // mean, of its namespace.
 func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision {
 	d := Decision{State: StateOf(job)}
-	d.Waits = ""
+	d.Waits, d.Invalid = "", false
 	refs, policy, err := kinds.read(job.GetAnnotations())
 	if err != nil {
-		d.Waits = "can't start: " + err.Error()
+		d.Waits, d.Invalid = "can't start: "+err.Error(), true
 		return d
 	}
 	me := Reference{kind, job.GetName()}
@@ -92,7 +92,7 @@ func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) [
 	}
 	switch {
 	case len(never) > 0:
-		d.Waits = "can't start: " + told(never)
+		d.Waits, d.Invalid = "can't start: "+told(never), true
 	case len(open) > 0:
 		d.Waits = waiting + told(open)
 	case !d.Paused:

@@ -16,6 +16,8 @@ type State struct {
 	Job types.UID `json:"job"`
 	// Waits is what it waits for, for people.
 	Waits string `json:"waits,omitempty"`
+	// Invalid reports whether the job waits until a person corrects its annotations, or those of another job.
+	Invalid bool `json:"invalid,omitempty"`
 	// Done are references to jobs that have succeeded. They may be gone since.
 	Done []string `json:"done,omitempty"`
 	// Paused says that a user has suspended it while it waits: it doesn't start by itself.

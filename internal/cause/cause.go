@@ -119,7 +119,7 @@ var All = []Info{
 	{DeadlineExceeded, ReasonStarting, ReasonDeadlineExceeded, false, "It ran longer than its time limit."},
 	{DependencyFailed, ReasonStarting, ReasonDependencyFailed, false, "A job that it waited for failed or was cancelled."},
 	{MaxWaitExceeded, ReasonStarting, ReasonNotStartedInTime, false, "It waited longer than `muster.sh/max-wait`."},
-	{StartTimeout, ReasonStarting, ReasonNotStartedInTime, false, "Its pods had nodes, but did not start within `muster.sh/start-timeout`."},
+	{StartTimeout, ReasonStarting, ReasonNotStartedInTime, true, "Its pods had nodes, but did not start within `muster.sh/start-timeout`."},
 }
 
 var byCode = func() map[Code]Info {

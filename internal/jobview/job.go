@@ -47,6 +47,10 @@ type Job struct {
 	creators []types.UID
 	// note describes a setting that has no effect.
 	note string
+	// template has the annotations that a schedule sets on its runs.
+	template map[string]string
+	// invalid describes the annotations that have invalid values.
+	invalid string
 }
 
 // Stored reads a stored object. Fields that cannot be decoded are the cause, unless the job has ended for another one.
@@ -70,6 +74,7 @@ func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
 	j.Kind, j.Object = k, o
 	j.requests = requestsOf(j.PodSets())
+	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.waitForOthers()
 	text := j.Message
 	if j.Phase() == Cancelled {

@@ -12,6 +12,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -89,6 +90,8 @@ type Kind struct {
 	claims func(*corev1.Pod) bool
 	// runsWithPods reports whether the workload is running as soon as one of its pods is.
 	runsWithPods bool
+	// runsSpark reports whether the exit codes of its pods are Spark's.
+	runsSpark bool
 	// resubmitsDriver reports whether a failed driver is replaced after a delay. The workload counts as running
 	// meanwhile, like the SparkApplication that runs it.
 	resubmitsDriver bool
@@ -152,6 +155,15 @@ func (k *Kind) CanSubmit() bool { return k != Submitted }
 // IsChosen reports whether an object of the Kubernetes kind is a workload of this kind.
 func (k *Kind) IsChosen(o client.Object) bool {
 	return k.Selector().Matches(labels.Set(o.GetLabels())) && (k.chosen == nil || k.chosen(o))
+}
+
+// IsPartOfJob reports whether a job of a registered kind controls an object, such as the Job that submits the program
+// of a RayJob. A name without a prefix means such an object only if no other workload has the name.
+func IsPartOfJob(o metav1.Object) bool {
+	owner := metav1.GetControllerOfNoCopy(o)
+	return owner != nil && slices.ContainsFunc(All, func(k *Kind) bool {
+		return k.Class == JobClass && k.Version.WithKind(k.API).GroupKind() == schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
+	})
 }
 
 // Selector returns a selector that all workloads of the kind match.

@@ -36,6 +36,8 @@ type PodStatus struct {
 	created time.Time
 	// since is when the cause arose, if that is known.
 	since time.Time
+	// failed is when the container that ExitCode refers to last failed, or zero.
+	failed time.Time
 	// silentScheduler is the scheduler that has yet to look at the pod.
 	silentScheduler string
 	// creating reports whether the pod has a node, and its volumes or its sandbox are not ready yet.
@@ -66,6 +68,9 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	sandbox := conditionOf(pod, corev1.PodReadyToStartContainers)
 	s.creating = s.Node != "" && s.Phase == corev1.PodPending && (sandbox == nil || sandbox.Status != corev1.ConditionTrue)
 	s.inspectEnd(pod)
+	if k.runsSpark {
+		s.inspectSparkExit()
+	}
 	if pod.DeletionTimestamp != nil {
 		if s.Phase, s.creating, s.silentScheduler = Terminating, false, ""; s.Cause != cause.Evicted {
 			s.Cause, s.Message = "", "" // Its containers are killed.
@@ -85,6 +90,11 @@ func (k *Kind) InspectAll(pods []corev1.Pod) []PodStatus {
 
 func (s *PodStatus) hasEnded() bool {
 	return s.Phase == corev1.PodSucceeded || s.Phase == corev1.PodFailed
+}
+
+// restartedSince reports whether a container of a running pod was restarted because it failed after a time.
+func (s *PodStatus) restartedSince(t time.Time) bool {
+	return s.Phase == corev1.PodRunning && s.Restarts > 0 && !s.failed.IsZero() && s.failed.After(t)
 }
 
 func (s *PodStatus) set(code cause.Code, format string, args ...any) {
@@ -148,6 +158,7 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 // inspectFailure reads the last failure of a container.
 func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, end *corev1.ContainerStateTerminated, isMain bool) {
 	s.OOMKilled, s.LastError = end.Reason == "OOMKilled", strings.TrimRight(lastwords.In(end.Message), ".")
+	s.failed = end.FinishedAt.Time
 	if s.OOMKilled {
 		s.MemoryLimit = memoryLimit(pod, c.Name)
 	}
@@ -165,7 +176,7 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled) at its limit of %s. Raise the limit", who, s.MemoryLimit)
 	case s.OOMKilled:
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled). It has no limit, so its node ran out", who)
-	case end.Reason == "StartError":
+	case end.Reason == "StartError" || end.Reason == "ContainerCannotRun": // The second reason is Docker's.
 		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(end.Message))
 	case restarts:
 		s.set(cause.CrashLoop, "%s keeps failing, last with exit code %d%s", who, end.ExitCode, withColon(s.LastError))
@@ -187,7 +198,7 @@ func (s *PodStatus) inspectEnd(pod *corev1.Pod) {
 	case pod.Status.Reason == "DeadlineExceeded":
 		s.set(cause.DeadlineExceeded, "pod %s ran longer than its time limit", pod.Name)
 	case pod.Status.Reason == "Evicted" || podloss.Disrupted(pod):
-		s.set(cause.Evicted, "pod %s was evicted: %s", pod.Name, cmp.Or(why, "its node was restarted"))
+		s.set(cause.Evicted, "pod %s was evicted: %s", pod.Name, cmp.Or(strings.TrimPrefix(why, "Evicted: "), "its node was restarted"))
 	case pod.Status.Reason != "" || s.Cause == "":
 		s.set(cause.ProgramFailed, "pod %s failed%s", pod.Name, withColon(why))
 	}

@@ -86,6 +86,7 @@ func readSchedule(s *batchv1.CronJob) Job {
 	j := Job{State: scheduled, Queue: QueueOf(&s.Spec.JobTemplate.Spec.Template)}
 	j.noteIgnoredQueue(s)
 	j.noteIgnoredQueue(&s.Spec.JobTemplate)
+	j.template = s.Spec.JobTemplate.Annotations
 	if j.Paused = ptr.Deref(s.Spec.Suspend, false); j.Paused {
 		j.State = suspended
 	}

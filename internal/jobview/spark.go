@@ -2,6 +2,7 @@ package jobview
 
 import (
 	"cmp"
+	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
@@ -9,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/sparkconf"
 	"muster.sh/muster/internal/sparkspec"
 	"muster.sh/muster/operators/spark/admission"
@@ -34,6 +36,7 @@ var Spark = &Kind{
 	Container: sparkconf.ContainerName,
 	lead:      []string{"driver"},
 	HasUI:     true,
+	runsSpark: true,
 	planned:   func(o client.Object) corev1.ResourceList { return plannedRequests(o.(*sparkv1beta2.SparkApplication)) },
 	queueFields: func(client.Object) (queue, priority [][]string) {
 		return [][]string{{"spec", "batchSchedulerOptions", "queue"}},
@@ -89,5 +92,20 @@ func sparkRun(app *sparkv1beta2.SparkApplication) Run {
 	return Run{
 		Suspended: ptr.Deref(app.Spec.Suspend, false), Taken: s.SubmissionAttempts+s.ExecutionAttempts > 0, Since: s.LastSubmissionAttemptTime.Time,
 		Begun: s.ExecutionAttempts > 1 || s.ExecutionAttempts == 1 && s.AppState.State != sparkv1beta2.ApplicationStateSubmitted,
+	}
+}
+
+// The exit codes with which Spark reports that the JVM ran out of memory, and that spark.driver.timeout has passed.
+const SparkExitOutOfMemory, SparkExitTimeout = 52, 124
+
+// inspectSparkExit refines the cause of a failed driver or executor.
+func (s *PodStatus) inspectSparkExit() {
+	switch {
+	case s.Cause != cause.ProgramFailed || s.ExitCode == nil:
+	// An OutOfMemoryError in the main thread ends the JVM with exit code 1.
+	case *s.ExitCode == SparkExitOutOfMemory || strings.Contains(s.LastError, "OutOfMemoryError"):
+		s.Cause, s.Message = cause.OOMKilled, joinSentences(s.Message, "The JVM ran out of memory")
+	case *s.ExitCode == SparkExitTimeout:
+		s.Cause, s.Message = cause.DeadlineExceeded, joinSentences(s.Message, "It ran longer than spark.driver.timeout")
 	}
 }

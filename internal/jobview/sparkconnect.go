@@ -18,7 +18,7 @@ var SparkConnect = &Kind{
 	Version:   sparkv1alpha1.SchemeGroupVersion,
 	Templates: []string{"spec.server.template", "spec.executor.template"},
 	Label:     Spark.Label, Role: Spark.Role, Container: Spark.Container, lead: Spark.lead,
-	runsWithPods: true, resubmitsDriver: true,
+	runsWithPods: true, resubmitsDriver: true, runsSpark: true,
 	typed: loose.Reader[sparkv1alpha1.SparkConnect](),
 	read:  func(o client.Object) Job { return readSparkConnect(o.(*sparkv1alpha1.SparkConnect)) },
 	planned: func(o client.Object) corev1.ResourceList {

@@ -26,6 +26,7 @@ var Submitted = &Kind{
 	Container: Spark.Container,
 	lead:      Spark.lead,
 	HasUI:     true,
+	runsSpark: true,
 }
 
 func readDriver(driver *corev1.Pod) Job {

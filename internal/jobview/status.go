@@ -82,22 +82,31 @@ func (j *Job) Status(seen Observed) Status {
 	case PhaseRunning:
 		f = j.whyUnhealthy(&seen)
 	}
+	// A failure, or another problem that needs action, is more urgent. The reason still reports what the job waits for.
+	if j.invalid != "" && !j.Ended && s.State != Cancelled && !f.Cause.NeedsAction() && !f.Cause.IsFailure() {
+		f = Finding{cause.InvalidSetting, joinSentences(j.invalid, f.Message)}
+	}
 	s.Cause, s.Message = f.Cause, f.Message
 	if j.note != "" && !j.Ended {
-		s.Message = strings.TrimSuffix(cmp.Or(s.Message, strings.ToLower(string(s.State))), ".") + ". " + j.note
+		s.Message = joinSentences(cmp.Or(s.Message, strings.ToLower(string(s.State))), j.note)
 	}
-	s.NeedsAction = s.State == Failed || s.State != Cancelled && f.Cause.NeedsAction()
+	s.NeedsAction = s.State == Failed || f.Cause.NeedsAction()
 	return s
+}
+
+// joinSentences joins two messages with one period. Either can be empty.
+func joinSentences(a, b string) string {
+	if a == "" || b == "" {
+		return a + b
+	}
+	return strings.TrimRight(a, ". ") + ". " + b
 }
 
 // whyFailed prefers the first failed pod if the object reports only that some pod failed.
 func (j *Job) whyFailed(seen *Observed) Finding {
 	if j.Cause == cause.PodsFailed || j.Cause == "" {
 		if pod := first(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() }); pod != nil {
-			if j.Message == "" {
-				return Finding{pod.Cause, pod.Message}
-			}
-			return Finding{pod.Cause, pod.Message + ". " + j.Message}
+			return Finding{pod.Cause, joinSentences(pod.Message, j.Message)}
 		}
 		if !j.evicted.IsZero() {
 			return Finding{cause.Evicted, "a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339) + ". " + j.Message}
@@ -133,8 +142,16 @@ func (j *Job) whyUnhealthy(seen *Observed) Finding {
 	if f := seen.Obstacle(); f.Cause.NeedsAction() || f.Cause != "" && j.Message == "" && j.Progress == "" {
 		return f
 	}
+	// The container of a VM also exits when the VM reboots.
+	if pod := last(seen.Pods, func(p *PodStatus) bool { return p.restartedSince(seen.Now.Add(-recentRestart)) }); pod != nil && j.Kind != LightVM {
+		return Finding{j.Cause, joinSentences(cmp.Or(j.Message, "running"), fmt.Sprintf("Pod %s restarted recently after exit code %d (restarts: %d)%s",
+			pod.Name, *pod.ExitCode, pod.Restarts, withColon(pod.LastError)))}
+	}
 	return Finding{j.Cause, j.Message}
 }
+
+// recentRestart is how long a status mentions a restart. A kubelet resets its back-off after the same time.
+const recentRestart = 10 * time.Minute
 
 // schedulerPatience is how long a scheduler may take to look at a pod.
 const schedulerPatience = 30 * time.Second

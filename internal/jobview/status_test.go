@@ -1,12 +1,14 @@
 package jobview_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -310,6 +312,79 @@ func TestMessagesNameTheCause(t *testing.T) {
 		j := jobview.Gang.Stored(manifest(t, jobview.Gang, c.job))
 		if s := j.Status(jobview.Observed{Pods: podsOf(t, jobview.Gang, c.pods), Warnings: warnings}); !strings.Contains(s.Message, c.want) {
 			t.Errorf("got the message %q, want %q in it", s.Message, c.want)
+		}
+	}
+}
+
+func TestEveryKindReportsInvalidAnnotations(t *testing.T) {
+	for _, k := range jobview.All {
+		for _, key := range []string{
+			v1alpha1.TimeLimitAnnotation, v1alpha1.MaxWaitAnnotation, v1alpha1.StartTimeoutAnnotation, v1alpha1.IdleTimeoutAnnotation,
+			v1alpha1.NotifyURLAnnotation, v1alpha1.InfrastructureRetriesAnnotation, v1alpha1.AfterAnnotation,
+		} {
+			metadata := "metadata: {annotations: {" + key + ": 'very soon'}}"
+			objects := []string{metadata, metadata + ", " + cmp.Or(own[k][jobview.PhaseRunning], "status: {}")}
+			if k == jobview.Schedule {
+				objects = append(objects, "spec: {jobTemplate: {"+metadata+"}}")
+			}
+			for _, object := range objects {
+				j := k.Stored(manifest(t, k, object))
+				j = j.Compact()
+				s := j.Status(jobview.Observed{})
+				if s.Cause != cause.InvalidSetting || !s.NeedsAction || !strings.Contains(s.Message, key) || !strings.Contains(s.Message, `"very soon"`) ||
+					!strings.Contains(s.Message, "such as") {
+					t.Errorf("%s {%s} has the status %+v", k.API, object, s)
+				}
+			}
+		}
+	}
+}
+
+func TestMoreUrgentCausesAndDependencies(t *testing.T) {
+	const invalid = "metadata: {annotations: {muster.sh/time-limit: soon}}"
+	for _, c := range []struct {
+		object, pods string
+		reason       jobview.Reason
+		cause        cause.Code
+	}{
+		{invalid, "{spec: {nodeName: node}, status: {containerStatuses: [{state: {waiting: {reason: ErrImagePull}}}]}}", jobview.ImageUnavailable, cause.ImagePullFailed},
+		{invalid, "{status: {conditions: [{type: " + string(v1alpha1.VerdictPodCondition) + ", reason: OverQuota}]}}", jobview.WaitingForQuota, cause.InvalidSetting},
+		{invalid + ", " + condition("Complete", ""), "", "", ""},
+		{`metadata: {annotations: {muster.sh/after: a, muster.sh/after-state: '{"invalid": true}'}}`, "", jobview.CannotStart, cause.InvalidSetting},
+		{"spec: {suspend: true}, metadata: {annotations: {muster.sh/cancelled-by: x, muster.sh/cause: '" + jobview.CauseAnnotation(cause.StartTimeout, "x") + "'}}",
+			"", jobview.NotStartedInTime, cause.StartTimeout},
+	} {
+		j := jobview.Gang.Stored(manifest(t, jobview.Gang, c.object))
+		if s := j.Status(jobview.Observed{Pods: podsOf(t, jobview.Gang, c.pods)}); s.Reason != c.reason || s.Cause != c.cause || s.NeedsAction != (c.cause != "") {
+			t.Errorf("{%s} with the pods [%s] has the status %+v", c.object, c.pods, s)
+		}
+	}
+}
+
+func TestEveryKindClassifiesExitsAlike(t *testing.T) {
+	for _, k := range jobview.All {
+		if k.IsSchedule() {
+			continue
+		}
+		outOfHeap := cause.ProgramFailed
+		if k == jobview.Spark || k == jobview.Submitted || k == jobview.SparkConnect {
+			outOfHeap = cause.OOMKilled
+		}
+		for exit, want := range map[string]cause.Code{"exitCode: 128, reason: StartError": cause.ContainerCannotStart, "exitCode: 52": outOfHeap} {
+			if got := podsOf(t, k, "{status: {phase: Failed, containerStatuses: [{state: {terminated: {"+exit+"}}}]}}")[0].Cause; got != want {
+				t.Errorf("%s, %s: the cause is %s, want %s", k.API, exit, got, want)
+			}
+		}
+	}
+}
+
+func TestRecentRestartsAreMentioned(t *testing.T) {
+	j := stored(t, jobview.Gang, "spec: {}")
+	pods := podsOf(t, jobview.Gang, `{metadata: {name: p}, spec: {nodeName: node}, status: {phase: Running, containerStatuses: [
+  {restartCount: 4, state: {running: {}}, lastState: {terminated: {exitCode: 3, finishedAt: "2026-01-01T00:00:00Z"}}}]}}`)
+	for minute, want := range map[int]string{1: "running. Pod p restarted recently after exit code 3 (restarts: 4)", 11: ""} {
+		if s := j.Status(jobview.Observed{Pods: pods, Now: time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)}); s.Message != want || s.NeedsAction {
+			t.Errorf("after %d minutes, the status is %+v", minute, s)
 		}
 	}
 }

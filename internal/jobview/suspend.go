@@ -28,7 +28,11 @@ func (j *Job) waitForOthers() {
 		return
 	}
 	j.State, j.Cause, j.Message, j.Paused = waiting, cause.WaitingForDependencies, after.Why(j.Object), false
-	if after.StateOf(j.Object).Paused {
+	state := after.StateOf(j.Object)
+	if state.Invalid {
+		j.Cause = cause.InvalidSetting
+	}
+	if state.Paused {
 		j.State, j.Paused = suspended, true
 	}
 }

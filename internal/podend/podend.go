@@ -20,11 +20,21 @@ func Why(pod *corev1.Pod, end *corev1.ContainerStateTerminated, program, said st
 		return "its processes needed more memory than resources.limits.memory (OOMKilled); set more"
 	case pod.Status.Message != "":
 		return strings.TrimPrefix(pod.Status.Reason+": "+pod.Status.Message, ": ")
+	case end.Reason == "StartError":
+		return fmt.Sprintf("%s cannot start: %s", program, tail(lastwords.Lines(end.Message)))
 	case said != "":
 		return fmt.Sprintf("%s exited with code %d: %s", program, end.ExitCode, tail(lastwords.Lines(said)))
 	default:
 		return fmt.Sprintf("%s exited with code %d (%s)", program, end.ExitCode, cmp.Or(end.Reason, "Error"))
 	}
+}
+
+// Runtime returns how long a container ran. A container that could not start has the start time 1970-01-01, or none.
+func Runtime(end *corev1.ContainerStateTerminated) time.Duration {
+	if end.StartedAt.Unix() <= 0 {
+		return 0
+	}
+	return end.FinishedAt.Sub(end.StartedAt.Time)
 }
 
 // tail is the end of a log, as much as people read in a status.

@@ -76,7 +76,11 @@ func Allowed(job metav1.Object) (most int, limited bool, err error) {
 func TooMany(job metav1.Object) string {
 	most, limited, _ := Allowed(job) // Who counts has told of an error.
 	if n := len(LossesOf(job).Times); limited && n > most {
-		return fmt.Sprintf("pods were evicted, preempted or lost with their nodes %d times, and %s allows %d", n, v1alpha1.InfrastructureRetriesAnnotation, most)
+		times := "once"
+		if n > 1 {
+			times = strconv.Itoa(n) + " times"
+		}
+		return fmt.Sprintf("pods were evicted, preempted or lost with their nodes %s, and %s allows %d", times, v1alpha1.InfrastructureRetriesAnnotation, most)
 	}
 	return ""
 }

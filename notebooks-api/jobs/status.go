@@ -36,7 +36,9 @@ func (x *Index) compute(r *record) {
 			r.wait = s.Message
 		}
 		if own.State != s.State {
-			own.State, own.Reason, own.Cause = s.State, "", ""
+			if own.State, own.Reason = s.State, ""; !own.NeedsAction { // An invalid annotation applies in every state.
+				own.Cause = ""
+			}
 		}
 		own.Queue = s.Queue
 		s = own

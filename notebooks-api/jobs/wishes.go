@@ -1,19 +1,13 @@
 package jobs
 
 import (
-	"errors"
-	"fmt"
 	"net/http"
-	"net/url"
 	"strconv"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/jobview"
-	"muster.sh/muster/internal/podloss"
-	"muster.sh/muster/internal/timespan"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -91,23 +85,7 @@ func noSpec(path string) error {
 
 // checkWishes refuses annotations that nobody could follow.
 func checkWishes(its map[string]string) error {
-	wrong := jobview.Awaitable.Check(its)
-	for _, key := range []string{v1alpha1.TimeLimitAnnotation, v1alpha1.MaxWaitAnnotation} {
-		if text, set := its[key]; set {
-			if _, err := timespan.Parse(text); err != nil {
-				wrong = errors.Join(wrong, fmt.Errorf("%s: %w", key, err))
-			}
-		}
-	}
-	if text, set := its[v1alpha1.NotifyURLAnnotation]; set {
-		if to, err := url.Parse(text); err != nil || to.Host == "" || to.Scheme != "http" && to.Scheme != "https" {
-			wrong = errors.Join(wrong, fmt.Errorf("%s: it is no URL; write one such as https://hooks.example.com/jobs", v1alpha1.NotifyURLAnnotation))
-		}
-	}
-	if _, _, err := podloss.Allowed(&metav1.ObjectMeta{Annotations: its}); err != nil {
-		wrong = errors.Join(wrong, err)
-	}
-	if wrong != nil {
+	if wrong := jobview.CheckAnnotations(its); wrong != nil {
 		return problem.New(http.StatusBadRequest, wrong.Error(), "Correct it.")
 	}
 	return nil

@@ -54,7 +54,7 @@ func TestARequestSaysWhatItsManifestDoesNot(t *testing.T) {
 		t.Errorf("the jobs of a schedule are %v, %v", each, err)
 	}
 	for want, w := range map[string]Wishes{
-		"muster.sh/time-limit": {TimeLimit: "soon"}, "names no kind of jobs": {After: "pod/x"}, "it is no URL": {NotifyURL: "hooks"}, "there is no template": {Template: "x"},
+		"muster.sh/time-limit": {TimeLimit: "soon"}, "names no kind of jobs": {After: "pod/x"}, "invalid URL": {NotifyURL: "hooks"}, "there is no template": {Template: "x"},
 	} {
 		if _, err := a.wish(t, never, w); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", w, err, want)

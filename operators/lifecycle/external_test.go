@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -16,6 +17,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/sparkconf"
@@ -161,5 +163,37 @@ func TestMaxWaitDoesNotCancelAResumedRayJob(t *testing.T) {
 	job.Object["status"] = map[string]any{"startTime": "2020-01-01T00:00:00Z"}
 	if _, over := patience(jobview.Ray, job, time.Unix(1_900_000_000, 0)); over {
 		t.Error("the wait is over before the new run has begun")
+	}
+}
+
+func TestABareNameDoesNotMeanTheSubmitterOfARayJob(t *testing.T) {
+	ray := jobview.Ray.Object()
+	ray.SetNamespace("a")
+	ray.SetName("ra")
+	submitter := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "a", Name: "ra", OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(ray, ray.GroupVersionKind())},
+	}}
+	r, _ := reconcilerFor(t, jobview.Gang, submitter, ray)
+	r.gone = newGone()
+	r.watched = func() []watchedKind {
+		return []watchedKind{{Reconciler: r}, {Reconciler: &Reconciler{kind: jobview.Ray, Client: r.Client}}}
+	}
+	check := func(when string) {
+		for prefix, want := range map[string]string{"": "ray", "ray": "ray", "job": "job"} {
+			if found := r.finder(t.Context(), "a")(after.Reference{Kind: prefix, Name: "ra"}); len(found) != 1 || found[0].Kind != want {
+				t.Errorf("%s, the prefix %q finds %v, want %s/ra", when, prefix, found, want)
+			}
+		}
+	}
+	check("while both exist")
+	for _, deleted := range []struct {
+		kind   *jobview.Kind
+		object client.Object
+	}{{jobview.Ray, ray}, {jobview.Gang, submitter}} {
+		if err := r.Client.Delete(t.Context(), deleted.object); err != nil {
+			t.Fatal(err)
+		}
+		r.gone.note(deleted.kind, deleted.object)
+		check("after deleting the " + deleted.kind.API)
 	}
 }

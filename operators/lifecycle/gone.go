@@ -28,13 +28,19 @@ func (g *gone) note(k *jobview.Kind, o client.Object) {
 	if end != after.Succeeded {
 		end = after.Deleted
 	}
-	g.known.Add(strings.Join([]string{k.Name, o.GetNamespace(), o.GetName()}, "/"), end, goneFor)
+	g.known.Add(strings.Join([]string{k.Name, o.GetNamespace(), o.GetName()}, "/"), goneJob{end, jobview.IsPartOfJob(o)}, goneFor)
 }
 
-// end is that of a job which was deleted; Open if there was none.
-func (g *gone) end(k *jobview.Kind, name types.NamespacedName) after.End {
-	if end, found := g.known.Get(strings.Join([]string{k.Name, name.Namespace, name.Name}, "/")); found {
-		return end.(after.End)
+// goneJob is the record of a deleted job.
+type goneJob struct {
+	end    after.End
+	isPart bool
+}
+
+// find returns the record of a deleted job. Its end is Open if there was no such job.
+func (g *gone) find(k *jobview.Kind, name types.NamespacedName) goneJob {
+	if job, found := g.known.Get(strings.Join([]string{k.Name, name.Namespace, name.Name}, "/")); found {
+		return job.(goneJob)
 	}
-	return after.Open
+	return goneJob{}
 }

@@ -157,10 +157,11 @@ func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
 	return nil
 }
 
-// finder finds what references in a namespace mean. Jobs that were deleted count if no other is meant.
+// finder finds what references in a namespace mean. Jobs that were deleted count if no other is meant,
+// and parts of jobs count last: the submitter of a RayJob is a Job with the same name.
 func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Reference) []after.Job {
 	return func(ref after.Reference) []after.Job {
-		var there, gone []after.Job
+		var there, gone, parts []after.Job
 		for _, other := range r.watched() {
 			k := other.kind
 			if ref.Kind != "" && ref.Kind != k.Name {
@@ -169,7 +170,11 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 			o, name := k.New(), types.NamespacedName{Namespace: namespace, Name: ref.Name}
 			its := after.Job{Reference: after.Reference{Kind: k.Name, Name: ref.Name}}
 			if err := other.Client.Get(ctx, name, o); err != nil {
-				if its.End = r.gone.end(k, name); its.End != after.Open {
+				last := r.gone.find(k, name)
+				switch its.End = last.end; {
+				case last.isPart:
+					parts = append(parts, its)
+				case last.end != after.Open:
 					gone = append(gone, its)
 				}
 				continue
@@ -178,12 +183,19 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 			if after.Holds(o) {
 				its.After, _ = jobview.Awaitable.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // That job reports its own error.
 			}
-			there = append(there, its)
+			if jobview.IsPartOfJob(o) {
+				parts = append(parts, its)
+			} else {
+				there = append(there, its)
+			}
 		}
-		if len(there) == 0 {
+		switch {
+		case len(there) > 0:
+			return there
+		case len(gone) > 0:
 			return gone
 		}
-		return there
+		return parts
 	}
 }
 

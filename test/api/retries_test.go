@@ -88,7 +88,7 @@ func (s *story) countsLosses(t *testing.T) {
 	fragile := s.submit(t, "infrastructureRetries=0", example(t, "fragile"))
 	evict(s.running(t, "fragile", 2)[0])
 	s.follow(t, "/v1/jobs/"+fragile.ID+"/events", "").untilThat("it fails, and says why", func(j job) bool {
-		return j.State == "Failed" && j.Reason == "EndedByCluster" && strings.Contains(j.Message, "1 times")
+		return j.State == "Failed" && j.Reason == "EndedByCluster" && strings.Contains(j.Message, "nodes once")
 	})
 
 	lasting := s.submit(t, "infrastructureRetries=1", example(t, "lasting"))

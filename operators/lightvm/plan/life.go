@@ -201,7 +201,7 @@ func quiet(pod *corev1.Pod) string {
 func ended(step Step, pod *corev1.Pod) Step {
 	end := endOf(pod)
 	switch why := reasonOf(pod, end); {
-	case podloss.Disrupted(pod), end.ExitCode != 0 && end.FinishedAt.Sub(end.StartedAt.Time) > served && !saysHow(end):
+	case podloss.Disrupted(pod), end.ExitCode != 0 && podend.Runtime(&end) > served && !saysHow(end):
 		step.become(v1alpha1.LightVMWaiting, string(jobview.Starting), "starts again: "+why)
 		step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "it starts again: " + why}
 		step.Delete = true

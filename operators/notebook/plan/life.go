@@ -136,7 +136,7 @@ func ended(step Step, pod *corev1.Pod) Step {
 // served for a while.
 func failed(step Step, pod *corev1.Pod) Step {
 	why, end := reasonOf(pod), terminated(pod)
-	if podloss.Disrupted(pod) || end.FinishedAt.Sub(end.StartedAt.Time) > served {
+	if podloss.Disrupted(pod) || podend.Runtime(&end) > served {
 		step.become(v1alpha1.NotebookWaiting, string(jobview.Starting), "starts again: "+why)
 		step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "it starts again, without what its kernels had in memory: " + why}
 		step.Delete = true

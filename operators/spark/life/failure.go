@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/cause"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/lastwords"
 	"muster.sh/muster/internal/podloss"
 )
@@ -15,12 +16,12 @@ import (
 // exits are what codes of Spark's and of containers mean, and what cures it. What a program says
 // of itself comes first.
 var exits = map[int32]struct{ meaning, cure string }{
-	11:              {"its executors failed too often", ""},
-	exitOutOfMemory: {"it ran out of Java's memory", "Raise spec.driver.memory"},
-	101:             {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
-	exitTimeout:     {"it ran longer than spark.driver.timeout", ""},
-	126:             {"its command can't be executed", "Check that spec.image has Spark"},
-	127:             {"its command isn't there", "Check that spec.image has Spark"},
+	11:                           {"its executors failed too often", ""},
+	jobview.SparkExitOutOfMemory: {"it ran out of Java's memory", "Raise spec.driver.memory"},
+	101:                          {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
+	jobview.SparkExitTimeout:     {"it ran longer than spark.driver.timeout", ""},
+	126:                          {"its command can't be executed", "Check that spec.image has Spark"},
+	127:                          {"its command isn't there", "Check that spec.image has Spark"},
 }
 
 const oomKilled = "OOMKilled"
@@ -40,11 +41,15 @@ func (l *life) untold(driver *corev1.Pod, exit *corev1.ContainerStateTerminated)
 
 // failure is why a driver failed, and what cures it.
 func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) string {
-	switch {
+	switch shared := jobview.Spark.FailureOf(pod); {
 	case pod.Status.Reason != "": // such as a deadline, or a full disk
 		return fmt.Sprintf("driver failed: %s: %s", pod.Status.Reason, lastwords.Printable(pod.Status.Message))
 	case endedBy(pod) != "": // The exit code tells of no more than that.
 		return "driver was " + endedBy(pod)
+	case shared.Cause == cause.ContainerCannotStart && exit != nil: // The container has no log.
+		return "driver " + strings.TrimRight(shared.Message, ".") + ". Check that spec.image has Spark"
+	case exit == nil && len(pod.Status.InitContainerStatuses) > 0:
+		return "driver failed: " + shared.Message
 	case exit == nil:
 		return "driver ended without a status"
 	case exit.Reason == oomKilled:
@@ -64,25 +69,15 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 	return fmt.Sprintf("driver exited with code %d%s. %s", exit.ExitCode, why, cure)
 }
 
-// The exit codes with which Spark reports that the JVM ran out of memory, and that spark.driver.timeout has passed.
-const exitOutOfMemory, exitTimeout = 52, 124
-
 // failureCause returns the code for the message that failure returns.
-func failureCause(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) cause.Code {
+func failureCause(pod *corev1.Pod) cause.Code {
 	switch {
 	case pod.Status.Reason == "DeadlineExceeded":
 		return cause.DeadlineExceeded
-	case pod.Status.Reason == "Evicted" || podloss.Disrupted(pod) || endedBy(pod) != "":
+	case podloss.Disrupted(pod) || endedBy(pod) != "": // The pod may not have ended yet.
 		return cause.Evicted
-	case exit == nil:
-		return cause.ProgramFailed
-	// An OutOfMemoryError in the main thread ends the JVM with exit code 1.
-	case exit.Reason == oomKilled || exit.ExitCode == exitOutOfMemory || strings.Contains(lastwords.In(exit.Message), "OutOfMemoryError"):
-		return cause.OOMKilled
-	case exit.ExitCode == exitTimeout:
-		return cause.DeadlineExceeded
 	}
-	return cause.ProgramFailed
+	return jobview.Spark.FailureOf(pod).Cause
 }
 
 // endedBy says how somebody else has ended a driver, such as by an eviction. It is empty if nobody

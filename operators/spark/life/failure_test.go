@@ -1,6 +1,7 @@
 package life
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -21,6 +22,7 @@ func TestFailureCause(t *testing.T) {
 		{"", corev1.ContainerStateTerminated{ExitCode: 52}, cause.OOMKilled},
 		{"", corev1.ContainerStateTerminated{ExitCode: 124}, cause.DeadlineExceeded},
 		{"DeadlineExceeded", corev1.ContainerStateTerminated{ExitCode: 143}, cause.DeadlineExceeded},
+		{"", corev1.ContainerStateTerminated{ExitCode: 128, Reason: "StartError", Message: "executable file not found"}, cause.ContainerCannotStart},
 		{"Evicted", corev1.ContainerStateTerminated{ExitCode: 143}, cause.Evicted},
 	} {
 		app := submitted(v1beta2.ApplicationStateRunning, nil)
@@ -28,7 +30,7 @@ func TestFailureCause(t *testing.T) {
 			exited(1)(pod)
 			pod.Status.Reason, pod.Status.ContainerStatuses[0].State.Terminated = tc.podReason, &tc.exit
 		})})
-		if step.Cause != tc.want {
+		if step.Cause != tc.want || tc.want == cause.ContainerCannotStart && strings.Contains(step.Status.AppState.ErrorMessage, "muster logs") {
 			t.Errorf("%q has the cause %q, want %s", step.Status.AppState.ErrorMessage, step.Cause, tc.want)
 		}
 	}

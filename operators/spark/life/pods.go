@@ -46,7 +46,7 @@ func (l *life) watch() {
 			l.again(left)
 			break
 		}
-		l.fail(failureCause(driver, exit), l.failure(driver, exit))
+		l.fail(failureCause(driver), l.failure(driver, exit))
 		if lost(driver) {
 			l.lose()
 		}

@@ -38,7 +38,7 @@ func validate(app *v1beta2.SparkApplication) field.ErrorList {
 	}
 	if text, set := app.Annotations[v1alpha1.TimeLimitAnnotation]; set {
 		if _, err := timespan.Parse(text); err != nil {
-			errs = append(errs, field.Invalid(field.NewPath("metadata", "annotations").Key(v1alpha1.TimeLimitAnnotation), text, err.Error()))
+			errs = append(errs, field.Invalid(field.NewPath("metadata", "annotations").Key(v1alpha1.TimeLimitAnnotation), field.OmitValueType{}, err.Error()))
 		}
 	}
 	spec := &app.Spec
