@@ -95,6 +95,7 @@ func TestManagersCannotFillANodePool(t *testing.T) {
 	a := s.managerOnFirstNode("a", 8)
 	s.managerOnFirstNode("b", 8)
 	a.replicas = 4
+	s.run(time.Second)
 	s.want(4, 0)
 }
 

@@ -72,6 +72,7 @@ func TestMusterStartsEachGroupWholeOrNotAtAll(t *testing.T) {
 	must(t, createClass(ctx, c.Client()))
 	made := aVolumeThatFails(ctx, t, c)
 	t.Run("a volume that takes long keeps nobody back", func(t *testing.T) { aVolumeThatTakesLong(ctx, t, c) })
+	t.Run("members share an unbound claim", func(t *testing.T) { aSharedClaim(ctx, t, c) })
 	t.Run("a member with a scheduling gate is not there yet", func(t *testing.T) { aGateThatIsLifted(ctx, t, c) })
 	t.Run("a gang that lacks one of its tasks waits", func(t *testing.T) { aTaskThatIsMissing(ctx, t, c) })
 	t.Run("three of six start, as Volcano's example wants", func(t *testing.T) { aMinimumBelowItsTasks(ctx, t, c) })

@@ -2,6 +2,8 @@ package podgroups
 
 import (
 	"context"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -73,4 +75,28 @@ func aVolumeThatTakesLong(ctx context.Context, t *testing.T, c *testcluster.Clus
 	must(t, refused.provision(ctx))
 	must(t, slow.provision(ctx))
 	placed(ctx, t, c, "torn", 2)
+}
+
+// aSharedClaim requires that a gang starts at its first attempt although its members race to bind one claim.
+func aSharedClaim(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
+	const name = "sharing"
+	shared := provisioner{client: c.Client(), claim: name}
+	must(t, shared.createClaim(ctx))
+	node := ""
+	for _, pod := range c.Pods.List(testcluster.Bound) {
+		node = pod.Spec.NodeName
+	}
+	must(t, c.CreatePodGroups(ctx, testcluster.PodGroup{Name: name, Members: members, Change: func(p *corev1.Pod) {
+		mount(p, name)
+		p.Spec.NodeSelector = map[string]string{corev1.LabelHostname: node}
+	}}))
+	must(t, shared.provision(ctx))
+	placed(ctx, t, c, name, members)
+	log, err := os.ReadFile(c.LogPath("muster-scheduler"))
+	must(t, err)
+	for line := range strings.Lines(string(log)) {
+		if strings.Contains(line, "Turn the gang back") && strings.Contains(line, "/"+name+`"`) {
+			t.Errorf("the start was aborted: %s", line)
+		}
+	}
 }
