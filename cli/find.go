@@ -43,6 +43,21 @@ func (c *cluster) find(ctx context.Context, named string, among []*kind) (*job, 
 	}
 }
 
+// findJob returns the job that a user names. If only a notebook, service or VM has the name, the error reports that.
+func (c *cluster) findJob(ctx context.Context, named string) (*job, error) {
+	j, err := c.find(ctx, named, jobview.Jobs)
+	if !errors.As(err, &noJobError{}) || strings.Contains(named, "/") {
+		return j, err
+	}
+	for _, k := range []*kind{jobview.Notebook, jobview.Microservice, jobview.LightVM} {
+		if other, _ := c.get(ctx, k, named); other != nil { // The hint is optional.
+			return nil, noJobError{fmt.Errorf("there is no job %s in namespace %s; %s is a %s, so see \"muster %s --help\"",
+				named, c.namespace, other.Name(), k.API, k.Name)}
+		}
+	}
+	return nil, err
+}
+
 func (c *cluster) findAmong(ctx context.Context, named, name string, kinds []*kind) (*job, error) {
 	jobs, errs := make([]*job, len(kinds)), make([]error, len(kinds))
 	var asking errgroup.Group

@@ -32,7 +32,7 @@ func TestANameIsResolvedWithAdvice(t *testing.T) {
 		return c.Get(ctx, key, o)
 	}}
 	objects := fake.NewClientBuilder().WithScheme(known).WithInterceptorFuncs(withoutJobCRDs).
-		WithObjects(gang, &v1alpha1.Microservice{ObjectMeta: web}).Build()
+		WithObjects(gang, &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "api"}}, &v1alpha1.Microservice{ObjectMeta: web}).Build()
 	for name, want := range map[string]string{
 		"web":          "using job/web; for the Microservice of the same name, write service/web",
 		"job/web":      "",
@@ -48,6 +48,30 @@ func TestANameIsResolvedWithAdvice(t *testing.T) {
 		}
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+	c := &cluster{WithWatch: objects, namespace: "a"}
+	if _, err := c.findJob(t.Context(), "api"); err == nil || !strings.Contains(err.Error(), "service/api is a Microservice") {
+		t.Errorf("a service is looked up as a job with the error %v", err)
+	}
+}
+
+func TestABareNameMeansTheRayJobAndNotItsSubmitter(t *testing.T) {
+	known, err := jobview.NewScheme()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ray := jobview.Ray.Object()
+	ray.SetNamespace("a")
+	ray.SetName("ra")
+	submitter := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "a", Name: "ra", OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(ray, ray.GroupVersionKind())},
+	}}
+	submitter.Spec.Template.Annotations = map[string]string{"muster.sh/gang-members": "1"}
+	c := &cluster{WithWatch: fake.NewClientBuilder().WithScheme(known).WithObjects(ray, submitter).Build(), namespace: "a"}
+	for name, want := range map[string]*kind{"ra": jobview.Ray, "job/ra": jobview.Gang} {
+		if j, err := c.findJob(t.Context(), name); err != nil || j.Kind != want {
+			t.Errorf("%s: got %v and the error %v, want a %s", name, j, err, want.API)
 		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-
-	"muster.sh/muster/internal/jobview"
 )
 
 func newKill(c *caller) *cobra.Command {
@@ -74,7 +72,7 @@ func (c *caller) forEach(cmd *cobra.Command, names []string, do func(*cluster, *
 		return err
 	}
 	for _, name := range names {
-		j, err := on.find(cmd.Context(), name, jobview.Jobs)
+		j, err := on.findJob(cmd.Context(), name)
 		if err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"strconv"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -52,7 +53,7 @@ machine are uploaded if "muster login" names a server; else only the properties 
 			if err != nil {
 				return err
 			}
-			s.warn(cmd, warnings)
+			s.warn(cmd, append(warnings, misplacedFlags(args[1:])...))
 			if *s.flags.Namespace != "" {
 				app.Namespace = "" // the flag wins over a setting
 			}
@@ -66,6 +67,17 @@ machine are uploaded if "muster login" names a server; else only the properties 
 	s.addFlags(cmd)
 	cmd.Flags().SetInterspersed(false) // what follows the application is its own
 	return cmd
+}
+
+// misplacedFlags returns a warning for each argument of the application that was probably meant for muster.
+func misplacedFlags(args []string) (warnings []string) {
+	for _, arg := range args {
+		switch flag, _, _ := strings.Cut(arg, "="); flag {
+		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait":
+			warnings = append(warnings, flag+" is passed to the application; to pass it to muster, put it before the application")
+		}
+	}
+	return warnings
 }
 
 // uploadFor uploads what an application names of this machine, where there is a server that keeps it.
@@ -132,6 +144,8 @@ func (f *sparkFlags) application(args []string) (app *sparkv1beta2.SparkApplicat
 	for _, memory := range []*string{&f.driverMemory, &f.executorMemory} { // The operator reports invalid sizes.
 		if size, ok := quantity.SparkSize(*memory); ok && size != *memory {
 			*memory, warnings = size, append(warnings, fmt.Sprintf("%q was taken as %s", *memory, size))
+		} else if mebibytes, err := strconv.Atoi(*memory); err == nil {
+			warnings = append(warnings, fmt.Sprintf("memory size %q has no unit, so it means %d MiB: use a value such as 512m or 4g", *memory, mebibytes))
 		}
 	}
 	namespace := conf[keyNamespace]

@@ -44,7 +44,7 @@ func (w *wishes) apply(jobs []client.Object) error {
 		if span.text == "" {
 			continue
 		}
-		if _, err := timespan.Parse(span.text); err != nil {
+		if err := timespan.CheckNew(span.text); err != nil {
 			return fmt.Errorf("%s: %w", span.flag, err)
 		}
 		its[span.key] = timespan.Normalize(span.text)

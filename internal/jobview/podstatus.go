@@ -119,6 +119,26 @@ func (s *PodStatus) inspectScheduling(pod *corev1.Pod) {
 	default:
 		s.Cause, s.Message = cmp.Or(legacyCause(Queued, scheduled.Message), cause.Unschedulable), scheduled.Message
 	}
+	if s.Cause == cause.VolumeUnavailable { // kube-scheduler names a claim that is missing, but not one that is unbound.
+		s.Message = joinSentences(s.Message, describeClaims(pod))
+	}
+}
+
+// describeClaims returns a sentence that names the PersistentVolumeClaims of a pod, or "".
+func describeClaims(pod *corev1.Pod) string {
+	var names []string
+	for i := range pod.Spec.Volumes {
+		switch v := &pod.Spec.Volumes[i]; {
+		case v.PersistentVolumeClaim != nil:
+			names = append(names, v.PersistentVolumeClaim.ClaimName)
+		case v.Ephemeral != nil:
+			names = append(names, pod.Name+"-"+v.Name)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "See kubectl describe pvc " + Excerpt(strings.Join(names, " "))
 }
 
 // waitingCauses maps the reasons with which a kubelet reports a container that cannot start.

@@ -42,7 +42,8 @@ func PodGroupName(pod *corev1.Pod) string {
 func (j *Job) chargedQueue(seen *Observed) string {
 	named := j.Queue
 	pod := first(seen.Pods, func(p *PodStatus) bool {
-		return !p.hasEnded() && p.Phase != Terminating && (p.queue != "" || p.coscheduled && j.Kind == PyTorch)
+		// While the job lives, its next pods can name another queue.
+		return (j.Ended || !p.hasEnded() && p.Phase != Terminating) && (p.queue != "" || p.coscheduled && j.Kind == PyTorch)
 	})
 	if pod != nil {
 		named = cmp.Or(pod.queue, j.groupQueue)

@@ -226,6 +226,7 @@ func TestTheQueueIsTheOneThatIsCharged(t *testing.T) {
 		{jobview.Notebook, "spec: {profile: large}", "{" + label + "}", "q"},
 		{jobview.Gang, "spec: {}", "{" + label + ", status: {conditions: [{type: " + string(v1alpha1.QueuePodCondition) + ", message: kept}]}}", "kept"},
 		{jobview.Gang, "spec: {}", "{" + label + ", status: {phase: Failed}}", "home"},
+		{jobview.Gang, condition("Failed", ""), "{" + label + ", status: {phase: Failed}}", "q"},
 		{jobview.PyTorch, field, grouped, "home"},
 		{jobview.PyTorch, annotation + ", " + field, grouped, "q"},
 		{jobview.PyTorch, field, "{metadata: {labels: {muster.sh/queue: q}, annotations: {scheduling.k8s.io/group-name: g}}}", "field"},
@@ -305,6 +306,8 @@ func TestMessagesNameTheCause(t *testing.T) {
 	for _, c := range []struct{ job, pods, want string }{
 		{deadline, "", "time limit of 95s"},
 		{"metadata: {annotations: {muster.sh/time-limit: 1m, " + v1alpha1.TimeLimitStateAnnotation + ": '{}'}}, " + deadline, "", "time limit of 1m"},
+		{"spec: {}", "{spec: {volumes: [{persistentVolumeClaim: {claimName: lab-home}}]}, status: {conditions: [{type: " +
+			string(v1alpha1.VerdictPodCondition) + ", reason: VolumeUnavailable}]}}", "pvc lab-home"},
 		{"spec: {}", "{metadata: {uid: p}, spec: {nodeName: node}}", "no addresses left"},
 		{"spec: {}", `{spec: {schedulingGates: [{name: example.com/gate}]},
   status: {conditions: [{type: PodScheduled, status: "False", reason: SchedulingGated, message: blocked}]}}`, "example.com/gate"},

@@ -50,6 +50,19 @@ func Parse(text string) (time.Duration, error) {
 	return span, nil
 }
 
+// capitalM matches a value such as 1M, which can mean a minute or a month.
+var capitalM = regexp.MustCompile(`^\s*[0-9.]+\s*M\s*$`)
+
+// CheckNew returns an error if a new value is invalid or ambiguous. [Parse] reads 1M as one minute, because stored
+// objects can have that value.
+func CheckNew(text string) error {
+	if capitalM.MatchString(text) {
+		return fmt.Errorf("ambiguous duration %.40q: use m for minutes, or a value such as 30d for a month", text)
+	}
+	_, err := Parse(text)
+	return err
+}
+
 // ParseOrZero is like [Parse], but accepts every result of [time.ParseDuration] that is not negative. Use it where
 // zero turns a timeout off.
 func ParseOrZero(text string) (time.Duration, error) {

@@ -150,7 +150,7 @@ func current(v *Version, wanted int32, seen *Seen) finding {
 		}
 	}
 	reason, why := trouble(seen)
-	return no(reason, fmt.Sprintf("version %d: %s started: %s", v.Number, count(min(has, wanted), wanted), why))
+	return no(reason, fmt.Sprintf("version %d: %s created: %s", v.Number, count(min(has, wanted), wanted), why))
 }
 
 // trying is what there is to say of a version that is tried, or was taken back.

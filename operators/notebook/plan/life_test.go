@@ -65,6 +65,7 @@ func TestANotebookGoesOnAsItsPodTells(t *testing.T) {
 		"it was shut down by its own button": {exited(podIn(corev1.PodSucceeded), time.Hour, 0, "Completed", ""), stops, "Ended", "from within", false, true, true},
 		"its server fails at once":           {exited(podIn(corev1.PodFailed), time.Minute, 127, "Error", "no jupyter-lab on its path"), failed, "ProgramFailed", "no jupyter-lab", false, true, true},
 		"its server fails after an hour":     {exited(podIn(corev1.PodFailed), time.Hour, 1, "Error", "segmentation fault"), waits, "Starting", "segmentation fault", false, true, false},
+		"its command does not exist":         {exited(podIn(corev1.PodFailed), now.Sub(time.Unix(0, 0)), 128, "StartError", "executable file not found"), failed, "ProgramFailed", "cannot start: executable", false, true, true},
 		"a cell needs too much at once":      {exited(podIn(corev1.PodFailed), time.Minute, 137, "OOMKilled", ""), failed, "OutOfMemory", "set more", false, true, true},
 		"others need its room":               {exited(podIn(corev1.PodFailed, disrupted), time.Minute, 137, "Error", ""), waits, "Starting", "starts again", false, true, false},
 	} {
