@@ -16,7 +16,7 @@ type State struct {
 	Job types.UID `json:"job"`
 	// Waits is what it waits for, for people.
 	Waits string `json:"waits,omitempty"`
-	// Invalid reports whether the job waits until a person corrects its annotations, or those of another job.
+	// Invalid reports whether the job waits until a person corrects an annotation of this job or another job.
 	Invalid bool `json:"invalid,omitempty"`
 	// Done are references to jobs that have succeeded. They may be gone since.
 	Done []string `json:"done,omitempty"`

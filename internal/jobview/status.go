@@ -82,7 +82,7 @@ func (j *Job) Status(seen Observed) Status {
 	case PhaseRunning:
 		f = j.whyUnhealthy(&seen)
 	}
-	// A failure, or another problem that needs action, is more urgent. The reason still reports what the job waits for.
+	// A failure, or another problem that needs action, is more urgent. The reason still reports why the job waits.
 	if j.invalid != "" && !j.Ended && s.State != Cancelled && !f.Cause.NeedsAction() && !f.Cause.IsFailure() {
 		f = Finding{cause.InvalidSetting, joinSentences(j.invalid, f.Message)}
 	}

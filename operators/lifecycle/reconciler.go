@@ -157,7 +157,7 @@ func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
 	return nil
 }
 
-// finder finds what references in a namespace mean. Jobs that were deleted count if no other is meant,
+// finder returns a function that resolves references in a namespace. Deleted jobs count if no other job matches,
 // and parts of jobs count last: the submitter of a RayJob is a Job with the same name.
 func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Reference) []after.Job {
 	return func(ref after.Reference) []after.Job {
