@@ -63,7 +63,7 @@ func TestEveryMistypedSubcommandFailsWithASuggestion(t *testing.T) {
 	visit(nil, NewRoot("muster"))
 	for line, want := range map[string]string{
 		"help foo": `unknown command "foo"`, "help vm stoop": "\tstop",
-		"vm stpo t1": "\tstop", "vm frobnicate": `see "muster vm --help"`, "vm stop t1 --other": "unknown flag: --other", "vm --other": "unknown flag: --other",
+		"vm stol t1": "\tstop", "vm frobnicate": `see "muster vm --help"`, "vm stop t1 --other": "unknown flag: --other", "vm --other": "unknown flag: --other",
 	} {
 		if _, err := run(t, strings.Fields(line)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", line, err, want)

@@ -95,8 +95,11 @@ func sparkRun(app *sparkv1beta2.SparkApplication) Run {
 	}
 }
 
-// The exit codes with which Spark reports that the JVM ran out of memory, and that spark.driver.timeout has passed.
-const SparkExitOutOfMemory, SparkExitTimeout = 52, 124
+// Exit codes of Spark.
+const (
+	SparkExitOutOfMemory = 52  // the JVM ran out of memory
+	SparkExitTimeout     = 124 // spark.driver.timeout has passed
+)
 
 // inspectSparkExit refines the cause of a failed driver or executor.
 func (s *PodStatus) inspectSparkExit() {

@@ -79,7 +79,7 @@ func FuzzParse(f *testing.F) {
 }
 
 func TestANewValueMustNotBeAmbiguous(t *testing.T) {
-	for text, valid := range map[string]bool{"1M": false, " 6 M": false, "soon": false, "1m": true, "PT1M": true, "1H30M": true} {
+	for text, valid := range map[string]bool{"1M": false, "6 M": false, "soon": false, "1m": true, "PT1M": true, "1H30M": true} {
 		if err := CheckNew(text); (err == nil) != valid {
 			t.Errorf("%q: got the error %v", text, err)
 		}
