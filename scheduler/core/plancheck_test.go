@@ -379,3 +379,32 @@ func TestAGangWithPodAffinityFindsADomainOrBlocksNobody(t *testing.T) {
 		})
 	}
 }
+
+func TestThePublishedVerdictFollowsEachProbe(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.submit(workload{name: "high", replicas: 1, shape: cores(8), priority: 10})
+	var published gang.Verdict
+	s.Observe = func(_ core.Stamped, out []core.Decision) {
+		for _, d := range out {
+			if e, ok := d.(core.Explain); ok {
+				published = e.Verdict
+			}
+		}
+	}
+	s.Missing = func(*core.Member) string { return `persistentvolumeclaim "data" not found` }
+	typo := s.submit(workload{name: "typo", minimum: 1, replicas: 1, shape: filtered(8)})
+	if !published.Unplaceable {
+		t.Fatalf("the missing claim was not published: %s", published)
+	}
+	s.Missing = nil
+	for range 120 {
+		s.run(time.Second)
+		if r, _ := s.Machine.Record(typo.id()); r.Verdict.Unplaceable != published.Unplaceable {
+			t.Fatalf("the verdict is %q, but %q is published", r.Verdict, published)
+		}
+	}
+	if published.Unplaceable {
+		t.Errorf("the claim exists, but %q is published", published)
+	}
+}

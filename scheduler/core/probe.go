@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
@@ -76,6 +77,9 @@ func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {
 	if g.unplaceable.Words.Summary != why.Words.Summary {
 		m.touch(g)
 		m.nothingToOffer = false
+	}
+	if g.isUnplaceable() != why.Unplaceable {
+		g.shown.next = time.Time{} // This decides whether the user must act, so it is published at once.
 	}
 	g.unplaceable = why
 }
