@@ -110,8 +110,11 @@ func (m *Machine) backfill(first *group) bool {
 		if lacks == nil || lacks.OfPart() {
 			m.noteQuota(g, lacks) // others of its queue may start before it: it says why
 		}
-		if lacks == nil && (r.tryStart(g, e) || m.checkFitsCluster(g)) || !took[e.Queue] && m.preemptOutOfTurn(g, lacks) ||
+		if lacks == nil && (r.tryStart(g, e) || m.checkFitsCluster(g)) || !took[e.Queue] && m.preemptOutOfTurn(g, first, lacks) ||
 			g.isUnplaceable() {
+			if m.preemptions.Exclusive() != nil {
+				return false
+			}
 			continue
 		}
 		took[e.Queue] = true
@@ -125,8 +128,12 @@ func (m *Machine) backfill(first *group) bool {
 // preemptOutOfTurn evicts others for the first gang of a queue, though a gang of another queue
 // waits before it: what a queue has a right to it gets at once. It reports whether anybody is
 // evicted.
-func (m *Machine) preemptOutOfTurn(g *group, lacks *queue.Refusal) bool {
-	if g.awaitsReturns() || !g.retryAt.IsZero() || !g.minResources().Fits(m.need(g).sum()) || m.preemptions.Exclusive() != nil {
+func (m *Machine) preemptOutOfTurn(g, first *group, lacks *queue.Refusal) bool {
+	if g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
+		return false
+	}
+	// Freed capacity is not kept for MinResources, so the first gang would take it. Only a borrower must wait.
+	if !g.minResources().Fits(m.need(g).sum()) && (first.phase != Waiting || !m.queues.WouldBorrow(m.queueEntry(first))) {
 		return false
 	}
 	before := g.quota.lacks

@@ -125,7 +125,7 @@ func (m *Machine) describe(g *group, v *preemption.Gang) {
 	if !g.minResources().IsZero() {
 		required = g.minResources().Short(m.capacityOfMinimum(g))
 	}
-	v.Slots = append(v.Slots, m.book.Placeholders(g.decl.ID)...)
+	v.Slots, v.Reserved = append(v.Slots, m.book.Placeholders(g.decl.ID)...), m.heldInReserve(g)
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		mem := m.members[s.Claimant]
 		if rest := required.Short(s.Shape.Request); s.Elastic && !rest.Equal(required) {
@@ -134,7 +134,7 @@ func (m *Machine) describe(g *group, v *preemption.Gang) {
 			v.Elastic = append(v.Elastic, m.asEvictable(mem, saved))
 		}
 		if mem == nil || mem.state != bound {
-			v.Slots = append(v.Slots, s.ID)
+			v.Slots, v.Reserved = append(v.Slots, s.ID), v.Reserved.Add(s.Shape.Request)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -104,4 +106,46 @@ func TestMinResourcesBeyondTheManagersPoolAreReservedElsewhere(t *testing.T) {
 	s.nodes(4, 8, 0)
 	s.managerOnFirstNode("a", 20)
 	s.want(1)
+}
+
+// A manager whose MinResources are within its queue's share reclaims all of them, whatever the borrowers are.
+func TestMinResourcesAreReclaimed(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSteady(t.Fatalf)
+		nodes := 2 * rapid.IntRange(1, 3).Draw(t, "node pairs")
+		s.nodes(nodes, 8, 8)
+		s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"})
+		if large := rapid.Int64Range(0, 8).Draw(t, "large member"); large > 0 {
+			s.submit(workload{name: "large", queue: "a", minimum: 1, replicas: 1, shape: withGPUs(large, large)})
+		}
+		s.submit(workload{name: "small", queue: "a", minimum: rapid.IntRange(0, 1).Draw(t, "minimum"), replicas: 8 * nodes, shape: withGPUs(1, 1)})
+
+		workers := rapid.IntRange(1, 4*nodes-4).Draw(t, "workers")
+		manager := s.submit(workload{name: "manager", queue: "b", minimum: 1, shape: cores(rapid.Int64Range(1, 4).Draw(t, "manager CPUs"))})
+		worker := withGPUs(1, rapid.Int64Range(0, 1).Draw(t, "worker GPUs"))
+		g := s.Gangs[manager.id()]
+		g.MinResources = manager.shape.Request.Add(worker.Request.Scale(int64(workers)))
+		s.Declare(g)
+		manager.replicas = 1
+		s.run(20 * time.Second)
+		if s.running(manager) != 1 {
+			t.Fatalf("the manager has not started\n%s", s.describe())
+		}
+		manager.shape, manager.replicas = worker, 1+workers
+		s.run(time.Second)
+		if s.running(manager) != manager.replicas {
+			t.Fatalf("the workers have not started\n%s", s.describe())
+		}
+		s.wantEvictions(len(s.evictions))
+	})
+}
+
+func TestReservedCapacityCountsInTheCostOfAVictim(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 15, 0)
+	s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"})
+	s.submit(workload{name: "plain", queue: "a", minimum: 1, replicas: 1, shape: cores(3)})
+	s.manager("manager", "a", 12)
+	s.submit(workload{name: "next", queue: "b", minimum: 1, replicas: 1, shape: cores(3)})
+	s.want(0, 1, 1)
 }

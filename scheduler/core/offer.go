@@ -1,6 +1,9 @@
 package core
 
-import "muster.sh/muster/scheduler/queue"
+import (
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
 
 // offer gives free capacity away: first to started gangs that are below their minimum, then to
 // gangs for which others were evicted, then to waiting gangs in queue order, last to members above
@@ -51,6 +54,9 @@ func (m *Machine) admit(belowMinimum *group) bool {
 			return false
 		}
 		g := m.groups[e.Gang]
+		if pre := m.preemptions.Exclusive(); pre != nil && pre.Kind == preemption.Reclaim && pre != g.preempts && m.queues.WouldBorrow(e) {
+			return false // A borrower must not take the capacity that is being reclaimed for MinResources.
+		}
 		if !grown && m.queues.WouldBorrow(e) {
 			m.growWithinShares(true)
 			grown = true

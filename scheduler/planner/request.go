@@ -40,8 +40,13 @@ type Request struct {
 
 // MissingFree returns the part of MinFree that is not free.
 func (r *Request) MissingFree(v cluster.View) resource.Vector {
+	return r.MinFree.Short(r.CountedFree(v))
+}
+
+// CountedFree returns the free capacity that counts toward MinFree.
+func (r *Request) CountedFree(v cluster.View) resource.Vector {
 	if !r.MinFreeInPool {
-		return r.MinFree.Short(v.Total())
+		return v.Total()
 	}
 	var free resource.Vector
 	for i := range v.Rows {
@@ -49,7 +54,7 @@ func (r *Request) MissingFree(v cluster.View) resource.Vector {
 			free = free.Add(row.Free.Positive())
 		}
 	}
-	return r.MinFree.Short(free)
+	return free
 }
 
 // Exact says whether the quick ways find an assignment for the request whenever there

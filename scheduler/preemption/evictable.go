@@ -25,6 +25,8 @@ type Gang struct {
 	Members, Elastic []Member
 	// Slots are held for members that are not bound.
 	Slots []ledger.SlotID
+	// Reserved is the capacity of those slots.
+	Reserved resource.Vector
 	// Loss has what units of it have in common: the queue, the priority, and whether it is late.
 	Loss queue.Loss
 }
@@ -116,6 +118,9 @@ func (g *Gang) whole(all resource.Vector) Unit {
 			u.Pods = append(u.Pods, m.pod())
 			u.Cost += Cost(m.Request, all, m.Lost) * OfGang
 		}
+	}
+	if !g.Reserved.IsZero() {
+		u.Cost += Cost(g.Reserved, all, 0) * OfGang
 	}
 	return u
 }

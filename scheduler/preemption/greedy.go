@@ -3,6 +3,8 @@ package preemption
 import (
 	"cmp"
 	"slices"
+
+	"muster.sh/muster/scheduler/cluster"
 )
 
 const (
@@ -87,6 +89,11 @@ func (s *search) collect(inside func(int) bool) *scenario {
 		switch {
 		case m == nothing:
 			return g
+		case m.minFree:
+			if !g.coverMinFree() {
+				return nil
+			}
+			continue
 		case m.want < 0:
 			if !g.coverQuota() {
 				return nil
@@ -179,6 +186,27 @@ func (g *scenario) bundleOn(i, w int) bundle {
 		b.gain += g.times(w, j, g.row(j, b.units)) - g.fit[w][j]
 	}
 	return b
+}
+
+// coverMinFree adds the cheapest units that free a part of the missing MinFree, and reports whether they free all of it.
+func (g *scenario) coverMinFree() bool {
+	r := &g.q.Request
+	short := r.MissingFree(cluster.View{Rows: g.rows})
+	for u := 0; u < len(g.units) && !short.IsZero() && !g.isExhausted(); u++ {
+		if g.has[u] || g.banned[u] {
+			continue
+		}
+		var before, after cluster.View
+		for _, i := range g.units[u].rows {
+			before.Rows, after.Rows = append(before.Rows, g.rows[i]), append(after.Rows, g.row(i, []int{u}))
+		}
+		rest := short.Short(r.CountedFree(after).Sub(r.CountedFree(before)))
+		if !rest.Equal(short) && g.allowed(join(g.set, []int{u})) {
+			g.let(true, u)
+			short = rest
+		}
+	}
+	return short.IsZero()
 }
 
 // offer is a unit that would make up for some of the quota that lacks, for each cost.

@@ -19,6 +19,8 @@ type missing struct {
 	unit int
 	// quota that the gang lacks, as Rights count it.
 	quota float64
+	// minFree reports that less than the request's MinFree is free.
+	minFree bool
 }
 
 var nothing = missing{want: -1, unit: -1}
@@ -86,6 +88,9 @@ func (s *search) plan(rows []cluster.Row) ([]planner.Share, missing) {
 	shares, v := planner.Plan(cluster.View{Rows: rows}, r)
 	if v.Code == "" {
 		return shares, nothing
+	}
+	if !v.MinFree.IsZero() {
+		return nil, missing{want: -1, unit: -1, minFree: true}
 	}
 	w := slices.IndexFunc(s.q.Request.Wants, func(w planner.Want) bool { return w.Role == v.Role && w.Count == v.Wanted })
 	return nil, missing{want: max(w, 0), members: max(v.Wanted-v.Placed, 1), unit: -1, jammed: true}
