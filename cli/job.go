@@ -30,7 +30,7 @@ type surroundings struct {
 	queues   map[string]string
 }
 
-// surroundingsOf reads the warnings and the queues of a namespace, or of all. It leaves out what the user may not read.
+// surroundingsOf reads the warnings and the queues of a namespace, or of all. It omits objects that the user may not read.
 func (c *cluster) surroundingsOf(ctx context.Context, namespace string) *surroundings {
 	s := &surroundings{jobview.Warnings{}, map[string]string{}}
 	var events corev1.EventList

@@ -39,7 +39,7 @@ type world struct {
 	kube       []runtime.Object
 	objects    []runtime.Object
 	denied     string   // a resource that Muster may not touch
-	hidden     string   // a resource that who asks may not list
+	hidden     string   // a resource that the caller may not list
 	unbound    []string // users without any permission
 	webhook    func(*corev1.Pod)
 	schedulers *appsv1.Deployment

@@ -22,7 +22,7 @@ const (
 	rayQueue   = "volcano.sh/queue-name"
 )
 
-// Ray is the kind of RayJobs, which KubeRay runs. The pods are those of its cluster, and of the Job that submits
+// Ray is the kind of RayJobs, which KubeRay runs. Its pods belong to its cluster and to the Job that submits
 // the program and prints its output.
 var Ray = &Kind{
 	Name: "ray", API: "RayJob", External: true,

@@ -135,10 +135,10 @@ func TestItIsToldWhyThereIsNoPod(t *testing.T) {
 		cause  cause.Code
 		says   string
 	}{
-		"a quota is full":         {refuse, v1alpha1.NotebookSpec{NotebookSettings: of}, nil, cause.ResourceQuotaExceeded, "waiting for ResourceQuota team"},
-		"it has no image":         {interceptor.Funcs{}, v1alpha1.NotebookSpec{}, nil, cause.InvalidSetting, "spec.image"},
-		"there is no profile":     {interceptor.Funcs{}, v1alpha1.NotebookSpec{Profile: "large"}, nil, cause.InvalidSetting, "profile large"},
-		"somebody's pod is there": {interceptor.Funcs{}, v1alpha1.NotebookSpec{NotebookSettings: of}, []client.Object{foreign}, cause.Blocked, "not the Notebook's"},
+		"a quota is full":      {refuse, v1alpha1.NotebookSpec{NotebookSettings: of}, nil, cause.ResourceQuotaExceeded, "waiting for ResourceQuota team"},
+		"it has no image":      {interceptor.Funcs{}, v1alpha1.NotebookSpec{}, nil, cause.InvalidSetting, "spec.image"},
+		"there is no profile":  {interceptor.Funcs{}, v1alpha1.NotebookSpec{Profile: "large"}, nil, cause.InvalidSetting, "profile large"},
+		"a foreign pod exists": {interceptor.Funcs{}, v1alpha1.NotebookSpec{NotebookSettings: of}, []client.Object{foreign}, cause.Blocked, "not the Notebook's"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			nb := newRig(t, tc.calls, tc.spec, tc.others...).settle()
