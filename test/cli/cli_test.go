@@ -108,7 +108,7 @@ func (s *story) endsJobs() {
 	s.Helper()
 	s.in = strings.ReplaceAll(example(s.T), "name: train", "name: pi")
 	s.says("tf/pi submitted", "submit", "tf", "-f", "-")
-	s.fails("a name may mean two jobs", "there are a SparkApplication and a TFJob pi; say spark/pi or tf/pi", "kill", "pi")
+	s.fails("a name may mean two jobs", "both a SparkApplication and a TFJob are named pi: use spark/pi or tf/pi", "kill", "pi")
 	s.says("tf/pi killed", "kill", "tf/pi", "spark/pi", "big", "etl")
 	s.runs("pi-", 0)
 	s.fails("what is gone is not there", "there is no job pi in namespace default", "status", "pi")
