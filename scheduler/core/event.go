@@ -48,6 +48,9 @@ type Member struct {
 	Saved time.Time `json:"saved,omitzero"`
 	// Controller is the UID of the controller of a pod that is a gang by itself.
 	Controller string `json:"controller,omitempty"`
+	// Deployment and Template are the name of the pod's Deployment, if it has one, and the hash of its pod template.
+	Deployment string `json:"deployment,omitempty"`
+	Template   string `json:"template,omitempty"`
 	// Budgets are the names of the disruption budgets that count it; mostly none.
 	Budgets []string `json:"budgets,omitempty"`
 }

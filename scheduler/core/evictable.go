@@ -52,6 +52,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if confined = m.confinementOf(q.Request.Wants); confined != nil {
 			rights.Confine(confined.stranded)
 		}
+		if g.growth == 0 {
+			rights.AllowOvershoot()
+		}
 	}
 	lossOf := func(other *group) queue.Loss {
 		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: m.queueEntry(other).Priority, Late: m.holdsUp(other, g)}

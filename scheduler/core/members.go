@@ -140,6 +140,9 @@ func (m *Machine) upsertMember(t Member) *member {
 		if youngest := g.join(mem); !youngest { // it takes its turn among the others
 			g.attempt.invalidate()
 		}
+		if g.phase == Waiting && g.hasOtherTemplate(mem) {
+			m.forgetOldTemplate(g)
+		}
 		m.touch(g)
 	}
 	mem.Budgets, mem.Bound, mem.Saved = t.Budgets, t.Bound, t.Saved
@@ -166,6 +169,16 @@ func (m *Machine) upsertMember(t Member) *member {
 		}
 	}
 	return mem
+}
+
+// forgetOldTemplate clears the obstacles of a waiting gang whose minimum now has pods of a newer template: see supersededLast.
+func (m *Machine) forgetOldTemplate(g *group) {
+	g.attempts, g.retryAt = 0, time.Time{}
+	g.attempt.invalidate()
+	clear(g.vetoes)
+	if g.preempts == nil {
+		m.endClaim(g)
+	}
 }
 
 // noteRevision records that a waiting member has come or changed. More members above the minimum
@@ -214,9 +227,9 @@ func (m *Machine) podGone(e PodGone) {
 	g := m.groups[mem.Gang]
 	if e.End == Failed && mem.state == bound && !mem.terminating && !mem.evicting {
 		m.noteFailure(g, mem)
-		if g.phase == Started {
-			m.openReserve(g, m.now)
-		}
+	}
+	if e.End != Succeeded && mem.state == bound && !mem.evicting && g.phase == Started {
+		m.openReserve(g, m.now)
 	}
 	delete(m.members, e.ID)
 	m.tolerances.count(&mem.Shape, -1)

@@ -88,7 +88,9 @@ func (m *Machine) reviewReserve(g *group) {
 		m.book.Release(m.book.Placeholders(id)...)
 		m.holdPlaceholders(g, needed.Sub(more))
 	case !more.IsZero() && m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: more, Expected: more}) == nil:
-		m.holdPlaceholders(g, more)
+		if m.holdPlaceholders(g, more); !m.heldInReserve(g).Equal(held) {
+			return // The next review places the replacements that already wait.
+		}
 	}
 	g.reserve.triedAt = m.book.Changes()
 }

@@ -78,11 +78,14 @@ func TestAFailedWorkerKeepsItsPartOfMinResources(t *testing.T) {
 	s.want(2, 0)
 }
 
+func onFirstNode(shape gang.Shape) gang.Shape {
+	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
+	return shape
+}
+
 // managerOnFirstNode is like manager, for pods that select the node n0.
 func (s *steady) managerOnFirstNode(name string, cpus int64) *workload {
-	shape := cores(2)
-	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
-	w := s.submit(workload{name: name, minimum: 1, shape: shape})
+	w := s.submit(workload{name: name, minimum: 1, shape: onFirstNode(cores(2))})
 	g := s.Gangs[w.id()]
 	g.MinResources = resource.Vector{MilliCPU: cpus * 1000}
 	s.Declare(g)
@@ -148,4 +151,41 @@ func TestReservedCapacityCountsInTheCostOfAVictim(t *testing.T) {
 	s.manager("manager", "a", 12)
 	s.submit(workload{name: "next", queue: "b", minimum: 1, replicas: 1, shape: cores(3)})
 	s.want(0, 1, 1)
+}
+
+func TestMinResourcesAreReclaimedOutsideTheManagersPool(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"})
+	s.submit(workload{name: "borrower", queue: "b", replicas: 4, shape: withGPUs(1, 2)})
+	manager := s.submit(workload{name: "manager", queue: "a", minimum: 1, shape: onFirstNode(cores(1))})
+	g := s.Gangs[manager.id()]
+	g.MinResources = resource.Vector{MilliCPU: 3000}.With(gpu, 2)
+	s.Declare(g)
+	manager.replicas = 1
+	s.run(time.Minute)
+	manager.shape, manager.replicas = withGPUs(1, 1), 3
+	s.wantEvictions(1)
+	s.want(3, 3)
+}
+
+func TestADeletedManagerKeepsItsPartOfMinResources(t *testing.T) {
+	for _, replacedFirst := range []bool{false, true} {
+		s := newSteady(t.Fatalf)
+		s.nodes(2, 8, 0)
+		s.queues(queue.Spec{Name: "streams", Capability: coresOf(8)})
+		a := s.manager("a", "streams", 6)
+		a.replicas = 3
+		s.submit(workload{name: "backlog", queue: "streams", replicas: 8, shape: one})
+		manager := s.pods(a, true)[0]
+		if replacedFirst {
+			a.replicas++
+			s.run(time.Second)
+			a.replicas--
+		}
+		s.end(manager, core.Deleted)
+		s.run(time.Second)
+		s.want(3, 2)
+	}
 }

@@ -66,7 +66,7 @@ func (m *Machine) need(g *group) need {
 	var n need
 	have := m.book.Holding(g.decl.ID).Roles
 	free := map[string][]*member{}
-	for _, mem := range m.withoutSlot(g) {
+	for _, mem := range supersededLast(m.withoutSlot(g)) {
 		if mem.state != bound && mem.isPresent() {
 			free[mem.Role] = append(free[mem.Role], mem)
 		}
@@ -89,6 +89,29 @@ func (m *Machine) need(g *group) need {
 	return n
 }
 
+// supersededLast returns members, which are ordered by age, with the pods of a Deployment's earlier templates moved to the
+// end. A Deployment keeps such a pod until its successor is ready, so the old pod must not keep the gang from starting.
+func supersededLast(members []*member) []*member {
+	if !slices.ContainsFunc(members, func(mem *member) bool { return mem.Deployment != "" }) {
+		return members
+	}
+	newest := map[string]string{}
+	for _, mem := range members {
+		if !mem.terminating {
+			newest[mem.Deployment] = mem.Template
+		}
+	}
+	var current, superseded []*member
+	for _, mem := range members {
+		if mem.Template == newest[mem.Deployment] {
+			current = append(current, mem)
+		} else {
+			superseded = append(superseded, mem)
+		}
+	}
+	return append(current, superseded...)
+}
+
 // fromAnyRole adds the oldest members that are left to a need.
 func (n *need) fromAnyRole(free map[string][]*member, count int) {
 	if count <= 0 {
@@ -100,7 +123,7 @@ func (n *need) fromAnyRole(free map[string][]*member, count int) {
 	}
 	slices.SortFunc(rest, byAge)
 	take := min(count, len(rest))
-	n.members = append(n.members, rest[:take]...)
+	n.members = append(n.members, supersededLast(rest)[:take]...)
 	n.absent += count - take
 }
 

@@ -408,3 +408,32 @@ func TestThePublishedVerdictFollowsEachProbe(t *testing.T) {
 		t.Errorf("the claim exists, but %q is published", published)
 	}
 }
+
+func TestACorrectedDeploymentStartsBesideItsOldPods(t *testing.T) {
+	for name, mistake := range map[string]gang.Shape{"missing claim": filtered(2), "too large": cores(100), "busy node": onFirstNode(cores(2))} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(2, 8, 0)
+			s.submit(workload{name: "busy", replicas: 1, shape: onFirstNode(cores(8))})
+			s.Missing = func(m *core.Member) string {
+				return map[string]string{"old": `persistentvolumeclaim "data" not found`}[m.Template]
+			}
+			web := s.submit(workload{name: "web", minimum: 2, replicas: 2, shape: mistake, template: "old"})
+			s.want(1, 0)
+			web.shape, web.template, web.replicas = filtered(2), "new", 4
+			s.run(time.Second)
+			s.want(1, 2)
+		})
+	}
+}
+
+func TestASmallGangReclaimsFromLargePodsOnSeveralNodes(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 8, 0)
+	s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"}, queue.Spec{Name: "idle", Weight: 10})
+	s.submit(workload{name: "borrower", queue: "b", replicas: 8, shape: cores(4)})
+	s.keepApart("spread", "spread", byNode)
+	s.submit(workload{name: "spread", queue: "a", minimum: 3, replicas: 3, shape: filtered(2)})
+	s.wantEvictions(3)
+	s.want(5, 3)
+}

@@ -89,6 +89,12 @@ func (r *roster) join(mem *member) bool {
 	return i == len(r.order)-1
 }
 
+// hasOtherTemplate reports whether the Deployment of a member has members of another pod template.
+func (r *roster) hasOtherTemplate(mem *member) bool {
+	return mem.Deployment != "" &&
+		slices.ContainsFunc(r.order, func(o *member) bool { return o.Deployment == mem.Deployment && o.Template != mem.Template })
+}
+
 func (r *roster) leave(mem *member) {
 	i, _ := slices.BinarySearchFunc(r.order, mem, byAge)
 	r.order = slices.Delete(r.order, i, i+1)

@@ -21,7 +21,9 @@ type workload struct {
 	minimum, replicas int
 	shape             gang.Shape
 	priority          int64
-	created           int
+	// template is set for the pods of a Deployment.
+	template string
+	created  int
 }
 
 func (w *workload) id() gang.ID { return gangtest.Group(w.name, 0).ID }
@@ -135,6 +137,9 @@ func (s *steady) replace() {
 			s.of[pod] = w
 			s.Members[pod] = &core.Member{
 				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller,
+			}
+			if w.template != "" {
+				s.Members[pod].Deployment, s.Members[pod].Template = w.name, w.template
 			}
 			s.TellPod(pod)
 		}

@@ -57,6 +57,9 @@ func NewReclaimRights(book *ledger.Book, queues *queue.Tree, c *Claim, leaving [
 // Confine extends the rights of a claim that cannot use all nodes: see queue.ReclaimRights.Confine.
 func (r *ReclaimRights) Confine(stranded resource.Vector) { r.rights.Confine(stranded) }
 
+// AllowOvershoot extends the rights of a claim whose victims free more than it needs: see queue.ReclaimRights.AllowOvershoot.
+func (r *ReclaimRights) AllowOvershoot() { r.rights.AllowOvershoot() }
+
 // RulesOut says that nothing of a gang may be evicted by right: see queue.ReclaimRights.
 func (r *ReclaimRights) RulesOut(l queue.Loss) bool { return r.rights.RulesOut(l) }
 

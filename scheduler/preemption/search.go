@@ -145,6 +145,9 @@ func (s *search) hasMissingQuota(u *Unit) bool {
 }
 
 func (s *search) useful(i int) bool {
+	if r := &s.q.Request; !r.MinFree.IsZero() && !r.MinFreeInPool {
+		return true
+	}
 	for w := range s.q.Request.Wants {
 		if s.rows[i].Takes(&s.q.Request.Wants[w].Shape) {
 			return true

@@ -102,8 +102,8 @@ func (q *Query) Find(book *ledger.Book) (Found, bool) {
 // What it finds is irreducible: without any one of the units this is not so. As far as
 // the tries go it is the cheapest of all sets as well; sets that are not reached are
 // stood for by what a greedy choice finds. Both are proven in the same way: the gang is
-// planned first, as it will be, and then the units one by one. Nobody goes from a node
-// that no member of the gang could use.
+// planned first, as it will be, and then the units one by one. Pods are evicted only from
+// nodes that a member could use, or that count toward the request's MinFree.
 //
 // Its work is bounded, whatever there is to look at: by maxWork for what it finds first, and
 // by the tries for what is cheaper. Where the former is not enough it finds no way.

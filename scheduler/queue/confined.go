@@ -15,10 +15,7 @@ func (r *ReclaimRights) Confine(stranded resource.Vector) {
 	t := r.tree
 	restore := t.SupposeUnusable(t.nominal.Sub(t.total).Add(stranded))
 	r.divide()
-	r.confined = make(map[*node]resource.Vector, len(t.list))
-	for _, n := range t.list {
-		r.confined[n] = n.fair
-	}
+	r.confined = t.fairShares()
 	restore()
 	r.divide()
 }

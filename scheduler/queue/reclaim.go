@@ -28,6 +28,9 @@ type ReclaimRights struct {
 	exists bool
 	// confined has the fair shares without the free capacity that the claim cannot use. It is nil unless Confine was called.
 	confined map[*node]resource.Vector
+	// busy has the fair shares that queues would have if the claim's queue had unlimited demand. It is nil unless
+	// AllowOvershoot was called.
+	busy map[*node]resource.Vector
 	// grounds caches groundsAt.
 	grounds map[*node][]ground
 	// IgnoreReclaimable has it take from queues, too, that give nothing back.
@@ -79,6 +82,28 @@ func (r *ReclaimRights) divide() {
 	} else {
 		r.tree.divideWith(r.of.Name, r.more)
 	}
+}
+
+// AllowOvershoot extends the rights of a claim whose victims free more than it needs, for example one large pod on each
+// of several nodes. The fair shares of other queues include all capacity that the claim's queue does not request, so
+// they can forbid the last victim. That capacity is only lent. The queues keep the shares that they would have if the
+// claim's queue requested all of it.
+//
+// A queue loses in this way only to a queue with less demand for its weight, so two queues cannot evict each other in turn.
+// AllowOvershoot must be called before the rights are used.
+func (r *ReclaimRights) AllowOvershoot() {
+	r.tree.divideWith(r.of.Name, most(r.tree.total, r.more))
+	r.busy = r.tree.fairShares()
+	r.divide()
+}
+
+// fairShares returns the result of the last division.
+func (t *Tree) fairShares() map[*node]resource.Vector {
+	shares := make(map[*node]resource.Vector, len(t.list))
+	for _, n := range t.list {
+		shares[n] = n.fair
+	}
+	return shares
 }
 
 // Allows says whether all of that may be taken together. It may only if each would be
@@ -171,6 +196,9 @@ const (
 	// confinedShare is the fair share without the stranded capacity, and at least the amount that a queue names.
 	confinedShare
 	guaranteeOnly
+	// busyShare is the fair share if the claim's queue had unlimited demand, and at least the static share. Unlike
+	// the other shares, it is kept in full: the last victim cannot reach into it.
+	busyShare
 )
 
 // groundsAt returns the rights of a claim against the siblings of own, which is the claim's queue or
@@ -188,6 +216,9 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 		if own.isWithinFair(part) {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, fairShare}) })
 			grounds = append(grounds, r.confinedGrounds(own, part)...)
+			if r.busy != nil {
+				part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, busyShare}) })
+			}
 		}
 	}
 	for _, part := range r.tree.namedParts(r.more) {
@@ -216,6 +247,8 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 			share = max(r.confined[n].Get(name), n.namedAmount(name))
 		case guaranteeOnly:
 			share = n.guarantee().Get(name)
+		case busyShare:
+			return n.used.All.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
 		}
 		left := n.used.All.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
 		return left <= share

@@ -2,6 +2,7 @@ package source
 
 import (
 	"slices"
+	"strings"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
@@ -31,6 +32,8 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		}
 		if by := controller(p); by != nil && kindOf(id) == kindPod {
 			e.Member.Controller = string(by.UID)
+		} else if hash := p.Labels[podTemplateHash]; by != nil && by.Kind == "ReplicaSet" && hash != "" {
+			e.Member.Deployment, e.Member.Template = strings.TrimSuffix(by.Name, "-"+hash), hash
 		}
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {

@@ -96,3 +96,12 @@ func minMemberOnDeployment(f *fixture) {
 	f.patch(deployments, "shards", `{"metadata":{"annotations":{"scheduling.volcano.sh/group-min-member":"2"}}}`)
 	f.running("shards-", 2)
 }
+
+func correctedDeployment(f *fixture) {
+	spec := podSpec(1, "volumes: [{name: data, persistentVolumeClaim: {claimName: typo}}]")
+	f.apply(podGroup("web", "minMember: 1"), `{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}},
+  template: {metadata: {labels: {app: web}, annotations: {scheduling.k8s.io/group-name: web}}, spec: `+spec+`}}}`)
+	f.event("web", "GangVetoed", `"typo"`)
+	f.patch(deployments, "web", `{"spec":{"template":{"spec":{"volumes":null}}}}`)
+	f.running("web-", 1)
+}
