@@ -2,8 +2,11 @@ package cli
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
+
+	"muster.sh/muster/internal/after"
 )
 
 func newKill(c *caller) *cobra.Command {
@@ -37,7 +40,7 @@ func newCancel(c *caller) *cobra.Command {
 
 func newSuspend(c *caller) *cobra.Command {
 	return &cobra.Command{
-		Use: "suspend NAME...", Short: "Have jobs give their room back until they are resumed", Args: cobra.MinimumNArgs(1),
+		Use: "suspend NAME...", Short: "Suspend jobs, and release their resources", Args: cobra.MinimumNArgs(1),
 		Example: "  muster suspend pi tf/train",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.suspend(cmd, args, true) },
 	}
@@ -45,7 +48,11 @@ func newSuspend(c *caller) *cobra.Command {
 
 func newResume(c *caller) *cobra.Command {
 	return &cobra.Command{
-		Use: "resume NAME...", Short: "Have suspended jobs run again", Args: cobra.MinimumNArgs(1),
+		Use: "resume NAME...", Short: "Resume suspended or cancelled jobs", Args: cobra.MinimumNArgs(1),
+		Long: `Resumes jobs in the order of the arguments, so name a job before the jobs that depend on it.
+
+A job that was cancelled while it waited for other jobs waits again, except for jobs that are still failed
+or cancelled. A job that only waits for other jobs starts at once.`,
 		Example: "  muster resume pi tf/train",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.suspend(cmd, args, false) },
 	}
@@ -60,8 +67,22 @@ func (c *caller) suspend(cmd *cobra.Command, names []string, yes bool) error {
 		case !j.CanSuspend():
 			return "", fmt.Errorf("%s can't be suspended or resumed: spark-submit has started it, or it is a RayJob on an existing cluster; \"muster kill\" ends it", j.Name())
 		}
+		if !yes && after.Holds(j.Object) {
+			return done + describeResume(j), on.suspend(cmd.Context(), j, yes)
+		}
 		return done, on.suspend(cmd.Context(), j, yes)
 	})
+}
+
+// describeResume returns a note about the dependencies that a waiting job skips when it is resumed.
+func describeResume(j *job) string {
+	switch state := after.Suspended(j.Object, false, time.Now()); {
+	case state.Started:
+		return "; it starts without waiting for other jobs"
+	case state.SkipsFailed:
+		return "; it waits for other jobs, unless they are failed or cancelled now"
+	}
+	return ""
 }
 
 // forEach does something with each job that is named, until it fails for one, and says

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
@@ -121,15 +122,15 @@ func TestNothingStartsBeforeWhatItWaitsFor(t *testing.T) {
 func TestWhoSuspendsAJobThatWaitsHasItWaitOn(t *testing.T) {
 	me := waiter("me", "a", "")
 	keep := func(s State) { me.Annotations[v1alpha1.AfterStateAnnotation] = s.Annotation() }
-	keep(Suspended(me, true))
+	keep(Suspended(me, true, time.Now()))
 	if d := testKinds.Decide(me, "job", finder(job("a", Succeeded))); d.Act != Wait || !Holds(me) {
 		t.Errorf("a suspended job starts: %+v", d)
 	}
-	keep(Suspended(me, false))
+	keep(Suspended(me, false, time.Now()))
 	if d := testKinds.Decide(me, "job", finder(job("a", Open))); d.Act != Wait || !Holds(me) {
 		t.Errorf("once it is resumed it doesn't wait: %+v", d)
 	}
-	keep(Suspended(me, false))
+	keep(Suspended(me, false, time.Now()))
 	if Holds(me) {
 		t.Error("who resumes a job that only waits for others can't start it")
 	}
@@ -148,5 +149,28 @@ func TestALongChainIsLookedAtInVainForACircle(t *testing.T) {
 	testKinds.Decide(waiter("me", "j0", ""), "job", func(r Reference) []Job { asked++; return find(r) })
 	if asked > maxLooked+1 {
 		t.Errorf("%d jobs are looked at", asked)
+	}
+}
+
+func TestACancelledJobThatIsResumedWaitsForUnfinishedJobs(t *testing.T) {
+	resume := func() metav1.Object {
+		me := waiter("me", "a, b", "")
+		me.Annotations[v1alpha1.CancelledByAnnotation] = "muster-operators"
+		state := Suspended(me, false, time.Now())
+		me.Annotations[v1alpha1.AfterStateAnnotation] = state.Annotation()
+		delete(me.Annotations, v1alpha1.CancelledByAnnotation)
+		return me
+	}
+	if d := testKinds.Decide(resume(), "job", finder(job("a", Failed), job("b", Succeeded))); d.Act != Start {
+		t.Errorf("the job does not run without its failed dependency: %+v", d)
+	}
+	me := resume()
+	d := testKinds.Decide(me, "job", finder(job("a", Failed), job("b", Open)))
+	if !Holds(me) || d.Act != Wait {
+		t.Errorf("the job does not wait for its running dependency: %+v", d)
+	}
+	me.GetAnnotations()[v1alpha1.AfterStateAnnotation] = d.Annotation()
+	if d := testKinds.Decide(me, "job", finder(job("a", Failed), job("b", Failed))); d.Act != Cancel {
+		t.Errorf("a new failure does not cancel the job: %+v", d)
 	}
 }

@@ -53,7 +53,8 @@ type Decision struct {
 // mean, of its namespace.
 func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision {
 	d := Decision{State: StateOf(job)}
-	d.Waits, d.Invalid = "", false
+	skipsFailed := d.SkipsFailed
+	d.Waits, d.Invalid, d.SkipsFailed = "", false, false
 	refs, policy, err := kinds.read(job.GetAnnotations())
 	if err != nil {
 		d.Waits, d.Invalid = "can't start: "+err.Error(), true
@@ -73,7 +74,7 @@ func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) [
 			open = append(open, r.String()+", which doesn't exist")
 		case len(found) > 1:
 			never = append(never, fmt.Sprintf("there are %s and %s; write one of them in %s", found[0], found[1], v1alpha1.AfterAnnotation))
-		case found[0].End == Succeeded, found[0].End != Open && policy == Start:
+		case found[0].End == Succeeded, found[0].End != Open && (policy == Start || skipsFailed):
 			d.Done = append(d.Done, r.String())
 		case found[0].End == Open:
 			if circle := circleFrom(me, found[0], find); circle != "" {

@@ -3,6 +3,7 @@ package after
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -22,6 +23,11 @@ type State struct {
 	Done []string `json:"done,omitempty"`
 	// Paused says that a user has suspended it while it waits: it doesn't start by itself.
 	Paused bool `json:"paused,omitempty"`
+	// Resumed is when a user last resumed the job.
+	Resumed time.Time `json:"resumed,omitzero"`
+	// SkipsFailed reports whether the next decision ignores jobs that have failed or were cancelled. A user who resumes a
+	// job that the operators have cancelled wants it to run without them.
+	SkipsFailed bool `json:"skipsFailed,omitempty"`
 	// Started says that it waits no longer, whatever becomes of the others.
 	Started bool `json:"started,omitempty"`
 }
@@ -55,12 +61,14 @@ func Holds(job metav1.Object) bool {
 	return !s.Started && (waits || job.GetAnnotations()[v1alpha1.AfterAnnotation] != "")
 }
 
-// Suspended is the state of a job that waits after a user has suspended or resumed it. Who resumes
-// one that he has not suspended wants it to start at once.
-func Suspended(job metav1.Object, yes bool) State {
-	s := StateOf(job)
-	s.Started = !yes && !s.Paused
-	s.Paused = yes
+// Suspended returns the state of a waiting job after a user has suspended or resumed it. Resuming a job that is neither
+// suspended nor cancelled starts it at once.
+func Suspended(job metav1.Object, yes bool, now time.Time) State {
+	s, cancelled := StateOf(job), job.GetAnnotations()[v1alpha1.CancelledByAnnotation] != ""
+	s.Started, s.SkipsFailed = !yes && !s.Paused && !cancelled, !yes && !s.Paused && cancelled
+	if s.Paused = yes; !yes {
+		s.Resumed = now.UTC().Truncate(time.Second)
+	}
 	return s
 }
 

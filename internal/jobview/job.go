@@ -39,6 +39,8 @@ type Job struct {
 	Indexes *Indexes
 
 	requests corev1.ResourceList
+	// restarts are the times that its operator has replaced failed pods.
+	restarts Restarts
 	// evicted is when a pod was evicted that made the job fail, or zero.
 	evicted time.Time
 	// groupQueue is the queue that the operator passes on to a coscheduling PodGroup.

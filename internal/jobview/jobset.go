@@ -59,6 +59,7 @@ type jobSet struct {
 		} `json:"replicatedJobs"`
 	} `json:"spec"`
 	Status struct {
+		Restarts             int                `json:"restarts"`
 		Conditions           []metav1.Condition `json:"conditions"`
 		ReplicatedJobsStatus []struct {
 			Ready     int32 `json:"ready"`
@@ -81,7 +82,7 @@ const maxCreators = 64
 
 func (s *jobSet) read(o client.Object) Job {
 	sets := s.podSets()
-	j := Job{State: "Pending", Paused: s.Spec.Suspend, Wanted: countPods(sets), Queue: queueOfSets(sets)}
+	j := Job{State: "Pending", Paused: s.Spec.Suspend, Wanted: countPods(sets), Queue: queueOfSets(sets), restarts: Restarts{Count: s.Status.Restarts}}
 	j.noteIgnoredQueue(o)
 	for i := range s.Spec.ReplicatedJobs {
 		r := &s.Spec.ReplicatedJobs[i]

@@ -39,7 +39,7 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 		j := parts(o).read()
 		j.Wanted = countPods(k.podSets(o))
 		if !k.External {
-			j.Queue = TFJobQueue(o.(*kubeflow.TFJob))
+			j.Queue, j.restarts = TFJobQueue(o.(*kubeflow.TFJob)), RestartsOf(o)
 			return j
 		}
 		j.groupQueue = o.GetAnnotations()[volcanoQueue]

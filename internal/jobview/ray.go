@@ -85,6 +85,7 @@ type rayJob struct {
 	} `json:"spec"`
 	Status struct {
 		JobStatus           string       `json:"jobStatus"`
+		Failed              int          `json:"failed"`
 		JobDeploymentStatus string       `json:"jobDeploymentStatus"`
 		Reason              string       `json:"reason"`
 		Message             string       `json:"message"`
@@ -123,7 +124,8 @@ var rayFailures = map[string]cause.Code{
 func (r *rayJob) read() Job {
 	sets, s := r.podSets(), &r.Status
 	j := Job{
-		State: cmp.Or(s.JobDeploymentStatus, "New"), Paused: r.Spec.Suspend, Wanted: countPods(sets),
+		restarts: Restarts{Count: s.Failed},
+		State:    cmp.Or(s.JobDeploymentStatus, "New"), Paused: r.Spec.Suspend, Wanted: countPods(sets),
 		Started: timeOf(s.StartTime), Finished: timeOf(s.EndTime),
 	}
 	if len(sets) > 0 {

@@ -78,9 +78,9 @@ func (j *Job) Status(seen Observed) Status {
 		}
 	case Queued:
 		f = j.whyQueued(&seen)
-		s.Reason = f.Cause.QueuedReason()
+		s.Reason, f = f.Cause.QueuedReason(), j.withRestarts(f, &seen)
 	case PhaseRunning:
-		f = j.whyUnhealthy(&seen)
+		f = j.withRestarts(j.whyUnhealthy(&seen), &seen)
 	}
 	// A failure, or another problem that needs action, is more urgent. The reason still reports why the job waits.
 	if j.invalid != "" && !j.Ended && s.State != Cancelled && !f.Cause.NeedsAction() && !f.Cause.IsFailure() {
@@ -147,11 +147,13 @@ func (j *Job) whyUnhealthy(seen *Observed) Finding {
 		return Finding{j.Cause, joinSentences(cmp.Or(j.Message, "running"), fmt.Sprintf("Pod %s restarted recently after exit code %d (restarts: %d)%s",
 			pod.Name, *pod.ExitCode, pod.Restarts, withColon(pod.LastError)))}
 	}
+	if pod := last(seen.Pods, func(p *PodStatus) bool {
+		return j.Kind.runsWithPods && p.Phase == corev1.PodFailed && p.Cause.IsFailure() && seen.Now.Sub(p.since) < recentRestart
+	}); pod != nil {
+		return Finding{j.Cause, joinSentences(cmp.Or(j.Message, "running"), "Recently, "+pod.Message)}
+	}
 	return Finding{j.Cause, j.Message}
 }
-
-// recentRestart is how long a status mentions a restart. A kubelet resets its back-off after the same time.
-const recentRestart = 10 * time.Minute
 
 // schedulerPatience is how long a scheduler may take to look at a pod.
 const schedulerPatience = 30 * time.Second

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -388,6 +389,35 @@ func TestRecentRestartsAreMentioned(t *testing.T) {
 	for minute, want := range map[int]string{1: "running. Pod p restarted recently after exit code 3 (restarts: 4)", 11: ""} {
 		if s := j.Status(jobview.Observed{Pods: pods, Now: time.Date(2026, 1, 1, 0, minute, 0, 0, time.UTC)}); s.Message != want || s.NeedsAction {
 			t.Errorf("after %d minutes, the status is %+v", minute, s)
+		}
+	}
+}
+
+func TestARestartLoopOfWholeJobsNeedsAction(t *testing.T) {
+	now := time.Now()
+	running := corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
+	for k, status := range map[*jobview.Kind]string{
+		jobview.JobSet: "status: {restarts: %d}", jobview.Ray: "status: {jobDeploymentStatus: Running, failed: %d}",
+	} {
+		for name, tc := range map[string]struct {
+			restarts       int
+			jobAge, podAge time.Duration
+			cause          cause.Code
+			mentioned      bool
+		}{
+			"no restart":    {0, time.Minute, time.Minute, "", false},
+			"one restart":   {1, 2 * time.Minute, time.Minute, "", true},
+			"a loop":        {5, 6 * time.Minute, time.Minute, cause.CrashLoop, true},
+			"rare restarts": {5, 100 * time.Hour, time.Minute, "", true},
+			"recovered":     {5, time.Hour, 55 * time.Minute, "", false},
+		} {
+			j := stored(t, k, fmt.Sprintf(status, tc.restarts))
+			j.Object.SetCreationTimestamp(metav1.NewTime(now.Add(-tc.jobAge)))
+			running.CreationTimestamp = metav1.NewTime(now.Add(-tc.podAge))
+			s := j.Status(jobview.Observed{Pods: k.InspectAll([]corev1.Pod{running}), Now: now})
+			if s.Cause != tc.cause || s.NeedsAction != (tc.cause != "") || strings.Contains(s.Message, "restarts: ") != tc.mentioned {
+				t.Errorf("%s, %s: got %+v", k.Name, name, s)
+			}
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package jobview
 
 import (
+	"time"
+
 	sparkv1alpha1 "github.com/kubeflow/spark-operator/v2/api/v1alpha1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -48,7 +50,7 @@ func (j *Job) Suspending(yes bool) (client.Object, map[string]any) {
 		return conn, map[string]any{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.SuspendAnnotation: value}}}
 	}
 	if after.Holds(j.Object) {
-		state := after.Suspended(j.Object, yes)
+		state := after.Suspended(j.Object, yes, time.Now())
 		patch := j.Kind.Suspending(yes || !state.Started)
 		patch["metadata"] = map[string]any{"annotations": map[string]any{v1alpha1.AfterStateAnnotation: state.Annotation()}}
 		return j.Object, patch

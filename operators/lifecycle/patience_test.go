@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/after"
 	"muster.sh/muster/internal/jobview"
 )
 
@@ -25,6 +26,9 @@ func TestAJobWaitsForItsStartNoLongerThanItIsTo(t *testing.T) {
 	job := func(suspended bool, since time.Duration, ready int32) *batchv1.Job {
 		return &batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{Suspend: &suspended}, Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: made.Add(since)}, Ready: ptr.To(ready)}}
 	}
+	resumed := job(true, 0, 0)
+	state := after.State{Resumed: made.Add(time.Hour)}
+	resumed.Annotations = map[string]string{v1alpha1.MaxWaitAnnotation: "10m", v1alpha1.AfterStateAnnotation: state.Annotation()}
 	spark, plain := jobview.Spark, jobview.Gang
 	for name, tc := range map[string]struct {
 		kind *jobview.Kind
@@ -36,6 +40,7 @@ func TestAJobWaitsForItsStartNoLongerThanItIsTo(t *testing.T) {
 		"it waits for a moment":           {plain, job(false, 0, 0), time.Minute, 9 * time.Minute, false},
 		"it waits for too long":           {plain, job(false, 0, 0), 10 * time.Minute, 0, true},
 		"it was resumed since":            {plain, job(false, 5*time.Minute, 0), 10 * time.Minute, 5 * time.Minute, false},
+		"it waits for other jobs again":   {plain, resumed, time.Hour + time.Minute, 9 * time.Minute, false},
 		"its user has suspended it":       {plain, job(true, 0, 0), time.Hour, 0, false},
 		"it has started":                  {plain, job(false, 0, 1), time.Hour, 0, false},
 		"an application waits for long":   {spark, app(sparkv1beta2.ApplicationStateSubmitted, 1), time.Hour, 0, true},

@@ -94,6 +94,9 @@ func patience(k *jobview.Kind, o client.Object, now time.Time) (left time.Durati
 	if since.IsZero() {
 		since = o.GetCreationTimestamp().Time
 	}
+	if resumed := after.StateOf(o).Resumed; resumed.After(since) {
+		since = resumed
+	}
 	left = since.Add(most).Sub(now)
 	return max(left, 0), left <= 0
 }
@@ -150,7 +153,7 @@ func (r *Reconciler) wait(ctx context.Context, o client.Object) error {
 	case d.Act == after.Start:
 		r.Events.Eventf(o, nil, corev1.EventTypeNormal, "JobsSucceeded", "Reconcile", "starts: all jobs that it waited for have ended")
 	case d.Act == after.Cancel:
-		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "CancelledAfterJob", "Reconcile", "cancelled: %s. To run it all the same, resume it", d.Why)
+		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "CancelledAfterJob", "Reconcile", "cancelled: %s. Resume that job first, or resume only this job to run it anyway", d.Why)
 	case d.Waits != last.Waits:
 		r.Events.Eventf(o, nil, corev1.EventTypeNormal, "WaitingForJobs", "Reconcile", "%s", cmp.Or(d.Waits, "suspended"))
 	}

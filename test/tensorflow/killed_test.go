@@ -25,6 +25,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/bookkeeping"
+	"muster.sh/muster/internal/jobview"
 	"muster.sh/muster/internal/slowtest"
 	"muster.sh/muster/operators/tensorflow"
 	"muster.sh/muster/operators/tensorflow/plan"
@@ -253,7 +254,7 @@ type rest struct {
 func (l *living) look() rest {
 	l.Helper()
 	j := l.job()
-	var r plan.Restarts
+	var r jobview.Restarts
 	if text := j.Annotations[bookkeeping.Restarts]; text != "" {
 		l.must(json.Unmarshal([]byte(text), &r))
 	}

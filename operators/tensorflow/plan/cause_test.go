@@ -62,3 +62,29 @@ func TestFailureIsExplainedWithoutPods(t *testing.T) {
 		})
 	}
 }
+
+func TestReplacedPodsShowInTheStatus(t *testing.T) {
+	w := newWorld(newJob("Worker=1", restarts(kubeflow.RestartPolicyExitCode)))
+	w.must()
+	status := func() jobview.Status {
+		j := jobview.TensorFlow.Of(w.job)
+		return j.Status(jobview.Observed{Now: w.now})
+	}
+	oom := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137, Reason: "OOMKilled"}}
+	for _, want := range []cause.Code{"", "", cause.OOMKilled} {
+		w.now = w.now.Add(time.Minute)
+		w.set("worker-0", corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{Name: "tensorflow", State: oom}}})
+		w.must()
+		w.gone()
+		w.must()
+		w.run("worker-0")
+		w.must()
+		if s := status(); s.State != jobview.PhaseRunning || s.Cause != want || s.NeedsAction != (want != "") || !strings.Contains(s.Message, "out of memory") {
+			t.Fatalf("got %+v, want the cause %q", s, want)
+		}
+	}
+	w.now = w.now.Add(time.Hour)
+	if s := status(); s.Cause != "" || s.Message != "" {
+		t.Errorf("an hour after the last restart, the status is %+v", s)
+	}
+}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -10,34 +9,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/bookkeeping"
+	"muster.sh/muster/internal/jobview"
 )
-
-// Restarts is what a job remembers of the pods that were replaced because they had
-// failed. It is stored in the job's annotation before a pod is deleted, so that none
-// is forgotten and none counts twice, whenever the operator is killed.
-type Restarts struct {
-	// Job is the one that remembers: a manifest that was saved has the annotation as well.
-	// Older versions left it out.
-	Job types.UID `json:"job,omitempty"`
-	// Count of all of them.
-	Count int `json:"count"`
-	// Pods are those among them that may still exist.
-	Pods []types.UID `json:"pods,omitempty"`
-}
-
-// restartsOf reads the annotation. What somebody has spoilt counts as nothing.
-func restartsOf(job *kubeflow.TFJob) Restarts {
-	var r Restarts
-	if json.Unmarshal([]byte(job.Annotations[bookkeeping.Restarts]), &r) != nil || r.Count < 0 || r.Job != "" && r.Job != job.UID {
-		return Restarts{}
-	}
-	return r
-}
 
 // toReplace are pods that have failed and may be tried again, with those among them
 // that are not remembered yet.
 func (p *planner) toReplace() (all, fresh []*corev1.Pod) {
-	known := restartsOf(p.job).Pods
+	known := jobview.RestartsOf(p.job).Pods
 	for _, r := range p.roles {
 		for _, pod := range r.podsIn(failed) {
 			if !r.retries(pod) {
@@ -65,7 +43,7 @@ func (p *planner) pastBackoffLimit() bool {
 	for _, pod := range p.restartedInPlace() {
 		inPlace += restartCount(pod)
 	}
-	return len(fresh) > 0 && restartsOf(p.job).Count+len(fresh) > int(*limit) || inPlace >= max(*limit, 1)
+	return len(fresh) > 0 && jobview.RestartsOf(p.job).Count+len(fresh) > int(*limit) || inPlace >= max(*limit, 1)
 }
 
 // restartedInPlace returns the running pods in which the kubelet has restarted a container.
@@ -119,9 +97,10 @@ func (p *planner) replace() {
 
 // rememberRestarts adds pods to those that were replaced, and forgets what is gone.
 func (p *planner) rememberRestarts(fresh []*corev1.Pod) {
-	r := restartsOf(p.job)
+	r := jobview.RestartsOf(p.job)
 	p.Restarted = len(fresh)
 	r.Job, r.Count = p.job.UID, r.Count+p.Restarted
+	r.NoteFailure(jobview.TensorFlow.FailureOf(fresh[0]), p.seen.Now)
 	r.Pods = slices.DeleteFunc(r.Pods, func(uid types.UID) bool {
 		return !slices.ContainsFunc(p.seen.Pods, func(pod *corev1.Pod) bool { return pod.UID == uid })
 	})
