@@ -206,6 +206,7 @@ func (m *Machine) refillMinimum(g *group) {
 			g.ended[s.Role]++ // The cap leaves no place in the minimum.
 		}
 	}
+	m.rebalance(g) // Under a cap, a member that its role needs takes the place of a member of another role.
 }
 
 func (m *Machine) isBalanced(g *group) bool {

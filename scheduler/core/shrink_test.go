@@ -106,3 +106,19 @@ func TestReplacementsOfSucceededMembersJoinTheMinimum(t *testing.T) {
 	w.End("array-7", core.Succeeded)
 	wantBound(t, w, next, 2)
 }
+
+func TestAReplacementUnderACapTakesThePlaceOfAnotherRole(t *testing.T) {
+	w := world(1, 4)
+	g := gangtest.Group("mixed", 2)
+	g.Refills, g.Roles = true, []gang.Role{{Name: "ps", Min: 1, Max: -1}}
+	w.Declare(g)
+	w.Pod(g.ID, "ps", "ps-0", one)
+	w.Pod(g.ID, "", "worker-0", one)
+	w.End("ps-0", core.Succeeded)
+	g.MaxNeeded = new(1)
+	w.Declare(g)
+	w.Pod(g.ID, "ps", "ps-1", one)
+	if r, _ := w.Machine.Record(g.ID); len(r.Slots) != 2 || !r.Slots[0].Elastic || r.Slots[1].Elastic {
+		t.Errorf("the slots are %+v, want only the slot of ps-1 in the minimum", r.Slots)
+	}
+}
