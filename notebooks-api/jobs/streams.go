@@ -248,6 +248,8 @@ func (a *API) podOf(ctx context.Context, kind *jobview.Kind, o *unstructured.Uns
 	}
 	pod, err := job.Logged(pods, role)
 	switch {
+	case err != nil && len(pods) == 0 && job.Ended:
+		return nil, problem.New(http.StatusConflict, err.Error(), "To keep the logs of deleted pods, ask an administrator to set logs.enabled in the chart.")
 	case err != nil && len(pods) == 0:
 		return nil, problem.New(http.StatusConflict, err.Error(), "Ask again when the job runs. Pods that are gone have no log here.")
 	case err != nil:
