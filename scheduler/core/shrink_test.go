@@ -118,6 +118,7 @@ func TestAReplacementUnderACapTakesThePlaceOfAnotherRole(t *testing.T) {
 	g.MaxNeeded = new(1)
 	w.Declare(g)
 	w.Pod(g.ID, "ps", "ps-1", one)
+	w.Pod(g.ID, "", "too-large", cores(8)) // Its arrival lets the gang refill its minimum.
 	if r, _ := w.Machine.Record(g.ID); len(r.Slots) != 2 || !r.Slots[0].Elastic || r.Slots[1].Elastic {
 		t.Errorf("the slots are %+v, want only the slot of ps-1 in the minimum", r.Slots)
 	}
