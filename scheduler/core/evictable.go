@@ -36,6 +36,14 @@ func (m *Machine) placedAgain(u *preemption.Unit) planner.Request {
 	return r
 }
 
+// relocated is like placedAgain. It returns no wants if the planner cannot tell whether the unit would start elsewhere.
+func (m *Machine) relocated(u *preemption.Unit) planner.Request {
+	if len(u.Slots) > 0 || slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool { return m.members[p.ID].Shape.NeedsFullCycle }) {
+		return planner.Request{}
+	}
+	return m.placedAgain(u)
+}
+
 // addReclaimable adds to a query what a gang may take from others by its right: see
 // queue.ReclaimRights. With ignoreReclaimable queues give back what they have borrowed though they
 // are declared not to.
@@ -53,7 +61,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 			rights.Confine(confined.stranded)
 		}
 		if g.growth == 0 {
-			rights.AllowOvershoot()
+			if rights.AllowOvershoot(); q.Request.MinFree.IsZero() {
+				q.Relocate = m.relocated
+			}
 		}
 	}
 	lossOf := func(other *group) queue.Loss {

@@ -26,6 +26,9 @@ func takesByRight(s Seen) error {
 		if d := m.maxRuntime(v); u.Loss.Late && (d == 0 || m.now.Sub(v.launched) >= booking.Startup+d) {
 			continue // it has run for longer than it may, or than was forecast: see OnForecasts
 		}
+		if u.Relocates {
+			continue
+		}
 		theirs := m.chain(v)
 		if own[0].Name == theirs[0].Name {
 			mine, its := m.queueEntry(g).Priority, m.queueEntry(v).Priority
@@ -129,7 +132,7 @@ func (s Seen) addUp(used map[string]resource.Vector, u *preemption.Unit, v resou
 func (s Seen) without(k int, name string, used map[string]resource.Vector) resource.Vector {
 	m, gone := s.Machine, map[string]resource.Vector{}
 	for i, u := range s.moved() {
-		if i != k {
+		if i != k && !u.Relocates {
 			s.addUp(gone, &u, s.has(&u))
 		}
 	}

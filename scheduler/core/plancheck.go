@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -14,7 +15,9 @@ import (
 //
 //  1. The planner's own plan is checked. Most plans pass.
 //  2. If it fails, the check chooses other nodes and victims, including pods that violate a constraint.
-//  3. If the gang may not evict those together, or its required topology has no such nodes, the search
+//  3. If a filter rejects a member of a gang with pod affinity, the check is repeated with such members last, because they
+//     may need other members of the gang.
+//  4. If the gang may not evict those together, or its required topology has no such nodes, the search
 //     begins again without the nodes that failed.
 //
 // A gang with such constraints starts on exactly the checked nodes, once they pass the filters again.
@@ -57,6 +60,8 @@ type planCheck struct {
 	round        int
 	avoid        map[string]bool
 	alternatives bool
+	// last lists the wants whose members are placed after all others, in this order.
+	last []string
 	// maxGrowth, if positive, limits the members that a growing gang claims capacity for.
 	maxGrowth int
 }
@@ -100,7 +105,7 @@ func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.
 		}
 	}
 	slices.SortStableFunc(c.members, func(a, b preemption.PlannedMember) int {
-		return m.constraintRank(a.Pod) - m.constraintRank(b.Pod)
+		return cmp.Or(slices.Index(c.last, r.keys[a.Want])-slices.Index(c.last, r.keys[b.Want]), m.constraintRank(a.Pod)-m.constraintRank(b.Pod))
 	})
 	for i := range found.Units {
 		c.victims = append(c.victims, found.Units[i].Victim())
@@ -201,7 +206,23 @@ func (m *Machine) nextRound(g *group, c *planCheck) bool {
 		c.alternatives = true
 		return true
 	}
-	return m.avoidPlannedDomains(g, c)
+	return m.placeLast(g, c, r.Pod) || m.avoidPlannedDomains(g, c)
+}
+
+// placeLast lets the next check place a rejected member, and the members like it, after all others. It reports whether
+// that can change the result.
+func (m *Machine) placeLast(g *group, c *planCheck, rejected string) bool {
+	members := m.claim(g).members
+	i := slices.IndexFunc(members, func(mem *member) bool { return mem.Name == rejected && mem.Shape.HasPodAffinity })
+	if i < 0 || slices.Contains(c.last, members[i].want()) {
+		return false
+	}
+	final := m.members[c.members[len(c.members)-1].Pod]
+	if final == nil || final.want() == members[i].want() {
+		return false
+	}
+	c.last = append(c.last, members[i].want())
+	return true
 }
 
 // avoidPlannedDomains rules out the nodes among which a check has chosen, if the gang's required

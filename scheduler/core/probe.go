@@ -66,11 +66,18 @@ func (m *Machine) nodesLargeEnough(s *gang.Shape, limit int) (nodes []string, fi
 
 // noteProbe records the result of a probe.
 func (m *Machine) noteProbe(g *group, r *preemption.Result) {
-	if g.probed = 0; r.Rejection == nil || g.phase != Waiting {
+	if g.probed = 0; r.Rejection == nil || g.phase != Waiting || m.need(g).mayNeedOtherMembers(r.Rejection) {
 		m.setUnplaceable(g, gang.Verdict{})
 	} else {
 		m.setUnplaceable(g, gang.Unplaceable(r.Rejection.Veto, r.Placed))
 	}
+}
+
+// mayNeedOtherMembers reports whether a rejection can result from affinity to members that the probe had not placed.
+func (n need) mayNeedOtherMembers(r *preemption.Rejection) bool {
+	i := slices.IndexFunc(n.members, func(mem *member) bool { return mem.Name == r.Pod && mem.Shape.HasPodAffinity })
+	return i >= 0 && r.Unresolvable && !r.IsFinal() &&
+		slices.ContainsFunc(n.members, func(mem *member) bool { return mem.want() != n.members[i].want() })
 }
 
 func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {

@@ -429,3 +429,31 @@ func TestAGangReclaimsQuotaFromASiblingWhileItsParentIsBehind(t *testing.T) {
 	s.want(10, 0, 2)
 	s.wantEvictions(2)
 }
+
+// The borrower has three of the four GPUs of each node. It may lose four pods, but two nodes have six.
+func TestABorrowerThatIsSpreadOverAllNodesGivesWholeNodesBack(t *testing.T) {
+	for name, tc := range map[string]struct {
+		nodeCPUs                      int64
+		evictions, borrowing, started int
+	}{
+		"two victims fit elsewhere": {8, 6, 8, 2},
+		"no victim fits elsewhere":  {6, 0, 12, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(4, tc.nodeCPUs, 4)
+			s.queues(named("a", "b")...)
+			borrower := s.submit(workload{name: "borrower", queue: "b", replicas: 2 * int(tc.nodeCPUs), shape: withGPUs(2, 1)})
+			onNode := map[string]int{}
+			for _, id := range s.pods(borrower, true) {
+				if onNode[s.Bound[id]]++; onNode[s.Bound[id]] > 3 {
+					s.end(id, core.Deleted)
+				}
+			}
+			borrower.replicas = 12
+			s.submit(workload{name: "whole", queue: "a", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+			s.wantEvictions(tc.evictions)
+			s.want(tc.borrowing, tc.started)
+		})
+	}
+}

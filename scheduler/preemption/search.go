@@ -33,6 +33,8 @@ type search struct {
 	work int
 	// thorough has plans searched for that the quick ways miss: what says whether anybody need go.
 	thorough bool
+	// ignoresRights allows any set of the units, each of which the gang may evict by itself: see relocate.
+	ignoresRights bool
 }
 
 const (
@@ -210,7 +212,7 @@ func (s *search) allowed(set []int) bool {
 			}
 		}
 	}
-	return s.q.Rights == nil || s.q.Rights.Allow(s.those(set))
+	return s.q.Rights == nil || s.ignoresRights || s.q.Rights.Allow(s.those(set))
 }
 
 // those are the units of a set.

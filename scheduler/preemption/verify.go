@@ -68,11 +68,12 @@ func (q *Query) Verify(book *ledger.Book, members []PlannedMember, victims []Vic
 	}
 	g := s.emptyScenario()
 	g.let(true, set...)
+	s.ignoresRights = q.Relocate != nil && !s.allowed(g.set)
 	if len(set) < len(chosen) || !s.allowed(g.set) || s.lack(g.set) > 0 && !g.coverQuota() ||
 		!q.Request.MissingFree(cluster.View{Rows: g.rows}).IsZero() {
 		return Found{}, false
 	}
-	found := Found{Cost: s.cost(g.set)}
+	found := s.found(g.set, nil)
 	txn := s.supposeGone(g.set)
 	for _, m := range members {
 		want := &q.Request.Wants[m.Want]
@@ -82,8 +83,8 @@ func (q *Query) Verify(book *ledger.Book, members []PlannedMember, victims []Vic
 		txn.Hold(ledger.Slot{Role: want.Role, Node: m.Node, Shape: want.Shape})
 		found.Shares = append(found.Shares, planner.Share{Want: m.Want, Node: m.Node, Count: 1})
 	}
-	for _, u := range s.those(g.set) {
-		found.Units = append(found.Units, *u)
+	if s.ignoresRights {
+		return s.relocate(g.set, found.Shares)
 	}
 	s.thorough = true
 	return found, s.placeElsewhere(g.set, found.Shares) == nothing && (q.Kind == Reclaim || len(found.Units) > 0)

@@ -32,6 +32,8 @@ type Unit struct {
 	// Elsewhere is how it is placed once it comes back. Without wants it need not fit
 	// anywhere.
 	Elsewhere planner.Request
+	// Relocates is set in a result if the unit does not count against the gang's rights: see Query.Relocate.
+	Relocates bool
 }
 
 // Pod is one that would be evicted.
@@ -54,6 +56,9 @@ type Query struct {
 	Promised []ledger.Slot
 	// Rights limit who may be evicted, beside the budgets; nil for no such limits.
 	Rights Rights
+	// Relocate, if set, returns how a unit would be placed again, or no wants. If the Rights allow no set of victims,
+	// units that fit elsewhere do not count against them. It requires Rights.
+	Relocate func(*Unit) planner.Request
 	// Budgets says how many more pods of each may be evicted now. Of one that is not there
 	// none may.
 	Budgets map[string]int
@@ -117,9 +122,20 @@ func Search(book *ledger.Book, q *Query) (Found, bool) {
 func Took(work int) time.Duration { return time.Duration(work) * 150 * time.Nanosecond }
 
 func (s *search) run() (Found, bool) {
+	if set, shares, ok := s.choose(); ok {
+		return s.found(set, shares), true
+	}
+	if s.q.Relocate == nil {
+		return Found{}, false
+	}
+	return s.runRelocating()
+}
+
+// choose returns the victims, and where the gang fits without them.
+func (s *search) choose() ([]int, []planner.Share, bool) {
 	s.thorough = true
 	if shares, missing := s.prove(nil); missing == nothing {
-		return Found{Shares: shares}, true
+		return nil, shares, true
 	}
 	s.thorough = false
 	best := s.greedily()
@@ -127,16 +143,20 @@ func (s *search) run() (Found, bool) {
 		best = cheaper
 	}
 	if best == nil {
-		return Found{}, false
+		return nil, nil, false
 	}
 	s.thorough = true
 	best = s.needed(best)
-	out := Found{Cost: s.cost(best)}
-	out.Shares, _ = s.prove(best)
-	for _, u := range best {
+	shares, _ := s.prove(best)
+	return best, shares, true
+}
+
+func (s *search) found(set []int, shares []planner.Share) Found {
+	out := Found{Cost: s.cost(set), Shares: shares}
+	for _, u := range set {
 		out.Units = append(out.Units, *s.units[u].Unit)
 	}
-	return out, true
+	return out
 }
 
 // needed are the units of a set without which it would not do, though plans are searched for as

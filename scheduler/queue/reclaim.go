@@ -197,7 +197,7 @@ const (
 	confinedShare
 	guaranteeOnly
 	// busyShare is the fair share if the claim's queue had unlimited demand, and at least the static share. Unlike
-	// the other shares, it is kept in full: the last victim cannot reach into it.
+	// the other shares, it is kept in full and for all contended resources.
 	busyShare
 )
 
@@ -248,7 +248,10 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 		case guaranteeOnly:
 			share = n.guarantee().Get(name)
 		case busyShare:
-			return n.used.All.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
+			fallsBelow := func(name string) bool {
+				return l.Of.Get(name) > 0 && n.used.All.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
+			}
+			return fallsBelow(name) || slices.ContainsFunc(n.parent.contended, fallsBelow)
 		}
 		left := n.used.All.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
 		return left <= share

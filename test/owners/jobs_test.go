@@ -2,6 +2,7 @@ package owners
 
 import (
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -104,4 +105,26 @@ func correctedDeployment(f *fixture) {
 	f.event("web", "GangVetoed", `"typo"`)
 	f.patch(deployments, "web", `{"spec":{"template":{"spec":{"volumes":null}}}}`)
 	f.running("web-", 1)
+}
+
+func affinityBetweenRoles(f *fixture) {
+	deployment := func(name string, replicas int, annotations, spec string) string {
+		return fmt.Sprintf(`{apiVersion: apps/v1, kind: Deployment, metadata: {name: %[1]s}, spec: {replicas: %d, selector: {matchLabels: {app: %[1]s}},
+  template: {metadata: {labels: {app: %[1]s, muster.sh/queue: default}, annotations: {%[3]s}}, spec: %s}}}`, name, replicas, annotations, spec)
+	}
+	const (
+		member   = "scheduling.k8s.io/group-name: training"
+		besidePS = "affinity: {podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: ps}}}]}}"
+	)
+	f.apply(deployment("low", 8, "", podSpec(2, "")), `{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: urgent}, value: 1000}`)
+	before := f.running("low-", 8)
+	f.apply(podGroup("training", "minMember: 3, priorityClassName: urgent"), deployment("worker", 2, member, podSpec(2, besidePS)),
+		deployment("ps", 1, member, podSpec(2, "")))
+	f.running("worker-", 2)
+	f.running("ps-", 1)
+	for _, p := range f.running("low-", 5) {
+		if !slices.ContainsFunc(before, func(old *corev1.Pod) bool { return old.UID == p.UID }) {
+			f.Errorf("%s replaces a pod that was evicted in vain", p.Name)
+		}
+	}
 }

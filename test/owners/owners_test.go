@@ -60,6 +60,7 @@ func TestOwners(t *testing.T) {
 		{"scheduling gates are named", gates},
 		{"group-min-member on a Deployment makes a gang", minMemberOnDeployment},
 		{"a corrected Deployment starts beside its old pod", correctedDeployment},
+		{"a gang with affinity between its roles preempts", affinityBetweenRoles},
 		{"claimed devices count in quota and reclaim", claimedDevices},
 		{"node groups bind gangs and single pods", nodeGroups},
 		{"bypasses are charged and reported", bypasses},
