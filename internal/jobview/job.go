@@ -39,6 +39,8 @@ type Job struct {
 	Indexes *Indexes
 
 	requests corev1.ResourceList
+	// keepsPods reports whether its pods keep running after it has ended.
+	keepsPods bool
 	// restarts are the times that its operator has replaced failed pods.
 	restarts Restarts
 	// evicted is when a pod was evicted that made the job fail, or zero.

@@ -92,6 +92,7 @@ func (t training) read() Job {
 		j.Queue = p.Queue
 	}
 	j.Started, j.Finished = timeOf(t.status.StartTime), timeOf(t.status.CompletionTime)
+	j.keepsPods = cmp.Or(ptr.Deref(t.policy.CleanPodPolicy, ""), kubeflow.CleanPodPolicyNone) == kubeflow.CleanPodPolicyNone
 	hindrance := ""
 	for _, c := range t.status.Conditions {
 		if c.Status == corev1.ConditionTrue {

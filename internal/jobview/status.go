@@ -90,6 +90,9 @@ func (j *Job) Status(seen Observed) Status {
 	if j.note != "" && !j.Ended {
 		s.Message = joinSentences(cmp.Or(s.Message, strings.ToLower(string(s.State))), j.note)
 	}
+	if j.Ended && j.keepsPods && slices.ContainsFunc(s.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodRunning }) {
+		s.Message = joinSentences(s.Message, "Some pods still run and hold resources, because cleanPodPolicy is None. Delete the job to stop them")
+	}
 	s.NeedsAction = s.State == Failed || f.Cause.NeedsAction()
 	return s
 }

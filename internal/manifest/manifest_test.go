@@ -44,11 +44,12 @@ func TestCheckNormalizesUnitsAndNamesFields(t *testing.T) {
 	}
 	const container = `template: {spec: {containers: [{name: a, resources: {limits: {%s}}}]}}`
 	for spec, want := range map[string]string{
-		`template: {metadata: {annotations: {muster.sh/runtime: 1d}}}`: `"muster.sh/runtime":"24h"`,
-		fmt.Sprintf(container, "memory: 512m"):                         `"memory":"512Mi"`,
-		fmt.Sprintf(container, "memory: 0, ephemeral-storage: 100Ki"):  `"ephemeral-storage":"100Ki","memory":0`,
-		fmt.Sprintf(container, "memory: 4"):                            `limits.memory: invalid size "4": that is only 4 bytes`,
-		`parallelism: "2"`:                                             `spec.parallelism: invalid value "2": use a 32-bit integer, without quotes`,
+		`template: {metadata: {annotations: {muster.sh/runtime: 1d}}}`:            `"muster.sh/runtime":"24h"`,
+		fmt.Sprintf(container, "memory: 512m"):                                    `"memory":"512Mi"`,
+		fmt.Sprintf(container, "memory: 0, ephemeral-storage: 100Ki"):             `"ephemeral-storage":"100Ki","memory":0`,
+		fmt.Sprintf(container, "memory: 4"):                                       `limits.memory: invalid size "4": that is only 4 bytes`,
+		`template: {spec: {volumes: [{name: shm, emptyDir: {sizeLimit: 512m}}]}}`: `"sizeLimit":"512Mi"`,
+		`parallelism: "2"`: `spec.parallelism: invalid value "2": use a 32-bit integer, without quotes`,
 	} {
 		job := &unstructured.Unstructured{}
 		if err := yaml.Unmarshal([]byte("{apiVersion: batch/v1, kind: Job, spec: {"+spec+"}}"), job); err != nil {

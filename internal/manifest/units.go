@@ -45,7 +45,7 @@ func normalizeUnits(job *unstructured.Unstructured) (warnings []string, err erro
 
 type normalizer struct{ warnings, problems []string }
 
-// walk normalizes all annotations and container resources below a value.
+// walk normalizes all annotations, resources and emptyDir volumes below a value.
 func (n *normalizer) walk(path string, value any) {
 	switch v := value.(type) {
 	case []any:
@@ -60,7 +60,9 @@ func (n *normalizer) walk(path string, value any) {
 			case key == "annotations":
 				normalizeDurations(entries)
 			case (key == "requests" || key == "limits") && strings.HasSuffix(path, "resources"):
-				n.resources(entries, at)
+				n.sizes(entries, at, "memory", "ephemeral-storage", "storage")
+			case key == "emptyDir":
+				n.sizes(entries, at, "sizeLimit")
 			default:
 				n.walk(at, v[key])
 			}
@@ -76,8 +78,8 @@ func normalizeDurations(annotations map[string]any) {
 	}
 }
 
-func (n *normalizer) resources(amounts map[string]any, path string) {
-	for _, name := range []string{"memory", "ephemeral-storage"} {
+func (n *normalizer) sizes(amounts map[string]any, path string, names ...string) {
+	for _, name := range names {
 		n.rewrite(amounts, path, name, "2Gi or 1024Mi", quantity.KubernetesSize)
 		// A small size with a unit, such as 100Ki, is intended.
 		text := fmt.Sprint(amounts[name])

@@ -40,7 +40,7 @@ type Reconciler struct {
 	// lost sees lost pods; nil where the job's own controller counts them.
 	lost   *witness
 	queues *starttimeout.Defaults
-	// startChecks holds the time before which no pod of a job can time out. See startCheck.
+	// startChecks holds the time before which no pod of a job can time out. See startCheck and limitCheck.
 	startChecks *cache.LRUExpireCache
 }
 
@@ -65,6 +65,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		}
 	}
 	left, over := patience(r.kind, o, time.Now())
+	if run := r.kind.RunOf(o); over && run.Starting { // Its pods may run without being ready.
+		first, err := r.began(ctx, o, run.Since)
+		if over = first.IsZero(); err != nil {
+			return ctrl.Result{}, err
+		}
+	}
 	switch {
 	case over:
 		why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
@@ -200,59 +206,6 @@ func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Re
 		}
 		return parts
 	}
-}
-
-// limit applies the time limit of a job. It sets the job's own deadline, except for external kinds: not all of their
-// operators have a deadline or notice a new one. It cancels such a job itself, and returns the time until then.
-func (r *Reconciler) limit(ctx context.Context, o client.Object, now time.Time) (left time.Duration, err error) {
-	if r.kind.Deadline == nil && !r.kind.External {
-		return 0, nil
-	}
-	run := r.kind.RunOf(o)
-	step, err := nextLimit(o, run, func() (time.Time, error) { return r.began(ctx, o, run.Since) })
-	if err != nil {
-		return 0, err
-	}
-	if step.problem != "" {
-		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "TimeLimitIgnored", "Reconcile", "%s", step.problem)
-	}
-	if !step.change {
-		if step.state == nil || !r.kind.External {
-			return 0, nil
-		}
-		if left = time.Unix(step.state.Since+step.state.Deadline, 0).Sub(now); left > 0 {
-			return left, nil
-		}
-		why := "it ran longer than its time limit of " + o.GetAnnotations()[v1alpha1.TimeLimitAnnotation]
-		return 0, cmp.Or(r.cancel(ctx, o, cause.DeadlineExceeded, "CancelledAfterTimeLimit", why), errStale)
-	}
-	var deadline, state any
-	if step.state != nil {
-		text, err := json.Marshal(step.state)
-		if err != nil {
-			return 0, err
-		}
-		deadline, state = step.state.Deadline, string(text)
-	}
-	fields := map[string]any{}
-	if !r.kind.External {
-		fields = nested(r.kind.Deadline, deadline)
-	}
-	return 0, r.patch(ctx, o, fields, map[string]any{v1alpha1.TimeLimitStateAnnotation: state})
-}
-
-// began is when the first pod of a job began to run since it was taken up; zero if none has.
-func (r *Reconciler) began(ctx context.Context, o client.Object, since time.Time) (first time.Time, err error) {
-	const enough = 500
-	job := r.kind.Of(o)
-	pods, err := listPods(ctx, r.Live, &job, "status.phase!=Pending", client.Limit(enough))
-	for i := range pods {
-		s := &pods[i].Status
-		if s.StartTime != nil && !s.StartTime.Time.Before(since) && (first.IsZero() || s.StartTime.Time.Before(first)) {
-			first = s.StartTime.Time
-		}
-	}
-	return first, err
 }
 
 func (r *Reconciler) patch(ctx context.Context, o client.Object, fields, annotations map[string]any) error {

@@ -18,6 +18,7 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -137,5 +138,40 @@ func TestStartTimeout(t *testing.T) {
 				t.Errorf("got %+v, want a start timeout with %q", s, tc.message)
 			}
 		})
+	}
+}
+
+func TestLimitsCountPodsThatAreNotReady(t *testing.T) {
+	since := time.Now().Add(-time.Hour).Truncate(time.Second)
+	job := &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "1", Annotations: map[string]string{
+			v1alpha1.TimeLimitAnnotation: "10m", v1alpha1.MaxWaitAnnotation: "10m",
+		}},
+		Status: batchv1.JobStatus{StartTime: &metav1.Time{Time: since}, Active: 1},
+	}
+	cluster := newFakeCluster(job)
+	r := &Reconciler{kind: jobview.Gang, Client: cluster, Live: cluster, Events: events.NewFakeRecorder(10), startChecks: cache.NewLRUExpireCache(10)}
+	for range 2 {
+		if next, err := r.limit(t.Context(), job, since.Add(time.Hour)); next != 10*time.Minute || err != nil || cluster.lists != 1 {
+			t.Fatalf("without a pod, the next check is in %s, after %d lists: %v", next, cluster.lists, err)
+		}
+	}
+
+	r.startChecks = cache.NewLRUExpireCache(10)
+	pod := podOf(jobview.Gang, job, corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &metav1.Time{Time: since.Add(time.Minute)}})
+	if err := cluster.Create(t.Context(), pod); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // The second step must not remove the deadline.
+		key := client.ObjectKeyFromObject(job)
+		if _, err := r.Reconcile(t.Context(), reconcile.Request{NamespacedName: key}); err != nil {
+			t.Fatal(err)
+		}
+		if err := cluster.Get(t.Context(), key, job); err != nil {
+			t.Fatal(err)
+		}
+		if deadline := ptr.Deref(job.Spec.ActiveDeadlineSeconds, 0); deadline != 660 || ptr.Deref(job.Spec.Suspend, false) {
+			t.Fatalf("the deadline is %d, and the annotations are %v", deadline, job.Annotations)
+		}
 	}
 }

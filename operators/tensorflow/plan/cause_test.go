@@ -88,3 +88,30 @@ func TestReplacedPodsShowInTheStatus(t *testing.T) {
 		t.Errorf("an hour after the last restart, the status is %+v", s)
 	}
 }
+
+func TestATimeLimitStopsThePods(t *testing.T) {
+	for _, timeLimit := range []bool{true, false} {
+		w := newWorld(newJob("Worker=2", func(job *kubeflow.TFJob) {
+			if job.Spec.RunPolicy.ActiveDeadlineSeconds = new(int64(10)); timeLimit {
+				job.Annotations = map[string]string{v1alpha1.TimeLimitAnnotation: "10s", v1alpha1.TimeLimitStateAnnotation: "{}"}
+			}
+		}))
+		w.must()
+		w.run("worker-0", "worker-1")
+		w.must()
+		w.now = w.now.Add(10 * time.Second)
+		w.must()
+		w.gone()
+		w.must()
+		var pods []corev1.Pod
+		for _, pod := range w.pods {
+			pods = append(pods, *pod)
+		}
+		j := jobview.TensorFlow.Of(w.job)
+		s := j.Status(jobview.Observed{Pods: jobview.TensorFlow.InspectAll(pods), Now: w.now})
+		// The job's own deadline follows cleanPodPolicy, as with Kubeflow's operator.
+		if s.Cause != cause.DeadlineExceeded || (len(pods) == 0) != timeLimit || strings.Contains(s.Message, "cleanPodPolicy") == timeLimit {
+			t.Errorf("with a time limit: %t, %d pods remain, and the status is %+v", timeLimit, len(pods), s)
+		}
+	}
+}

@@ -1,11 +1,14 @@
 package plan
 
 import (
+	"cmp"
 	"time"
 
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/api/v1alpha1"
 )
 
 // cleanUp leaves of a finished job what its policies want to be kept.
@@ -29,16 +32,24 @@ func (p *planner) cleanUp() {
 	p.expire()
 }
 
-// cleanPodPolicy is All for a job that could not start: nothing of it has run.
+// cleanPodPolicy returns the policy that applies. It is All for a job that could not start, and at least Running for a
+// job that has exceeded muster.sh/time-limit.
 func (p *planner) cleanPodPolicy() kubeflow.CleanPodPolicy {
 	if refused(&p.Status) {
 		return kubeflow.CleanPodPolicyAll
 	}
-	policy := ptr.Deref(p.job.Spec.RunPolicy.CleanPodPolicy, kubeflow.CleanPodPolicyNone)
-	if policy == kubeflow.CleanPodPolicyUndefined {
-		return kubeflow.CleanPodPolicyNone
+	policy := cmp.Or(ptr.Deref(p.job.Spec.RunPolicy.CleanPodPolicy, ""), kubeflow.CleanPodPolicyNone)
+	if policy == kubeflow.CleanPodPolicyNone && p.hasExceededTimeLimit() {
+		return kubeflow.CleanPodPolicyRunning
 	}
 	return policy
+}
+
+// hasExceededTimeLimit reports whether the job failed at or after the deadline of its muster.sh/time-limit.
+func (p *planner) hasExceededTimeLimit() bool {
+	s := &p.Status
+	return p.job.Annotations[v1alpha1.TimeLimitStateAnnotation] != "" && p.deadline() > 0 && IsTrue(s, kubeflow.JobFailed) &&
+		s.StartTime != nil && s.CompletionTime != nil && !s.CompletionTime.Time.Before(s.StartTime.Add(p.deadline()))
 }
 
 // kept tells which pods a finished job keeps.
