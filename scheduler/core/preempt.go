@@ -112,7 +112,7 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 
 // search looks for victims off some nodes. A growing gang settles for half as many members until it
 // finds enough victims. If plans are checked, the check replaces the gang's vetoes: a victim may be
-// their cause.
+// their cause. A claim for only expected members has no pod to check, so its vetoes hold.
 func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preemption.Query, found preemption.Found, ok bool) {
 	if g.growth = 0; m.isGrowing(g) {
 		g.growth = max(min(m.growthWithinShare(g), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
@@ -120,7 +120,7 @@ func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preem
 	for ; ; g.growth /= 2 {
 		q = m.victimsQuery(g, m.queueEntry(g), kind)
 		requests := []planner.Request{q.Request}
-		if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() {
+		if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() && len(m.claim(g).members) > 0 {
 			requests = []planner.Request{q.Request.Unvetoed(), q.Request.Unvetoed()}
 			requests[0].Excluded = m.nodeVetoTest(g)
 		}
