@@ -183,6 +183,9 @@ func readGang(gang *batchv1.Job) Job {
 			j.State = "Suspended"
 		}
 	}
+	if IsCancelledRun(gang) && !j.Paused && ptr.Deref(gang.Spec.Parallelism, 1) == 0 { // See EndRun.
+		j.State, j.Ended, j.Failed, j.cancelled = suspended, true, false, true
+	}
 	if x := j.Indexes; x != nil && j.Failed { // Nothing is tried again.
 		x.Failed, x.Running = x.Total-x.Succeeded, 0
 	}
@@ -190,6 +193,19 @@ func readGang(gang *batchv1.Job) Job {
 		j.State, j.Cause, j.Message = "Waiting", cause.Starting, "starting: muster-operators leave out the indexes that have succeeded"
 	}
 	return j
+}
+
+// IsCancelledRun reports whether an object is a cancelled Job of a CronJob.
+func IsCancelledRun(o client.Object) bool {
+	owner := metav1.GetControllerOf(o)
+	_, isJob := o.(*batchv1.Job)
+	return isJob && owner != nil && owner.Kind == "CronJob" && o.GetAnnotations()[v1alpha1.CancelledByAnnotation] != ""
+}
+
+// EndRun returns the merge patch that ends a cancelled run without new pods. A CronJob counts a suspended Job as active,
+// which can keep all later runs from starting.
+func EndRun() map[string]any {
+	return map[string]any{"spec": map[string]any{"suspend": false, "parallelism": 0, "activeDeadlineSeconds": 1}}
 }
 
 func gangRun(job *batchv1.Job) Run {

@@ -39,6 +39,8 @@ type Job struct {
 	Indexes *Indexes
 
 	requests corev1.ResourceList
+	// cancelled reports whether it has ended because it was cancelled. Other cancelled jobs can be resumed.
+	cancelled bool
 	// keepsPods reports whether its pods keep running after it has ended.
 	keepsPods bool
 	// restarts are the times that its operator has replaced failed pods.

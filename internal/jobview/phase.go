@@ -33,6 +33,8 @@ var words = map[string]Phase{
 func (j *Job) Phase() Phase {
 	phase, known := words[strings.ToLower(j.State)]
 	switch {
+	case j.cancelled:
+		return Cancelled
 	case j.Failed:
 		return Failed
 	case j.Ended:

@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/internal/cause"
 	"muster.sh/muster/internal/lastwords"
 	"muster.sh/muster/internal/podloss"
+	"muster.sh/muster/internal/quantity"
 	"muster.sh/muster/internal/sparkconf"
 )
 
@@ -64,6 +65,9 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	s.inspectContainers(pod, k.Container(pod))
 	if s.Node == "" && s.Phase == corev1.PodPending {
 		s.inspectScheduling(pod)
+	}
+	if s.Phase == corev1.PodPending && s.Node != "" {
+		s.inspectMemoryLimits(pod)
 	}
 	sandbox := conditionOf(pod, corev1.PodReadyToStartContainers)
 	s.creating = s.Node != "" && s.Phase == corev1.PodPending && (sandbox == nil || sandbox.Status != corev1.ConditionTrue)
@@ -121,6 +125,16 @@ func (s *PodStatus) inspectScheduling(pod *corev1.Pod) {
 	}
 	if s.Cause == cause.VolumeUnavailable { // kube-scheduler names a claim that is missing, but not one that is unbound.
 		s.Message = joinSentences(s.Message, describeClaims(pod))
+	}
+}
+
+// inspectMemoryLimits reports a limit of a few bytes, such as 512m. The kubelet reports it as a full volume.
+func (s *PodStatus) inspectMemoryLimits(pod *corev1.Pod) {
+	for i := range pod.Spec.Containers {
+		c := &pod.Spec.Containers[i]
+		if err := quantity.CheckSize(c.Resources.Limits[corev1.ResourceMemory]); err != nil {
+			s.set(cause.ContainerConfigInvalid, "can't start: %s: memory limit of container %s: %v", pod.Name, c.Name, err)
+		}
 	}
 }
 

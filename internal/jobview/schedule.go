@@ -95,7 +95,7 @@ func readSchedule(s *batchv1.CronJob) Job {
 		for _, run := range s.Status.Active[:min(active, 3)] {
 			names = append(names, run.Name)
 		}
-		j.Progress = fmt.Sprintf("%d running: %s", active, strings.Join(names, ", "))
+		j.Progress = fmt.Sprintf("%d active: %s", active, strings.Join(names, ", "))
 	}
 	return j
 }

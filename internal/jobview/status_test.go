@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -419,5 +420,13 @@ func TestARestartLoopOfWholeJobsNeedsAction(t *testing.T) {
 				t.Errorf("%s, %s: got %+v", k.Name, name, s)
 			}
 		}
+	}
+}
+
+func TestATinyMemoryLimitIsNamed(t *testing.T) {
+	limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("512m")}
+	pod := corev1.Pod{Spec: corev1.PodSpec{NodeName: "n", Containers: []corev1.Container{{Name: "main", Resources: corev1.ResourceRequirements{Limits: limits}}}}}
+	if f := jobview.Gang.Obstacle(time.Now(), pod); f.Cause != cause.ContainerConfigInvalid || !strings.Contains(f.Message, `"512m"`) {
+		t.Errorf("got %+v", f)
 	}
 }

@@ -57,5 +57,6 @@ var heeded = []string{
 // concerned reports whether a job needs to be reconciled.
 func concerned(k *jobview.Kind, o client.Object) bool {
 	annotations := o.GetAnnotations()
-	return after.Holds(o) || mayTimeOut(k, o) || failsByEviction(o) || slices.ContainsFunc(heeded, func(key string) bool { return annotations[key] != "" })
+	return after.Holds(o) || jobview.IsCancelledRun(o) || mayTimeOut(k, o) || failsByEviction(o) ||
+		slices.ContainsFunc(heeded, func(key string) bool { return annotations[key] != "" })
 }

@@ -55,6 +55,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		_, err := r.lose(ctx, o) // The Job can fail before its lost pod is seen here.
 		return ctrl.Result{}, unlessStale(err)
 	}
+	if job := r.kind.Of(o); jobview.IsCancelledRun(o) && !job.Ended && job.Paused {
+		return ctrl.Result{}, unlessStale(r.patch(ctx, o, jobview.EndRun(), map[string]any{}))
+	}
 	if job := r.kind.Of(o); o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open || !job.CanSuspend() {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, nil

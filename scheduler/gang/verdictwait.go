@@ -11,6 +11,9 @@ func (v Verdict) refused() Words {
 	if i := strings.LastIndex(v.Detail, "; "); i >= 0 {
 		problem, cure = v.Detail[:i], upper(v.Detail[i+2:])+"."
 	}
+	if v.Closed {
+		return Words{Summary: "waiting: " + problem, Cure: cure}
+	}
 	return Words{Summary: "can't start: " + problem, Cure: cure}
 }
 

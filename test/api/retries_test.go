@@ -12,6 +12,8 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/watch"
+	watchtools "k8s.io/client-go/tools/watch"
 
 	"muster.sh/muster/test/testcluster"
 )
@@ -120,4 +122,37 @@ func (s *story) countsLosses(t *testing.T) {
 	s.follow(t, "/v1/jobs/"+trains.ID+"/events", "").untilThat("it fails, and says why", func(j job) bool {
 		return j.State == "Failed" && j.Reason == "EndedByCluster"
 	})
+}
+
+// A CronJob counts a run as active until the Job has a final condition.
+func (s *story) endsCancelledRuns(t *testing.T) {
+	const spec = `{template: {spec: {restartPolicy: Never, containers: [{name: main, image: simulated}]}}}`
+	schedule := s.submit(t, "", `{apiVersion: batch/v1, kind: CronJob, metadata: {name: yearly}, spec: {schedule: "@yearly", jobTemplate: {spec: `+spec+`}}}`)
+	run := s.submit(t, "", `{apiVersion: batch/v1, kind: Job, metadata: {name: yearly-1}, spec: `+spec+`}`)
+	owner := `{"metadata": {"ownerReferences": [{"apiVersion": "batch/v1", "kind": "CronJob", "name": "yearly", "uid": "` + schedule.ID + `", "controller": true}]}}`
+	jobs := s.Client().BatchV1().Jobs("a")
+	if _, err := jobs.Patch(s.ctx, run.Name, types.MergePatchType, []byte(owner), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.running(t, run.Name, 1)
+	at := "/v1/jobs/" + run.ID
+	s.send(request{by: "a", method: post, path: at + ":cancel"}).job(t, http.StatusOK)
+
+	changes, err := jobs.Watch(s.ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + run.Name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = watchtools.UntilWithoutRetry(s.ctx, changes, func(e watch.Event) (bool, error) {
+		j, ok := e.Object.(*batchv1.Job)
+		return ok && slices.ContainsFunc(j.Status.Conditions, func(c batchv1.JobCondition) bool { return c.Type == batchv1.JobFailed }), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := s.send(request{by: "a", path: at}).job(t, http.StatusOK); got.State != "Cancelled" {
+		t.Errorf("the run is %s, want Cancelled", got.State)
+	}
+	if resumed := s.send(request{by: "a", method: post, path: at + ":resume"}); resumed.status != http.StatusConflict {
+		t.Errorf("resuming the run returns %d: %s", resumed.status, resumed.body)
+	}
 }
