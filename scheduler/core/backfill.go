@@ -11,7 +11,6 @@ import (
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
-	"muster.sh/muster/scheduler/resource"
 )
 
 // backfillState is one of the world in which somebody could not pass the gang that is booked.
@@ -53,10 +52,10 @@ func (m *Machine) isBookedNode(name string) bool {
 	return m.booked != nil && len(m.booked.On) > 0 && (m.booked.ClusterWide || m.booked.IsOn(name))
 }
 
-// freeOffBookedNodes returns the free capacity of the nodes that are not kept for the booked gang.
-func (m *Machine) freeOffBookedNodes() resource.Vector {
+// unbookedNodes returns the nodes that are not kept for the booked gang.
+func (m *Machine) unbookedNodes() cluster.View {
 	rows := slices.DeleteFunc(slices.Clone(m.book.View().Rows), func(r cluster.Row) bool { return m.isBookedNode(r.Node.Name) })
-	return cluster.View{Rows: rows}.Total()
+	return cluster.View{Rows: rows}
 }
 
 // planInterval is how often it is planned whether a preemptor can start, and at least who can be
@@ -191,7 +190,7 @@ func (p *backfillRound) placeBesideBooked(g *group, n need, r request) (shares [
 	if shares == nil || len(b.On) == 0 || !preemptible && m.endsBeforeBooked(g) {
 		return shares, false
 	}
-	if !r.MinFree.IsZero() && !r.MinFree.Fits(m.freeOffBookedNodes()) {
+	if !r.MinFree.IsZero() && !r.MissingFree(m.unbookedNodes()).IsZero() {
 		return nil, false
 	}
 	if others, _ := m.plan(g, m.avoidBookedNodes(g, r.Request)); others != nil {

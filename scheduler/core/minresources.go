@@ -129,7 +129,7 @@ func (m *Machine) placeOnReserve(g *group) (placed bool) {
 }
 
 // holdPlaceholders holds an amount of free capacity for a gang, as far as there is some. The shapes
-// of the future members are unknown, so it prefers nodes that suit the oldest member and are not booked.
+// of the future members are unknown, so it prefers nodes that suit the youngest member, and of those the unbooked ones.
 // It holds few large pieces that have the resources in the proportions of the whole.
 func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
 	if amount.IsZero() {
@@ -144,11 +144,11 @@ func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
 	m.book.Read(func(v cluster.View) {
 		for _, row := range v.Rows {
 			o := option{Row: row, part: partThatFits(amount, row.Free)}
-			if len(g.order) > 0 && !row.Takes(&g.order[0].Shape) {
-				o.unsuited = 1
+			if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) {
+				o.unsuited = 2
 			}
 			if !m.isBooked(g) && m.isBookedNode(row.Node.Name) {
-				o.unsuited = 2
+				o.unsuited++
 			}
 			if row.Node.Ready && !row.Node.Unschedulable {
 				options = append(options, o)

@@ -189,3 +189,16 @@ func TestADeletedManagerKeepsItsPartOfMinResources(t *testing.T) {
 		s.want(3, 2)
 	}
 }
+
+func TestAReservationStaysInAPoolThatOthersWaitFor(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.MaxPods = 0 })
+	s.nodes(3, 8, 0)
+	s.queues(queue.Spec{Name: "others"})
+	a := s.managerOnFirstNode("a", 8)
+	s.submit(workload{name: "others", queue: "others", replicas: 4, shape: onFirstNode(cores(2))})
+	for a.replicas < 4 {
+		a.replicas++
+		s.run(time.Second)
+	}
+	s.want(4, 0)
+}
