@@ -44,7 +44,7 @@ func takesByRight(s Seen) error {
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if g.foundNoVictims && m.confinementOf(m.request(g, m.claim(g)).Wants) != nil {
+				if s.Before.gangs[g.decl.ID].foundNoVictims && m.confinementOf(m.request(g, m.claim(g)).Wants) != nil {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))

@@ -58,6 +58,8 @@ type gangBefore struct {
 	queue     string
 	check     planCheck
 	reserve   resource.Vector
+	// foundNoVictims is cleared when a preemption begins.
+	foundNoVictims bool
 }
 
 // Snap takes a Snapshot.
@@ -67,7 +69,7 @@ func (m *Machine) Snap() Snapshot {
 		s.queues = m.queues.Records()
 	}
 	for id, g := range m.groups {
-		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, m.queueOf(g), *cmp.Or(g.check, &planCheck{}), m.heldInReserve(g)}
+		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, m.queueOf(g), *cmp.Or(g.check, &planCheck{}), m.heldInReserve(g), g.foundNoVictims}
 		for _, slot := range m.book.OfGang(id) {
 			s.slots[slot.ID] = slot
 		}
