@@ -200,10 +200,10 @@ func (m *Machine) refillMinimum(g *group) {
 		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting {
 			continue
 		}
-		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 {
+		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 && g.meetsMinimum() {
 			m.book.SetElastic(s.ID, false)
 		} else {
-			g.ended[s.Role]++ // The cap leaves no place in the minimum.
+			g.ended[s.Role]++ // The cap leaves no place in the minimum, or the gang would count as below it.
 		}
 	}
 	m.rebalance(g) // Under a cap, a member that its role needs takes the place of a member of another role.
