@@ -41,6 +41,8 @@ type Job struct {
 	requests corev1.ResourceList
 	// cancelled reports whether it has ended because it was cancelled. Other cancelled jobs can be resumed.
 	cancelled bool
+	// idleSince is since when its operator should have created pods, but reports none. It is zero if that is unknown.
+	idleSince time.Time
 	// keepsPods reports whether its pods keep running after it has ended.
 	keepsPods bool
 	// restarts are the times that its operator has replaced failed pods.

@@ -62,6 +62,7 @@ type jobSet struct {
 		Restarts             int                `json:"restarts"`
 		Conditions           []metav1.Condition `json:"conditions"`
 		ReplicatedJobsStatus []struct {
+			Active    int32 `json:"active"`
 			Ready     int32 `json:"ready"`
 			Succeeded int32 `json:"succeeded"`
 		} `json:"replicatedJobsStatus"`
@@ -90,9 +91,15 @@ func (s *jobSet) read(o client.Object) Job {
 			j.creators = append(j.creators, nameKey("Job", o.GetNamespace(), o.GetName()+"-"+r.Name+"-"+strconv.Itoa(n)))
 		}
 	}
+	if !s.Spec.Suspend && s.Status.Restarts == 0 {
+		j.idleSince = s.run(o.GetCreationTimestamp().Time).Since
+	}
 	for _, jobs := range s.Status.ReplicatedJobsStatus {
 		if jobs.Ready > 0 {
 			j.State = "Running"
+		}
+		if jobs.Active+jobs.Ready+jobs.Succeeded > 0 {
+			j.idleSince = time.Time{}
 		}
 	}
 	for _, c := range s.Status.Conditions {

@@ -137,8 +137,15 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 		!slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
 		return Finding{pod.Cause, "waiting to retry: " + pod.Message}
 	}
+	if !j.idleSince.IsZero() && len(seen.Pods) == 0 && seen.Now.Sub(j.idleSince) > operatorPatience {
+		return Finding{cause.Blocked, "can't start: its operator has created no pods. A pod template may be invalid, or the operator " +
+			"may be down. Check the template as a Job with kubectl create --dry-run=server, or ask an administrator for the operator's log"}
+	}
 	return Finding{cause.Starting, j.Message}
 }
+
+// operatorPatience is how long another project's operator may take to create the first pod.
+const operatorPatience = time.Minute
 
 // whyUnhealthy returns the problem of a running workload, if it has one. Pods that only wait for capacity are normal.
 func (j *Job) whyUnhealthy(seen *Observed) Finding {

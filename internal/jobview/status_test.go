@@ -430,3 +430,16 @@ func TestATinyMemoryLimitIsNamed(t *testing.T) {
 		t.Errorf("got %+v", f)
 	}
 }
+
+func TestAJobSetWithoutPodsNeedsActionAfterAMinute(t *testing.T) {
+	created := time.Unix(1_900_000_000, 0)
+	for status, want := range map[string]cause.Code{"{}": cause.Blocked, "{replicatedJobsStatus: [{active: 1}]}": cause.Starting} {
+		o := stored(t, jobview.JobSet, "status: "+status).Object
+		o.SetCreationTimestamp(metav1.NewTime(created))
+		j := jobview.JobSet.Of(o)
+		early, late := j.Status(jobview.Observed{Now: created.Add(time.Second)}), j.Status(jobview.Observed{Now: created.Add(time.Hour)})
+		if early.Cause != cause.Starting || late.Cause != want {
+			t.Errorf("%s: the cause is %s and then %s, want %s", status, early.Cause, late.Cause, want)
+		}
+	}
+}

@@ -168,7 +168,9 @@ func (r *Reconciler) began(ctx context.Context, o client.Object, since time.Time
 	pods, err := listPods(ctx, r.Live, &job, "status.phase!=Pending", client.Limit(enough))
 	for i := range pods {
 		s := &pods[i].Status
-		if s.StartTime != nil && !s.StartTime.Time.Before(since) && (first.IsZero() || s.StartTime.Time.Before(first)) {
+		// Other operators can record a resumption after its first pods have started.
+		runs := r.kind.External && s.Phase == corev1.PodRunning && pods[i].DeletionTimestamp == nil
+		if s.StartTime != nil && (runs || !s.StartTime.Time.Before(since)) && (first.IsZero() || s.StartTime.Time.Before(first)) {
 			first = s.StartTime.Time
 		}
 	}

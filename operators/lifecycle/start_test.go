@@ -175,3 +175,16 @@ func TestLimitsCountPodsThatAreNotReady(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTimeLimitCountsAPodThatStartedBeforeTheResumptionWasRecorded(t *testing.T) {
+	since := time.Unix(1_900_000_000, 0)
+	set := jobview.JobSet.Object()
+	set.SetNamespace("a")
+	set.SetName("x")
+	set.SetUID("1")
+	pod := podOf(jobview.JobSet, set, corev1.PodStatus{Phase: corev1.PodRunning, StartTime: &metav1.Time{Time: since.Add(-time.Second)}})
+	r := &Reconciler{kind: jobview.JobSet, Live: newFakeCluster(pod)}
+	if first, err := r.began(t.Context(), set, since); first.IsZero() || err != nil {
+		t.Errorf("no first pod was found: %v", err)
+	}
+}
