@@ -55,10 +55,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		_, err := r.lose(ctx, o) // The Job can fail before its lost pod is seen here.
 		return ctrl.Result{}, unlessStale(err)
 	}
-	if job := r.kind.Of(o); jobview.IsCancelledRun(o) && !job.Ended && job.Paused {
+	job := r.kind.Of(o)
+	if jobview.IsCancelledRun(o) && !job.Ended && job.Paused {
 		return ctrl.Result{}, unlessStale(r.patch(ctx, o, jobview.EndRun(), map[string]any{}))
 	}
-	if job := r.kind.Of(o); o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open || !job.CanSuspend() {
+	if o.GetDeletionTimestamp() != nil || endOf(r.kind, o) != after.Open || !job.CanSuspend() {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}
@@ -70,9 +71,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	left, over := patience(r.kind, o, time.Now())
 	if run := r.kind.RunOf(o); over && run.Starting { // Its pods may run without being ready.
 		first, err := r.began(ctx, o, run.Since)
-		if over = first.IsZero(); err != nil {
+		if err != nil {
 			return ctrl.Result{}, err
 		}
+		over = first.IsZero()
 	}
 	switch {
 	case over:
