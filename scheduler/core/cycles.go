@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -60,3 +61,13 @@ func (m *Machine) noteCycles(g *group, pre *preemption.Preemption) {
 // isInCyclePause reports whether a gang was part of an eviction cycle, and so may currently evict only pods of its own
 // queue.
 func (m *Machine) isInCyclePause(g *group) bool { return m.cycles[workloadOf(g)].at.After(m.now) }
+
+// describeCyclePause returns a note for a gang that waits for capacity during a pause, or nil for any other gang.
+func (m *Machine) describeCyclePause(g *group, code gang.Code) []string {
+	waits := code == gang.NoRoom || code == gang.OverQuota || code == gang.Short || code == gang.Running && len(m.extraMembers(g)) > 0
+	if !waits || !m.isInCyclePause(g) {
+		return nil
+	}
+	return []string{"The job does not reclaim from other queues until " + gang.Clock(m.cycles[workloadOf(g)].at) +
+		", because it repeatedly reclaimed capacity and lost it again."}
+}

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -499,6 +500,11 @@ func wantCycleToEnd(t *testing.T, s *steady, perRound int) {
 	settled := len(s.evictions)
 	if s.run(10 * time.Minute); len(s.evictions) > settled {
 		t.Errorf("%d more pods were evicted during the first pause", len(s.evictions)-settled)
+	}
+	if !slices.ContainsFunc(s.Machine.Records(), func(r core.Record) bool {
+		return strings.Contains(strings.Join(r.Verdict.Words.Evidence, " "), "does not reclaim from other queues until")
+	}) {
+		t.Errorf("no gang reports the pause\n%s", s.describe())
 	}
 	// Pauses of 15 minutes to 4 hours end five times in 8 hours, for each of two workloads.
 	if s.run(8 * time.Hour); len(s.evictions) > settled+2*5*perRound {
