@@ -329,20 +329,26 @@ func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
 }
 
 func TestMembersThatCannotStartDoNotStopTheGrowthOfOthers(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 8, 0)
-	s.queues(named("a", "b")...)
-	s.Missing = func(m *core.Member) string {
-		return map[bool]string{true: `persistentvolumeclaim "data" not found`}[m.Shape.NeedsFullCycle]
+	pinned := one // n0 runs the minimum of the other gang, which cannot be evicted
+	pinned.Request, pinned.Affinity = cores(6).Request, []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
+	for name, stuck := range map[string]gang.Shape{"missing volume": filtered(1), "no victims on the node": pinned} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(2, 8, 0)
+			s.queues(named("a", "b")...)
+			s.Missing = func(m *core.Member) string {
+				return map[bool]string{true: `persistentvolumeclaim "data" not found`}[m.Shape.NeedsFullCycle]
+			}
+			s.submit(workload{name: "a", queue: "a", minimum: 9, replicas: 16, shape: one})
+			b := s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 1, shape: one})
+			b.replicas, b.shape = 3, stuck
+			s.run(time.Minute)
+			b.replicas, b.shape = 7, one
+			s.run(3 * time.Minute)
+			s.want(11, 5)
+			s.wantEvictions(5)
+		})
 	}
-	s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 16, shape: one})
-	b := s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 1, shape: one})
-	b.replicas, b.shape = 3, filtered(1)
-	s.run(time.Minute)
-	b.replicas, b.shape = 7, one
-	s.run(3 * time.Minute)
-	s.want(11, 5)
-	s.wantEvictions(5)
 }
 
 func TestAMemberWithAnUnusableVolumeDoesNotStopTheGrowthOfOthers(t *testing.T) {
