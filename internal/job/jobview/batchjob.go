@@ -197,6 +197,9 @@ func readBatchJob(job *batchv1.Job) Job {
 	if !j.Ended && !j.Paused && ptr.Deref(job.Spec.Parallelism, 1) == 0 {
 		j.Cause, j.Message = cause.Blocked, "it creates no pods, because spec.parallelism is 0. Raise it, or cancel the job"
 	}
+	if !j.Ended && job.Status.Active == 0 { // The Job controller replaces lost pods only after a back-off.
+		j.evicted = podloss.LatestSince(job, j.Started)
+	}
 	if x := j.Indexes; x != nil && j.Failed { // A failed Job retries no indexes.
 		x.Failed, x.Running = x.Total-x.Succeeded, 0
 	}

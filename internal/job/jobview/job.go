@@ -56,7 +56,7 @@ type Job struct {
 	keepsPods bool
 	// restarts records how often the operator has replaced failed pods.
 	restarts Restarts
-	// evicted is the time of the eviction that made the job fail, or zero.
+	// evicted is the time of the eviction that made the job fail or left the job without pods, or zero.
 	evicted time.Time
 	// survivedLosses reports whether the job failed because of a failure rule that does not match pods that the cluster
 	// terminated.

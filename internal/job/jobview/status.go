@@ -125,14 +125,17 @@ func (j *Job) whyFailed(seen *Observed) Finding {
 			return Finding{pod.Cause, joinSentences(pod.Message, j.Message)}
 		}
 		if !j.evicted.IsZero() {
-			return Finding{cause.Evicted,
-				"a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339) + ". " + j.Message}
+			return Finding{cause.Evicted, j.describeEviction() + ". " + j.Message}
 		}
 		if f := j.lastFailure; f.Cause != "" {
 			return Finding{f.Cause, joinSentences(f.Message, j.Message)}
 		}
 	}
 	return Finding{cmp.Or(j.Cause, cause.InvalidSetting), j.Message}
+}
+
+func (j *Job) describeEviction() string {
+	return "a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339)
 }
 
 func (j *Job) whyQueued(seen *Observed) Finding {
@@ -155,9 +158,15 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	case refused.Cause != "":
 		return refused
 	}
-	if pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() }); pod != nil &&
-		!slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
-		return Finding{pod.Cause, "waiting to retry: " + pod.Message}
+	if !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
+		pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() })
+		evicted := !j.evicted.IsZero() && seen.Now.Sub(j.evicted) < recentRestart
+		switch {
+		case pod != nil && (!evicted || !pod.since.Before(j.evicted)):
+			return Finding{pod.Cause, "waiting to retry: " + pod.Message}
+		case evicted:
+			return Finding{cause.Evicted, "waiting to retry: " + j.describeEviction()}
+		}
 	}
 	if idle.Cause != "" {
 		return idle

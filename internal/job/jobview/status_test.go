@@ -183,6 +183,33 @@ func TestARecordedLossExplainsAFailureWithoutPods(t *testing.T) {
 	}
 }
 
+func TestARecordedLossExplainsAQueuedJobWithoutPods(t *testing.T) {
+	failedAt := func(clock string) string {
+		return `{status: {phase: Failed, containerStatuses: [{state: {terminated: {exitCode: 1, finishedAt: "2026-01-01T` + clock + `Z"}}}]}}`
+	}
+	lost := time.Date(2026, 1, 1, 1, 0, 0, 0, time.UTC)
+	for name, c := range map[string]struct {
+		status, pods string
+		later        time.Duration
+		want         cause.Code
+	}{
+		"no pods":            {want: cause.Evicted},
+		"an earlier failure": {pods: failedAt("00:59:00"), want: cause.Evicted},
+		"a later failure":    {pods: failedAt("01:02:00"), later: 2 * time.Minute, want: cause.ProgramFailed},
+		"new pods":           {status: "active: 2", want: cause.Starting},
+		"resumed since":      {status: `startTime: "2026-01-01T01:01:00Z"`, later: time.Minute, want: cause.Starting},
+		"long ago":           {later: time.Hour, want: cause.Starting},
+	} {
+		j := stored(t, jobview.BatchJob, "status: {"+c.status+"}")
+		j.Object.SetAnnotations(map[string]string{bookkeeping.Losses: fmt.Sprintf(`{"times": [%d]}`, lost.Unix())})
+		j = jobview.BatchJob.Of(j.Object)
+		s := j.Status(jobview.Observed{Now: lost.Add(c.later), Pods: podsOf(t, jobview.BatchJob, c.pods)})
+		if s.State != jobview.Queued || s.Cause != c.want || strings.Contains(s.Message, "2026-01-01T01:00:00Z") != (c.want == cause.Evicted) {
+			t.Errorf("%s: got %s, %s, %q; want the cause %s", name, s.State, s.Cause, s.Message, c.want)
+		}
+	}
+}
+
 // manifest returns an object of a kind with its own metadata.
 func manifest(t *testing.T, k *jobview.Kind, text string) *unstructured.Unstructured {
 	t.Helper()

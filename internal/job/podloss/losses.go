@@ -43,6 +43,15 @@ func LossesOf(job metav1.Object) Losses {
 	return l
 }
 
+// LatestSince returns the time of a job's latest recorded loss, or zero if the job has lost no pod since start.
+func LatestSince(job metav1.Object, start time.Time) time.Time {
+	times := LossesOf(job).Times
+	if len(times) == 0 || slices.Max(times) < start.Unix() {
+		return time.Time{}
+	}
+	return time.Unix(slices.Max(times), 0)
+}
+
 // Add records a pod that was lost at the given time, and reports whether that is a new loss. Adding the same pod again,
 // for example after an operator restart, has no effect.
 func (l *Losses) Add(at time.Time) bool {
