@@ -60,5 +60,8 @@ const (
 // Name returns the name of a LightVM's pod. The name is fixed, so that two pods never write to the same disk.
 func Name(vm string) string { return vm + "-vm" }
 
+// DefaultDiskSize is the size of a new disk for a LightVM whose spec has no disk size.
+const DefaultDiskSize = "10Gi"
+
 // DefaultClaim returns the name of the PersistentVolumeClaim for a LightVM whose spec has no claim name.
 func DefaultClaim(vm string) string { return vm + "-disk" }

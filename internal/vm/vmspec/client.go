@@ -9,8 +9,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -110,9 +113,41 @@ func (c Client) Resize(ctx context.Context, vm *v1alpha1.LightVM, size Size) err
 		spec["resources"] = resources
 	}
 	if disk != "" {
+		if err := c.rejectShrink(ctx, vm, disk); err != nil {
+			return err
+		}
 		spec["disk"] = map[string]any{"size": disk}
 	}
 	return c.patchSpec(ctx, vm, spec)
+}
+
+// rejectShrink returns an error if size is less than the size of a VM's disk. The CRD has the same rule, but only for a
+// VM whose spec has a disk size.
+func (c Client) rejectShrink(ctx context.Context, vm *v1alpha1.LightVM, size string) error {
+	current := vm.Spec.Disk.Size
+	if current == "" { // The VM can use the disk of a deleted VM, which can have any size.
+		claim := &corev1.PersistentVolumeClaim{}
+		switch err := c.Objects.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: vmpod.DefaultClaim(vm.Name)}, claim); {
+		case err == nil:
+			current = claim.Spec.Resources.Requests.Storage().String()
+		case apierrors.IsNotFound(err):
+			current = vmpod.DefaultDiskSize
+		default: // If the caller may not read the claim, the operator reports a smaller size in the VM's status.
+			return volumeusers.IgnoreUnreadable(err)
+		}
+	}
+	from, fromErr := resource.ParseQuantity(current)
+	to, toErr := resource.ParseQuantity(size)
+	if err := errors.Join(fromErr, toErr); err != nil {
+		return apistatus.Invalid(fmt.Errorf("disk: %w", err))
+	}
+	if to.Cmp(from) >= 0 {
+		return nil
+	}
+	return apierrors.NewInvalid(schema.GroupKind{Kind: "LightVM"}, vm.Name, field.ErrorList{
+		field.Invalid(field.NewPath("spec", "disk", "size"), size,
+			"a disk can't shrink: use at least the current size of "+current+", or create a VM with a smaller disk"),
+	})
 }
 
 func (c Client) patchSpec(ctx context.Context, vm *v1alpha1.LightVM, spec map[string]any) error {

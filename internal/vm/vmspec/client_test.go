@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/uuid"
@@ -72,6 +74,32 @@ func TestAForeignDiskIsNotResized(t *testing.T) {
 	vm.Spec.Disk.ClaimName = "mine"
 	if err := newClient(t, vm).Resize(t.Context(), vm, Size{Disk: "20Gi"}); err == nil || !strings.Contains(err.Error(), "pvc mine") {
 		t.Errorf("error %v", err)
+	}
+}
+
+func TestADiskDoesNotShrink(t *testing.T) {
+	for name, tc := range map[string]struct{ spec, claim, size, current string }{
+		"a default disk that does not exist yet": {size: "1Gi", current: "10Gi"},
+		"a default disk":                         {claim: "10Gi", size: "1Gi", current: "10Gi"},
+		"a size in the spec":                     {spec: "20Gi", claim: "10Gi", size: "15Gi", current: "20Gi"},
+		"the same size":                          {size: "10Gi"},
+		"the small disk of a deleted VM":         {claim: "2Gi", size: "5Gi"},
+	} {
+		vm := newVM()
+		vm.Spec.Disk.Size = tc.spec
+		objects := []client.Object{vm}
+		if tc.claim != "" {
+			claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-disk"}}
+			claim.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: resource.MustParse(tc.claim)}
+			objects = append(objects, claim)
+		}
+		err := newClient(t, objects...).Resize(t.Context(), vm, Size{Disk: tc.size})
+		switch {
+		case tc.current == "" && (err != nil || vm.Spec.Disk.Size != tc.size):
+			t.Errorf("%s: size %q, error %v; want %s", name, vm.Spec.Disk.Size, err, tc.size)
+		case tc.current != "" && (!apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "current size of "+tc.current)):
+			t.Errorf("%s: error %v, want the current size %s", name, err, tc.current)
+		}
 	}
 }
 

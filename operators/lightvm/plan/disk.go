@@ -12,8 +12,6 @@ import (
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
-const diskSize = "10Gi"
-
 // ClaimName returns the name of the PersistentVolumeClaim for a VM's disk, or "" if the disk is ephemeral.
 func ClaimName(vm *v1alpha1.LightVM) string {
 	if vm.Spec.Disk.Ephemeral {
@@ -29,7 +27,7 @@ func Disk(vm *v1alpha1.LightVM) (*corev1.PersistentVolumeClaim, error) {
 	if d.Ephemeral || d.ClaimName != "" {
 		return nil, nil
 	}
-	size, err := quantity.ParseVolumeSize(cmp.Or(d.Size, diskSize), vm.Status.ClaimName == "")
+	size, err := quantity.ParseVolumeSize(cmp.Or(d.Size, vmpod.DefaultDiskSize), vm.Status.ClaimName == "")
 	if err != nil {
 		return nil, fmt.Errorf("spec.disk.size: %w", err)
 	}
