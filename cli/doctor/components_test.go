@@ -145,6 +145,20 @@ func TestNodeDaemons(t *testing.T) {
 				Spec: resourcev1.ResourceSliceSpec{NodeName: ptr.To("g1"), Devices: []resourcev1.Device{{Name: "gpu-0"}}},
 			})
 		}, nil},
+		"only shared GPUs": {func(w *world) {
+			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = corev1.ResourceList{"nvidia.com/gpu.shared": resource.MustParse("8")}
+		}, nil},
+		"an NVIDIA network device, but no driver for the GPUs": {func(w *world) {
+			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = corev1.ResourceList{"nvidia.com/hostdev": resource.MustParse("8")}
+		}, []string{"Warning GPUs: No GPU is offered on g1."}},
+		"unreadable ResourceSlices that no node needs": {func(w *world) {
+			w.addGPUNode(corev1.NodeSystemInfo{})
+			w.hidden = "resourceslices"
+		}, nil},
+		"unreadable ResourceSlices": {func(w *world) {
+			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = nil
+			w.hidden = "resourceslices"
+		}, []string{"NotChecked GPUs: cannot check whether a DRA driver offers the GPUs of g1"}},
 		"an unhealthy GPU of another device plugin": {func(w *world) {
 			n := w.addGPUNode(corev1.NodeSystemInfo{})
 			n.Status.Capacity = corev1.ResourceList{gpuResource: resource.MustParse("8")}

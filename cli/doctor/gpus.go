@@ -1,12 +1,12 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,10 +14,11 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
+	cliworkload "muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/pod/logtail"
 )
 
-const gpuResource = "nvidia.com/gpu"
+const gpuResource = cliworkload.GPUResource
 
 // gpuLabels are node labels that indicate GPUs even before a device plugin runs on the node.
 var gpuLabels = []string{
@@ -49,8 +50,7 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 			reasons[topologies.Items[i].GetName()] = unhealthyGPUs(&topologies.Items[i])
 		}
 	}
-	claimable, claimsErr := e.nodesWithResourceSlices(ctx)
-	var problems, unserved []string
+	var problems, unserved, withoutCapacity []string
 	for i := range nodes {
 		n := &nodes[i]
 		for _, id := range slices.Sorted(maps.Keys(reasons[n.Name])) {
@@ -58,8 +58,8 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 		}
 		capacity, allocatable := n.Status.Capacity[gpuResource], n.Status.Allocatable[gpuResource]
 		switch missing := capacity.Value() - allocatable.Value(); {
-		case hasGPUs(n) && !advertisesGPUs(n) && claimsErr == nil && !claimable[n.Name] && !e.Preflight:
-			unserved = append(unserved, n.Name)
+		case hasGPUs(n) && cliworkload.CountGPUs(n.Status.Capacity) == 0 && !e.Preflight:
+			withoutCapacity = append(withoutCapacity, n.Name)
 		case missing <= 0 || len(reasons[n.Name]) > 0:
 		case allocatable.IsZero(): // The kubelet still reports GPU capacity for some minutes after the device plugin stops.
 			unserved = append(unserved, n.Name)
@@ -67,6 +67,8 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 			problems = append(problems, fmt.Sprintf("%d of %d on %s", missing, capacity.Value(), n.Name))
 		}
 	}
+	withoutDevices, slicesErr := e.withoutResourceSlices(ctx, withoutCapacity)
+	unserved = append(unserved, withoutDevices...)
 	var found []Finding
 	if len(unserved) > 0 {
 		found = append(found, Finding{
@@ -82,32 +84,28 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 			Fix: "See muster nodes NAME and the node's events. Reset the GPU, or reboot the node.",
 		})
 	}
-	return found, err
+	return found, cmp.Or(err, slicesErr)
 }
 
-// advertisesGPUs reports whether a node has capacity for whole, shared or partitioned GPUs of any vendor.
-func advertisesGPUs(n *corev1.Node) bool {
-	for name, amount := range n.Status.Capacity {
-		if !amount.IsZero() && (strings.HasPrefix(string(name), "nvidia.com/") || strings.Contains(string(name), "gpu")) {
-			return true
-		}
+// withoutResourceSlices filters node names, and keeps the nodes on which no DRA driver offers devices.
+func (e *examination) withoutResourceSlices(ctx context.Context, nodes []string) ([]string, error) {
+	if len(nodes) == 0 {
+		return nil, nil
 	}
-	return false
-}
-
-// nodesWithResourceSlices returns the nodes on which a DRA driver offers devices.
-func (e *examination) nodesWithResourceSlices(ctx context.Context) (map[string]bool, error) {
 	all, err := e.Kube.ResourceV1().ResourceSlices().List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return nil, err
+	if apierrors.IsNotFound(err) { // The cluster does not serve the DRA API.
+		return nodes, nil
 	}
-	nodes := map[string]bool{}
+	if err != nil {
+		return nil, fmt.Errorf("cannot check whether a DRA driver offers the GPUs of %s: %w", list(nodes), err)
+	}
+	served := map[string]bool{}
 	for i := range all.Items {
 		if spec := &all.Items[i].Spec; spec.NodeName != nil && len(spec.Devices) > 0 {
-			nodes[*spec.NodeName] = true
+			served[*spec.NodeName] = true
 		}
 	}
-	return nodes, nil
+	return slices.DeleteFunc(nodes, func(name string) bool { return served[name] }), nil
 }
 
 // unhealthyGPUs returns the reason for each unhealthy GPU in a NodeResourceTopology, by UUID.

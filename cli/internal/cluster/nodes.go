@@ -179,7 +179,7 @@ func stateOf(n *corev1.Node) string {
 	}
 	// For some minutes after the device plugin stops, the kubelet still reports the GPU capacity but reports zero
 	// allocatable GPUs.
-	switch capacity, allocatable := sumOfGPUs(n.Status.Capacity), sumOfGPUs(n.Status.Allocatable); {
+	switch capacity, allocatable := workload.CountGPUs(n.Status.Capacity), workload.CountGPUs(n.Status.Allocatable); {
 	case capacity > 0 && allocatable == 0:
 		state += ", " + noGPUsOffered
 	case capacity > allocatable:
@@ -189,17 +189,6 @@ func stateOf(n *corev1.Node) string {
 }
 
 const noGPUsOffered = "no GPU offered: the device plugin has stopped, or all GPUs are unhealthy"
-
-// sumOfGPUs returns the number of GPUs and MIG devices in a resource list.
-func sumOfGPUs(resources corev1.ResourceList) int {
-	sum := 0
-	for name, amount := range resources {
-		if isGPU(string(name)) {
-			sum += int(amount.Value())
-		}
-	}
-	return sum
-}
 
 func toneOfNode(state string) output.Tone {
 	if strings.HasPrefix(state, "not ready") || strings.HasSuffix(state, "unhealthy") {

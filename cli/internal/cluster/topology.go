@@ -76,7 +76,7 @@ func gpuTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.Table
 		}
 		for _, a := range attributes {
 			resource, isDeviceList := strings.CutSuffix(a.Name, v1alpha1.DevicesAttribute)
-			if !isDeviceList || !isGPU(resource) {
+			if !isDeviceList || !workload.IsGPU(resource) {
 				continue
 			}
 			taken := strings.Split(attribute(attributes, resource+v1alpha1.TakenAttribute), ",")
@@ -86,7 +86,7 @@ func gpuTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.Table
 				}
 				holder := pods.holder(id, holders, taken)
 				state := "ready"
-				if size, isMIG := strings.CutPrefix(resource, migPrefix); isMIG {
+				if size, isMIG := strings.CutPrefix(resource, workload.MIGPrefix); isMIG {
 					state += ", " + size
 				}
 				tab.Rows = append(tab.Rows, output.Row{Cells: cells(id, zone, state, holder)})
@@ -124,7 +124,7 @@ func functionTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.
 	add := func(zone string, attributes v1alpha2.AttributeList) {
 		for _, a := range attributes {
 			resource, isDeviceList := strings.CutSuffix(a.Name, v1alpha1.DevicesAttribute)
-			if !isDeviceList || isGPU(resource) {
+			if !isDeviceList || workload.IsGPU(resource) {
 				continue
 			}
 			taken := strings.Split(attribute(attributes, resource+v1alpha1.TakenAttribute), ",")
@@ -143,13 +143,6 @@ func functionTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.
 	add("", t.Attributes)
 	slices.SortStableFunc(tab.Rows, func(a, b output.Row) int { return cmp.Compare(a.Cells[0], b.Cells[0]) })
 	return tab
-}
-
-// migPrefix is the prefix of the resource names of MIG devices.
-const migPrefix = "nvidia.com/mig-"
-
-func isGPU(resource string) bool {
-	return resource == workload.GPUResource || strings.HasPrefix(resource, migPrefix)
 }
 
 // holders maps each device ID to the pod that the kubelet has allocated it to. A shared GPU maps to one of its pods.

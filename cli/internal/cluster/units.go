@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/cli/internal/workload"
 )
 
 // unit describes how amounts of a resource are displayed.
@@ -98,7 +99,7 @@ func deservedGPUs(queues []branch) []unit {
 	found := map[string]bool{}
 	for i := range queues {
 		for name := range queues[i].Deserved {
-			if isGPU(name) && amountOf(queues[i].Deserved, name) > 0 {
+			if workload.IsGPU(name) && amountOf(queues[i].Deserved, name) > 0 {
 				found[name] = true
 			}
 		}

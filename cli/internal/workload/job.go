@@ -114,9 +114,6 @@ func PodCount(j *Job, s *jobview.Status) string {
 	return fmt.Sprintf("%d/%d", running, max(j.Wanted, present))
 }
 
-// GPUResource is the resource name of whole NVIDIA GPUs.
-const GPUResource = "nvidia.com/gpu"
-
 // StatusLine returns the status of a job in one line.
 func StatusLine(j *Job, s *jobview.Status) string {
 	line := j.Name() + " " + string(s.State)
