@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"muster.sh/muster/cli"
+	"muster.sh/muster/internal/kube/apistatus"
 )
 
 func main() {
@@ -24,7 +25,7 @@ func main() {
 		os.Exit(int(status))
 	}
 	if !interrupted || !errors.Is(err, context.Canceled) {
-		fmt.Fprintln(os.Stderr, "muster:", cli.Describe(err))
+		fmt.Fprintln(os.Stderr, "muster:", apistatus.Describe(err))
 	}
 	if interrupted {
 		os.Exit(128 + int(syscall.SIGINT)) // the status that a shell reports for an interrupted kubectl

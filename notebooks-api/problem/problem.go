@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/kube/apistatus"
 )
 
 // Problem is an error response.
@@ -145,7 +146,7 @@ func Of(err error) error {
 	case !errors.As(err, &status):
 		return Broken("the cluster is unreachable", err)
 	}
-	code, message := int(status.Status().Code), status.Status().Message
+	code, message := int(status.Status().Code), apistatus.Describe(&apierrors.StatusError{ErrStatus: status.Status()})
 	switch {
 	case apierrors.IsUnauthorized(err):
 		return Unauthorized("the cluster rejected the token")

@@ -61,6 +61,15 @@ func TestInvalidNamesAreBadRequests(t *testing.T) {
 	}
 }
 
+func TestARuleOnTheWholeObjectNamesNoField(t *testing.T) {
+	rule := field.Invalid(nil, field.OmitValueType{}, "use lowercase letters")
+	err := Of(apierrors.NewInvalid(schema.GroupKind{Group: "muster.sh", Kind: "Notebook"}, "Lab", field.ErrorList{rule}))
+	const want = `Notebook "Lab" is invalid: use lowercase letters`
+	if p := (*Problem)(nil); !errors.As(err, &p) || p.Status != http.StatusUnprocessableEntity || p.Title != want {
+		t.Errorf("got %v, want status 422 and %q", err, want)
+	}
+}
+
 func TestTextsFromTheRequestAreBounded(t *testing.T) {
 	const reason = "is too long"
 	name := strings.Repeat("語", 300_000)

@@ -1,5 +1,6 @@
 // Package apistatus creates errors with an HTTP status code, for functions that the CLI and the HTTP API share. The CLI
-// prints the error's message, and the HTTP API also responds with the status code.
+// prints the error's message, and the HTTP API also responds with the status code. Both use Describe for
+// the errors of the Kubernetes API.
 package apistatus
 
 import (

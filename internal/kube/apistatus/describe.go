@@ -1,4 +1,4 @@
-package cli
+package apistatus
 
 import (
 	"errors"
@@ -8,7 +8,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// Describe returns the message to print for an error of a command.
+// Describe returns the message to show to a user for an error, which may wrap an error of the Kubernetes API.
 //
 // Muster's CRDs validate names with a rule on the whole object. The API server reports such a rule under the field
 // "<nil>", after its own rule for names, which is looser. Describe keeps only the CRD's message.
