@@ -92,7 +92,7 @@ func (a *API) requestManifest(r *SubmitRequest, s *submission) (*unstructured.Un
 	manifest.StripServerFields(o)
 	unstructured.RemoveNestedField(o.Object, "metadata", "annotations", v1alpha1.RetryOfAnnotation)
 	if s.key != "" {
-		s.digest = requestDigest(o.Object, r.Namespace, r.SubmitOptions)
+		s.digest = requestDigest(withoutLivyProgram(o), r.Namespace, r.SubmitOptions)
 	}
 	if r.Template == "" {
 		return o, nil
@@ -105,6 +105,17 @@ func (a *API) requestManifest(r *SubmitRequest, s *submission) (*unstructured.Un
 		o.SetGenerateName(r.Template + "-")
 	}
 	return o, err
+}
+
+// LivyProgramAnnotation is the annotation of a driver pod that holds the program of a Livy session.
+const LivyProgramAnnotation = "livy.muster.sh/program"
+
+// withoutLivyProgram returns a copy of a manifest without the program of a Livy session. The server adds the program,
+// so the program can differ between two identical requests if the server is upgraded.
+func withoutLivyProgram(o *unstructured.Unstructured) map[string]any {
+	fields := o.DeepCopy().Object
+	unstructured.RemoveNestedField(fields, "spec", "driver", "template", "metadata", "annotations", LivyProgramAnnotation)
+	return fields
 }
 
 // requestDigest returns a hash of a request. It is the same for JSON and YAML forms of a manifest.

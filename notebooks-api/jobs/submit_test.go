@@ -166,3 +166,28 @@ func TestInvalidFieldsAreRejected(t *testing.T) {
 		}
 	}
 }
+
+func TestALivySessionIsFoundAgainAfterItsProgramChanged(t *testing.T) {
+	session := func(program, argument string) string {
+		return `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, spec: {type: Python, sparkVersion: 4.0.0, image: spark,
+  mainApplicationFile: "local:///session.py", arguments: [` + argument + `], executor: {},
+  driver: {template: {metadata: {annotations: {` + LivyProgramAnnotation + `: ` + program + `}}}}}}`
+	}
+	objects := cluster()
+	first, err := replica(t, objects).send(t, session("old", "a"), "k")
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := replica(t, objects).send(t, session("new", "a"), "k")
+	if err != nil || again.GetName() != first.GetName() {
+		t.Fatalf("another program: got %v, %v; want %s", again, err, first.GetName())
+	}
+	annotations, _, _ := unstructured.NestedStringMap(again.Object, "spec", "driver", "template", "metadata", "annotations")
+	if got := annotations[LivyProgramAnnotation]; got != "old" {
+		t.Errorf("the stored program is %q, want old", got)
+	}
+	var p *problem.Problem
+	if _, err := replica(t, objects).send(t, session("old", "b"), "k"); !errors.As(err, &p) || p.Status != http.StatusConflict {
+		t.Errorf("other arguments: got %v, want status 409", err)
+	}
+}

@@ -55,8 +55,7 @@ type SessionRequest struct {
 	Application
 }
 
-// program is the Python program that the driver of a session runs. The file is part of the request digest. After any
-// edit to the file, retrying a request that an earlier release accepted fails with a conflict.
+// program is the Python program that the driver of a session runs.
 //
 //go:embed session.py
 var program string
@@ -65,7 +64,7 @@ const (
 	pyspark = "pyspark"
 	// programKey is the driver pod's annotation that holds the program, which is mounted as a file. A session is
 	// therefore a single object, and is created atomically.
-	programKey  = "livy.muster.sh/program"
+	programKey  = jobs.LivyProgramAnnotation
 	programDir  = "/opt/muster"
 	programFile = "session.py"
 	// port is the port on which the program listens, on its pod's loopback address.
