@@ -44,8 +44,8 @@ type Pods struct {
 type holder struct {
 	history.Pod
 	name string
-	// labels and naming are captured when the pod is first seen on a node. Later changes to the pod do not affect who
-	// is billed.
+	// labels and naming are captured when the pod is first seen on a node. Later changes to the pod do not affect
+	// billing.
 	labels map[string]string
 	naming naming
 	// attributed is set once Queue and Submitter are final.

@@ -23,8 +23,8 @@ import (
 	"muster.sh/muster/operators/lifecycle/notify"
 )
 
-// Notifier sends a notification when a job of one kind ends. The delivery state is an annotation of each job, so there
-// is no queue that could overflow or be lost.
+// Notifier sends a notification when a job of one kind ends. The delivery state is an annotation of each job, so the
+// Notifier needs no queue that could overflow or be lost.
 type Notifier struct {
 	kind   *jobview.Kind
 	Client client.Client
