@@ -50,7 +50,7 @@ func newList() *cobra.Command {
 			for _, s := range contender.All(contender.Folders{}) {
 				about := s.About
 				if s.Lacks != "" {
-					about += " (only with " + s.Lacks + ")"
+					about += " (requires " + s.Lacks + ")"
 				}
 				fmt.Fprintf(w, "%s\t%s\n", s.Name, about)
 			}

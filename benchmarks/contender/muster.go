@@ -16,7 +16,7 @@ import (
 func muster() Contender {
 	spec := localcluster.MusterScheduler()
 	return Contender{
-		Name: "muster", About: "Muster as it is in this checkout, default settings",
+		Name: "muster", About: "Muster built from this checkout, with default settings",
 		Components: []string{spec.Name}, Users: []string{spec.User}, SchedulerName: "muster", Spark: true, Loop: true, Runtimes: true,
 		Setup: func(_ context.Context, cluster *localcluster.Spec, dir string) error {
 			cluster.Schedulers = append(cluster.Schedulers, spec)

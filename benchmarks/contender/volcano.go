@@ -21,7 +21,7 @@ var (
 func volcanoAt(source string) Contender {
 	const scheduler, controllers, user = "volcano-scheduler", "volcano-controllers", "volcano"
 	c := Contender{
-		Name: "volcano", About: "Volcano as built in --volcano-dir",
+		Name: "volcano", About: "Volcano from the binaries in --volcano-dir",
 		Components: []string{scheduler, controllers}, Users: []string{user}, SchedulerName: "volcano",
 		Setup: func(_ context.Context, cluster *localcluster.Spec, dir string) error {
 			binaries := filepath.Join(source, "_output", "bin")

@@ -23,7 +23,7 @@ func yunikornAt(source string) Contender {
 	const name = "yunikorn"
 	c := Contender{
 		Name:       name,
-		About:      "YuniKorn as built in --yunikorn-dir, gang scheduling of style Hard; it serves its web UI on port 9080 of all addresses",
+		About:      "YuniKorn from --yunikorn-dir, with gang scheduling style Hard; its web UI listens on port 9080 of all addresses",
 		Components: []string{name}, Users: []string{name}, SchedulerName: "yunikorn",
 		Setup: func(_ context.Context, cluster *localcluster.Spec, dir string) error {
 			binary := filepath.Join(source, "build", "bin", "yunikorn-scheduler")

@@ -62,14 +62,14 @@ func (s Scenario) Pods() int { return s.Gangs * s.Size }
 func (s Scenario) What() string {
 	switch {
 	case s.Mode == Burst:
-		return fmt.Sprintf("%d Spark-like applications of a driver and %d executors", s.Gangs, s.Size-1)
+		return fmt.Sprintf("%d Spark-like applications, each with a driver and %d executors", s.Gangs, s.Size-1)
 	case s.Mode == Loop:
-		return fmt.Sprintf("Muster's loop alone: %d gangs of %d pods, with %d pods held,", s.Gangs, s.Size, s.Held)
+		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d blocked pods,", s.Gangs, s.Size, s.Held)
 	case s.Mode == Stream:
-		return fmt.Sprintf("gangs of %d pods that come for %d seconds, with %s held,", s.Size, s.Seconds, count(s.Held/s.Size, "gang"))
+		return fmt.Sprintf("gangs of %d pods that are submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "blocked gang"))
 	case s.Mode == Restart:
-		return fmt.Sprintf("the scheduler is killed and started again, with %d pods that run and %s of %d that wait,",
-			s.Running, count(s.Gangs, "gang"), s.Size)
+		return fmt.Sprintf("scheduler restart with %d running pods and %s of %d pods,",
+			s.Running, count(s.Gangs, "pending gang"), s.Size)
 	case s.Mode == Contention:
 		return s.contested().about
 	case s.Mode == Trace:

@@ -82,7 +82,7 @@ func (s Scenario) replayed() string {
 	if s.Declared {
 		declared = " with declared runtimes"
 	}
-	return fmt.Sprintf("six weeks of training jobs of Philly's cluster %s, all at once and %.0f times as fast: "+
-		"%d gangs%s for %.0f %% of all GPUs",
+	return fmt.Sprintf("six weeks of training jobs from cluster %s of the Philly trace, overlaid and replayed %.0f times as fast: "+
+		"%d gangs%s that request %.0f %% of all GPUs",
 		s.Cluster(), folded.Factor(), len(s.replay()), declared, 100*s.Offered())
 }

@@ -303,7 +303,7 @@ func TestOverrunningGangDelaysBookedStartAndIsPreempted(t *testing.T) {
 	}
 	w.Pass(2 * time.Second)
 	w.Pass(2 * time.Second)
-	if len(evicted) != 3 || !strings.HasPrefix(evicted[0], "it ran longer than the 1h that it declared, and first is due") {
+	if len(evicted) != 3 || !strings.HasPrefix(evicted[0], "it ran longer than the 1h that it declared, and first is due to start") {
 		t.Errorf("evicted = %q", evicted)
 	}
 }

@@ -74,7 +74,7 @@ func TestLostExecutorsCauseNoBackoff(t *testing.T) {
 	executors(w, a, "a", 1, 2)
 	w.End("a-exec-1", core.Failed)
 	w.Pass(core.DefaultOptions().ExpectedTimeout)
-	wantVerdict(t, w, a, gang.Running, "never came")
+	wantVerdict(t, w, a, gang.Running, "not created in time")
 	wantBound(t, w, app(w, "next", 1), 1)
 }
 

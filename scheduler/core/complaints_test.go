@@ -244,5 +244,5 @@ func TestAGangWithEnoughPodsNamesTheRolesThatLackSome(t *testing.T) {
 	s.Declare(g)
 	w.replicas = 3
 	s.run(time.Minute)
-	wantVerdict(t, s.World, w.id(), gang.Collecting, "Roles that lack pods: ps.")
+	wantVerdict(t, s.World, w.id(), gang.Collecting, "These roles have too few pods: ps.")
 }

@@ -108,7 +108,7 @@ func TestGangStartsAfterBlockingPodsHaveMoved(t *testing.T) {
 	if v := s.verdict(s.large); v.Code != gang.MakingRoom || !strings.Contains(v.String(), "2 pods of small") {
 		t.Errorf("verdict of the waiting gang = %q", v)
 	}
-	if want := "moved to other nodes, to make room for large"; s.reasons[0] != want {
+	if want := "moved to other nodes to free capacity for large"; s.reasons[0] != want {
 		t.Errorf("eviction reason = %q, want %q", s.reasons[0], want)
 	}
 	s.stop()
@@ -135,7 +135,7 @@ func TestAGangThatAllowsItIsMovedAsAWhole(t *testing.T) {
 	if len(s.evicted) != 4 {
 		t.Fatalf("%v are evicted", s.evicted)
 	}
-	if v := s.verdict(s.small); v.Code != gang.Leaving || !strings.Contains(v.String(), "to make room for large") {
+	if v := s.verdict(s.small); v.Code != gang.Leaving || !strings.Contains(v.String(), "to free capacity for large") {
 		t.Errorf("verdict = %s", v)
 	}
 	for i := range 4 {

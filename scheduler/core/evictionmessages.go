@@ -13,7 +13,7 @@ import (
 // describeVictims describes the victims of a preemption, for the status message of the preempting gang.
 func (m *Machine) describeVictims(g *group, units []preemption.Unit) string {
 	if len(units) == 0 {
-		return "none: pods that are already terminating free enough capacity"
+		return "none, because pods that are already terminating will free enough capacity"
 	}
 	return gang.SayVictims(m.victimsOf(g, units))
 }
@@ -43,11 +43,11 @@ func (m *Machine) evictionReason(preemptor *group, victim gang.ID, late bool) st
 	}
 	switch own, other := m.queueOf(preemptor), m.queues.ChargedTo(victim); {
 	case late && g.hasPassed(preemptor):
-		return fmt.Sprintf("it was backfilled before %s, and runs longer than was expected", name)
+		return fmt.Sprintf("it was backfilled before %s and has run longer than expected", name)
 	case late:
-		return fmt.Sprintf("it ran longer than the %s, and %s is due", m.describeMaxRuntime(g), name)
+		return fmt.Sprintf("it ran longer than the %s, and %s is due to start", m.describeMaxRuntime(g), name)
 	case preemptor.preempts.Kind == preemption.Consolidate:
-		return "moved to other nodes, to make room for " + name
+		return "moved to other nodes to free capacity for " + name
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
 	default:

@@ -79,7 +79,7 @@ func TestGangBackfilledOnWrongForecastIsEvicted(t *testing.T) {
 			}
 			w.Pass(time.Minute)
 			w.Pass(2 * time.Second)
-			if got := len(evicted) == 1 && evicted[0] == "it was backfilled before first, and runs longer than was expected"; got != c.evicts || !got && len(evicted) > 0 {
+			if got := len(evicted) == 1 && evicted[0] == "it was backfilled before first and has run longer than expected"; got != c.evicts || !got && len(evicted) > 0 {
 				t.Fatalf("evicted = %q", evicted)
 			}
 			w.End("quick-0", core.Succeeded)

@@ -77,7 +77,7 @@ func TestContinuePolicyEvictsNoMember(t *testing.T) {
 	w.Pass(time.Hour)
 	wantDying(t, w)
 	wantBound(t, w, g, 2)
-	wantVerdict(t, w, g, gang.Running, "1 pod never came")
+	wantVerdict(t, w, g, gang.Running, "1 expected pod was not created in time")
 }
 
 func TestAGangThatWaitsHasItsMinimumAgainInTime(t *testing.T) {

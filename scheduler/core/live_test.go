@@ -127,7 +127,7 @@ func TestAnEditedPolicyHoldsAtOnce(t *testing.T) {
 	edit(w, g, gang.BelowMinimum{Policy: gang.Continue})
 	w.Pass(2 * time.Hour)
 	wantDying(t, w)
-	wantVerdict(t, w, g, gang.Running, "1 pod never came")
+	wantVerdict(t, w, g, gang.Running, "1 expected pod was not created in time")
 	edit(w, g, goes)
 	wantDying(t, w)
 	w.End("g-1", core.Failed)

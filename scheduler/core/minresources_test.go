@@ -28,7 +28,7 @@ func TestManagersCannotFillAQueue(t *testing.T) {
 	s.nodes(2, 8, 0)
 	s.queues(queue.Spec{Name: "streams", Capability: coresOf(7), Backfill: true})
 	a, b := s.manager("a", "streams", 4), s.manager("b", "streams", 4)
-	wantVerdict(t, s.World, a.id(), gang.Running, "Reserved for minResources")
+	wantVerdict(t, s.World, a.id(), gang.Running, "Capacity is reserved for minResources")
 	wantVerdict(t, s.World, b.id(), gang.OverQuota, "")
 	s.Restart()
 	a.replicas = 2
@@ -62,7 +62,7 @@ func TestWaitingManagerReportsMinResourcesAndHasNoAlternatives(t *testing.T) {
 	s.queues(queue.Spec{Name: "a", Capability: coresOf(16)})
 	s.submit(workload{name: "first", queue: "a", minimum: 3, replicas: 3, shape: cores(3)})
 	w := s.manager("manager", "a", 13)
-	wantVerdict(t, s.World, w.id(), gang.OverQuota, "minResources count in full: 13 CPUs")
+	wantVerdict(t, s.World, w.id(), gang.OverQuota, "quota for all of the group's minResources: 13 CPUs")
 	if got := s.Machine.Alternatives(w.id()); len(got) > 0 {
 		t.Errorf("got alternatives %v, want none", got)
 	}

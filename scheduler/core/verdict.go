@@ -58,7 +58,7 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.reason(g)
 	v = v.Add(m.describeCyclePause(g, v.Code)...)
 	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && m.exceedsMinimum(g) {
-		v = v.Add("The group's minResources count in full: " + g.minResources().Describe() + ".")
+		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}
 	switch v.Code {
 	case gang.OverQuota:
@@ -124,8 +124,8 @@ func (g *group) describeMissingRoles() []string {
 	if len(names) == 0 || len(g.members) < g.minimumInAll() {
 		return nil
 	}
-	return []string{fmt.Sprintf("Roles that lack pods: %.200s. For minTaskMember, a pod needs the annotation volcano.sh/task-spec.",
-		strings.Join(names, ", "))}
+	return []string{fmt.Sprintf("These roles have too few pods: %.200s. "+
+		"A pod counts toward minTaskMember only if it has the annotation volcano.sh/task-spec.", strings.Join(names, ", "))}
 }
 
 // preferBorrower refines a verdict with the result of the last search for victims, such as the queue that has borrowed
@@ -137,7 +137,8 @@ func (g *group) preferBorrower(v gang.Verdict) gang.Verdict {
 	case v.Code == gang.NoRoom && g.rejection.Reason != "":
 		return v.OrBetter(gang.PreemptionWouldNotHelp(g.rejection))
 	case v.Code == gang.NoRoom && g.beyondShare && g.borrower.Summary == "":
-		return v.Add("The job needs more than its queue's fair share, so it cannot reclaim from other queues: see muster top.")
+		return v.Add("The job needs more than its queue's fair share, so it cannot reclaim capacity from other queues. " +
+			"To see the fair shares, run: muster top.")
 	case v.Code == gang.NoRoom:
 		return v.OrBetter(g.borrower)
 	}
@@ -205,10 +206,10 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 			v.Words = gang.Lost(v.Wanted, g.evictedAt(), g.veto)
 		}
 		if g.preempts != nil {
-			v.Words.Fix = "They start when the preempted pods have ended."
+			v.Words.Fix = "The missing pods will start when the preempted pods have terminated."
 		} else if m.awaitsQuota(g) {
 			quota := m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)).Words()
-			v.Words.Evidence, v.Words.Fix = append(v.Words.Evidence, "They are "+quota.Summary+"."), quota.Fix
+			v.Words.Evidence, v.Words.Fix = append(v.Words.Evidence, "The missing pods are "+quota.Summary+"."), quota.Fix
 		}
 	case gang.Reserved:
 		waiting := 0
@@ -220,13 +221,14 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 		v.Words = gang.ToRun(waiting, g.complete)
 	case gang.Running:
 		if lost := sum(g.lost); lost > 0 {
-			v = v.Add(gang.Plural(lost, "pod never came; its capacity is free.", "pods never came; their capacity is free."))
+			v = v.Add(gang.Plural(lost, "expected pod was not created in time, so its reserved capacity was released.",
+				"expected pods were not created in time, so their reserved capacity was released."))
 		}
 		if n := len(m.extraMembers(g)); n > 0 {
 			v = v.Add(gang.Plural(n, "more pod is waiting.", "more pods are waiting."))
 		}
 		if held := m.heldInReserve(g); !held.IsZero() {
-			v = v.Add("Reserved for minResources until " + gang.Clock(g.reserve.until) + ": " + held.Describe() + ".")
+			v = v.Add("Capacity is reserved for minResources until " + gang.Clock(g.reserve.until) + ": " + held.Describe() + ".")
 		}
 		v = v.Add(m.describeGrant(g)...).Add(m.describeBackfilled(g)...)
 	}

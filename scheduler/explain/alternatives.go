@@ -37,7 +37,7 @@ func describeAlternative(a *core.Alternative) string {
 		if a.Count == 1 {
 			verb = "was"
 		}
-		return fmt.Sprintf("there %s %s, instead of %d", verb, gang.Count(a.Count, a.Role), a.Was)
+		return fmt.Sprintf("there %s %s instead of %d", verb, gang.Count(a.Count, a.Role), a.Was)
 	}
 	name := resource.CPU
 	for _, device := range a.WasEach.Extra {

@@ -78,7 +78,7 @@ func Answer[T any](a *API, r *http.Request, find func(*http.Request) (T, error))
 		}
 	}
 	if !a.Admits(r) {
-		return found, &v1.Problem{Title: "too many requests", Status: http.StatusTooManyRequests, Detail: "ask again in a second"}
+		return found, &v1.Problem{Title: "too many requests", Status: http.StatusTooManyRequests, Detail: "retry in a second"}
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), requestTimeout)
 	defer cancel()
@@ -95,7 +95,7 @@ func problemOf(err error) *v1.Problem {
 	case errors.As(err, &p):
 		return p
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return &v1.Problem{Title: "the scheduler is busy", Status: http.StatusServiceUnavailable, Detail: "ask again in a moment"}
+		return &v1.Problem{Title: "the scheduler is busy", Status: http.StatusServiceUnavailable, Detail: "retry in a moment"}
 	}
 	return &v1.Problem{
 		Title: "cannot check the caller's permissions with the API server", Status: http.StatusServiceUnavailable, Detail: err.Error(),
@@ -230,7 +230,7 @@ func (a *API) Queue(r *http.Request) (*v1.Queue, error) {
 		return &all[i], nil
 	}
 	return nil, &v1.Problem{
-		Title: "there is no queue " + name, Status: http.StatusNotFound,
+		Title: "queue " + name + " not found", Status: http.StatusNotFound,
 		Detail: "the API serves only declared queues and the queue " + queue.Default,
 	}
 }

@@ -62,9 +62,9 @@ func TestHandlerShowsRunningAndWaitingGangs(t *testing.T) {
 	h := explain.Handler(direct{world.Machine}, func() time.Time { return world.Now })
 
 	list := get(t, h, "/gangs", "").Body.String()
-	want := `GANG                  PHASE    BOUND  PLACE  AGE  REASON
-spark/default/first   Started  1/4    -      2s   starting: capacity is reserved for the whole minimum
-spark/default/second  Waiting  0/4    1      1s   waiting for capacity: 1 driver with 1 CPU
+	want := `GANG                  PHASE    BOUND  POSITION  AGE  REASON
+spark/default/first   Started  1/4    -         2s   starting: capacity is reserved for the whole minimum
+spark/default/second  Waiting  0/4    1         1s   waiting for capacity: 1 driver with 1 CPU
 `
 	if list != want {
 		t.Errorf("list:\n%s\nwant:\n%s", list, want)

@@ -56,7 +56,7 @@ func (a *API) find(r *http.Request, namespace string, named v1.Named) (*core.Rec
 		return &records[0], nil
 	case 0:
 		return nil, &v1.Problem{
-			Title: fmt.Sprintf("there is no gang %s in namespace %s", name, namespace), Status: http.StatusNotFound,
+			Title: fmt.Sprintf("gang %s not found in namespace %s", name, namespace), Status: http.StatusNotFound,
 			Detail: "a gang exists only for pods that use this scheduler and have not ended",
 		}
 	}
@@ -80,7 +80,8 @@ func ambiguousName(records []core.Record) *v1.Problem {
 		owners[ownerOf(&records[i])]++
 	}
 	p := &v1.Problem{
-		Status: http.StatusConflict, Detail: "select one with ?kind= and the gang's name, which is the part after kind/namespace/",
+		Status: http.StatusConflict,
+		Detail: "the gangs are listed as KIND/NAMESPACE/NAME; to select a gang, request its NAME with the parameter kind=KIND",
 	}
 	var names []string
 	for i := range records {
@@ -92,7 +93,7 @@ func ambiguousName(records []core.Record) *v1.Problem {
 		p.Choices = append(p.Choices, choice)
 		names = append(names, string(records[i].Gang))
 	}
-	p.Title = fmt.Sprintf("%s gangs have that name: %s", count, strings.Join(names, ", "))
+	p.Title = fmt.Sprintf("the name matches %s gangs: %s", count, strings.Join(names, ", "))
 	return p
 }
 

@@ -45,8 +45,8 @@ func TestWhatIfReplacesWaitingGang(t *testing.T) {
 		t.Errorf("it would be %+v", f)
 	}
 	for body, says := range map[string]string{
-		`{"namespace":"red","inPlaceOf":{"name":"second"},` + workers(1, "1") + `}`: "second doesn't wait",
-		`{"namespace":"red","inPlaceOf":{"name":"none"},` + workers(1, "1") + `}`:   "there is no gang none",
+		`{"namespace":"red","inPlaceOf":{"name":"second"},` + workers(1, "1") + `}`: "invalid inPlaceOf: gang second is not waiting",
+		`{"namespace":"red","inPlaceOf":{"name":"none"},` + workers(1, "1") + `}`:   "gang none not found",
 	} {
 		if w, _, p := ask(caller(w, "red").Handler(), body); w.Code < http.StatusBadRequest || !strings.Contains(p.Error(), says) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
@@ -72,7 +72,7 @@ func TestWaitingGangIncludesStepsAndAlternatives(t *testing.T) {
 			sooner = append(sooner, a.If)
 		}
 	}
-	if got := strings.Join(sooner, "; "); got != "4 pods had 0.5 CPU each, instead of 2 with 1" && got != "there was 1 pod, instead of 2" {
+	if got := strings.Join(sooner, "; "); got != "4 pods had 0.5 CPU each, instead of 2 with 1" && got != "there was 1 pod instead of 2" {
 		t.Errorf("it would be sooner if %s", got)
 	}
 }

@@ -31,10 +31,10 @@ func readQuery(r *http.Request, known ...string) (query, error) {
 	q := query{Values: r.URL.Query(), limit: defaultPageSize}
 	for name, values := range q.Values {
 		if !slices.Contains(known, name) {
-			return q, invalid("there is no parameter %s; this path supports %s", name, strings.Join(known, ", "))
+			return q, invalid("unknown parameter %s; supported parameters: %s", name, strings.Join(known, ", "))
 		}
 		if len(values) > 1 {
-			return q, invalid("%s is given %d times; give it once", name, len(values))
+			return q, invalid("parameter %s is specified %d times; specify it only once", name, len(values))
 		}
 	}
 	if text := q.Get("limit"); text != "" {
@@ -46,7 +46,7 @@ func readQuery(r *http.Request, known ...string) (query, error) {
 	}
 	after, err := base64.RawURLEncoding.DecodeString(q.Get("continue"))
 	if err != nil {
-		return q, invalid("continue is not a token from a previous page; list again without it")
+		return q, invalid("continue is not a token from a previous page; repeat the request without continue")
 	}
 	q.after = string(after)
 	return q, nil

@@ -37,7 +37,7 @@ func Handler(querier Querier, now func() time.Time) http.Handler {
 			return
 		}
 		if !found {
-			http.Error(w, "there is no gang "+string(id)+"; GET /gangs lists them", http.StatusNotFound)
+			http.Error(w, "gang "+string(id)+" not found; GET /gangs lists all gangs", http.StatusNotFound)
 			return
 		}
 		reply(w, r, record, func() error { return Detail(w, record, now()) })

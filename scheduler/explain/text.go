@@ -16,7 +16,7 @@ import (
 // List writes one line per gang. Ages are relative to now.
 func List(w io.Writer, records []core.Record, now time.Time) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "GANG\tPHASE\tBOUND\tPLACE\tAGE\tREASON")
+	fmt.Fprintln(t, "GANG\tPHASE\tBOUND\tPOSITION\tAGE\tREASON")
 	for _, r := range records {
 		place := "-"
 		if r.Position > 0 {
@@ -33,15 +33,15 @@ func Detail(w io.Writer, r core.Record, now time.Time) error {
 	fmt.Fprintf(t, "Gang:\t%s\n", r.Gang)
 	fmt.Fprintf(t, "Owner:\t%s %s/%s\n", r.Owner.Kind, r.Owner.Namespace, r.Owner.Name)
 	fmt.Fprintf(t, "Phase:\t%s\n", r.Phase)
-	fmt.Fprintf(t, "Bound:\t%d of a minimum of %d\n", r.Bound, r.Min)
+	fmt.Fprintf(t, "Bound:\t%d (%d required to start)\n", r.Bound, r.Min)
 	fmt.Fprintf(t, "Age:\t%s\n", age(r.Created, now))
 	fmt.Fprintf(t, "Queue:\t%s\n", r.Queue)
 	if r.Position > 0 {
-		fmt.Fprintf(t, "Place in the queue:\t%d\n", r.Position)
+		fmt.Fprintf(t, "Queue position:\t%d\n", r.Position)
 	}
 	fmt.Fprintf(t, "Reason:\t%s\n", r.Verdict)
 	if x := r.Extra; x != nil {
-		fmt.Fprintf(t, "Above the minimum:\t%d running, %d waiting: %s\n", x.Running, x.Waiting, x.Verdict)
+		fmt.Fprintf(t, "Additional pods:\t%d running, %d waiting: %s\n", x.Running, x.Waiting, x.Verdict)
 	}
 	if r.Start != nil {
 		fmt.Fprintf(t, "Start:\t%s\n", startText(r.Start))
@@ -73,10 +73,10 @@ func startText(s *core.Start) string {
 		text = fmt.Sprintf("at %s at the latest, on %d nodes", s.At.Format(time.RFC3339), s.Nodes)
 	}
 	if s.At.IsZero() && s.Nodes > 0 {
-		text += fmt.Sprintf("; %d nodes are kept for it", s.Nodes)
+		text += fmt.Sprintf("; %d nodes are reserved for this gang", s.Nodes)
 	}
 	if s.Moved != "" {
-		text += "; it was earlier, but " + s.Moved
+		text += "; later than previously estimated: " + s.Moved
 	}
 	return text
 }
@@ -86,7 +86,7 @@ func slots(w io.Writer, list []core.SlotRecord) error {
 		return nil
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "\nROLE\tNODE\tPOD\tROOM")
+	fmt.Fprintln(t, "\nROLE\tNODE\tPOD\tREQUESTS")
 	for _, s := range list {
 		pod, role := s.Pod, s.Role
 		if pod == "" {

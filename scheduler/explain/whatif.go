@@ -62,14 +62,14 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 	}
 	if !answered {
 		return nil, &v1.Problem{
-			Title: "too many what-ifs", Status: http.StatusTooManyRequests,
+			Title: "too many what-if requests", Status: http.StatusTooManyRequests,
 			Detail: "what-if queries have used up their share of the scheduler's time; retry in a few seconds",
 		}
 	}
 	if !waits {
 		return nil, &v1.Problem{
-			Title: "gang " + q.InPlaceOf.Name + " doesn't wait", Status: http.StatusConflict,
-			Detail: "inPlaceOf must name a waiting gang; omit inPlaceOf to query a new gang",
+			Title: "invalid inPlaceOf: gang " + q.InPlaceOf.Name + " is not waiting in a queue", Status: http.StatusConflict,
+			Detail: "set inPlaceOf to a gang that is waiting to start, or omit inPlaceOf to get a prediction for a new gang",
 		}
 	}
 	out := predictionOf(&f)
@@ -93,7 +93,7 @@ func Decode(r *http.Request, q any) error {
 	body := json.NewDecoder(io.LimitReader(r.Body, MaxQuestion))
 	body.DisallowUnknownFields()
 	if err := body.Decode(q); err != nil {
-		return invalid("the body is not a WhatIf of at most %d bytes: %v", MaxQuestion, err)
+		return invalid("cannot decode the request body, which must be a WhatIf in JSON of at most %d bytes: %v", MaxQuestion, err)
 	}
 	return nil
 }
@@ -106,13 +106,13 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 		Queue: q.Queue, Created: a.Now(),
 	}
 	if len(q.Members) == 0 || len(q.Members) > maxKinds {
-		return g, invalid("members has %d entries; give from 1 to %d", len(q.Members), maxKinds)
+		return g, invalid("members has %d entries; it must have between 1 and %d", len(q.Members), maxKinds)
 	}
 	total := 0
 	for i := range q.Members {
 		m := &q.Members[i]
 		if total += m.Count; m.Count < 1 || m.Count > maxMembers || total > maxMembers {
-			return g, invalid("members[%d].count=%d: give 1 or more, and at most %d in all", i, m.Count, maxMembers)
+			return g, invalid("members[%d].count=%d: each count must be at least 1, and the total must be at most %d", i, m.Count, maxMembers)
 		}
 		if len(m.Template.Spec.Containers) == 0 {
 			return g, invalid("members[%d].template.spec.containers is empty; add a container with resource requests", i)

@@ -57,10 +57,10 @@ func TestInvalidWhatIfIsRejected(t *testing.T) {
 	}{
 		{`{"namespace":"red",` + workers(1, "1") + `}`, http.StatusForbidden, "namespace red is denied"},
 		{`{` + workers(1, "1") + `}`, http.StatusBadRequest, "namespace is not set"},
-		{`{"namespace":"blue"}`, http.StatusBadRequest, "members has 0 entries; give from 1 to 16"},
+		{`{"namespace":"blue"}`, http.StatusBadRequest, "members has 0 entries; it must have between 1 and 16"},
 		{`{"namespace":"blue","members":[` + strings.Repeat(`{"count":1},`, 16) + `{"count":1}]}`, http.StatusBadRequest, "members has 17 entries"},
 		{`{"namespace":"blue",` + workers(0, "1") + `}`, http.StatusBadRequest, "members[0].count=0"},
-		{`{"namespace":"blue",` + workers(10_001, "1") + `}`, http.StatusBadRequest, "at most 10000 in all"},
+		{`{"namespace":"blue",` + workers(10_001, "1") + `}`, http.StatusBadRequest, "the total must be at most 10000"},
 		{`{"namespace":"blue",` + workers(1, "-1") + `}`, http.StatusBadRequest, "requests a negative amount of cpu"},
 		{`{"namespace":"blue","members":[{"count":1}]}`, http.StatusBadRequest, "containers is empty"},
 		{`{"namespace":"blue","member":[]}`, http.StatusBadRequest, `unknown field "member"`},

@@ -21,7 +21,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 	for want, v := range map[string]gang.Verdict{
 		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Its parallelism must be 4 or more. If it is: kubectl describe job train": {
 			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Name: "train"})},
-		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or name another in the pod template.": {
+		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or correct the group name in the pod template.": {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},
 		"can't start: spark.executor.memory=much is not a quantity. Write it like 4g.": {
 			Code: gang.Refused, Detail: "spark.executor.memory=much is not a quantity; write it like 4g"},

@@ -40,7 +40,7 @@ func (a *API) Handler() http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		writeStatus(w, &explainv1.Problem{
 			Title: "the server could not find the requested resource", Status: http.StatusNotFound,
-			Detail: v1alpha1.GroupVersion.String() + " has gangs, queues and nodes to get and list, and whatifs to create",
+			Detail: v1alpha1.GroupVersion.String() + " supports get and list for gangs, queues and nodes, and create for whatifs",
 		})
 	})
 	return mux

@@ -87,7 +87,7 @@ func showUsage(cmd *cobra.Command, c *apiclient.Caller, query url.Values, format
 		return err
 	}
 	if format != "" {
-		return output.PrintAs(cmd.OutOrStdout(), format, json.RawMessage(text))
+		return output.PrintAs(cmd.OutOrStdout(), format, json.RawMessage(text), "csv", "excel")
 	}
 	var report usageReport
 	if err := json.Unmarshal(text, &report); err != nil {

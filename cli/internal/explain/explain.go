@@ -28,7 +28,7 @@ func NewCommand(c *apiclient.Caller) *cobra.Command {
 	a, format := &apiclient.Scheduler{Caller: c}, ""
 	cmd := &cobra.Command{
 		Use: "explain [KIND/]NAME", Short: "Explain why a workload is waiting", Args: cobra.ExactArgs(1),
-		Long: explainLong,
+		Long: explainLong, Example: "  muster explain train\n  muster explain spark/pi -o json",
 		RunE: func(cmd *cobra.Command, args []string) error { return explainWorkload(cmd, a, args[0], format) },
 	}
 	a.AddFlags(cmd)

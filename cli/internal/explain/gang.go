@@ -55,45 +55,47 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 	v := &g.Verdict
 	start, sooner, isQuota := strings.Cut(v.Cure, " Sooner: ")
 	if isQuota {
-		f.Add("Start", strings.TrimPrefix(start, "Can start "))
-		f.Add("Sooner", sooner)
+		f.Add("Start time", strings.TrimPrefix(start, "Can start "))
+		f.Add("Fix", "To start sooner, "+sooner)
 	} else {
-		f.Add("Start", startOf(g))
+		f.Add("Start time", startOf(g))
 		f.Add("Fix", v.Cure)
 	}
-	f.Add("After", endingsText(g.Start))
-	f.Add("Sooner", soonerText(g.Alternatives))
-	f.Add("Ends", endOf(g))
+	f.Add("Waiting for", endingsText(g.Start))
+	f.Add("Alternative", alternativesText(g.Alternatives))
+	f.Add("End time", endOf(g))
 	if g.Bound > 0 {
 		f.Add("Pods", podsText(g))
 	}
-	if g.Extra != nil && g.Extra.Verdict != nil {
-		f.Add("Extra", fmt.Sprintf("%d more: %s", g.Extra.Waiting, cmp.Or(g.Extra.Verdict.Summary, g.Extra.Verdict.Message)))
+	if x := g.Extra; x != nil && x.Verdict != nil {
+		f.Add("Pending", fmt.Sprintf("%s (%s)", output.Count(x.Waiting, "pod"), cmp.Or(x.Verdict.Summary, x.Verdict.Message)))
 	}
 	if v.Code == "NoRoom" && v.Wanted > 0 {
-		f.Add("Fit now", fmt.Sprintf("%d of %d %s", v.Placed, v.Wanted, rolesText(v.Role)))
+		f.Add("Capacity", fmt.Sprintf("%d of %d %s can be placed now", v.Placed, v.Wanted, rolesText(v.Role)))
 	}
 	if v.Code != codeRunning {
-		f.Add("Now", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), func(sentence string) bool { return hasOwnRow(v, sentence) }), " "))
+		f.Add("Details", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), func(text string) bool { return hasOwnRow(v, text) }), " "))
 	}
 	f.Add("Nodes", nodesText(v))
-	gang := fmt.Sprintf("%d pods start together, queue %s", g.Minimum, g.Queue)
+	size, queue := fmt.Sprintf("%d pods must start together", g.Minimum), g.Queue
+	if g.Place > 1 {
+		queue += fmt.Sprintf(" (position %d)", g.Place)
+	}
 	switch {
 	case g.Minimum == 0 && v.Code == "Collecting":
-		gang = "not declared yet" // The gang's queue is also unknown.
+		size, queue = "not declared yet", "" // The gang's queue is also unknown.
 	case g.Minimum == 0: // The scheduler has not read the size and queue of a refused gang.
-		gang = "size and queue unknown"
+		size, queue = "unknown", ""
 	case g.Minimum == 1:
-		gang = "1 pod, queue " + g.Queue
+		size = "1 pod"
 	}
-	if g.Place > 1 {
-		gang += fmt.Sprintf(", position %d in the queue", g.Place)
-	}
-	gang += ", " + v.Code
+	f.Add("Gang size", size)
+	f.Add("Queue", queue)
+	status := v.Code
 	if !v.Since.IsZero() {
-		gang += " for " + duration.HumanDuration(time.Since(v.Since))
+		status += " for " + duration.HumanDuration(time.Since(v.Since))
 	}
-	f.Add("Gang", gang)
+	f.Add("Status", status)
 	return &f.Table
 }
 
@@ -104,7 +106,7 @@ func endOf(g *explainv1.Gang) string {
 		if at.IsZero() {
 			at = forecast.End
 		}
-		from = ", from " + output.Count(forecast.Runs, "earlier run")
+		from = ", estimated from " + output.Count(forecast.Runs, "earlier run")
 	}
 	if at.IsZero() {
 		return ""
@@ -171,14 +173,14 @@ func endingsText(s *explainv1.Start) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "these jobs finish: " + strings.Join(names, ", ")
+	return "these jobs to finish: " + strings.Join(names, ", ")
 }
 
 // maxEndings limits the number of jobs that endingsText names.
 const maxEndings = 6
 
-// soonerText lists the changes that would let a gang start now.
-func soonerText(all []explainv1.Alternative) string {
+// alternativesText lists the changes that would let a gang start now.
+func alternativesText(all []explainv1.Alternative) string {
 	var now []string
 	for i := range all {
 		if all[i].Foretold.Starts {
@@ -188,7 +190,7 @@ func soonerText(all []explainv1.Alternative) string {
 	if len(now) == 0 {
 		return ""
 	}
-	return "now, if " + strings.Join(now, "; or if ")
+	return "the job would start now if " + strings.Join(now, "; or if ")
 }
 
 // clock formats a time in the local time zone. It includes the date unless the date is today.
@@ -199,12 +201,13 @@ func clock(at time.Time) string {
 	return at.Format("Mon 2 Jan 15:04")
 }
 
+// podsText counts the running pods. It does not call the pods beyond the minimum count optional, because a PodGroup's
+// minResources can cover them.
 func podsText(g *explainv1.Gang) string {
-	extra := g.Bound - g.Minimum
-	if extra <= 0 {
+	if g.Bound <= g.Minimum {
 		return fmt.Sprintf("%d of %d running", g.Bound, g.Minimum)
 	}
-	return fmt.Sprintf("%d running: %d of the minimum, %d extra", g.Bound, g.Minimum, extra)
+	return fmt.Sprintf("%d running (%d required to start)", g.Bound, g.Minimum)
 }
 
 func rolesText(role string) string {
@@ -226,7 +229,7 @@ func nodesText(v *explainv1.Verdict) string {
 	}
 	var reasons []string
 	for _, r := range v.RuledOut {
-		reasons = append(reasons, fmt.Sprintf("%d %s", r.Nodes, cmp.Or(r.Reason, r.Constraint)))
+		reasons = append(reasons, fmt.Sprintf("%d of %d ruled out (%s)", r.Nodes, v.Nodes, cmp.Or(r.Reason, r.Constraint)))
 	}
-	return fmt.Sprintf("of %d: %s", v.Nodes, strings.Join(reasons, ", "))
+	return strings.Join(reasons, ", ")
 }

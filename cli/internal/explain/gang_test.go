@@ -2,10 +2,12 @@ package explain
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 	"time"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/cli/internal/output"
 )
 
 // The output shows the reason, the start time, the fix and the evidence, in this order.
@@ -16,7 +18,7 @@ func TestAGangIsExplained(t *testing.T) {
 		want string
 	}{
 		"waiting for capacity": {explainv1.Gang{
-			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the first job of all queues gets a time"},
+			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
 			Verdict: explainv1.Verdict{
 				Code: "NoRoom", Summary: "waiting for capacity: 8 workers with 4 GPUs each", Since: ago(41 * time.Minute),
 				Evidence: []string{"5 fit now.", "Of 120 nodes: 96 node selector or affinity, 23 not enough GPU.", "Preemption failed: it would not free enough capacity."},
@@ -25,53 +27,74 @@ func TestAGangIsExplained(t *testing.T) {
 			},
 		}, `Waiting for capacity: 8 workers with 4 GPUs each.
 
-Start    unknown: only the first job of all queues gets a time
-Fix      Wait, or ask for fewer or smaller pods.
-Fit now  5 of 8 workers
-Now      Preemption failed: it would not free enough capacity.
-Nodes    of 120: 96 node selector or affinity, 23 not enough GPU
-Gang     9 pods start together, queue nlp, position 2 in the queue, NoRoom for 41m
+Start time  unknown: only the next job to start across all queues gets an estimate
+Fix         Wait, or ask for fewer or smaller pods.
+Capacity    5 of 8 workers can be placed now
+Details     Preemption failed: it would not free enough capacity.
+Nodes       96 of 120 ruled out (node selector or affinity), 23 of 120 ruled out (not enough GPU)
+Gang size   9 pods must start together
+Queue       nlp (position 2)
+Status      NoRoom for 41m
 `},
 		"waiting for quota": {explainv1.Gang{
-			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the first job of all queues gets a time"},
+			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
 			Verdict: explainv1.Verdict{
 				Code: "OverQuota", Summary: "waiting for quota: 16 GPUs in queue vision", Since: ago(58 * time.Minute),
 				Evidence: []string{"40 of its 48 are in use."}, Cure: "Can start once 8 are released. Sooner: ask for less, or raise capability.",
 			},
 		}, `Waiting for quota: 16 GPUs in queue vision.
 
-Start   once 8 are released.
-Sooner  ask for less, or raise capability.
-Now     40 of its 48 are in use.
-Gang    4 pods start together, queue vision, OverQuota for 58m
+Start time  once 8 are released.
+Fix         To start sooner, ask for less, or raise capability.
+Details     40 of its 48 are in use.
+Gang size   4 pods must start together
+Queue       vision
+Status      OverQuota for 58m
 `},
 		"never fits, with an older scheduler": {explainv1.Gang{
 			Queue: "ranking", Minimum: 3, Start: &explainv1.Start{Unknown: "only the first gang that waits for room is booked"},
 			Verdict: explainv1.Verdict{Code: "TooBig", Message: "larger than the whole cluster: 0 of 2 worker placed", Since: ago(3 * time.Hour)},
 		}, `Larger than the whole cluster: 0 of 2 worker placed.
 
-Start  never, unless the workload or the cluster changes
-Gang   3 pods start together, queue ranking, TooBig for 3h
+Start time  never, unless the workload or the cluster changes
+Gang size   3 pods must start together
+Queue       ranking
+Status      TooBig for 3h
 `},
 		"not declared yet": {explainv1.Gang{
 			Queue: "default", Verdict: explainv1.Verdict{Code: "Collecting", Summary: "waiting for PodGroup train", Since: ago(15 * time.Minute)},
 		}, `Waiting for PodGroup train.
 
-Gang  not declared yet, Collecting for 15m
+Gang size  not declared yet
+Status     Collecting for 15m
 `},
-		"running, with extra pods waiting": {explainv1.Gang{
+		"running, with more pods pending": {explainv1.Gang{
 			Queue: "vision", Minimum: 17, Bound: 26, Extra: &explainv1.Extra{Running: 9, Waiting: 8, Verdict: &explainv1.Verdict{Summary: "waiting for quota: 1 CPU in queue vision"}},
 			Verdict: explainv1.Verdict{Code: "Running", Summary: "running", Evidence: []string{"8 more pods are waiting."}, Since: ago(30 * time.Minute)},
 		}, `Running. 8 more pods are waiting.
 
-Pods   26 running: 17 of the minimum, 9 extra
-Extra  8 more: waiting for quota: 1 CPU in queue vision
-Gang   17 pods start together, queue vision, Running for 30m
+Pods       26 running (17 required to start)
+Pending    8 pods (waiting for quota: 1 CPU in queue vision)
+Gang size  17 pods must start together
+Queue      vision
+Status     Running for 30m
 `},
 	} {
 		var out bytes.Buffer
 		if err := showGang(&out, &tc.gang); err != nil || out.String() != tc.want {
 			t.Errorf("%s: error %v, got\n%s\nwant\n%s", name, err, &out, tc.want)
+		}
+	}
+}
+
+func TestWhatIfKeepsTheCaseOfTheJobName(t *testing.T) {
+	result := &forecast{Foretold: explainv1.Foretold{Starts: true}, Nodes: 1}
+	for name, want := range map[string]string{
+		"": "2 workers would start now, on 1 node.", "big": "With 2 workers, big would start now, on 1 node.",
+	} {
+		options := &whatIfOptions{workers: 2, inPlaceOf: name}
+		if got := strings.Join(options.lines(output.Terminal{}, result), "\n"); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

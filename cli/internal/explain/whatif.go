@@ -196,9 +196,9 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 		if result.Nodes > 0 {
 			where = ", on " + output.Count(result.Nodes, "node")
 		}
-		subject := "They"
-		if s.inPlaceOf != "" {
-			subject = s.inPlaceOf
+		subject := output.Count(s.workers, "worker")
+		if s.inPlaceOf != "" { // Sentence capitalizes the first word, so that word must not be the job's name.
+			subject = fmt.Sprintf("With %s, %s", subject, s.inPlaceOf)
 		}
 		return t.Sentence(output.ToneNormal, fmt.Sprintf("%s would start now%s", subject, where))
 	}
@@ -206,7 +206,7 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	summary := cmp.Or(v.Summary, v.Message)
 	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v}
 	if result.Evicted != "" {
-		g.Start = &explainv1.Start{Unknown: "these would be evicted for it, unless other jobs finish first: " + result.Evicted}
+		g.Start = &explainv1.Start{Unknown: "unless other jobs finish first, these pods would be evicted: " + result.Evicted}
 	}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }

@@ -68,7 +68,7 @@ func showJobs(ctx context.Context, c *apiclient.Cluster, out io.Writer, format s
 	if err != nil {
 		return err
 	}
-	return output.PrintAs(out, format, listOf(jobs))
+	return output.PrintAs(out, format, listOf(jobs), wide)
 }
 
 // jobsByAge returns all jobs, oldest first.

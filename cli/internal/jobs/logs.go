@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/timespan"
@@ -159,7 +160,20 @@ func (d directJobs) openLog(ctx context.Context, j *workload.Job, pod *corev1.Po
 	if !w.since.IsZero() {
 		options.SinceTime = &metav1.Time{Time: w.since}
 	}
-	return d.Kube.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
+	log, err := d.Kube.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
+	if err != nil && !apierrors.IsForbidden(err) && d.isSimulated(ctx, pod.Spec.NodeName) {
+		return nil, fmt.Errorf("pod %s has no logs: node %s is simulated, and simulated nodes run no containers", pod.Name, pod.Spec.NodeName)
+	}
+	return log, err
+}
+
+// simulatedLabel marks the simulated nodes of a local cluster.
+const simulatedLabel = v1alpha1.Prefix + "simulated"
+
+// isSimulated reports whether a node is simulated. It returns false if the user may not read the node.
+func (d directJobs) isSimulated(ctx context.Context, name string) bool {
+	node, err := d.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
+	return err == nil && node.Labels[simulatedLabel] == "true"
 }
 
 // copyAll prints the logs of all pods that have been scheduled.

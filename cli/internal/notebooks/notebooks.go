@@ -75,6 +75,7 @@ the same name exists, the new notebook uses it.`,
 func newStartCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "start NAME...", Short: "Start stopped notebooks", Args: cobra.MinimumNArgs(1),
+		Example: "  muster notebook start lab",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return forEach(cmd, c, args, "starting", func(conn *apiclient.Cluster, name string) error {
 				return operationsFor(conn).stopNotebook(cmd.Context(), name, false)
@@ -86,7 +87,8 @@ func newStartCommand(c *apiclient.Caller) *cobra.Command {
 func newStopCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "stop NAME...", Short: "Stop notebooks and release their resources", Args: cobra.MinimumNArgs(1),
-		Long: "Stop notebooks. Files in their home volumes are kept, but the state of their kernels is lost.",
+		Example: "  muster notebook stop lab",
+		Long:    "Stop notebooks. Files in their home volumes are kept, but the state of their kernels is lost.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return forEach(cmd, c, args, "stopped", func(conn *apiclient.Cluster, name string) error {
 				return operationsFor(conn).stopNotebook(cmd.Context(), name, true)
@@ -99,7 +101,8 @@ func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 	home := false
 	cmd := &cobra.Command{
 		Use: "delete NAME...", Short: "Delete notebooks and keep their home volumes", Args: cobra.MinimumNArgs(1),
-		Long: "Delete notebooks. A home volume is kept for the next notebook of the same name, unless you set --home.",
+		Example: "  muster notebook delete lab",
+		Long:    "Delete notebooks. A home volume is kept for the next notebook of the same name, unless you set --home.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := c.Connect()
 			if err != nil {

@@ -30,6 +30,7 @@ func newOpenCommand(c *apiclient.Caller) *cobra.Command {
 	port := uint16(0)
 	cmd := &cobra.Command{
 		Use: "open NAME", Short: "Open a notebook in your browser, and start it if needed", Args: cobra.ExactArgs(1),
+		Example: "  muster notebook open lab",
 		Long: `Serve a notebook on a port of 127.0.0.1 until this command ends. The URL contains a secret key, so other
 users of this computer cannot access the notebook.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return openNotebook(cmd, c, args[0], port) },

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -11,8 +12,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// PrintAs prints a value as JSON or YAML.
-func PrintAs(out io.Writer, format string, value any) error {
+// PrintAs prints a value as JSON or YAML. otherFormats lists the formats that the caller handles itself, so that the
+// error for an invalid format can name them.
+func PrintAs(out io.Writer, format string, value any, otherFormats ...string) error {
 	var text []byte
 	var err error
 	switch format {
@@ -22,7 +24,7 @@ func PrintAs(out io.Writer, format string, value any) error {
 	case "yaml":
 		text, err = yaml.Marshal(value)
 	default:
-		return fmt.Errorf("invalid output format %q: use json or yaml", format)
+		return fmt.Errorf("invalid output format %q: use %s or yaml", format, strings.Join(append(otherFormats, "json"), ", "))
 	}
 	if err != nil {
 		return err

@@ -66,6 +66,7 @@ func versionText(version int64) string {
 func newStatusCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "status NAME", Short: "Show the status and versions of a service", Args: cobra.ExactArgs(1),
+		Example: "  muster service status shop",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {

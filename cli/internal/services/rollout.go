@@ -14,6 +14,7 @@ func newRollbackCommand(c *apiclient.Caller) *cobra.Command {
 	to, wait, timeout := int64(0), false, time.Duration(0)
 	cmd := &cobra.Command{
 		Use: "rollback NAME", Short: "Roll back a service to an earlier version", Args: cobra.ExactArgs(1),
+		Example: "  muster service rollback shop",
 		Long: `Restore the image, command, environment variables and files of an earlier version of a service. The number
 of pods, the queue and the hosts do not change. "muster service status" lists the versions.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -42,6 +43,7 @@ of pods, the queue and the hosts do not change. "muster service status" lists th
 func newPromoteCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "promote NAME", Short: "Promote the canary version of a service", Args: cobra.ExactArgs(1),
+		Example: "  muster service promote shop",
 		Long: "Replace the old version of a service with the new version, and skip the remaining canary steps.\nThis also works if the new " +
 			"version was rolled back.",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -62,7 +64,8 @@ func newPromoteCommand(c *apiclient.Caller) *cobra.Command {
 func newAbortCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "abort NAME", Short: "Abort the canary rollout of a service", Args: cobra.ExactArgs(1),
-		Long: "Send all requests to the previous version again, and restore the service to that version.",
+		Example: "  muster service abort shop",
+		Long:    "Send all requests to the previous version again, and restore the service to that version.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {

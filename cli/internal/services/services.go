@@ -68,6 +68,7 @@ func addressSuffix(s *v1alpha1.MicroserviceStatus) string {
 func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "delete NAME...", Short: "Delete services and the objects that Muster created for them", Args: cobra.MinimumNArgs(1),
+		Example: "  muster service delete shop",
 		Long: `Delete services with their pods, their versions and the Secrets that --secret created. A Secret that another
 service, VM or notebook uses is kept until that workload is deleted.`,
 		RunE: func(cmd *cobra.Command, args []string) error {

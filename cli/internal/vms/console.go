@@ -19,6 +19,7 @@ import (
 func newConsoleCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "console NAME", Short: "Open a shell in a light VM without using its network or sshd", Args: cobra.ExactArgs(1),
+		Example: "  muster vm console t1",
 		Long: `Open a root shell in a light VM, as "kubectl exec" does. The shell needs neither SSH keys nor the VM's
 network. To see the boot messages, run: kubectl logs NAME-vm`,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -38,7 +38,10 @@ persistent disk. It waits in a queue like any other workload.`,
 }
 
 func newStartCommand(c *apiclient.Caller) *cobra.Command {
-	return vmCommand(&cobra.Command{Use: "start NAME...", Short: "Start stopped light VMs"}, c, vmVerb{
+	return vmCommand(&cobra.Command{
+		Use: "start NAME...", Short: "Start stopped light VMs",
+		Example: "  muster vm start t1",
+	}, c, vmVerb{
 		done: "starting", until: isUp, reached: "is running",
 		do: func(ctx context.Context, vms operations, vm *v1alpha1.LightVM) (string, error) {
 			return "", vms.SetStopped(ctx, vm, false)
@@ -49,7 +52,8 @@ func newStartCommand(c *apiclient.Caller) *cobra.Command {
 func newStopCommand(c *apiclient.Caller) *cobra.Command {
 	return vmCommand(&cobra.Command{
 		Use: "stop NAME...", Short: "Shut down light VMs and release their resources",
-		Long: "Shut down light VMs. Their disks are kept.",
+		Example: "  muster vm stop t1",
+		Long:    "Shut down light VMs. Their disks are kept.",
 	}, c, vmVerb{
 		done: "stopping", until: isDown, reached: "is stopped",
 		do: func(ctx context.Context, vms operations, vm *v1alpha1.LightVM) (string, error) {
@@ -61,6 +65,7 @@ func newStopCommand(c *apiclient.Caller) *cobra.Command {
 func newRebootCommand(c *apiclient.Caller) *cobra.Command {
 	return vmCommand(&cobra.Command{
 		Use: "reboot NAME...", Short: "Reboot light VMs, keeping their addresses and disks",
+		Example: "  muster vm reboot t1",
 	}, c, vmVerb{
 		done: "rebooting", until: hasRestarted, reached: "is running",
 		do: func(ctx context.Context, vms operations, vm *v1alpha1.LightVM) (string, error) {
@@ -73,6 +78,7 @@ func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 	disk := false
 	cmd := &cobra.Command{
 		Use: "delete NAME...", Short: "Delete light VMs and keep their disks",
+		Example: "  muster vm delete t1",
 		Long: `Delete light VMs. A disk is kept for the next VM of the same name, unless you set --disk.
 The Secret NAME-ssh-keys that --ssh-key created is deleted, unless another VM, service or notebook uses it.`,
 	}

@@ -29,8 +29,12 @@ const (
 // Reboot asks a running VM to reboot. It needs the permission to exec into the VM's pod.
 func (c Client) Reboot(ctx context.Context, vm *v1alpha1.LightVM) error {
 	if vm.Status.Phase != v1alpha1.LightVMRunning {
-		state := string(cmp.Or(vm.Status.Phase, v1alpha1.LightVMWaiting))
-		return apistatus.Conflict("light VM %s is not running: it is %s", vm.Name, strings.TrimSuffix(state+": "+vm.Status.Message, ": "))
+		phase, fix := string(cmp.Or(vm.Status.Phase, v1alpha1.LightVMWaiting)), "wait until it is running"
+		if vm.Spec.Stopped {
+			fix = "start it instead"
+		}
+		return apistatus.Conflict("cannot reboot light VM %s because it is not running (phase %s); %s",
+			vm.Name, strings.TrimSuffix(phase+": "+vm.Status.Message, ": "), fix)
 	}
 	run, err := podexec.New(c.Config, vm.Namespace, vmpod.Name(vm.Name), corev1.PodExecOptions{
 		Container: vmpod.Container, Command: []string{vmpod.Inside + "/" + vmpod.Program, "reboot"}, Stdout: true, Stderr: true,

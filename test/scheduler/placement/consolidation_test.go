@@ -105,7 +105,7 @@ func checkEvents(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 		switch {
 		case e.Reason == "GangMakingRoom" && e.Regarding.Name == "train" && strings.Contains(e.Note, "2 pods of web-"):
 			waits++
-		case e.Reason == "Evicted" && strings.HasPrefix(e.Regarding.Name, "web-") && strings.Contains(e.Note, "to make room for train"):
+		case e.Reason == "Evicted" && strings.HasPrefix(e.Regarding.Name, "web-") && strings.Contains(e.Note, "to free capacity for train"):
 			moved++
 		}
 	}
