@@ -152,7 +152,7 @@ func TestErrorsSuggestAFix(t *testing.T) {
 		"an unknown kind":         {[]string{"submit", "tf", "-f", file("apiVersion: a/v1\nkind: B\n")}, "found a B, but \"muster submit tf\" submits TFJobs"},
 		"no cluster": {[]string{"jobs", "--kubeconfig", os.DevNull, "--server", "http://127.0.0.1:1"}, "refused; check that the " +
 			"cluster is running, or select another with --context or --kubeconfig"},
-		"no job named": {[]string{"status"}, "missing argument NAME"},
+		"missing job name": {[]string{"status"}, "missing argument NAME"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if out, err := run(t, c.args...); err == nil || !strings.Contains(err.Error(), c.want) {

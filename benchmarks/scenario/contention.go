@@ -20,15 +20,15 @@ type contest struct {
 
 var contests = []contest{
 	{
-		"large", "a gang of two fifths of the cluster among a stream of small ones that keep it 70 % full",
+		"large", "a gang that needs 40 % of the cluster, while a stream of small gangs uses 70 %",
 		90, largeAmongSmall, nil,
 	},
 	{
-		"tiers", "three tiers of priority five seconds apart, each with gangs for 60 % of the cluster",
+		"tiers", "three priority tiers that are submitted five seconds apart and each request 60 % of the capacity",
 		60, threeTiers, nil,
 	},
 	{
-		"tenants", "a tenant that has borrowed the whole cluster, and a tenant that reclaims its half",
+		"tenants", "a tenant reclaims its half of the capacity from a tenant that has borrowed it",
 		60, twoTenants, []string{"borrower", "owner"},
 	},
 }

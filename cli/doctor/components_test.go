@@ -175,7 +175,7 @@ func TestPlatforms(t *testing.T) {
 		"containerd 1.6": {func(w *world) { w.addDaemon(); w.addGPUNode(old) },
 			[]string{"Fault Platforms: On g1 (containerd://1.6.28-k3s1), muster-node needs the CDI support"}},
 		"containerd 1.6 without the daemon": {func(w *world) { w.addGPUNode(old) }, nil},
-		"containerd 1.6, and no sign of GPUs": {func(w *world) { w.addDaemon(); n := w.addGPUNode(old); n.Labels, n.Status.Capacity = nil, nil },
+		"containerd 1.6 on a node without GPUs": {func(w *world) { w.addDaemon(); n := w.addGPUNode(old); n.Labels, n.Status.Capacity = nil, nil },
 			[]string{"Warning Platforms: On g1"}},
 		"containerd 1.6 on nodes that are not selected": {func(w *world) {
 			w.addDaemon().Spec.Template.Spec.NodeSelector = map[string]string{"pool": "new"}
@@ -249,8 +249,8 @@ func TestStorage(t *testing.T) {
 func TestGateways(t *testing.T) {
 	const setting = "microservices: {gateway: {namespace: infra, name: web}}\n"
 	scenarios{
-		"ready":               {func(w *world) { w.configure("operators", setting); w.addGateway("True", "All") }, nil},
-		"no API, and no need": {func(w *world) { w.noGateways = true }, nil},
+		"ready": {func(w *world) { w.configure("operators", setting); w.addGateway("True", "All") }, nil},
+		"the Gateway API is neither installed nor needed": {func(w *world) { w.noGateways = true }, nil},
 		"no API": {func(w *world) { w.configure("operators", setting); w.noGateways = true },
 			[]string{"Fault Gateways: The Gateway API is not installed"}},
 		"missing": {func(w *world) { w.configure("operators", setting) }, []string{"Fault Gateways: Gateway infra/web does not exist"}},

@@ -361,7 +361,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			"left.example.com blocks requests for pods/binding, pods/eviction and pods/status"}},
 		"a webhook that ignores failures":     {func(w *world) { w.kube = append(w.kube, webhookFor("pods", admission.Ignore)) }, nil},
 		"a webhook for an unrelated resource": {func(w *world) { w.kube = append(w.kube, webhookFor("secrets", admission.Fail)) }, nil},
-		"a webhook that is served": {func(w *world) {
+		"a webhook with endpoints": {func(w *world) {
 			w.kube = append(w.kube, webhookFor("*", admission.Fail), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: "old", Name: "hook"}},
 				&discoveryv1.EndpointSlice{ObjectMeta: metav1.ObjectMeta{Namespace: "old", Name: "s", Labels: map[string]string{discoveryv1.LabelServiceName: "hook"}}, Endpoints: []discoveryv1.Endpoint{{Addresses: []string{"10.0.0.1"}}}})
 		}, nil},

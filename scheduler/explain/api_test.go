@@ -165,9 +165,9 @@ func TestErrorResponsesExplainTheProblem(t *testing.T) {
 		w.Declare(g)
 	}
 	for _, c := range []struct {
-		path   string
-		status int
-		says   string
+		path    string
+		status  int
+		message string
 	}{
 		{"/v1/gangs?namespace=red", http.StatusForbidden, "namespace red is denied"},
 		{"/v1/gangs/red/second", http.StatusForbidden, "namespace red is denied"},
@@ -187,7 +187,7 @@ func TestErrorResponsesExplainTheProblem(t *testing.T) {
 		if err := json.Unmarshal(w.Body.Bytes(), &p); err != nil {
 			t.Fatal(err)
 		}
-		if w.Code != c.status || p.Status != c.status || !strings.Contains(p.Error(), c.says) || w.Header().Get("Content-Type") != "application/problem+json" {
+		if w.Code != c.status || p.Status != c.status || !strings.Contains(p.Error(), c.message) || w.Header().Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %d %s %q", c.path, w.Code, w.Body, w.Header())
 		}
 	}

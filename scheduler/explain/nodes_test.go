@@ -44,11 +44,11 @@ func TestWhatIfReplacesWaitingGang(t *testing.T) {
 	if !f.Starts || len(f.Placings) != 1 {
 		t.Errorf("it would be %+v", f)
 	}
-	for body, says := range map[string]string{
+	for body, message := range map[string]string{
 		`{"namespace":"red","inPlaceOf":{"name":"second"},` + workers(1, "1") + `}`: "invalid inPlaceOf: gang second is not waiting",
 		`{"namespace":"red","inPlaceOf":{"name":"none"},` + workers(1, "1") + `}`:   "gang none not found",
 	} {
-		if w, _, p := ask(caller(w, "red").Handler(), body); w.Code < http.StatusBadRequest || !strings.Contains(p.Error(), says) {
+		if w, _, p := ask(caller(w, "red").Handler(), body); w.Code < http.StatusBadRequest || !strings.Contains(p.Error(), message) {
 			t.Errorf("%s: %d %s", body, w.Code, w.Body)
 		}
 	}

@@ -38,11 +38,11 @@ func TestWhatIfPredictsOutcome(t *testing.T) {
 		{`{"namespace":"blue","queue":"shut",` + workers(1, "1") + `}`, "shut Barred [] ahead 0"},
 	} {
 		w, f, _ := ask(caller(tenants(), "blue").Handler(), c.body)
-		says := "starts"
+		outcome := "starts"
 		if f.Verdict != nil {
-			says = f.Verdict.Code
+			outcome = f.Verdict.Code
 		}
-		got := fmt.Sprintf("%s %s %v ahead %d", f.Queue, says, f.Placings, f.Ahead)
+		got := fmt.Sprintf("%s %s %v ahead %d", f.Queue, outcome, f.Placings, f.Ahead)
 		if w.Code != http.StatusOK || got != c.want || f.Starts != (f.Verdict == nil) {
 			t.Errorf("%s: %d %s, want %s", c.body, w.Code, got, c.want)
 		}
@@ -51,9 +51,9 @@ func TestWhatIfPredictsOutcome(t *testing.T) {
 
 func TestInvalidWhatIfIsRejected(t *testing.T) {
 	for _, c := range []struct {
-		body   string
-		status int
-		says   string
+		body    string
+		status  int
+		message string
 	}{
 		{`{"namespace":"red",` + workers(1, "1") + `}`, http.StatusForbidden, "namespace red is denied"},
 		{`{` + workers(1, "1") + `}`, http.StatusBadRequest, "namespace is not set"},
@@ -69,8 +69,8 @@ func TestInvalidWhatIfIsRejected(t *testing.T) {
 			http.StatusBadRequest, `members[1].role="worker" is a duplicate`},
 	} {
 		w, _, p := ask(caller(tenants(), "blue").Handler(), c.body)
-		if w.Code != c.status || !strings.Contains(p.Error(), c.says) {
-			t.Errorf("%.100s: %d %.200s, want %s", c.body, w.Code, w.Body, c.says)
+		if w.Code != c.status || !strings.Contains(p.Error(), c.message) {
+			t.Errorf("%.100s: %d %.200s, want %s", c.body, w.Code, w.Body, c.message)
 		}
 	}
 }

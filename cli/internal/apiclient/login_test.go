@@ -31,9 +31,9 @@ func TestLoginPrecedence(t *testing.T) {
 		want, wantToken        string
 	}{
 		"no overrides":                         {want: "https://kept", wantToken: "kept"},
-		"the environment names another":        {variable: "other.example.com/muster/", want: "https://other.example.com/muster"},
-		"the environment names the same":       {variable: "https://kept", want: "https://kept", wantToken: "kept"},
-		"a flag has the token":                 {token: "given", want: "https://kept", wantToken: "given"},
+		"the environment sets another server":  {variable: "other.example.com/muster/", want: "https://other.example.com/muster"},
+		"the environment sets the same server": {variable: "https://kept", want: "https://kept", wantToken: "kept"},
+		"a flag sets the token":                {token: "given", want: "https://kept", wantToken: "given"},
 		"a flag names Muster's server":         {server: muster, variable: "https://other", token: "given", want: muster, wantToken: "given"},
 		"a flag names an API server":           {server: kubernetes.URL, variable: "https://other", token: "given"},
 		"a flag names a context":               {context: "kind", variable: "https://other"},

@@ -49,15 +49,15 @@ func TestOnlyARunningDriverHasAUI(t *testing.T) {
 		pods []corev1.Pod
 		want string // the expected error, or empty if the job has a UI
 	}{
-		"a driver that runs":                  {pi, []corev1.Pod{driver(corev1.PodRunning, rpc, ui)}, ""},
-		"a driver that waits":                 {pi, []corev1.Pod{driver(corev1.PodPending, rpc, ui)}, "while its driver runs: pod pi-driver is Pending"},
-		"a driver without the port":           {pi, []corev1.Pod{driver(corev1.PodRunning, rpc)}, "pod pi-driver has no port named spark-ui"},
-		"no driver":                           {pi, nil, "spark/pi has no pods: it is NEW"},
-		"a finished driver":                   {jobFrom(jobview.Spark, over), []corev1.Pod{driver(corev1.PodSucceeded, ui)}, "while its driver runs: pod pi-driver is Succeeded"},
-		"a driver with a history":             {jobFrom(jobview.Spark, withHistory), []corev1.Pod{driver(corev1.PodSucceeded, ui)}, "spark/pi is COMPLETED; see the history server at https://history/history/spark-1/"},
-		"a finished job whose pod still runs": {jobFrom(jobview.Spark, over), []corev1.Pod{driver(corev1.PodRunning, ui)}, "while its driver runs: it is COMPLETED"},
-		"the same with a history":             {jobFrom(jobview.Spark, withHistory), []corev1.Pod{driver(corev1.PodRunning, ui)}, "see the history server at https://history/history/spark-1/"},
-		"another kind":                        {train, nil, "tf/train has no UI; only Spark applications have one"},
+		"a running driver":                     {pi, []corev1.Pod{driver(corev1.PodRunning, rpc, ui)}, ""},
+		"a pending driver":                     {pi, []corev1.Pod{driver(corev1.PodPending, rpc, ui)}, "while its driver runs: pod pi-driver is Pending"},
+		"a driver without the port":            {pi, []corev1.Pod{driver(corev1.PodRunning, rpc)}, "pod pi-driver has no port named spark-ui"},
+		"no driver":                            {pi, nil, "spark/pi has no pods: it is NEW"},
+		"a finished driver":                    {jobFrom(jobview.Spark, over), []corev1.Pod{driver(corev1.PodSucceeded, ui)}, "while its driver runs: pod pi-driver is Succeeded"},
+		"a driver with a history":              {jobFrom(jobview.Spark, withHistory), []corev1.Pod{driver(corev1.PodSucceeded, ui)}, "spark/pi is COMPLETED; see the history server at https://history/history/spark-1/"},
+		"a finished job whose pod still runs":  {jobFrom(jobview.Spark, over), []corev1.Pod{driver(corev1.PodRunning, ui)}, "while its driver runs: it is COMPLETED"},
+		"a finished job with a history server": {jobFrom(jobview.Spark, withHistory), []corev1.Pod{driver(corev1.PodRunning, ui)}, "see the history server at https://history/history/spark-1/"},
+		"another kind":                         {train, nil, "tf/train has no UI; only Spark applications have one"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pod, port, err := uiTarget(&c.job, c.pods)
@@ -87,12 +87,12 @@ func TestAwaitEndDetectsTermination(t *testing.T) {
 		exists  *corev1.Pod // the initial pod, or nil if it does not exist
 		happens []*corev1.Pod
 	}{
-		"it is gone already":       {nil, nil},
-		"it has ended already":     {ended, nil},
-		"another pod has its name": {another, nil},
-		"it ends":                  {driver(nil), []*corev1.Pod{ended}},
-		"it is changed, and ends":  {driver(nil), []*corev1.Pod{driver(func(p *corev1.Pod) { p.Labels = map[string]string{"a": "b"} }), ended}},
-		"it is replaced":           {driver(nil), []*corev1.Pod{another}},
+		"the pod is already deleted":    {nil, nil},
+		"the pod has already ended":     {ended, nil},
+		"another pod has its name":      {another, nil},
+		"the pod ends":                  {driver(nil), []*corev1.Pod{ended}},
+		"the pod changes and then ends": {driver(nil), []*corev1.Pod{driver(func(p *corev1.Pod) { p.Labels = map[string]string{"a": "b"} }), ended}},
+		"the pod is replaced":           {driver(nil), []*corev1.Pod{another}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			pods := fake.NewClientset()

@@ -10,9 +10,9 @@ func TestScreenRedrawsOnlyOnATerminal(t *testing.T) {
 		width, height int
 		want          string
 	}{
-		"on a terminal":  {8, 9, "JOB\na waits\n\x1b[2A\x1b[JJOB\na runs …\nb waits\n\x1b[3A\x1b[JJOB\n"},
-		"on a small one": {8, 3, "JOB\na waits\n\x1b[2A\x1b[JJOB\nb waits\n\x1b[2A\x1b[JJOB\n"},
-		"elsewhere":      {0, 0, "JOB\na waits\na runs on\nb waits\n"},
+		"on a terminal":       {8, 9, "JOB\na waits\n\x1b[2A\x1b[JJOB\na runs …\nb waits\n\x1b[3A\x1b[JJOB\n"},
+		"on a small terminal": {8, 3, "JOB\na waits\n\x1b[2A\x1b[JJOB\nb waits\n\x1b[2A\x1b[JJOB\n"},
+		"elsewhere":           {0, 0, "JOB\na waits\na runs on\nb waits\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
