@@ -66,7 +66,7 @@ func (s Scenario) What() string {
 	case s.Mode == Loop:
 		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d blocked pods,", s.Gangs, s.Size, s.Held)
 	case s.Mode == Stream:
-		return fmt.Sprintf("gangs of %d pods that are submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "blocked gang"))
+		return fmt.Sprintf("gangs of %d pods submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "blocked gang"))
 	case s.Mode == Restart:
 		return fmt.Sprintf("scheduler restart with %d running pods and %s of %d pods,",
 			s.Running, count(s.Gangs, "pending gang"), s.Size)

@@ -220,9 +220,14 @@ func (a *API) getJob(ctx context.Context, r *GetRequest) (*JobResponse, error) {
 	return &JobResponse{Status: http.StatusOK, ETag: etag(o), Body: job}, err
 }
 
-// gangNames returns the names under which the scheduler may know the gang of a job.
-func (a *API) gangNames(ctx context.Context, id string) ([]schedulerclient.Candidate, error) {
-	rec, o, err := a.find(ctx, id)
+// gangNames returns the names under which the scheduler may know the gang of the job that inPlaceOf refers to.
+func (a *API) gangNames(ctx context.Context, inPlaceOf string) ([]schedulerclient.Candidate, error) {
+	rec, o, err := a.find(ctx, inPlaceOf)
+	var p *problem.Problem
+	if errors.As(err, &p) && p.Status == http.StatusNotFound {
+		return nil, problem.New(p.Status, "invalid inPlaceOf: "+p.Title,
+			"Set inPlaceOf to the ID of a waiting job, not its name. GET /v1/jobs lists the IDs.")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -176,9 +176,9 @@ func TestErrorResponsesExplainTheProblem(t *testing.T) {
 		{"/v1/gangs/blue/first?kind=spark", http.StatusNotFound, "gang first not found in namespace blue"},
 		{"/v1/gangs/blue/twice", http.StatusConflict, "x/blue/twice, y/blue/twice"},
 		{"/v1/gangs?limit=0", http.StatusBadRequest, "limit=0 is not a positive integer"},
-		{"/v1/gangs?continue=%25", http.StatusBadRequest, "list again without it"},
+		{"/v1/gangs?continue=%25", http.StatusBadRequest, "repeat the request without continue"},
 		{"/v1/gangs?names=x", http.StatusBadRequest, "unknown parameter names"},
-		{"/v1/gangs?queue=a&queue=b", http.StatusBadRequest, "queue is given 2 times"},
+		{"/v1/gangs?queue=a&queue=b", http.StatusBadRequest, "queue is specified 2 times"},
 		{"/v1/gangs?limit=7", http.StatusTooManyRequests, "retry in a second"},
 		{"/v1/queues?verdict=x", http.StatusBadRequest, "unknown parameter verdict"},
 	} {

@@ -48,7 +48,7 @@ func (a *API) Node(r *http.Request) (*v1.Node, error) {
 		return nil, err
 	}
 	if !found {
-		return nil, &v1.Problem{Title: "node " + name + " not found", Status: http.StatusNotFound, Detail: "check the name with: kubectl get nodes"}
+		return nil, &v1.Problem{Title: "node " + name + " not found", Status: http.StatusNotFound, Detail: "list nodes with: kubectl get nodes"}
 	}
 	n, err := nodeOf(&record, a.accessChecker(r))
 	return &n, err
