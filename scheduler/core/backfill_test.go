@@ -65,7 +65,7 @@ func TestFirstWaitingGangIsBookedForWhenCapacityIsFree(t *testing.T) {
 		t.Errorf("it is booked after %s on %d nodes; want %s on one", got, s.Nodes, want)
 	}
 	second := job(w, "second", 4, nil)
-	if s := start(t, w, second); !s.At.IsZero() || !strings.Contains(s.Unknown, "only the first job") {
+	if s := start(t, w, second); !s.At.IsZero() || !strings.Contains(s.Unknown, "only the next job to start") {
 		t.Errorf("start of the second gang = %+v", s)
 	}
 }
