@@ -13,10 +13,9 @@ import (
 func contests(list []series) Grid {
 	g := Grid{
 		Title: "Contention",
-		About: "Gangs come at fixed moments to a cluster that has no room for all. The awaited ones are the large gang, the highest priority, " +
-			"and the tenant who takes back what is its own: how long each waited for its start. " +
-			"How much of all CPUs was in use is counted over the " +
-			"time of the scenario. What is evicted doesn't come back, and what it had done is lost.",
+		About: "Gangs arrive at fixed times in a cluster that cannot run all of them. The wait times are for the awaited gangs: " +
+			"the large gang, the gangs with the highest priority, or the gangs of the tenant that reclaims its share. " +
+			"CPU utilization is averaged over the scenario. Evicted pods are not re-created, and their work is lost.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "awaited: started", "p50", "last", "CPUs used", "evicted pods", "pod-seconds lost",
 			"gang-seconds stranded", "finished gangs", "scheduler CPU",

@@ -12,11 +12,10 @@ import (
 func replays(list []series) Grid {
 	g := Grid{
 		Title: "Traces of real clusters",
-		About: "Gangs come as the training jobs of a cluster did, six weeks at once and thousands of times as fast, " +
-			"on nodes with eight GPUs each. A gang waits from when all of its pods exist until all are bound; " +
-			"one that never starts waits until the end. Large gangs need several nodes. " +
-			"How much of all GPUs was in use, and how much is asked for, is counted until the last gang comes. " +
-			"In scenarios whose names begin with trace-declared gangs say how long they run, and only those take part who read it.",
+		About: "Gangs replay six weeks of a cluster's training jobs, thousands of times faster, on nodes with eight GPUs each. " +
+			"A gang's wait lasts from the creation of its last pod until all of its pods are bound, or until the end of the run. " +
+			"Large gangs need several nodes. GPU utilization and demand are measured until the last gang arrives. " +
+			"In the trace-declared scenarios, gangs declare their runtime, and only schedulers that use the runtime take part.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "GPUs asked for", "wait: mean", "p50", "p99", "of large gangs: mean", "p99", "GPUs used", "last end",
 			"gang-seconds stranded", "finished gangs", "scheduler CPU",

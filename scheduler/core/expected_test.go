@@ -25,7 +25,7 @@ func TestGangWaitsWhileQueueIsAtExpectedLimit(t *testing.T) {
 			w := squeezed(4, strict)
 			first, second := app(w, "first", 3), app(w, "second", 2)
 			wantBound(t, w, first, 1)
-			wantVerdict(t, w, second, gang.OverQuota, "3 of its 4 are in use")
+			wantVerdict(t, w, second, gang.OverQuota, "3 of the queue's 4 are in use")
 			wantBound(t, w, groupOf(w, "group", 2, gang.BelowMinimum{}), 2) // all of its pods exist
 			third := app(w, "third", 1)
 			wantBound(t, w, third, map[bool]int{false: 1, true: 0}[strict])
@@ -80,7 +80,7 @@ func TestTheSlotsOfLostMembersAreHeldAboveTheLimit(t *testing.T) {
 		t.Errorf("it holds %v", r.Slots)
 	}
 	third := app(w, "third", 1)
-	wantVerdict(t, w, third, gang.OverQuota, "4 of its 3 are in use")
+	wantVerdict(t, w, third, gang.OverQuota, "4 of the queue's 3 are in use")
 	executors(w, first, "first", 4, 4)
 	wantBound(t, w, first, 4)
 	wantBound(t, w, third, 0)

@@ -57,11 +57,11 @@ func TestGangWaitsForNonPreemptibleQuota(t *testing.T) {
 	first, second := claiming(s.World, "first", "theirs", 3), claiming(s.World, "second", "theirs", 3)
 	never, other := claiming(s.World, "never", "theirs", 6), inQueue(s.World, "other", "theirs", 4, 4)
 	wantGranted(t, s.World, first, true)
-	wantVerdict(t, s.World, second, gang.OverQuota, "3 of its 5 are in use")
+	wantVerdict(t, s.World, second, gang.OverQuota, "3 of the queue's 5 are in use")
 	wantVerdict(t, s.World, never, gang.NeverInQueue, "at most 5")
 	wantBound(t, s.World, other, 4) // so the queue is borrowing
 	s.grants("theirs", 8)
-	wantVerdict(t, s.World, never, gang.OverQuota, "6 of its 6 are in use")
+	wantVerdict(t, s.World, never, gang.OverQuota, "6 of the queue's 6 are in use")
 	wantBound(t, s.World, second, 3)
 	wantGranted(t, s.World, second, true)
 	s.grants("theirs", 0) // existing grants remain

@@ -119,14 +119,14 @@ func (f OnForecasts) Note(s Seen) (passed, gaveWay int, err error) {
 }
 
 // forget removes the entries whose overtaken gang is now running, because its next wait is for another start. A failed
-// start does not end a wait. A scheduler that has just started has no gangs yet.
+// or partial start does not end a wait. A scheduler that has just started has no gangs yet.
 func (f OnForecasts) forget(m *Machine) {
 	if !m.synced {
 		return
 	}
 	maps.DeleteFunc(f, func(_ gang.ID, b backfilled) bool {
 		first := m.groups[b.before]
-		return first == nil || first.phase == Started
+		return first == nil || first.phase == Started && !m.isBelowMinimum(first)
 	})
 }
 

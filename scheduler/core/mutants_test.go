@@ -279,7 +279,7 @@ var mutantsOfTurns = map[string]mutant{
 	"TestAGangWaitsForTheQuotaOfItsQueueAndOthersGo": {"others of the queue start before a gang that waits for quota", "../queue/turn.go",
 		"t.ended[n] = true", "t.ended[n] = false"},
 	"TestBorrowerDoesNotBlockQueuesWithinShare": {"a queue that would borrow goes before one that need not", "../queue/share.go",
-		"		compareRights(a, b),\n", ""},
+		"		compareRights(a, b),\n		trueFirst(a.fair, b.fair),\n", ""},
 	"TestLargeGangStartsDespiteStreamOfSmallGangs": {"nothing is reserved if the start of the first gang is unknown", "backfill.go",
 		"|| !preemptible && m.endsBeforeBooked(g) {", "|| !b.Known {"},
 	"TestAGangAsLargeAsTheClusterDoesNotEmptyIt": {"no gang is backfilled on booked nodes", "../booking/backfill.go",

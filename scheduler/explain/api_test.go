@@ -116,9 +116,9 @@ func TestGangIncludesPositionReasonAndSince(t *testing.T) {
 		Queue: "default", Place: 1, Phase: "Waiting", Created: gangtest.Epoch0.Add(4 * time.Second), Minimum: 2,
 		Verdict: v1.Verdict{
 			Code: "NoRoom", Cause: "InsufficientCapacity", Since: gangtest.Epoch0.Add(4 * time.Second), Placed: 1, Wanted: 2, Nodes: 2,
-			Message:  "waiting for capacity: 2 pods with 1 CPU each. 1 fits now. Of 2 nodes: 2 not enough CPU. Wait, or ask for fewer or smaller pods.",
+			Message:  "waiting for capacity: 2 pods with 1 CPU each. 1 fits now. Checked 2 nodes: 2 not enough CPU. Wait, or ask for fewer or smaller pods.",
 			Summary:  "waiting for capacity: 2 pods with 1 CPU each",
-			Evidence: []string{"1 fits now.", "Of 2 nodes: 2 not enough CPU."},
+			Evidence: []string{"1 fits now.", "Checked 2 nodes: 2 not enough CPU."},
 			Cure:     "Wait, or ask for fewer or smaller pods.",
 			Missing:  v1.Amounts{"cpu": "1"},
 			RuledOut: []v1.RuledOut{{Constraint: "resource/cpu", Reason: "not enough CPU", Nodes: 2}},

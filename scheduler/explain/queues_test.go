@@ -35,7 +35,7 @@ func TestQueuesAreShownAsATree(t *testing.T) {
 	for _, want := range []string{
 		"QUEUE     SHARE  WAITING  USED              BORROWED  ENTITLED           GUARANTEED  CAPABILITY  STATE",
 		"default   0.00   0        -                 -         cpu=4 memory=32Gi  -           -           open",
-		"lost      0.00   0        -                 -         -                  -           -           refused: spec.parent nowhere does not exist; create it, or name another",
+		"lost      0.00   0        -                 -         -                  -           -           refused: spec.parent nowhere does not exist; create it, or use another queue",
 		"research  1.00   0        cpu=4 memory=4Gi  -         cpu=4 memory=32Gi  -           cpu=6       open",
 		"  nlp     1.00   1        cpu=4 memory=4Gi  -         cpu=4 memory=32Gi  cpu=2       -           open",
 	} {

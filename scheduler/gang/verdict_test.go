@@ -25,21 +25,21 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},
 		"can't start: spark.executor.memory=much is not a quantity. Write it like 4g.": {
 			Code: gang.Refused, Detail: "spark.executor.memory=much is not a quantity; write it like 4g"},
-		"can't start: queue ops doesn't exist. Create it, or name another.": {
-			Code: gang.Barred, Queue: "ops", Detail: "queue ops doesn't exist; create it, or name another"},
-		"can't start: 5 executors with 2 CPUs each don't fit, even on empty nodes. 3 fit. Of 3 nodes: 2 not enough CPU, 1 cordoned. " +
+		"can't start: queue ops doesn't exist. Create it, or use another queue.": {
+			Code: gang.Barred, Queue: "ops", Detail: "queue ops doesn't exist; create it, or use another queue"},
+		"can't start: 5 executors with 2 CPUs each don't fit, even on empty nodes. 3 fit. Checked 3 nodes: 2 not enough CPU, 1 cordoned. " +
 			"Ask for fewer or smaller pods, or add nodes, or wait for those that are cordoned or not ready.": {
 			Code: gang.TooBig, Role: "executor", Placed: 3, Wanted: 5, Nodes: 3, Missing: cores,
 			RuledOut: map[gang.Constraint]int{gang.Lacks("cpu"): 2, gang.Unschedulable: 1}},
-		"waiting for nodes: all are cordoned. Can start once enough are uncordoned. Sooner: add nodes.": {
+		"waiting for nodes: all are cordoned. The job can start once enough are uncordoned. To start sooner, add nodes.": {
 			Code: gang.TooBig, Wanted: 2, Nodes: 2, RuledOut: map[gang.Constraint]int{gang.Unschedulable: 2}},
-		"can't start: no node accepts a driver. Of 2 nodes: 2 taint node.kubernetes.io/disk-pressure not tolerated. " +
+		"can't start: no node accepts a driver. Checked 2 nodes: 2 taint node.kubernetes.io/disk-pressure not tolerated. " +
 			"Correct its node selector, its tolerations or the affinity of its queue, or add nodes.": {
 			Code: gang.TooBig, Role: "driver", Wanted: 1, Nodes: 2,
 			RuledOut: map[gang.Constraint]int{gang.Tainted(gang.Taint{Key: "node.kubernetes.io/disk-pressure"}): 2}},
 		"can't start: no HyperNode of tier 1 is large enough for 5 pods. 4 fit. Ask for fewer or smaller pods, or add nodes.": {
 			Code: gang.TooBig, Placed: 4, Wanted: 5, Together: "HyperNode of tier 1"},
-		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Of 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
+		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Checked 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Role: "worker", Placed: 5, Wanted: 8, Nodes: 1, Missing: gpus, RuledOut: map[gang.Constraint]int{gang.Lacks(gpu): 1}},
 		"waiting for capacity: 6 CPUs free in all. 4 CPUs more must be free. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Missing: cores, MinFree: resource.Vector{MilliCPU: 6000}},
@@ -104,7 +104,7 @@ func TestVerdictsOfOlderVersionsCanBeRead(t *testing.T) {
 func TestBorrowingQueueIsNamedInSummary(t *testing.T) {
 	v := gang.Verdict{Code: gang.NoRoom, Wanted: 2, Nodes: 1, RuledOut: map[gang.Constraint]int{gang.Lacks("cpu"): 1}}
 	want := "waiting for its share, which queue night has borrowed. Disruption budget b lets 1 pod go now. None of them fits now. " +
-		"Of 1 node: 1 not enough CPU. Can start once pods of queue night have ended. Sooner: have their owner relax the budget."
+		"Checked 1 node: 1 not enough CPU. The job can start once pods of queue night have ended. To start sooner, ask their owner to relax the budget."
 	if got := v.OrBetter(gang.KeptByBudget("night", "b", 1, time.Time{})).String(); got != want {
 		t.Errorf("it reads\n%s, want\n%s", got, want)
 	}

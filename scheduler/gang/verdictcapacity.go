@@ -19,9 +19,15 @@ func (v Verdict) tooBig() Words {
 	}
 	switch {
 	case v.Nodes > 0 && v.RuledOut[Unschedulable] == v.Nodes:
-		return Words{Summary: "waiting for nodes: all are cordoned", Fix: "Can start once enough are uncordoned. Sooner: add nodes."}
+		return Words{
+			Summary: "waiting for nodes: all are cordoned",
+			Fix:     "The job can start once enough are uncordoned. To start sooner, add nodes.",
+		}
 	case v.Nodes > 0 && v.RuledOut[NotReady] == v.Nodes:
-		return Words{Summary: "waiting for nodes: none is ready", Fix: "Can start once enough are ready. Sooner: add nodes."}
+		return Words{
+			Summary: "waiting for nodes: none is ready",
+			Fix:     "The job can start once enough are ready. To start sooner, add nodes.",
+		}
 	case v.Unsure:
 		w.Summary = "may never start: no placement found, even on empty nodes"
 	case v.Together != "":
@@ -118,7 +124,7 @@ func (v Verdict) found(fit string) []string {
 		if v.Nodes == 1 {
 			nodes = "node"
 		}
-		out = append(out, fmt.Sprintf("Of %d %s: %s.", v.Nodes, nodes, v.ruledOut()))
+		out = append(out, fmt.Sprintf("Checked %d %s: %s.", v.Nodes, nodes, v.ruledOut()))
 	}
 	return out
 }

@@ -104,7 +104,7 @@ func ToRun(n int, wasWhole bool) Words {
 func AtMaximum(most int, role string) Words {
 	return Words{
 		Summary: fmt.Sprintf("waiting for others to end: the job runs at most %s", Count(most, role)),
-		Fix:     "Sooner: raise its maximum.",
+		Fix:     "To start sooner, raise its maximum.",
 	}
 }
 

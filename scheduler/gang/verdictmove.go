@@ -41,7 +41,8 @@ func lentTo(queue string) string {
 func NotReclaimable(queue string) Words {
 	return Words{
 		Summary: lentTo(queue), Evidence: []string{"That queue has reclaimable: false."},
-		Fix: "Can start once jobs of queue " + queue + " have ended. Sooner: have an administrator set reclaimable: true there.",
+		Fix: "The job can start once jobs of queue " + queue + " have ended. " +
+			"To start sooner, ask an administrator to set reclaimable: true on that queue.",
 	}
 }
 
@@ -51,7 +52,8 @@ func NotReclaimable(queue string) Words {
 func KeptByBudget(queue, budget string, allowed int, until time.Time) Words {
 	w := Words{
 		Summary: lentTo(queue), Evidence: []string{"A disruption budget keeps its pods."},
-		Fix: "Can start once pods of queue " + queue + " have ended. Sooner: have their owner relax the budget.",
+		Fix: "The job can start once pods of queue " + queue + " have ended. " +
+			"To start sooner, ask their owner to relax the budget.",
 	}
 	if budget != "" {
 		w.Evidence = []string{fmt.Sprintf("Disruption budget %s lets %s go now.", budget, Count(allowed, ""))}

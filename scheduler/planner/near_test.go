@@ -82,7 +82,7 @@ func TestPlanNear(t *testing.T) {
 			plan: map[string]int{"worker@n0": 1, "worker@n1": 1}},
 		"nowhere if all racks are left out": {
 			view: racks(2, 2, 2, 2), r: planner.Request{Wants: workers(2), Near: without(required("rack"), "rack/r0", "rack/r1")},
-			why: "Of 4 nodes: 4 refused by a later check."},
+			why: "Checked 4 nodes: 4 refused by a later check."},
 		"nodes without the label are in no rack": {
 			view: nodes(8, 8), r: planner.Request{Wants: workers(1), Near: required("rack")},
 			why: "1 worker in one rack. No node that they could use is in any."},

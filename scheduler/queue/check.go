@@ -31,7 +31,7 @@ func (t *Tree) faultOf(n *node) string {
 	}
 	if n.Parent != "" && n.Parent != Root {
 		if p := t.nodes[n.Parent]; p == nil || !p.declared {
-			return fmt.Sprintf("spec.parent %s does not exist; create it, or name another", n.Parent)
+			return fmt.Sprintf("spec.parent %s does not exist; create it, or use another queue", n.Parent)
 		}
 		if path := t.cycle(n); path != nil {
 			return fmt.Sprintf("spec.parent forms a cycle: %s; change one of them", strings.Join(path, " > "))

@@ -84,7 +84,7 @@ func (t *Tree) DeniedReason(name, namespace string) string {
 	}
 	for at := t.nodes[name]; at != nil; at = at.parent {
 		if at.Closed {
-			return fmt.Sprintf("queue %s is closed; name another, or wait", at.Name)
+			return fmt.Sprintf("queue %s is closed; use another queue, or wait", at.Name)
 		}
 	}
 	return ""
@@ -99,7 +99,7 @@ func (t *Tree) lastingDenial(name, namespace string) string {
 	n := t.nodes[name]
 	switch {
 	case n == nil || (!n.declared && name != Default && n != t.root):
-		return fmt.Sprintf("queue %s doesn't exist; create it, or name another", name)
+		return fmt.Sprintf("queue %s doesn't exist; create it, or use another queue", name)
 	case n == t.root || len(n.children) > 0:
 		return fmt.Sprintf("queue %s has queues below it; name one of those", name)
 	case !t.admits(n, namespace, t.binds):
@@ -115,7 +115,7 @@ func (t *Tree) instead(namespace string) string {
 	if home := t.home(namespace); t.binds && home != "" {
 		return "omit the queue to use the default queue " + home
 	}
-	return "name another"
+	return "use another queue"
 }
 
 // admits reports whether a namespace may use a queue. A namespace may always use its default queue. Otherwise the

@@ -296,7 +296,7 @@ func TestInvalidDeclarations(t *testing.T) {
 	}{
 		"a parent that does not exist": {
 			[]queue.Spec{{Name: "a", Parent: "b"}},
-			map[string]string{"a": "spec.parent b does not exist; create it, or name another"}},
+			map[string]string{"a": "spec.parent b does not exist; create it, or use another queue"}},
 		"a cycle, and a queue below it": {
 			[]queue.Spec{{Name: "a", Parent: "b"}, {Name: "b", Parent: "c"}, {Name: "c", Parent: "a"}, {Name: "d", Parent: "a"}},
 			map[string]string{
@@ -356,14 +356,14 @@ func TestNamespaceAccessToQueues(t *testing.T) {
 		{"open", "z", ""},
 		{"default", "z", ""},
 		{"below", "a", ""},
-		{"below", "z", "namespace z may not use queue below; name another, or ask for access"},
-		{"narrow", "a", "namespace a may not use queue narrow; name another, or ask for access"},
+		{"below", "z", "namespace z may not use queue below; use another queue, or ask for access"},
+		{"narrow", "a", "namespace a may not use queue narrow; use another queue, or ask for access"},
 		{"narrow", "b", ""},
 		{"narrow", "c", ""},
 		{"listed", "a", "queue listed has queues below it; name one of those"},
 		{"root", "a", "queue root has queues below it; name one of those"},
-		{"in-shut", "a", "queue shut is closed; name another, or wait"},
-		{"nowhere", "a", "queue nowhere doesn't exist; create it, or name another"},
+		{"in-shut", "a", "queue shut is closed; use another queue, or wait"},
+		{"nowhere", "a", "queue nowhere doesn't exist; create it, or use another queue"},
 	} {
 		if got := tr.DeniedReason(c.queue, c.namespace); got != c.want {
 			t.Errorf("%s in %s: %q, want %q", c.namespace, c.queue, got, c.want)
@@ -408,7 +408,7 @@ func TestABoundNamespaceUsesOtherQueuesOnlyWhereTheyListIt(t *testing.T) {
 		{"part", "part", ""},
 		{"open", "without", ""},
 		{"default", "without", ""},
-		{"below", "without", "namespace without may not use queue below; name another, or ask for access"},
+		{"below", "without", "namespace without may not use queue below; use another queue, or ask for access"},
 		{"below", "inside", ""},
 	} {
 		if got := bound.DeniedReason(c.queue, c.namespace); got != c.want {

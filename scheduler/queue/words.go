@@ -16,7 +16,7 @@ func (r *Refusal) Words() gang.Words {
 	case r.Behind:
 		return gang.Words{
 			Summary: fmt.Sprintf("waiting for quota: an earlier job needs %s in queue %s%s", resource.Nouns(r.Resource), r.Queue, r.part()),
-			Fix:     "Can start once that one has started, or asks for less.",
+			Fix:     "Wait until the earlier job has started, or reduce its request.",
 		}
 	}
 	w := gang.Words{
@@ -45,15 +45,15 @@ func (r *Refusal) never(asked string) gang.Words {
 	if r.OfCluster() {
 		return gang.Words{
 			Summary: fmt.Sprintf("can't start: it needs %s, and only %s aren't guaranteed to other queues", asked, most),
-			Fix:     "Ask for less, or have an administrator add nodes or lower the guarantees.",
+			Fix:     "Request less, or ask an administrator to add nodes or lower the guarantees.",
 		}
 	}
 	w := gang.Words{
 		Summary: fmt.Sprintf("can't start: it needs %s%s, and queue %s may have at most %s", asked, r.part(), r.Queue, most),
-		Fix:     fmt.Sprintf("Ask for less, or have an administrator raise %s.", r.field()),
+		Fix:     fmt.Sprintf("Request less, or ask an administrator to raise %s.", r.field()),
 	}
 	if r.Used > 0 {
-		w.Evidence = []string{fmt.Sprintf("The rest of its %s is guaranteed to others.", resource.Number(r.Resource, r.Limit))}
+		w.Evidence = []string{fmt.Sprintf("The rest of the queue's %s is guaranteed to other queues.", resource.Number(r.Resource, r.Limit))}
 	}
 	return w
 }
@@ -75,7 +75,7 @@ func (r *Refusal) used() string {
 	if resource.IsSingular(r.Resource, r.Used) || r.Used == 0 {
 		are = "is"
 	}
-	text := fmt.Sprintf("%s of its %s %s in use", resource.Number(r.Resource, r.Used), resource.Number(r.Resource, r.Limit), are)
+	text := fmt.Sprintf("%s of the queue's %s %s in use", resource.Number(r.Resource, r.Used), resource.Number(r.Resource, r.Limit), are)
 	if r.OfCluster() {
 		text = fmt.Sprintf("%s of the %s in the cluster %s in use",
 			resource.Number(r.Resource, r.Used), resource.Describe(r.Resource, r.Limit), are)
@@ -93,11 +93,11 @@ func (r *Refusal) fix() string {
 	if resource.IsSingular(r.Resource, lack) {
 		are = "is"
 	}
-	text := fmt.Sprintf("Can start once %s %s released.", resource.Number(r.Resource, lack), are)
+	text := fmt.Sprintf("The job can start once %s %s released.", resource.Number(r.Resource, lack), are)
 	if r.OfCluster() {
-		return text + " Sooner: add nodes."
+		return text + " To start sooner, add nodes."
 	}
-	return text + fmt.Sprintf(" Sooner: ask for less, or raise %s.", r.field())
+	return text + fmt.Sprintf(" To start sooner, ask for less, or raise %s.", r.field())
 }
 
 // field returns the name of the Queue's field or annotation that sets the limit.

@@ -53,14 +53,8 @@ func needsAction(v *explainv1.Verdict) bool {
 func gangDetails(g *explainv1.Gang) *output.Table {
 	var f output.Details
 	v := &g.Verdict
-	start, sooner, isQuota := strings.Cut(v.Cure, " Sooner: ")
-	if isQuota {
-		f.Add("Start time", strings.TrimPrefix(start, "Can start "))
-		f.Add("Fix", "To start sooner, "+sooner)
-	} else {
-		f.Add("Start time", startOf(g))
-		f.Add("Fix", v.Cure)
-	}
+	f.Add("Start time", startOf(g))
+	f.Add("Fix", v.Cure)
 	f.Add("Waiting for", endingsText(g.Start))
 	f.Add("Alternative", alternativesText(g.Alternatives))
 	f.Add("End time", endOf(g))
@@ -117,7 +111,7 @@ func endOf(g *explainv1.Gang) string {
 // hasOwnRow reports whether a sentence from the verdict's evidence is already shown as a row in the table of gang
 // details.
 func hasOwnRow(v *explainv1.Verdict, sentence string) bool {
-	return len(v.RuledOut) > 0 && strings.HasPrefix(sentence, fmt.Sprintf("Of %d node", v.Nodes)) ||
+	return len(v.RuledOut) > 0 && strings.HasPrefix(sentence, fmt.Sprintf("Checked %d node", v.Nodes)) ||
 		v.Wanted > 0 && (strings.HasPrefix(sentence, fmt.Sprintf("%d fit", v.Placed)) || strings.HasPrefix(sentence, "None of them fit"))
 }
 
@@ -138,6 +132,8 @@ func startOf(g *explainv1.Gang) string {
 	case !s.Supposed.IsZero():
 		text = "about " + clock(s.Supposed) + ", if the jobs ahead of it start as soon as they fit, and all jobs run for their " +
 			"declared durations"
+	case g.Verdict.Code == "OverQuota":
+		text = "unknown: the job must first get quota"
 	case s.Nodes > 0:
 		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job"
 	}

@@ -21,7 +21,7 @@ func TestAGangIsExplained(t *testing.T) {
 			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
 			Verdict: explainv1.Verdict{
 				Code: "NoRoom", Summary: "waiting for capacity: 8 workers with 4 GPUs each", Since: ago(41 * time.Minute),
-				Evidence: []string{"5 fit now.", "Of 120 nodes: 96 node selector or affinity, 23 not enough GPU.", "Preemption failed: it would not free enough capacity."},
+				Evidence: []string{"5 fit now.", "Checked 120 nodes: 96 node selector or affinity, 23 not enough GPU.", "Preemption failed: it would not free enough capacity."},
 				Cure:     "Wait, or ask for fewer or smaller pods.", Role: "worker", Placed: 5, Wanted: 8, Nodes: 120,
 				RuledOut: []explainv1.RuledOut{{Constraint: "node selector or affinity", Nodes: 96}, {Constraint: "resource/nvidia.com/gpu", Reason: "not enough GPU", Nodes: 23}},
 			},
@@ -40,13 +40,13 @@ Status      NoRoom for 41m
 			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
 			Verdict: explainv1.Verdict{
 				Code: "OverQuota", Summary: "waiting for quota: 16 GPUs in queue vision", Since: ago(58 * time.Minute),
-				Evidence: []string{"40 of its 48 are in use."}, Cure: "Can start once 8 are released. Sooner: ask for less, or raise capability.",
+				Evidence: []string{"40 of the queue's 48 are in use."}, Cure: "The job can start once 8 are released. To start sooner, ask for less, or raise capability.",
 			},
 		}, `Waiting for quota: 16 GPUs in queue vision.
 
-Start time  once 8 are released.
-Fix         To start sooner, ask for less, or raise capability.
-Details     40 of its 48 are in use.
+Start time  unknown: the job must first get quota
+Fix         The job can start once 8 are released. To start sooner, ask for less, or raise capability.
+Details     40 of the queue's 48 are in use.
 Gang size   4 pods must start together
 Queue       vision
 Status      OverQuota for 58m

@@ -39,7 +39,7 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 	}
 	s.patch(queues.Resource, "own", `{"spec":{"capability":{"cpu":"2"}}}`)
 	s.create(testcluster.PodGroup{Name: "stray", Members: 1, CPUs: 1, Queue: "other"})
-	s.awaitEvent("stray", "GangBarred", "namespace default may not use queue other. Name another")
+	s.awaitEvent("stray", "GangBarred", "namespace default may not use queue other. Use another queue")
 	s.patch("namespaces", testcluster.Namespace, `{"metadata":{"labels":{"muster.sh/queue":"own"}}}`)
 	s.create(testcluster.PodGroup{Name: "strays", Members: 1, CPUs: 1, Queue: "other"})
 	s.awaitEvent("strays", "GangBarred", "namespace default may not use queue other. Omit the queue to use the default queue own")
@@ -52,7 +52,7 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 	}
 	s.run("agent-", 2)
 	s.run("single-", 2)
-	s.awaitEvent("single-", "GangOverQuota", "1 CPU in queue own. 2 of its 2 are in use")
+	s.awaitEvent("single-", "GangOverQuota", "1 CPU in queue own. 2 of the queue's 2 are in use")
 	s.status("own", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 2, Pending: 1, Allocated: cpus(2)}, "")
 
 	s.must(c.Outage(ctx, testcluster.MusterComponent)) // The restarted scheduler charges the running pods.

@@ -48,7 +48,7 @@ func TestGangsAreChargedToTheirQueues(t *testing.T) {
 		s.await(job.GetName()+" has its pods", func(pods []*corev1.Pod) bool { return testcluster.Count(pods, has(job.GetName()+"-")) == 4 })
 	}
 	s.run("train-", 4)
-	s.awaitEvent("scan", "GangOverQuota", "4 CPUs in queue research. 4 of its 6 are in use")
+	s.awaitEvent("scan", "GangOverQuota", "4 CPUs in queue research. 4 of the queue's 6 are in use")
 	s.status("nlp", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 1, Allocated: cpus(4)}, "")
 	s.status("vision", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Pending: 1}, "")
 	s.status("research", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Allocated: cpus(4)}, "")
@@ -74,7 +74,7 @@ func TestGangsAreChargedToTheirQueues(t *testing.T) {
 	s.run("foreign-", 1)
 
 	s.createQueue("lost", "nowhere", "")
-	const lost = "spec.parent nowhere does not exist; create it, or name another"
+	const lost = "spec.parent nowhere does not exist; create it, or use another queue"
 	s.awaitEvent("lost", "QueueRefused", lost)
 	s.status("lost", scheduling.QueueStatus{State: scheduling.QueueStateUnknown}, lost)
 	s.createQueue("nowhere", "lost", "")
@@ -171,7 +171,7 @@ func TestAQueueReclaimsLentCapacity(t *testing.T) {
 	s.awaitEvent(leaves, "GangLeaving", "queue day is reclaiming capacity for owner. 4 pods")
 
 	s.create(testcluster.PodGroup{Name: "more", Members: 2, CPUs: 1, Queue: "day"})
-	s.awaitEvent("more", "GangNoRoom", "2 pods with 1 CPU each. 1 fits now. Of 2 nodes: 2 not enough CPU")
+	s.awaitEvent("more", "GangNoRoom", "2 pods with 1 CPU each. 1 fits now. Checked 2 nodes: 2 not enough CPU")
 	if n := testcluster.Count(c.Pods.List(has(stays+"-")), testcluster.Running); n != 4 {
 		t.Errorf("%d pods of %s run, although it no longer borrows capacity", n, stays)
 	}
