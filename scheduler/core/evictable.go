@@ -53,8 +53,12 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, ignoreReclaimable bool) {
 	m.recharge()
 	first, grows := g.topPriority(), g.growth > 0 && m.growthWithinReserve(g) == 0
+	more := m.demand(g, m.claim(g)).All
+	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
+		more = more.Add(m.unusedMinResources(g).Short(more))
+	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
-		Entry: e, More: m.demand(g, m.claim(g)).All, NeverPreempts: first != nil && first.NeverPreempts,
+		Entry: e, More: more, NeverPreempts: first != nil && first.NeverPreempts,
 		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(),
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
 	}, q.Leaving)

@@ -1,15 +1,10 @@
 package core
 
 import (
-	"cmp"
-	"math"
-	"slices"
 	"sort"
 	"time"
 
 	"muster.sh/muster/internal/resource"
-	"muster.sh/muster/scheduler/cluster"
-	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
@@ -186,69 +181,4 @@ func (m *Machine) placeOnReserve(g *group) (placed bool) {
 		}
 	}
 	return placed
-}
-
-// holdPlaceholders holds up to the given amount of free capacity for a gang. The shapes of future members are unknown,
-// so it prefers nodes that suit the youngest member, and then nodes that are not reserved for the booked gang. It holds
-// a few large pieces, each with the same resource proportions as the whole amount.
-func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
-	if amount.IsZero() {
-		return
-	}
-	type option struct {
-		cluster.Row
-		unsuited int
-		part     float64
-	}
-	var options []option
-	m.book.Read(func(v cluster.View) {
-		for _, row := range v.Rows {
-			o := option{Row: row, part: partThatFits(amount, row.Free)}
-			if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) {
-				o.unsuited = 2
-			}
-			if !m.isBooked(g) && m.isBookedNode(row.Node.Name) {
-				o.unsuited++
-			}
-			if row.Node.Ready && !row.Node.Unschedulable {
-				options = append(options, o)
-			}
-		}
-	})
-	slices.SortStableFunc(options, func(a, b option) int { return cmp.Or(a.unsuited-b.unsuited, cmp.Compare(b.part, a.part)) })
-	txn := m.book.Begin()
-	for _, proportional := range []bool{true, false} {
-		for i := 0; i < len(options) && !amount.IsZero(); i++ {
-			o, piece := &options[i], amount
-			if proportional {
-				piece = scaled(amount, partThatFits(amount, o.Free))
-			}
-			if piece = piece.Sub(piece.Short(o.Free.Positive())); !piece.IsZero() {
-				txn.Hold(placeholder(g, o.Node, piece))
-				amount, o.Free = amount.Sub(piece), o.Free.Sub(piece)
-			}
-		}
-	}
-	_, _ = txn.Commit() // cannot fail: every piece is free
-}
-
-func placeholder(g *group, n *cluster.Node, request resource.Vector) ledger.Slot {
-	s := ledger.Slot{Gang: g.decl.ID, Node: n.Name, Placeholder: true, Shape: gang.Shape{Request: request}}
-	for _, t := range n.Taints {
-		s.Shape.Tolerations = append(s.Shape.Tolerations, gang.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
-	}
-	return s
-}
-
-// partThatFits returns the largest fraction of amount, at most 1, that fits into free.
-func partThatFits(amount, free resource.Vector) float64 {
-	part := 1.0
-	amount.Each(func(name string, value int64) { part = min(part, float64(max(free.Get(name), 0))/float64(value)) })
-	return part
-}
-
-func scaled(v resource.Vector, part float64) resource.Vector {
-	var out resource.Vector
-	v.Each(func(name string, value int64) { out = out.With(name, int64(math.Round(float64(value)*part))) })
-	return out
 }

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -90,10 +91,7 @@ func TestAFailedWorkerKeepsItsPartOfMinResources(t *testing.T) {
 	s.want(2, 0)
 }
 
-func onFirstNode(shape gang.Shape) gang.Shape {
-	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
-	return shape
-}
+func onFirstNode(shape gang.Shape) gang.Shape { return onNode("n0", shape) }
 
 // managerOnFirstNode is like manager, for pods that select the node n0.
 func (s *steady) managerOnFirstNode(name string, cpus int64) *workload {
@@ -248,4 +246,59 @@ func TestAReservationStaysInAPoolThatOthersWaitFor(t *testing.T) {
 		s.run(time.Second)
 	}
 	s.want(4, 0)
+}
+
+func onNode(name string, shape gang.Shape) gang.Shape {
+	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{name}}}}
+	return shape
+}
+
+func TestAReservationMovesForAGangThatNeedsItsNode(t *testing.T) {
+	for _, node := range []string{"n0", "n1", "n2"} {
+		s := newSteady(t.Fatalf)
+		s.nodes(3, 8, 0)
+		manager := s.manager("manager", "", 8)
+		s.submit(workload{name: "pinned", minimum: 1, replicas: 1, shape: onNode(node, cores(6))})
+		s.want(1, 1)
+		manager.replicas = 4
+		s.wantEvictions(0)
+		s.want(4, 1)
+	}
+}
+
+// Each manager is in its own queue, and has two workers that need a whole node together. No queue borrows, so nothing is
+// evicted. Two workers run on every node that workers select, wherever the reservations were placed at first.
+func TestManagersWithEqualDemandDoNotEvictEachOther(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSteady(t.Fatalf)
+		count := rapid.IntRange(2, 4).Draw(t, "managers")
+		nodes := count + rapid.IntRange(0, 1).Draw(t, "spare nodes")
+		s.nodes(nodes, 12, 0)
+		spec := rapid.SampledFrom([]queue.Spec{{}, {Guarantee: resource.Vector{MilliCPU: 9000}}, {Deserved: coresOf(9)}}).Draw(t, "queue")
+		var managers []*workload
+		for _, spec.Name = range []string{"a", "b", "c", "d"}[:count] {
+			s.queues(spec)
+			w := s.submit(workload{name: spec.Name, queue: spec.Name, minimum: 1, shape: one})
+			g := s.Gangs[w.id()]
+			g.MinResources = resource.Vector{MilliCPU: 9000}
+			s.Declare(g)
+			w.replicas, managers = 1, append(managers, w)
+			s.run(time.Second)
+		}
+		selected := map[string]bool{}
+		for _, w := range rapid.Permutation(managers).Draw(t, "order")[:rapid.IntRange(1, count).Draw(t, "with workers")] {
+			node := fmt.Sprintf("n%d", rapid.IntRange(0, nodes-1).Draw(t, "node"))
+			w.shape, w.replicas, selected[node] = onNode(node, cores(4)), 3, true
+			s.run(rapid.SampledFrom([]time.Duration{0, 10 * time.Second}).Draw(t, "pause"))
+		}
+		s.run(30 * time.Second)
+		workers := -count
+		for _, w := range managers {
+			workers += s.running(w)
+		}
+		if workers < 2*len(selected) {
+			t.Fatalf("%d workers run on %d selected nodes\n%s", workers, len(selected), s.describe())
+		}
+		s.wantEvictions(0)
+	})
 }

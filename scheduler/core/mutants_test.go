@@ -177,7 +177,7 @@ var mutantsOfConsolidation = []mutant{
 // mutantsOfReclaim are bugs in reclaim.
 var mutantsOfReclaim = []mutant{
 	{"capacity within a queue's entitlement is reclaimed from it", "../queue/reclaim.go",
-		"return left <= share", "return left <= 0"},
+		"return left <= share", "return left <= min(share, 0)"},
 	{"a queue that borrows reclaims from others", "../queue/reclaim.go",
 		"if own.isWithinFair(part) {", "if true {"},
 	{"more is reclaimed than was lent", "../queue/reclaim.go",
@@ -232,8 +232,12 @@ var mutantsOfScenarios = map[string]mutant{
 		"		m.reclaimForRunning(m.belowMinimum, false)\n", ""},
 	"TestAGangDoesNotWaitForPodsThatItsOwnerWillNotCreate": {"the minimum ignores the owner's MaxNeeded", "group.go",
 		"return min(n, *limit)", "return n"},
-	"TestManagersCannotFillTheCluster": {"minResources is not reserved", "minresources.go",
-		"txn.Hold(placeholder(g, o.Node, piece))", "_ = placeholder"},
+	"TestManagersCannotFillTheCluster": {"minResources is not reserved", "placeholders.go",
+		"txn.Hold(piece)", "_ = piece"},
+	"TestAReservationMovesForAGangThatNeedsItsNode": {"placeholders never move", "preempt.go",
+		"c == nil && m.movePlaceholdersFor(g)", "false"},
+	"TestManagersWithEqualDemandDoNotEvictEachOther": {"a gang reclaims for a part of its minResources", "evictable.go",
+		"if g.growth > 0 && !grows {", "if false {"},
 	"TestARunningGangCannotLeaveOrExceedItsQueue": {"a running gang follows its queue label", "queues.go",
 		"if g.admission != nil {", "if false {"},
 	"TestAReplacementAvoidsTheNodeWhereItsPredecessorsFailed": {"failures on a node are not counted", "members.go",
@@ -348,14 +352,6 @@ func caughtBy() map[string][]mutant {
 		}
 	}
 	return all
-}
-
-func TestSeededBugsFitTheCode(t *testing.T) {
-	for _, list := range caughtBy() {
-		for _, m := range list {
-			t.Run(m.bug, func(t *testing.T) { overlay(t, m) })
-		}
-	}
 }
 
 // The bugs are injected by text replacement. This test fails quickly when the source no longer matches, without waiting

@@ -329,8 +329,7 @@ func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
 }
 
 func TestMembersThatCannotStartDoNotStopTheGrowthOfOthers(t *testing.T) {
-	pinned := one // n0 runs the minimum of the other gang, which cannot be evicted
-	pinned.Request, pinned.Affinity = cores(6).Request, []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
+	pinned := onFirstNode(cores(6)) // n0 runs the minimum of the other gang, which cannot be evicted
 	for name, stuck := range map[string]gang.Shape{"missing volume": filtered(1), "no victims on the node": pinned} {
 		t.Run(name, func(t *testing.T) {
 			s := newSteady(t.Fatalf)

@@ -67,6 +67,10 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		return false
 	}
 	defer m.suspendPlaceholders(g)()
+	if c == nil && m.movePlaceholdersFor(g) {
+		m.searchLater(g, kind, planInterval)
+		return false
+	}
 	if g.check, m.searchTook = nil, 0; c == nil {
 		c = &planCheck{avoid: map[string]bool{}, alternatives: kind == preemption.Reclaim && g.isVetoed()}
 	} else if q := m.victimsQuery(g, m.queueEntry(g), kind); m.preemptAsChecked(g, q, c) {

@@ -1,0 +1,177 @@
+package core
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// holdPlaceholders holds up to the given amount of free capacity for a gang.
+func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
+	if amount.IsZero() {
+		return
+	}
+	txn := m.book.Begin()
+	pieces, _ := m.planPlaceholders(g, txn.View(), amount, math.MaxInt)
+	for _, piece := range pieces {
+		txn.Hold(piece)
+	}
+	_, _ = txn.Commit() // cannot fail: every piece is free
+}
+
+// nodePenalty ranks a node for a gang's placeholders, where 0 is best. The shapes of future members are unknown, so it
+// prefers nodes that suit the youngest member, and then nodes that are not reserved for the booked gang.
+func (m *Machine) nodePenalty(g *group, row *cluster.Row) (penalty int) {
+	if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) {
+		penalty = 2
+	}
+	if !m.isBooked(g) && m.isBookedNode(row.Node.Name) {
+		penalty++
+	}
+	return penalty
+}
+
+// planPlaceholders divides an amount into a few large pieces, each with the same resource proportions as the whole
+// amount, on nodes whose penalty is at most maxPenalty. It also returns the part of the amount that does not fit.
+func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vector, maxPenalty int) ([]ledger.Slot, resource.Vector) {
+	type option struct {
+		cluster.Row
+		penalty int
+		part    float64
+	}
+	var options []option
+	for _, row := range v.Rows {
+		o := option{Row: row, penalty: m.nodePenalty(g, &row), part: partThatFits(amount, row.Free)}
+		if row.Node.Ready && !row.Node.Unschedulable && o.penalty <= maxPenalty {
+			options = append(options, o)
+		}
+	}
+	slices.SortStableFunc(options, func(a, b option) int { return cmp.Or(a.penalty-b.penalty, cmp.Compare(b.part, a.part)) })
+	var pieces []ledger.Slot
+	for _, proportional := range []bool{true, false} {
+		for i := 0; i < len(options) && !amount.IsZero(); i++ {
+			o, piece := &options[i], amount
+			if proportional {
+				piece = scaled(amount, partThatFits(amount, o.Free))
+			}
+			if piece = piece.Sub(piece.Short(o.Free.Positive())); !piece.IsZero() {
+				pieces = append(pieces, placeholder(g, o.Node, piece))
+				amount, o.Free = amount.Sub(piece), o.Free.Sub(piece)
+			}
+		}
+	}
+	return pieces, amount
+}
+
+// movePlaceholdersFor moves the placeholders of other gangs to other nodes, if that lets the waiting members of g
+// start without evictions. It reports whether it moved any. The placeholders of g must be suspended.
+func (m *Machine) movePlaceholdersFor(g *group) bool {
+	var others []*group
+	for _, id := range ordered.Keys(m.reserving) {
+		if len(m.book.Placeholders(id)) > 0 {
+			others = append(others, m.groups[id])
+		}
+	}
+	if len(others) == 0 {
+		return false
+	}
+	if !m.isGrowing(g) {
+		return m.movePlaceholders(g, m.need(g), others)
+	}
+	members := m.growthMembers(g)
+	for count := min(max(m.growthWithinReserve(g), 1), len(members)); count > 0; count /= 2 {
+		if m.movePlaceholders(g, need{members: members[:count]}, others) {
+			return true
+		}
+	}
+	return false
+}
+
+// movePlaceholders is like movePlaceholdersFor, for the given members. A gang's placeholders move only if all of them
+// fit on nodes that suit the gang no worse than their current nodes.
+func (m *Machine) movePlaceholders(g *group, n need, others []*group) bool {
+	r, empty := m.request(g, n), m.book.Begin()
+	if _, v := planner.Plan(empty.View(), r.Request); v.Code == "" {
+		return false // placeholders are not the obstacle
+	}
+	for _, other := range others {
+		empty.Release(m.book.Placeholders(other.decl.ID)...)
+	}
+	shares, v := planner.Plan(empty.View(), r.Request)
+	if v.Code != "" {
+		return false
+	}
+	trial, move, used := m.book.Begin(), m.book.Begin(), map[string]bool{}
+	slots := r.slots(g, n, shares)
+	for _, s := range slots {
+		used[s.Node] = true
+	}
+	others = slices.DeleteFunc(slices.Clone(others), func(other *group) bool {
+		return !slices.ContainsFunc(m.book.Placeholders(other.decl.ID), func(id ledger.SlotID) bool { return used[m.book.Slot(id).Node] })
+	})
+	for _, other := range others {
+		trial.Release(m.book.Placeholders(other.decl.ID)...)
+		move.Release(m.book.Placeholders(other.decl.ID)...)
+	}
+	for _, s := range slots {
+		trial.Hold(s)
+	}
+	for _, other := range others {
+		view := trial.View()
+		pieces, rest := m.planPlaceholders(other, view, m.heldInReserve(other), m.worstPenalty(other, view))
+		if !rest.IsZero() {
+			return false
+		}
+		for _, piece := range pieces {
+			trial.Hold(piece)
+			move.Hold(piece)
+		}
+	}
+	if _, v := planner.Plan(move.View(), r.Request); v.Code != "" { // MinFree needs more than the members' slots
+		return false
+	}
+	_, err := move.Commit()
+	return err == nil
+}
+
+// worstPenalty returns the highest penalty of the nodes that hold a gang's placeholders.
+func (m *Machine) worstPenalty(g *group, v cluster.View) (worst int) {
+	nodes := map[string]bool{}
+	for _, id := range m.book.Placeholders(g.decl.ID) {
+		nodes[m.book.Slot(id).Node] = true
+	}
+	for i := range v.Rows {
+		if row := &v.Rows[i]; nodes[row.Node.Name] {
+			worst = max(worst, m.nodePenalty(g, row))
+		}
+	}
+	return worst
+}
+
+func placeholder(g *group, n *cluster.Node, request resource.Vector) ledger.Slot {
+	s := ledger.Slot{Gang: g.decl.ID, Node: n.Name, Placeholder: true, Shape: gang.Shape{Request: request}}
+	for _, t := range n.Taints {
+		s.Shape.Tolerations = append(s.Shape.Tolerations, gang.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
+	}
+	return s
+}
+
+// partThatFits returns the largest fraction of amount, at most 1, that fits into free.
+func partThatFits(amount, free resource.Vector) float64 {
+	part := 1.0
+	amount.Each(func(name string, value int64) { part = min(part, float64(max(free.Get(name), 0))/float64(value)) })
+	return part
+}
+
+func scaled(v resource.Vector, part float64) resource.Vector {
+	var out resource.Vector
+	v.Each(func(name string, value int64) { out = out.With(name, int64(math.Round(float64(value)*part))) })
+	return out
+}
