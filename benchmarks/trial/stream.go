@@ -101,8 +101,8 @@ func (l *load) heldGang(i int) (contender.Gang, []*corev1.Pod) {
 	return g, pods
 }
 
-// stream keeps a fixed number of gangs waiting for the duration of the scenario. When all pods of a gang are bound,
-// stream creates the next gang.
+// stream creates a new gang whenever all pods of a gang are bound, so that the number of waiting gangs stays constant
+// until the scenario ends.
 func (m *measured) stream(ctx context.Context, load *load) error {
 	coming, cancel := context.WithTimeout(ctx, time.Duration(m.Scenario.Seconds)*time.Second)
 	defer cancel()

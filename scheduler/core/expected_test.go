@@ -62,7 +62,7 @@ func TestParentLimitAppliesToChildQueues(t *testing.T) {
 		ids = append(ids, g.ID)
 	}
 	wantBound(t, w, ids[0], 1)
-	wantVerdict(t, w, ids[1], gang.OverQuota, "queue top, for pods not created yet. 2 of its 3")
+	wantVerdict(t, w, ids[1], gang.OverQuota, "queue top, for pods not created yet. 2 of the queue's 3")
 }
 
 // Lost members of a gang's minimum are expected again, regardless of the queue's limit.

@@ -181,8 +181,8 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 const (
 	// gangWork and podWork are the cost, in units of search work, of listing one gang and one pod as candidates.
 	gangWork, podWork = 8, 2
-	// longestPause caps the pause between the victim searches for two gangs. If a tenth of Limits.After is longer, that
-	// value is the cap.
+	// longestPause limits the pause between the victim searches for two gangs. The effective limit is
+	// max(longestPause, Limits.After/10).
 	longestPause = 100 * time.Millisecond
 )
 

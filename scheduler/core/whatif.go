@@ -126,7 +126,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	switch {
 	case v.Code != "":
 		f.Verdict = m.whyNotPlaced(g, r.Request, v)
-	case !passes && m.isBlockedBefore(e):
+	case !passes && m.isBlockedBefore(g, e):
 		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1}
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(r.Request, shares)
@@ -137,7 +137,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 // predictEvictions describes the pods that would be evicted for a gang that lacks capacity or quota, if it were next in
 // line. A what-if query skips the search for the cheapest victims.
 func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
-	if quota && m.lacksQuotaOfPart(g) || m.isBlockedBefore(e) {
+	if quota && m.lacksQuotaOfPart(g) || m.isBlockedBefore(g, e) {
 		return ""
 	}
 	for _, kind := range []preemption.Kind{preemption.Consolidate, preemption.Reclaim} {
@@ -170,14 +170,16 @@ func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
 		m.queues.LeavesQuota(m.queueOf(first), m.demand(first, m.need(first)), f.Queue, more)
 }
 
-// isBlockedBefore reports whether a gang ahead of e waits for capacity, so that later gangs cannot start. The order is
-// known only within a queue, so gangs of other queues are assumed to be ahead.
-func (m *Machine) isBlockedBefore(e queue.Entry) bool {
+// isBlockedBefore reports whether a gang ahead of e waits for capacity, so that later gangs cannot start. e is the
+// entry of the hypothetical gang.
+func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
+	more := hypothetical.withMinResources(m.need(hypothetical).sum())
 	for _, g := range m.groups {
 		if g.phase != Waiting || !g.attempt.blocksOthers || g.isNonBlocking() {
 			continue
 		}
-		if other := m.queueEntry(g); other.Queue != e.Queue || other.Before(e) {
+		if other := m.queueEntry(g); other.Queue == e.Queue && other.Before(e) ||
+			other.Queue != e.Queue && !m.turn.GoesBefore(e, more, other) {
 			return true
 		}
 	}

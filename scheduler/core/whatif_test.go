@@ -268,3 +268,18 @@ func TestNodeRecordsAddUp(t *testing.T) {
 		t.Error("found a node named none")
 	}
 }
+
+func TestWhatIfPredictsReclaimAlthoughTheBorrowerHasAWaitingGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.queues(queue.Spec{Name: "research", Deserved: coresOf(4)}, queue.Spec{Name: "reports", Deserved: coresOf(4)})
+	s.submit(workload{name: "train", queue: "research", minimum: 6, replicas: 6, shape: one})
+	s.submit(workload{name: "tune", queue: "research", minimum: 4, replicas: 4, shape: one})
+	g := gangtest.Group("report", 4)
+	g.Queue, g.Created, g.Roles = "reports", s.Now, []gang.Role{{Name: "worker", Min: 4, Max: 4, Expected: true, Shape: one}}
+	if got := s.Machine.WhatIf(g, 0).Evicted; got != "6 pods of train" {
+		t.Errorf("predicted the eviction of %q, want the pods of train", got)
+	}
+	s.submit(workload{name: "report", queue: "reports", minimum: 4, replicas: 4, shape: one})
+	s.wantEvictions(6)
+}

@@ -31,6 +31,19 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 	return c
 }
 
+// GoesBefore reports whether a gang e that has not been submitted, and requests more, is certain to be considered before
+// a waiting gang of another queue.
+func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
+	mine, theirs := t.tree.nodes[e.Queue], t.tree.nodes[waiting.Queue]
+	if mine == nil || theirs == nil || mine.isAbove(theirs) || theirs.isAbove(mine) {
+		return false
+	}
+	branch := mine.below(theirs)
+	entitled := branch.isEntitledTo(more) // The fair share would change with the new demand, so only the static share counts.
+	c := &candidate{child: branch, leaf: mine, next: e, entitled: entitled, fair: entitled}
+	return before(c, t.candidate(theirs.below(mine), theirs, waiting)) < 0
+}
+
 // ranking returns a heap with the candidate of each child of a queue. The candidate that goes next is at the top.
 func (t *Turn) ranking(n *node) *ordered.Heap[*candidate] {
 	all := t.rankings[n]

@@ -115,8 +115,8 @@ func NewTree() *Tree {
 // that queue lists the namespace, and an empty list admits no namespace.
 func (t *Tree) Bind() { t.binds = true }
 
-// KeepCharged registers a function that is called before each quota decision, so that no decision uses stale data. The
-// function is expected to call Charge and SetTotal.
+// KeepCharged registers the callback update, which the tree calls before each quota decision so that no decision uses
+// stale data. The callback must call Charge and SetTotal.
 func (t *Tree) KeepCharged(update func()) { t.update = update }
 
 // Set creates or updates a queue.

@@ -227,5 +227,8 @@ func nodesText(v *explainv1.Verdict) string {
 	for _, r := range v.RuledOut {
 		reasons = append(reasons, fmt.Sprintf("%d of %d ruled out (%s)", r.Nodes, v.Nodes, cmp.Or(r.Reason, r.Constraint)))
 	}
+	if v.Placed > 0 {
+		return "for the remaining pods, " + strings.Join(reasons, ", ")
+	}
 	return strings.Join(reasons, ", ")
 }

@@ -31,7 +31,7 @@ Start time  unknown: only the next job to start across all queues gets an estima
 Fix         Wait, or ask for fewer or smaller pods.
 Capacity    5 of 8 workers can be placed now
 Details     Preemption failed: it would not free enough capacity.
-Nodes       96 of 120 ruled out (node selector or affinity), 23 of 120 ruled out (not enough GPU)
+Nodes       for the remaining pods, 96 of 120 ruled out (node selector or affinity), 23 of 120 ruled out (not enough GPU)
 Gang size   9 pods must start together
 Queue       nlp (position 2)
 Status      NoRoom for 41m

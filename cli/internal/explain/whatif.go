@@ -191,22 +191,20 @@ func forecastFromServer(
 
 // lines formats a forecast: whether the workers would start now, and otherwise why they would wait.
 func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
-	if result.Starts {
-		where := ""
-		if result.Nodes > 0 {
-			where = ", on " + output.Count(result.Nodes, "node")
-		}
-		subject := output.Count(s.workers, "worker")
-		if s.inPlaceOf != "" { // Sentence capitalizes the first word, so that word must not be the job's name.
-			subject = fmt.Sprintf("With %s, %s", subject, s.inPlaceOf)
-		}
-		return t.Sentence(output.ToneNormal, fmt.Sprintf("%s would start now%s", subject, where))
+	subject := output.Count(s.workers, "worker")
+	if s.inPlaceOf != "" { // Sentence capitalizes the first word, so that word must not be the job's name.
+		subject = fmt.Sprintf("With %s, %s", subject, s.inPlaceOf)
+	}
+	switch {
+	case result.Starts && result.Nodes > 0:
+		return t.Sentence(output.ToneNormal, subject+" would start now, on "+output.Count(result.Nodes, "node"))
+	case result.Starts:
+		return t.Sentence(output.ToneNormal, subject+" would start now")
+	case result.Evicted != "":
+		return t.Sentence(output.ToneNormal, subject+" would start after Muster has evicted "+result.Evicted)
 	}
 	v := result.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
 	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v}
-	if result.Evicted != "" {
-		g.Start = &explainv1.Start{Unknown: "unless other jobs finish first, these pods would be evicted: " + result.Evicted}
-	}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }

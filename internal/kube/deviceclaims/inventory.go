@@ -29,8 +29,8 @@ import (
 // ClassPrefix is the prefix of the resource name for a DeviceClass that has no extended resource name.
 const ClassPrefix = "deviceclass/"
 
-// Unlimited is the amount that is counted for a device that several nodes or several claims can share. The value
-// exceeds every real device count.
+// Unlimited is the capacity that a node reports for a shareable device, which several nodes or claims can use at once.
+// The value exceeds every real device count.
 const Unlimited = 1 << 20
 
 // Inventory holds the DeviceClasses, ResourceSlices and ResourceClaims of a cluster. It does no I/O,

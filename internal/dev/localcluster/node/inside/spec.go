@@ -66,8 +66,8 @@ type Spec struct {
 	Images []string `json:"images"`
 	// Tools lists the directories of binaries below ToolsDir.
 	Tools []string `json:"tools"`
-	// Kubelet and KubeProxy are the arguments of these daemons. If KubeProxy is empty, kube-proxy does not run and
-	// Services do not work.
+	// Kubelet and KubeProxy hold the command-line flags for the kubelet and kube-proxy. If KubeProxy is empty,
+	// kube-proxy does not run and Services do not work.
 	Kubelet   []string `json:"kubelet"`
 	KubeProxy []string `json:"kubeProxy"`
 	// KubeletBinary is the path of a kubelet in the node. Empty selects the kubelet in Binary.
