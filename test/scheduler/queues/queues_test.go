@@ -203,7 +203,7 @@ func TestANonPreemptibleGangDoesNotGiveWay(t *testing.T) {
 	s.run("owner-", 3)
 	s.awaitEvent("lent", "GangLeaving", "queue day is reclaiming capacity for owner. 4 pods")
 	s.create(testcluster.PodGroup{Name: "more", Members: 2, CPUs: 1, Queue: "night", Annotations: claim})
-	s.awaitEvent("more", "GangOverQuota", "queue night, non-preemptible. 4 of its 4")
+	s.awaitEvent("more", "GangOverQuota", "queue night, non-preemptible. 4 of the queue's 4")
 	if n := testcluster.Count(c.Pods.List(has("kept-")), testcluster.Running); n != 4 {
 		t.Errorf("%d pods of the gang with the claim run", n)
 	}
