@@ -350,7 +350,7 @@ api:
       memory: 1Gi
 
 # Log storage for the console and "muster logs", including the logs of deleted pods. The collector vlagent sends the
-# logs of every node to VictoriaLogs. See docs/guides/console.md#logs.
+# logs of every node to VictoriaLogs. See docs/guides/logs.md.
 logs:
   # Collect and store the logs of all pods. Requires api.enabled, because only muster-api reads the stored logs.
   enabled: false

@@ -321,6 +321,12 @@ func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
 	g.MinResources = resource.Vector{MilliCPU: 6000}
 	s.Declare(g)
 	next.replicas = 1
+	s.replace()
+	for range 10 { // The victim terminates slowly, while the scheduler keeps passing over the queues.
+		s.Pass(time.Second)
+		s.nodes(1, 0, 0)
+	}
+	wantVerdict(t, s.World, next.id(), gang.MakingRoom, "")
 	s.run(30 * time.Second)
 	s.want(1, 0, 1)
 	if len(s.evictions) != 1 {

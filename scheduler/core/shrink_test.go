@@ -86,7 +86,9 @@ func TestAGangDoesNotWaitForPodsThatItsOwnerWillNotCreate(t *testing.T) {
 }
 
 func TestReplacementsOfSucceededMembersJoinTheMinimum(t *testing.T) {
-	w := world(1, 4)
+	s := newSteady(t.Fatalf) // With preemption, a waiting gang would evict elastic members.
+	s.nodes(1, 4, 0)
+	w := s.World
 	g := gangtest.Group("array", 4)
 	g.Refills = true
 	w.Declare(g)
@@ -101,6 +103,9 @@ func TestReplacementsOfSucceededMembersJoinTheMinimum(t *testing.T) {
 	w.Pass(time.Minute)
 	wantBound(t, w, g.ID, 4)
 	wantBound(t, w, next, 0)
+	if len(w.Dying) > 0 {
+		t.Fatalf("evicted %v", w.Dying)
+	}
 
 	w.End("array-6", core.Succeeded)
 	w.End("array-7", core.Succeeded)
