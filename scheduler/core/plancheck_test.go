@@ -311,25 +311,28 @@ func TestAGangGrowsAsFarAsTheFiltersAllow(t *testing.T) {
 
 // A gang with minResources preempts exclusively: no later gang starts in the meantime.
 func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
-	s := occupied(t, 2)
+	s := occupied(t, 3)
+	s.queues(queue.Spec{Name: "a", Deserved: coresOf(16)})
 	s.Missing = func(m *core.Member) string {
 		return map[string]string{"typo": `persistentvolumeclaim "data" not found`}[s.of[m.ID].name]
 	}
-	s.submit(workload{name: "typo", minimum: 1, replicas: 1, shape: filtered(8), priority: 20})
-	next := s.submit(workload{name: "next", minimum: 1, shape: one, priority: 10})
+	s.submit(workload{name: "typo", queue: "a", minimum: 1, replicas: 1, shape: filtered(8), priority: 20})
+	// The demand of the last gang raises the queue's fair share, so that the unplaceable gang would not borrow.
+	last := s.submit(workload{name: "last", queue: "a", minimum: 1, shape: cores(8)})
+	next := s.submit(workload{name: "next", queue: "a", minimum: 1, shape: one, priority: 10})
 	g := s.Gangs[next.id()]
 	g.MinResources = resource.Vector{MilliCPU: 6000}
 	s.Declare(g)
-	next.replicas = 1
+	next.replicas, last.replicas = 1, 1
 	s.replace()
 	for range 10 { // The victim terminates slowly, while the scheduler keeps passing over the queues.
 		s.Pass(time.Second)
 		s.nodes(1, 0, 0)
+		wantVerdict(t, s.World, next.id(), gang.MakingRoom, "")
 	}
-	wantVerdict(t, s.World, next.id(), gang.MakingRoom, "")
 	s.run(30 * time.Second)
-	s.want(1, 0, 1)
-	if len(s.evictions) != 1 {
+	s.want(1, 0, 1, 1)
+	if len(s.evictions) != 2 {
 		t.Errorf("%d pods were evicted", len(s.evictions))
 	}
 }
