@@ -86,7 +86,9 @@ type Machine struct {
 	synced bool
 	// resuming is true in the step that takes over the state of a previous leader.
 	resuming bool
-	epoch    Epoch
+	// resumesLeft is the number of gangs that may still try to resume a preemption in that step.
+	resumesLeft int
+	epoch       Epoch
 
 	book    *ledger.Book
 	groups  map[gang.ID]*group

@@ -2,6 +2,8 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
@@ -300,5 +302,44 @@ func TestManagersWithEqualDemandDoNotEvictEachOther(t *testing.T) {
 			t.Fatalf("%d workers run on %d selected nodes\n%s", workers, len(selected), s.describe())
 		}
 		s.wantEvictions(0)
+	})
+}
+
+// The victims belong to a service, so their replacements wait for the freed capacity.
+func TestARestartDuringReclaimEvictsNoFurtherPods(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.After = 5 * time.Second })
+		s.nodes(3, 6, 0)
+		s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b", Deserved: coresOf(8)})
+		service := s.submit(workload{name: "service", queue: "a", minimum: rapid.IntRange(0, 1).Draw(t, "minimum"), shape: one})
+		if g, declared := s.Gangs[service.id()]; declared {
+			g.RunsForever = true
+			s.Declare(g)
+		}
+		service.replicas = 16
+		s.run(time.Minute)
+		next := s.submit(workload{name: "next", queue: "b", minimum: 7, shape: one})
+		if rapid.Bool().Draw(t, "minResources") {
+			g := s.Gangs[next.id()]
+			g.MinMember, g.MinResources, next.minimum = 1, resource.Vector{MilliCPU: 7000}, 1
+			s.Declare(g)
+		}
+		next.replicas = next.minimum
+		s.replace()
+		s.Pass(6 * time.Second)
+		s.replace()
+		victims := rapid.Permutation(slices.Sorted(maps.Keys(s.Dying))).Draw(t, "victims")
+		restartAt := rapid.IntRange(0, 4).Draw(t, "victims that end before the restart")
+		for i, id := range victims {
+			if i == restartAt {
+				s.Restart()
+			}
+			s.Pass(rapid.SampledFrom([]time.Duration{0, time.Second, 10 * time.Second}).Draw(t, "delay"))
+			s.end(id, core.Failed)
+		}
+		s.run(2 * time.Second)
+		if s.running(next) != next.minimum || len(s.evictions) != 5 {
+			t.Fatalf("%d pods were evicted, want 5 and a start\n%s", len(s.evictions), s.describe())
+		}
 	})
 }

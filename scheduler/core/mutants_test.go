@@ -234,6 +234,8 @@ var mutantsOfScenarios = map[string]mutant{
 		"return min(n, *limit)", "return n"},
 	"TestManagersCannotFillTheCluster": {"minResources is not reserved", "placeholders.go",
 		"txn.Hold(piece)", "_ = piece"},
+	"TestARestartDuringReclaimEvictsNoFurtherPods": {"a new leader resumes no preemption", "recover.go",
+		"!m.resuming || m.resumesLeft == 0", "true"},
 	"TestAReservationMovesForAGangThatNeedsItsNode": {"placeholders never move", "preempt.go",
 		"c == nil && m.movePlaceholdersFor(g)", "false"},
 	"TestManagersWithEqualDemandDoNotEvictEachOther": {"a gang reclaims for a part of its minResources", "evictable.go",

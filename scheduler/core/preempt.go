@@ -61,6 +61,9 @@ func (m *Machine) preemptBlockers(g *group) {
 // reports whether a preemption began. If kube-scheduler's filters must check the plan, tryPreempt is called again when
 // the result arrives.
 func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
+	if kind == preemption.Reclaim && m.resumePreemption(g) {
+		return true
+	}
 	limits, c := m.evictionLimits(kind), m.checkOf(g)
 	if limits.MaxPods == 0 || len(m.preemptions) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
 		!m.mayEvictAgain(g, kind) || !m.isSearchDue(g, kind) {

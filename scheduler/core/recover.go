@@ -7,6 +7,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // takeOver runs once, after the Machine has received all existing objects. Gangs with bound members resume from the
@@ -16,6 +17,7 @@ func (m *Machine) takeOver() {
 		return
 	}
 	m.synced, m.resuming = true, true
+	m.resumesLeft = max(m.opts.Reclaim.AtOnce, 1)
 	if len(m.groups) > 0 {
 		m.backfilledAt, m.backfillPause = m.now, planInterval // gangs at the front of the queues start immediately, but backfill can wait
 	}
@@ -49,6 +51,26 @@ func (m *Machine) resume(g *group) {
 		g.resumeMinimum(g.storedLost)
 	}
 	m.updateSlots(g)
+}
+
+// resumePreemption reserves the capacity of terminating pods for a gang, if that lets the gang start without further
+// evictions, and reports whether it did. Preemptions are not stored. Without this step, the victims' replacements would
+// take the freed capacity before the new leader's first search for victims is due.
+func (m *Machine) resumePreemption(g *group) bool {
+	if !m.resuming || m.resumesLeft == 0 || g.phase != Waiting || m.opts.Reclaim.MaxPods == 0 {
+		return false
+	}
+	m.resumesLeft--
+	q := m.victimsQuery(g, m.queueEntry(g), preemption.Reclaim)
+	if q.Units = nil; len(q.Leaving) == 0 {
+		m.resumesLeft = 0
+		return false
+	}
+	found, ok := q.Find(m.book)
+	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
+		m.startPreemption(g, q, &found, nil)
+	}
+	return ok
 }
 
 // firstBoundAt returns the earliest time at which one of the gang's bound members was bound.

@@ -32,15 +32,15 @@ type Preemption struct {
 	Obstacle string
 }
 
-// New returns the Preemption that evicts the victims that a search found for a gang. If the gang lacks quota, the
-// preemption also depends on the end of all terminating pods, on any node.
+// New returns the Preemption that evicts the victims that a search found for a gang. If the gang lacks quota or
+// needs free capacity beyond its pods, the preemption also depends on the end of all terminating pods, on any node.
 func New(book *ledger.Book, id gang.ID, q *Query, found *Found, lacksQuota bool) *Preemption {
 	p := &Preemption{
 		Capacity: newCapacity(id, q.Request.Wants, found.Shares), Kind: q.Kind, Victims: found.Units,
 		Exclusive: q.Kind == Consolidate || !q.Request.MinFree.IsZero(),
 	}
 	for _, id := range q.Leaving {
-		if pod, _ := book.Pod(id); lacksQuota || p.IsOn(pod.Node) {
+		if pod, _ := book.Pod(id); lacksQuota || !q.Request.MinFree.IsZero() || p.IsOn(pod.Node) {
 			p.Departing[id] = false
 		}
 	}
