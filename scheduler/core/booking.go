@@ -156,7 +156,7 @@ func (m *Machine) startOf(g *group) *Start {
 		return nil
 	case g.isUnplaceable():
 		return &Start{Unknown: "its constraints cannot be met"}
-	case !m.isBooked(g) && g.preempts != nil:
+	case g.preempts != nil && (!m.isBooked(g) || !b.Known):
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case !m.isBooked(g):
 		return &Start{Unknown: "only the next job to start across all queues gets an estimate"}

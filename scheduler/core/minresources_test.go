@@ -329,6 +329,11 @@ func TestARestartDuringReclaimEvictsNoFurtherPods(t *testing.T) {
 		s.Pass(6 * time.Second)
 		s.replace()
 		victims := rapid.Permutation(slices.Sorted(maps.Keys(s.Dying))).Draw(t, "victims")
+		// Creation times have a precision of seconds, so a victim can appear to be the oldest member after a restart.
+		if rapid.Bool().Draw(t, "a victim appears oldest") {
+			last := s.Members[victims[len(victims)-1]]
+			last.Created = last.Created.Add(-time.Second)
+		}
 		restartAt := rapid.IntRange(0, 4).Draw(t, "victims that end before the restart")
 		for i, id := range victims {
 			if i == restartAt {

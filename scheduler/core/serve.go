@@ -127,13 +127,17 @@ func (m *Machine) setListed(q *queue.FIFO, g *group, in bool) {
 }
 
 // adoptBound creates slots for bound members that have none, because a previous leader or another component bound them.
+// Terminating members go last, so that an evicted member does not join the minimum and keep its capacity for a replacement.
 func (m *Machine) adoptBound(g *group) {
-	for _, mem := range slices.Clone(m.withoutSlot(g)) {
-		if mem.state == bound {
-			m.book.Adopt(ledger.Slot{
-				Gang: g.decl.ID, Role: mem.Role, Node: mem.node, Shape: mem.Shape, Claimant: mem.ID,
-				Elastic: m.slotsLacking(g, mem.Role) <= 0,
-			})
+	members := slices.Clone(m.withoutSlot(g))
+	for _, terminating := range []bool{false, true} {
+		for _, mem := range members {
+			if mem.state == bound && mem.terminating == terminating {
+				m.book.Adopt(ledger.Slot{
+					Gang: g.decl.ID, Role: mem.Role, Node: mem.node, Shape: mem.Shape, Claimant: mem.ID,
+					Elastic: m.slotsLacking(g, mem.Role) <= 0,
+				})
+			}
 		}
 	}
 }
