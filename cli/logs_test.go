@@ -26,11 +26,11 @@ func TestLogOfDeletedJobComesFromServer(t *testing.T) {
 		},
 		"/v1/jobs/1/logs": func(w http.ResponseWriter, r *http.Request) {
 			asked = r.URL.RawQuery
-			_, _ = io.WriteString(w, "2030-01-01T00:00:00Z driver errno=2\n")
+			_, _ = io.WriteString(w, `{"lines": [{"time": "2030-01-01T00:00:00Z", "role": "driver", "text": "errno=2"}], "end": true}`)
 		},
 	})
 	by := []string{"--server", at, "--token", "of-ann", "--namespace", "team", "logs", "--grep", "errno=2"}
-	if out, err := runWithoutKubeconfig(t, "", append(by, "spark/nightly")...); err != nil || out != "2030-01-01T00:00:00Z driver errno=2\n" || asked != "all=true&grep=errno%3D2" || kind != "SparkApplication" {
+	if out, err := runWithoutKubeconfig(t, "", append(by, "spark/nightly")...); err != nil || out != "2030-01-01T00:00:00.000000000Z driver errno=2\n" || asked != "all=true&format=json&grep=errno%3D2" || kind != "SparkApplication" {
 		t.Errorf("got output %s, error %v, query %s, kind %s", out, err, asked, kind)
 	}
 	if out, err := runWithoutKubeconfig(t, "", append(by, "never")...); err == nil || out != "" {

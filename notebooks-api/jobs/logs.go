@@ -1,13 +1,13 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
+	"reflect"
+	"strconv"
 	"strings"
 	"time"
 
@@ -18,6 +18,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/job/jobview"
@@ -27,210 +28,174 @@ import (
 	"muster.sh/muster/notebooks-api/server"
 )
 
-// LogRequest selects a log and a part of it.
-type LogRequest struct {
-	One
+// LogFilter selects a part of a workload's log, and its format.
+type LogFilter struct {
 	Role      string `query:"role" maxLength:"64" example:"worker" doc:"The role of the pod, such as driver, executor or worker. It can include an index, as in worker-1. Defaults to the driver, the chief or the first pod."`
 	Index     string `query:"index" pattern:"^[0-9]{1,9}$" doc:"The index of the pod within its role."`
-	All       bool   `query:"all" doc:"Merge the logs of all pods, up to 50. Each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order."`
-	Container string `query:"container" maxLength:"253" doc:"The container to read. Defaults to the pod's main container."`
-	Follow    bool   `query:"follow" doc:"Keep streaming the log until the container exits."`
-	Previous  bool   `query:"previous" doc:"Read the log of the container's previous run, before its last restart."`
+	All       bool   `query:"all" doc:"Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order."`
+	Container string `query:"container" maxLength:"253" doc:"The container to read, which can be a sidecar or an init container. Defaults to the pod's main container."`
+	Source    string `query:"source" maxLength:"59" example:"journal" doc:"The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them."`
+	Follow    bool   `query:"follow" doc:"Wait for pods, and keep streaming the log until the workload ends."`
+	Previous  bool   `query:"previous" doc:"Read only the container's previous run, before its last restart."`
 	Since     When   `query:"since" doc:"Return only lines from this time on. Use a timestamp, or a duration before now such as 2h."`
-	Until     When   `query:"until" doc:"Return only lines before this time. Requires all."`
-	Grep      string `query:"grep" maxLength:"1000" example:"errno=2" doc:"Return only lines that contain this text, ignoring case. The text is not a regular expression."`
-	Tail      int64  `query:"tail" minimum:"0" doc:"Return only this many lines from the end of the log."`
+	Until     When   `query:"until" doc:"Return only lines before this time."`
+	Grep      string `query:"grep" maxLength:"1000" example:"errno=2" doc:"Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression."`
+	Format    string `query:"format" enum:"text,json" default:"text" doc:"The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log."`
+	Cursor    string `query:"cursor" maxLength:"6000" doc:"Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail."`
+	Download  bool   `query:"download" doc:"Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost."`
 }
 
-// role returns the requested pod role, including the pod's index. A batch/v1 Job has only one role, so the request can
-// omit the role name.
-func (r *LogRequest) role(kind *jobview.Kind) string {
-	role := r.Role
-	if role == "" && kind == jobview.BatchJob {
-		role = "pod"
+// LogRequest selects a part of a job's log.
+type LogRequest struct {
+	One
+	LogFilter
+	Tail int64 `query:"tail" minimum:"0" doc:"Return only this many lines from the end of the selected lines."`
+}
+
+// ServerLogRequest selects a part of the log of a notebook, service or VM.
+type ServerLogRequest struct {
+	ID string `path:"id" maxLength:"317" example:"team.shop" doc:"The namespace and the name, separated by a dot."`
+	LogFilter
+	Tail int64 `query:"tail" minimum:"0" doc:"Return only this many lines from the end of the selected lines."`
+}
+
+func (a *API) registerLogs(api huma.API) {
+	stream := func(id, path, summary string) huma.Operation {
+		op := server.Stream(operation(id, http.MethodGet, path+"/logs", summary, 400, 403, 404, 409), "text/plain")
+		op.Responses["200"].Content[logs.JSONLines] = &huma.MediaType{
+			Schema: api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[LogBatch](), true, ""),
+		}
+		return op
 	}
-	if role == "" || r.Index == "" {
-		return r.Role
+	huma.Register(api, stream("read-log", pathJob, "Read the log of an existing or deleted job"), a.readLog)
+	for _, c := range []struct {
+		kind       *jobview.Kind
+		name, path string
+	}{{jobview.Notebook, "notebook", "notebooks"}, {jobview.Microservice, "service", "services"}, {jobview.LightVM, "vm", "vms"}} {
+		op := stream("read-"+c.name+"-log", "/v1/"+c.path+"/{id}", "Read the log of a "+c.kind.API)
+		op.Tags = []string{c.path}
+		huma.Register(api, op, func(ctx context.Context, r *ServerLogRequest) (*huma.StreamResponse, error) {
+			return a.readServerLog(ctx, c.kind, r)
+		})
 	}
-	return role + "-" + r.Index
+}
+
+// LogBatch is one line of a log in the format json.
+type LogBatch joblog.Batch
+
+// query returns the query for a kind. A batch/v1 Job has only one role, so the request can omit the role name.
+func (f *LogFilter) query(kind *jobview.Kind, tail int64) *joblog.Query {
+	q := &joblog.Query{
+		Role: f.Role, All: f.All, Container: f.Container, Source: f.Source, Follow: f.Follow, Previous: f.Previous,
+		Since: f.Since.Time, Until: f.Until.Time, Text: f.Grep, Tail: tail, Cursor: f.Cursor,
+	}
+	if f.Index != "" && q.Role == "" && kind == jobview.BatchJob {
+		q.Role = "pod"
+	}
+	if f.Index != "" && q.Role != "" {
+		q.Role += "-" + f.Index
+	}
+	return q
 }
 
 func (a *API) readLog(ctx context.Context, r *LogRequest) (*huma.StreamResponse, error) {
-	if r.All {
-		return a.streamAllLogs(ctx, r)
-	}
-	log, pod, err := a.openLog(ctx, r)
+	w, err := a.findLogged(ctx, r.ID)
 	if err != nil {
 		return nil, err
 	}
-	return &huma.StreamResponse{Body: func(c huma.Context) {
-		defer func() { _ = log.Close() }() // The log was only read.
-		c.SetHeader("Content-Type", "text/plain; charset=utf-8")
-		c.SetHeader("Muster-Pod", pod.Name)
-		c.SetStatus(http.StatusOK)
-		_ = joblog.Find(server.Flushing(c), log, r.Grep) // The client sees that the stream has ended.
-	}}, nil
+	return a.streamLog(ctx, w, &r.LogFilter, r.Tail)
 }
 
-// openLog opens the requested log, and also returns its pod.
-func (a *API) openLog(ctx context.Context, r *LogRequest) (io.ReadCloser, *corev1.Pod, error) {
-	rec, o, err := a.find(ctx, r.ID)
-	if err != nil {
-		return nil, nil, err
+func (a *API) readServerLog(ctx context.Context, kind *jobview.Kind, r *ServerLogRequest) (*huma.StreamResponse, error) {
+	namespace, name, found := strings.Cut(r.ID, ".")
+	if !found || namespace == "" || name == "" {
+		return nil, problem.New(http.StatusNotFound, fmt.Sprintf("invalid ID %q", r.ID), "Use the form NAMESPACE.NAME.")
 	}
-	pod, err := a.findPod(ctx, rec.kind, o, r.role(rec.kind))
+	o, err := a.objects.Resource(kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
-		return nil, nil, err
+		return nil, problem.Of(err)
 	}
-	container := joblog.Container(pod, rec.kind.Container(pod))
-	if r.Container != "" {
-		if container = r.Container; !slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == container }) {
-			return nil, nil, problem.New(http.StatusNotFound, fmt.Sprintf("pod %s has no container %.63s", pod.Name, container),
-				"Its containers are "+containerNames(pod)+".")
+	return a.streamLog(ctx, &joblog.Workload{Job: kind.Stored(o)}, &r.LogFilter, r.Tail)
+}
+
+func (a *API) streamLog(ctx context.Context, w *joblog.Workload, f *LogFilter, tail int64) (*huma.StreamResponse, error) {
+	q, format := f.query(w.Kind, tail), logs.Format{JSON: f.Format == "json"}
+	if f.Download {
+		format.File = w.Object.GetName() + ".log"
+	}
+	reader, err := a.newLogReader(ctx, w, q)
+	if err != nil {
+		return nil, err
+	}
+	return logs.Stream(reader, q, format), nil
+}
+
+// openLog opens the requested log as text, and also returns the name of its pod.
+func (a *API) openLog(ctx context.Context, r *LogRequest) (io.ReadCloser, string, error) {
+	w, err := a.findLogged(ctx, r.ID)
+	if err != nil {
+		return nil, "", err
+	}
+	q := r.query(w.Kind, r.Tail)
+	reader, err := a.newLogReader(ctx, w, q)
+	if err != nil {
+		return nil, "", err
+	}
+	pod, _ := reader.Pod()
+	log, out := io.Pipe()
+	go func() {
+		_ = out.CloseWithError(reader.Read(ctx, func(b *joblog.Batch) error { // CloseWithError always returns nil.
+			_, err := out.Write(q.AppendText(nil, b.Lines))
+			return err
+		}))
+	}()
+	return log, pod, nil
+}
+
+// findLogged returns an existing or deleted job without its pods.
+func (a *API) findLogged(ctx context.Context, id string) (*joblog.Workload, error) {
+	var w *joblog.Workload
+	rec, o, err := a.find(ctx, id)
+	switch {
+	case err == nil:
+		w = &joblog.Workload{Job: rec.kind.Stored(o)}
+	case isNotFound(err) && a.history != nil:
+		var historyErr error
+		if w, historyErr = a.findDeleted(ctx, id); historyErr != nil {
+			return nil, historyErr
 		}
 	}
-	if pod.Spec.NodeName == "" {
-		return nil, nil, problem.New(http.StatusConflict,
-			fmt.Sprintf("pod %s is not running yet: %s", pod.Name, cmp.Or(a.index.status(rec).Message, "it has just been created")),
-			"Try again when the job is running.")
+	if w == nil {
+		return nil, err
 	}
-	if err := budget.From(ctx).Take(budget.Relay); err != nil {
-		return nil, nil, err
-	}
-	log, err := a.logs.Open(ctx, logs.Request{
-		Namespace: pod.Namespace, Pod: pod.Name, Container: container, Follow: r.Follow, Previous: r.Previous, Since: r.Since.Time, Tail: r.Tail,
-	})
-	if apierrors.IsNotFound(err) {
-		return nil, nil, problem.New(http.StatusNotFound, fmt.Sprintf("pod %s has no log", pod.Name),
-			"Its node has no log for it, or is a simulated node that runs no containers.")
-	}
-	return log, pod, problem.Of(err)
-}
-
-// findPod returns the job's pod with the given role.
-func (a *API) findPod(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured, role string) (*corev1.Pod, error) {
-	if kind.IsSchedule() {
+	if w.Kind.IsSchedule() {
 		return nil, problem.New(http.StatusConflict, errNoPods.Error(), "Read the logs of the jobs that it creates.")
 	}
-	job := kind.Stored(o)
-	var selectors []string
-	if _, index := jobview.SplitRole(role); index >= 0 && job.Indexes != nil { // An array job can have 100,000 pods, so list only this index.
-		selectors = append(selectors, fmt.Sprintf("%s=%d", batchv1.JobCompletionIndexAnnotation, index))
-	}
-	pods, err := a.listPods(ctx, &job, selectors...)
-	if err != nil {
+	return w, nil
+}
+
+// findDeleted returns a deleted job from the history, or nil.
+func (a *API) findDeleted(ctx context.Context, id string) (*joblog.Workload, error) {
+	resp, err := a.getDeletedJob(ctx, id)
+	if err != nil || resp == nil {
 		return nil, err
 	}
-	pod, err := job.LogPod(pods, role)
-	switch {
-	case err != nil && len(pods) == 0 && job.Ended:
-		return nil, problem.New(http.StatusConflict, err.Error(),
-			"To keep the logs of deleted pods, ask an administrator to set logs.enabled in the chart.")
-	case err != nil && len(pods) == 0:
-		return nil, problem.New(http.StatusConflict, err.Error(),
-			"Try again when the job is running. Logs of deleted pods are not available here.")
-	case err != nil:
-		return nil, problem.New(http.StatusNotFound, err.Error(), "Set role to one of these roles.")
+	deleted, err := a.history.Store.DeletedJob(ctx, id)
+	if err != nil || deleted == nil {
+		return nil, databaseUnavailable(err)
 	}
-	return pod, nil
-}
-
-func containerNames(pod *corev1.Pod) string {
-	var names []string
-	for _, c := range pod.Spec.Containers {
-		names = append(names, c.Name)
+	job, kind := &resp.Body, kindNamed(resp.Body.Kind)
+	o := kind.Object()
+	o.SetNamespace(job.Namespace)
+	o.SetName(job.Name)
+	o.SetUID(types.UID(job.ID))
+	o.SetLabels(deleted.Labels)
+	o.SetCreationTimestamp(metav1.NewTime(job.Created))
+	w := &joblog.Workload{Job: kind.Stored(o), Deleted: job.Deleted}
+	if w.Wanted, w.Finished = job.Pods, job.Finished; job.Indexes != nil {
+		w.Indexes = &jobview.Indexes{}
 	}
-	return strings.Join(names, ", ")
-}
-
-// streamAllLogs streams the logs of all pods of a job. Each line has a timestamp and the pod's role.
-func (a *API) streamAllLogs(ctx context.Context, r *LogRequest) (*huma.StreamResponse, error) {
-	rec, pods, err := a.scheduledPods(ctx, r.ID)
-	if isNotFound(err) {
-		stored, storeErr := a.deletedJobLog(ctx, r)
-		if stored == nil {
-			return nil, cmp.Or(storeErr, err)
-		}
-		all, err := stored.Merge(ctx, nil, nil, false)
-		return logs.Stream(&joblog.Reader{Text: r.Grep, Until: r.Until.Time}, all, nil), err
-	}
-	if err != nil {
-		return nil, err
-	}
-	if len(pods) == 0 && (a.logStore == nil || rec.job.State == Queued) {
-		return nil, problem.New(http.StatusConflict,
-			"the job has no running pods yet: "+cmp.Or(a.index.status(rec).Message, "its pods have just been created"),
-			"Try again when the job is running. Logs of deleted pods are not available on this server.")
-	}
-	reserve := logs.Reserver(ctx)
-	if err := reserve(len(pods)); err != nil {
-		return nil, err
-	}
-	all, header := a.podLogs(r, rec, pods), map[string]string{"Muster-Pods": fmt.Sprintf("%d/%d", min(len(pods), joblog.MaxPods), len(pods))}
-	if a.logStore != nil {
-		stored, err := a.newStoredLog(ctx, r, rec.kind, &rec.job, rec.labels)
-		if err != nil {
-			return nil, err
-		}
-		if stored != nil {
-			if all, err = stored.Merge(ctx, pods, all, r.Follow); err != nil && len(pods) == 0 {
-				return nil, err
-			}
-			if err != nil {
-				header["Muster-Incomplete"] = "the log store is unavailable, so the logs of deleted pods are missing"
-			}
-		}
-	}
-	return logs.Stream(a.newLogReader(r, rec, reserve), all, header), nil
-}
-
-// scheduledPods returns a job and its pods that are bound to a node, sorted by role.
-func (a *API) scheduledPods(ctx context.Context, id string) (*record, []corev1.Pod, error) {
-	rec, o, err := a.find(ctx, id)
-	if err != nil {
-		return nil, nil, err
-	}
-	if rec.kind.IsSchedule() {
-		return nil, nil, problem.New(http.StatusConflict, errNoPods.Error(), "Read the logs of the jobs that it creates.")
-	}
-	job := rec.kind.Stored(o)
-	pods, err := a.listPods(ctx, &job)
-	if err != nil {
-		return nil, nil, err
-	}
-	var bound []corev1.Pod
-	for i := range pods {
-		if pods[i].Spec.NodeName != "" {
-			bound = append(bound, pods[i])
-		}
-	}
-	rec.kind.SortPods(bound)
-	return rec, bound, nil
-}
-
-// newLogReader returns a reader that merges the logs of a job's pods. With Follow, it also picks up new pods.
-func (a *API) newLogReader(r *LogRequest, rec *record, reserve func(pods int) error) *joblog.Reader {
-	all := &joblog.Reader{Text: r.Grep, Until: r.Until.Time}
-	if !r.Follow {
-		return all
-	}
-	all.Ended = func(context.Context) bool {
-		now := a.index.get(rec.job.ID)
-		return now == nil || now.job.State.isTerminal()
-	}
-	all.Later = func(ctx context.Context) []joblog.Pod {
-		_, pods, err := a.scheduledPods(ctx, rec.job.ID)
-		if err != nil || reserve(len(pods)) != nil { // The reader retries soon.
-			return nil
-		}
-		return a.podLogs(r, rec, pods)
-	}
-	return all
-}
-
-// podLogs returns the requested part of the logs of pods.
-func (a *API) podLogs(r *LogRequest, rec *record, pods []corev1.Pod) []joblog.Pod {
-	return logs.ForPods(a.logs, rec.kind, pods, logs.Request{Follow: r.Follow, Since: r.Since.Time, Tail: r.Tail})
+	return w, nil
 }
 
 // SetLogStore enables reading the logs of deleted pods from store.
@@ -238,48 +203,87 @@ func (a *API) SetLogStore(store logs.Searcher) { a.logStore = store }
 
 var logResource = schema.GroupResource{Resource: "pods/log"}
 
-// deletionGrace is how long a job's pods may still write logs after the job is deleted.
-const deletionGrace = 2 * time.Minute
-
-// newStoredLog returns the query for the logs of an existing or deleted job. It returns nil if the caller may not read
-// logs in the job's namespace.
-func (a *API) newStoredLog(ctx context.Context, r *LogRequest, kind *jobview.Kind, job *Job,
-	labels map[string]string,
-) (*logs.StoredLog, error) {
-	if allowed, err := a.access.May(ctx, "get", logResource, job.Namespace); err != nil || !allowed {
-		return nil, err
+// newLogReader opens the log of a workload with the caller's permissions.
+func (a *API) newLogReader(ctx context.Context, w *joblog.Workload, q *joblog.Query) (*joblog.Reader, error) {
+	from := joblog.Sources{Observe: (&logObserver{API: a, last: *w, query: q}).observe, Node: a.logs, Reserve: budget.From(ctx).Take}
+	if a.logStore != nil {
+		allowed, err := a.access.May(ctx, "get", logResource, w.Object.GetNamespace())
+		if err != nil {
+			return nil, err
+		}
+		if allowed {
+			from.Store = a.logStore
+		}
 	}
-	named := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: job.Name, Labels: labels}}
-	stored := &logs.StoredLog{Store: a.logStore, Kind: kind, Tail: r.Tail, Search: logs.Search{
-		Namespace: job.Namespace, Labels: map[string]string{kind.Label: kind.LabelOf(named)}, Since: job.Created, Until: r.Until.Time,
-	}}
-	if r.Since.After(stored.Since) {
-		stored.Since = r.Since.Time
+	reader, err := joblog.Open(ctx, from, *q)
+	if apierrors.IsNotFound(err) {
+		return nil, problem.New(http.StatusNotFound, "the pod has no log",
+			"Its node has no log for it, or is a simulated node that runs no containers.")
 	}
-	if end := job.Deleted.Add(deletionGrace); !job.Deleted.IsZero() && (stored.Until.IsZero() || end.Before(stored.Until)) {
-		stored.Until = end // A later job may have the same name.
-	}
-	return stored, nil
+	return reader, logs.Problem(err)
 }
 
-// deletedJobLog returns the query for the logs of a deleted job, or nil.
-func (a *API) deletedJobLog(ctx context.Context, r *LogRequest) (*logs.StoredLog, error) {
-	if a.logStore == nil || a.history == nil {
-		return nil, nil
+// logObserver reports the state of a workload to a log reader. It uses the caller's permissions each time, so a log ends
+// when the caller's token expires or the caller loses access.
+type logObserver struct {
+	*API
+	last  joblog.Workload
+	query *joblog.Query
+	// started reports whether last has been returned, so that it must be read again.
+	started bool
+}
+
+func (o *logObserver) observe(ctx context.Context) (*joblog.Workload, error) {
+	if o.started && o.last.Deleted.IsZero() {
+		old := o.last.Object
+		object, err := o.objects.Resource(o.last.Kind.Resource()).Namespace(old.GetNamespace()).Get(ctx, old.GetName(), metav1.GetOptions{})
+		if err := o.update(object, err); err != nil {
+			return nil, err
+		}
 	}
-	resp, err := a.getDeletedJob(ctx, r.ID)
-	if err != nil || resp == nil {
-		return nil, err
+	o.started = true
+	w := o.last
+	var selectors []string
+	// An array job can have 100,000 pods, so list only the selected index.
+	if _, index := jobview.SplitRole(o.query.Role); index >= 0 && w.Indexes != nil && !o.query.All {
+		selectors = append(selectors, batchv1.JobCompletionIndexAnnotation+"="+strconv.Itoa(index))
 	}
-	kind := kindNamed(resp.Body.Kind)
-	if kind == nil || kind.IsSchedule() {
-		return nil, nil
+	w.Why = func() string {
+		if rec := o.index.get(string(w.Object.GetUID())); rec != nil {
+			return o.index.status(rec).Message
+		}
+		return w.Message
 	}
-	deleted, err := a.history.Store.DeletedJob(ctx, r.ID)
-	if err != nil || deleted == nil {
-		return nil, databaseUnavailable(err)
+	var err error
+	w.Pods, err = o.listPods(ctx, &w.Job, selectors...)
+	for i := range w.Pods {
+		trimPod(&w.Pods[i])
 	}
-	return a.newStoredLog(ctx, r, kind, &resp.Body, deleted.Labels)
+	return &w, err
+}
+
+func (o *logObserver) update(object *unstructured.Unstructured, err error) error {
+	switch {
+	case apierrors.IsNotFound(err):
+		o.last.Deleted = time.Now()
+	case err != nil:
+		return err
+	case object.GetUID() != o.last.Object.GetUID():
+		o.last.Deleted = object.GetCreationTimestamp().Time
+	default:
+		o.last.Job = o.last.Kind.Stored(object)
+	}
+	return nil
+}
+
+// trimPod removes the large parts of a pod that a log reader does not need, because a log can be followed for days.
+func trimPod(pod *corev1.Pod) {
+	pod.ManagedFields, pod.Spec.Volumes, pod.Spec.Affinity = nil, nil, nil
+	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
+		for i := range containers {
+			containers[i] = corev1.Container{Name: containers[i].Name}
+		}
+	}
 }
 
 // isNotFound reports whether err is a problem with status 404.

@@ -4,18 +4,19 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/notebooks-api/budget"
+	"muster.sh/muster/notebooks-api/problem"
 )
 
 // Store is a client of a VictoriaLogs instance that vlagent fills with the logs of all pods, including deleted pods.
@@ -43,42 +44,6 @@ func NewStore(address string) (*Store, error) {
 // long.
 const dialTimeout = 3 * time.Second
 
-// Search selects log lines in one namespace.
-type Search struct {
-	Namespace string
-	// Labels selects pods by their labels.
-	Labels map[string]string
-	// Since and Until bound the time of the lines. Until is exclusive.
-	Since, Until time.Time
-	// Known lists pods whose lines are excluded because they are read from another source. If KnownSince is set, only
-	// lines from that time on are excluded.
-	Known      []string
-	KnownSince time.Time
-}
-
-// Line is a log line of a container.
-type Line struct {
-	Time           time.Time
-	Pod, Container string
-	Text           string
-
-	fields map[string]string
-}
-
-// Label returns a label of the line's pod.
-func (l *Line) Label(name string) string { return l.fields[podLabel+name] }
-
-// Labels returns all labels of the line's pod.
-func (l *Line) Labels() map[string]string {
-	all := map[string]string{}
-	for name, value := range l.fields {
-		if label, ok := strings.CutPrefix(name, podLabel); ok {
-			all[label] = value
-		}
-	}
-	return all
-}
-
 // The fields in which vlagent identifies the pod of a line.
 const (
 	kubernetesPrefix = "kubernetes."
@@ -86,85 +51,89 @@ const (
 	namespaceField   = kubernetesPrefix + "pod_namespace"
 	podField         = kubernetesPrefix + "pod_name"
 	containerField   = kubernetesPrefix + "container_name"
+	containerIDField = kubernetesPrefix + "container_id"
 )
 
-const (
-	// pageSize is the number of lines per query. The store sorts them in memory.
-	pageSize = 5000
-	// pageBytes limits the memory for one page, because lines can be long and many clients read concurrently.
-	pageBytes = 8 << 20
-)
+// oneNamespace is a filter that omits streams with two namespaces. A JSON line that has a field with the name of a
+// stream field adds a second value to its stream, and would otherwise appear in the log of another tenant.
+const oneNamespace = `!_stream:~"pod_namespace=.*pod_namespace="`
 
-// Lines yields the lines that match q, sorted by time.
-func (s *Store) Lines(ctx context.Context, q Search, newestFirst bool) iter.Seq2[*Line, error] {
-	return func(yield func(*Line, error) bool) {
-		release := func() {}
-		defer func() { release() }()
-		read := func(body io.Reader) ([]*Line, bool, error) {
-			release() // The previous page has been consumed.
-			in := budget.NewJSONReader(ctx, body)
-			release = in.Release
-			return readLines(in)
+// maxRuns limits the number of container runs of a workload.
+const maxRuns = 20_000
+
+// Runs implements joblog.Store.
+func (s *Store) Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]joblog.StoredRun, error) {
+	query := fmt.Sprintf(`{%q=%q} %q:=%q %s | stats by (%q, %q, %q) min(_time) first, max(_time) last, count() lines, row_any(%s*) labels`+
+		` | sort by (last desc) limit %d`,
+		namespaceField, namespace, podLabel+label, value, oneNamespace, podField, containerField, containerIDField, podLabel, maxRuns)
+	var runs []joblog.StoredRun
+	err := s.query(ctx, namespace, query, since, time.Time{}, func(row map[string]string) error {
+		run := joblog.StoredRun{Pod: row[podField], Container: row[containerField], Labels: map[string]string{}}
+		var labels map[string]string
+		var errs [4]error
+		run.First, errs[0] = time.Parse(time.RFC3339Nano, row["first"])
+		run.Last, errs[1] = time.Parse(time.RFC3339Nano, row["last"])
+		run.Lines, errs[2] = strconv.ParseInt(row["lines"], 10, 64)
+		errs[3] = json.Unmarshal([]byte(row["labels"]), &labels)
+		for name, value := range labels {
+			run.Labels[strings.TrimPrefix(name, podLabel)] = value
 		}
-		for skip := 0; ; {
-			body, err := s.query(ctx, &q, newestFirst, skip)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			page, more, err := read(body)
-			_ = body.Close() // It was only read.
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			for _, line := range page {
-				if !yield(line, nil) {
-					return
-				}
-			}
-			if !more {
-				return
-			}
-			skip = q.advance(page, newestFirst, skip)
-		}
-	}
+		runs = append(runs, run)
+		return errors.Join(errors.Join(errs[:]...), budget.From(ctx).Take(2*int64(len(row["labels"]))))
+	})
+	return runs, err
 }
 
-// advance moves the search to the timestamp of the last line in page. It returns the number of lines with that
-// timestamp that the next query must skip.
-func (q *Search) advance(page []*Line, newestFirst bool, skipped int) int {
-	last := page[len(page)-1].Time
-	known := 0
-	for _, line := range slices.Backward(page) {
-		if !line.Time.Equal(last) {
-			break
+// Newest implements joblog.Store.
+func (s *Store) Newest(ctx context.Context, q joblog.Search) (newest time.Time, err error) {
+	if !q.Since.Before(q.Until) {
+		return newest, nil
+	}
+	err = s.query(ctx, q.Namespace, streamFilter(&q)+" | stats max(_time) last", q.Since, q.Until, func(row map[string]string) (err error) {
+		if row["last"] != "" {
+			newest, err = time.Parse(time.RFC3339Nano, row["last"])
 		}
-		known++
-	}
-	if known == len(page) {
-		known += skipped
-	}
-	if newestFirst {
-		q.Until = last.Add(1)
-	} else {
-		q.Since = last
-	}
-	return known
+		return err
+	})
+	return newest, err
 }
 
-// query requests a page of lines, after skipping some. The caller must close the response body.
-func (s *Store) query(ctx context.Context, q *Search, newestFirst bool, skip int) (io.ReadCloser, error) {
+func streamFilter(q *joblog.Search) string {
+	return fmt.Sprintf("{%q=%q,%q=%q,%q=%q} %s", namespaceField, q.Namespace, podField, q.Pod, containerField, q.Container, oneNamespace)
+}
+
+// errEnough stops a query before its last row.
+var errEnough = errors.New("enough rows")
+
+// query runs a LogsQL query in one namespace, and calls each for every row. The time until is exclusive, and may be zero.
+func (s *Store) query(ctx context.Context, namespace, query string, since, until time.Time, each func(map[string]string) error) error {
+	const timeout = time.Minute
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	form := url.Values{
-		"query":                {q.text(newestFirst, skip)},
-		"extra_stream_filters": {fmt.Sprintf("{%s:%s}", quoted(namespaceField), quoted(q.Namespace))}, // This parameter takes JSON.
+		"query":                {query},
+		"extra_stream_filters": {fmt.Sprintf("{%q:%q}", namespaceField, namespace)}, // This parameter takes JSON.
+		"start":                {since.UTC().Format(time.RFC3339Nano)},
 	}
-	if !q.Since.IsZero() {
-		form.Set("start", strconv.FormatInt(q.Since.UnixNano(), 10))
+	if !until.IsZero() {
+		form.Set("end", until.UTC().Format(time.RFC3339Nano))
 	}
-	if !q.Until.IsZero() {
-		form.Set("end", strconv.FormatInt(q.Until.UnixNano(), 10))
+	body, err := s.post(ctx, form)
+	if err == nil {
+		defer func() { _ = body.Close() }() // It was only read.
+		err = readRows(ctx, body, each)
 	}
+	switch {
+	case err == nil, errors.Is(err, errEnough):
+		return nil
+	case budget.IsExceeded(err):
+		return err
+	}
+	return problem.Later(http.StatusServiceUnavailable, time.Second, "the log store is unavailable",
+		"Try again. If the error persists, contact an administrator.").Because(err)
+}
+
+func (s *Store) post(ctx context.Context, form url.Values) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.url+"/select/logsql/query", strings.NewReader(form.Encode()))
 	if err != nil {
 		return nil, err
@@ -183,63 +152,28 @@ func (s *Store) query(ctx context.Context, q *Search, newestFirst bool, skip int
 	return resp.Body, nil
 }
 
-// text returns the query in LogsQL. Lines with the same time are sorted deterministically, so that pages do not
-// overlap.
-func (q *Search) text(newestFirst bool, skip int) string {
-	var text strings.Builder
-	fmt.Fprintf(&text, "{%s=%s}", quoted(namespaceField), quoted(q.Namespace))
-	names := make([]string, 0, len(q.Labels))
-	for name := range q.Labels {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		fmt.Fprintf(&text, " %s:=%s", quoted(podLabel+name), quoted(q.Labels[name]))
-	}
-	if len(q.Known) > 0 {
-		pods := make([]string, len(q.Known))
-		for i, name := range q.Known {
-			pods[i] = quoted(name)
-		}
-		slices.Sort(pods)
-		fmt.Fprintf(&text, " !(%s:in(%s)", quoted(podField), strings.Join(pods, ","))
-		if !q.KnownSince.IsZero() {
-			fmt.Fprintf(&text, " _time:>=%s", q.KnownSince.UTC().Format(time.RFC3339Nano))
-		}
-		text.WriteString(")")
-	}
-	direction := ""
-	if newestFirst {
-		direction = " desc"
-	}
-	fmt.Fprintf(&text, " | sort by (_time%[1]s, _stream_id%[1]s, _msg%[1]s) offset %[2]d limit %[3]d", direction, skip, pageSize)
-	return text.String()
-}
-
-func quoted(text string) string { return strconv.Quote(text) }
-
 // maxLine limits the encoded size of a line. vlagent accepts up to 2 MiB, and JSON escaping can take six bytes per
 // character.
 const maxLine = 16 << 20
 
-// readLines reads a page, up to pageBytes, and reports whether more lines may follow.
-func readLines(from io.Reader) (lines []*Line, more bool, err error) {
-	in, size := bufio.NewScanner(from), 0
-	in.Buffer(nil, maxLine)
-	for size < pageBytes && in.Scan() {
+// readRows calls each for every row of a response. The row is valid only during the call.
+func readRows(ctx context.Context, from io.Reader, each func(map[string]string) error) error {
+	reader := budget.NewJSONReader(ctx, from)
+	defer reader.Release()
+	in, row := bufio.NewScanner(reader), map[string]string{}
+	in.Buffer(make([]byte, 16<<10), maxLine)
+	for in.Scan() {
 		if err := in.Err(); err != nil { // The scanner also returns the incomplete line before an error.
-			return nil, false, err
+			return err
 		}
-		size += len(in.Bytes())
-		line := &Line{}
-		if err := json.Unmarshal(in.Bytes(), &line.fields); err != nil {
-			return nil, false, fmt.Errorf("cannot decode a line from the log store: %w", err)
+		clear(row)
+		if err := json.Unmarshal(in.Bytes(), &row); err != nil {
+			return fmt.Errorf("cannot decode a line from the log store: %w", err)
 		}
-		if line.Time, err = time.Parse(time.RFC3339Nano, line.fields["_time"]); err != nil {
-			return nil, false, err
+		if err := each(row); err != nil {
+			return err
 		}
-		line.Pod, line.Container, line.Text = line.fields[podField], line.fields[containerField], reconstruct(line.fields, line.Time)
-		lines = append(lines, line)
+		reader.Release()
 	}
-	return lines, size >= pageBytes || len(lines) == pageSize, in.Err()
+	return in.Err()
 }

@@ -1,127 +1,137 @@
 package logs
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"muster.sh/muster/internal/dev/logstore"
+	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/job/joblog"
 )
 
-// fakeVictoriaLogs implements the queries that Store sends: lines within a time range, sorted, from an offset.
-type fakeVictoriaLogs struct {
-	*testing.T
-	times []int64
-	// more is the text that follows the time in each line.
-	more    string
-	queries []string
+func TestEveryQueryIsRestrictedToOneNamespace(t *testing.T) {
+	const hostile = `a"} or *`
+	queries := 0
+	backend := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		queries++
+		if !strings.HasPrefix(r.FormValue("query"), `{"kubernetes.pod_namespace"="a\"} or *"`) ||
+			r.FormValue("extra_stream_filters") != `{"kubernetes.pod_namespace":"a\"} or *"}` {
+			t.Errorf("got the request %v", r.Form)
+		}
+	}))
+	defer backend.Close()
+	store, err := NewStore(backend.URL + "/")
+	if err != nil {
+		t.Fatal(err)
+	}
+	q := joblog.Search{Namespace: hostile, Text: hostile, Since: time.Unix(1, 0), Until: time.Now(), PageBytes: 1 << 20}
+	if _, err := store.Runs(t.Context(), hostile, "l", hostile, q.Since); err != nil {
+		t.Error(err)
+	}
+	if _, err := store.Newest(t.Context(), q); err != nil {
+		t.Error(err)
+	}
+	if lines := readAll(t, store, q); len(lines) > 0 || queries != 4 {
+		t.Errorf("got %v from %d queries", lines, queries)
+	}
 }
 
-var paged = regexp.MustCompile(`^\{"kubernetes\.pod_namespace"="a"\} .*\| sort by \(_time( desc)?, .*\) offset (\d+) limit (\d+)$`)
-
-func (s *fakeVictoriaLogs) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	query := r.FormValue("query")
-	s.queries = append(s.queries, query)
-	part := paged.FindStringSubmatch(query)
-	if part == nil || r.FormValue("extra_stream_filters") != `{"kubernetes.pod_namespace":"a"}` {
-		http.Error(w, "the query is not restricted to one namespace: "+query, http.StatusBadRequest)
-		return
-	}
-	number := func(text string, otherwise int64) int64 {
-		if text == "" {
-			return otherwise
-		}
-		n, err := strconv.ParseInt(text, 10, 64)
+func readAll(t *testing.T, store *Store, q joblog.Search) (texts []string) {
+	t.Helper()
+	for line, err := range store.Lines(t.Context(), q) {
 		if err != nil {
-			s.Error(err)
+			t.Fatalf("%v: %v", err, err.(interface{ Cause() error }).Cause())
 		}
-		return n
+		texts = append(texts, line.Text)
 	}
-	since, until := number(r.FormValue("start"), 0), number(r.FormValue("end"), 1<<62)
-	found := slices.DeleteFunc(slices.Clone(s.times), func(at int64) bool { return at < since || at >= until })
-	if part[1] != "" {
-		slices.Reverse(found)
-	}
-	offset, limit := int(number(part[2], 0)), int(number(part[3], 0))
-	for _, at := range found[min(offset, len(found)):min(offset+limit, len(found))] {
-		_ = json.NewEncoder(w).Encode(map[string]string{"_time": time.Unix(0, at).UTC().Format(time.RFC3339Nano), "_msg": fmt.Sprint(at) + s.more, podField: "p"})
-	}
+	return texts
 }
 
-// Lines of the same time may be on two pages, or fill more than one.
-func TestPagesOfLinesFitTogether(t *testing.T) {
-	const some, few = 2*pageSize + 100, 50
-	long := strings.Repeat("x", pageBytes/20)
-	for name, c := range map[string]struct {
-		lines int
-		times func(i int) int64
-		more  string
-	}{
-		"distinct times":               {some, func(i int) int64 { return int64(i + 1) }, ""},
-		"some equal times":             {some, func(i int) int64 { return int64(i/7 + 1) }, ""},
-		"all times equal":              {some, func(int) int64 { return 5 }, ""},
-		"some equal times, long lines": {few, func(i int) int64 { return int64(i/7 + 1) }, long},
-	} {
-		t.Run(name, func(t *testing.T) {
-			backend := &fakeVictoriaLogs{T: t, more: c.more}
-			for i := range c.lines {
-				backend.times = append(backend.times, c.times(i))
-			}
-			at := httptest.NewServer(backend)
-			defer at.Close()
-			store, err := NewStore(at.URL + "/")
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, newestFirst := range []bool{false, true} {
-				var got []int64
-				for line, err := range store.Lines(t.Context(), Search{Namespace: "a", Labels: map[string]string{"job-name": "x"}}, newestFirst) {
-					if err != nil {
-						t.Fatal(err)
-					}
-					got = append(got, line.Time.UnixNano())
-				}
-				if newestFirst {
-					slices.Reverse(got)
-				}
-				if !slices.Equal(got, backend.times) {
-					t.Errorf("newest first (%t): got %d lines, want %d", newestFirst, len(got), len(backend.times))
-				}
-			}
-		})
+func TestQueriesOfVictoriaLogs(t *testing.T) {
+	slowtest.Skip(t) // The first run builds VictoriaLogs.
+	server, err := logstore.Start(t.Context(), t.TempDir())
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-func TestQueryValuesAreQuoted(t *testing.T) {
-	q := Search{Namespace: `a"} or *`, Labels: map[string]string{"l": `x" or "`}, Known: []string{`p") or (`}}
-	if got := q.text(false, 0); !strings.HasPrefix(got, `{"kubernetes.pod_namespace"="a\"} or *"} "kubernetes.pod_labels.l":="x\" or \"" !("kubernetes.pod_name":in("p\") or (")) | sort`) {
-		t.Error(got)
+	defer server.Stop()
+	store, err := NewStore(server.URL)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-func TestOriginalLinesAreReconstructed(t *testing.T) {
-	at := time.Date(2030, 12, 21, 17, 8, 13, 5000, time.UTC)
-	for _, c := range []struct {
-		fields map[string]string
-		want   string
-	}{
-		{map[string]string{"_msg": "stored order=ZX81 <b>", podField: "p"}, "stored order=ZX81 <b>"},
-		{map[string]string{"_msg": "stored", "order": "ZX81", "n": "5", "who": "<b>"}, `{"msg":"stored","n":5,"order":"ZX81","who":"<b>"}`},
-		{map[string]string{"_msg": noMessage + "; see", "order": "ZX81"}, `{"order":"ZX81"}`},
-		{map[string]string{"_msg": "Created device", "level": "INFO", "thread_id": "42", "source_line": "gpu.cc:1"}, "I1221 17:08:13.000005 42 gpu.cc:1] Created device"},
-	} {
-		if got := reconstruct(c.fields, at); got != c.want {
-			t.Errorf("%v is formatted as %s, want %s", c.fields, got, c.want)
+	start := time.Now().Add(-time.Hour).Truncate(time.Second)
+	var rows bytes.Buffer
+	add := func(pod string, offset int, fields map[string]string) {
+		row := map[string]string{
+			"_time": start.Add(time.Duration(offset)).Format(time.RFC3339Nano), namespaceField: "a", podField: pod,
+			containerField: "main", containerIDField: pod, podLabel + "muster.sh/job": pod,
+		}
+		maps.Copy(row, fields)
+		if err := json.NewEncoder(&rows).Encode(row); err != nil {
+			t.Fatal(err)
 		}
 	}
-	for _, invalid := range []string{"victoria-logs:9428", "ftp://logs", "http://"} {
-		if _, err := NewStore(invalid); err == nil || !strings.Contains(err.Error(), "http://muster-logs:9428") {
-			t.Errorf("%s: %v", invalid, err)
+	offsets := map[string]func(i int) int{
+		"distinct": func(i int) int { return i }, "ties": func(i int) int { return i / 7 * 1000 }, "equal": func(int) int { return 5 },
+		"bursts": func(i int) int { return i/100*int(time.Minute) + i },
+	}
+	var numbered []string
+	for i := range 500 {
+		numbered = append(numbered, fmt.Sprintf("line %03d%s", i, strings.Repeat("x", i%2*i)))
+		for pod, offset := range offsets {
+			for range 1 + i%50/49 { // The collector sends some lines twice.
+				add(pod, offset(i), map[string]string{"_msg": numbered[i]})
+			}
+		}
+	}
+	for i, text := range []string{"\x1b[31mERROR\x1b[0m Disk (full)", "\x1b(BGRÜN\x1b(B x", "other"} {
+		add("plain", i, map[string]string{"_msg": text})
+		add("mixed", i, map[string]string{"_msg": text})
+	}
+	add("mixed", 5, map[string]string{"_msg": "stored", "order": "ZX81"})
+	if err := server.Insert(t.Context(), &rows); err != nil {
+		t.Fatal(err)
+	}
+
+	search := func(pod string) joblog.Search {
+		return joblog.Search{Namespace: "a", Pod: pod, Container: "main", Since: start, Until: time.Now(), PageBytes: 10_000, Interval: 1000}
+	}
+	for pod, offset := range offsets {
+		q := search(pod)
+		forward := readAll(t, store, q)
+		q.NewestFirst = true
+		backward := readAll(t, store, q)
+		if slices.Reverse(backward); !slices.Equal(forward, numbered) || !slices.Equal(backward, numbered) {
+			t.Errorf("%s: got %d lines forward and %d backward, want %d in order", pod, len(forward), len(backward), len(numbered))
+		}
+		last := start.Add(time.Duration(offset(499)))
+		if newest, err := store.Newest(t.Context(), q); err != nil || !newest.Equal(last) {
+			t.Errorf("%s: the newest line is at %s (%v), want %s", pod, newest, err, last)
+		}
+		runs, err := store.Runs(t.Context(), "a", "muster.sh/job", pod, start)
+		if err != nil || len(runs) != 1 || runs[0].Pod != pod || !runs[0].Last.Equal(last) || runs[0].Labels["muster.sh/job"] != pod {
+			t.Errorf("%s: got the runs %+v, %v", pod, runs, err)
+		}
+	}
+	if newest, err := store.Newest(t.Context(), search("missing")); err != nil || !newest.IsZero() {
+		t.Errorf("a pod without lines: got %s, %v", newest, err)
+	}
+	for pod, texts := range map[string][]string{
+		"plain": {"error disk", "k (FU", "grün x"}, "mixed": {"error disk", `"order":"zx8`, `stored","or`, "rder"},
+	} {
+		for _, text := range texts {
+			q := search(pod)
+			q.Text = text
+			if found := readAll(t, store, q); !slices.ContainsFunc(found, joblog.Matcher(text)) || slices.Contains(found, "other") {
+				t.Errorf("%s: a search for %s finds %q", pod, text, found)
+			}
 		}
 	}
 }

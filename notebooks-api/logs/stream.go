@@ -1,73 +1,105 @@
 package logs
 
 import (
-	"cmp"
-	"context"
-	"io"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"mime"
 	"net/http"
+	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
-	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/job/joblog"
-	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/notebooks-api/budget"
+	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 )
 
-// minTail is the minimum number of lines per pod when a tail is divided among pods.
-const minTail = 20
+// JSONLines is the media type of a log that consists of one joblog.Batch per line.
+const JSONLines = "application/x-ndjson"
 
-// Reserver returns a function that reserves memory in the request's lease for streaming the logs of the given number of
-// pods.
-func Reserver(ctx context.Context) func(pods int) error {
-	lease, reserved := budget.From(ctx), 0
-	return func(pods int) error {
-		more := min(pods, joblog.MaxPods) - reserved
-		if more <= 0 {
-			return nil
-		}
-		if err := lease.Take(int64(more) * budget.Relay); err != nil {
-			return err
-		}
-		reserved += more
-		return nil
-	}
+// incomplete is the header or trailer that describes the first lost part of a log.
+const incomplete = "Muster-Incomplete"
+
+// Format selects how a log is sent.
+type Format struct {
+	JSON bool
+	// File, if not empty, is the name under which a browser saves the log.
+	File string
 }
 
-// Stream returns a response that streams logs. It sends the headers immediately, even if no pod has written anything.
-func Stream(reader *joblog.Reader, all []joblog.Pod, header map[string]string) *huma.StreamResponse {
+// Stream returns a response that streams the log that reader was opened for with q.
+func Stream(reader *joblog.Reader, q *joblog.Query, format Format) *huma.StreamResponse {
 	return &huma.StreamResponse{Body: func(c huma.Context) {
-		c.SetHeader("Content-Type", "text/plain; charset=utf-8")
-		for name, value := range header {
-			c.SetHeader(name, value)
-		}
+		setHeaders(c, reader, q, format)
 		c.SetStatus(http.StatusOK)
-		reader.Out = server.Flushing(c)
-		if _, err := reader.Out.Write(nil); err != nil {
+		out := server.Flushing(c)
+		if _, err := out.Write(nil); err != nil {
 			return
 		}
-		_ = reader.Read(c.Context(), all) // The client sees that the stream has ended.
+		encoder := json.NewEncoder(out)
+		encoder.SetEscapeHTML(false)
+		var text []byte
+		var lost string
+		err := reader.Read(c.Context(), func(b *joblog.Batch) error {
+			if format.JSON {
+				return encoder.Encode(b)
+			}
+			text = q.AppendText(text[:0], b.Lines)
+			for _, m := range b.Lost {
+				if lost == "" {
+					lost = m.Text
+				}
+				if format.File != "" { // A browser does not show trailers.
+					text = fmt.Appendf(text, "[muster: %s]\n", m.Text)
+				}
+			}
+			_, err := out.Write(text)
+			return err
+		})
+		if err != nil {
+			panic(http.ErrAbortHandler) // A response that ends normally would look like a complete log.
+		}
+		if lost != "" {
+			c.SetHeader(http.TrailerPrefix+incomplete, lost)
+		}
 	}}
 }
 
-// ForPods returns the logs of a job's pods, with timestamps. It takes Follow, Since and Tail from r, and divides the
-// tail among the pods.
-func ForPods(source Source, kind *jobview.Kind, pods []corev1.Pod, r Request) []joblog.Pod {
-	tail := r.Tail
-	if tail > 0 {
-		tail = max(tail/int64(max(1, min(len(pods), joblog.MaxPods))), minTail)
+func setHeaders(c huma.Context, reader *joblog.Reader, q *joblog.Query, format Format) {
+	c.SetHeader("Content-Type", "text/plain; charset=utf-8")
+	if format.JSON {
+		c.SetHeader("Content-Type", JSONLines)
 	}
-	all := make([]joblog.Pod, len(pods))
-	for i := range pods {
-		pod := &pods[i]
-		open := func(ctx context.Context) (io.ReadCloser, error) {
-			return source.Open(ctx, Request{
-				Namespace: pod.Namespace, Pod: pod.Name, Container: joblog.Container(pod, kind.Container(pod)),
-				Timestamps: true, Follow: r.Follow, Since: r.Since, Tail: tail,
-			})
-		}
-		all[i] = joblog.Pod{ID: string(pod.UID), Role: cmp.Or(kind.Role(pod), pod.Name), Open: open}
+	c.SetHeader("Cache-Control", "no-store")
+	c.SetHeader("X-Accel-Buffering", "no") // Otherwise nginx would buffer the lines.
+	if format.File != "" {
+		c.SetHeader("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": format.File}))
 	}
-	return all
+	if name, count := reader.Pod(); q.All {
+		c.SetHeader("Muster-Pods", fmt.Sprintf("%d/%d", count, count))
+	} else if name != "" {
+		c.SetHeader("Muster-Pod", name)
+	}
+	if lost := reader.Lost(); len(lost) > 0 {
+		c.SetHeader(incomplete, lost[0].Text)
+	}
+}
+
+// Problem converts an error of joblog.Open to a problem.
+func Problem(err error) error {
+	var m *joblog.Message
+	if !errors.As(err, &m) {
+		return problem.Of(err)
+	}
+	status, fix := http.StatusConflict, ""
+	if m.Code == joblog.NotFound {
+		status = http.StatusNotFound
+	} else if m.Code == joblog.InvalidQuery {
+		status = http.StatusBadRequest
+	}
+	if m.Fix != "" {
+		fix = strings.ToUpper(m.Fix[:1]) + m.Fix[1:] + "."
+	}
+	return problem.New(status, m.Text, fix)
 }

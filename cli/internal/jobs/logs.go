@@ -1,23 +1,21 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"path"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/timespan"
@@ -25,94 +23,69 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 )
 
-// logOptions selects the pods and the lines of a job's log.
-type logOptions struct {
-	// role selects a pod. If role is empty, the job's main pod is selected, or every pod if the field all is true.
-	role        string
-	all, follow bool
-	since       time.Time
-	// text restricts the output to lines that contain this string.
-	text string
-}
-
 // NewLogsCommand returns the command "muster logs".
 func NewLogsCommand(c *apiclient.Caller) *cobra.Command {
-	w, executor, since := &logOptions{}, 0, ""
+	q, executor, since, until := &joblog.Query{}, 0, "", ""
 	cmd := &cobra.Command{
 		Use: "logs [KIND/]NAME", Short: "Print or search the logs of a workload", Args: cobra.ExactArgs(1),
 		Long: `Print the log of a workload's main pod, such as the Spark driver or the TensorFlow chief, or of the pod
 that --role or --executor selects. For a schedule, print the log of the latest run.
 
 --all merges the logs of all pods, and prefixes each line with its time and the role of its pod.
---grep implies --all unless you select a pod.`,
+--grep implies --all unless you select a pod.
+
+--follow waits for the pod, includes pods that start later, and continues after a broken connection.
+If lines are lost, the command says so and exits with an error.
+
+After "muster login", the command also reads the log store, if it is enabled. The store has the logs of
+deleted pods and jobs. To select an earlier job with the same name, pass its ID instead of the name.`,
 		Example: `  muster logs -f pi
   muster logs pi --executor 2
-  muster logs train --role worker-1
-  muster logs --since 2h --grep errno=2 train`,
-		RunE: func(cmd *cobra.Command, args []string) error {
+  muster logs train --role worker-1 --tail 100
+  muster logs --since 2h --grep errno=2 train
+  muster logs vm/dev --source journal`,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if executor > 0 {
-				w.role = "executor-" + strconv.Itoa(executor)
+				q.Role = "executor-" + strconv.Itoa(executor)
 			}
-			w.all = w.all || w.text != "" && w.role == ""
-			var err error
-			if w.since, err = parseSince(since); err != nil {
+			if q.Tail < 0 {
+				return fmt.Errorf("invalid --tail %d: use a positive number of lines", q.Tail)
+			}
+			q.All = q.All || q.Text != "" && q.Role == ""
+			if q.Since, err = parseTime("since", since); err != nil {
 				return err
 			}
-			conn, err := c.Connect()
-			if err != nil {
+			if q.Until, err = parseTime("until", until); err != nil {
 				return err
 			}
-			j, err := workload.Find(cmd.Context(), conn, args[0], jobview.All)
-			if err != nil {
-				return copyDeletedJobLog(cmd, c, conn.Namespace, args[0], w, err)
+			out := &logPrinter{query: q, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
+			if err := printLog(cmd.Context(), c, args[0], out); err != nil {
+				return err
 			}
-			if j.Kind.IsSchedule() {
-				if j, err = workload.LatestRun(cmd.Context(), conn, j); err != nil {
-					return err
-				} else if j == nil {
-					return fmt.Errorf("%s has no runs, so it has no logs", args[0])
-				}
-				fmt.Fprintln(cmd.ErrOrStderr(), "Latest run:", j.Name())
+			if out.lost {
+				return errors.New("the log is incomplete; see the warnings above")
 			}
-			if j.Kind.Class == jobview.ServerClass { // The server's job API does not cover this class of workloads.
-				return directJobs{conn}.copyLog(cmd.Context(), cmd.OutOrStdout(), j, w)
-			}
-			return operationsFor(conn).copyLog(cmd.Context(), cmd.OutOrStdout(), j, w)
+			return nil
 		},
 	}
 	fs := cmd.Flags()
-	fs.BoolVarP(&w.follow, "follow", "f", false, "stream the log until the pod terminates")
-	fs.StringVar(&w.role, "role", "", "select the pod with this role, as listed by \"muster status\"")
+	fs.BoolVarP(&q.Follow, "follow", "f", false, "wait for the pod, and stream the log until the workload ends")
+	fs.StringVar(&q.Role, "role", "", "select the pod with this role, as listed by \"muster status\"")
 	fs.IntVar(&executor, "executor", 0, "select the Spark executor with this number")
-	fs.BoolVar(&w.all, "all", false, "print the logs of all pods (at most 50)")
+	fs.BoolVar(&q.All, "all", false, "print the logs of all pods")
+	fs.StringVarP(&q.Container, "container", "c", "", "print the log of this container, such as a sidecar or an init container")
+	fs.StringVar(&q.Source, "source", "", "print this log source: journal, the name of a declared log file, stdout or stderr")
+	fs.BoolVar(&q.Previous, "previous", false, "print only the container's run before its last restart")
 	fs.StringVar(&since, "since", "", "print only lines newer than a duration, such as 2h, or a timestamp, such as 2030-01-31T14:00:00Z")
-	fs.StringVar(&w.text, "grep", "", "print only lines that contain this text, ignoring case")
+	fs.StringVar(&until, "until", "", "print only lines older than a duration or a timestamp")
+	fs.StringVar(&q.Text, "grep", "", "print only lines that contain this text, ignoring case and ANSI escapes")
+	fs.Int64Var(&q.Tail, "tail", 0, "print only this many lines from the end (default: all lines)")
 	cmd.MarkFlagsMutuallyExclusive("role", "executor", "all")
 	return cmd
 }
 
-// copyDeletedJobLog prints the log of the most recent deleted job with the given name, if Muster's server has stored
-// that log. Otherwise it returns the error passed as missing.
-func copyDeletedJobLog(cmd *cobra.Command, c *apiclient.Caller, namespace, named string, w *logOptions, missing error) error {
-	s, err := c.Server()
-	if s == nil || err != nil || !errors.As(missing, &workload.NoJobError{}) && !apierrors.IsForbidden(missing) {
-		return missing
-	}
-	var list struct{ Items []struct{ ID string } }
-	query := url.Values{"gone": {"true"}, "namespace": {namespace}, "name": {path.Base(named)}, "limit": {"1"}}
-	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
-		query.Set("kind", jobview.Named(prefix).API)
-	}
-	if err := s.Do(cmd.Context(), apiclient.Request{Path: apiclient.JobsPath, Query: query}, &list); err != nil || len(list.Items) == 0 {
-		return missing
-	}
-	all := *w
-	all.all, all.role, all.follow = true, "", false // The main pod of a deleted job is unknown.
-	return remoteJobs{s}.copyLogOf(cmd.Context(), cmd.OutOrStdout(), apiclient.JobsPath+"/"+url.PathEscape(list.Items[0].ID), &all)
-}
-
-// parseSince parses the value of --since, which is a duration or an RFC 3339 timestamp.
-func parseSince(text string) (time.Time, error) {
+// parseTime parses the value of a flag that is a duration or an RFC 3339 timestamp.
+func parseTime(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
@@ -121,92 +94,150 @@ func parseSince(text string) (time.Time, error) {
 	}
 	span, err := timespan.Parse(text)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("--since: %w", err)
+		return time.Time{}, fmt.Errorf("--%s: %w", flag, err)
 	}
 	return time.Now().Add(-span), nil
 }
 
-func (d directJobs) copyLog(ctx context.Context, to io.Writer, j *workload.Job, w *logOptions) error {
-	pods, err := workload.PodsOf(ctx, d.Cluster, j)
-	if err != nil {
-		return err
-	}
-	pod, err := j.LogPod(pods, w.role)
-	if err != nil {
-		return err
-	}
-	if w.all {
-		return d.copyAll(ctx, to, j, pods, w)
-	}
-	if pod.Spec.NodeName == "" {
-		return d.notRunning(ctx, j, pods, pod)
-	}
-	log, err := d.openLog(ctx, j, pod, w)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
-	return joblog.Find(to, log, w.text)
+// logPrinter prints the batches of a log.
+type logPrinter struct {
+	query      *joblog.Query
+	out, notes io.Writer
+	text       []byte
+	// started reports whether a batch has been printed, and cursor continues the log after the last batch.
+	started, lost bool
+	cursor        string
+	// received is the time of the last batch.
+	received time.Time
+	err      error
 }
 
-func (d directJobs) notRunning(ctx context.Context, j *workload.Job, pods []corev1.Pod, pod *corev1.Pod) error {
-	return fmt.Errorf("pod %s is not running yet: %s",
-		pod.Name, cmp.Or(workload.StatusOf(ctx, d.Cluster, j, pods).Message, "it has just been created"))
-}
-
-// openLog opens the log of a pod. If all pods are selected, each line has a timestamp.
-func (d directJobs) openLog(ctx context.Context, j *workload.Job, pod *corev1.Pod, w *logOptions) (io.ReadCloser, error) {
-	options := &corev1.PodLogOptions{Follow: w.follow, Container: joblog.Container(pod, j.Kind.Container(pod)), Timestamps: w.all}
-	if !w.since.IsZero() {
-		options.SinceTime = &metav1.Time{Time: w.since}
+func (p *logPrinter) print(b *joblog.Batch) error {
+	p.text = p.query.AppendText(p.text[:0], b.Lines)
+	if _, p.err = p.out.Write(p.text); p.err != nil {
+		return p.err
 	}
-	log, err := d.Kube.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
-	if err != nil && !apierrors.IsForbidden(err) && d.isSimulated(ctx, pod.Spec.NodeName) {
-		return nil, fmt.Errorf("pod %s has no logs: node %s is simulated, and simulated nodes run no containers", pod.Name, pod.Spec.NodeName)
+	for i := range b.Notices {
+		fmt.Fprintln(p.notes, "Note:", b.Notices[i].Error())
 	}
-	return log, err
+	for i := range b.Lost {
+		p.lost = true
+		fmt.Fprintln(p.notes, "Warning:", b.Lost[i].Error())
+	}
+	p.started, p.cursor, p.received = true, b.Cursor, time.Now()
+	return nil
 }
 
-// simulatedLabel marks the simulated nodes of a local cluster.
-const simulatedLabel = v1alpha1.Prefix + "simulated"
+// logSource makes one attempt to read a log. It returns nil only if the log has ended. The function opened is called
+// once the request has been accepted.
+type logSource func(ctx context.Context, q joblog.Query, opened func(), emit func(*joblog.Batch) error) error
 
-// isSimulated reports whether a node is simulated. It returns false if the user may not read the node.
-func (d directJobs) isSimulated(ctx context.Context, name string) bool {
-	node, err := d.Kube.CoreV1().Nodes().Get(ctx, name, metav1.GetOptions{})
-	return err == nil && node.Labels[simulatedLabel] == "true"
-}
+// reconnectTimeout is how long an interrupted log is requested again.
+const reconnectTimeout = 5 * time.Minute
 
-// copyAll prints the logs of all pods that have been scheduled.
-func (d directJobs) copyAll(ctx context.Context, to io.Writer, j *workload.Job, pods []corev1.Pod, w *logOptions) error {
-	logsOf := func(pods []corev1.Pod) []joblog.Pod {
-		var all []joblog.Pod
-		for i := range pods {
-			if pod := &pods[i]; pod.Spec.NodeName != "" {
-				all = append(all, joblog.Pod{
-					ID: string(pod.UID), Role: cmp.Or(j.Kind.Role(pod), pod.Name),
-					Open: func(ctx context.Context) (io.ReadCloser, error) { return d.openLog(ctx, j, pod, w) },
-				})
+// copy prints a log, and continues it whenever the connection breaks.
+func (p *logPrinter) copy(ctx context.Context, read logSource) error {
+	var noted time.Time
+	for opened := false; ; {
+		q := *p.query
+		q.Cursor = p.cursor
+		err := read(ctx, q, func() {
+			if !opened {
+				opened, p.received = true, time.Now()
 			}
+		}, p.print)
+		switch {
+		case err == nil || !opened || p.err != nil || ctx.Err() != nil:
+			return err
+		case isPermanent(err) || p.started && p.cursor == "" || time.Since(p.received) > reconnectTimeout:
+			return fmt.Errorf("the log is incomplete, because it was interrupted: %w", err)
+		case time.Since(p.received) > 2*joblog.Heartbeat && noted.Before(p.received):
+			noted = time.Now()
+			fmt.Fprintln(p.notes, "Note: reconnecting:", err)
 		}
-		return all
-	}
-	all := &joblog.Reader{Out: to, Text: w.text}
-	logs := logsOf(pods)
-	if len(logs) == 0 {
-		return d.notRunning(ctx, j, pods, &pods[0])
-	}
-	if w.follow {
-		all.Ended = func(ctx context.Context) bool {
-			now, err := workload.Get(ctx, d.Cluster, j.Kind, j.Object.GetName())
-			return err != nil || now.Ended
-		}
-		all.Later = func(ctx context.Context) []joblog.Pod {
-			now, err := workload.PodsOf(ctx, d.Cluster, j)
-			if err != nil { // The next poll retries.
-				return nil
-			}
-			return logsOf(now)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(time.Second):
 		}
 	}
-	return all.Read(ctx, logs)
+}
+
+// isPermanent reports whether a request that failed will fail again.
+func isPermanent(err error) bool {
+	status := statusOf(err)
+	return status/100 == 4 && status != http.StatusTooManyRequests || errors.As(err, new(*joblog.Message)) ||
+		apierrors.IsForbidden(err) || apierrors.IsUnauthorized(err)
+}
+
+// statusOf returns the status of an error response from Muster's server, or 0.
+func statusOf(err error) int {
+	if refused := (*apiclient.Error)(nil); errors.As(err, &refused) {
+		return refused.Status
+	}
+	return 0
+}
+
+// printLog prints the log of the workload that a [KIND/]NAME argument selects.
+func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPrinter) error {
+	conn, err := c.Connect()
+	if err != nil {
+		return err
+	}
+	j, err := workload.Find(ctx, conn, named, jobview.All)
+	if err != nil {
+		if id := findDeletedJob(ctx, conn, named, err); id != "" {
+			return out.copy(ctx, remoteLog(conn.Server, apiclient.JobsPath+"/"+url.PathEscape(id)))
+		}
+		return err
+	}
+	if j.Kind.IsSchedule() {
+		if j, err = workload.LatestRun(ctx, conn, j); err != nil {
+			return err
+		} else if j == nil {
+			return fmt.Errorf("%s has no runs, so it has no logs", named)
+		}
+		fmt.Fprintln(out.notes, "Latest run:", j.Name())
+	}
+	if at := logPath(j); conn.Server != nil && at != "" {
+		// A server of an earlier release rejects the parameters, and has no routes for the logs of services.
+		err := out.copy(ctx, remoteLog(conn.Server, at))
+		status := statusOf(err)
+		if out.started || status != http.StatusUnprocessableEntity && (status != http.StatusNotFound || j.Kind.Class != jobview.ServerClass) {
+			return err
+		}
+	}
+	return out.copy(ctx, directLog(conn, j))
+}
+
+// logPath returns the path of a workload in the HTTP API, or an empty string if the API does not serve its log.
+func logPath(j *workload.Job) string {
+	if j.Kind.Class != jobview.ServerClass {
+		return jobPath(j)
+	}
+	collections := map[*jobview.Kind]string{jobview.Notebook: "/v1/notebooks", jobview.Microservice: "/v1/services", jobview.LightVM: "/v1/vms"}
+	if collection := collections[j.Kind]; collection != "" {
+		return apiclient.ObjectPath(collection, j.Object)
+	}
+	return ""
+}
+
+// findDeletedJob returns the ID of the most recent deleted job with a name, or the argument if it is an ID. It returns
+// an empty string if there is no such job, or if the error missing does not show that no job with that name exists.
+func findDeletedJob(ctx context.Context, conn *apiclient.Cluster, named string, missing error) string {
+	if conn.Server == nil || !errors.As(missing, &workload.NoJobError{}) && !apierrors.IsForbidden(missing) {
+		return ""
+	}
+	if _, err := uuid.Parse(named); err == nil {
+		return named
+	}
+	var list struct{ Items []struct{ ID string } }
+	query := url.Values{"gone": {"true"}, "namespace": {conn.Namespace}, "name": {path.Base(named)}, "limit": {"1"}}
+	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
+		query.Set("kind", jobview.Named(prefix).API)
+	}
+	if err := conn.Server.Do(ctx, apiclient.Request{Path: apiclient.JobsPath, Query: query}, &list); err != nil || len(list.Items) == 0 {
+		return ""
+	}
+	return list.Items[0].ID
 }

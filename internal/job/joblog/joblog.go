@@ -1,148 +1,173 @@
-// Package joblog merges the logs of all pods of a job into one stream, and filters its lines.
+// Package joblog reads the log of a workload. The HTTP API and the CLI both use it.
+//
+// A log consists of streams. A stream is the output of one container name in one pod name, across restarts. Its lines
+// come from the node, which serves only the newest file of the last two runs. An optional Store supplies the lines that
+// the node no longer has. A Cursor holds the position in each stream, so that a later request can continue.
 package joblog
 
 import (
 	"context"
 	"io"
-	"slices"
-	"sync"
+	"iter"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
-// MaxPods is the maximum number of pods whose logs are read together.
-const MaxPods = 50
+const (
+	// maxOpen is the maximum number of streams that are read at the same time.
+	maxOpen = 50
+	// maxStreams is the maximum number of streams that one request reads.
+	maxStreams = 5000
+	// pollInterval is the delay before a Reader looks at the pods again, or repeats a request that failed.
+	pollInterval = time.Second
+)
 
-// podPollInterval is how often a Reader checks for newly started pods.
-const podPollInterval = 5 * time.Second
+// SourcePrefix begins the name of a container that prints a log source, such as a file or a journal.
+const SourcePrefix = "log-"
 
-// Pod is a source of log lines.
-type Pod struct {
-	// ID identifies the pod. Role is written with each line. If Role is empty, each line of the log must have a role
-	// after its timestamp.
-	ID, Role string
-	// Open opens the pod's log, in which each line begins with a timestamp. A pod whose log cannot be opened is
-	// skipped.
-	Open func(context.Context) (io.ReadCloser, error)
+// Query selects a part of a log.
+type Query struct {
+	// Role selects the pods with a role. All selects every pod. By default, the main pod is selected.
+	Role string
+	All  bool
+	// Container selects a container by its name. Source selects stdout, stderr or a declared log source. By default,
+	// the main container is selected.
+	Container, Source string
+	// Follow waits for new lines and new pods until the workload ends.
+	Follow bool
+	// Previous selects only the container's run before its last restart.
+	Previous bool
+	// Since and Until bound the time of the lines. Until is exclusive.
+	Since, Until time.Time
+	// Text selects the lines that contain it. See Matcher.
+	Text string
+	// Tail, if not zero, selects the last lines among the lines that the other fields select.
+	Tail int64
+	// Cursor continues an earlier request with the same query. It replaces Since and Tail.
+	Cursor string
 }
 
-// Reader merges the logs of several pods.
-type Reader struct {
-	// Out receives the lines, each prefixed with its timestamp and the role of its pod.
-	Out io.Writer
-	// Text, if not empty, selects the log lines that contain the text. Until, if not zero, selects the lines written
-	// before that time.
-	Text  string
-	Until time.Time
-	// Ended reports whether the job has ended. If Ended is nil, the existing lines are read in timestamp order.
-	// Otherwise the logs are followed until the job ends, including the logs of new pods that Later returns.
-	Ended func(context.Context) bool
-	Later func(context.Context) []Pod
+// Batch is a part of a log. A client that has processed a batch continues with the batch's cursor.
+type Batch struct {
+	Lines   []Line    `json:"lines,omitempty"`
+	Lost    []Message `json:"lost,omitempty" doc:"Parts of the log that are missing, or may be missing, after these lines."`
+	Notices []Message `json:"notices,omitempty" doc:"Information for the user, such as the reason why the log has not started."`
+	Cursor  string    `json:"cursor,omitempty" doc:"Continues the log after this batch. Omitted if the log has too many pods."`
+	End     bool      `json:"end,omitempty" doc:"True in the last batch. A response that ends without it was interrupted."`
 }
 
-// Read copies the logs of pods to Out until the logs end or ctx is done. If it is not following the logs, it returns an
-// error when no log can be opened.
-func (r *Reader) Read(ctx context.Context, pods []Pod) error {
-	if r.Ended == nil {
-		return r.merge(ctx, pods)
+// Line is a line of a log.
+type Line struct {
+	Time    time.Time `json:"time"`
+	Pod     string    `json:"pod"`
+	Role    string    `json:"role"`
+	Text    string    `json:"text" doc:"The line, without its line end."`
+	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
+	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
+}
+
+// Code identifies the cause of a Message.
+type Code string
+
+// The codes of lost lines.
+const (
+	Rotated          Code = "Rotated"
+	PodDeleted       Code = "PodDeleted"
+	NodeUnavailable  Code = "NodeUnavailable"
+	StoreUnavailable Code = "StoreUnavailable"
+	TooManyPods      Code = "TooManyPods"
+)
+
+// The codes of notices.
+const (
+	Waiting   Code = "Waiting"
+	LateStart Code = "LateStart"
+)
+
+// The codes of the errors that Open returns.
+const (
+	NotStarted   Code = "NotStarted"
+	NotFound     Code = "NotFound"
+	InvalidQuery Code = "InvalidQuery"
+)
+
+// Message describes lost lines, a notice or an error.
+type Message struct {
+	Code Code   `json:"code" example:"Rotated"`
+	Pod  string `json:"pod,omitempty"`
+	Text string `json:"message"`
+	Fix  string `json:"fix,omitempty"`
+}
+
+// Error returns the problem and the fix.
+func (m *Message) Error() string {
+	if m.Fix == "" {
+		return m.Text
 	}
-	out := &lockedWriter{out: r.Out}
-	read := map[string]bool{}
-	var reading sync.WaitGroup
-	defer reading.Wait()
-	ticker := time.NewTicker(podPollInterval)
-	defer ticker.Stop()
-	for {
-		for _, pod := range pods {
-			if !read[pod.ID] && len(read) < MaxPods {
-				read[pod.ID] = true
-				reading.Go(func() { r.follow(ctx, out, pod) })
-			}
-		}
-		if r.Ended(ctx) {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-			pods = r.Later(ctx)
-		}
+	return m.Text + "; " + m.Fix
+}
+
+const enableStore = "to keep complete logs, ask an administrator to set logs.enabled in the chart, and read them through Muster's server"
+
+// Node opens the log of a container through the API server.
+type Node interface {
+	Open(ctx context.Context, namespace, pod string, options *corev1.PodLogOptions) (io.ReadCloser, error)
+}
+
+// Store holds the logs of existing and deleted pods.
+type Store interface {
+	// Runs returns the container runs in a namespace whose pods have a label, and that have lines after a time.
+	Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]StoredRun, error)
+	// Newest returns the time of the last line that q selects, or zero. It ignores q.Text.
+	Newest(ctx context.Context, q Search) (time.Time, error)
+	// Lines yields the lines that q selects, sorted by time. It sets only their time and text, and may also yield lines
+	// that do not contain q.Text.
+	Lines(ctx context.Context, q Search) iter.Seq2[Line, error]
+}
+
+// StoredRun describes the stored lines of one run of a container.
+type StoredRun struct {
+	Pod, Container string
+	Labels         map[string]string
+	First, Last    time.Time
+	Lines          int64
+}
+
+// Search selects stored lines of one stream.
+type Search struct {
+	Namespace, Pod, Container string
+	// Since and Until bound the time of the lines. Both are required, and Until is exclusive.
+	Since, Until time.Time
+	Text         string
+	NewestFirst  bool
+	// Interval estimates the time between two lines. It is zero if it is unknown.
+	Interval time.Duration
+	// PageBytes limits the memory for buffered lines.
+	PageBytes int
+}
+
+// sleep waits for a duration, and returns an error if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
 	}
 }
 
-// lockedWriter is a writer that is safe for concurrent use.
-type lockedWriter struct {
-	mu  sync.Mutex
-	out io.Writer
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
 }
 
-func (s *lockedWriter) Write(part []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.out.Write(part)
-}
-
-// follow streams the log of one pod to out.
-func (r *Reader) follow(ctx context.Context, out io.Writer, pod Pod) {
-	log, err := pod.Open(ctx)
-	if err != nil {
-		return
+// earlier returns the earlier of two upper bounds. A zero time is unbounded.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
 	}
-	defer func() { _ = log.Close() }() // The log is only read.
-	var part []byte
-	send := func() bool {
-		if len(part) == 0 {
-			return true
-		}
-		_, err := out.Write(part)
-		part = part[:0]
-		return err == nil
-	}
-	scanner := r.lines(pod.Role, log)
-	scanner.pause = send // Flush pending lines before blocking on the next read.
-	for scanner.next() {
-		if part = scanner.append(part); len(part) >= maxLineBytes && !send() {
-			return
-		}
-	}
-	send()
-}
-
-// merge writes the existing lines of all logs, oldest first.
-func (r *Reader) merge(ctx context.Context, pods []Pod) error {
-	pods = pods[:min(len(pods), MaxPods)]
-	logs, errs := make([]io.ReadCloser, len(pods)), make([]error, len(pods))
-	var opening sync.WaitGroup
-	for i, pod := range pods {
-		opening.Go(func() { logs[i], errs[i] = pod.Open(ctx) })
-	}
-	opening.Wait()
-	if !slices.Contains(errs, nil) && len(errs) > 0 {
-		return errs[0]
-	}
-	var open []*lines
-	for i, log := range logs {
-		if errs[i] != nil {
-			continue
-		}
-		defer func() { _ = log.Close() }() // The log is only read.
-		if scanner := r.lines(pods[i].Role, log); scanner.next() {
-			open = append(open, scanner)
-		}
-	}
-	var part []byte
-	for len(open) > 0 {
-		first := slices.MinFunc(open, func(a, b *lines) int { return a.time.Compare(b.time) })
-		if part = first.append(part); len(part) >= maxLineBytes {
-			if _, err := r.Out.Write(part); err != nil {
-				return err
-			}
-			part = part[:0]
-		}
-		if !first.next() {
-			open = slices.DeleteFunc(open, func(l *lines) bool { return l == first })
-		}
-	}
-	_, err := r.Out.Write(part)
-	return err
+	return a
 }

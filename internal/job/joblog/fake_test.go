@@ -1,0 +1,298 @@
+package joblog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/job/jobview"
+)
+
+// fakeCluster imitates the kubelet and the log store for one indexed Job. Use it in a synctest bubble.
+type fakeCluster struct {
+	mu      sync.Mutex
+	job     *batchv1.Job
+	ended   time.Time
+	pods    []*fakePod
+	rng     *rand.Rand
+	noStore bool
+	// breaks is the probability that a response breaks before a line. hidden makes such a response end normally, as the
+	// API server does.
+	breaks float64
+	hidden bool
+}
+
+type fakePod struct {
+	corev1.Pod
+	cluster *fakeCluster
+	gone    bool
+	runs    []*fakeRun
+	// written holds all lines of the main container.
+	written []Line
+}
+
+type fakeRun struct {
+	state corev1.ContainerStateTerminated
+	// file is the newest file. A rotation replaces it.
+	file *[]Line
+}
+
+func newFakeCluster(seed uint64) *fakeCluster {
+	return &fakeCluster{rng: rand.New(rand.NewPCG(seed, 0)), job: &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "j", UID: "1", CreationTimestamp: seconds()},
+		Spec:       batchv1.JobSpec{Completions: ptr.To[int32](3), CompletionMode: ptr.To(batchv1.IndexedCompletion)},
+	}}
+}
+
+func seconds() metav1.Time { return metav1.NewTime(time.Now().Truncate(time.Second)) }
+
+func (c *fakeCluster) do(change func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	change()
+}
+
+func (c *fakeCluster) end() { c.do(func() { c.ended = time.Now() }) }
+
+func (c *fakeCluster) addPod(index int) *fakePod {
+	p := &fakePod{cluster: c, Pod: corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("j-%d-%s", index, c.job.UID), Labels: map[string]string{
+			batchv1.ControllerUidLabel: string(c.job.UID), batchv1.JobCompletionIndexAnnotation: fmt.Sprint(index),
+		}},
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}, {Name: "log-access"}}},
+	}}
+	c.do(func() { c.pods = append(c.pods, p) })
+	return p
+}
+
+func (p *fakePod) start() *fakePod {
+	p.cluster.do(func() {
+		p.runs = append(p.runs, &fakeRun{corev1.ContainerStateTerminated{ContainerID: fmt.Sprint(len(p.runs)), StartedAt: seconds()}, &[]Line{}})
+	})
+	return p
+}
+
+func (p *fakePod) current() *fakeRun { return p.runs[len(p.runs)-1] }
+func (p *fakePod) stop()             { p.cluster.do(func() { p.current().state.FinishedAt = seconds() }) }
+func (p *fakePod) rotate()           { p.cluster.do(func() { p.current().file = &[]Line{} }) }
+func (p *fakePod) delete()           { p.cluster.do(func() { p.gone = true }) }
+
+func (p *fakePod) add(l Line) {
+	p.cluster.do(func() { *p.current().file, p.written = append(*p.current().file, l), append(p.written, l) })
+}
+
+func (p *fakePod) write(texts ...string) *fakePod {
+	for _, text := range texts {
+		time.Sleep(time.Millisecond)
+		p.add(Line{Time: time.Now(), Text: text})
+	}
+	return p
+}
+
+func (c *fakeCluster) sources() Sources {
+	if c.noStore {
+		return Sources{Observe: c.observe, Node: c}
+	}
+	return Sources{Observe: c.observe, Node: c, Store: c}
+}
+
+func (c *fakeCluster) observe(context.Context) (*Workload, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	w := &Workload{Job: jobview.BatchJob.Of(c.job)}
+	w.Ended, w.Finished = !c.ended.IsZero(), c.ended
+	for _, p := range c.pods {
+		if p.gone {
+			continue
+		}
+		status := corev1.ContainerStatus{Name: "main", RestartCount: int32(max(0, len(p.runs)-1))}
+		for _, r := range p.runs {
+			status.LastTerminationState, status.ContainerID = status.State, r.state.ContainerID
+			if status.State = (corev1.ContainerState{Terminated: r.state.DeepCopy()}); r.state.FinishedAt.IsZero() {
+				status.State = corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: r.state.StartedAt}}
+			}
+		}
+		pod := p.DeepCopy()
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{status}
+		w.Pods = append(w.Pods, *pod)
+	}
+	return w, nil
+}
+
+func (c *fakeCluster) find(name string) *fakePod {
+	return c.pods[slices.IndexFunc(c.pods, func(p *fakePod) bool { return p.Name == name })]
+}
+
+func (c *fakeCluster) Open(ctx context.Context, _, name string, o *corev1.PodLogOptions) (io.ReadCloser, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.find(name)
+	switch {
+	case p.gone:
+		return nil, apierrors.NewNotFound(schema.GroupResource{Resource: "pods"}, name)
+	case o.Stream != nil:
+		return nil, apierrors.NewInvalid(schema.GroupKind{}, name, nil)
+	case len(p.runs) == 0 || o.Previous && len(p.runs) == 1:
+		return nil, apierrors.NewBadRequest("the container is waiting to start")
+	}
+	r := &fakeResponse{ctx: ctx, cluster: c, options: o, run: p.current()}
+	if o.Previous {
+		r.run = p.runs[len(p.runs)-2]
+	}
+	if r.file = r.run.file; o.TailLines != nil {
+		r.next = max(0, len(*r.file)-int(*o.TailLines))
+	}
+	if o.LimitBytes != nil {
+		return io.NopCloser(io.LimitReader(r, *o.LimitBytes)), nil
+	}
+	return io.NopCloser(r), nil
+}
+
+type fakeResponse struct {
+	ctx     context.Context
+	cluster *fakeCluster
+	options *corev1.PodLogOptions
+	run     *fakeRun
+	file    *[]Line
+	next    int
+	pending string
+	err     error
+}
+
+func (r *fakeResponse) Read(into []byte) (int, error) {
+	for r.pending == "" && r.err == nil {
+		var wait bool
+		if r.cluster.do(func() { wait = r.advance() }); wait {
+			r.err = sleep(r.ctx, 20*time.Millisecond)
+		}
+	}
+	if r.pending == "" {
+		return 0, r.err
+	}
+	n := copy(into, r.pending)
+	r.pending = r.pending[n:]
+	return n, nil
+}
+
+// advance does one step of the kubelet's loop, and reports whether the kubelet waits for output.
+func (r *fakeResponse) advance() (wait bool) {
+	switch c := r.cluster; {
+	case r.next < len(*r.file):
+		l := (*r.file)[r.next]
+		if r.next++; r.options.SinceTime != nil && l.Time.Before(r.options.SinceTime.Truncate(time.Second)) {
+			return false
+		}
+		if r.pending = l.Time.Format(time.RFC3339Nano) + " " + l.Text; !l.Partial {
+			r.pending += "\n"
+		}
+		if r.options.LimitBytes == nil && r.options.TailLines == nil && c.rng.Float64() < c.breaks {
+			if r.pending, r.err = r.pending[:c.rng.IntN(len(r.pending))], io.ErrUnexpectedEOF; c.hidden {
+				r.err = io.EOF
+			}
+		}
+	case !r.options.Follow || !r.run.state.FinishedAt.IsZero(): // The kubelet does not switch files after the container has stopped.
+		r.err = io.EOF
+	case r.file != r.run.file:
+		r.file, r.next = r.run.file, 0
+	default:
+		return true
+	}
+	return false
+}
+
+// stored returns the lines that have reached the store.
+func (p *fakePod) stored() []Line {
+	lines := slices.DeleteFunc(slices.Clone(p.written), func(l Line) bool { return l.Partial || time.Since(l.Time) < 11*time.Second })
+	for i := range lines {
+		lines[i].Time = storedTime(&lines[i])
+	}
+	slices.SortStableFunc(lines, func(a, b Line) int { return a.Time.Compare(b.Time) })
+	return lines
+}
+
+func (c *fakeCluster) Runs(context.Context, string, string, string, time.Time) (runs []StoredRun, _ error) {
+	c.do(func() {
+		for _, p := range c.pods {
+			if lines := p.stored(); len(lines) > 0 {
+				runs = append(runs, StoredRun{p.Name, "main", p.Labels, lines[0].Time, lines[len(lines)-1].Time, int64(len(lines))})
+			}
+		}
+	})
+	return runs, nil
+}
+
+func (c *fakeCluster) Newest(ctx context.Context, q Search) (time.Time, error) {
+	q.NewestFirst, q.Text = true, ""
+	for l := range c.Lines(ctx, q) {
+		return l.Time, nil
+	}
+	return time.Time{}, nil
+}
+
+func (c *fakeCluster) Lines(_ context.Context, q Search) iter.Seq2[Line, error] {
+	return func(yield func(Line, error) bool) {
+		var lines []Line
+		if c.do(func() { lines = c.find(q.Pod).stored() }); q.NewestFirst {
+			slices.Reverse(lines)
+		}
+		for _, l := range lines {
+			if !l.Time.Before(q.Since) && l.Time.Before(q.Until) && Matcher(q.Text)(l.Text) && !yield(l, nil) {
+				return
+			}
+		}
+	}
+}
+
+// client collects a log as the CLI does.
+type client struct {
+	Batch
+	// interrupt is called before each batch, and breaks the connection if it returns true.
+	interrupt func() bool
+}
+
+var errInterrupted = errors.New("interrupted")
+
+func (c *client) read(ctx context.Context, from Sources, q Query) error {
+	for {
+		q.Cursor = c.Cursor
+		r, err := Open(ctx, from, q)
+		if err != nil {
+			return err
+		}
+		err = r.Read(ctx, func(b *Batch) error {
+			if c.interrupt != nil && c.interrupt() {
+				return errInterrupted
+			}
+			c.Batch = Batch{append(c.Lines, b.Lines...), append(c.Lost, b.Lost...), append(c.Notices, b.Notices...), b.Cursor, b.End}
+			return nil
+		})
+		if !errors.Is(err, errInterrupted) {
+			return err
+		}
+	}
+}
+
+// texts returns the lines of a pod, or of all pods if pod is empty, separated by spaces.
+func texts(lines []Line, pod string) string {
+	var all []string
+	for _, l := range lines {
+		if pod == "" || l.Pod == pod {
+			all = append(all, l.Text)
+		}
+	}
+	return strings.Join(all, " ")
+}

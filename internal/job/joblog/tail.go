@@ -1,0 +1,155 @@
+package joblog
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+)
+
+// maxTail is the largest tail that is computed. A larger tail selects the whole log.
+const maxTail = 1_000_000
+
+// newest keeps the highest of the times that are added to it.
+type newest struct {
+	limit   int
+	reserve func(bytes int64) error
+
+	mu    sync.Mutex
+	times []int64
+}
+
+func (n *newest) add(times ...int64) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	before := cap(n.times)
+	if n.times = append(n.times, times...); len(n.times) > 2*n.limit {
+		n.trim()
+	}
+	if grown := cap(n.times) - before; grown > 0 {
+		return n.reserve(8 * int64(grown))
+	}
+	return nil
+}
+
+func (n *newest) trim() []int64 {
+	slices.Sort(n.times)
+	n.times = slices.Delete(n.times, 0, max(0, len(n.times)-n.limit))
+	return n.times
+}
+
+// seekTail turns a tail into the time of its first line. The log is then read forward like any other log, so no lines
+// are held in memory.
+func (r *Reader) seekTail(ctx context.Context) error {
+	if r.query.Tail <= 0 || r.query.Tail > maxTail {
+		return nil
+	}
+	w, err := r.observer.get(ctx, pollInterval)
+	if err != nil {
+		return err
+	}
+	all := &newest{limit: int(r.query.Tail), reserve: r.reserve}
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(maxOpen)
+	for _, s := range r.streams {
+		s.pageBytes = min(pageBytes(len(r.streams)), max(64<<10, all.limit*2*lineOverhead))
+		group.Go(func() error { return s.addTail(groupCtx, w, all) })
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	if times := all.trim(); len(times) == all.limit {
+		r.cursor.since = max(r.cursor.since, times[0])
+		r.query.Since = position{time: r.cursor.since}.at()
+	}
+	return nil
+}
+
+// addTail adds the times of the stream's last selected lines to all. It ignores sources that fail, because reading the
+// lines reports these failures.
+func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
+	missing, until := all.limit, s.query.Until
+	runs := s.runs(w)
+	for i := len(runs) - 1; i >= 0 && missing > 0; i-- {
+		times, first, err := s.tailOfFile(ctx, &runs[i], missing)
+		if isDenied(err) {
+			return err
+		}
+		if err := all.add(times...); err != nil {
+			return err
+		}
+		if missing, until = missing-len(times), earlier(until, first); s.store != nil {
+			break
+		}
+	}
+	if s.store == nil || s.summary == nil || missing == 0 {
+		return nil
+	}
+	q := s.search(w, earlier(until, s.summary.Last.Add(1)))
+	q.Since, q.NewestFirst = later(q.Since, s.query.Since), true
+	for l, err := range s.store.Lines(ctx, q) {
+		if err != nil || missing == 0 {
+			break
+		}
+		if s.matches(l.Text) {
+			if missing--; all.add(l.Time.UnixNano()) != nil {
+				break
+			}
+		}
+	}
+	return ctx.Err()
+}
+
+// tailOfFile returns the times of the last selected lines in the node's file. If it finds fewer lines than count, it
+// also returns the time of the first line that it has seen.
+func (s *stream) tailOfFile(ctx context.Context, run *run, count int) (times []int64, first time.Time, err error) {
+	options := &corev1.PodLogOptions{Container: s.container, Timestamps: true, Previous: run.previous, Stream: s.output}
+	if s.query.Text == "" && s.query.Until.IsZero() && s.output == nil {
+		// The kubelet counts the parts of long lines, so its first line may be incomplete, and it may return too few lines.
+		options.TailLines = ptr.To(int64(count) + 1)
+		if times, _, err = s.scanTimes(ctx, options, count+1); err != nil || len(times) > count {
+			return times[min(1, len(times)):], first, err
+		}
+		options.TailLines = nil
+	}
+	if !s.query.Since.IsZero() {
+		options.SinceTime = &metav1.Time{Time: s.query.Since}
+	}
+	return s.scanTimes(ctx, options, count)
+}
+
+func (s *stream) scanTimes(ctx context.Context, options *corev1.PodLogOptions, count int) (times []int64, first time.Time, err error) {
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	defer cancel()
+	log, err := s.open(ctx, options)
+	if err != nil {
+		return nil, first, err
+	}
+	defer func() { _ = log.Close() }() // The log is only read.
+	found, in := &newest{limit: count, reserve: s.reserve}, newScanner(log)
+	var counted bool
+	// visit reports whether the scan continues.
+	visit := func(l *Line) bool {
+		if counted = counted && !in.starts; first.IsZero() && in.starts {
+			first = earlier(l.Time, storedTime(l))
+		}
+		if !s.query.Until.IsZero() && !l.Time.Before(s.query.Until) {
+			return false
+		}
+		if !counted && !l.Time.IsZero() && s.matches(l.Text) {
+			counted, err = true, found.add(l.Time.UnixNano())
+		}
+		return err == nil
+	}
+	for in.next() && visit(&in.line) {
+	}
+	if in.rest != nil {
+		visit(in.rest)
+	}
+	return found.trim(), first, err
+}

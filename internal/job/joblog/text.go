@@ -1,0 +1,65 @@
+package joblog
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+// escapes matches ANSI control sequences, operating system commands such as hyperlinks, and character set selections.
+var escapes = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]?|\][^\a\x1b]*(\a|\x1b\\)|[ -/]+[0-~])`)
+
+// Fold returns the form of a text in which a search compares it: in lowercase, and without ANSI escapes.
+func Fold(text string) string {
+	if strings.Contains(text, "\x1b") {
+		text = escapes.ReplaceAllString(text, "")
+	}
+	return strings.ToLower(text)
+}
+
+// Matcher returns a function that reports whether a line contains text, ignoring case and ANSI escapes. An empty text
+// matches every line.
+func Matcher(text string) func(line string) bool {
+	text = Fold(text)
+	return func(line string) bool { return text == "" || strings.Contains(Fold(line), text) }
+}
+
+// AppendText appends lines in the plain text format. If q selects all pods, each line begins with its time and role.
+func (q *Query) AppendText(to []byte, lines []Line) []byte {
+	for i := range lines {
+		l := &lines[i]
+		if q.All {
+			to = append(append(append(l.Time.AppendFormat(to, "2006-01-02T15:04:05.000000000Z07:00"), ' '), l.Role...), ' ')
+		}
+		if l.Bytes != nil {
+			to = append(to, l.Bytes...)
+		} else {
+			to = append(to, l.Text...)
+		}
+		if !l.Partial || q.All || q.Text != "" {
+			to = append(to, '\n')
+		}
+	}
+	return to
+}
+
+var klogHeader = regexp.MustCompile(`^[IWEF](\d{4} \d\d:\d\d:\d\d\.\d{6}) +[^ ]+ [^\]]+\] .`)
+
+// storedTime returns the time under which the store keeps a line. For a line in the log format of Kubernetes and
+// TensorFlow, vlagent uses the time in the text, and has no option to turn that off.
+func storedTime(l *Line) time.Time {
+	if len(l.Text) < 6 || l.Text[5] != ' ' {
+		return l.Time
+	}
+	if header := klogHeader.FindStringSubmatch(l.Text); header != nil {
+		at, err := time.Parse("0102 15:04:05.000000", header[1])
+		if at = at.AddDate(l.Time.Year(), 0, 0); err == nil && l.Time.Sub(at).Abs() < maxSkew {
+			return at
+		}
+	}
+	return l.Time
+}
+
+// maxSkew limits the difference between a line's time on the node and in the store. A larger difference means that the
+// program logs in another time zone, and its stored lines are out of order anyway.
+const maxSkew = time.Minute

@@ -1,0 +1,29 @@
+package logs
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOriginalLinesAreReconstructed(t *testing.T) {
+	at := time.Date(2030, 12, 21, 17, 8, 13, 5000, time.UTC)
+	for _, c := range []struct {
+		fields map[string]string
+		want   string
+	}{
+		{map[string]string{"_msg": "stored order=ZX81 <b>", podField: "p"}, "stored order=ZX81 <b>"},
+		{map[string]string{"_msg": "stored", "order": "ZX81", "n": "5", "who": "<b>"}, `{"msg":"stored","n":5,"order":"ZX81","who":"<b>"}`},
+		{map[string]string{"_msg": noMessage + "; see", "order": "ZX81"}, `{"order":"ZX81"}`},
+		{map[string]string{"_msg": "Created device", "level": "INFO", "thread_id": "42", "source_line": "gpu.cc:1"}, "I1221 17:08:13.000005 42 gpu.cc:1] Created device"},
+	} {
+		if got := reconstruct(c.fields, at); got != c.want {
+			t.Errorf("%v is formatted as %s, want %s", c.fields, got, c.want)
+		}
+	}
+	for _, invalid := range []string{"victoria-logs:9428", "ftp://logs", "http://"} {
+		if _, err := NewStore(invalid); err == nil || !strings.Contains(err.Error(), "http://muster-logs:9428") {
+			t.Errorf("%s: %v", invalid, err)
+		}
+	}
+}
