@@ -56,7 +56,7 @@ const (
 
 // oneNamespace is a filter that omits streams with two namespaces. A JSON line that has a field with the name of a
 // stream field adds a second value to its stream, and would otherwise appear in the log of another tenant.
-const oneNamespace = `!_stream:~"pod_namespace=.*pod_namespace="`
+const oneNamespace = `| copy _stream as kubernetes.stream | filter !kubernetes.stream:~"pod_namespace=.*pod_namespace="`
 
 // maxRuns limits the number of container runs of a workload.
 const maxRuns = 20_000
