@@ -26,7 +26,7 @@ import (
 	"muster.sh/muster/notebooks-api/server"
 )
 
-// accounts treats the token as the name of a service account, which has all permissions in namespace a.
+// accounts treats the token as the name of a service account, which may use ConfigMaps and Spark schedules in namespace a.
 type accounts struct{}
 
 func (accounts) Caller(r *http.Request) (*auth.Caller, error) {
@@ -38,7 +38,7 @@ func access() *auth.Access {
 	cluster.PrependReactor("create", "selfsubjectaccessreviews", func(action clienttesting.Action) (bool, runtime.Object, error) {
 		review := action.(clienttesting.CreateAction).GetObject().(*authorizationv1.SelfSubjectAccessReview)
 		asked := review.Spec.ResourceAttributes
-		review.Status.Allowed = asked.Namespace == "a" && asked.Resource == "configmaps"
+		review.Status.Allowed = asked.Namespace == "a" && (asked.Resource == "configmaps" || asked.Resource == "scheduledsparkapplications")
 		return true, review, nil
 	})
 	return auth.NewAccess(cluster)
@@ -59,7 +59,8 @@ const streams = 10
 func serve(t *testing.T, bucket string, life time.Duration) *service {
 	t.Helper()
 	started := httptest.NewUnstartedServer(nil)
-	store, err := Open(t.Context(), Options{Bucket: bucket, Address: "http://" + started.Listener.Addr().String(), MaxSize: 60, Quota: 100, Life: life})
+	store, err := Open(t.Context(), Options{Bucket: bucket, Address: "http://" + started.Listener.Addr().String(), MaxSize: 60, Quota: 100, Life: life,
+		Cluster: newCluster(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,11 +273,11 @@ func TestOldFilesAreDeleted(t *testing.T) {
 	if err := s.store.sweep(t.Context()); err != nil || len(s.list()) != 1 {
 		t.Errorf("a new file is gone (%v)", err)
 	}
-	if status, _ := late.fetch(strings.Replace(artifact.URL, s.url, late.url, 1)); status != http.StatusNotFound || len(late.list()) > 0 {
-		t.Errorf("download of an expired file: got %d", status)
-	}
 	if err := late.store.sweep(t.Context()); err != nil {
 		t.Error(err)
+	}
+	if status, _ := late.fetch(strings.Replace(artifact.URL, s.url, late.url, 1)); status != http.StatusNotFound || len(late.list()) > 0 {
+		t.Errorf("download of an expired file: got %d", status)
 	}
 	s.requireEmpty()
 }

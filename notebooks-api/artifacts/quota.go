@@ -174,7 +174,7 @@ func (c *claim) commit(ctx context.Context, received, key string) error {
 	defer c.account.mu.Unlock()
 	if c.credit > 0 {
 		c.credit = 0
-		if old, err := c.store.bucket.Attributes(ctx, key); err == nil && !c.store.isExpired(old.ModTime) {
+		if _, err := c.store.bucket.Attributes(ctx, key); err == nil {
 			c.resize(0)
 		} else if err := c.checkQuota(c.size); err != nil {
 			return err

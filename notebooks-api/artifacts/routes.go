@@ -7,6 +7,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -41,7 +42,8 @@ type Artifact struct {
 	Size      int64     `json:"size" doc:"The size of the file in bytes."`
 	SHA256    string    `json:"sha256"`
 	Created   time.Time `json:"created" doc:"The time of the most recent upload."`
-	Expires   time.Time `json:"expires" doc:"The time at which the file is deleted, unless it is uploaded again."`
+	Expires   time.Time `json:"expires" doc:"The time after which the file is deleted, unless it is uploaded again or is in use."`
+	UsedBy    []string  `json:"usedBy,omitempty" doc:"Up to 20 of the schedules and unfinished jobs that refer to the file. Set only in lists."`
 	URL       string    `json:"url" doc:"The URL from which jobs download the file. It requires no token, so anyone who knows the URL can read the file. The same file always has the same URL."`
 }
 
@@ -57,8 +59,7 @@ func (a *API) Register(api huma.API) {
 		Format: "binary"}}}}
 	huma.Register(api, upload, a.upload)
 	huma.Register(api, operation("list-artifacts", http.MethodGet, path, "List the files of a namespace, newest first", 403, 501), a.list)
-	remove := operation("delete-artifact", http.MethodDelete, pathOne, "Delete a file. Jobs that have not downloaded it yet will fail",
-		403, 404, 501)
+	remove := operation("delete-artifact", http.MethodDelete, pathOne, "Delete a file that no schedule or unfinished job uses", 403, 404, 409, 501)
 	remove.DefaultStatus = http.StatusNoContent
 	huma.Register(api, remove, a.remove)
 	fetch := server.Stream(operation("fetch-artifact", http.MethodGet, fetchPath+"/{namespace}/{sha256}/{signature}/{encoded}/{name}",
@@ -151,12 +152,34 @@ func (a *API) list(ctx context.Context, r *In) (*List, error) {
 		return nil, err
 	}
 	secret, err := a.store.secret(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var uses map[string][]use
+	if len(stored) > 0 {
+		uses, _ = a.store.findUses(ctx, namespace) // The list is also useful without the uses.
+	}
 	list := &List{}
 	list.Body.Items = make([]Artifact, len(stored))
 	for i := range stored {
 		list.Body.Items[i] = a.view(secret, &stored[i])
+		list.Body.Items[i].UsedBy = a.describeUses(ctx, namespace, uses[stored[i].key()])
 	}
-	return list, err
+	return list, nil
+}
+
+// describeUses returns the kinds and names of the first uses. It omits the names that the caller may not list.
+func (a *API) describeUses(ctx context.Context, namespace string, uses []use) []string {
+	const maxUses = 20
+	var described []string
+	for _, u := range uses[:min(len(uses), maxUses)] {
+		text := "a " + u.kind.API + " that you may not list"
+		if allowed, _ := a.access.May(ctx, "list", u.kind.Resource().GroupResource(), namespace); allowed {
+			text = u.kind.API + " " + u.name
+		}
+		described = append(described, text)
+	}
+	return described
 }
 
 // RemoveRequest is a request to delete a file.
@@ -164,6 +187,7 @@ type RemoveRequest struct {
 	In
 	Name   string `path:"name" doc:"The name of the file."`
 	SHA256 string `query:"sha256" pattern:"^[0-9a-fA-F]{64}$" doc:"If several files were uploaded under this name, delete only the file with this digest."`
+	Force  bool   `query:"force" doc:"Delete the file even if it is in use. Jobs that have not downloaded the file yet will fail."`
 }
 
 func (a *API) remove(ctx context.Context, r *RemoveRequest) (*struct{}, error) {
@@ -179,19 +203,40 @@ func (a *API) remove(ctx context.Context, r *RemoveRequest) (*struct{}, error) {
 		}
 		defer a.store.removeIfEmpty(files + namespace + "/" + r.Name)
 	}
-	found := false
-	for i := range stored {
-		if f := &stored[i]; f.name == r.Name && (r.SHA256 == "" || strings.EqualFold(f.sha256, r.SHA256)) {
-			found = true
-			if err := a.store.remove(ctx, f.key()); err != nil {
-				return nil, storeError(err)
-			}
-		}
-	}
-	if !found {
+	stored = slices.DeleteFunc(stored, func(f file) bool { return r.SHA256 != "" && !strings.EqualFold(f.sha256, r.SHA256) })
+	if len(stored) == 0 {
 		return nil, problem.New(http.StatusNotFound, fmt.Sprintf("file not found in namespace %s", namespace), "GET "+path+" lists the files.")
 	}
+	if !r.Force {
+		if err := a.checkUnused(ctx, namespace, stored); err != nil {
+			return nil, err
+		}
+	}
+	for i := range stored {
+		if err := a.store.remove(ctx, stored[i].key()); err != nil {
+			return nil, storeError(err)
+		}
+	}
 	return nil, nil
+}
+
+// checkUnused returns a problem that names the uses of a file's versions, if there are any.
+func (a *API) checkUnused(ctx context.Context, namespace string, versions []file) error {
+	all, err := a.store.findUses(ctx, namespace)
+	if err != nil {
+		return problem.Later(http.StatusServiceUnavailable, time.Second, "cannot determine whether the file is in use",
+			"Try again, or add ?force=true to delete the file anyway.").Because(err)
+	}
+	var uses []use
+	for i := range versions {
+		uses = append(uses, all[versions[i].key()]...)
+	}
+	if len(uses) == 0 {
+		return nil
+	}
+	return problem.New(http.StatusConflict,
+		fmt.Sprintf("%s is used by %s", versions[0].name, strings.Join(a.describeUses(ctx, namespace, uses), ", ")),
+		"Change or delete these workloads first, select an unused version with ?sha256=, or add ?force=true to delete the file anyway.")
 }
 
 // FetchRequest holds the parts of a download URL.
@@ -228,9 +273,6 @@ func (a *API) fetch(ctx context.Context, r *FetchRequest) (*huma.StreamResponse,
 		return nil, notFound
 	case err != nil:
 		return nil, storeError(err)
-	case a.store.isExpired(content.ModTime()):
-		_ = content.Close() // Nothing was written.
-		return nil, notFound
 	}
 	return &huma.StreamResponse{Body: func(c huma.Context) {
 		defer func() { _ = content.Close() }()

@@ -61,7 +61,9 @@ func TestFilesAreKeptInS3(t *testing.T) {
 	for name, value := range map[string]string{"AWS_ACCESS_KEY_ID": "tests", "AWS_SECRET_ACCESS_KEY": "of-files", "AWS_EC2_METADATA_DISABLED": "true"} {
 		t.Setenv(name, value)
 	}
-	keepNamesAndContent(t, "s3://files?region=us-east-1&use_path_style=true&endpoint=http://"+address)
+	bucket := "s3://files?region=us-east-1&use_path_style=true&endpoint=http://" + address
+	keepNamesAndContent(t, bucket)
+	keepFilesInUse(t, bucket)
 }
 
 // This package does not import the S3 driver, because the local cluster compiles faster without it.

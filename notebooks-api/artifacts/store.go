@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"gocloud.dev/blob"
 	"gocloud.dev/blob/fileblob"
 	"gocloud.dev/gcerrors"
+	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"
@@ -36,8 +36,10 @@ type Options struct {
 	MaxSize, Quota int64
 	// ShareVolume also limits a namespace to a fifth of the volume, if the bucket is a directory.
 	ShareVolume bool
-	// Life is how long a file is kept after its upload.
+	// Life is how long a file is kept after its upload. A file that is in use is kept longer.
 	Life time.Duration
+	// Cluster lists the schedules and jobs that use files. It must have the server's own permissions.
+	Cluster dynamic.Interface
 }
 
 // Store stores uploaded files. All its state is in the bucket, so several servers can share a bucket:
@@ -114,7 +116,7 @@ func (s *Store) listNamespace(ctx context.Context, namespace, name string) ([]fi
 	var found []file
 	err := s.each(ctx, prefix, func(o *blob.ListObject) error {
 		parts := strings.Split(o.Key, "/")
-		if len(parts) == 4 && len(parts[3]) == digestLength && !s.isExpired(o.ModTime) {
+		if len(parts) == 4 && len(parts[3]) == digestLength {
 			found = append(found, file{parts[1], parts[2], parts[3], o.Size, o.ModTime})
 		}
 		return nil
@@ -145,40 +147,6 @@ func (s *Store) each(ctx context.Context, prefix string, do func(*blob.ListObjec
 		token = next
 	}
 	return nil
-}
-
-func (s *Store) isExpired(stored time.Time) bool { return time.Since(stored) > s.Life }
-
-// Expire periodically deletes expired files until ctx is done.
-func (s *Store) Expire(ctx context.Context, log *slog.Logger) {
-	if s.bucket == nil {
-		return
-	}
-	const sweepInterval = time.Hour
-	for {
-		if err := s.sweep(ctx); err != nil && ctx.Err() == nil {
-			log.Error("cannot delete expired artifacts", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(sweepInterval):
-		}
-	}
-}
-
-// sweep deletes expired files, and partial uploads that a crashed server left behind.
-func (s *Store) sweep(ctx context.Context) error {
-	olderThan := func(age time.Duration) func(*blob.ListObject) error {
-		return func(o *blob.ListObject) error {
-			if time.Since(o.ModTime) > age {
-				return s.remove(ctx, o.Key)
-			}
-			return nil
-		}
-	}
-	defer s.removeEmptyDirs()
-	return errors.Join(s.each(ctx, files, olderThan(s.Life)), s.each(ctx, uploadPrefix, olderThan(abandoned)))
 }
 
 func (s *Store) remove(ctx context.Context, key string) error {

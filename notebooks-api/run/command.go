@@ -88,7 +88,7 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 	fs.Var(&f.artifactSize, "artifact-size", "the maximum size of an uploaded file")
 	fs.Var(&f.artifactsQuota, "artifacts-quota", "the maximum total size of each namespace's uploaded files; unless you set this flag, "+
 		"also at most a fifth of the volume")
-	fs.Var(timespan.NewFlag(&f.Artifacts.Life, 30*24*time.Hour), "artifacts-life", "how long a file is kept after its upload")
+	fs.Var(timespan.NewFlag(&f.Artifacts.Life, 30*24*time.Hour), "artifacts-life", "how long an unused file is kept after its upload")
 	fs.StringVar(&f.HistoryServer, "history-server", "", "the URL of the Spark history server, which serves the UI of jobs that have ended")
 	fs.StringVar(&f.LogStore, "log-store", "", "the URL of a VictoriaLogs instance that vlagent fills with pod logs, for reading the logs "+
 		"of deleted pods; only this server should be able to reach it")

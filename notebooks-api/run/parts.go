@@ -42,7 +42,9 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 }
 
 func newArtifacts(ctx context.Context, p *platform) (server.Part, error) {
-	files, err := artifacts.Open(ctx, p.Artifacts)
+	o := p.Artifacts
+	o.Cluster = p.ownObjects
+	files, err := artifacts.Open(ctx, o)
 	if err != nil {
 		return nil, err
 	}

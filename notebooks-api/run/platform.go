@@ -35,8 +35,9 @@ type platform struct {
 	jobs     *jobs.API
 	watcher  *jobs.Watcher
 	history  *historyService
-	// ownNames lists object metadata with the server's own permissions.
-	ownNames metadata.Interface
+	// ownObjects lists objects, and ownNames lists object metadata, with the server's own permissions.
+	ownObjects dynamic.Interface
+	ownNames   metadata.Interface
 	// background holds the tasks that run until the server stops.
 	background []func(context.Context)
 }
@@ -97,6 +98,7 @@ func (p *platform) setupJobs(config *rest.Config) error {
 	if err != nil {
 		return err
 	}
+	p.ownObjects = objects
 	scheduler, err := schedulerclient.New(own)
 	if err != nil {
 		return err
