@@ -62,7 +62,7 @@ func newIdentity(_ context.Context, p *platform) (server.Part, error) {
 func newJobs(_ context.Context, p *platform) (server.Part, error) { return p.jobs, nil }
 
 func newLivy(_ context.Context, p *platform) (server.Part, error) {
-	return livy.New(p.jobs, p.pods.Transport(), p.SparkConf), nil
+	return livy.New(p.jobs, p.pods.Transport(), p.SparkConf, p.Sessions.PublicURL), nil
 }
 
 func newNotebooks(_ context.Context, p *platform) (server.Part, error) {

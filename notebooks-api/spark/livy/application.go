@@ -158,7 +158,7 @@ var livyFields = strings.NewReplacer(
 	"spec.mainApplicationFile", "file", "spec.mainClass", "className", "spec.arguments", "args", "spec.deps.", "",
 	"spec.driver.memory", "driverMemory", "spec.driver.cores", "driverCores",
 	"spec.executor.memory", "executorMemory", "spec.executor.cores", "executorCores", "spec.executor.instances", "numExecutors",
-	"spec.sparkConf", "conf", "metadata.labels", "queue",
+	"spec.image", sparkimage.Key, "spec.sparkConf", "conf", "metadata.labels", "queue",
 )
 
 func withLivyFieldNames(message string) string { return livyFields.Replace(message) }

@@ -48,13 +48,13 @@ type Batch struct {
 	Name      *string  `json:"name"`
 	AppID     *string  `json:"appId" doc:"The Spark application ID."`
 	Owner     *string  `json:"owner" doc:"The user who submitted the batch."`
-	ProxyUser *string  `json:"proxyUser"`
+	ProxyUser *string  `json:"proxyUser" doc:"The same as owner."`
 	State     string   `json:"state" enum:"starting,running,success,dead,killed"`
 	AppInfo   AppInfo  `json:"appInfo"`
 	Log       []string `json:"log" doc:"An explanation of the batch's state. For the program's output, use /log."`
 }
 
-// AppInfo holds Livy's UI and log URLs, which are always null. Use /v1/jobs instead.
+// AppInfo holds the URLs of the driver's log and of the Spark UI. They are null until the driver starts.
 type AppInfo struct {
 	DriverLogURL *string `json:"driverLogUrl"`
 	SparkUIURL   *string `json:"sparkUiUrl"`
@@ -86,7 +86,7 @@ func (a *API) createBatch(ctx context.Context, r *CreateRequest) (*BatchResponse
 	if err != nil {
 		return nil, err
 	}
-	batch := newBatch(id, job)
+	batch := newBatch(ctx, id, job)
 	batch.Name = optional(string(request.Name))
 	return &BatchResponse{Location: prefix + pathBatches + "/" + formatID(id), Body: batch}, nil
 }
@@ -110,8 +110,21 @@ var batchStates = map[jobs.State]string{
 	jobs.Succeeded: "success", jobs.Failed: "dead", jobs.Cancelled: "killed",
 }
 
-func newBatch(id int32, job *jobs.Job) Batch {
-	return Batch{ID: id, Owner: optional(job.User), State: batchStates[job.State], Log: statusLog(job)}
+func newBatch(ctx context.Context, id int32, job *jobs.Job) Batch {
+	// sparkmagic shows proxyUser as the user.
+	b := Batch{ID: id, Owner: optional(job.User), ProxyUser: optional(job.User), State: batchStates[job.State], Log: statusLog(job)}
+	if b.State != "starting" {
+		at := serverURL(ctx) + "/v1/jobs/" + job.ID
+		b.AppInfo = AppInfo{DriverLogURL: new(at + "/logs"), SparkUIURL: new(at + "/ui")}
+	}
+	return b
+}
+
+// describeBatch is like newBatch, but adds the fields that only the job's object has.
+func describeBatch(ctx context.Context, target *found) Batch {
+	b := newBatch(ctx, target.id, target.job)
+	b.Name, b.AppID = appName(target.object), sparkAppID(target.object)
+	return b
 }
 
 // statusLog returns the job's message as log lines, so that clients show why it is waiting or has failed.
@@ -119,7 +132,7 @@ func statusLog(job *jobs.Job) []string {
 	if job.Message == "" {
 		return []string{}
 	}
-	return []string{job.Message}
+	return []string{withLivyFieldNames(job.Message)}
 }
 
 // appName returns the name that the user gave an application.
@@ -142,40 +155,6 @@ func sessionKind(o *unstructured.Unstructured) string {
 	return config.Kind
 }
 
-// Range selects a page of a list.
-type Range struct {
-	From int `query:"from" minimum:"0" doc:"The number of items to skip."`
-	Size int `query:"size" minimum:"0" maximum:"1000" default:"100" doc:"The maximum number of items in the response."`
-}
-
-// page returns the part of all that r selects.
-func page[T any](all []T, r Range) []T {
-	start := min(r.From, len(all))
-	return all[start:min(start+r.Size, len(all))]
-}
-
-// Batches is a page of batches.
-type Batches struct {
-	Body struct {
-		From     int     `json:"from"`
-		Total    int     `json:"total"`
-		Sessions []Batch `json:"sessions"`
-	} `nameHint:"LivyBatchList"`
-}
-
-func (a *API) listBatches(ctx context.Context, r *Range) (*Batches, error) {
-	all, err := a.jobs.Select(ctx, &jobs.Filter{Labels: v1alpha1.LivyBatchLabel})
-	if err != nil {
-		return nil, err
-	}
-	list := &Batches{}
-	list.Body.From, list.Body.Total, list.Body.Sessions = r.From, len(all), []Batch{}
-	for _, job := range page(all, *r) {
-		list.Body.Sessions = append(list.Body.Sessions, newBatch(parseID(job.Labels[v1alpha1.LivyBatchLabel]), &job.Job))
-	}
-	return list, nil
-}
-
 // One holds the batch or session ID of a request path.
 type One struct {
 	ID int32 `path:"id" minimum:"0" maximum:"2147483647"`
@@ -186,9 +165,7 @@ func (a *API) getBatch(ctx context.Context, r *One) (*BatchResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	batch := newBatch(match.id, match.job)
-	batch.Name, batch.AppID = appName(match.object), sparkAppID(match.object)
-	return &BatchResponse{Body: batch}, nil
+	return &BatchResponse{Body: describeBatch(ctx, match)}, nil
 }
 
 // State is a response that contains the state of a batch or a session.

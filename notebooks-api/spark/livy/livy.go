@@ -3,6 +3,7 @@
 package livy
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -35,6 +36,8 @@ type Jobs interface {
 type API struct {
 	jobs     Jobs
 	defaults map[string]string
+	// publicURL is the URL at which browsers reach this server. If it is empty, links use the host of each request.
+	publicURL string
 	// drivers sends requests to the drivers of sessions, at the hosts that address returns.
 	drivers http.RoundTripper
 	address func(ctx context.Context, pod types.NamespacedName, run string, port int) string
@@ -51,9 +54,12 @@ const (
 )
 
 // New returns an API. drivers must reach pods like the transport of [tunnel.Dialer]. defaults holds the default Spark
-// settings.
-func New(jobs Jobs, drivers http.RoundTripper, defaults map[string]string) *API {
-	return &API{jobs: jobs, drivers: drivers, address: tunnel.Address, defaults: defaults, known: cache.NewLRUExpireCache(maxKnown)}
+// settings. publicURL is the base of links, and may be empty.
+func New(jobs Jobs, drivers http.RoundTripper, defaults map[string]string, publicURL string) *API {
+	return &API{
+		jobs: jobs, drivers: drivers, address: tunnel.Address, defaults: defaults, publicURL: strings.TrimSuffix(publicURL, "/"),
+		known: cache.NewLRUExpireCache(maxKnown),
+	}
 }
 
 const (
@@ -61,6 +67,8 @@ const (
 	tag    = "livy"
 	// maxBody limits a request body. Hand-written code and settings stay far below it.
 	maxBody = 1 << 20
+	// contentType names the charset, because some clients otherwise assume Latin-1.
+	contentType = "application/json; charset=utf-8"
 )
 
 // Route returns the canonical form of a Livy path. It removes redundant slashes, and the prefix that Airflow's
@@ -88,18 +96,47 @@ func (a *API) Refuse(w http.ResponseWriter, r *http.Request, p *problem.Problem)
 	if status == http.StatusTooManyRequests && r.Method == http.MethodGet {
 		status = http.StatusServiceUnavailable
 	}
-	w.Header().Set("Content-Type", "application/json")
+	message := refusal(p, w.Header().Set)
+	w.Header().Set("Content-Type", contentType)
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(Message{p.Error()}) // The client may have disconnected.
+	_ = json.NewEncoder(w).Encode(message) // The client may have disconnected.
+}
+
+// refusal converts a problem to Livy's format. With status 401 it offers basic authentication, because some clients
+// send a password only when they are asked for one.
+func refusal(p *problem.Problem, setHeader func(name, value string)) Message {
+	if p.Status == http.StatusUnauthorized {
+		setHeader("WWW-Authenticate", `Basic realm="Muster", charset="UTF-8"`)
+		return Message{p.Title + `: Use any user name, and a Kubernetes token as the password, for example from "kubectl create token NAME".`}
+	}
+	return Message{withLivyFieldNames(p.Error())}
+}
+
+type serverURLKey struct{}
+
+// withServerURL is a middleware that stores the value for serverURL.
+func (a *API) withServerURL(c huma.Context, next func(huma.Context)) {
+	scheme := "http://"
+	if c.TLS() != nil || c.Header("X-Forwarded-Proto") == "https" {
+		scheme = "https://"
+	}
+	next(huma.WithValue(c, serverURLKey{}, cmp.Or(a.publicURL, scheme+c.Host())))
+}
+
+// serverURL returns the URL at which the caller's browser reaches this server.
+func serverURL(ctx context.Context) string {
+	at, _ := ctx.Value(serverURLKey{}).(string)
+	return at
 }
 
 // Register adds the batch and session routes to api.
 func (a *API) Register(api huma.API) {
 	group := huma.NewGroup(api, prefix)
+	group.UseMiddleware(a.withServerURL)
 	group.UseTransformer(func(ctx huma.Context, _ string, body any) (any, error) {
+		ctx.SetHeader("Content-Type", contentType)
 		if p, ok := body.(*problem.Problem); ok {
-			ctx.SetHeader("Content-Type", "application/json")
-			return Message{withLivyFieldNames(p.Error())}, nil
+			return refusal(p, ctx.SetHeader), nil
 		}
 		return body, nil
 	})

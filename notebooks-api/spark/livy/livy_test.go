@@ -2,6 +2,7 @@ package livy
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -32,9 +33,11 @@ import (
 type cluster struct {
 	// memory is the size of the memory pool of new servers.
 	memory int64
-	t      *testing.T
-	mu     sync.Mutex
-	jobs   []*submitted
+	// log replaces the default log of all jobs.
+	log  string
+	t    *testing.T
+	mu   sync.Mutex
+	jobs []*submitted
 }
 
 type submitted struct {
@@ -51,7 +54,7 @@ func (c *cluster) Submit(_ context.Context, manifest []byte, key string) (*jobs.
 	if err := o.UnmarshalJSON(manifest); err != nil {
 		return nil, err
 	}
-	job := &submitted{Job: jobs.Job{ID: "uid-" + key, Kind: o.GetKind(), Name: o.GetGenerateName() + key, State: jobs.Queued, Message: "waiting for capacity"}, object: o}
+	job := &submitted{Job: jobs.Job{ID: "uid-" + key, Kind: o.GetKind(), User: "ann", Name: o.GetGenerateName() + key, State: jobs.Queued, Message: "waiting for capacity"}, object: o}
 	if arguments, _, _ := unstructured.NestedStringSlice(o.Object, "spec", "arguments"); strings.HasPrefix(o.GetName(), "") && isSession(o) {
 		job.address = c.drive(arguments[0])
 	}
@@ -121,7 +124,7 @@ func (c *cluster) Get(_ context.Context, id string) (*jobs.Job, *unstructured.Un
 	job.looked++
 	file, _, _ := unstructured.NestedString(job.object.Object, "spec", "mainApplicationFile")
 	switch {
-	case job.looked < 2:
+	case job.looked < 2, job.State == jobs.Failed:
 	case job.looked < 4 || isSession(job.object):
 		job.State, job.Message = jobs.Running, ""
 	case strings.Contains(file, "fail"):
@@ -134,7 +137,7 @@ func (c *cluster) Get(_ context.Context, id string) (*jobs.Job, *unstructured.Un
 }
 
 func (c *cluster) Log(context.Context, string, int64) (io.ReadCloser, error) {
-	return io.NopCloser(strings.NewReader("line one\nline two\n")), nil
+	return io.NopCloser(strings.NewReader(cmp.Or(c.log, "line one\nline two\n"))), nil
 }
 
 func (c *cluster) Remove(_ context.Context, id string) error {
@@ -153,7 +156,12 @@ func (c *cluster) address(_ context.Context, _ types.NamespacedName, run string,
 
 type alwaysAnn struct{}
 
-func (alwaysAnn) Caller(*http.Request) (*auth.Caller, error) { return &auth.Caller{Name: "ann"}, nil }
+func (alwaysAnn) Caller(r *http.Request) (*auth.Caller, error) {
+	if _, password, _ := r.BasicAuth(); password == "wrong" {
+		return nil, problem.Unauthorized("the cluster rejected the token")
+	}
+	return &auth.Caller{Name: "ann"}, nil
+}
 
 // serve starts a Livy server on a new fake cluster.
 func serve(t *testing.T) (*cluster, string) {
@@ -165,7 +173,7 @@ func serve(t *testing.T) (*cluster, string) {
 // serve starts another server with empty caches.
 func (c *cluster) serve(t *testing.T) string {
 	t.Helper()
-	api := New(c, http.DefaultTransport, map[string]string{"spark.kubernetes.container.image": "spark:4.0.4", "spark.x": "default"})
+	api := New(c, http.DefaultTransport, map[string]string{"spark.kubernetes.container.image": "spark:4.0.4", "spark.x": "default"}, "")
 	api.address = c.address
 	s := httptest.NewServer(server.New(server.Options{Callers: alwaysAnn{}, Requests: 1e6, Burst: 1e6, Memory: c.memory, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}, api).Handler())
 	t.Cleanup(s.Close)
@@ -334,7 +342,7 @@ func call(t *testing.T, method, url, body string) (int, map[string]any) {
 	}
 	defer response.Body.Close()
 	var result map[string]any
-	if err := json.NewDecoder(response.Body).Decode(&result); err != nil || response.Header.Get("Content-Type") != "application/json" {
+	if err := json.NewDecoder(response.Body).Decode(&result); err != nil || response.Header.Get("Content-Type") != "application/json; charset=utf-8" {
 		t.Fatalf("%s %s: got the content type %s: %v", method, url, response.Header.Get("Content-Type"), err)
 	}
 	return response.StatusCode, result
@@ -450,5 +458,58 @@ func TestLogSizesAreReadAsByLivy(t *testing.T) {
 		if status, log := call(t, http.MethodGet, at+"/log?"+query, ""); status != http.StatusOK || fmt.Sprint(log["log"]) != want {
 			t.Errorf("%s: got %d, %v, want %s", query, status, log, want)
 		}
+	}
+}
+
+func TestSparkmagicGetsTheEndOfTheLog(t *testing.T) {
+	c, url := serve(t)
+	c.log = strings.Repeat("line\n", logLines-1) + "the error\n"
+	_, batch := call(t, http.MethodPost, url+"/batches", `{"file": "local:///pi.py"}`)
+	c.jobs[0].State, c.jobs[0].Message = jobs.Failed, ""
+	for query, want := range map[string]int{"from=0": logLines + 1, "size=-1": logLines + 1, "": 100} {
+		_, log := call(t, http.MethodGet, fmt.Sprintf("%s/batches/%.0f/log?%s", url, batch["id"], query), "")
+		if lines, _ := log["log"].([]any); len(lines) != want || lines[want-1] != "the error" {
+			t.Errorf("%q: got %d lines, want the last %d", query, len(lines), want)
+		}
+	}
+}
+
+func TestListsHaveNamesAndLinks(t *testing.T) {
+	c, url := serve(t)
+	call(t, http.MethodPost, url+"/batches", `{"file": "local:///pi.py", "name": "Täglich"}`)
+	job := c.jobs[0]
+	job.looked, job.object.Object["status"] = 1, map[string]any{"sparkApplicationId": "spark-1"}
+	at := strings.TrimSuffix(url, prefix) + "/v1/jobs/" + job.ID
+	_, list := call(t, http.MethodGet, url+"/batches?size=-1", "")
+	for _, want := range []string{"name:Täglich", "appId:spark-1", "proxyUser:ann", "sparkUiUrl:" + at + "/ui", "driverLogUrl:" + at + "/logs"} {
+		if !strings.Contains(fmt.Sprint(list), want) {
+			t.Errorf("%v lacks %s", list, want)
+		}
+	}
+}
+
+func TestEndedSessionsAreListedLast(t *testing.T) {
+	c, url := serve(t)
+	for id, state := range []jobs.State{jobs.Failed, jobs.Running} {
+		o := &unstructured.Unstructured{}
+		o.SetLabels(map[string]string{"muster.sh/livy-session": fmt.Sprint(id)})
+		c.jobs = append(c.jobs, &submitted{Job: jobs.Job{ID: string(state), State: state}, object: o}) // No driver responds.
+	}
+	status, list := call(t, http.MethodGet, url+"/sessions?size=1", "")
+	if text := fmt.Sprint(list); status != http.StatusOK || !strings.Contains(text, "id:1") || !strings.Contains(text, "not responding") {
+		t.Errorf("got %d: %v", status, list)
+	}
+}
+
+func TestAWrongPasswordIsAskedForAgain(t *testing.T) {
+	_, url := serve(t)
+	response, err := http.Get(strings.Replace(url, "//", "//me:wrong@", 1) + "/sessions")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if offer := response.Header.Get("WWW-Authenticate"); !strings.HasPrefix(offer, "Basic realm=") || !strings.Contains(string(body), "password") {
+		t.Errorf("got %d with the offer %q: %s (%v)", response.StatusCode, offer, body, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/danielgtaylor/huma/v2"
+
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/jobs"
 )
@@ -23,7 +25,21 @@ const (
 type LogRequest struct {
 	One
 	From int `query:"from" minimum:"-1" default:"-1" doc:"The number of lines to skip. By default, the last lines are returned."`
-	Size int `query:"size" default:"100" doc:"The maximum number of lines in the response. A negative number returns all lines."`
+	Size int `query:"size" doc:"The maximum number of lines in the response. A negative number returns all lines. Defaults to all lines if from is set, and to 100 otherwise."`
+}
+
+// Resolve sets the default size. sparkmagic requests from=0 without a size, and must get the end of the log, which
+// explains a failure.
+func (r *LogRequest) Resolve(c huma.Context) []error {
+	const lastLines = 100
+	switch {
+	case c.Query("size") != "":
+	case r.From < 0:
+		r.Size = lastLines
+	default:
+		r.Size = -1
+	}
+	return nil
 }
 
 // LogLines is a response that contains a part of a log.
@@ -51,8 +67,8 @@ func (a *API) log(ctx context.Context, label string, r *LogRequest) (*LogLines, 
 	if r.From < 0 {
 		r.From = max(0, len(lines)-r.Size)
 	}
-	l := &LogLines{}
-	l.Body.ID, l.Body.From, l.Body.Total, l.Body.Log = r.ID, r.From, len(lines), page(lines, Range{r.From, r.Size})
+	l, start := &LogLines{}, min(r.From, len(lines))
+	l.Body.ID, l.Body.From, l.Body.Total, l.Body.Log = r.ID, r.From, len(lines), lines[start:min(start+r.Size, len(lines))]
 	return l, nil
 }
 

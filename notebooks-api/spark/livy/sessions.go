@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,7 +14,6 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/kubeflow/spark-operator/v2/pkg/common"
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -37,7 +35,8 @@ func (a *API) registerSessions(api huma.API) {
 	create.DefaultStatus = http.StatusCreated
 	huma.Register(api, create, a.createSession)
 	describeBody(api, pathSessions, SessionRequest{})
-	huma.Register(api, operation("livy-list-sessions", http.MethodGet, pathSessions, "List sessions, oldest first"), a.listSessions)
+	huma.Register(api, operation("livy-list-sessions", http.MethodGet, pathSessions, "List sessions, oldest first and ended sessions last"),
+		a.listSessions)
 	huma.Register(api, operation("livy-get-session", http.MethodGet, pathSession, "Get a session"), a.getSession)
 	huma.Register(api, operation("livy-get-session-state", http.MethodGet, pathSession+"/state", "Get the state of a session"), a.sessionState)
 	huma.Register(api, operation("livy-read-session-log", http.MethodGet, pathSession+"/log", "Read the last lines of a session's log"),
@@ -175,7 +174,7 @@ func (a *API) createSession(ctx context.Context, r *CreateRequest) (*SessionResp
 	if err != nil {
 		return nil, err
 	}
-	session := Session{Batch: newBatch(id, job), State: "starting", Kind: config.Kind}
+	session := Session{Batch: newBatch(ctx, id, job), State: "starting", Kind: config.Kind}
 	session.Name = optional(string(request.Name))
 	return &SessionResponse{Location: prefix + pathSessions + "/" + formatID(id), Body: session}, nil
 }
@@ -198,8 +197,7 @@ func driverTemplate() *corev1.PodTemplateSpec {
 
 // describeSession returns the current state of a session. It queries the driver of a running session.
 func (a *API) describeSession(ctx context.Context, target *found) (Session, error) {
-	s := Session{Batch: newBatch(target.id, target.job), Kind: sessionKind(target.object)}
-	s.Name, s.AppID = appName(target.object), sparkAppID(target.object)
+	s := Session{Batch: describeBatch(ctx, target), Kind: sessionKind(target.object)}
 	var err error
 	switch target.job.State {
 	case jobs.Running:
@@ -208,7 +206,6 @@ func (a *API) describeSession(ctx context.Context, target *found) (Session, erro
 		s.State = "killed"
 	case jobs.Succeeded, jobs.Failed:
 		s.State = "dead"
-		s.Log, err = a.logTail(ctx, target.job)
 	default:
 		s.State = "starting"
 	}
@@ -222,62 +219,15 @@ func (a *API) logTail(ctx context.Context, job *jobs.Job) ([]string, error) {
 	return lines[max(0, len(lines)-maxLines):], err
 }
 
-// Sessions is a page of sessions.
-type Sessions struct {
-	Body struct {
-		From     int       `json:"from"`
-		Total    int       `json:"total"`
-		Sessions []Session `json:"sessions"`
-	} `nameHint:"LivySessionList"`
-}
-
-// SessionsRequest selects a page of sessions. Pages are small because each driver is queried.
-type SessionsRequest struct {
-	From int `query:"from" minimum:"0" doc:"The number of sessions to skip."`
-	Size int `query:"size" minimum:"0" maximum:"100" default:"20" doc:"The maximum number of sessions in the response."`
-}
-
-func (a *API) listSessions(ctx context.Context, r *SessionsRequest) (*Sessions, error) {
-	all, err := a.jobs.Select(ctx, &jobs.Filter{Labels: v1alpha1.LivySessionLabel})
-	if err != nil {
-		return nil, err
-	}
-	selected := page(all, Range{r.From, r.Size})
-	sessions := make([]*Session, len(selected))
-	group, ctx := errgroup.WithContext(ctx)
-	const maxConcurrent = 8
-	group.SetLimit(maxConcurrent)
-	for i, job := range selected {
-		group.Go(func() error {
-			found, err := a.find(ctx, v1alpha1.LivySessionLabel, parseID(job.Labels[v1alpha1.LivySessionLabel]))
-			if isNotFound(err) {
-				return nil // It was just deleted.
-			}
-			if err != nil {
-				return err
-			}
-			session, err := a.describeSession(ctx, found)
-			sessions[i] = &session
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	list := &Sessions{}
-	list.Body.From, list.Body.Total, list.Body.Sessions = r.From, len(all), []Session{}
-	for _, session := range slices.DeleteFunc(sessions, func(s *Session) bool { return s == nil }) {
-		list.Body.Sessions = append(list.Body.Sessions, *session)
-	}
-	return list, nil
-}
-
 func (a *API) getSession(ctx context.Context, r *One) (*SessionResponse, error) {
 	target, err := a.find(ctx, v1alpha1.LivySessionLabel, r.ID)
 	if err != nil {
 		return nil, err
 	}
 	session, err := a.describeSession(ctx, target)
+	if session.State == "dead" {
+		session.Log, err = a.logTail(ctx, target.job)
+	}
 	return &SessionResponse{Body: session}, err
 }
 

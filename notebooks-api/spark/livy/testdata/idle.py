@@ -1,6 +1,7 @@
 """Prints whether a session with an idle timeout of one minute is overdue: one hour into a statement, and 59 and 61
 seconds after the statement ends."""
 
+import json
 import threading
 import time
 
@@ -15,7 +16,8 @@ def probe():
     with running.changed:
         running.changed.wait_for(lambda: running.statements[0]["completed"])
         end = running.last_work
-        print(running.statements[0]["output"]["data"]["text/plain"], repr(running.overdue(end + 59)), repr(running.overdue(end + 61)))
+        output = json.loads(running.statements[0]["output"])
+        print(output["data"]["text/plain"], repr(running.overdue(end + 59)), repr(running.overdue(end + 61)))
         running.ended = "the test is done"
         running.changed.notify_all()
 
