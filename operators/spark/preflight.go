@@ -3,6 +3,7 @@ package spark
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -13,6 +14,7 @@ import (
 
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/operators/spark/life"
 )
 
@@ -21,6 +23,9 @@ import (
 func (r *Reconciler) preflight(ctx context.Context, app *v1beta2.SparkApplication, planned plan.Plan) *life.Step {
 	gang, err := admission.GangOf(planned.Objects)
 	if err == nil {
+		if step := r.refuseAboveQuota(ctx, app, gang); step != nil {
+			return step
+		}
 		err = r.dryRunExecutor(ctx, gang.Executor)
 	}
 	var step life.Step
@@ -56,4 +61,22 @@ func (r *Reconciler) awaitQuota(ctx context.Context, app *v1beta2.SparkApplicati
 	}
 	step := life.Held(app, errors.New(shortage), now)
 	return &step
+}
+
+// refuseAboveQuota fails an application with a waiting client if it would exceed even an unused ResourceQuota.
+func (r *Reconciler) refuseAboveQuota(ctx context.Context, app *v1beta2.SparkApplication, gang admission.Gang) *life.Step {
+	if !sparkspec.HasWaitingClient(app) {
+		return nil
+	}
+	quotas, _ := r.quotas(ctx, app.Namespace) // awaitQuota logs the error.
+	unused := make([]corev1.ResourceQuota, len(quotas))
+	for i := range quotas {
+		unused[i] = quotas[i]
+		unused[i].Status.Used = nil
+	}
+	shortage := admission.QuotaShortage(unused, gang.Pods(), nil)
+	if shortage == "" {
+		return nil
+	}
+	return new(life.FailedForGood(app, fmt.Errorf("can't start: %s. Request less, or raise the ResourceQuota", shortage), time.Now()))
 }

@@ -41,6 +41,19 @@ func podQuota(hard, used string) *corev1.ResourceQuota {
 	}
 }
 
+func TestALivyBatchFailsOnlyIfTheWholeQuotaIsTooSmall(t *testing.T) {
+	for hard, want := range map[string]v1beta2.ApplicationStateType{"1": v1beta2.ApplicationStateFailed, "2": v1beta2.ApplicationStateNew} {
+		app := pi()
+		app.Labels = map[string]string{"muster.sh/livy-batch": "1"}
+		w := newWorld(t, app)
+		if err := w.client.Create(t.Context(), podQuota(hard, "1")); err != nil {
+			t.Fatal(err)
+		}
+		w.settle()
+		w.requireState(want)
+	}
+}
+
 // There is quota for the driver, and not for its executor.
 func TestSubmissionWaitsForEnoughQuota(t *testing.T) {
 	w := newWorld(t, pi())

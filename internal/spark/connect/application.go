@@ -44,7 +44,7 @@ func Application(conn *v1alpha1.SparkConnect) *v1beta2.SparkApplication {
 			Type: v1beta2.SparkApplicationTypeScala, Mode: v1beta2.DeployModeCluster,
 			SparkVersion: spec.SparkVersion, Image: spec.Image, MainClass: ptr.To(serverClass), MainApplicationFile: ptr.To(inImage),
 			SparkConf: spec.SparkConf, HadoopConf: hadoop(spec.HadoopConf), Suspend: suspend(conn),
-			RestartPolicy: v1beta2.RestartPolicy{Type: v1beta2.RestartPolicyAlways},
+			RestartPolicy: restartPolicy(conn),
 			Driver: v1beta2.DriverSpec{
 				SparkPodSpec: withReadinessProbe(podSpec(spec.Server.SparkPodSpec, common.SparkDriverContainerName), conn),
 				PodName:      ptr.To(conn.Name + serverSuffix),
@@ -63,6 +63,15 @@ func Application(conn *v1alpha1.SparkConnect) *v1beta2.SparkApplication {
 		app.Spec.DynamicAllocation = ptr.To(v1beta2.DynamicAllocation(*spec.DynamicAllocation))
 	}
 	return app
+}
+
+// restartPolicy returns the server's restart policy. A session's server restarts only if its pod is lost. If the server
+// fails, the session must end, because its client learns the reason only then.
+func restartPolicy(conn *v1alpha1.SparkConnect) v1beta2.RestartPolicy {
+	if conn.Labels[muster.SparkSessionLabel] != "" {
+		return v1beta2.RestartPolicy{Type: v1beta2.RestartPolicyOnFailure, OnFailureRetries: ptr.To[int32](0)}
+	}
+	return v1beta2.RestartPolicy{Type: v1beta2.RestartPolicyAlways}
 }
 
 // suspend returns the value for the application's spec.suspend.

@@ -158,6 +158,7 @@ func TestStatusReportsServerState(t *testing.T) {
 		"invalid spec":             {Seen{Problem: errors.New("no")}, v1alpha1.SparkConnectStateFailed, "no"},
 		"it waits for its gang":    {Seen{App: app(v1beta2.ApplicationStateSubmitted, "no room"), Server: pod(corev1.ConditionFalse)}, v1alpha1.SparkConnectStateNotReady, "no room"},
 		"it is refused":            {Seen{App: app(v1beta2.ApplicationStateFailed, "spec.driver.memory: x")}, v1alpha1.SparkConnectStateFailed, "spec.server.memory: x"},
+		"it has exited":            {Seen{App: app(v1beta2.ApplicationStateCompleted, "")}, v1alpha1.SparkConnectStateFailed, "server has exited"},
 		"it will be tried again":   {Seen{App: app(v1beta2.ApplicationStateFailing, "exit 1")}, v1alpha1.SparkConnectStateProvisioning, "exit 1"},
 		"it is suspended":          {Seen{App: app(v1beta2.ApplicationStateSuspended, "")}, v1alpha1.SparkConnectStateProvisioning, "server is suspended by the annotation muster.sh/suspend"},
 		"it is ready":              {Seen{App: app(v1beta2.ApplicationStateRunning, ""), Server: pod(corev1.ConditionTrue)}, v1alpha1.SparkConnectStateReady, "Server pod is ready"},

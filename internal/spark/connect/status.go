@@ -81,6 +81,8 @@ func (s *Seen) state() (v1alpha1.SparkConnectState, string) {
 		return v1alpha1.SparkConnectStateProvisioning, "server isn't submitted yet"
 	case s.App.Status.AppState.State == v1beta2.ApplicationStateFailed:
 		return v1alpha1.SparkConnectStateFailed, s.reason()
+	case s.App.Status.AppState.State == v1beta2.ApplicationStateCompleted:
+		return v1alpha1.SparkConnectStateFailed, "server has exited"
 	case s.App.Status.AppState.State == v1beta2.ApplicationStateSuspended && s.Idle:
 		return v1alpha1.SparkConnectStateProvisioning, "server has ended: " + IdleMessage(s.Connect)
 	case s.App.Status.AppState.State == v1beta2.ApplicationStateSuspended:

@@ -208,6 +208,7 @@ func (p *planner) finish(driver *corev1.Pod, r role) {
 	container := sparkContainer(&driver.Spec)
 	container.Env = append(container.Env, r.pod.Env...)
 	container.Env = append(container.Env, p.configDirEnv()...)
+	keepArguments(container)
 	if container.TerminationMessagePolicy == "" { // Include the end of the log in the status of a failed pod.
 		container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 	}

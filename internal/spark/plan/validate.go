@@ -43,6 +43,10 @@ func validate(app *v1beta2.SparkApplication) field.ErrorList {
 		}
 	}
 	spec := &app.Spec
+	if _, err := sparkspec.NodeWait(app); err != nil {
+		errs = append(errs, field.Invalid(specPath.Child("sparkConf").Key(sparkspec.NodeWaitKey), spec.SparkConf[sparkspec.NodeWaitKey],
+			"is not a duration; use a value such as 90s or 10m, or 0 for no limit"))
+	}
 	if spec.Mode != v1beta2.DeployModeCluster {
 		errs = append(errs, field.NotSupported(specPath.Child("mode"), spec.Mode, []v1beta2.DeployMode{v1beta2.DeployModeCluster}))
 	}

@@ -23,7 +23,6 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/internal/spark/connect"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -104,7 +103,7 @@ func (a *API) sweep(ctx context.Context, namespace string) {
 		if conn.Annotations[v1alpha1.SubmittedByAnnotation] != auth.From(ctx).Name {
 			continue
 		}
-		if expired, _ := connect.Idle(conn, time.Now()); expired {
+		if state := newView(conn).State; state == "Ended" || state == "Failed" {
 			// The next sweep tries again.
 			_ = in.Delete(ctx, conn.Name, metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(conn.UID))})
 		}

@@ -28,6 +28,7 @@ import (
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
+	"muster.sh/muster/notebooks-api/spark/sparkimage"
 	"muster.sh/muster/notebooks-api/tunnel"
 )
 
@@ -77,7 +78,7 @@ type SparkSession struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
 	User      string `json:"user,omitempty" doc:"The user who started the session."`
-	State     string `json:"state" enum:"Starting,Ready,Ended,Failed" doc:"The session's state. Ended means that it reached its idle timeout."`
+	State     string `json:"state" enum:"Starting,Ready,Ended,Failed" doc:"The session's state. Ended means that it reached its idle timeout. Failed means that its server cannot start or has exited."`
 	Message   string `json:"message,omitempty" doc:"A human-readable explanation of the state, such as the reason why the session is waiting."`
 	URL       string `json:"url,omitempty" doc:"The URL for clients, as in SparkSession.builder.remote(url). It contains the token of the request, so keep it secret."`
 	Idle      string `json:"idleTimeout,omitempty" example:"1h0m0s" doc:"The session ends after it has been idle for this long."`
@@ -122,6 +123,13 @@ func typed(o *unstructured.Unstructured) *sparkv1alpha1.SparkConnect {
 	return conn
 }
 
+// requestFields replaces SparkConnect field paths in messages with the fields of a request. The first match wins.
+var requestFields = strings.NewReplacer(
+	"spec.server.memory or memoryOverhead", "serverMemory", "spec.server.memory", "serverMemory", "spec.server.cores", "serverCores",
+	"spec.executor.memory", "executorMemory", "spec.executor.cores", "executorCores", "spec.executor.instances", "executors",
+	"spec.sparkConf", "conf", "spec.image", sparkimage.Key,
+)
+
 // newView returns the API representation of a session.
 func newView(conn *sparkv1alpha1.SparkConnect) SparkSession {
 	s := SparkSession{
@@ -129,7 +137,7 @@ func newView(conn *sparkv1alpha1.SparkConnect) SparkSession {
 		User: conn.Annotations[v1alpha1.SubmittedByAnnotation], Idle: conn.Annotations[v1alpha1.IdleTimeoutAnnotation], State: "Starting",
 	}
 	if ready := meta.FindStatusCondition(conn.Status.Conditions, string(sparkv1alpha1.SparkConnectConditionServerPodReady)); ready != nil {
-		s.Message = ready.Message
+		s.Message = requestFields.Replace(ready.Message)
 	}
 	switch expired, _ := connect.Idle(conn, time.Now()); {
 	case expired:

@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/spark/connect"
 )
 
 // exits maps exit codes of Spark and of containers to their meaning and a fix. An error from the driver's log takes
@@ -18,13 +19,16 @@ import (
 var exits = map[int32]struct{ meaning, fix string }{
 	11:                           {"its executors failed too often", ""},
 	jobview.SparkExitOutOfMemory: {"it ran out of Java heap memory", "Raise spec.driver.memory"},
-	101:                          {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
+	exitClassNotFound:            {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
 	jobview.SparkExitTimeout:     {"it ran longer than spark.driver.timeout", ""},
 	126:                          {"its command can't be executed", "Check that spec.image has Spark"},
 	127:                          {"its command was not found", "Check that spec.image has Spark"},
 }
 
-const oomKilled = "OOMKilled"
+const (
+	oomKilled         = "OOMKilled"
+	exitClassNotFound = 101
+)
 
 // evictionReportDelay is how long after Spark's container exits the kubelet may take to report why it ended the pod.
 const evictionReportDelay = 10 * time.Second
@@ -64,6 +68,9 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 	}
 	if why = strings.TrimRight(why, "."); why != "" {
 		why = ": " + why
+	}
+	if exit.ExitCode == exitClassNotFound && l.App.Labels[connect.Label] != "" {
+		fix = "Use an image that contains the Spark Connect server, or add the server's JAR with spark.jars or spark.jars.packages"
 	}
 	if fix == "" {
 		fix = "See muster logs " + l.App.Name

@@ -34,7 +34,9 @@ func (l *life) watch() {
 	switch phase, exit := sparkPhase(driver); phase {
 	case corev1.PodPending:
 		l.setState(v1beta2.ApplicationStateSubmitted, l.pendingReason(driver))
-		l.limitStart(driver)
+		if !l.failImpossibleStart(driver) {
+			l.limitStart(driver)
+		}
 	case corev1.PodRunning:
 		code, why := l.stuckExecutor(driver)
 		l.setStateWithCause(v1beta2.ApplicationStateRunning, code, why)

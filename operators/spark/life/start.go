@@ -107,7 +107,7 @@ func (l *life) limitStart(driver *corev1.Pod) {
 		return
 	}
 	if left := since.Add(limit).Sub(l.Now); left > 0 {
-		l.step.After = left
+		l.requeueAfter(left)
 		return
 	}
 	why := stuck(driver)
