@@ -425,6 +425,8 @@ def tokens_of(value: Any, depth: int) -> Iterator[str | bytes]:
 
 def text_of(value: Any) -> str:
     """Returns the string for a map key, or for a value that JSON has no type for."""
+    if type(value).__name__ in ("Geometry", "Geography") and hasattr(value, "getBytes"):
+        value = value.getBytes()
     if isinstance(value, (bytes, bytearray, memoryview)):
         return base64.b64encode(value).decode()
     if value is None or isinstance(value, (bool, float)):

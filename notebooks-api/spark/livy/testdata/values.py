@@ -28,6 +28,7 @@ class Value(NamedTuple):
 
 
 Generator = Callable[[], Value]
+POINT = bytes.fromhex("0101000000000000000000f03f0000000000000040")  # in WKB
 pick = random.Random(int(sys.argv[1]))
 
 
@@ -134,6 +135,8 @@ def check_spark(values: list[Value]) -> None:
         "null": None, "cast('ab' as char(2))": "ab", "cast('ab' as varchar(3))": "ab", "array()": [], "map()": {},
         "interval '1-2' year to month": "INTERVAL '1-2' YEAR TO MONTH", "make_interval(1, 2, 0, 3)": "1 years 2 months 3 days",
         "parse_json('{\"a\": [1]}')": '{"a":[1]}', "map(array(1), 2)": "{[1] -> 2}", "map(struct(1, 'a'), 2)": {'[1,"a"]': 2},
+        f"st_geomfromwkb(x'{POINT.hex()}')": base64.b64encode(POINT).decode(),
+        f"st_geogfromwkb(x'{POINT.hex()}')": base64.b64encode(POINT).decode(),
     }.items()]
     for first in range(0, len(values), 25):
         batch = values[first:first + 25]
