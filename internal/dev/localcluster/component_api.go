@@ -50,6 +50,8 @@ func (b *blueprint) api(spec *APISpec) (component, error) {
 			"--linger=0s", "--patience=5s", "--logging-format=text",
 			"--artifacts=" + filepath.Join(b.paths.apiData(), "artifacts"), "--artifacts-address=http://" + address,
 			"--kernels=" + kernelsDir, "--notebook-image=" + sparkdist.NotebookImage,
+			"--spark-conf=spark.kubernetes.container.image=" + sparkdist.Spark430.ImageName(),
+			"--spark-conf=spark.muster.nodeWait=15s", // No autoscaler adds nodes.
 		},
 		env:   []string{"GOGC="}, // use the production default, because tests measure memory usage
 		ready: b.probe("http://"+address+"/readyz", &http.Transport{}),

@@ -94,7 +94,7 @@ func (b *builder) build(ctx context.Context) (Dist, error) {
 		Version:   version,
 		Home:      b.path(version),
 		JavaHome:  b.jdk,
-		ImageName: "muster.local/spark:" + version,
+		ImageName: b.Line.ImageName(),
 		DataDir:   b.path("data-" + flightsSdist.Project + "-" + flightsSdist.Version),
 	}
 	if b.Jars != nil {

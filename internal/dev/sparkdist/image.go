@@ -30,5 +30,6 @@ var imageConfig = v1.Config{
 		"SPARK_HOME=" + sparkHome,
 		"JAVA_HOME=" + jreHome,
 		"PYSPARK_PYTHON=python3",
+		"LANG=C.UTF-8", // Without a locale, Java garbles non-ASCII arguments and file names.
 	},
 }

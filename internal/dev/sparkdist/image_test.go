@@ -29,7 +29,7 @@ func TestJarsOfTheImage(t *testing.T) {
 	}{
 		{"spark-mllib-local_2.13-4.3.0.jar", true},
 		{"breeze_2.13-2.1.0.jar", true},
-		{"spark-connect_2.13-4.3.0.jar", true},
+		{"spark-connect_2.13-4.3.0.jar", false},
 		{"connect-repl/scala-library-2.13.18.jar", true},
 		{"netty-transport-native-kqueue-4.2.13.Final-osx-x86_64.jar", true},
 		{"netty-transport-native-epoll-4.2.13.Final-linux-riscv64.jar", true},

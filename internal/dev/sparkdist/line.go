@@ -31,6 +31,9 @@ var Spark430 = Line{
 	DropJars: batchDropJars,
 }
 
+// ImageName returns the name of the line's image, if the image has no additional jars.
+func (l Line) ImageName() string { return "muster.local/spark:" + l.Version }
+
 // flightsSdist contains all flights that departed from New York City's three airports in 2013. The data set is in the
 // public domain (CC0).
 var flightsSdist = Sdist{
@@ -50,8 +53,8 @@ var batchDropJars = []string{
 	"spark-hive*", "hive-*", "datanucleus*", "derby*", "jdo-api*", "javax.jdo*", "jta-*",
 	"libthrift*", "libfb303*", "ST4*", "antlr-runtime*", "stringtemplate*",
 	"bonecp*", "HikariCP*", "opencsv*", "super-csv*",
-	// Spark Connect, the shell and its compiler.
-	"spark-connect_*", "spark-repl*", "scala-compiler*", "jline*",
+	// The shell and its compiler.
+	"spark-repl*", "scala-compiler*", "jline*",
 	// Other cluster managers, ZooKeeper, the state store of structured streaming.
 	"spark-yarn*", "spark-ganglia*", "curator-*", "zookeeper-*", "rocksdbjni-*", "leveldbjni-all*",
 	"jackson-mapper-asl*", "bcprov-*", "tink-*",

@@ -3,7 +3,6 @@ package api
 import (
 	"bytes"
 	"io"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,8 +33,7 @@ const flights = "/opt/data/flights.csv"
 func TestClientsRunOnSpark(t *testing.T) {
 	slowtest.Skip(t)
 	ctx := testcluster.Within(t, 20*time.Minute)
-	shared := t.TempDir()
-	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 2, CPUs: 4, Operators: true, SharedFolders: []string{shared}, Manifest: sparksubmit.Access()})
+	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 2, CPUs: 4, Operators: true, Manifest: sparksubmit.Access()})
 	dist, err := sparkdist.Ensure(ctx, sparkdist.Options{App: demo.App()}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -63,17 +61,13 @@ func TestClientsRunOnSpark(t *testing.T) {
 		s.requireOutput(t, python, append([]string{"pylivy_client.py", livy + "/", s.tokens["a"]}, program...),
 			"TEXT 42", "KEPT 43", "SUM 90", "ROWS 10", "ERROR ZeroDivisionError", "STATE success", "RESULT distances")
 	})
-	connect := withConnect(t, dist, shared)
-	t.Run("Spark Connect", func(t *testing.T) { s.servesConnect(t, python, dist, connect) })
+	t.Run("Spark Connect", func(t *testing.T) { s.servesConnect(t, python, dist) })
 	t.Run("sparkmagic", func(t *testing.T) {
 		s.requireOutput(t, python, []string{"sparkmagic_client.py", livy, s.tokens["a"], t.TempDir()}, "CELL 42", "KEPT 42 1000", "ZeroDivisionError", "twice")
 	})
 	t.Run("the notebook cells from the documentation", func(t *testing.T) {
 		usePySpark(t, dist)
-		s.sparkConf = maps.Clone(s.sparkConf) // Another server still uses the original map.
-		maps.Copy(s.sparkConf, connect)
-		s.serve()
-		s.requireOutput(t, python, []string{"manual_client.py", "../../../../docs/guides/notebooks.md", s.replicas[len(s.replicas)-1], s.tokens["a"], t.TempDir()}, "CONNECT 1000", "LIVY 1000")
+		s.requireOutput(t, python, []string{"manual_client.py", "../../../../docs/guides/notebooks.md", s.replicas[0], s.tokens["a"], t.TempDir()}, "CONNECT 1000", "LIVY 1000")
 	})
 	t.Run("Airflow's Livy operator", func(t *testing.T) {
 		s.requireOutput(t, installed(t, "airflow", airflow), append([]string{"airflow_client.py", livy, s.tokens["a"]}, program...), "RESULT distances", "FAILED Batch", "DELETED {'msg': 'deleted'}")
