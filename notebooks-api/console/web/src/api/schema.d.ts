@@ -273,7 +273,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List sessions, oldest first */
+        /** List sessions, oldest first and ended sessions last */
         get: operations["livy-list-sessions"];
         put?: never;
         /** Start an interactive session, which keeps its variables between statements */
@@ -436,7 +436,7 @@ export interface paths {
          */
         put: operations["upload-artifact"];
         post?: never;
-        /** Delete a file. Jobs that have not downloaded it yet will fail */
+        /** Delete a file that no schedule or unfinished job uses */
         delete: operations["delete-artifact"];
         options?: never;
         head?: never;
@@ -1223,7 +1223,7 @@ export interface components {
             created: string;
             /**
              * Format: date-time
-             * @description The time at which the file is deleted, unless it is uploaded again.
+             * @description The time after which the file is deleted, unless it is uploaded again or is in use.
              */
             expires: string;
             name: string;
@@ -1236,6 +1236,8 @@ export interface components {
             size: number;
             /** @description The URL from which jobs download the file. It requires no token, so anyone who knows the URL can read the file. The same file always has the same URL. */
             url: string;
+            /** @description Up to 20 of the schedules and unfinished jobs that refer to the file. Set only in lists. */
+            usedBy?: string[] | null;
         };
         ArtifactList: {
             items: components["schemas"]["Artifact"][] | null;
@@ -1679,6 +1681,7 @@ export interface components {
             name: string | null;
             /** @description The user who submitted the batch. */
             owner: string | null;
+            /** @description The same as owner. */
             proxyUser: string | null;
             /** @enum {string} */
             state: "starting" | "running" | "success" | "dead" | "killed";
@@ -1714,6 +1717,7 @@ export interface components {
             name: string | null;
             /** @description The user who submitted the batch. */
             owner: string | null;
+            /** @description The same as owner. */
             proxyUser: string | null;
             /** @enum {string} */
             state: "starting" | "idle" | "busy" | "shutting_down" | "dead" | "killed";
@@ -2357,7 +2361,7 @@ export interface components {
             name: string;
             namespace: string;
             /**
-             * @description The session's state. Ended means that it reached its idle timeout.
+             * @description The session's state. Ended means that it reached its idle timeout. Failed means that its server cannot start or has exited.
              * @enum {string}
              */
             state: "Starting" | "Ready" | "Ended" | "Failed";
@@ -3271,7 +3275,7 @@ export interface operations {
             query?: {
                 /** @description The number of items to skip. */
                 from?: number;
-                /** @description The maximum number of items in the response. */
+                /** @description The maximum number of items in the response. A negative number or a number above 1000 means 1000. */
                 size?: number;
             };
             header?: never;
@@ -3446,7 +3450,7 @@ export interface operations {
             query?: {
                 /** @description The number of lines to skip. By default, the last lines are returned. */
                 from?: number;
-                /** @description The maximum number of lines in the response. A negative number returns all lines. */
+                /** @description The maximum number of lines in the response. A negative number returns all lines. Defaults to all lines if from is set, and to 100 otherwise. */
                 size?: number;
             };
             header?: never;
@@ -3517,9 +3521,9 @@ export interface operations {
     "livy-list-sessions": {
         parameters: {
             query?: {
-                /** @description The number of sessions to skip. */
+                /** @description The number of items to skip. */
                 from?: number;
-                /** @description The maximum number of sessions in the response. */
+                /** @description The maximum number of items in the response. A negative number or a number above 1000 means 1000. */
                 size?: number;
             };
             header?: never;
@@ -3706,7 +3710,7 @@ export interface operations {
             query?: {
                 /** @description The number of lines to skip. By default, the last lines are returned. */
                 from?: number;
-                /** @description The maximum number of lines in the response. A negative number returns all lines. */
+                /** @description The maximum number of lines in the response. A negative number returns all lines. Defaults to all lines if from is set, and to 100 otherwise. */
                 size?: number;
             };
             header?: never;
@@ -3779,7 +3783,7 @@ export interface operations {
             query?: {
                 /** @description The number of items to skip. */
                 from?: number;
-                /** @description The maximum number of items in the response. */
+                /** @description The maximum number of items in the response. A negative number or a number above 1000 means 1000. */
                 size?: number;
                 order?: "asc" | "desc";
             };
@@ -4205,6 +4209,8 @@ export interface operations {
                 namespace?: string;
                 /** @description If several files were uploaded under this name, delete only the file with this digest. */
                 sha256?: string;
+                /** @description Delete the file even if it is in use. Jobs that have not downloaded the file yet will fail. */
+                force?: boolean;
             };
             header?: never;
             path: {
@@ -4251,6 +4257,15 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
