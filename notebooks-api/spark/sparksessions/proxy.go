@@ -136,14 +136,15 @@ var grpcCodes = map[int]codes.Code{
 }
 
 // Refuse writes a problem as a gRPC error. A missing session is reported as SESSION_CHANGED, which makes Spark clients
-// continue with a new session.
-func (a *API) Refuse(w http.ResponseWriter, _ *http.Request, p *problem.Problem) {
+// continue with a new session. The method Config is an exception: before its first query, PySpark calls Config and
+// ignores the error. If that call closed the client, the query would fail without the reason.
+func (a *API) Refuse(w http.ResponseWriter, r *http.Request, p *problem.Problem) {
 	code, known := grpcCodes[p.Status]
 	if !known {
 		code = codes.Internal
 	}
 	grpcStatus := status.New(code, p.Error())
-	if code == codes.NotFound {
+	if code == codes.NotFound && r.URL.Path != service+"Config" {
 		if detailed, err := grpcStatus.WithDetails(&errdetails.ErrorInfo{Reason: "muster",
 			Metadata: map[string]string{"errorClass": "INVALID_HANDLE.SESSION_CHANGED"}}); err == nil {
 			grpcStatus = detailed

@@ -2,6 +2,7 @@ package sparksessions
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -94,9 +95,20 @@ func TestProblemsBecomeGRPCErrors(t *testing.T) {
 	a := &API{}
 	for status, code := range map[int]string{401: "16", 403: "7", 404: "5", 410: "5", 429: "14", 503: "14", 500: "13"} {
 		w := httptest.NewRecorder()
-		a.Refuse(w, nil, problem.New(status, "100 % wrong", "Fix it."))
+		a.Refuse(w, httptest.NewRequest(http.MethodPost, service+"ExecutePlan", http.NoBody), problem.New(status, "100 % wrong", "Fix it."))
 		if h := w.Header(); w.Code != http.StatusOK || h.Get("Grpc-Status") != code || h.Get("Grpc-Message") != "100%20%25%20wrong:%20Fix%20it." || h.Get("Content-Type") != "application/grpc" {
 			t.Errorf("%d is written as %d %v", status, w.Code, h)
+		}
+	}
+}
+
+func TestOnlyACallThatShowsTheReasonClosesTheClient(t *testing.T) {
+	for method, want := range map[string]bool{"Config": false, "ExecutePlan": true} {
+		w := httptest.NewRecorder()
+		(&API{}).Refuse(w, httptest.NewRequest(http.MethodPost, service+method, http.NoBody), problem.New(http.StatusGone, "it failed", ""))
+		details, err := base64.RawStdEncoding.DecodeString(w.Header().Get("Grpc-Status-Details-Bin"))
+		if err != nil || strings.Contains(string(details), "SESSION_CHANGED") != want {
+			t.Errorf("%s: got the details %q (%v)", method, details, err)
 		}
 	}
 }
