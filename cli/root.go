@@ -51,7 +51,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	version.AddFlag(root)
 	c := &apiclient.Caller{Flags: flags, Note: func(text string) { fmt.Fprintln(root.ErrOrStderr(), "Note:", output.Sanitize(text)) }}
 	root.AddCommand(
-		submit.NewCommand(c),
+		submit.NewCommand(c), submit.NewRunCommand(c), submit.NewRetryCommand(c),
 		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c),
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c),
 		explain.NewCommand(c), explain.NewStatusCommand(c), explain.NewWhatIfCommand(c),

@@ -233,7 +233,7 @@ func storedStates(shown []State) []string {
 }
 
 // minBatch is the minimum number of deleted jobs that one query reads. Extra jobs are needed because the label selector
-// filters the result after the query.
+// and the schedule filter the result after the query.
 const minBatch = 200
 
 // listDeleted returns up to limit deleted jobs that the caller may see, newest first, starting after from.
@@ -272,6 +272,9 @@ func (a *API) listDeleted(ctx context.Context, f *Filter, selector labels.Select
 			job, err := decodeDeletedJob(&batch[i])
 			if err != nil {
 				continue // A damaged row must not fail the list. Reading the job by its id reports the error.
+			}
+			if !f.matchesSchedule(&job) {
+				continue
 			}
 			if jobs = append(jobs, job); len(jobs) == limit {
 				return jobs, nil

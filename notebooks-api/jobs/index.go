@@ -54,6 +54,8 @@ type record struct {
 	key     submissionKey
 	stored  jobview.Job
 	groups  []jobview.PodGroup
+	// scheduleUser is the submitter of the job's schedule at the time when both were first seen.
+	scheduleUser string
 	// wait is the more detailed status message for callers who may list pods. It is set only if it differs from the
 	// message in the field job.
 	wait string
@@ -101,7 +103,8 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 	if _, gone := x.recentlyDeleted.Get(r.job.ID); gone {
 		return // The response to a write can arrive after the watch event for a later deletion.
 	}
-	if known := x.byID[r.job.ID]; known != nil {
+	known := x.byID[r.job.ID]
+	if known != nil {
 		if order, err := resourceversion.CompareResourceVersion(r.version, known.version); err == nil && order < 0 {
 			return
 		}
@@ -111,8 +114,15 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 		}
 		r.recorded, r.recordedVersion = known.recorded, known.recordedVersion
 		x.dropGroups(known)
+		if x.byKey[known.key] == known { // Updating a schedule changes its key.
+			delete(x.byKey, known.key)
+		}
+		r.scheduleUser = known.scheduleUser
 	}
 	x.set(r)
+	if known == nil && kind.IsSchedule() {
+		x.adoptRuns(r)
+	}
 }
 
 func (x *Index) dropGroups(r *record) {

@@ -25,7 +25,7 @@ type Job struct {
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	Queue     string    `json:"queue,omitempty" doc:"The queue that the job specifies. See also effectiveQueue."`
-	User      string    `json:"user,omitempty" doc:"The user who submitted the job through this API. Omitted for jobs that were created with kubectl."`
+	User      string    `json:"user,omitempty" doc:"The user who submitted the job through this API. For a run of a schedule, the user who submitted the schedule. Omitted for jobs that were created with kubectl."`
 	State     State     `json:"state"`
 	Reason    Reason    `json:"reason,omitempty"`
 	Message   string    `json:"message,omitempty" doc:"A human-readable explanation of the job's state."`
@@ -38,11 +38,14 @@ type Job struct {
 	Deleted   time.Time `json:"deleted,omitzero" doc:"The time at which the job's object was deleted. Deleted jobs are returned only with gone=true."`
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
+	Schedule *jobview.Timing `json:"schedule,omitempty" doc:"The times of a schedule."`
+	RunOf    *jobview.RunOf  `json:"runOf,omitempty" doc:"The schedule that the job is a run of."`
+
 	Cause          string            `json:"cause,omitempty" example:"ImagePullFailed" doc:"A more specific code than reason. It is also set for a running job that has a problem. Later releases can add codes."`
 	NeedsAction    bool              `json:"needsAction,omitempty" doc:"True if the job has failed, or has a problem that persists until a person fixes it."`
 	EffectiveQueue string            `json:"effectiveQueue,omitempty" doc:"The queue that the job is charged to: the queue that the job specifies, or else the namespace's queue."`
 	Requests       map[string]string `json:"requests,omitempty" doc:"The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist."`
-	Actions        []string          `json:"actions,omitempty" doc:"The actions that the job supports: any of suspend, retry, changeQueue, changePriority and reshape."`
+	Actions        []string          `json:"actions,omitempty" doc:"The actions that the job supports: any of suspend, retry, run, changeQueue, changePriority and reshape."`
 
 	PodStatuses []jobview.PodStatus `json:"podStatuses,omitempty" doc:"The statuses of up to 200 of the job's pods. Pods with a problem come first. Omitted in lists."`
 
@@ -51,6 +54,7 @@ type Job struct {
 	Changes []JobChange `json:"changes,omitempty" doc:"The changes that users made to the job through this API. Omitted in lists."`
 
 	Forecast *Forecast `json:"forecast,omitempty" doc:"The scheduler's start forecast at the time of the submission or dry run."`
+	Replaced string    `json:"replaced,omitempty" doc:"The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission."`
 	Template []string  `json:"fromTemplate,omitempty" doc:"The fields that were taken from the template. Set only in the response to a submission."`
 	Warnings []string  `json:"warnings,omitempty" doc:"Warnings about manifest fields that were corrected or have no effect, and about data that is currently unavailable."`
 }
@@ -133,7 +137,7 @@ func newJobView(j *jobview.Job) Job {
 		ID: string(o.GetUID()), Kind: j.Kind.API, Namespace: o.GetNamespace(), Name: cmp.Or(o.GetName(), o.GetGenerateName()),
 		Queue: j.Queue, User: annotations[v1alpha1.SubmittedByAnnotation], Actions: supportedActions(j), Progress: j.Progress,
 		Pods: j.Wanted, Created: utc(o.GetCreationTimestamp().Time), Started: utc(j.Started), Finished: utc(j.Finished),
-		RetryOf: annotations[v1alpha1.RetryOfAnnotation],
+		RetryOf: annotations[v1alpha1.RetryOfAnnotation], RunOf: j.RunOf,
 	}
 	if x := j.Indexes; x != nil {
 		view.Indexes = &Indexes{x.Total, x.Succeeded, x.Failed, x.Running, x.Waiting(), x.SucceededOnes, x.FailedOnes}
@@ -149,7 +153,7 @@ func supportedActions(j *jobview.Job) []string {
 	sets := j.PodSets()
 	var actions []string
 	for name, supported := range map[string]bool{
-		"suspend": j.CanSuspend(), "retry": j.Kind.CanSubmit() && !j.Kind.IsSchedule(),
+		"suspend": j.CanSuspend(), "retry": j.Kind.CanSubmit() && !j.Kind.IsSchedule(), "run": j.Kind.IsSchedule(),
 		"changeQueue": len(queue) > 0, "changePriority": len(priority) > 0, "reshape": len(sets) > 0 && sets[0].SetCount != nil,
 	} {
 		if supported {

@@ -21,6 +21,7 @@ import (
 type Filter struct {
 	Namespace string  `query:"namespace" doc:"Return only jobs in this namespace. Defaults to all namespaces in which you may list jobs."`
 	Name      string  `query:"name" doc:"Return only jobs with this name."`
+	Schedule  string  `query:"schedule" maxLength:"253" doc:"Return only the runs of the schedule with this name or ID. If the server has a database, deleted runs are included."`
 	Queue     string  `query:"queue" doc:"Return only jobs that are charged to this queue."`
 	User      string  `query:"user" doc:"Return only jobs that this user submitted through this API."`
 	Kind      string  `query:"kind" doc:"Return only jobs of this kind, such as SparkApplication."`
@@ -37,7 +38,11 @@ func (f *Filter) matches(r *record, selector labels.Selector) bool {
 	return is(f.Namespace, j.Namespace) && is(f.Name, j.Name) && is(f.Queue, j.EffectiveQueue) && is(f.User, j.User) && is(f.Kind, j.Kind) &&
 		(len(f.State) == 0 || slices.Contains(f.State, j.State)) &&
 		(f.Since.IsZero() || !j.Created.Before(f.Since.Time)) && (f.Before.IsZero() || j.Created.Before(f.Before.Time)) &&
-		selector.Matches(r.labels)
+		selector.Matches(r.labels) && f.matchesSchedule(j)
+}
+
+func (f *Filter) matchesSchedule(j *Job) bool {
+	return f.Schedule == "" || j.RunOf != nil && (f.Schedule == j.RunOf.Name || f.Schedule == j.RunOf.ID)
 }
 
 // position is the sort key of a job in lists. It stays valid when other jobs are added or deleted.
@@ -104,7 +109,7 @@ func (a *API) page(ctx context.Context, f *Filter, cursor string, limit int) (jo
 			break
 		}
 	}
-	if f.Gone {
+	if f.Gone || f.Schedule != "" && a.history != nil {
 		gone, err := a.listDeleted(ctx, f, selector, from, limit+1)
 		if err != nil {
 			return nil, "", err

@@ -21,6 +21,9 @@ type SubmitOptions struct {
 	NotifyURL string `json:",omitempty" query:"notifyUrl" maxLength:"2048" doc:"A URL that receives a POST request when the job ends. An administrator must allow its host."`
 	Array     int    `json:",omitempty" query:"array" minimum:"0" maximum:"100000" doc:"Run a Job as an array of this many pods. Each pod starts independently, and gets its zero-based index in JOB_COMPLETION_INDEX."`
 	Together  bool   `json:",omitempty" query:"together" doc:"Start all pods of the array together as one gang."`
+	Schedule  string `json:",omitempty" query:"schedule" maxLength:"256" example:"0 2 * * *" doc:"A cron expression. Creates a schedule that runs the SparkApplication or Job, instead of running the job now."`
+	TimeZone  string `json:",omitempty" query:"timeZone" maxLength:"64" example:"Europe/Paris" doc:"The time zone of the schedule. Defaults to UTC."`
+	Replace   bool   `json:",omitempty" query:"replace" doc:"If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced."`
 }
 
 // apply applies the options to a manifest.

@@ -48,15 +48,18 @@ func (a *API) reshapeJob(ctx context.Context, r *Reshape) (*JobResponse, error) 
 	if err := r.apply(rec.kind, changed); err != nil {
 		return nil, err
 	}
-	dryRun := newRetry(rec.kind, changed)
-	dryRun.dryRun = true
+	s, err := newRetry(rec.kind, changed)
+	if err != nil {
+		return nil, err
+	}
+	dryRun := &submission{kind: s.kind, object: s.object.DeepCopy(), dryRun: true}
 	if _, err := a.create(ctx, dryRun); err != nil {
 		return nil, err
 	}
 	if _, err := a.cancelJob(ctx, &r.Change); err != nil {
 		return nil, err
 	}
-	resp, err := a.create(ctx, newRetry(rec.kind, changed))
+	resp, err := a.create(ctx, s)
 	if err != nil {
 		if _, resumeErr := a.resumeJob(ctx, &Change{One: r.One}); resumeErr != nil {
 			return nil, problem.New(http.StatusConflict, "the job was cancelled, but its replacement cannot be created: "+err.Error(),

@@ -2,19 +2,16 @@ package jobs
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/job/manifest"
+	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -31,54 +28,31 @@ func (a *API) retryJob(ctx context.Context, r *RetryRequest) (*JobResponse, erro
 		return nil, err
 	}
 	job := rec.kind.Stored(o)
-	state := stateOf(&job)
-	switch {
-	case !rec.kind.CanSubmit():
-		return nil, problem.New(http.StatusConflict, "the job cannot be retried because it was started by spark-submit",
-			"Run spark-submit again, or submit the job as a SparkApplication.")
-	case !job.Ended && state != Cancelled:
-		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the job has not ended: it is %s", state),
-			"Wait until the job ends, or cancel it first.")
+	if err := request.CheckRetry(&job); err != nil {
+		return nil, problem.New(http.StatusConflict, err.Error(), "Only a job that has ended can be retried. POST …:run starts a schedule.")
 	}
-	s, request := newRetry(rec.kind, o), map[string]any{"retry": rec.job.ID}
-	if r.Failed {
-		request["failedOnly"] = true
-		if err := s.skipSucceeded(&job); err != nil {
-			return nil, err
+	s, fields := &submission{kind: rec.kind}, map[string]any{"retry": rec.job.ID}
+	if r.Failed { // The succeeded indexes are valid only for the job's own spec.
+		fields["failedOnly"] = true
+		if s, err = newRetry(rec.kind, o); err == nil {
+			err = s.skipSucceeded(&job)
 		}
+	} else {
+		s.object, err = request.Retry(ctx, callerObjects{a.objects}, rec.kind, o)
+	}
+	if err != nil {
+		return nil, problem.Of(err)
 	}
 	if s.key = r.Key; s.key != "" {
-		s.digest = requestDigest(request, "", SubmitOptions{})
+		s.digest = requestDigest(fields, "", SubmitOptions{})
 	}
 	return a.create(ctx, s)
 }
 
-// newRetry returns a submission that runs the job o again under a generated name.
-func newRetry(kind *jobview.Kind, o *unstructured.Unstructured) *submission {
-	o = o.DeepCopy()
-	before := string(o.GetUID())
-	manifest.StripServerFields(o)
-	o.SetOwnerReferences(nil)
-	o.SetFinalizers(nil)
-	name, _, _ := strings.Cut(o.GetName(), "-retry-")
-	const maxPrefix = 40
-	o.SetGenerateName(strings.TrimRight(name[:min(maxPrefix, len(name))], "-") + "-retry-")
-	o.SetName("")
-	annotations := o.GetAnnotations()
-	if annotations == nil {
-		annotations = map[string]string{}
-	}
-	for _, key := range []string{v1alpha1.ProgressAnnotation, bookkeeping.Losses, bookkeeping.LastFailure, bookkeeping.Restarts,
-		bookkeeping.Succeeded,
-		// A retried job should run now, without its dependencies.
-		v1alpha1.AfterAnnotation, v1alpha1.AfterFailureAnnotation, v1alpha1.AfterStateAnnotation,
-		v1alpha1.NotifyStateAnnotation, v1alpha1.SucceededIndexesAnnotation, "kubectl.kubernetes.io/last-applied-configuration"} {
-		delete(annotations, key)
-	}
-	annotations[v1alpha1.RetryOfAnnotation] = before
-	o.SetAnnotations(annotations)
-	kind.Unsuspend(o)
-	return &submission{kind: kind, object: o}
+// newRetry returns a submission that runs a copy of the job o under a generated name.
+func newRetry(kind *jobview.Kind, o *unstructured.Unstructured) (*submission, error) {
+	retry, err := request.Copy(kind, o)
+	return &submission{kind: kind, object: retry}, problem.Of(err)
 }
 
 // skipSucceeded makes a retried array job skip the indexes that have succeeded. The job is created in the suspended

@@ -71,6 +71,9 @@ func (a *API) Register(api huma.API) {
 	retry := operation("retry-job", http.MethodPost, pathJob+":retry", "Run a job that has ended again, as a new job", 403, 404, 409)
 	retry.DefaultStatus = http.StatusCreated
 	huma.Register(api, retry, a.retryJob)
+	run := operation("run-schedule", http.MethodPost, pathJob+":run", "Start a run of a schedule now", 403, 404, 409)
+	run.DefaultStatus = http.StatusCreated
+	huma.Register(api, run, a.runSchedule)
 	reshape := operation("reshape-job", http.MethodPost, pathJob+":reshape",
 		"Cancel a waiting job and resubmit it with a different number or size of pods", 400, 403, 404, 409, 412)
 	reshape.DefaultStatus = http.StatusCreated
@@ -90,7 +93,8 @@ var operation = server.Tagged(tag)
 // body as plain bytes.
 func describeBody(api huma.API, path string) {
 	responses := api.OpenAPI().Paths[path].Post.Responses
-	responses["200"] = &huma.Response{Description: "The result of a dry run. Nothing was created.", Content: responses["201"].Content}
+	responses["200"] = &huma.Response{Description: "The result of a dry run, or a schedule that was updated.",
+		Content: responses["201"].Content}
 	text := &huma.Schema{Type: huma.TypeString}
 	var names []any
 	for _, kind := range submittable {
@@ -163,7 +167,7 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 	if err != nil {
 		return nil, err
 	}
-	job.Warnings, job.Template = s.warnings, s.fromTemplate
+	job.Warnings, job.Template, job.Replaced = s.warnings, s.fromTemplate, string(s.replaced)
 	if s.dryRun {
 		job.ID = ""
 		job.Forecast = a.forecast(ctx, s.kind, o, s.inPlaceOf)
@@ -172,7 +176,11 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 	if !existed {
 		job.Forecast = forecast
 	}
-	return &JobResponse{Status: http.StatusCreated, ETag: etag(o), Location: path + "/" + job.ID, Body: job}, nil
+	status := http.StatusCreated
+	if job.Replaced == job.ID {
+		status = http.StatusOK
+	}
+	return &JobResponse{Status: status, ETag: etag(o), Location: path + "/" + job.ID, Body: job}, nil
 }
 
 // ListRequest selects a page of jobs.

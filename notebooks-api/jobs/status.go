@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -44,6 +45,7 @@ func (x *Index) compute(r *record) {
 		s = own
 	}
 	r.job.show(&s)
+	x.inheritUser(r)
 }
 
 // status returns the full current status of a job.
@@ -62,6 +64,7 @@ func (a *API) view(ctx context.Context, r *record) (Job, error) {
 // viewWithPods also returns the pods of the job, if the caller may list pods.
 func (a *API) viewWithPods(ctx context.Context, r *record) (Job, []jobview.PodStatus, error) {
 	job, s := r.job, a.index.status(r)
+	job.Schedule = r.stored.Timing(time.Now())
 	if len(s.Pods) == 0 && s.Message == job.Message {
 		return job, nil, nil
 	}

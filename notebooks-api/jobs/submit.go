@@ -7,18 +7,20 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
+	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
@@ -30,8 +32,10 @@ type submission struct {
 	object   *unstructured.Unstructured
 	warnings []string
 	// key is the idempotency key, and digest is the hash of the request. Both are empty without a key.
-	key, digest string
-	dryRun      bool
+	key, digest     string
+	dryRun, replace bool
+	// replaced is the ID of the job or schedule that the submission has replaced.
+	replaced types.UID
 	// inPlaceOf lists the names that the scheduler may use for a waiting job. The forecast assumes that this submission
 	// replaces that job.
 	inPlaceOf []schedulerclient.Candidate
@@ -41,7 +45,7 @@ type submission struct {
 
 // prepare parses, validates and completes the manifest of a request.
 func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error) {
-	s := &submission{key: r.Key}
+	s := &submission{key: r.Key, replace: r.Replace}
 	o, err := a.requestManifest(r, s)
 	if err != nil {
 		return nil, err
@@ -67,6 +71,9 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 		return nil, err
 	}
 	o.SetNamespace(cmp.Or(o.GetNamespace(), r.Namespace, auth.From(ctx).Home()))
+	if s.kind, s.object, err = request.Schedule(kind, o, r.Schedule, r.TimeZone); err != nil {
+		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the parameters schedule and timeZone.")
+	}
 	return s, a.complete(s)
 }
 
@@ -187,28 +194,22 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 			}
 		}
 	}
-	options := metav1.CreateOptions{FieldManager: fieldManager}
-	if !s.kind.HasGoType() {
-		options.FieldValidation = metav1.FieldValidationStrict
-	}
-	if s.dryRun {
-		options.DryRun = []string{metav1.DryRunAll}
-	}
-	in := a.objects.Resource(s.kind.Resource()).Namespace(s.object.GetNamespace())
-	o, err = in.Create(ctx, s.object, options)
+	o = s.object.DeepCopy()
+	result, err := request.Create(ctx, callerObjects{a.objects}, &request.Submission{
+		Kind: s.kind, Object: o, Replace: s.replace, DryRun: s.dryRun,
+		IsRepeated: func(existing *unstructured.Unstructured) bool { return s.hasKey(existing, user) },
+	})
+	s.replaced, s.warnings = result.Replaced, append(s.warnings, result.Warnings...)
+	var taken *request.TakenError
 	switch {
+	case err == nil && result.Repeated:
+		a.index.put(s.kind, o)
+		return o, true, s.sameAs(o, user)
 	case err == nil && !s.dryRun && s.kind.Class != jobview.ServerClass:
 		a.index.put(s.kind, o) // Makes the job visible to the next request without waiting for the watch.
 		return o, false, nil
-	case apierrors.IsAlreadyExists(err) && s.key != "":
-		existing, err := in.Get(ctx, s.object.GetName(), metav1.GetOptions{})
-		if err != nil {
-			return nil, false, problem.Of(err)
-		}
-		a.index.put(s.kind, existing)
-		return existing, true, s.sameAs(existing, user)
-	case apierrors.IsAlreadyExists(err):
-		return nil, false, nameTaken(s.object)
+	case errors.As(err, &taken):
+		return nil, false, nameTaken(taken)
 	case apierrors.IsNotFound(err) && strings.Contains(err.Error(), "namespaces"):
 		return nil, false, problem.New(http.StatusNotFound, "there is no namespace "+s.object.GetNamespace(),
 			"Specify another namespace in the manifest or with ?namespace=.")
@@ -222,13 +223,18 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 	return o, false, problem.Of(err)
 }
 
+// hasKey reports whether existing was submitted by the same user with the same idempotency key.
+func (s *submission) hasKey(existing *unstructured.Unstructured, user string) bool {
+	annotations := existing.GetAnnotations()
+	return s.key != "" && annotations[v1alpha1.IdempotencyKeyAnnotation] == s.key && annotations[v1alpha1.SubmittedByAnnotation] == user
+}
+
 // sameAs returns a problem unless existing was created by the same user with the same key and request.
 func (s *submission) sameAs(existing *unstructured.Unstructured, user string) error {
-	annotations := existing.GetAnnotations()
 	switch {
-	case annotations[v1alpha1.IdempotencyKeyAnnotation] != s.key || annotations[v1alpha1.SubmittedByAnnotation] != user:
-		return nameTaken(existing)
-	case annotations[v1alpha1.RequestDigestAnnotation] != s.digest:
+	case !s.hasKey(existing, user):
+		return nameTaken(request.Taken(new(s.kind.Stored(existing))))
+	case existing.GetAnnotations()[v1alpha1.RequestDigestAnnotation] != s.digest:
 		return problem.New(http.StatusConflict,
 			fmt.Sprintf("the idempotency key was used for another request, which created %s %s", existing.GetKind(), existing.GetName()),
 			"Send the original request again, or use another key.")
@@ -236,9 +242,8 @@ func (s *submission) sameAs(existing *unstructured.Unstructured, user string) er
 	return nil
 }
 
-func nameTaken(o *unstructured.Unstructured) error {
-	return problem.New(http.StatusConflict, fmt.Sprintf("%s %s already exists in namespace %s", o.GetKind(), o.GetName(), o.GetNamespace()),
-		"Choose another name, or omit the name to generate one.")
+func nameTaken(taken *request.TakenError) error {
+	return problem.New(http.StatusConflict, taken.Problem, taken.Fix)
 }
 
 // fieldManager is this server's name in managedFields.

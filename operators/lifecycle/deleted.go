@@ -1,10 +1,8 @@
 package lifecycle
 
 import (
-	"strings"
 	"time"
 
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -17,30 +15,43 @@ import (
 type deletedJobs struct{ known *cache.LRUExpireCache }
 
 const (
-	maxDeletedJobs = 10_000
+	// maxDeletedJobs limits the number of records. Most jobs have two records, for the name and the ID.
+	maxDeletedJobs = 20_000
 	deletedJobTTL  = 10 * time.Minute
 )
 
 func newDeletedJobs() *deletedJobs { return &deletedJobs{cache.NewLRUExpireCache(maxDeletedJobs)} }
 
+// add records a deleted job under all of its names. A run that has succeeded is also recorded under the ID of its
+// schedule, unless a later run is recorded there.
 func (g *deletedJobs) add(k *jobview.Kind, o client.Object) {
-	end := endOf(k, o)
-	if end != after.Succeeded {
-		end = after.Deleted
+	job, names := deletedJob{describe(k, o), jobview.IsPartOfJob(o)}, after.Names(o)
+	if job.After = nil; job.End != after.Succeeded {
+		job.End = after.Deleted
+	} else if owner := after.ScheduleOf(o); owner != nil {
+		if last, _ := g.find(k, o.GetNamespace(), string(owner.UID)); !last.Time.After(job.Time) {
+			names = append(names, string(owner.UID))
+		}
 	}
-	g.known.Add(strings.Join([]string{k.Name, o.GetNamespace(), o.GetName()}, "/"), deletedJob{end, jobview.IsPartOfJob(o)}, deletedJobTTL)
+	for _, name := range names {
+		g.known.Add(deletedKey{k, o.GetNamespace(), name}, job, deletedJobTTL)
+	}
+}
+
+type deletedKey struct {
+	kind            *jobview.Kind
+	namespace, name string
 }
 
 // deletedJob is the record of a deleted job.
 type deletedJob struct {
-	end    after.End
+	after.Job
 	isPart bool
 }
 
-// find returns the record of a deleted job. If no such job was deleted, the record's end field is Open.
-func (g *deletedJobs) find(k *jobview.Kind, name types.NamespacedName) deletedJob {
-	if job, found := g.known.Get(strings.Join([]string{k.Name, name.Namespace, name.Name}, "/")); found {
-		return job.(deletedJob)
-	}
-	return deletedJob{}
+// find returns the record of a deleted job.
+func (g *deletedJobs) find(k *jobview.Kind, namespace, name string) (job deletedJob, found bool) {
+	value, _ := g.known.Get(deletedKey{k, namespace, name})
+	job, found = value.(deletedJob)
+	return job, found
 }

@@ -180,7 +180,7 @@ func TestABareNameDoesNotMeanTheSubmitterOfARayJob(t *testing.T) {
 	}
 	check := func(when string) {
 		for prefix, want := range map[string]string{"": "ray", "ray": "ray", "job": "job"} {
-			if found := r.finder(t.Context(), "a")(after.Reference{Kind: prefix, Name: "ra"}); len(found) != 1 || found[0].Kind != want {
+			if found := r.newFinder("a", false).find(t.Context(), after.Reference{Kind: prefix, Name: "ra"}); len(found) != 1 || found[0].Kind != want {
 				t.Errorf("%s, the prefix %q finds %v, want %s/ra", when, prefix, found, want)
 			}
 		}

@@ -29,6 +29,10 @@ func slim(object any) (any, error) {
 				r.Template.Spec = corev1.PodSpec{} // Keep the template's metadata, which can name the queue.
 			}
 		}
+	case *sparkv1beta2.ScheduledSparkApplication:
+		o.ManagedFields, o.Spec.Template = nil, sparkv1beta2.SparkApplicationSpec{}
+	case *batchv1.CronJob:
+		o.ManagedFields, o.Spec.JobTemplate = nil, batchv1.JobTemplateSpec{}
 	case *batchv1.Job:
 		o.ManagedFields, o.Spec.Template.Spec = nil, corev1.PodSpec{RestartPolicy: o.Spec.Template.Spec.RestartPolicy}
 	}

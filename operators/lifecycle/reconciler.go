@@ -32,6 +32,8 @@ import (
 // Reconciler applies dependencies and time limits to the jobs of one kind.
 type Reconciler struct {
 	kind *jobview.Kind
+	// scheduleKind is the kind of the schedules that create these jobs, or nil. Client and Live can read them.
+	scheduleKind *jobview.Kind
 	// watched returns the job kinds that a job can depend on.
 	watched func() []watchedKind
 	// Client may read from a cache that is slightly stale.
@@ -67,7 +69,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, unlessStale(err)
 	}
 	if jobview.IsCancelledRun(o) && !job.Ended && job.Paused {
-		return ctrl.Result{}, unlessStale(r.unblockSchedule(ctx, o))
+		return ctrl.Result{}, unlessStale(r.unblockSchedule(ctx, job))
 	}
 	if o.GetDeletionTimestamp() != nil || end != after.Open || !job.CanSuspend() {
 		r.lost.take(request.NamespacedName)
@@ -91,7 +93,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		why := "it has not started within " + o.GetAnnotations()[v1alpha1.MaxWaitAnnotation]
 		return ctrl.Result{}, unlessStale(r.cancel(ctx, o, cause.MaxWaitExceeded, "CancelledAfterWait", why))
 	case after.Holds(o):
-		return ctrl.Result{RequeueAfter: left}, unlessStale(r.wait(ctx, job))
+		recheck, err := r.wait(ctx, job)
+		return ctrl.Result{RequeueAfter: starttimeout.Sooner(left, recheck)}, unlessStale(err)
 	}
 	runtimeLeft, err := r.limit(ctx, job, time.Now())
 	if err != nil {
@@ -104,14 +107,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return ctrl.Result{RequeueAfter: starttimeout.Sooner(next, starttimeout.Sooner(left, runtimeLeft))}, nil
 }
 
-// unblockSchedule ends a cancelled Job if its CronJob forbids concurrent runs, so that the next run can start. Any
-// other cancelled Job stays suspended, so that a user can resume it.
-func (r *Reconciler) unblockSchedule(ctx context.Context, run client.Object) error {
+// unblockSchedule ends a cancelled Job if its CronJob forbids concurrent runs, so that the next run can start. It also
+// ends a Job that was cancelled because of its dependencies once there is a newer run, so that the CronJob's history
+// limit applies. Any other cancelled Job stays suspended, so that a user can resume it.
+func (r *Reconciler) unblockSchedule(ctx context.Context, job *observed) error {
+	run := job.Object
 	owner, schedule := metav1.GetControllerOf(run), &batchv1.CronJob{}
 	if err := r.Live.Get(ctx, client.ObjectKey{Namespace: run.GetNamespace(), Name: owner.Name}, schedule); err != nil {
 		return client.IgnoreNotFound(fmt.Errorf("read the concurrency policy of CronJob %s: %w", owner.Name, err))
 	}
-	if schedule.UID != owner.UID || schedule.Spec.ConcurrencyPolicy != batchv1.ForbidConcurrent {
+	last := schedule.Status.LastScheduleTime
+	isObsolete := job.Cause == cause.Superseded || job.Cause == cause.DependencyFailed && last != nil && last.After(after.TimeOf(run))
+	if schedule.UID != owner.UID || schedule.Spec.ConcurrencyPolicy != batchv1.ForbidConcurrent && !isObsolete {
 		return nil
 	}
 	return r.patch(ctx, run, jobview.EndRun(), map[string]any{bookkeeping.OriginalSpec: jobview.OriginalSpec(run.(*batchv1.Job))})
@@ -157,14 +164,40 @@ func cancellation(code cause.Code, why string) map[string]any {
 	return map[string]any{v1alpha1.CancelledByAnnotation: by, v1alpha1.CauseAnnotation: jobview.CauseAnnotation(code, by)}
 }
 
-// wait starts a job once all of its dependencies have succeeded.
-func (r *Reconciler) wait(ctx context.Context, job *observed) error {
-	o, run, last := job.Object, job.run, after.StateOf(job.Object)
-	if run.Taken { // The job started before the dependency annotation was added.
+// dueRecheck is how often a job that waits for the creation of an upstream run is checked. A CronJob that misses its
+// starting deadline does not change.
+const dueRecheck = 15 * time.Second
+
+// wait starts a job once all of its dependencies have succeeded. It returns the delay until the next check, or zero.
+func (r *Reconciler) wait(ctx context.Context, job *observed) (recheck time.Duration, err error) {
+	o, last := job.Object, after.StateOf(job.Object)
+	if job.run.Taken { // The job started before the dependency annotation was added.
 		last.Started = true
-		return r.patch(ctx, o, map[string]any{}, map[string]any{v1alpha1.AfterStateAnnotation: last.Annotation()})
+		return 0, r.patch(ctx, o, map[string]any{}, map[string]any{v1alpha1.AfterStateAnnotation: last.Annotation()})
 	}
-	d := jobview.Awaitable.Decide(o, r.kind.Name, r.finder(ctx, o.GetNamespace()))
+	d, err := r.decide(ctx, o, false)
+	if err == nil && (d.Act != after.Wait || len(d.Done) > len(last.Done)) { // These decisions are permanent.
+		d, err = r.decide(ctx, o, true)
+	}
+	if err != nil {
+		return 0, fmt.Errorf("read the dependencies of %s: %w", job.Name(), err)
+	}
+	if d.Recheck {
+		recheck = dueRecheck
+	}
+	return recheck, r.apply(ctx, job, &d)
+}
+
+// decide returns the next action for a waiting job. See finder.live.
+func (r *Reconciler) decide(ctx context.Context, o client.Object, live bool) (after.Decision, error) {
+	f := r.newFinder(o.GetNamespace(), live)
+	d := jobview.Awaitable.Decide(o, r.kind.Name, func(ref after.Reference) []after.Job { return f.find(ctx, ref) })
+	return d, f.err
+}
+
+// apply stores and performs the decision for a waiting job.
+func (r *Reconciler) apply(ctx context.Context, job *observed, d *after.Decision) error {
+	o, run, last := job.Object, job.run, after.StateOf(job.Object)
 	annotations, fields := map[string]any{}, map[string]any{}
 	if text := d.Annotation(); text != o.GetAnnotations()[v1alpha1.AfterStateAnnotation] {
 		annotations[v1alpha1.AfterStateAnnotation] = text
@@ -181,6 +214,8 @@ func (r *Reconciler) wait(ctx context.Context, job *observed) error {
 	case after.Cancel:
 		fields = r.kind.SuspendPatch(true)
 		maps.Copy(annotations, cancellation(cause.DependencyFailed, d.Why))
+	case after.Supersede:
+		return r.cancel(ctx, o, cause.Superseded, "Superseded", d.Why)
 	}
 	if err := r.patch(ctx, o, fields, annotations); err != nil || len(annotations) == 0 {
 		return err
@@ -190,54 +225,11 @@ func (r *Reconciler) wait(ctx context.Context, job *observed) error {
 		r.Events.Eventf(o, nil, corev1.EventTypeNormal, "JobsSucceeded", "Reconcile", "starting: all jobs that this job waited for have ended")
 	case d.Act == after.Cancel:
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "CancelledAfterJob", "Reconcile",
-			"cancelled: %s. Resume that job first, or resume only this job to run it anyway", d.Why)
+			"cancelled: %s. Retry both jobs, or resume only this job to run it anyway", d.Why)
 	case d.Waits != last.Waits:
 		r.Events.Eventf(o, nil, corev1.EventTypeNormal, "WaitingForJobs", "Reconcile", "%s", cmp.Or(d.Waits, "suspended"))
 	}
 	return nil
-}
-
-// finder returns a function that finds the jobs that a dependency refers to in a namespace. A deleted job matches only
-// if no existing job matches. A job that is part of another job has the lowest priority: for example, a RayJob creates
-// a submitter Job with the same name.
-func (r *Reconciler) finder(ctx context.Context, namespace string) func(after.Reference) []after.Job {
-	return func(ref after.Reference) []after.Job {
-		var existing, deleted, parts []after.Job
-		for _, other := range r.watched() {
-			k := other.kind
-			if ref.Kind != "" && ref.Kind != k.Name {
-				continue
-			}
-			o, name := k.New(), types.NamespacedName{Namespace: namespace, Name: ref.Name}
-			job := after.Job{Reference: after.Reference{Kind: k.Name, Name: ref.Name}}
-			if err := other.Client.Get(ctx, name, o); err != nil {
-				last := r.deleted.find(k, name)
-				switch job.End = last.end; {
-				case last.isPart:
-					parts = append(parts, job)
-				case last.end != after.Open:
-					deleted = append(deleted, job)
-				}
-				continue
-			}
-			job.End = endOf(k, o)
-			if after.Holds(o) {
-				job.After, _ = jobview.Awaitable.Parse(o.GetAnnotations()[v1alpha1.AfterAnnotation]) // Reconciling that job reports the error.
-			}
-			if jobview.IsPartOfJob(o) {
-				parts = append(parts, job)
-			} else {
-				existing = append(existing, job)
-			}
-		}
-		switch {
-		case len(existing) > 0:
-			return existing
-		case len(deleted) > 0:
-			return deleted
-		}
-		return parts
-	}
 }
 
 func (r *Reconciler) patch(ctx context.Context, o client.Object, fields, annotations map[string]any) error {

@@ -53,6 +53,9 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 			external = append(external, k)
 		} else if operator, needed := operatorOf[k]; !needed || slices.Contains(c.Controllers, operator) {
 			present, byObject[k.New()] = append(present, k), cache.ByObject{Transform: slim}
+			if schedule := k.Schedule(); schedule != nil {
+				byObject[schedule.New()] = cache.ByObject{Transform: slim}
+			}
 		}
 	}
 	own, err := view.New(mgr, string(config.LifecycleController), c.Namespaces, byObject)
@@ -145,7 +148,8 @@ func (s *controllers) addWhenInstalled(ctx context.Context, k *jobview.Kind, in 
 
 func (s *controllers) newReconciler(k *jobview.Kind, in cluster.Cluster) *Reconciler {
 	return &Reconciler{
-		kind: k, watched: s.watched, Client: in.GetClient(), Live: in.GetAPIReader(), Events: s.mgr.GetEventRecorder(jobview.Operator),
+		kind: k, scheduleKind: k.Schedule(), watched: s.watched, Client: in.GetClient(), Live: in.GetAPIReader(),
+		Events:  s.mgr.GetEventRecorder(jobview.Operator),
 		deleted: s.deleted, queues: s.queues, startChecks: utilcache.NewLRUExpireCache(maxStartChecks),
 	}
 }
@@ -156,6 +160,11 @@ func (s *controllers) add(ctx context.Context, k *jobview.Kind, in cluster.Clust
 		return fmt.Errorf("index %s objects by the jobs that they wait for: %w", k.API, err)
 	}
 	r := s.newReconciler(k, in)
+	for _, named := range r.awaitableKinds() {
+		if err := in.GetFieldIndexer().IndexField(ctx, named.New(), byName, namesOf); err != nil {
+			return fmt.Errorf("index %s objects by their names: %w", named.API, err)
+		}
+	}
 	if k.Deadline != nil && !k.External { // The operators of external kinds count lost pods themselves.
 		var err error
 		if r.lost, err = newLossWatcher(s.mgr, k, s.namespaces); err != nil {
@@ -203,7 +212,20 @@ func (s *controllers) connect(added watchedKind) error {
 }
 
 func (w watchedKind) awaits(other watchedKind) error {
-	return w.watch(source.Kind(other.cache, other.kind.New(), w.enqueueDependents(other.kind)))
+	for _, k := range other.awaitableKinds() {
+		if err := w.watch(source.Kind(other.cache, k.New(), w.enqueueDependents(k))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitableKinds returns the reconciler's kind of jobs, and the kind of their schedules if there is one.
+func (r *Reconciler) awaitableKinds() []*jobview.Kind {
+	if r.scheduleKind == nil {
+		return []*jobview.Kind{r.kind}
+	}
+	return []*jobview.Kind{r.kind, r.scheduleKind}
 }
 
 // byAwaited is the name of the cache index that finds jobs by the names of the jobs that they depend on.
@@ -218,36 +240,38 @@ func awaited(o client.Object) []string {
 	for i, r := range refs {
 		names[i] = r.Name
 	}
+	if owner := after.ScheduleOf(o); owner != nil { // A newer run can supersede the job.
+		names = append(names, string(owner.UID))
+	}
 	return names
 }
 
-// enqueueDependents returns an event handler for jobs of the kind other. When such a job is created, ends or is
-// deleted, the handler enqueues the jobs that depend on it.
+// enqueueDependents returns an event handler for objects of the kind other. When a job is created, ends or is deleted,
+// and when a schedule changes, the handler enqueues the jobs that depend on that object.
 func (r *Reconciler) enqueueDependents(other *jobview.Kind) handler.TypedEventHandler[client.Object, reconcile.Request] {
 	type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 	wake := func(ctx context.Context, o client.Object, q queue) {
-		var waiting client.ObjectList = r.kind.List()
-		if typed, err := r.Client.Scheme().New(waiting.GetObjectKind().GroupVersionKind()); err == nil {
-			waiting = typed.(client.ObjectList)
+		for _, name := range namesOf(o) {
+			waiting, err := listCached(ctx, r.Client, r.kind, o.GetNamespace(), client.MatchingFields{byAwaited: name})
+			if err != nil {
+				ctrl.LoggerFrom(ctx).Error(err, "cannot list the jobs that wait for a job", "job", client.ObjectKeyFromObject(o))
+			}
+			for _, job := range waiting {
+				q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(job)})
+			}
 		}
-		if err := r.Client.List(ctx, waiting, client.InNamespace(o.GetNamespace()), client.MatchingFields{byAwaited: o.GetName()}); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "cannot list the jobs that wait for a job", "job", client.ObjectKeyFromObject(o))
-			return
-		}
-		_ = meta.EachListItem(waiting, func(o runtime.Object) error { // waiting is a list, so this cannot fail.
-			q.Add(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(o.(client.Object))})
-			return nil
-		})
 	}
 	return handler.TypedFuncs[client.Object, reconcile.Request]{
 		CreateFunc: func(ctx context.Context, e event.TypedCreateEvent[client.Object], q queue) { wake(ctx, e.Object, q) },
 		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[client.Object], q queue) {
-			if endOf(other, e.ObjectOld) != endOf(other, e.ObjectNew) {
+			if other.IsSchedule() || e.ObjectOld.GetUID() != e.ObjectNew.GetUID() || endOf(other, e.ObjectOld) != endOf(other, e.ObjectNew) {
 				wake(ctx, e.ObjectNew, q)
 			}
 		},
 		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[client.Object], q queue) {
-			r.deleted.add(other, e.Object)
+			if !other.IsSchedule() {
+				r.deleted.add(other, e.Object)
+			}
 			wake(ctx, e.Object, q)
 		},
 	}

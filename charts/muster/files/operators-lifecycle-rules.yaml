@@ -5,20 +5,20 @@
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [get, list, watch, patch]
-# A cancelled run is ended only if it would block the later runs of its CronJob.
+# Jobs can depend on a CronJob. A cancelled run is ended if it would block the later runs of its CronJob.
 - apiGroups: [batch]
   resources: [cronjobs]
-  verbs: [get]
+  verbs: [get, list, watch]
 # Jobs that other operators run are suspended while they wait, and cancelled when they exceed a limit.
 - apiGroups: [kubeflow.org]
   resources: [pytorchjobs]
-  verbs: [list, watch, patch]
+  verbs: [get, list, watch, patch]
 - apiGroups: [ray.io]
   resources: [rayjobs]
-  verbs: [list, watch, patch]
+  verbs: [get, list, watch, patch]
 - apiGroups: [jobset.x-k8s.io]
   resources: [jobsets]
-  verbs: [list, watch, patch]
+  verbs: [get, list, watch, patch]
 # A Job that retries the failed indexes of another Job starts with the remaining indexes already in its status.
 - apiGroups: [batch]
   resources: [jobs/status]

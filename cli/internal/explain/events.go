@@ -35,6 +35,9 @@ func eventsOf(ctx context.Context, c *apiclient.Cluster, j *workload.Job, pods [
 		return nil, fmt.Errorf("list events: %w", err)
 	}
 	events := slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
+		if e.InvolvedObject.Kind == jobview.Schedule.API && e.Reason == "UnexpectedJob" {
+			return true // Kubernetes reports each manual run and each retry as a warning.
+		}
 		return !uids[e.InvolvedObject.UID] && (e.InvolvedObject.Kind != "PodGroup" || !groups[e.InvolvedObject.Name])
 	})
 	slices.SortStableFunc(events, func(a, b corev1.Event) int { return jobview.LastSeen(&a).Compare(jobview.LastSeen(&b)) })

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
@@ -84,6 +85,14 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 	}
 	f.Add(label, fmt.Sprintf("%s, namespace %s, queue %s, %s, %s old",
 		j.Kind.API, j.Object.GetNamespace(), s.Queue, s.State, duration.HumanDuration(j.Age())))
+	if t := s.Schedule; t != nil {
+		f.Add("Schedule", strings.TrimSuffix(t.Expression+", "+t.TimeZone, ", "))
+		f.Add("Runs", "to list them, run: muster jobs --schedule "+j.Object.GetName())
+	}
+	if run := s.RunOf; run != nil {
+		f.Add("Run of", run.Name+", scheduled for "+workload.FormatTime(run.Scheduled, "UTC"))
+	}
+	f.Add("After", j.Object.GetAnnotations()[v1alpha1.AfterAnnotation])
 	f.Add("Cause", causeText(s))
 	f.Add("Progress", j.Progress)
 	var requests []string

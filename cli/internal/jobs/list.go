@@ -20,17 +20,20 @@ import (
 
 // NewListCommand returns the command "muster jobs".
 func NewListCommand(c *apiclient.Caller) *cobra.Command {
-	all, watch, format := false, false, ""
+	all, watch, format, schedule := false, false, "", ""
 	cmd := &cobra.Command{
 		Use: "jobs", Short: "List jobs of all kinds", Args: cobra.NoArgs,
 		Long: `List jobs and schedules of all kinds, with the progress of each job or the reason why it is waiting or
 has failed. An application that spark-submit started is named after its driver pod. Notebooks, services
 and VMs have their own commands.`,
-		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch",
+		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch\n  muster jobs --schedule etl",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := c.Connect()
 			if err != nil {
 				return err
+			}
+			if schedule != "" {
+				return showRuns(cmd.Context(), conn, cmd.OutOrStdout(), schedule, format)
 			}
 			if all {
 				conn.Namespace = ""
@@ -44,6 +47,9 @@ and VMs have their own commands.`,
 	cmd.Flags().BoolVarP(&all, "all-namespaces", "A", false, "list jobs in all namespaces")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "watch for changes after listing the jobs")
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: wide (one line for each job, without wrapping), json or yaml")
+	cmd.Flags().StringVar(&schedule, "schedule", "", `list the runs of this schedule; after "muster login", including deleted runs`)
+	cmd.MarkFlagsMutuallyExclusive("schedule", "watch")
+	cmd.MarkFlagsMutuallyExclusive("schedule", "all-namespaces")
 	return cmd
 }
 
@@ -57,18 +63,22 @@ func showJobs(ctx context.Context, c *apiclient.Cluster, out io.Writer, format s
 		if err != nil {
 			return err
 		}
-		t := output.TerminalOf(out)
-		if format == wide {
-			t.Width = 0
-		}
-		_, err = fmt.Fprintln(out, strings.Join(t.Lines(l), "\n"))
-		return err
+		return printTable(out, l, format)
 	}
 	jobs, err := jobsByAge(ctx, c)
 	if err != nil {
 		return err
 	}
 	return output.PrintAs(out, format, listOf(jobs), wide)
+}
+
+func printTable(out io.Writer, l *output.Table, format string) error {
+	t := output.TerminalOf(out)
+	if format == wide {
+		t.Width = 0
+	}
+	_, err := fmt.Fprintln(out, strings.Join(t.Lines(l), "\n"))
+	return err
 }
 
 // jobsByAge returns all jobs, oldest first.

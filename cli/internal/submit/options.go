@@ -6,21 +6,28 @@ import (
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/job/request"
 )
 
-// submitOptions holds the flags that apply to jobs of every kind. They become annotations on the job.
+// submitOptions holds the flags that apply to jobs of every kind. Most of them become annotations on the job.
 type submitOptions struct {
 	jobview.Options
-	after []string
+	after              []string
+	schedule, timeZone string
+	replace            bool
 }
 
 func (w *submitOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&w.after, "after", nil, "comma-separated list of jobs that must succeed before this job starts")
+	cmd.Flags().StringSliceVar(&w.after, "after", nil, "comma-separated names or IDs of jobs or schedules that must succeed before this job starts")
+	cmd.Flags().StringVar(&w.schedule, "schedule", "", `run a SparkApplication or a Job on this cron schedule, such as "0 2 * * *"`)
+	cmd.Flags().StringVar(&w.timeZone, "time-zone", "", "time zone of --schedule, such as Europe/Paris (default: UTC)")
+	cmd.Flags().BoolVar(&w.replace, "replace", false, "update the schedule, or replace the finished job, that has the same name")
 	cmd.Flags().StringVar(&w.TimeLimit, "time-limit", "", "stop the job if it runs longer than this, such as 2h, 90m or 1d")
 	cmd.Flags().StringVar(&w.MaxWait, "max-wait", "", "cancel the job if it has not started within this time, such as 10m")
 	cmd.Flags().StringVar(&w.InfrastructureRetries, "infrastructure-retries", "",
@@ -28,8 +35,8 @@ func (w *submitOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&w.NotifyURL, "notify-url", "", "URL to notify when the job finishes; an administrator must allow the host")
 }
 
-// apply validates the flags and sets them as annotations on the jobs.
-func (w *submitOptions) apply(jobs []client.Object) error {
+// apply validates the flags and applies them to the jobs. With --schedule, it replaces each job with a schedule.
+func (w *submitOptions) apply(jobs []*unstructured.Unstructured) error {
 	w.After = strings.Join(w.after, ",")
 	if err := jobview.Awaitable.Check(w.Annotations()); err != nil {
 		return fmt.Errorf("--after: %w", err)
@@ -49,8 +56,44 @@ func (w *submitOptions) apply(jobs []client.Object) error {
 	if _, _, err := podloss.Allowed(&metav1.ObjectMeta{Annotations: w.Annotations()}); err != nil {
 		return fmt.Errorf("--infrastructure-retries: %w", err)
 	}
-	for _, job := range jobs {
+	for i, job := range jobs {
 		w.Annotate(job)
+		k, scheduled, err := request.Schedule(kindOf(job), job, w.schedule, w.timeZone)
+		if err != nil {
+			return fmt.Errorf("--schedule, --time-zone: %w", err)
+		}
+		if jobs[i] = scheduled; w.replace && k.Class == jobview.ServerClass {
+			return fmt.Errorf("--replace applies only to jobs and schedules: to change a %s, use kubectl apply", k.API)
+		}
+	}
+	if w.replace {
+		sortByDependencies(jobs)
 	}
 	return nil
+}
+
+// sortByDependencies moves each job behind the jobs that it depends on. Otherwise the earlier job with the name of a
+// dependency could satisfy that dependency before it is replaced.
+func sortByDependencies(jobs []*unstructured.Unstructured) {
+	sorted, seen := make([]*unstructured.Unstructured, 0, len(jobs)), map[*unstructured.Unstructured]bool{}
+	var visit func(*unstructured.Unstructured)
+	visit = func(job *unstructured.Unstructured) {
+		if seen[job] {
+			return
+		}
+		seen[job] = true
+		refs, _ := jobview.Awaitable.Parse(job.GetAnnotations()[v1alpha1.AfterAnnotation]) // Most jobs have no dependencies.
+		for _, ref := range refs {
+			for _, other := range jobs {
+				if other.GetName() == ref.Name {
+					visit(other)
+				}
+			}
+		}
+		sorted = append(sorted, job)
+	}
+	for _, job := range jobs {
+		visit(job)
+	}
+	copy(jobs, sorted)
 }

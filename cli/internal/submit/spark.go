@@ -13,10 +13,11 @@ import (
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -56,6 +57,9 @@ local files are uploaded to the server. Without a login, the only local file tha
 			if err != nil {
 				return err
 			}
+			if s.options.replace && f.name == "" {
+				return errors.New("--replace requires the name of the job or schedule: set --name")
+			}
 			s.warn(cmd, append(warnings, misplacedFlags(args[1:])...))
 			if *s.Flags.Namespace != "" {
 				app.Namespace = "" // The flag overrides the Spark setting.
@@ -63,7 +67,11 @@ local files are uploaded to the server. Without a login, the only local file tha
 			if err := s.uploadFor(cmd.Context(), app); err != nil {
 				return err
 			}
-			return s.submit(cmd, []client.Object{app})
+			fields, err := output.ManifestOf(app)
+			if err != nil {
+				return err
+			}
+			return s.submit(cmd, []*unstructured.Unstructured{{Object: fields}})
 		},
 	}
 	f.add(cmd)
@@ -76,7 +84,7 @@ local files are uploaded to the server. Without a login, the only local file tha
 func misplacedFlags(args []string) (warnings []string) {
 	for _, arg := range args {
 		switch flag, _, _ := strings.Cut(arg, "="); flag {
-		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait":
+		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait", "--schedule", "--time-zone", "--replace":
 			warnings = append(warnings, flag+" is passed to the application; to pass it to muster, put it before the application")
 		}
 	}

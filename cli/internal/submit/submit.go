@@ -2,7 +2,6 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,12 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/request"
 )
 
 // NewCommand returns the command "muster submit".
@@ -27,7 +28,8 @@ func NewCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Submit manifests of these kinds: SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet,
 ScheduledSparkApplication, CronJob, SparkConnect, Notebook, Microservice and LightVM.
 By default, all pods of a Job start together. To require fewer, set the annotation muster.sh/gang-members.`,
-		Example: "  muster submit -f job.yaml --wait\n  muster submit spark --image spark:4.0.0 local:///opt/app/pi.py",
+		Example: "  muster submit -f job.yaml --wait\n  muster submit spark --image spark:4.0.0 local:///opt/app/pi.py\n" +
+			`  muster submit -f report.yaml --schedule "0 2 * * *" --after etl --replace`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil
@@ -83,11 +85,7 @@ func (s *submission) submitFiles(cmd *cobra.Command) error {
 		return err
 	}
 	s.warn(cmd, warnings)
-	objects := make([]client.Object, len(jobs))
-	for i, job := range jobs {
-		objects[i] = job
-	}
-	return s.submit(cmd, objects)
+	return s.submit(cmd, jobs)
 }
 
 // warn prints warnings as kubectl does. It skips duplicates, because Muster's server returns the same warnings as the
@@ -102,13 +100,20 @@ func (s *submission) warn(cmd *cobra.Command, warnings []string) {
 }
 
 // submit creates the jobs and, with --wait, waits for them. If creating one job fails, it still creates the others.
-func (s *submission) submit(cmd *cobra.Command, objects []client.Object) error {
+func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstructured) error {
 	out := cmd.OutOrStdout()
+	if s.wait && s.options.schedule != "" {
+		return errors.New(`--wait cannot be combined with --schedule, because a schedule never finishes: use "muster run --wait" afterwards`)
+	}
 	if err := s.options.apply(objects); err != nil {
 		return err
 	}
 	if s.dryRun {
-		return output.PrintAll(out, objects)
+		printed := make([]client.Object, len(objects))
+		for i, o := range objects {
+			printed[i] = o
+		}
+		return output.PrintAll(out, printed)
 	}
 	conn, err := s.Connect()
 	if err != nil {
@@ -121,36 +126,26 @@ func (s *submission) submit(cmd *cobra.Command, objects []client.Object) error {
 	}
 	var errs []error
 	for _, o := range objects {
-		warnings, err := s.create(cmd.Context(), conn, o, false)
+		result, err := s.create(cmd.Context(), conn, o, false)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		s.warn(cmd, warnings)
-		where := ""
-		if o.GetNamespace() != conn.Namespace {
-			where = " in namespace " + o.GetNamespace()
-		}
-		fmt.Fprintf(out, "%s/%s submitted%s\n", s.kindOf(o).Name, o.GetName(), where)
+		s.warn(cmd, result.Warnings)
+		fmt.Fprintln(out, describeSubmission(o, &result, conn.Namespace))
 	}
 	if len(errs) > 0 || !s.wait {
 		return errors.Join(errs...)
 	}
-	var failed []error
-	for _, o := range objects {
-		if k := s.kindOf(o); k.Class == jobview.JobClass { // Other kinds never finish.
-			failed = append(failed, awaitJob(cmd.Context(), conn, out, k, o))
-		}
-	}
-	return errors.Join(failed...)
+	return awaitAll(cmd.Context(), conn, out, objects)
 }
 
 // validateAll submits all jobs as a dry run before any job is created. If only some jobs of a file were created, the
 // user could not simply submit the file again.
-func (s *submission) validateAll(ctx context.Context, conn *apiclient.Cluster, objects []client.Object) error {
+func (s *submission) validateAll(ctx context.Context, conn *apiclient.Cluster, objects []*unstructured.Unstructured) error {
 	var errs []error
 	for _, o := range objects {
-		_, err := s.create(ctx, conn, o.DeepCopyObject().(client.Object), true)
+		_, err := s.create(ctx, conn, o.DeepCopy(), true)
 		switch {
 		case errors.Is(err, workload.ErrNoKinds):
 			return err
@@ -162,7 +157,15 @@ func (s *submission) validateAll(ctx context.Context, conn *apiclient.Cluster, o
 	return errors.Join(errs...)
 }
 
-// kindOf returns the kind of an object that is submitted.
-func (s *submission) kindOf(o client.Object) *jobview.Kind {
-	return cmp.Or(s.kind, jobview.Named(o.GetObjectKind().GroupVersionKind().Kind))
+// describeSubmission returns the line that confirms a submission.
+func describeSubmission(o *unstructured.Unstructured, result *request.Result, namespace string) string {
+	verb := " submitted"
+	if result.Replaced != "" && result.Replaced == o.GetUID() {
+		verb = " updated"
+	}
+	line := kindOf(o).Name + "/" + o.GetName() + verb
+	if o.GetNamespace() != namespace {
+		line += " in namespace " + o.GetNamespace()
+	}
+	return line
 }

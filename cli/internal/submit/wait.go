@@ -2,6 +2,7 @@ package submit
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -14,6 +15,17 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 )
+
+// awaitAll waits for each job in turn, and returns the errors of the jobs that did not succeed.
+func awaitAll(ctx context.Context, c *apiclient.Cluster, out io.Writer, objects []*unstructured.Unstructured) error {
+	var failed []error
+	for _, o := range objects {
+		if k := kindOf(o); k.Class == jobview.JobClass { // Other kinds never finish.
+			failed = append(failed, awaitJob(ctx, c, out, k, o))
+		}
+	}
+	return errors.Join(failed...)
+}
 
 // awaitJob shows the status of a job until the job finishes.
 func awaitJob(ctx context.Context, c *apiclient.Cluster, out io.Writer, k *jobview.Kind, o client.Object) error {

@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
@@ -190,14 +191,34 @@ func PodsOf(ctx context.Context, c *apiclient.Cluster, j *Job) ([]corev1.Pod, er
 // LatestRun returns the newest active run of a schedule. If no run is active, it returns the newest run, or nil if the
 // schedule has no runs.
 func LatestRun(ctx context.Context, c *apiclient.Cluster, schedule *Job) (*Job, error) {
+	runs, err := RunsOf(ctx, c, schedule)
+	if run := schedule.LatestRun(runs); run != nil {
+		return &Job{*run}, nil
+	}
+	return nil, err
+}
+
+// RunsOf lists the existing runs of a schedule.
+func RunsOf(ctx context.Context, c *apiclient.Cluster, schedule *Job) ([]unstructured.Unstructured, error) {
 	list := schedule.Kind.Runs.List()
 	if err := c.List(ctx, list, client.InNamespace(schedule.Object.GetNamespace())); err != nil {
 		return nil, fmt.Errorf("list the runs of %s: %w", schedule.Name(), err)
 	}
-	if run := schedule.LatestRun(list.Items); run != nil {
-		return &Job{*run}, nil
+	return slices.DeleteFunc(list.Items, func(o unstructured.Unstructured) bool { return !schedule.Owns(&o) }), nil
+}
+
+// FindSchedule returns the schedule that a [KIND/]NAME argument selects.
+func FindSchedule(ctx context.Context, c *apiclient.Cluster, named string) (*Job, error) {
+	prefix, _, _ := strings.Cut(named, "/")
+	if k := jobview.Named(prefix); prefix != named && k != nil && !k.IsSchedule() {
+		return nil, fmt.Errorf("%s is a %s, not a schedule; to run a job again, use \"muster retry\"", named, k.API)
 	}
-	return nil, nil
+	schedule, err := Find(ctx, c, named, jobview.Schedules)
+	if errors.As(err, &NoJobError{}) {
+		err = NoJobError{fmt.Errorf("there is no schedule %s in namespace %s; \"muster submit --schedule\" creates a schedule, "+
+			"and \"muster retry\" runs a job again", named, c.Namespace)}
+	}
+	return schedule, err
 }
 
 // Open connects to the cluster, and returns the workload that a [KIND/]NAME argument selects, with the workload's pods.

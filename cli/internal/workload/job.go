@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -70,12 +71,26 @@ func (j *Job) Headline(s *jobview.Status) (string, output.Tone) {
 	switch {
 	case s.NeedsAction:
 		return s.Message, output.ToneAction
+	case s.Schedule != nil && !s.Schedule.NextRun.IsZero():
+		return strings.TrimSuffix("next run at "+FormatTime(s.Schedule.NextRun, s.Schedule.TimeZone)+"; "+j.Progress, "; "), output.ToneNormal
 	case j.Progress != "" && !j.Ended && s.State != jobview.Suspended && s.State != jobview.Cancelled:
 		return j.Progress, output.ToneNormal // Pods beyond the gang's minimum size may still be pending.
 	case s.Cause == "" || s.Message == "":
 		return s.Message, output.ToneNormal
 	}
 	return s.Message, output.ToneWaiting
+}
+
+// FormatTime formats the time of a run in the time zone of its schedule, or in UTC.
+func FormatTime(t time.Time, zone string) string {
+	location, err := time.LoadLocation(zone)
+	if err != nil {
+		location = time.UTC
+	}
+	if t.Second() != 0 {
+		return t.In(location).Format("2006-01-02 15:04:05 MST")
+	}
+	return t.In(location).Format("2006-01-02 15:04 MST")
 }
 
 // Describer returns the status message of a workload, as shown by "muster status", and the color of the message.

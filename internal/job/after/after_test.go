@@ -13,7 +13,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-var testKinds = Kinds{"spark": "spark", "sparkapplication": "spark", "tf": "tf", "tfjob": "tf", "job": "job"}
+var testKinds = Kinds{"spark": "spark", "sparkapplication": "spark", "tf": "tf", "tfjob": "tf", "job": "job", "cronjob": "cronjob"}
 
 func waiter(name, after, policy string) *metav1.ObjectMeta {
 	o := &metav1.ObjectMeta{Name: name, UID: "1", Annotations: map[string]string{v1alpha1.AfterAnnotation: after}}
@@ -37,7 +37,7 @@ func finder(jobs ...Job) func(Reference) []Job {
 }
 
 func job(name string, end End, after ...Reference) Job {
-	return Job{Reference{"job", name}, end, after}
+	return Job{Reference: Reference{"job", name}, End: end, After: after}
 }
 
 func TestDecide(t *testing.T) {
@@ -59,14 +59,14 @@ func TestDecide(t *testing.T) {
 		"one has failed, which doesn't matter":  {"a", "start", []Job{job("a", Failed)}, Start, ""},
 		"one was deleted, which doesn't matter": {"a", "start", []Job{job("a", Deleted)}, Start, ""},
 		"one runs, and its end doesn't matter":  {"a", "start", []Job{job("a", Open)}, Wait, "job/a"},
-		"an ambiguous name":                     {"a", "", []Job{job("a", Open), {Reference{"spark", "a"}, Open, nil}}, Wait, "can't start: the name matches both job/a and spark/a; use one of them"},
+		"an ambiguous name":                     {"a", "", []Job{job("a", Open), {Reference: Reference{"spark", "a"}}}, Wait, "can't start: the name matches both job/a and spark/a; use one of them"},
 		"itself":                                {"me", "", []Job{job("me", Open)}, Wait, "can't start: it waits for itself"},
 		"itself by its kind":                    {"job/me", "", []Job{job("me", Open)}, Wait, "can't start: it waits for itself"},
-		"another job with the same name":        {"me", "", []Job{job("me", Open), {Reference{"spark", "me"}, Succeeded, nil}}, Start, ""},
+		"another job with the same name":        {"me", "", []Job{job("me", Open), {Reference: Reference{"spark", "me"}, End: Succeeded}}, Start, ""},
 		"a cycle": {"a", "", []Job{job("me", Open), job("a", Open, Reference{"", "b"}), job("b", Open, self)}, Wait,
 			"can't start: it waits for itself: job/me after job/a after job/b after job/me"},
 		"dependencies that form a cycle": {"a", "", []Job{job("me", Open), job("a", Open, Reference{"", "b"}), job("b", Open, Reference{"", "a"})}, Wait, "waiting for other jobs: job/a"},
-		"an unknown kind":                {"pod/a", "", nil, Wait, `can't start: muster.sh/after: unknown job kind in "pod/a": use job/NAME, spark/NAME`},
+		"an unknown kind":                {"pod/a", "", nil, Wait, `can't start: muster.sh/after: unknown job kind in "pod/a": use cronjob/NAME, job/NAME, spark/NAME`},
 		"an invalid name":                {"a b", "", nil, Wait, `can't start: muster.sh/after: invalid job name "a b"`},
 		"nothing":                        {" , ", "", nil, Wait, "names no job"},
 		"annotation removed":             {"", "", nil, Start, ""},

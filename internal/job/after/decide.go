@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -23,14 +25,6 @@ const (
 	Deleted
 )
 
-// Job is a job that other jobs depend on.
-type Job struct {
-	Reference
-	End End
-	// After lists the job's own dependencies.
-	After []Reference
-}
-
 // Act is the action to take on a waiting job.
 type Act int
 
@@ -39,6 +33,8 @@ const (
 	Wait Act = iota
 	Start
 	Cancel
+	// Supersede cancels a run of a schedule, because a newer run takes its place.
+	Supersede
 )
 
 // Decision is the next action for a waiting job, with the state to store on the job.
@@ -47,60 +43,83 @@ type Decision struct {
 	State
 	// Why is the reason for cancelling the job.
 	Why string
+	// Recheck reports whether the decision can change although no object changes.
+	Recheck bool
 }
 
-// Decide returns the next action for a waiting job. The function find returns the jobs in the same namespace that match
-// a reference.
+// Decide returns the next action for a waiting job. The function find returns the schedules and the jobs in the same
+// namespace that match a reference, including the retries of those jobs.
 func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) []Job) Decision {
-	d := Decision{State: StateOf(job)}
-	skipsFailed := d.SkipsFailed
-	d.Waits, d.Invalid, d.SkipsFailed = "", false, false
+	last, decided := stored(job)
+	d, me := Decision{State: last}, kinds.Describe(job, kind, Open)
+	d.Waits, d.Invalid, d.SkipsFailed, d.NotBefore = "", false, false, nil
+	var waits, problems []string
+	var open []types.UID
 	refs, policy, err := kinds.read(job.GetAnnotations())
 	if err != nil {
-		d.Waits, d.Invalid = "can't start: "+err.Error(), true
-		return d
+		problems = append(problems, err.Error())
 	}
-	me := Reference{kind, job.GetName()}
-	var open, problems []string
+	doneEarlier := lineageOf(job).Done
 	for _, r := range refs {
-		if slices.Contains(d.Done, r.String()) {
+		name := r.String()
+		if slices.Contains(d.Done, name) {
 			continue
 		}
-		found := slices.DeleteFunc(find(r), func(j Job) bool { return r.Kind == "" && j.Reference == me })
+		found := find(r)
+		u := me.resolve(r, found, last.NotBefore[name])
+		if me.Retry && !decided && (u.End == Failed || u.End == Cancelled) {
+			d.FailedBefore = append(d.FailedBefore, u.ID)
+		}
+		isGone := len(found) == 0 || u.End == Deleted
+		if u.End == Succeeded || u.End != Open && (policy == Start || last.SkipsFailed) || isGone && slices.Contains(doneEarlier, name) {
+			d.Done = append(d.Done, name)
+			continue
+		}
+		d.keepNotBefore(name, u.notBefore)
 		switch {
-		case r == me || len(found) == 0 && r.Name == me.Name && r.Kind == "":
-			problems = append(problems, "it waits for itself")
-		case len(found) == 0:
-			open = append(open, r.String()+", which doesn't exist")
-		case len(found) > 1:
-			problems = append(problems,
-				fmt.Sprintf("the name matches both %s and %s; use one of them in %s", found[0], found[1], v1alpha1.AfterAnnotation))
-		case found[0].End == Succeeded, found[0].End != Open && (policy == Start || skipsFailed):
-			d.Done = append(d.Done, r.String())
-		case found[0].End == Open:
-			if cycle := findCycle(me, found[0], find); cycle != "" {
-				problems = append(problems, "it waits for itself: "+cycle)
+		case u.problem != "":
+			problems = append(problems, u.problem)
+		case u.absent != "":
+			waits, d.Recheck = append(waits, u.absent), d.Recheck || u.due
+		case u.End == Open:
+			if cycle := findCycle(me.Reference, u.Job, find); cycle != "" {
+				problems = append(problems, waitsForItself+": "+cycle)
 				continue
 			}
-			open = append(open, found[0].String())
-		case found[0].End == Deleted:
-			open = append(open, found[0].String()+", which was deleted")
-		case policy == Cancel:
-			d.Act, d.Why = Cancel, fmt.Sprintf("%s %s", found[0], map[End]string{Failed: "has failed", Cancelled: "was cancelled"}[found[0].End])
-			return d
+			waits, open = append(waits, u.String()), append(open, u.ID)
+		case u.End == Deleted:
+			waits = append(waits, u.String()+", which was deleted")
+		case policy == Wait || slices.Contains(d.FailedBefore, u.ID):
+			waits = append(waits, u.String()+", which has not succeeded; retry it")
 		default:
-			open = append(open, found[0].String()+", which has not succeeded")
+			d.Act, d.Why = Cancel, fmt.Sprintf("%s %s", u.Job, map[End]string{Failed: "has failed", Cancelled: "was cancelled"}[u.End])
+			return d
 		}
 	}
 	switch {
 	case len(problems) > 0:
 		d.Waits, d.Invalid = "can't start: "+joinFirst(problems), true
-	case len(open) > 0:
-		d.Waits = waitingPrefix + joinFirst(open)
+	case len(waits) > 0:
+		d.Waits = waitingPrefix + joinFirst(waits)
 	case !d.Paused:
 		d.Act, d.Started = Start, true
 	}
+	if d.Act == Wait && !d.Paused && d.Resumed.IsZero() {
+		if newer := kinds.successor(job, &me, open, find); newer != nil {
+			d.Act, d.Why = Supersede, fmt.Sprintf("it was still waiting for other jobs when the newer run %s was created", newer)
+		}
+	}
 	return d
+}
+
+func (s *State) keepNotBefore(name string, at time.Time) {
+	if at.IsZero() {
+		return
+	}
+	if s.NotBefore == nil {
+		s.NotBefore = map[string]time.Time{}
+	}
+	s.NotBefore[name] = at.UTC()
 }
 
 // policies maps the values of AfterFailureAnnotation to actions.
@@ -151,16 +170,15 @@ func findCycle(me Reference, next Job, find func(Reference) []Job) string {
 			if lookups++; lookups > maxLookups {
 				return ""
 			}
-			for _, further := range find(r) {
-				if _, seen := before[further.Reference]; seen || further.End != Open {
-					continue
-				}
-				before[further.Reference] = queue[0].Reference
-				if further.Reference == me {
-					return formatCycle(me, before)
-				}
-				queue = append(queue, further)
+			further := queue[0].resolve(r, find(r), time.Time{})
+			if _, seen := before[further.Reference]; seen || !further.isOpen() {
+				continue
 			}
+			before[further.Reference] = queue[0].Reference
+			if further.Reference == me {
+				return formatCycle(me, before)
+			}
+			queue = append(queue, further.Job)
 		}
 	}
 	return ""

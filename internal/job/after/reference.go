@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// Reference identifies a job. An empty Kind matches jobs of any kind.
+// Reference identifies a job or a schedule by its name or ID. An empty Kind matches jobs of any kind.
 type Reference struct{ Kind, Name string }
 
 // String returns the reference as KIND/NAME or NAME.

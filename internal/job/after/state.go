@@ -22,6 +22,12 @@ type State struct {
 	Invalid bool `json:"invalid,omitempty"`
 	// Done lists the dependencies that have succeeded. A job in this list may have been deleted after it succeeded.
 	Done []string `json:"done,omitempty"`
+	// NotBefore maps each dependency on a schedule to the time of the run that the job is waiting for. If that run is
+	// deleted, an earlier run does not take its place.
+	NotBefore map[string]time.Time `json:"notBefore,omitempty"`
+	// FailedBefore lists the dependencies that had already failed when this job was created as a retry. The job waits for
+	// their retries, so that the jobs of a pipeline can be retried in any order.
+	FailedBefore []types.UID `json:"failedBefore,omitempty"`
 	// Paused reports whether a user suspended the job while it was waiting. A paused job does not start automatically.
 	Paused bool `json:"paused,omitempty"`
 	// Resumed is when a user last resumed the job.

@@ -38,4 +38,8 @@ const (
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
 	// end the Job.
 	OriginalSpec = v1alpha1.Prefix + "original-spec"
+	// Lineage records on a retry, as JSON, the earlier attempts of the job.
+	Lineage = v1alpha1.Prefix + "lineage"
+	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
+	RerunLabel = v1alpha1.Prefix + "rerun"
 )

@@ -66,6 +66,7 @@ const (
 	Evicted          Code = "Evicted"
 	DeadlineExceeded Code = "DeadlineExceeded"
 	DependencyFailed Code = "DependencyFailed"
+	Superseded       Code = "Superseded"
 	MaxWaitExceeded  Code = "MaxWaitExceeded"
 	StartTimeout     Code = "StartTimeout"
 )
@@ -122,6 +123,7 @@ var All = []Info{
 	{DeadlineExceeded, ReasonStarting, ReasonDeadlineExceeded, false, "It ran longer than its time limit."},
 	{DependencyFailed, ReasonStarting, ReasonDependencyFailed, false, "A job that it waited for failed or was cancelled."},
 	{MaxWaitExceeded, ReasonStarting, ReasonNotStartedInTime, false, "It waited longer than `muster.sh/max-wait`."},
+	{Superseded, ReasonStarting, ReasonNotStartedInTime, false, "It waited for other jobs until its schedule created a newer run."},
 	{StartTimeout, ReasonStarting, ReasonNotStartedInTime, true, "Its pods had nodes, but did not start within `muster.sh/start-timeout`."},
 }
 

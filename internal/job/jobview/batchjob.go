@@ -71,7 +71,8 @@ func completeJob(o *unstructured.Unstructured, schedulerName string, path ...str
 	if err != nil || spec == nil {
 		return fmt.Errorf("the manifest has no %s", strings.Join(path, "."))
 	}
-	if o.GetAnnotations()[v1alpha1.AfterAnnotation] != "" {
+	if cmp.Or(o.GetAnnotations()[v1alpha1.AfterAnnotation],
+		stringAt(o, "spec", "jobTemplate", "metadata", "annotations", v1alpha1.AfterAnnotation)) != "" {
 		spec["suspend"] = true // Otherwise the Job's pods could start before Muster's operators see that the Job must wait.
 	}
 	defaultFailurePolicy(o, spec)

@@ -39,7 +39,11 @@ type Job struct {
 	Wanted int
 	// Indexes is nil unless the job is an indexed Job.
 	Indexes *Indexes
+	// RunOf is nil unless the job is a run of a schedule.
+	RunOf *RunOf
 
+	// calendar is nil unless the workload is a schedule.
+	calendar *calendar
 	requests corev1.ResourceList
 	// cancelled reports whether a cancellation has ended the job permanently. Other cancelled jobs can be resumed.
 	cancelled bool
@@ -95,7 +99,7 @@ func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 // Of converts an object of the kind's Go type to a Job.
 func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
-	j.Kind, j.Object = k, o
+	j.Kind, j.Object, j.RunOf = k, o, runOf(o)
 	j.requests = requestsOf(j.PodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.waitForOthers()
@@ -133,6 +137,9 @@ func (j *Job) Age() time.Duration { return time.Since(j.Object.GetCreationTimest
 
 // IsRunning reports whether the job's own object reports the state Running.
 func (j *Job) IsRunning() bool { return strings.EqualFold(j.State, "running") }
+
+// IsFinished reports whether the job has succeeded, has failed or was cancelled.
+func (j *Job) IsFinished() bool { return j.Ended || j.Phase() == Cancelled }
 
 func timeOf(t *metav1.Time) time.Time {
 	if t == nil {

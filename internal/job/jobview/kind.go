@@ -32,6 +32,9 @@ var All = []*Kind{
 // that they list.
 var Jobs = slices.DeleteFunc(slices.Clone(All), func(k *Kind) bool { return k.Class == ServerClass })
 
+// Schedules lists the workload kinds that create jobs.
+var Schedules = []*Kind{SparkSchedule, Schedule}
+
 // Class groups kinds by how long their workloads live.
 type Class int
 

@@ -45,7 +45,7 @@ var Managed = slices.DeleteFunc(slices.Clone(Jobs), func(k *Kind) bool { return 
 // Awaitable holds the kind prefixes that muster.sh/after accepts.
 var Awaitable = func() after.Kinds {
 	kinds := after.Kinds{}
-	for _, k := range Managed {
+	for _, k := range slices.Concat(Managed, Schedules) {
 		for _, prefix := range append([]string{k.Name, strings.ToLower(k.API), k.Resource().Resource}, k.Aliases...) {
 			kinds[prefix] = k.Name
 		}

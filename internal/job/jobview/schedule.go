@@ -40,6 +40,7 @@ var SparkSchedule = &Kind{
 
 func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 	j := Job{State: scheduled, Queue: sparkQueue(&sparkv1beta2.SparkApplication{ObjectMeta: s.ObjectMeta, Spec: s.Spec.Template})}
+	j.calendar = sparkCalendar(s)
 	if j.Paused = ptr.Deref(s.Spec.Suspend, false); j.Paused {
 		j.State = suspended
 	}
@@ -71,6 +72,14 @@ var Schedule = &Kind{
 	},
 }
 
+// Schedule returns the kind of the schedules that create jobs of this kind, or nil.
+func (k *Kind) Schedule() *Kind {
+	if i := slices.IndexFunc(All, func(other *Kind) bool { return other.Runs == k }); i >= 0 {
+		return All[i]
+	}
+	return nil
+}
+
 // passOnAnnotations copies the annotations that apply to each run from a CronJob to its Job template.
 func passOnAnnotations(o *unstructured.Unstructured) error {
 	for _, key := range v1alpha1.OfRuns {
@@ -90,7 +99,7 @@ func readSchedule(s *batchv1.CronJob) Job {
 	j := Job{State: scheduled, Queue: QueueOf(&s.Spec.JobTemplate.Spec.Template)}
 	j.noteIgnoredQueue(s)
 	j.noteIgnoredQueue(&s.Spec.JobTemplate)
-	j.template = s.Spec.JobTemplate.Annotations
+	j.template, j.calendar = s.Spec.JobTemplate.Annotations, cronCalendar(s)
 	if j.Paused = ptr.Deref(s.Spec.Suspend, false); j.Paused {
 		j.State = suspended
 	}
@@ -134,7 +143,7 @@ func (j *Job) refusedRun(seen *Observed) Finding {
 func (j *Job) LatestRun(objects []unstructured.Unstructured) (latest *Job) {
 	for i := range objects {
 		o := &objects[i]
-		if !slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == j.Object.GetUID() }) {
+		if !j.Owns(o) {
 			continue
 		}
 		run := j.Kind.Runs.Stored(o)
@@ -144,6 +153,11 @@ func (j *Job) LatestRun(objects []unstructured.Unstructured) (latest *Job) {
 		}
 	}
 	return latest
+}
+
+// Owns reports whether an object has this schedule as an owner.
+func (j *Job) Owns(o metav1.Object) bool {
+	return slices.ContainsFunc(o.GetOwnerReferences(), func(owner metav1.OwnerReference) bool { return owner.UID == j.Object.GetUID() })
 }
 
 func (j *Job) isActive() bool { return j.Phase() == Queued || j.Phase() == PhaseRunning }

@@ -42,6 +42,9 @@ type Status struct {
 	// Requests is the sum of the requests of all pods. For running Spark applications, it covers the pods that exist.
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 	Pods     []PodStatus         `json:"pods,omitempty"`
+	// Schedule is set for a schedule, and RunOf for a run of a schedule.
+	Schedule *Timing `json:"schedule,omitempty"`
+	RunOf    *RunOf  `json:"runOf,omitempty"`
 }
 
 // Finding is a cause with its message.
@@ -53,6 +56,7 @@ type Finding struct {
 // Status computes the status of the workload. It is a pure function.
 func (j *Job) Status(seen Observed) Status {
 	s := Status{State: j.Phase(), Queue: j.chargedQueue(&seen), Requests: j.requests, Pods: seen.withWarnings()}
+	s.Schedule, s.RunOf = j.Timing(seen.Now), j.RunOf
 	seen.Pods = WithoutSuperseded(s.Pods)
 	if j.Kind.podSets == nil && j.requests == nil {
 		for i := range s.Pods {

@@ -77,6 +77,14 @@ func (k *Kind) setSuspended(fields map[string]any, suspend bool) error {
 	return unstructured.SetNestedField(fields, suspend, k.suspend...)
 }
 
+// Hold suspends the manifest of a job that waits for other jobs, if the job's controller does not wait by itself.
+func (k *Kind) Hold(o *unstructured.Unstructured) error {
+	if !k.CanSuspend() || !k.IsBuiltIn() && !k.External {
+		return nil
+	}
+	return k.setSuspended(o.Object, true)
+}
+
 // Unsuspend removes the suspension from a manifest.
 func (k *Kind) Unsuspend(o *unstructured.Unstructured) {
 	if k.CanSuspend() {

@@ -20,6 +20,7 @@ import (
 
 	"muster.sh/muster/internal/input/userfile"
 	"muster.sh/muster/internal/input/yamlalias"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 )
@@ -104,6 +105,7 @@ func StripServerFields(job *unstructured.Unstructured) *unstructured.Unstructure
 		}
 	}
 	unstructured.RemoveNestedField(job.Object, "status")
+	unstructured.RemoveNestedField(job.Object, "metadata", "annotations", bookkeeping.Lineage)
 	for _, field := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"} {
 		unstructured.RemoveNestedField(job.Object, "metadata", field)
 	}

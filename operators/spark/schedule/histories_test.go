@@ -131,7 +131,7 @@ func (w *world) requireRest(first time.Time) {
 	} {
 		var existing []string
 		for _, run := range w.runs {
-			if hasState(past.state)(run) {
+			if run.Status.AppState.State == past.state {
 				existing = append(existing, run.Name)
 			}
 		}

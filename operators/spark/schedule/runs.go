@@ -2,10 +2,8 @@ package schedule
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/kubeflow/spark-operator/v2/pkg/common"
@@ -13,53 +11,11 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/job/bookkeeping"
 )
 
 // Label is the key of the label that holds the name of the ScheduledSparkApplication on each SparkApplication that it
 // creates.
 const Label = common.LabelScheduledSparkAppName
-
-// newRun returns the SparkApplication for one run of a schedule, with the schedule's labels.
-func newRun(app *v1beta2.ScheduledSparkApplication, name string) *v1beta2.SparkApplication {
-	labels := maps.Clone(app.Labels)
-	if labels == nil {
-		labels = map[string]string{}
-	}
-	labels[Label] = app.Name
-	spec := *app.Spec.Template.DeepCopy()
-	if spec.Driver.Annotations == nil {
-		spec.Driver.Annotations = map[string]string{}
-	}
-	// The scheduler estimates the run time from earlier runs with the same application name.
-	if _, named := spec.Driver.Annotations[v1alpha1.ApplicationAnnotation]; !named {
-		spec.Driver.Annotations[v1alpha1.ApplicationAnnotation] = app.Name
-	}
-	return &v1beta2.SparkApplication{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: name, Namespace: app.Namespace, Labels: labels, Annotations: runAnnotations(app),
-			OwnerReferences: []metav1.OwnerReference{
-				*metav1.NewControllerRef(app, v1beta2.SchemeGroupVersion.WithKind("ScheduledSparkApplication")),
-			},
-		},
-		Spec: spec,
-	}
-}
-
-// runAnnotations returns the annotations that a run inherits from its schedule. One annotation lists the unknown fields
-// in the schedule's spec, because those fields are dropped before the run is created.
-func runAnnotations(app *v1beta2.ScheduledSparkApplication) map[string]string {
-	annotations := map[string]string{}
-	for _, key := range v1alpha1.OfRuns {
-		if value, set := app.Annotations[key]; set {
-			annotations[key] = value
-		}
-	}
-	if unknown := app.Annotations[bookkeeping.IgnoredFields]; unknown != "" {
-		annotations[bookkeeping.IgnoredFields] = strings.ReplaceAll(unknown, "spec.template.", "spec.")
-	}
-	return annotations
-}
 
 var ownPath = regexp.MustCompile(`(^|[^.\w])spec\.`)
 
@@ -73,12 +29,16 @@ func IsRunOf(run *v1beta2.SparkApplication, app *v1beta2.ScheduledSparkApplicati
 	return slices.ContainsFunc(run.OwnerReferences, func(owner metav1.OwnerReference) bool { return owner.UID == app.UID })
 }
 
-func finished(run *v1beta2.SparkApplication) bool {
-	return hasState(v1beta2.ApplicationStateCompleted)(run) || hasState(v1beta2.ApplicationStateFailed)(run)
+func finished(run *v1beta2.SparkApplication) bool { return succeeded(run) || failed(run) }
+
+func succeeded(run *v1beta2.SparkApplication) bool {
+	return run.Status.AppState.State == v1beta2.ApplicationStateCompleted
 }
 
-func hasState(state v1beta2.ApplicationStateType) func(*v1beta2.SparkApplication) bool {
-	return func(run *v1beta2.SparkApplication) bool { return run.Status.AppState.State == state }
+// failed reports whether a run has failed or was cancelled. A cancelled run must not block later runs or stay forever.
+func failed(run *v1beta2.SparkApplication) bool {
+	isCancelled := ptr.Deref(run.Spec.Suspend, false) && run.Annotations[v1alpha1.CancelledByAnnotation] != ""
+	return run.Status.AppState.State == v1beta2.ApplicationStateFailed || isCancelled && !succeeded(run)
 }
 
 // defaultHistory is the default number of successful runs, and of failed runs, to keep.
@@ -87,14 +47,21 @@ const defaultHistory = 1
 // keepHistory keeps the most recent finished runs up to the history limits, and deletes the rest.
 func (d *decision) keepHistory() {
 	spec, status := &d.App.Spec, &d.step.Status
-	status.PastSuccessfulRunNames = d.keep(v1beta2.ApplicationStateCompleted, ptr.Deref(spec.SuccessfulRunHistoryLimit, defaultHistory))
-	status.PastFailedRunNames = d.keep(v1beta2.ApplicationStateFailed, ptr.Deref(spec.FailedRunHistoryLimit, defaultHistory))
+	limit, last := ptr.Deref(spec.SuccessfulRunHistoryLimit, defaultHistory), status.LastRunName
+	names := d.keep(succeeded, limit)
+	// The jobs that depend on this schedule need the outcome of the last run, also after its time to live has expired.
+	if len(names) < int(limit) && slices.Contains(status.PastSuccessfulRunNames, last) &&
+		!slices.ContainsFunc(d.Runs, func(run *v1beta2.SparkApplication) bool { return run.Name == last }) {
+		names = slices.Insert(names, 0, last)
+	}
+	status.PastSuccessfulRunNames = names
+	status.PastFailedRunNames = d.keep(failed, ptr.Deref(spec.FailedRunHistoryLimit, defaultHistory))
 }
 
-func (d *decision) keep(state v1beta2.ApplicationStateType, limit int32) (names []string) {
+func (d *decision) keep(matches func(*v1beta2.SparkApplication) bool, limit int32) (names []string) {
 	var runs []*v1beta2.SparkApplication
 	for _, run := range d.Runs {
-		if hasState(state)(run) {
+		if matches(run) {
 			runs = append(runs, run)
 		}
 	}

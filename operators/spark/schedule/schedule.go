@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/job/request"
+	"muster.sh/muster/internal/job/timetable"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/operators/spark/life"
@@ -82,7 +84,7 @@ type decision struct {
 var policies = []v1beta2.ConcurrencyPolicy{v1beta2.ConcurrencyAllow, v1beta2.ConcurrencyForbid, v1beta2.ConcurrencyReplace}
 
 // validate returns the times of a schedule, or an error if its spec is invalid.
-func (d *decision) validate() (times, *field.Error) {
+func (d *decision) validate() (timetable.Times, *field.Error) {
 	spec := &d.App.Spec
 	if why := lenient.Problem(d.App); why != "" {
 		path, problem, _ := strings.Cut(why, ": ")
@@ -117,7 +119,7 @@ func (d *decision) refuse(why *field.Error) {
 
 // await sets the time of the next run in the status. It recomputes the time on every call, because the schedule may
 // have been edited.
-func (d *decision) await(when times) {
+func (d *decision) await(when timetable.Times) {
 	next := when.Next(d.Now)
 	if runName(d.App, next) == d.step.Status.LastRunName { // The run for this time has already started, because the clock was ahead.
 		next = when.Next(next)
@@ -138,7 +140,7 @@ func (d *decision) hasBegun() bool {
 }
 
 // run starts the run that is due, subject to the concurrency policy.
-func (d *decision) run(when times) {
+func (d *decision) run(when timetable.Times) {
 	name := runName(d.App, d.App.Status.NextRun.Time)
 	active := slices.DeleteFunc(slices.Clone(d.Runs), finished)
 	switch {
@@ -152,7 +154,7 @@ func (d *decision) run(when times) {
 			d.delete(run)
 		}
 	}
-	d.step.Start = newRun(d.App, name)
+	d.step.Start = request.SparkRun(d.App, name)
 }
 
 func (d *decision) delete(run *v1beta2.SparkApplication) {

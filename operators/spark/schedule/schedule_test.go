@@ -13,7 +13,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/request"
 )
 
 // created is a Wednesday, 15 November 2023, 00:00:00 UTC.
@@ -51,10 +53,26 @@ func suspend(app *v1beta2.ScheduledSparkApplication) { app.Spec.Suspend = ptr.To
 
 // run returns a run that started at the given time and is in the given state.
 func run(hours float64, state v1beta2.ApplicationStateType) *v1beta2.SparkApplication {
-	run := newRun(nightly(), runName(nightly(), at(hours)))
+	run := request.SparkRun(nightly(), runName(nightly(), at(hours)))
 	run.CreationTimestamp = metav1.NewTime(at(hours).Add(3 * time.Second))
 	run.Status.AppState.State = state
 	return run
+}
+
+func cancelled(hours float64) *v1beta2.SparkApplication {
+	run := run(hours, v1beta2.ApplicationStateSuspended)
+	run.Spec.Suspend, run.Annotations[v1alpha1.CancelledByAnnotation] = ptr.To(true), "ann"
+	return run
+}
+
+func TestTheStatusKeepsTheSuccessOfADeletedLastRun(t *testing.T) {
+	app, last := nightly(next(26)), run(2, v1beta2.ApplicationStateCompleted)
+	app.Status.LastRunName = last.Name
+	for _, runs := range [][]*v1beta2.SparkApplication{{last}, nil, nil} {
+		if app.Status = Next(Seen{App: app, Runs: runs, Now: at(3)}).Status; !slices.Equal(app.Status.PastSuccessfulRunNames, names(last)) {
+			t.Fatalf("with the runs %q, got status %+v", names(runs...), app.Status)
+		}
+	}
 }
 
 func names(runs ...*v1beta2.SparkApplication) []string {
@@ -94,6 +112,8 @@ func TestSteps(t *testing.T) {
 		"runs may overlap under Allow":                  {app: nightly(next(26), policy("Allow")), now: 26, runs: []*v1beta2.SparkApplication{run(2, running)}, starts: nameAt(26), next: 26},
 		"a run is skipped while the last run is active": {app: nightly(next(26), policy("Forbid")), now: 26, runs: []*v1beta2.SparkApplication{run(2, running)}, next: 50, event: "still runs"},
 		"but not once that is over":                     {app: nightly(next(26), policy("Forbid")), now: 26, runs: []*v1beta2.SparkApplication{run(2, failed)}, starts: nameAt(26), next: 26},
+		"a cancelled run does not block":                {app: nightly(next(26), policy("Forbid")), now: 26, runs: []*v1beta2.SparkApplication{cancelled(2)}, starts: nameAt(26), next: 26},
+		"cancelled runs are deleted like failed runs":   {app: nightly(next(50)), now: 27, runs: []*v1beta2.SparkApplication{cancelled(2), run(26, failed)}, deletes: nameAt(2), next: 50},
 		"its own run doesn't stand in its way":          {app: nightly(next(26), policy("Forbid")), now: 26, runs: []*v1beta2.SparkApplication{run(26, running)}, next: 50, last: nameAt(26)},
 		"the last run is replaced":                      {app: nightly(next(26), policy("Replace")), now: 26, runs: []*v1beta2.SparkApplication{run(2, running)}, starts: nameAt(26), deletes: nameAt(2), next: 26, event: "is replaced by"},
 		"the replacement is not replaced":               {app: nightly(next(26), policy("Replace")), now: 26, runs: []*v1beta2.SparkApplication{run(26, running)}, next: 50, last: nameAt(26)},

@@ -97,6 +97,7 @@ func TestJobsOverHTTP(t *testing.T) {
 	t.Run("deleted jobs and their usage stay in the history", s.remembers)
 	t.Run("a tenant cannot bill another user or queue", s.billsTheRightParty)
 	t.Run("a change is stored before it is acknowledged", s.auditsBeforeResponding)
+	t.Run("schedules are created, updated, run and awaited", s.schedules)
 	t.Run("notebooks wait, start, stop and restart", s.runsNotebooks)
 	t.Run("Livy clients run batches", s.servesLivy)
 	t.Run("no route exposes another tenant's jobs", s.separates)

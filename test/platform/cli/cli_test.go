@@ -46,7 +46,9 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s.endsJobs()
 	s.requireOutput("tf/train killed", "kill", "train")
 	s.runs("train-", 0)
+	s.runsPipeline("-login")
 	s.signsOut()
+	s.runsPipeline("-direct")
 
 	s.examines()
 	s.keepsJobs()

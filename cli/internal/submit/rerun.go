@@ -1,0 +1,149 @@
+package submit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+
+	"github.com/google/uuid"
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/request"
+)
+
+// NewRunCommand returns the command "muster run".
+func NewRunCommand(c *apiclient.Caller) *cobra.Command {
+	return rerun{verb: "run", find: workload.FindSchedule, build: buildRun}.command(c, &cobra.Command{
+		Use: "run SCHEDULE...", Short: "Start a run of a schedule now",
+		Long: `Start a run of each schedule now, even if the schedule is suspended. The run waits for its dependencies,
+so name a schedule before the schedules that depend on it.`,
+		Example: "  muster run etl\n  muster run etl report --wait",
+	})
+}
+
+// NewRetryCommand returns the command "muster retry".
+func NewRetryCommand(c *apiclient.Caller) *cobra.Command {
+	return rerun{verb: "retry", find: findRetried, build: buildRetry}.command(c, &cobra.Command{
+		Use: "retry NAME...", Short: "Run finished jobs again",
+		Long: `Run each finished job again as a new job. The name of a schedule selects its latest run. The retry of a run
+uses the current template of its schedule.
+
+A retry keeps its dependencies. If a dependency has failed, the retry waits for the retry of that dependency.
+Name a job before the jobs that depend on it.`,
+		Example: "  muster retry pi\n  muster retry etl report --wait",
+	})
+}
+
+// rerun is a command that creates jobs from existing jobs or schedules.
+type rerun struct {
+	// verb is the action in the HTTP API.
+	verb string
+	find func(context.Context, *apiclient.Cluster, string) (*workload.Job, error)
+	// build returns the job to create with the Kubernetes API.
+	build func(context.Context, *apiclient.Cluster, *workload.Job) (*unstructured.Unstructured, error)
+}
+
+func (r rerun) command(c *apiclient.Caller, cmd *cobra.Command) *cobra.Command {
+	wait := cmd.Flags().Bool("wait", false, "wait until the new jobs finish, and fail if a job fails")
+	cmd.Args = cobra.MinimumNArgs(1)
+	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		conn, err := c.Connect()
+		if err != nil {
+			return err
+		}
+		ctx, out := cmd.Context(), cmd.OutOrStdout()
+		sources := make([]*workload.Job, len(names))
+		for i, name := range names {
+			if sources[i], err = r.find(ctx, conn, name); err != nil {
+				return err
+			}
+		}
+		var created []*unstructured.Unstructured
+		for _, source := range sources {
+			o, err := r.create(ctx, conn, source)
+			if err != nil { // The remaining jobs may depend on this job.
+				return fmt.Errorf("cannot %s %s: %w", r.verb, source.Name(), err)
+			}
+			created = append(created, o)
+			fmt.Fprintf(out, "%s/%s submitted\n", kindOf(o).Name, o.GetName())
+		}
+		if !*wait {
+			return nil
+		}
+		return awaitAll(ctx, conn, out, created)
+	}
+	return cmd
+}
+
+// create creates the new job. The result has at least the kind, the namespace, the name and the ID.
+func (r rerun) create(ctx context.Context, conn *apiclient.Cluster, source *workload.Job) (*unstructured.Unstructured, error) {
+	if conn.Server == nil {
+		o, err := r.build(ctx, conn, source)
+		if err != nil {
+			return nil, err
+		}
+		return o, workload.Objects{Cluster: conn}.Create(ctx, kindOf(o), o, false)
+	}
+	var created struct {
+		ID                    types.UID
+		Kind, Namespace, Name string
+	}
+	err := conn.Server.Do(ctx, apiclient.Request{
+		Method: http.MethodPost, Path: apiclient.JobsPath + "/" + url.PathEscape(string(source.Object.GetUID())) + ":" + r.verb,
+		Header: map[string]string{"Idempotency-Key": uuid.NewString()},
+	}, &created)
+	if err != nil {
+		return nil, err
+	}
+	k := jobview.Named(created.Kind)
+	if k == nil {
+		return nil, errors.New("the server's response has no known kind of job")
+	}
+	o := k.Object()
+	o.SetNamespace(created.Namespace)
+	o.SetName(created.Name)
+	o.SetUID(created.ID)
+	return o, nil
+}
+
+func buildRun(ctx context.Context, conn *apiclient.Cluster, schedule *workload.Job) (*unstructured.Unstructured, error) {
+	runs, err := workload.RunsOf(ctx, conn, schedule)
+	if err != nil {
+		return nil, err
+	}
+	return request.Run(&schedule.Job, runs)
+}
+
+// findRetried returns the finished job with a name, or the latest run of the schedule with that name.
+func findRetried(ctx context.Context, conn *apiclient.Cluster, name string) (*workload.Job, error) {
+	job, err := workload.FindJob(ctx, conn, name)
+	if err == nil && job.Kind.IsSchedule() {
+		schedule := job
+		if job, err = workload.LatestRun(ctx, conn, schedule); job == nil && err == nil {
+			err = fmt.Errorf("%s has no runs to retry; \"muster run %s\" starts a run", schedule.Name(), name)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := request.CheckRetry(&job.Job); err != nil {
+		return nil, fmt.Errorf("cannot retry %s: %w", job.Name(), err)
+	}
+	return job, nil
+}
+
+func buildRetry(ctx context.Context, conn *apiclient.Cluster, job *workload.Job) (*unstructured.Unstructured, error) {
+	objects := workload.Objects{Cluster: conn}
+	stored, err := objects.Get(ctx, job.Kind, job.Object.GetNamespace(), job.Object.GetName())
+	if err != nil {
+		return nil, err
+	}
+	return request.Retry(ctx, objects, job.Kind, stored)
+}
