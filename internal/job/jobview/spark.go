@@ -55,6 +55,9 @@ func readSpark(app *sparkv1beta2.SparkApplication) Job {
 		j.Progress = app.Annotations[v1alpha1.ProgressAnnotation]
 	}
 	j.Paused = ptr.Deref(app.Spec.Suspend, false)
+	if run := sparkRun(app); run.Begun {
+		j.Started = run.Since
+	}
 	j.Finished = app.Status.TerminationTime.Time
 	j.Ended = j.Failed || state.State == sparkv1beta2.ApplicationStateCompleted
 	return j
