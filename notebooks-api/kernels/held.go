@@ -23,6 +23,13 @@ type held struct {
 	delivered bool
 }
 
+// resume records later cells again, after the kernel has lost its pod.
+func (h *held) resume() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.delivered, h.ids = false, nil
+}
+
 // maxCells is the maximum number of cells of one notebook that can wait for the kernel.
 const maxCells = 1000
 
@@ -113,15 +120,5 @@ func (c *client) failCell(ctx context.Context, id, reason string) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range []*jupyter.Message{
-		jupyter.Notice(parent, reason),
-		jupyter.New(jupyter.Shell, "execute_reply", parent,
-			map[string]any{"status": "error", "execution_count": 0, "ename": "CellNotRun", "evalue": reason, "traceback": []string{}}),
-		jupyter.New(jupyter.IOPub, "status", parent, map[string]string{"execution_state": "idle"}),
-	} {
-		if err := c.send(ctx, m.Frame()); err != nil {
-			return err
-		}
-	}
-	return nil
+	return c.sendAll(ctx, jupyter.Failure(parent, "CellNotRun", reason))
 }

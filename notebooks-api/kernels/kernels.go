@@ -130,7 +130,11 @@ func (a *API) find(ctx context.Context, id string) (*kernel, error) {
 	if err != nil && !isNotFound(err) {
 		return nil, err
 	}
-	if err != nil || o.GetLabels()[v1alpha1.KernelLabel] == "" || job.User != auth.From(ctx).Name || isTerminal(job.State) {
+	isOwn := err == nil && o.GetLabels()[v1alpha1.KernelLabel] != "" && job.User == auth.From(ctx).Name
+	if isOwn && isTerminal(job.State) && job.State != jobs.Succeeded && job.Message != "" {
+		return nil, problem.New(http.StatusNotFound, "the kernel has ended: "+job.Message, "Start another kernel.")
+	}
+	if !isOwn || isTerminal(job.State) {
 		return nil, problem.New(http.StatusNotFound, fmt.Sprintf("you have no kernel with ID %.64s", id),
 			"It may have been stopped because it was idle. Start another kernel.")
 	}

@@ -213,9 +213,7 @@ func TestPodLossIsReported(t *testing.T) {
 	cell := s.run("sleep")
 	s.next(cell, "stream")
 	c.lose(id, "preempted by team-b", false)
-	if got := s.next(cell, "stream"); !strings.Contains(got, "preempted by team-b") {
-		t.Errorf("the cell shows %s", got)
-	}
+	s.requireFailure(cell, "preempted by team-b")
 	for got := ""; !strings.Contains(got, "restarting"); got = s.next(nil, "status") {
 	}
 	c.replace(id)

@@ -21,7 +21,7 @@ import (
 )
 
 // earlyResponseDelay is how long a start request waits before it reports success for a kernel that is not ready yet.
-// This applies only if the kernel's pod has a node, or the kernel is allowed to wait in its queue.
+// This applies only if the kernel is allowed to wait in its queue.
 const earlyResponseDelay = 3 * time.Second
 
 // start starts a kernel, and returns once the kernel is ready or is expected to become ready. If the kernel cannot
@@ -60,7 +60,8 @@ func (a *API) isResponding(ctx context.Context, k *kernel) bool {
 }
 
 // awaitStart returns nil if a kernel starts in time, or is allowed to wait in its queue. If the kernel is running,
-// awaitStart waits until the kernel responds, because headless clients wait only one second for a response.
+// awaitStart waits until the kernel responds, because headless clients wait only one second for a response. A kernel
+// whose image is still being pulled at the timeout counts as started.
 func (a *API) awaitStart(ctx context.Context, o *kernelRequest, k *kernel) error {
 	if f := k.Forecast; f != nil && f.Start == "never" {
 		return cannotStart(f.Verdict.Message)
@@ -91,7 +92,7 @@ func (a *API) awaitStart(ctx context.Context, o *kernelRequest, k *kernel) error
 			if f := jobview.BatchJob.Obstacle(time.Now(), *pod); isPermanent(f.Cause) {
 				return cannotStart(f.Message)
 			}
-			if late && (mayWait || pod.Spec.NodeName != "") {
+			if late && mayWait {
 				return nil
 			}
 		}
@@ -104,7 +105,7 @@ func (a *API) awaitStart(ctx context.Context, o *kernelRequest, k *kernel) error
 				return nil
 			}
 		case <-ctx.Done():
-			if retry != nil {
+			if retry != nil || pod != nil && pod.Spec.NodeName != "" {
 				return nil
 			}
 			return problem.New(http.StatusServiceUnavailable,
@@ -135,6 +136,9 @@ func exitedOnStart(pod *corev1.Pod) error {
 	reason := "its pod has " + string(pod.Status.Phase)
 	for _, status := range pod.Status.ContainerStatuses {
 		if end := status.State.Terminated; end != nil {
+			if end.Reason == oomKilled {
+				return cannotStart(agent.OutOfMemory(memoryLimit(pod)))
+			}
 			reason = fmt.Sprintf("exit code %d: %s", end.ExitCode, cmp.Or(logtail.In(end.Message), end.Reason))
 		}
 	}

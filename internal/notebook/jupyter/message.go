@@ -64,6 +64,21 @@ func Notice(parent []byte, text string) *Message {
 	return New(IOPub, "stream", parent, map[string]string{"name": "stderr", "text": text + "\n"})
 }
 
+// KernelDied is the error name of a cell whose kernel ended before the cell finished.
+const KernelDied = "KernelDied"
+
+// Failure returns the messages that end a cell with an error, as a kernel would send them. parent is the header of the
+// cell's request. Clients show the first message, and wait for the other two.
+func Failure(parent []byte, name, reason string) []*Message {
+	traceback := []string{name + ": " + reason} // JupyterLab and papermill show only the traceback.
+	return []*Message{
+		New(IOPub, "error", parent, map[string]any{"ename": name, "evalue": reason, "traceback": traceback}),
+		New(Shell, "execute_reply", parent,
+			map[string]any{"status": "error", "execution_count": 0, "ename": name, "evalue": reason, "traceback": traceback}),
+		New(IOPub, "status", parent, map[string]string{"execution_state": "idle"}),
+	}
+}
+
 var empty = []byte("{}")
 
 func orEmpty(text []byte) []byte {

@@ -230,6 +230,7 @@ func (a *Agent) supervise(ctx context.Context) error {
 		go func() { connected <- a.relay(running, proc) }()
 		select {
 		case <-ctx.Done():
+			a.abandonRequests()
 			a.shutDown(proc)
 			stop()
 			if cause := context.Cause(ctx); errors.Is(cause, errIdle) {
@@ -251,9 +252,11 @@ func (a *Agent) supervise(ctx context.Context) error {
 		<-proc.ended
 		wasReady, cells := a.reset()
 		if restarted != nil {
+			failCells(cells, "The kernel was restarted, and its variables are lost.")
 			continue
 		}
 		if err != nil {
+			failCells(cells, "The kernel has ended: "+err.Error()+".")
 			return err
 		}
 		cause := proc.exitCause()
@@ -261,10 +264,15 @@ func (a *Agent) supervise(ctx context.Context) error {
 		if crashes++; time.Since(started) > crashWindow {
 			crashes = 1
 		}
-		if !wasReady || crashes > maxCrashes {
-			return fmt.Errorf("the kernel has ended: %s; see its log for details", cause)
+		if !wasReady {
+			cause += proc.lastError()
 		}
-		a.reportCrash(cells, cause)
+		if !wasReady || crashes > maxCrashes {
+			failCells(cells, "The kernel has ended: "+cause+".")
+			return fmt.Errorf("the kernel has ended: %s", cause)
+		}
+		failCells(cells, "The kernel has died: "+cause+". The kernel is restarting, and its variables are lost.")
+		a.broadcast(jupyter.Status("restarting"))
 	}
 }
 
@@ -286,10 +294,19 @@ func (a *Agent) reset() (wasReady bool, cells []request) {
 	return wasReady, cells
 }
 
-// reportCrash notifies all sessions that the kernel has died, and shows the cause below each unfinished cell.
-func (a *Agent) reportCrash(cells []request, cause string) {
+// abandonRequests discards the replies to all pending requests. A kernel that shuts down kills its child processes, so
+// a cell could report success for unfinished work. muster-api fails the cells instead, because it knows why the pod ends.
+func (a *Agent) abandonRequests() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	clear(a.pending)
+}
+
+// failCells ends unfinished cells with an error.
+func failCells(cells []request, reason string) {
 	for _, r := range cells {
-		r.from.link.Send(jupyter.Notice(r.header, "The kernel has died: "+cause+". It is restarting, and its variables are lost.").Frame())
+		for _, m := range jupyter.Failure(r.header, jupyter.KernelDied, reason) {
+			r.from.link.Send(m.Frame())
+		}
 	}
-	a.broadcast(jupyter.Status("restarting"))
 }

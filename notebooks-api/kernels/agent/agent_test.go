@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -109,6 +112,19 @@ func (n *notebook) output(code string) string {
 	return text.Text
 }
 
+// requireFailure checks that a cell shows an error with a reason, and gets an error reply and the status idle.
+func (n *notebook) requireFailure(cell []byte, reason string) {
+	n.Helper()
+	if got := n.await(cell, "error"); !strings.Contains(got, reason) {
+		n.Errorf("the cell shows %s", got)
+	}
+	if got := n.await(cell, "execute_reply"); !strings.Contains(got, `"status":"error"`) {
+		n.Errorf("the cell ends with %s", got)
+	}
+	for got := ""; !strings.Contains(got, "idle"); got = n.await(cell, "status") {
+	}
+}
+
 func post(t testing.TB, a *agenttest.Agent, path string) {
 	t.Helper()
 	resp, err := http.Post("http://"+a.Address+path, "", nil)
@@ -156,7 +172,10 @@ func TestACellIsInterruptedAndAKernelRestarted(t *testing.T) {
 	if got := n.await(cell, "execute_reply"); !strings.Contains(got, "error") {
 		t.Errorf("an interrupted cell ends with %s", got)
 	}
+	cell = n.run("sleep")
+	n.await(cell, "stream")
 	post(t, a, "/restart")
+	n.requireFailure(cell, "was restarted")
 	if got := n.output("count"); got != "1" {
 		t.Errorf("after a restart, the count is %s", got)
 	}
@@ -166,9 +185,7 @@ func TestDeadKernelIsReportedAndRestarted(t *testing.T) {
 	a := agenttest.Start(t, 0)
 	n := open(t, a, "n")
 	cell := n.run("die")
-	if got := n.await(cell, "stream"); !strings.Contains(got, "exit code 3") {
-		t.Errorf("the cell shows %s", got)
-	}
+	n.requireFailure(cell, "exited with code 3")
 	for got := ""; !strings.Contains(got, "restarting"); got = n.await(nil, "status") {
 	}
 	if got := n.output("count"); got != "1" {
@@ -252,4 +269,18 @@ func TestStartFailureIsReported(t *testing.T) {
 			a.Ended <- nil
 		})
 	}
+}
+
+func TestACellShowsWhyItsKernelFailedToStart(t *testing.T) {
+	gate := filepath.Join(t.TempDir(), "gate")
+	a := agenttest.Start(t, 0, "sh", "-c", `until [ -e "$0" ]; do sleep 0.01; done; echo No module named ipykernel >&2; exit 1`, gate)
+	n := open(t, a, "n")
+	cell := n.run("count")
+	for n.link.Waiting() > 0 { // The agent has not received the cell yet.
+		runtime.Gosched()
+	}
+	if err := os.WriteFile(gate, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.requireFailure(cell, "exited with code 1: No module named ipykernel")
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"muster.sh/muster/internal/notebook/oom"
 )
 
 // process is a child process of the agent, together with its process group.
@@ -19,16 +21,28 @@ type process struct {
 	connection *connectionInfo
 	ended      chan struct{}
 	status     unix.WaitStatus // valid after ended is closed
+	// stderr receives the end of the process's stderr.
+	stderr <-chan string
+	// earlierKills is the number of out-of-memory kills in the container before the process started.
+	earlierKills int64
 }
 
-// start starts a command in its own process group. Its stdout and stderr must be files.
+// start starts a command in its own process group.
 func (a *Agent) start(cmd *exec.Cmd) (*process, error) {
 	cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true}
+	reader, writer, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = writer.Close() }() // The child has its own copy.
+	cmd.Stdout, cmd.Stderr = os.Stdout, writer
+	p := &process{ended: make(chan struct{}), stderr: copyStderr(reader)}
+	p.earlierKills, _ = oom.Own().Kills()
 	ended, err := a.reaper.Start(cmd)
 	if err != nil {
 		return nil, err
 	}
-	p := &process{pid: cmd.Process.Pid, ended: make(chan struct{})}
+	p.pid = cmd.Process.Pid
 	go func() {
 		p.status = <-ended
 		close(p.ended)
@@ -41,17 +55,6 @@ func (p *process) interrupt() error { return unix.Kill(-p.pid, unix.SIGINT) }
 
 // kill kills the process group.
 func (p *process) kill() { _ = unix.Kill(-p.pid, unix.SIGKILL) } // It may have exited already.
-
-// exitCause describes how the process ended.
-func (p *process) exitCause() string {
-	switch {
-	case p.status.Signaled() && p.status.Signal() == unix.SIGKILL:
-		return "it was killed, most likely because it exceeded its memory limit"
-	case p.status.Signaled():
-		return "by " + p.status.Signal().String()
-	}
-	return fmt.Sprintf("with exit code %d", p.status.ExitStatus())
-}
 
 // connectionInfo is the content of a kernel's connection file.
 type connectionInfo struct {
@@ -105,7 +108,6 @@ func (a *Agent) launch() (*process, error) {
 		arguments[i] = strings.ReplaceAll(argument, connectionFile, file)
 	}
 	cmd := exec.Command(arguments[0], arguments[1:]...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	started, err := a.start(cmd)
 	if err != nil {
 		return nil, errors.Join(err, os.RemoveAll(dir))

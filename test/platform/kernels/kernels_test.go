@@ -11,6 +11,9 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
@@ -44,11 +47,19 @@ func TestJupyterLabRunsItsKernelsInTheCluster(t *testing.T) {
 			}
 		},
 			"CELL 42", "INTERRUPTED KeyboardInterrupt", "KEPT 42", "LARGE [", "AFTER 42", "MISSING ", "This kernel runs in the cluster", "SURVIVED True whole", "RESTARTED False",
-			"DIED The kernel has died", "<restarting>", "BACK 42", "LEFT 0")
+			"DIED KernelDied: The kernel has died: it was killed by SIGKILL", "BACK 42", "LEFT 0")
 	})
 	t.Run("with headless clients", func(t *testing.T) {
 		t.Setenv("PYTHONPATH", papermill(t, python))
-		play(t, exec.CommandContext(ctx, python, "headless_client.py", c.APIURL(), token, t.TempDir()), nil, "NBCONVERT 42 True", "PAPERMILL 42 True")
+		play(t, exec.CommandContext(ctx, python, "headless_client.py", c.APIURL(), token, t.TempDir()), func(string) {
+			kernelPods := metav1.ListOptions{LabelSelector: batchv1.JobNameLabel}
+			if err := c.Client().CoreV1().Pods("default").DeleteCollection(ctx, metav1.DeleteOptions{}, kernelPods); err != nil {
+				t.Fatal(err)
+			}
+		},
+			"NBCONVERT 42 True", "PAPERMILL 42 True", "EXIT KernelDied: The kernel has died: it exited with code 1",
+			"DELETED KernelDied: The kernel has ended with its pod, which was deleted", "MEMORY KernelDied: ",
+			"it ran out of memory (its limit is 256Mi). To raise the limit, set KERNEL_MEMORY", "LEFT []")
 	})
 	t.Run("with JupyterLab's client library", func(t *testing.T) {
 		page := exec.CommandContext(ctx, "node", script(t, "services.mjs"), c.APIURL(), token)

@@ -108,6 +108,21 @@ func (e *End) Waiting() int {
 	return e.size
 }
 
+// Discard removes the unconfirmed messages for which unwanted returns true, as if the other end had confirmed them.
+func (e *End) Discard(unwanted func(message []byte) bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waiting = slices.DeleteFunc(e.waiting, func(s sent) bool {
+		if !unwanted(s.message) {
+			return false
+		}
+		if e.size -= len(s.message); e.Confirmed != nil {
+			e.Confirmed(len(s.message))
+		}
+		return true
+	})
+}
+
 // Finish signals the other end, after all queued messages, that no more messages will follow.
 func (e *End) Finish() { e.Send(nil) }
 

@@ -6,6 +6,7 @@ usage: headless_client.py URL TOKEN FOLDER
 import os
 import subprocess
 import sys
+from urllib.request import Request, urlopen
 
 import nbformat
 
@@ -37,3 +38,22 @@ import papermill  # noqa: E402  It reads the variables when it is imported.
 
 papermill.execute_notebook(report, done, kernel_manager_class=MANAGER, kernel_name="python3", progress_bar=False)
 print("PAPERMILL", printed(), flush=True)
+
+
+def die(label: str, code: str) -> None:
+    """Runs a notebook whose first cell loses its kernel, and prints papermill's error."""
+    nbformat.write(nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(code), nbformat.v4.new_code_cell("print('continued')")]), report)
+    try:
+        papermill.execute_notebook(
+            report, done, kernel_manager_class=MANAGER, kernel_name="python3", language="python", progress_bar=False, stdout_file=sys.stdout
+        )
+    except papermill.PapermillExecutionError as error:
+        print(label, error.traceback[-1], flush=True)
+
+
+die("EXIT", "import os; os._exit(1)")
+die("DELETED", "import subprocess; print('DO delete the pod', flush=True); subprocess.run(['sleep', '1000'])")
+os.environ["KERNEL_MEMORY"] = "256Mi"
+die("MEMORY", "data = b'x' * (512 << 20)")
+with urlopen(Request(url + "/gateway/api/kernels", headers={"Authorization": "token " + token})) as kernels:
+    print("LEFT", kernels.read().decode())

@@ -92,7 +92,9 @@ class Notebook:
             if message["parent_header"].get("msg_id") != cell:
                 continue
             if message["channel"] == "iopub":
-                shown += content.get("text", "") + content.get("data", {}).get("text/plain", "") + content.get("ename", "")
+                shown += content.get("text", "") + content.get("data", {}).get("text/plain", "")
+            if message["msg_type"] == "error":
+                shown += f"{content['ename']}: {content['evalue']}"
             replied |= message["msg_type"] == "execute_reply"
             idle |= message["msg_type"] == "status" and content["execution_state"] == "idle"
         return shown
