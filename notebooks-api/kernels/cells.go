@@ -50,6 +50,7 @@ func (c *client) deliver(ctx context.Context, frame []byte) error {
 		id := m.Cause().ID
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		c.rememberInfo(m)
 		if at := slices.IndexFunc(c.open, func(open cell) bool { return open.id == id }); at >= 0 {
 			budget.From(ctx).Release(c.open[at].size())
 			c.open = slices.Delete(c.open, at, at+1)

@@ -2,6 +2,7 @@ package kernels
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -37,7 +38,8 @@ func (a *API) channels(ctx context.Context, r *ChannelsRequest) (*huma.StreamRes
 	}
 	return &huma.StreamResponse{Body: func(c huma.Context) {
 		request, w := humachi.Unwrap(c)
-		if token, _ := splitToken(request.RequestURI); token != "" {
+		token, _ := splitToken(request.RequestURI)
+		if token != "" {
 			var p *problem.Problem
 			if errors.As(a.awaitReady(c.Context(), k), &p) {
 				a.Refuse(w, request, p)
@@ -52,6 +54,7 @@ func (a *API) channels(ctx context.Context, r *ChannelsRequest) (*huma.StreamRes
 			return // Accept has already sent the error response.
 		}
 		n := &client{API: a, kernel: k, socket: socket, session: r.Session, binary: socket.Subprotocol() == jupyter.Protocol}
+		n.headless = token != ""
 		if n.session == "" {
 			n.session = uuid.NewString()
 		}
@@ -106,11 +109,14 @@ type client struct {
 	session string
 	// binary is true if the client uses Jupyter's binary subprotocol. Other clients get JSON text.
 	binary bool
-	link   link.End
+	// headless is true for clients such as papermill, which put their token in the path.
+	headless bool
+	link     link.End
 
 	mu   sync.Mutex
 	last []byte // the header of the last cell that the client sent
 	open []cell
+	info json.RawMessage // the content of the last kernel_info reply
 	held held
 	// reported is the last startup problem that was shown to the user, together with the header of the cell. Only the
 	// method relay uses this field.
@@ -135,7 +141,14 @@ func (c *client) serve(ctx context.Context) {
 	// Canceling a read closes the socket without a close frame, so this read ends only when the socket is closed.
 	running.Go(func() { stop(c.readLoop(context.WithoutCancel(ctx))) })
 	running.Go(func() { stop(c.watch(ctx)) })
-	stop(c.relay(ctx))
+	err := c.relay(ctx)
+	if c.headless && errors.Is(err, errKernelEnded) { // The client still needs the socket for a kernel_info request.
+		select {
+		case <-ctx.Done():
+		case <-time.After(ioTimeout):
+		}
+	}
+	stop(err)
 	c.close(context.Cause(ctx))
 	running.Wait()
 }
@@ -192,6 +205,9 @@ func (c *client) readMessage(ctx context.Context) error {
 		return problem.New(http.StatusBadRequest, err.Error(), "")
 	case len(m.Header) > maxHeader:
 		return problem.New(http.StatusRequestEntityTooLarge, "the header of a message is larger than 16 KiB", "")
+	}
+	if response := c.repeatInfo(m); response != nil {
+		return c.sendAll(ctx, response)
 	}
 	if isCell(m) {
 		if err := c.hold(ctx, m.Head().ID); err != nil {

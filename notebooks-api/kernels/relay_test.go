@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/internal/notebook/jupyter"
 	"muster.sh/muster/notebooks-api/jobs"
 )
 
@@ -103,4 +104,27 @@ func TestWaitingCellsFailIfTheKernelEndsBeforeItStarts(t *testing.T) {
 		return nil
 	})
 	s.requireFailure(cell, "it waited longer than 1h")
+}
+
+func TestAHeadlessClientGetsKernelInfoAfterItsKernelHasEnded(t *testing.T) {
+	c, url := serve(t, python)
+	id := start(t, "ann", url, nil)
+	s := connect(t, "ann", url+"/token/ann", id, "s")
+	info := func() string {
+		request := jupyter.New(jupyter.Shell, "kernel_info_request", nil, struct{}{})
+		if err := s.Write(t.Context(), websocket.MessageText, request.Text()); err != nil {
+			t.Fatal(err)
+		}
+		return s.next(request.Header, "kernel_info_reply")
+	}
+	first := info()
+	cell := s.run("sleep")
+	s.next(cell, "stream")
+	c.lose(id, "the node is gone", true)
+	s.requireFailure(cell, "the node is gone")
+	for got := ""; !strings.Contains(got, "dead"); got = s.next(nil, "status") {
+	}
+	if got := info(); got != first {
+		t.Errorf("got %s, want %s", got, first)
+	}
 }
