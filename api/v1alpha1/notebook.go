@@ -3,6 +3,7 @@ package v1alpha1
 import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 )
 
 // Notebook is a single-user server for working in a browser: JupyterLab, VS Code or RStudio. A running Notebook has one
@@ -97,6 +98,21 @@ type NotebookSettings struct {
 	//
 	// +optional
 	Home NotebookHome `json:"home,omitzero"`
+	// Volumes lists additional volumes to mount, such as a team's data. They are added to the profile's volumes, and
+	// replace a volume of the profile that has the same mountPath.
+	//
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=mountPath
+	// +optional
+	Volumes []NotebookVolume `json:"volumes,omitempty"`
+	// SharedMemorySize is the size of /dev/shm, such as 2Gi. Files in /dev/shm count against the memory limit. Defaults
+	// to the container runtime's size, which is usually 64Mi.
+	//
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')",message="invalid size: use a value such as 512Mi or 2Gi"
+	// +optional
+	SharedMemorySize string `json:"sharedMemorySize,omitempty"`
 	// Spark configures Spark client mode, so that SparkSession.builder.getOrCreate() starts executors in the cluster.
 	// The image must contain pyspark and Java.
 	//
@@ -106,6 +122,11 @@ type NotebookSettings struct {
 	//
 	// +optional
 	Env []corev1.EnvVar `json:"env,omitempty" patchMergeKey:"name" patchStrategy:"merge"`
+	// EnvFrom lists Secrets and ConfigMaps whose keys all become environment variables. They are added after the
+	// profile's sources. A later source overrides an earlier source, and env overrides all sources.
+	//
+	// +optional
+	EnvFrom []corev1.EnvFromSource `json:"envFrom,omitempty"`
 	// ServiceAccountName is the name of the pod's service account. If it is empty, the pod gets no service account
 	// token unless Spark is enabled.
 	//
@@ -167,6 +188,47 @@ type NotebookHome struct {
 	Path string `json:"path,omitempty"`
 }
 
+// NotebookVolume is a volume in a Notebook. It has exactly one source, which is in the Notebook's namespace. Other
+// volume types, such as hostPath, are not supported.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.claimName), has(self.configMapName), has(self.secretName), has(self.ephemeral) && self.ephemeral].exists_one(set, set)",message="set exactly one of claimName, configMapName, secretName and ephemeral"
+type NotebookVolume struct {
+	// MountPath is the absolute path of the volume in the Notebook. JupyterLab's file browser shows only paths below
+	// the home directory, such as /home/notebook/data.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:Pattern=`^/.+`
+	MountPath string `json:"mountPath"`
+	// ClaimName is the name of an existing PersistentVolumeClaim to mount.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	ClaimName string `json:"claimName,omitempty"`
+	// ConfigMapName is the name of a ConfigMap to mount. Each key becomes a file.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	ConfigMapName string `json:"configMapName,omitempty"`
+	// SecretName is the name of a Secret to mount. Each key becomes a file.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	SecretName string `json:"secretName,omitempty"`
+	// Ephemeral mounts an empty directory on the node's disk. Its files are lost when the Notebook stops.
+	//
+	// +optional
+	Ephemeral bool `json:"ephemeral,omitempty"`
+	// SubPath is the relative path of a directory or file in the volume to mount. Defaults to the whole volume.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	// +optional
+	SubPath string `json:"subPath,omitempty"`
+	// ReadOnly mounts the volume read-only. ConfigMaps and Secrets are always read-only.
+	//
+	// +optional
+	ReadOnly bool `json:"readOnly,omitempty"`
+}
+
 // NotebookSpark contains the defaults for Spark sessions in a Notebook.
 type NotebookSpark struct {
 	// Image is the executor image. It must have the same Spark and Python versions as the Notebook. Defaults to the
@@ -215,17 +277,49 @@ const (
 	NotebookEnded = "Ended"
 )
 
+// Status reasons of a running Notebook that has a problem.
+const (
+	// NotebookHomeFull means that the home volume has almost no free space.
+	NotebookHomeFull = "HomeFull"
+	// NotebookOutOfMemory means that a process or the whole server was recently killed for lack of memory.
+	NotebookOutOfMemory = "OutOfMemory"
+)
+
+// NotebookRestart describes an automatic restart of a Notebook.
+type NotebookRestart struct {
+	// At is the time when Muster detected the failure.
+	At metav1.Time `json:"at"`
+	// PodUID is the UID of the pod that failed.
+	//
+	// +optional
+	PodUID types.UID `json:"podUID,omitempty"`
+	// Reason is a machine-readable code for the failure, such as OutOfMemory.
+	//
+	// +optional
+	Reason string `json:"reason,omitempty"`
+	// Message is a human-readable explanation of the failure.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+	// EarlyFailures is the number of consecutive times that the server failed within 5 minutes of its start.
+	//
+	// +optional
+	EarlyFailures int32 `json:"earlyFailures,omitempty"`
+}
+
 // NotebookStatus is the observed state of a Notebook.
 type NotebookStatus struct {
 	// Phase is Waiting, Starting, Running, Stopping, Stopped or Failed.
 	//
 	// +optional
 	Phase NotebookPhase `json:"phase,omitempty"`
-	// Reason is a machine-readable code that explains why the Notebook is waiting or stopped.
+	// Reason is a machine-readable code that explains why the Notebook is waiting or stopped. A running Notebook has
+	// the reason HomeFull or OutOfMemory if it has one of these problems.
 	//
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// Message is a human-readable explanation of why the Notebook is waiting or stopped, with a suggested fix.
+	// Message is a human-readable explanation of why the Notebook is waiting or stopped, or of a problem of a running
+	// Notebook, with a suggested fix.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
@@ -249,6 +343,10 @@ type NotebookStatus struct {
 	//
 	// +optional
 	ClaimName string `json:"claimName,omitempty"`
+	// LastRestart describes the last automatic restart. It is cleared when the Notebook stops.
+	//
+	// +optional
+	LastRestart *NotebookRestart `json:"lastRestart,omitempty"`
 }
 
 // NotebookList is a list of Notebooks.

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/notebook/notebookpod"
+	"muster.sh/muster/internal/notebook/notebookspec"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/operators/notebook/plan"
 )
@@ -27,7 +28,7 @@ type Notebook struct {
 	Queue     string `json:"queue,omitempty"`
 	Server    string `json:"server,omitempty" enum:"jupyterlab,code-server,rstudio" doc:"The application that the notebook runs."`
 	State     string `json:"state" enum:"Waiting,Starting,Running,Stopping,Stopped,Failed" doc:"The notebook's state. A Stopped or Failed notebook has released its resources."`
-	Reason    string `json:"reason,omitempty" doc:"A machine-readable reason why the notebook is waiting or was stopped. Idle means that it was stopped because it was not used."`
+	Reason    string `json:"reason,omitempty" doc:"A machine-readable reason why the notebook is waiting or was stopped. Idle means that it was stopped because it was not used. A running notebook can have the reason HomeFull or OutOfMemory."`
 	Message   string `json:"message,omitempty" doc:"A human-readable explanation of the state, with advice if there is a problem."`
 	URL       string `json:"url" doc:"The URL at which users open the notebook, or start it if it is stopped."`
 	Home      string `json:"home,omitempty" doc:"The PersistentVolumeClaim of the home directory. It outlives the notebook."`
@@ -37,6 +38,9 @@ type Notebook struct {
 	EffectiveQueue string `json:"effectiveQueue,omitempty" doc:"The queue that the notebook is charged to. Set only in responses to GET."`
 
 	Resources map[string]string `json:"resources,omitempty" doc:"The notebook's resource requests, including the values from its profile."`
+
+	Volumes          []notebookspec.NotebookVolume `json:"volumes,omitempty" doc:"The notebook's volumes other than its home, including the volumes from its profile."`
+	SharedMemorySize string                        `json:"sharedMemorySize,omitempty" doc:"The size of /dev/shm, if the notebook or its profile sets one."`
 
 	Created        time.Time `json:"created,omitzero"`
 	EstimatedStart time.Time `json:"estimatedStart,omitzero" doc:"The latest time at which the notebook is expected to start, if the scheduler can estimate it."`
@@ -97,6 +101,10 @@ func (a *API) newView(at *Address, nb *v1alpha1.Notebook, profiles map[string]co
 	}
 	if settings, err := plan.Settings(&nb.Spec, profiles); err == nil { // On an error, the Notebook's message already describes it.
 		view.Server, view.Resources = string(settings.Server), requested(&settings.Resources)
+		view.SharedMemorySize = settings.SharedMemorySize
+		for _, v := range settings.Volumes {
+			view.Volumes = append(view.Volumes, notebookspec.NotebookVolume(v))
+		}
 	}
 	return view
 }

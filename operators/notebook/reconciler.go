@@ -61,7 +61,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			step = plan.TimedOut(step, why)
 		}
 	}
-	r.addPolledStatus(ctx, &step, pod)
+	r.addPolledStatus(ctx, &step, &nb.Status, pod)
 	if problem := lenient.Problem(nb); problem != "" && step.Status.Phase == v1alpha1.NotebookRunning {
 		if step.Status.Message = problem; nb.Status.Message != problem {
 			step.Event = &plan.Event{Type: corev1.EventTypeWarning, Reason: "NotebookHindered", Message: problem}
@@ -71,8 +71,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	return onepod.Result(step.After, err)
 }
 
-// addPolledStatus adds the estimated start time or the idle time to the status, and schedules the next poll.
-func (r *Reconciler) addPolledStatus(ctx context.Context, step *plan.Step, pod *corev1.Pod) {
+// addPolledStatus adds the estimated start time, or the idle time and the pod's problems, to the status, and schedules
+// the next poll. previous is the stored status.
+func (r *Reconciler) addPolledStatus(ctx context.Context, step *plan.Step, previous *v1alpha1.NotebookStatus, pod *corev1.Pod) {
 	s := &step.Status
 	switch {
 	case pod == nil || r.Interval == 0:
@@ -82,6 +83,9 @@ func (r *Reconciler) addPolledStatus(ctx context.Context, step *plan.Step, pod *
 	case s.Phase == v1alpha1.NotebookRunning && r.Ask != nil && pod.Status.PodIP != "":
 		if activity, err := r.Ask(ctx, pod.Status.PodIP); err == nil {
 			s.IdleSince, s.StopsAt = timeOf(activity.IdleSince), timeOf(activity.StopsAt)
+			step.ReportProblems(previous, pod, activity, time.Now())
+		} else if s.Message == "" && previous.Reason == v1alpha1.NotebookHomeFull { // A failed poll does not show that space is free.
+			s.Reason, s.Message = previous.Reason, previous.Message
 		}
 	default:
 		return

@@ -54,16 +54,21 @@ func notebookTable(notebooks []v1alpha1.Notebook, namespace string, describe wor
 	return t
 }
 
-// describeNotebook returns how long a notebook has been idle, or why it does not run.
+// describeNotebook returns how long a notebook has been idle, or its problem, or why it does not run.
 func describeNotebook(nb *v1alpha1.Notebook, describe workload.Describer) (string, output.Tone) {
 	message, color := describe(nb)
 	switch s := &nb.Status; {
 	case color == output.ToneAction, s.Phase == v1alpha1.NotebookStopped:
+	case s.Phase == v1alpha1.NotebookRunning && s.Reason != "":
+		return message, output.ToneAction
 	case s.Phase == v1alpha1.NotebookRunning && s.StopsAt != nil && s.IdleSince != nil:
 		left := time.Until(s.StopsAt.Time)
 		text := "idle for " + duration.HumanDuration(time.Since(s.IdleSince.Time))
 		if left < idleWarning {
 			return fmt.Sprintf("%s, stops in %s unless it is used", text, duration.HumanDuration(max(0, left))), output.ToneWaiting
+		}
+		if s.Message != "" {
+			text += "; " + s.Message
 		}
 		return text, output.ToneNormal
 	case s.EstimatedStart != nil:

@@ -32,14 +32,19 @@ workload, and stops when it is idle. Its home directory is kept on a persistent 
 
 func newCreateCommand(c *apiclient.Caller) *cobra.Command {
 	w := &notebookspec.Options{}
+	var volumes, envFrom []string
 	cmd := &cobra.Command{
 		Use: "create NAME", Short: "Create a notebook", Args: cobra.ExactArgs(1),
 		Long: `Create a notebook, which starts as soon as there is capacity. --profile selects settings that an
 administrator has defined, and other flags override them. If the home volume of an earlier notebook with
 the same name exists, the new notebook uses it.`,
 		Example: `  muster notebook create lab --profile small
-  muster notebook create lab --image quay.io/jupyter/scipy-notebook:2026-12-01 --cpu 2 --memory 8Gi`,
+  muster notebook create lab --image quay.io/jupyter/scipy-notebook:2026-12-01 --cpu 2 --memory 8Gi
+  muster notebook create lab --profile small --volume pvc/team-data:/home/notebook/data:ro --env-from secret/bucket`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := parseSources(w, volumes, envFrom); err != nil {
+				return err
+			}
 			notes, err := w.Normalize()
 			if err != nil {
 				return err
@@ -66,10 +71,33 @@ the same name exists, the new notebook uses it.`,
 	fs.Int64Var(&w.GPUs, "gpus", 0, "number of GPUs")
 	fs.StringVar(&w.Queue, "queue", "", "queue that the notebook is charged to")
 	fs.StringVar(&w.HomeSize, "home-size", "", "size of the home volume, if a new one is created (default 10Gi)")
+	fs.StringArrayVar(&volumes, "volume", nil, "volume to mount, as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH; "+
+		"add :ro for read-only; only a PATH mounts an empty directory (repeatable)")
+	fs.StringArrayVar(&envFrom, "env-from", nil, "secret/NAME or configmap/NAME whose keys become environment variables (repeatable)")
+	fs.StringVar(&w.SharedMemorySize, "shared-memory-size", "", "size of /dev/shm, such as 2Gi; its files count against the memory limit")
 	fs.StringVar(&w.IdleTimeout, "idle-timeout", "", "stop the notebook after this idle time, such as 2h or 1d; 0 means never")
 	fs.BoolVar(&w.Spark, "spark", false, "let Spark sessions in the notebook start executors in the cluster")
 	fs.Int32Var(&w.Executors, "executors", 0, "number of executors for each Spark session; they start together")
 	return cmd
+}
+
+// parseSources adds the values of --volume and --env-from to the options.
+func parseSources(w *notebookspec.Options, volumes, envFrom []string) error {
+	for _, text := range volumes {
+		volume, err := notebookspec.ParseVolume(text)
+		if err != nil {
+			return fmt.Errorf("--volume: %w", err)
+		}
+		w.Volumes = append(w.Volumes, volume)
+	}
+	for _, text := range envFrom {
+		source, err := notebookspec.ParseEnvSource(text)
+		if err != nil {
+			return fmt.Errorf("--env-from: %w", err)
+		}
+		w.EnvFrom = append(w.EnvFrom, source)
+	}
+	return nil
 }
 
 func newStartCommand(c *apiclient.Caller) *cobra.Command {

@@ -24,11 +24,15 @@ func TestNotebookListShowsIdleTimeAndReason(t *testing.T) {
 		of("lab", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookRunning, IdleSince: in(-110 * time.Minute), StopsAt: in(10 * time.Minute)}),
 		of("new", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookWaiting, Message: "waiting for capacity", EstimatedStart: in(time.Hour)}),
 		of("old", v1alpha1.NotebookStatus{Phase: v1alpha1.NotebookStopped, Message: "stopped after being idle for 2h"}),
+		of("full", v1alpha1.NotebookStatus{
+			Phase: v1alpha1.NotebookRunning, Reason: v1alpha1.NotebookHomeFull, Message: "the home volume is full",
+			IdleSince: in(-time.Minute), StopsAt: in(time.Hour),
+		}),
 	}, "team", (&workload.Surroundings{}).Describer(jobview.Notebook, nil))
-	if tab.Summary != "1 of 3 notebooks is running." {
+	if tab.Summary != "2 of 4 notebooks are running." {
 		t.Error(tab.Summary)
 	}
-	for i, want := range []string{"stops in 10m unless it is used", "waiting for capacity; starts in 60m at the latest", "stopped after being idle for 2h"} {
+	for i, want := range []string{"stops in 10m unless it is used", "waiting for capacity; starts in 60m at the latest", "stopped after being idle for 2h", "the home volume is full"} {
 		if got := tab.Rows[i].Cells[4]; !strings.HasSuffix(got, want) {
 			t.Errorf("%s: %s, want %s", tab.Rows[i].Cells[0], got, want)
 		}

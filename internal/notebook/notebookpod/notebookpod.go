@@ -35,12 +35,16 @@ const Prefix = "/notebooks/"
 // Path returns the URL path of a Notebook's web UI. All proxies use the same path.
 func Path(namespace, name string) string { return Prefix + namespace + "/" + name + "/" }
 
-// Activity reports whether a Notebook is in use.
+// Activity reports whether a Notebook is in use, and its problems.
 type Activity struct {
 	// IdleSince is when the Notebook was last used. It is unset while the Notebook is in use.
 	IdleSince time.Time `json:"idleSince,omitzero"`
 	// StopsAt is when the Notebook will stop if it stays idle.
 	StopsAt time.Time `json:"stopsAt,omitzero"`
+	// HomeFull is true if the home volume has almost no free space.
+	HomeFull bool `json:"homeFull,omitempty"`
+	// OOMKilledAt is when a process was last killed for lack of memory.
+	OOMKilledAt time.Time `json:"oomKilledAt,omitzero"`
 }
 
 // Ending explains why the server of a Notebook exited. It is stored in the pod's termination message.

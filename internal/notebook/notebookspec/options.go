@@ -29,6 +29,10 @@ type Options struct {
 	Executors   int32  `json:"executors,omitempty" minimum:"0" doc:"The number of executors for each Spark session. They are scheduled together as a gang."`
 
 	ImagePullSecrets []string `json:"imagePullSecrets,omitempty" maxItems:"16" doc:"Names of Secrets for pulling the image."`
+
+	Volumes          []NotebookVolume    `json:"volumes,omitempty" maxItems:"32" doc:"Volumes to mount in addition to the profile's volumes. Each has exactly one source."`
+	EnvFrom          []NotebookEnvSource `json:"envFrom,omitempty" maxItems:"32" doc:"Secrets and ConfigMaps whose keys become environment variables."`
+	SharedMemorySize string              `json:"sharedMemorySize,omitempty" example:"2Gi" doc:"The size of /dev/shm. Its files count against the memory limit."`
 }
 
 // gpus is the resource name for GPUs.
@@ -50,7 +54,7 @@ func (w *Options) Normalize() (notes []string, err error) {
 	for _, field := range []struct {
 		name string
 		text *string
-	}{{"memory", &w.Memory}, {"homeSize", &w.HomeSize}} {
+	}{{"memory", &w.Memory}, {"homeSize", &w.HomeSize}, {"sharedMemorySize", &w.SharedMemorySize}} {
 		if *field.text == "" {
 			continue
 		}
@@ -95,6 +99,10 @@ func (w *Options) Set(spec *v1alpha1.NotebookSpec) (notes []string, err error) {
 		for _, name := range w.ImagePullSecrets {
 			spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: name})
 		}
+	}
+	spec.SharedMemorySize = cmp.Or(w.SharedMemorySize, spec.SharedMemorySize)
+	if err := w.setSources(spec); err != nil {
+		return nil, err
 	}
 	if w.GPUs > 0 {
 		put(&spec.Resources.Limits, gpus, *resource.NewQuantity(w.GPUs, resource.DecimalSI))

@@ -1,13 +1,44 @@
 package inside
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
+	"path/filepath"
+	"syscall"
 	"time"
 )
+
+// prepareJupyter lets Jupyter and its kernels start while the home volume is full, so that the user can delete files.
+// scratch is a directory outside the home volume.
+func prepareJupyter(home, scratch string) error {
+	const runtimeDir, configDir = "JUPYTER_RUNTIME_DIR", "JUPYTER_CONFIG_DIR"
+	err := markMigrated(cmp.Or(os.Getenv(configDir), filepath.Join(home, ".jupyter")))
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) { // Jupyter itself reports other errors, if they matter.
+		if err := os.Setenv(configDir, scratch); err != nil {
+			return err
+		}
+	}
+	return os.Setenv(runtimeDir, cmp.Or(os.Getenv(runtimeDir), scratch))
+}
+
+// markMigrated creates the marker file for the migration of IPython 3 settings. Without the marker, Jupyter writes it
+// at startup, and exits if the write fails. An empty marker needs no free block.
+func markMigrated(configDir string) error {
+	if err := os.MkdirAll(configDir, 0o700); err != nil {
+		return err
+	}
+	marker, err := os.OpenFile(filepath.Join(configDir, "migrated"), os.O_CREATE|os.O_RDONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	return marker.Close()
+}
 
 // kernel is a kernel as reported by the Jupyter API.
 type kernel struct {

@@ -36,6 +36,9 @@ var kinds = map[string]*kind{
 				// Muster's API server has already authenticated the caller. Without a token, Jupyter still checks the
 				// origin of requests; with a token it would skip that check.
 				"--IdentityProvider.token=", "--ServerApp.allow_remote_access=True",
+				// The trash is on the home volume, so moving a file there frees no space. Without the trash, Jupyter
+				// deletes only empty directories by default.
+				"--FileContentsManager.delete_to_trash=False", "--FileContentsManager.always_delete_dir=True",
 			}
 		},
 	},

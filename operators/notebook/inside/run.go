@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/notebook/notebookpod"
+	"muster.sh/muster/internal/notebook/oom"
 )
 
 const (
@@ -49,11 +50,18 @@ func run(ctx context.Context, o *options) error {
 	if err := o.prepare(); err != nil {
 		return err
 	}
+	if k.kernels {
+		if err := prepareJupyter(o.home, filepath.Join(o.scratch, "jupyter")); err != nil {
+			return err
+		}
+	}
 	server, err := start(k, o)
 	if err != nil {
 		return err
 	}
 	c := &supervisor{options: o, kind: k, server: server, front: newFront(k, o.path), client: &http.Client{Timeout: 10 * time.Second}}
+	c.health = &health{home: o.home, cgroup: oom.Own(), announce: announce}
+	go c.health.watch(ctx)
 	if err := c.serve(ctx); err != nil {
 		return errors.Join(err, server.Kill())
 	}
@@ -86,6 +94,7 @@ type supervisor struct {
 	server   *process
 	front    *front
 	client   *http.Client
+	health   *health
 	idleness atomic.Pointer[idleTracker] // set once the server is ready
 }
 
@@ -103,7 +112,7 @@ func (c *supervisor) serve(ctx context.Context) error {
 			http.Error(w, "starting", http.StatusServiceUnavailable)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(tracker.activity()) // The client may have disconnected.
+		_ = json.NewEncoder(w).Encode(c.health.addTo(tracker.activity())) // The client may have disconnected.
 	})
 	for address, handler := range map[string]http.Handler{
 		net.JoinHostPort("127.0.0.1", strconv.Itoa(notebookpod.Port)): c.front,
@@ -215,10 +224,8 @@ func (c *supervisor) activity(ctx context.Context, seen *processes, since time.D
 // warn announces on all terminals that the server will stop soon. The Notebook's status also shows the warning.
 func (c *supervisor) warn(tracker *idleTracker) {
 	at := tracker.activity().StopsAt
-	text := fmt.Sprintf("This notebook is idle and will stop at %s (UTC). To keep it running, press a key here or run a cell.",
-		at.Format(time.TimeOnly))
-	fmt.Fprintln(os.Stderr, "muster-notebook:", text)
-	broadcast(terminals, text)
+	announce(fmt.Sprintf("This notebook is idle and will stop at %s (UTC). To keep it running, press a key here or run a cell.",
+		at.Format(time.TimeOnly)))
 }
 
 // stopIdle stops an idle server, and writes the reason to the termination log.

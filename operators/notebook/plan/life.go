@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/notebook/notebookpod"
+	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podexit"
 )
 
@@ -23,9 +24,10 @@ const (
 	// startTimeout is the maximum time from the scheduling of the pod until the server is ready. It is long because
 	// images are large.
 	startTimeout = time.Hour
-	// minUptimeForRestart is how long a server must have run to be restarted after a failure. A server that fails
-	// sooner would probably fail every time.
-	minUptimeForRestart = 5 * time.Minute
+	// stableUptime is how long a server must have run so that its failure does not count as an early failure.
+	stableUptime = 5 * time.Minute
+	// maxEarlyFailures is how often in a row a server is restarted after an early failure.
+	maxEarlyFailures = 3
 )
 
 // Event is a Kubernetes event to record on a Notebook.
@@ -63,7 +65,7 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 	case pod.Status.Phase == corev1.PodSucceeded:
 		return ended(step, pod)
 	case pod.Status.Phase == corev1.PodFailed:
-		return failed(step, pod)
+		return failed(step, pod, now)
 	case isOutdated(nb, pod):
 		step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "its spec has changed, so its pod is being replaced")
 		step.Delete = true
@@ -72,6 +74,7 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 			s.StartedAt = &metav1.Time{Time: now.Truncate(time.Second)}
 			step.Event = &Event{corev1.EventTypeNormal, "NotebookStarted", "the server is ready"}
 		}
+		step.reportRestart(now)
 	case s.StartedAt != nil: // The server was ready before. Now it is overloaded, or its node is unreachable.
 		s.Message = "the server is not responding"
 	default:
@@ -82,7 +85,11 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 
 // setPhase sets the phase of a Notebook, and clears the status fields that belong to the previous phase.
 func (s *Step) setPhase(phase v1alpha1.NotebookPhase, reason, message string) {
-	s.Status = v1alpha1.NotebookStatus{Phase: phase, Reason: reason, Message: message, ClaimName: s.Status.ClaimName}
+	restart := s.Status.LastRestart
+	if phase != v1alpha1.NotebookWaiting && phase != v1alpha1.NotebookStarting {
+		restart = nil
+	}
+	s.Status = v1alpha1.NotebookStatus{Phase: phase, Reason: reason, Message: message, ClaimName: s.Status.ClaimName, LastRestart: restart}
 }
 
 // stopped returns the step for a Notebook with spec.stopped set. If the status already shows why the Notebook ended,
@@ -136,16 +143,27 @@ func ended(step Step, pod *corev1.Pod) Step {
 }
 
 // failed returns the step for a Notebook whose pod has failed. The Notebook is restarted if the cluster disrupted the
-// pod, or if the server ran for longer than minUptimeForRestart.
-func failed(step Step, pod *corev1.Pod) Step {
-	why, end := reasonOf(pod), terminated(pod)
-	if podloss.Disrupted(pod) || podexit.Runtime(&end) > minUptimeForRestart {
-		step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
-		step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
-		step.Delete = true
-		return step
+// pod, or if the server had been ready and does not keep failing early.
+func failed(step Step, pod *corev1.Pod, now time.Time) Step {
+	why, end, code := reasonOf(pod), terminated(pod), jobview.Notebook.FailureOf(pod).Cause
+	if last := step.Status.LastRestart; last == nil || last.PodUID != pod.UID { // The restart is not recorded yet.
+		restart := &v1alpha1.NotebookRestart{
+			At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: string(code.FailedReason()), Message: why,
+		}
+		if !podloss.Disrupted(pod) && podexit.Runtime(&end) <= stableUptime {
+			if restart.EarlyFailures = 1; last != nil {
+				restart.EarlyFailures += last.EarlyFailures
+			}
+			if step.Status.StartedAt == nil || restart.EarlyFailures > maxEarlyFailures {
+				return giveUp(step, code, why)
+			}
+		}
+		step.Status.LastRestart = restart
 	}
-	return giveUp(step, jobview.Notebook.FailureOf(pod).Cause, why)
+	step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
+	step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
+	step.Delete = true
+	return step
 }
 
 // TimedOut returns the step that stops a Notebook whose pod has exceeded its start timeout.
@@ -160,10 +178,17 @@ func giveUp(step Step, code cause.Code, why string) Step {
 	return step
 }
 
-// reasonOf returns a message that explains why a pod failed.
+// reasonOf returns a line that explains why a pod failed.
 func reasonOf(pod *corev1.Pod) string {
 	state := terminated(pod)
-	return podexit.Why(pod, &state, "the server", notebookpod.ReadEnding(state.Message).Message)
+	const killed = 128 + 9 // the exit code after SIGKILL, which the server's log cannot explain
+	switch {
+	case state.Reason == "OOMKilled" && !podloss.Disrupted(pod):
+		return outOfMemory(pod)
+	case state.ExitCode == killed && pod.Status.Message == "":
+		return fmt.Sprintf("the server was killed (exit code %d)", killed)
+	}
+	return podexit.Why(pod, &state, "the server", logtail.In(notebookpod.ReadEnding(state.Message).Message))
 }
 
 // terminated returns the terminated state of the pod's failed container. If no container failed, it returns the state

@@ -6,10 +6,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/notebook/notebookpod"
 )
 
 var now = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -17,7 +20,11 @@ var now = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 func at(ago time.Duration) metav1.Time { return metav1.Time{Time: now.Add(-ago)} }
 
 func podIn(phase corev1.PodPhase, conditions ...corev1.PodCondition) *corev1.Pod {
-	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "lab-notebook"}, Status: corev1.PodStatus{Phase: phase, Conditions: conditions}}
+	limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("8Gi")}
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: "lab-notebook"}, Status: corev1.PodStatus{Phase: phase, Conditions: conditions},
+		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: notebookpod.Container, Resources: corev1.ResourceRequirements{Limits: limits}}}},
+	}
 }
 
 func scheduled(ago time.Duration) corev1.PodCondition {
@@ -131,6 +138,66 @@ func TestGivingUpKeepsTheCause(t *testing.T) {
 	} {
 		if step := Next(&v1alpha1.Notebook{}, pod, now); step.Cause != want {
 			t.Errorf("got %+v, want the cause %s", step, want)
+		}
+	}
+}
+
+// On cgroup v2, one kernel that exceeds the memory limit ends the whole container by default.
+func TestAServerThatRanOutOfMemoryRestartsUntilItKeepsFailing(t *testing.T) {
+	nb := &v1alpha1.Notebook{}
+	running := podIn(corev1.PodRunning, corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue})
+	nb.Status = Next(nb, running, now).Status
+	for _, uid := range []types.UID{"1", "2", "3", "4"} {
+		killed := exited(podIn(corev1.PodFailed), time.Minute, 137, "OOMKilled", "")
+		killed.UID = uid
+		if uid == "4" {
+			if step := Next(nb, killed, now); !step.Stop || step.Status.Reason != "OutOfMemory" || step.Status.LastRestart != nil {
+				t.Errorf("after the last failure: %+v", step)
+			}
+			break
+		}
+		for _, pod := range []*corev1.Pod{killed, killed, nil, running} { // A step is repeated if the pod's deletion fails.
+			step := Next(nb, pod, now)
+			if nb.Status = step.Status; step.Stop || step.Delete != (pod == killed) {
+				t.Fatalf("pod %s: got %+v", uid, step)
+			}
+		}
+		if s := nb.Status; s.Reason != v1alpha1.NotebookOutOfMemory ||
+			!strings.HasPrefix(s.Message, "restarted at 12:00 UTC: the notebook ran out of memory (its limit is 8Gi); increase") {
+			t.Errorf("after the restart: %+v", s)
+		}
+		if s := Next(nb, running, now.Add(reportTime)).Status; s.Reason != "" || s.Message != "" {
+			t.Errorf("an hour later: %+v", s)
+		}
+	}
+}
+
+func TestAFailureIsExplainedInOneLine(t *testing.T) {
+	const log = "[I ServerApp] extension loaded\n[I ServerApp] serving\n"
+	for want, pod := range map[string]*corev1.Pod{
+		"the server was killed (exit code 137)":           exited(podIn(corev1.PodFailed), time.Minute, 137, "Error", log),
+		"the server exited with code 1: OSError: no port": exited(podIn(corev1.PodFailed), time.Minute, 1, "Error", log+"OSError: no port\n"),
+	} {
+		if got := Next(&v1alpha1.Notebook{}, pod, now).Status.Message; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestProblemsOfARunningServerAreReportedOnce(t *testing.T) {
+	for want, activity := range map[string]notebookpod.Activity{
+		"delete files, or expand PersistentVolumeClaim lab-home":                 {HomeFull: true},
+		"killed at 11:59 UTC: the notebook ran out of memory (its limit is 8Gi)": {OOMKilledAt: now.Add(-time.Minute)},
+		"": {OOMKilledAt: now.Add(-reportTime)},
+	} {
+		previous := v1alpha1.NotebookStatus{}
+		for _, isNew := range []bool{want != "", false} {
+			step := Step{Status: v1alpha1.NotebookStatus{ClaimName: "lab-home"}}
+			step.ReportProblems(&previous, podIn(corev1.PodRunning), activity, now)
+			previous = step.Status
+			if !strings.Contains(previous.Message, want) || (previous.Reason == "") != (want == "") || (step.Event != nil) != isNew {
+				t.Errorf("%+v: got %+v", activity, step)
+			}
 		}
 	}
 }

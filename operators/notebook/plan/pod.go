@@ -63,6 +63,7 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 			},
 		},
 	}
+	addVolumes(&pod.Spec, s)
 	if s.Queue != "" {
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}
@@ -125,6 +126,7 @@ func container(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) c
 			"--kind=" + string(s.Server), "--path=" + notebookpod.Path(nb.Namespace, nb.Name), "--home=" + home, "--idle-timeout=" + idle.String(),
 		},
 		Env:       slices.Concat([]corev1.EnvVar{{Name: "HOME", Value: home}}, s.Env),
+		EnvFrom:   s.EnvFrom,
 		Resources: s.Resources, SecurityContext: confined(),
 		Ports: []corev1.ContainerPort{{Name: "activity", ContainerPort: notebookpod.ActivityPort}},
 		VolumeMounts: []corev1.VolumeMount{

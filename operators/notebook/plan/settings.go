@@ -15,7 +15,7 @@ import (
 )
 
 // Settings returns the settings of a Notebook, with defaults from its profile. Maps such as resources are merged by
-// key, and environment variables by name.
+// key, environment variables by name, and volumes by path.
 func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookProfile) (*v1alpha1.NotebookSettings, error) {
 	merged := spec.NotebookSettings.DeepCopy()
 	if spec.Profile != "" {
@@ -32,6 +32,9 @@ func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookPr
 		return nil, fmt.Errorf("no image is specified; set spec.image, or set spec.profile to one of %s", profileNames(profiles))
 	}
 	if err := quantity.CheckResources("spec.resources", &merged.Resources); err != nil {
+		return nil, err
+	}
+	if err := checkVolumes(merged); err != nil {
 		return nil, err
 	}
 	if merged.Server == "" {
@@ -54,7 +57,11 @@ func mergeSettings(base, override *v1alpha1.NotebookSettings) (*v1alpha1.Noteboo
 		return nil, err
 	}
 	merged := &v1alpha1.NotebookSettings{}
-	return merged, json.Unmarshal(text, merged)
+	if err := json.Unmarshal(text, merged); err != nil {
+		return nil, err
+	}
+	merged.Volumes, merged.EnvFrom = mergeVolumes(base.Volumes, override.Volumes), slices.Concat(base.EnvFrom, override.EnvFrom)
+	return merged, nil
 }
 
 func noProfile(name string, profiles map[string]config.NotebookProfile) error {

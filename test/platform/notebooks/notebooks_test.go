@@ -47,9 +47,15 @@ func TestPeopleWorkInNotebooksOfTheCluster(t *testing.T) {
 	if err := os.Chmod(homes, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	s := start(ctx, t, spark, homes, image)
+	small, team := smallVolume(t), smallVolume(t)
+	s := start(ctx, t, spark, []string{homes, small, team}, image)
 	s.provide(t, homes, "lab-home")
+	s.provide(t, small, "full-home")
+	s.provide(t, team, "team")
 	t.Run("files persist when a notebook is re-created", s.keepsFiles)
+	t.Run("volumes, variables and shared memory are available", s.mountsVolumes)
+	t.Run("a full home is reported and can be emptied", s.emptiesHome)
+	t.Run("running out of memory is reported", s.runsOutOfMemory)
 	t.Run("the console opens JupyterLab in a browser", s.isOpened)
 	t.Run("a notebook stops when idle, but not while a cell runs", s.stopsIdle)
 	t.Run("a server that can't start releases its capacity", s.givesUp)
@@ -57,7 +63,7 @@ func TestPeopleWorkInNotebooksOfTheCluster(t *testing.T) {
 }
 
 // start starts a cluster whose node has the notebook image and the Spark image.
-func start(ctx context.Context, t *testing.T, spark sparkdist.Dist, shared, archive string) *fixture {
+func start(ctx context.Context, t *testing.T, spark sparkdist.Dist, shared []string, archive string) *fixture {
 	t.Helper()
 	const image = sparkdist.SparkNotebookImage
 	conf := map[string]string{"spark.driver.memory": "512m", "spark.executor.memory": "512m", "spark.kubernetes.executor.request.cores": "100m"}
@@ -78,7 +84,7 @@ notebooks:
     ephemeral: {image: ` + image + `, resources: {requests: {cpu: 100m, memory: 512Mi}}, home: {ephemeral: true}}
     spark: {image: ` + image + `, resources: {requests: {cpu: 100m, memory: 1Gi}}, home: {ephemeral: true}, spark: ` + string(ofSpark) + `}
 `
-	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, CPUs: 4, API: true, Operators: true, SharedFolders: []string{shared}, OperatorsConfig: config})
+	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, CPUs: 4, API: true, Operators: true, SharedFolders: shared, OperatorsConfig: config})
 	for _, archive := range []string{archive, spark.ImageTar} {
 		if err := c.LoadImage(ctx, archive); err != nil {
 			t.Fatal(err)
@@ -133,6 +139,12 @@ func (s *fixture) send(t *testing.T, method, path string, body any) {
 // await waits until a notebook is in a phase, and returns it.
 func (s *fixture) await(t *testing.T, name string, phase v1alpha1.NotebookPhase) *v1alpha1.Notebook {
 	t.Helper()
+	return s.awaitStatus(t, name, "phase "+string(phase), func(status *v1alpha1.NotebookStatus) bool { return status.Phase == phase })
+}
+
+// awaitStatus waits until the status of a notebook satisfies a condition, and returns the notebook.
+func (s *fixture) awaitStatus(t *testing.T, name, what string, holds func(*v1alpha1.NotebookStatus) bool) *v1alpha1.Notebook {
+	t.Helper()
 	changes, err := s.Dynamic.Resource(v1alpha1.NotebookResource).Namespace("default").Watch(s.ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
 	if err != nil {
 		t.Fatal(err)
@@ -148,14 +160,14 @@ func (s *fixture) await(t *testing.T, name string, phase v1alpha1.NotebookPhase)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if nb.Status.Phase == phase {
+		if holds(&nb.Status) {
 			return nb
 		}
 		if nb.Status.Phase == v1alpha1.NotebookFailed {
 			break
 		}
 	}
-	t.Fatalf("notebook %s did not reach phase %s: %+v", name, phase, nb.Status)
+	t.Fatalf("notebook %s did not reach %s: %+v", name, what, nb.Status)
 	return nil
 }
 

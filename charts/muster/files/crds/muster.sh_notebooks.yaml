@@ -221,6 +221,55 @@ spec:
                   - name
                   type: object
                 type: array
+              envFrom:
+                description: |-
+                  EnvFrom lists Secrets and ConfigMaps whose keys all become environment variables. They are added after the
+                  profile's sources. A later source overrides an earlier source, and env overrides all sources.
+                items:
+                  description: EnvFromSource represents the source of a set of ConfigMaps
+                    or Secrets
+                  properties:
+                    configMapRef:
+                      description: The ConfigMap to select from
+                      properties:
+                        name:
+                          default: ""
+                          description: |-
+                            Name of the referent.
+                            This field is effectively required, but due to backwards compatibility is
+                            allowed to be empty. Instances of this type with an empty value here are
+                            almost certainly wrong.
+                            More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                          type: string
+                        optional:
+                          description: Specify whether the ConfigMap must be defined
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    prefix:
+                      description: |-
+                        Optional text to prepend to the name of each environment variable.
+                        May consist of any printable ASCII characters except '='.
+                      type: string
+                    secretRef:
+                      description: The Secret to select from
+                      properties:
+                        name:
+                          default: ""
+                          description: |-
+                            Name of the referent.
+                            This field is effectively required, but due to backwards compatibility is
+                            allowed to be empty. Instances of this type with an empty value here are
+                            almost certainly wrong.
+                            More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                          type: string
+                        optional:
+                          description: Specify whether the Secret must be defined
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                  type: object
+                type: array
               home:
                 description: Home configures the volume for the user's home directory.
                 properties:
@@ -616,6 +665,15 @@ spec:
                   ServiceAccountName is the name of the pod's service account. If it is empty, the pod gets no service account
                   token unless Spark is enabled.
                 type: string
+              sharedMemorySize:
+                description: |-
+                  SharedMemorySize is the size of /dev/shm, such as 2Gi. Files in /dev/shm count against the memory limit. Defaults
+                  to the container runtime's size, which is usually 64Mi.
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: 'invalid size: use a value such as 512Mi or 2Gi'
+                  rule: self.matches('^[0-9]+([.][0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$')
               spark:
                 description: |-
                   Spark configures Spark client mode, so that SparkSession.builder.getOrCreate() starts executors in the cluster.
@@ -688,6 +746,63 @@ spec:
                       type: string
                   type: object
                 type: array
+              volumes:
+                description: |-
+                  Volumes lists additional volumes to mount, such as a team's data. They are added to the profile's volumes, and
+                  replace a volume of the profile that has the same mountPath.
+                items:
+                  description: |-
+                    NotebookVolume is a volume in a Notebook. It has exactly one source, which is in the Notebook's namespace. Other
+                    volume types, such as hostPath, are not supported.
+                  properties:
+                    claimName:
+                      description: ClaimName is the name of an existing PersistentVolumeClaim
+                        to mount.
+                      maxLength: 253
+                      type: string
+                    configMapName:
+                      description: ConfigMapName is the name of a ConfigMap to mount.
+                        Each key becomes a file.
+                      maxLength: 253
+                      type: string
+                    ephemeral:
+                      description: Ephemeral mounts an empty directory on the node's
+                        disk. Its files are lost when the Notebook stops.
+                      type: boolean
+                    mountPath:
+                      description: |-
+                        MountPath is the absolute path of the volume in the Notebook. JupyterLab's file browser shows only paths below
+                        the home directory, such as /home/notebook/data.
+                      maxLength: 1024
+                      pattern: ^/.+
+                      type: string
+                    readOnly:
+                      description: ReadOnly mounts the volume read-only. ConfigMaps
+                        and Secrets are always read-only.
+                      type: boolean
+                    secretName:
+                      description: SecretName is the name of a Secret to mount. Each
+                        key becomes a file.
+                      maxLength: 253
+                      type: string
+                    subPath:
+                      description: SubPath is the relative path of a directory or
+                        file in the volume to mount. Defaults to the whole volume.
+                      maxLength: 1024
+                      type: string
+                  required:
+                  - mountPath
+                  type: object
+                  x-kubernetes-validations:
+                  - message: set exactly one of claimName, configMapName, secretName
+                      and ephemeral
+                    rule: '[has(self.claimName), has(self.configMapName), has(self.secretName),
+                      has(self.ephemeral) && self.ephemeral].exists_one(set, set)'
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - mountPath
+                x-kubernetes-list-type: map
             type: object
           status:
             description: Status is the observed state of the Notebook.
@@ -705,17 +820,45 @@ spec:
                 description: IdleSince is the time when the Notebook became idle.
                 format: date-time
                 type: string
+              lastRestart:
+                description: LastRestart describes the last automatic restart. It
+                  is cleared when the Notebook stops.
+                properties:
+                  at:
+                    description: At is the time when Muster detected the failure.
+                    format: date-time
+                    type: string
+                  earlyFailures:
+                    description: EarlyFailures is the number of consecutive times
+                      that the server failed within 5 minutes of its start.
+                    format: int32
+                    type: integer
+                  message:
+                    description: Message is a human-readable explanation of the failure.
+                    type: string
+                  podUID:
+                    description: PodUID is the UID of the pod that failed.
+                    type: string
+                  reason:
+                    description: Reason is a machine-readable code for the failure,
+                      such as OutOfMemory.
+                    type: string
+                required:
+                - at
+                type: object
               message:
-                description: Message is a human-readable explanation of why the Notebook
-                  is waiting or stopped, with a suggested fix.
+                description: |-
+                  Message is a human-readable explanation of why the Notebook is waiting or stopped, or of a problem of a running
+                  Notebook, with a suggested fix.
                 type: string
               phase:
                 description: Phase is Waiting, Starting, Running, Stopping, Stopped
                   or Failed.
                 type: string
               reason:
-                description: Reason is a machine-readable code that explains why the
-                  Notebook is waiting or stopped.
+                description: |-
+                  Reason is a machine-readable code that explains why the Notebook is waiting or stopped. A running Notebook has
+                  the reason HomeFull or OutOfMemory if it has one of these problems.
                 type: string
               startedAt:
                 description: StartedAt is the time when the Notebook became ready

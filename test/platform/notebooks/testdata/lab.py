@@ -84,7 +84,12 @@ def run(code: str, notebook: str = "n.ipynb") -> str:
     channels.send(json.dumps({"channel": "shell", "header": header, "parent_header": {}, "metadata": {}, "content": content, "buffers": []}))
     shown = ""
     while True:
-        message = json.loads(channels.recv())
+        try:
+            message = json.loads(channels.recv())
+        except (websocket.WebSocketConnectionClosedException, ConnectionError, json.JSONDecodeError):
+            return shown + "<disconnected>"
+        if message["content"].get("execution_state") == "restarting":
+            return shown + "<restarting>"
         if message["parent_header"].get("msg_id") != cell:
             continue
         content = message["content"]
@@ -114,6 +119,28 @@ if step == "slow":
         print("SLOW", saved.result(), read.result(), len(ask("GET", "files/big.txt")[1]))
 if step == "kept":
     print("KEPT", ask("GET", "files/my%20file.txt")[1])
+if step == "volumes":
+    CODE = """
+import os, shutil
+from pathlib import Path
+Path("/out/note").write_text("shared")
+print(os.environ["KEY"], Path("/keys/KEY").read_text(), Path("/settings/KEY").read_text(), shutil.disk_usage("/dev/shm").total >> 20,
+      Path("data/note").read_text(), os.access("data", os.W_OK), os.access("/scratch", os.W_OK))
+"""
+    print("VOLUMES", run(CODE))
+if step == "fill":
+    print("FILLED", run("import os; os.mkdir('results'); open('results/big', 'wb').write(bytes(32 << 20))"))
+if step == "empty":
+    print("KERNEL", run("print(6 * 7)"))
+    deleted, _ = ask("DELETE", "api/contents/results")
+    print("DELETED", deleted, "SAVED", ask("PUT", "api/contents/new.txt", {"type": "file", "format": "text", "content": "x" * (8 << 20)})[0])
+if step == "memory":
+    run("x = 42", "neighbor.ipynb")
+    print("GREEDY", run("data = b'x' * (1 << 30)"))
+if step == "neighbor":
+    print("NEIGHBOR", run("print(x)", "neighbor.ipynb"))
+if step == "kill":
+    print("KILLED", run("import os, time; os.kill(os.getppid(), 9); time.sleep(100)", "neighbor.ipynb"))
 if step == "quiet":
     print("CELL", run("import time; time.sleep(45); print('awake')"))
 if step == "spark":

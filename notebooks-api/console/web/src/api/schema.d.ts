@@ -1267,6 +1267,8 @@ export interface components {
              * @example 2
              */
             cpu?: string;
+            /** @description Secrets and ConfigMaps whose keys become environment variables. */
+            envFrom?: components["schemas"]["NotebookEnvSource"][] | null;
             /**
              * Format: int32
              * @description The number of executors for each Spark session. They are scheduled together as a gang.
@@ -1309,8 +1311,15 @@ export interface components {
              * @enum {string}
              */
             server?: "jupyterlab" | "code-server" | "rstudio";
+            /**
+             * @description The size of /dev/shm. Its files count against the memory limit.
+             * @example 2Gi
+             */
+            sharedMemorySize?: string;
             /** @description Whether Spark sessions in the notebook start executors in the cluster. */
             spark?: boolean;
+            /** @description Volumes to mount in addition to the profile's volumes. Each has exactly one source. */
+            volumes?: components["schemas"]["NotebookVolume"][] | null;
         };
         CreateSparkSessionRequest: {
             /** @description Spark settings for the session. */
@@ -1936,7 +1945,7 @@ export interface components {
             needsAction?: boolean;
             profile?: string;
             queue?: string;
-            /** @description A machine-readable reason why the notebook is waiting or was stopped. Idle means that it was stopped because it was not used. */
+            /** @description A machine-readable reason why the notebook is waiting or was stopped. Idle means that it was stopped because it was not used. A running notebook can have the reason HomeFull or OutOfMemory. */
             reason?: string;
             /** @description The notebook's resource requests, including the values from its profile. */
             resources?: {
@@ -1947,6 +1956,8 @@ export interface components {
              * @enum {string}
              */
             server?: "jupyterlab" | "code-server" | "rstudio";
+            /** @description The size of /dev/shm, if the notebook or its profile sets one. */
+            sharedMemorySize?: string;
             /**
              * Format: date-time
              * @description The time at which the notebook became ready.
@@ -1966,8 +1977,18 @@ export interface components {
             url: string;
             /** @description The user who created the notebook. */
             user?: string;
+            /** @description The notebook's volumes other than its home, including the volumes from its profile. */
+            volumes?: components["schemas"]["NotebookVolume"][] | null;
             /** @description In the response to a create or change request: the values that were rewritten, such as 512m to 512Mi. */
             warnings?: string[] | null;
+        };
+        NotebookEnvSource: {
+            /** @description The ConfigMap to read. */
+            configMapRef?: components["schemas"]["NotebookReference"];
+            /** @description A prefix for the name of each variable. */
+            prefix?: string;
+            /** @description The Secret to read. */
+            secretRef?: components["schemas"]["NotebookReference"];
         };
         NotebookList: {
             items: components["schemas"]["Notebook"][] | null;
@@ -1978,6 +1999,8 @@ export interface components {
              * @example 2
              */
             cpu?: string;
+            /** @description Secrets and ConfigMaps whose keys become environment variables. */
+            envFrom?: components["schemas"]["NotebookEnvSource"][] | null;
             /**
              * Format: int32
              * @description The number of executors for each Spark session. They are scheduled together as a gang.
@@ -2016,8 +2039,15 @@ export interface components {
              * @enum {string}
              */
             server?: "jupyterlab" | "code-server" | "rstudio";
+            /**
+             * @description The size of /dev/shm. Its files count against the memory limit.
+             * @example 2Gi
+             */
+            sharedMemorySize?: string;
             /** @description Whether Spark sessions in the notebook start executors in the cluster. */
             spark?: boolean;
+            /** @description Volumes to mount in addition to the profile's volumes. Each has exactly one source. */
+            volumes?: components["schemas"]["NotebookVolume"][] | null;
         };
         NotebookProfile: {
             description?: string;
@@ -2034,6 +2064,28 @@ export interface components {
         };
         NotebookProfileList: {
             items: components["schemas"]["NotebookProfile"][] | null;
+        };
+        NotebookReference: {
+            name: string;
+        };
+        NotebookVolume: {
+            /** @description An existing PersistentVolumeClaim to mount. */
+            claimName?: string;
+            /** @description A ConfigMap to mount. */
+            configMapName?: string;
+            /** @description Mount an empty directory whose files are lost when the notebook stops. */
+            ephemeral?: boolean;
+            /**
+             * @description The absolute path of the volume in the notebook.
+             * @example /home/notebook/data
+             */
+            mountPath: string;
+            /** @description Mount the volume read-only. */
+            readOnly?: boolean;
+            /** @description A Secret to mount. */
+            secretName?: string;
+            /** @description A relative path in the volume to mount instead of the whole volume. */
+            subPath?: string;
         };
         ObjectReference: {
             apiVersion: string;

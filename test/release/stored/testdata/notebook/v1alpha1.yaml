@@ -24,6 +24,18 @@ spec:
     claimName: anns
     ephemeral: true
     path: /home/jovyan
+  volumes:
+  - mountPath: /data
+    claimName: team
+    subPath: sales
+    readOnly: true
+  - mountPath: /etc/settings
+    configMapName: settings
+  - mountPath: /etc/keys
+    secretName: keys
+  - mountPath: /scratch
+    ephemeral: true
+  sharedMemorySize: 2Gi
   spark:
     image: spark:4.0.4
     executors: 4
@@ -32,6 +44,9 @@ spec:
   env:
   - name: A
     value: b
+  envFrom:
+  - secretRef:
+      name: bucket
   serviceAccountName: ann
   nodeSelector:
     zone: a
@@ -50,3 +65,9 @@ status:
   idleSince: "2030-01-01T12:00:00Z"
   stopsAt: "2030-01-01T12:00:00Z"
   claimName: lab-home
+  lastRestart:
+    at: "2030-01-01T12:00:00Z"
+    podUID: 5f0c1a52-7d0e-4a55-9d3b-0c6a1f7e2b11
+    reason: OutOfMemory
+    message: words
+    earlyFailures: 1
