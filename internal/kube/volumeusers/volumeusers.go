@@ -45,6 +45,12 @@ func Find(list Lister, owner metav1.Object, claim string) (string, error) {
 }
 
 func uses(object *unstructured.Unstructured, claim string) bool {
+	volumes, _, _ := unstructured.NestedSlice(object.Object, "spec", "volumes")
+	for _, volume := range volumes {
+		if fields, _ := volume.(map[string]any); fields["claimName"] == claim {
+			return true
+		}
+	}
 	return slices.ContainsFunc(claimFields, func(path []string) bool {
 		name, _, _ := unstructured.NestedString(object.Object, path...)
 		return name == claim
