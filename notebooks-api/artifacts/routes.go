@@ -59,7 +59,8 @@ func (a *API) Register(api huma.API) {
 		Format: "binary"}}}}
 	huma.Register(api, upload, a.upload)
 	huma.Register(api, operation("list-artifacts", http.MethodGet, path, "List the files of a namespace, newest first", 403, 501), a.list)
-	remove := operation("delete-artifact", http.MethodDelete, pathOne, "Delete a file that no schedule or unfinished job uses", 403, 404, 409, 501)
+	remove := operation("delete-artifact", http.MethodDelete, pathOne, "Delete a file that no schedule or unfinished job uses",
+		403, 404, 409, 501)
 	remove.DefaultStatus = http.StatusNoContent
 	huma.Register(api, remove, a.remove)
 	fetch := server.Stream(operation("fetch-artifact", http.MethodGet, fetchPath+"/{namespace}/{sha256}/{signature}/{encoded}/{name}",
