@@ -66,6 +66,13 @@ type LightVMSpec struct {
 	// +kubebuilder:validation:MaxLength=65536
 	// +optional
 	FirstStart string `json:"firstStart,omitempty"`
+	// LogFiles lists files in the VM whose lines are available as log sources, in addition to the journal.
+	//
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	LogFiles []LogFile `json:"logFiles,omitempty"`
 	// Expose makes ports of the VM reachable from outside the cluster. Changes are applied to the running VM.
 	//
 	// +optional

@@ -179,6 +179,14 @@ type MicroserviceVersion struct {
 	// +listMapKey=path
 	// +optional
 	Files []MicroserviceFile `json:"files,omitempty"`
+	// LogFiles lists files that the application writes, whose lines are available as log sources. The directory of
+	// each file becomes an emptyDir volume that starts as a copy of the image's directory.
+	//
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	LogFiles []LogFile `json:"logFiles,omitempty"`
 	// Resources sets the container's resource requests and limits, such as {requests: {cpu: 500m, memory: 512Mi}}.
 	//
 	// +optional

@@ -1,5 +1,5 @@
 // muster-vm boots and manages the system inside a LightVM pod. An init container copies it into the pod, so it works
-// with any image.
+// with any image. It also prints the log files of LightVMs and Microservices.
 package main
 
 import (
@@ -23,7 +23,8 @@ func main() {
 		Use:   vmpod.Program,
 		Short: "Boot and manage the system inside a LightVM pod",
 		Long: `muster-vm runs inside the pod of a LightVM. It mounts the VM's disk and boots the system.
-An init container copies the binary from Muster's image into the pod.`,
+An init container copies the binary from Muster's image into the pod.
+It also prints the log files of LightVMs and Microservices.`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
@@ -56,6 +57,7 @@ An init container copies the binary from Muster's image into the pod.`,
 			RunE: func(*cobra.Command, []string) error { return inside.Console() },
 		},
 	)
+	root.AddCommand(logCommands()...)
 	if err := root.Execute(); err != nil {
 		fmt.Fprintln(os.Stderr, "muster-vm:", err)
 		os.Exit(1)

@@ -20,6 +20,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/pod/logsource"
 	"muster.sh/muster/internal/pod/podtext"
 )
 
@@ -44,6 +45,7 @@ type Options struct {
 	Secrets     map[string]string `json:"secrets,omitempty" maxProperties:"50" doc:"Secret values by variable name. Each new value is stored in a new Secret, and is never returned."`
 	Files       map[string]string `json:"files,omitempty" maxProperties:"100" doc:"The content of text files, by path in the container."`
 	FileSecrets []string          `json:"fileSecrets,omitempty" maxItems:"100" doc:"Files from existing Secrets, as PATH=SECRET/KEY."`
+	LogFiles    []string          `json:"logFiles,omitempty" maxItems:"16" doc:"Log files to add as PATH or NAME=PATH, or to remove as NAME-."`
 
 	Steps    []int32 `json:"steps,omitempty" maxItems:"100" doc:"The percentages of requests that a canary gets, such as 5, 25 and 100."`
 	Interval string  `json:"interval,omitempty" maxLength:"64" doc:"The duration of each canary step. Defaults to 1m."`
@@ -78,7 +80,9 @@ func (o *Options) Set(spec *v1alpha1.MicroserviceSpec) error {
 		spec.LoadBalancer = &v1alpha1.MicroserviceLoadBalancer{}
 	}
 	o.setReplicas(spec)
-	for _, set := range []func(*v1alpha1.MicroserviceSpec) error{o.setRollout, o.setPorts, o.setResources, o.setEnv, o.setFiles, o.setProbe} {
+	for _, set := range []func(*v1alpha1.MicroserviceSpec) error{
+		o.setRollout, o.setPorts, o.setResources, o.setEnv, o.setFiles, o.setLogFiles, o.setProbe,
+	} {
 		if err := set(spec); err != nil {
 			return err
 		}
@@ -240,6 +244,11 @@ func setFile(spec *v1alpha1.MicroserviceSpec, to v1alpha1.MicroserviceFile) {
 		return
 	}
 	spec.Files = append(spec.Files, to)
+}
+
+func (o *Options) setLogFiles(spec *v1alpha1.MicroserviceSpec) (err error) {
+	spec.LogFiles, err = logsource.Apply(spec.LogFiles, o.LogFiles)
+	return err
 }
 
 func (o *Options) setProbe(spec *v1alpha1.MicroserviceSpec) error {

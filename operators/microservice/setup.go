@@ -55,7 +55,7 @@ func AddToManager(mgr ctrl.Manager, c *config.Microservices, namespaces []string
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
 		Options: plan.Options{
 			SchedulerName: c.SchedulerName, Gateway: c.Gateway, Checks: c.Prometheus.Checks, OwnQueries: c.Prometheus.OwnQueries,
-			ReservedHosts: c.ReservedHosts,
+			ReservedHosts: c.ReservedHosts, Image: c.Image,
 		},
 		HasRoutes: routes.installed,
 	}

@@ -15,6 +15,9 @@ import (
 type Microservices struct {
 	// SchedulerName is the name of the scheduler for the pods of Microservices. Defaults to muster.
 	SchedulerName string `json:"schedulerName,omitempty"`
+	// Image is the image that contains Muster's binaries. Pods with spec.logFiles copy muster-vm from this image, and
+	// muster-vm prints the files. Defaults to lightVMs.image.
+	Image string `json:"image,omitempty"`
 	// Gateway is the Gateway for Microservices that do not set spec.gateway, such as {namespace: infra, name: web, tls:
 	// true}.
 	Gateway *v1alpha1.MicroserviceGateway `json:"gateway,omitempty"`

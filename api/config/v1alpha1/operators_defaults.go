@@ -29,6 +29,7 @@ func (c *OperatorsConfiguration) Default() {
 	c.Notebooks.setDefaults()
 	c.Microservices.setDefaults()
 	c.LightVMs.setDefaults()
+	orString(&c.Microservices.Image, c.LightVMs.Image)
 }
 
 func (s *SparkApplications) setDefaults() {

@@ -74,6 +74,7 @@ Changing the image, command, environment variables or files creates a new versio
 		"(repeatable)")
 	fs.StringArrayVar(&d.FileSecrets, "file-secret", nil,
 		"file to mount from a Secret, such as /etc/tls/tls.key=shop-tls/tls.key (repeatable)")
+	fs.StringArrayVar(&d.LogFiles, "log-file", nil, "file for muster logs --source NAME, as PATH or NAME=PATH; NAME- removes it (repeatable)")
 	fs.StringVar(&d.Probe, "probe", "", "HTTP path of the readiness probe, such as /healthz")
 	fs.Int32SliceVar(&d.Steps, "steps", nil, "canary steps for new versions, in percent of requests, such as 5,25,100")
 	fs.Var(timespan.NewFlag(&d.interval, 0), "interval", "duration of each canary step (default 1m)")

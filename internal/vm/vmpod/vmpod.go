@@ -50,6 +50,15 @@ const DataVolume = "data-volume"
 // FirstStart is the environment variable that holds the first-start script.
 const FirstStart = "MUSTER_FIRST_START"
 
+// LogFiles is the environment variable that holds the VM's log files as NAME=PATH, separated by spaces.
+const LogFiles = "MUSTER_LOG_FILES"
+
+// LogPipes is the directory with one named pipe for each log source. The VM writes to the pipes, and sidecars print them.
+const LogPipes = ProgramDir + "/logs"
+
+// Journal is the name of the log source with the VM's journal.
+const Journal = "journal"
+
 // The exit codes of a container's first process after it calls reboot(2) to restart or power off. The kernel reports
 // these as the signals SIGHUP and SIGINT.
 const (

@@ -30,10 +30,12 @@ func Start(dataVolume bool) error {
 	}
 	disableGroupOOMKill(cgroupsDir)
 	m := machine{disk: vmpod.DiskDir, root: filepath.Join(vmpod.ProgramDir, "root"), firstStart: os.Getenv(vmpod.FirstStart)}
-	steps := []func() error{m.mountDisk, m.mountKernel, m.bindFiles, m.prepare, m.configure, m.enter, m.makeHostKeys, m.showSize, leaveNode}
+	steps := []func() error{
+		m.mountDisk, m.mountKernel, m.bindFiles, m.prepare, m.configure, m.enableLogs, m.enter, m.makeHostKeys, m.showSize, leaveNode,
+	}
 	if dataVolume {
 		m.root = "/"
-		steps = []func() error{m.emptyRun, m.restrictDirs, m.restore, m.configure, m.exitOnReboot, m.makeHostKeys, m.saveIdentity}
+		steps = []func() error{m.emptyRun, m.restrictDirs, m.restore, m.configure, m.enableLogs, m.exitOnReboot, m.makeHostKeys, m.saveIdentity}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -79,6 +80,13 @@ func isReady(pod *corev1.Pod) bool {
 
 // crash describes the last failure of a pod's container, or returns "" if it has not failed.
 func crash(pod *corev1.Pod) string {
+	for i := range pod.Status.InitContainerStatuses {
+		container := &pod.Status.InitContainerStatuses[i]
+		if end := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 &&
+			!container.Ready {
+			return fmt.Sprintf("container %s exits with code %d: %s", container.Name, end.ExitCode, cmp.Or(tail(end.Message), end.Reason))
+		}
+	}
 	for i := range pod.Status.ContainerStatuses {
 		container := &pod.Status.ContainerStatuses[i]
 		end := container.State.Terminated

@@ -21,6 +21,8 @@ import (
 // Options holds the administrator's settings for Microservices.
 type Options struct {
 	SchedulerName string
+	// Image is the image that contains the Muster binary for pods with log files.
+	Image string
 	// Gateway is the default Gateway, or nil.
 	Gateway *v1alpha1.MicroserviceGateway
 	// Checks holds the predefined rollout checks by name. OwnQueries also allows custom queries.

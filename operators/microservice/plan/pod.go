@@ -44,6 +44,7 @@ func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) c
 			SecurityContext: podSecurity(spec), Containers: []corev1.Container{container(spec, volumes)}, Volumes: volumes.all,
 		},
 	}
+	withLogFiles(&pod.Spec, spec.LogFiles, o.Image)
 	pod.Labels[v1alpha1.ManagedByLabel] = v1alpha1.ManagedBy
 	pod.Labels[v1alpha1.MicroserviceVersionLabel] = strconv.FormatInt(v.Number, 10)
 	if ms.Spec.Queue != "" {

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -211,7 +212,7 @@ func (s *fixture) work(t *testing.T) {
 	vm := &v1alpha1.LightVM{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "t1"},
 		Spec: v1alpha1.LightVMSpec{
-			Address: &v1alpha1.LightVMAddress{Pool: "games"},
+			Address: &v1alpha1.LightVMAddress{Pool: "games"}, LogFiles: []v1alpha1.LogFile{{Name: "app", Path: "/data/app.log"}},
 			SSHKeys: keys.Name, FirstStart: "echo first >> /root/starts", Resources: corev1.ResourceRequirements{Limits: size("500m", "512Mi")},
 		},
 	}
@@ -243,6 +244,11 @@ func (s *fixture) work(t *testing.T) {
 	}
 	requireOwnBoot(t, on, up)
 	t.Log(run(t, on, "free -m; top -b -n 1"))
+	run(t, on, "mkdir -p /data; echo one > /data/app.log; echo marker | systemd-cat -t test")
+	s.awaitLog(t, "app", "one\n")
+	s.awaitLog(t, "journal", "]: marker\n")
+	run(t, on, "echo two >> /data/app.log; mv /data/app.log /data/app.log.1; echo three > /data/app.log; "+logAtShutdown)
+	s.awaitLog(t, "app", "three\n")
 
 	t.Run("a login survives a resize and a kubelet restart", func(t *testing.T) {
 		vm = s.change(t, "t1", func(spec *v1alpha1.LightVMSpec) { spec.Resources.Limits = size("2", "1Gi") })
@@ -255,6 +261,9 @@ func (s *fixture) work(t *testing.T) {
 		}
 		if got := pod.Status.ContainerStatuses[0]; got.RestartCount > 0 || got.Resources.Limits.Memory().String() != "1Gi" {
 			t.Errorf("container status = %+v, want 1Gi and no restart", got)
+		}
+		if pod.Status.QOSClass != corev1.PodQOSGuaranteed {
+			t.Errorf("QoS class = %s, want Guaranteed", pod.Status.QOSClass)
 		}
 		run(t, on, "systemctl kill --signal=KILL muster-size")
 		s.awaitOutput(t, on, sizeOf, "1024\n2")
@@ -302,6 +311,13 @@ func (s *fixture) work(t *testing.T) {
 			t.Errorf("the machine ID changed from %s to %s", id, got)
 		}
 		requireOwnBoot(t, on, again)
+		run(t, on, "echo rebooted >> /data/app.log; echo rebooted | systemd-cat -t test; "+logAtShutdown)
+		if got := s.awaitLog(t, "app", "rebooted\n"); got != "one\ntwo\nthree\nlast\nrebooted\n" {
+			t.Errorf("the log file's source printed %q", got)
+		}
+		if got := s.awaitLog(t, "journal", "]: rebooted\n"); strings.Count(got, "]: marker\n") != 1 {
+			t.Errorf("the journal repeats or loses entries:\n%s", got)
+		}
 	})
 	t.Run("keys change during a login", func(t *testing.T) {
 		keys.StringData, keys.Data = nil, map[string][]byte{"bob": []byte(second.line)}
@@ -322,7 +338,15 @@ func (s *fixture) work(t *testing.T) {
 		s.mustLogin(t, up.Status.Address, person{own, seen})
 	})
 	t.Run("a power-off deletes the pod and keeps the disk", func(t *testing.T) {
+		followed, err := s.logRequest("app", true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer followed.Close()
 		end(t, on, "systemctl poweroff")
+		if got, err := io.ReadAll(followed); !strings.HasSuffix(string(got), "rebooted\nlast\n") {
+			t.Errorf("the log does not end with the line from the shutdown: %q (%v)", got, err)
+		}
 		off := s.await(t, "t1", "stopped", func(vm *v1alpha1.LightVM) bool { return vm.Status.Phase == v1alpha1.LightVMStopped && vm.Spec.Stopped })
 		if off.Status.Reason != v1alpha1.LightVMPoweredOff {
 			t.Errorf("status = %+v, want a powered-off VM", off.Status)

@@ -93,6 +93,11 @@ func (s *fixture) withDataVolume(t *testing.T) {
 	if got := run(t, on, "systemctl is-system-running --wait; cat /etc/machine-id; echo kept > /data/a; echo lost > /opt/a"); got != "running\n"+s.id {
 		t.Errorf("got %s; failed units: %s", got, run(t, on, "systemctl --failed --no-legend"))
 	}
+	run(t, on, "echo data >> /data/app.log; echo data | systemd-cat -t test")
+	if got := s.awaitLog(t, "app", "data\n"); got != "data\n" {
+		t.Errorf("a new pod repeats lines of the log file: %q", got)
+	}
+	s.awaitLog(t, "journal", "]: data\n")
 	end(t, on, "systemctl reboot")
 	s.await(t, "t1", "running again", func(vm *v1alpha1.LightVM) bool {
 		return vm.Status.Phase == v1alpha1.LightVMRunning && !vm.Status.StartedAt.Equal(up.Status.StartedAt)

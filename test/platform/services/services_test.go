@@ -147,6 +147,12 @@ func (s *fixture) refuses() {
 	s.fails("the name is not a DNS label", "start with a letter", append(deploy, "7up")...)
 	s.fails("the host is a URL", "without a port", append(deploy, "a", "--host", "https://a.example:80")...)
 	s.fails("duplicate port", "a port is there twice", append(deploy, "a", "--port", "80")...)
+	for file, want := range map[string]string{
+		"/a.log": "invalid path", "/var/../a.log": "invalid path", "/var/log/*.log": "invalid path", "a=/var/$(A) %n": "invalid path",
+		"/proc/1/environ": "cannot be in /proc", "/muster/a": "cannot be in /proc", "A_=/var/a": "invalid name", "/var/stdout.log": "built-in",
+	} {
+		s.fails("the log file is "+file, want, append(deploy, "a", "--log-file", file)...)
+	}
 	s.fails("a Service has the same name", "Service kubernetes exists", append(deploy, "kubernetes", "--wait")...)
 	if pods := s.Pods.List(has("kubernetes-")); len(pods) > 0 {
 		s.Errorf("%d pods were created anyway", len(pods))

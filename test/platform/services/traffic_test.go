@@ -1,6 +1,7 @@
 package services
 
 import (
+	"bufio"
 	"errors"
 	"io"
 	"os"
@@ -14,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/dev/layer"
+	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
@@ -29,6 +31,9 @@ func TestRequestsAreAnsweredWhileVersionsChange(t *testing.T) {
 	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, CPUs: 4, Operators: true})
 	s := &fixture{t, c, ctx}
 	s.must(c.LoadImage(ctx, buildShop(t)))
+	withBinary, err := localcluster.MachineImage(ctx) // A local cluster copies muster-vm from this image.
+	s.must(err)
+	s.must(c.LoadImage(ctx, withBinary))
 	greeting := filepath.Join(t.TempDir(), "greeting")
 	s.must(os.WriteFile(greeting, []byte("hello"), 0o600))
 
@@ -46,6 +51,27 @@ func TestRequestsAreAnsweredWhileVersionsChange(t *testing.T) {
 	s.requireOutput("is rolling back to version 2", "service", "rollback", "shop", "--to", "2", "--wait")
 	if output := s.visitor(); strings.Contains(output, "FAILED") {
 		s.Errorf("some requests failed:\n%s", output)
+	}
+	s.printsLogFiles()
+}
+
+// printsLogFiles checks the log file of a service that has no shell, is not root, and needs a file that its image has
+// in the log directory.
+func (s *fixture) printsLogFiles() {
+	s.requireOutput("serves version 1", "service", "deploy", "logger", "--wait", "--image", shopImage, "--log-file", "/var/log/shop/access.log",
+		"--", "/shop", "log")
+	pods := s.Client().CoreV1().Pods(testcluster.Namespace)
+	s.awaitPods("logger-", 1)
+	name := s.Pods.List(has("logger-"))[0].Name
+	stream, err := pods.GetLogs(name, &corev1.PodLogOptions{Container: "log-access", Follow: true}).Stream(s.ctx)
+	s.must(err)
+	defer stream.Close()
+	lines := bufio.NewReader(stream)
+	first, err := lines.ReadString('\n')
+	s.must(err)
+	s.must(pods.Delete(s.ctx, name, metav1.DeleteOptions{}))
+	if rest, err := io.ReadAll(lines); first+string(rest) != "from the image\nstopped\n" {
+		s.Errorf("the source printed %q and %q (%v)", first, rest, err)
 	}
 }
 
@@ -99,10 +125,10 @@ func buildShop(t *testing.T) string {
 	}
 	w := layer.NewWriter(file, time.Time{})
 	err = w.Stream("shop", binary, info.Size(), 0o755)
-	if err := errors.Join(err, w.Close(), file.Close()); err != nil {
+	if err := errors.Join(err, w.File("var/log/shop/banner", []byte("from the image\n"), 0o644), w.Close(), file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if err := layer.WriteImage(image, shopImage, v1.Config{Entrypoint: []string{"/shop"}}, []string{packed}, func(int64) {}); err != nil {
+	if err := layer.WriteImage(image, shopImage, v1.Config{Entrypoint: []string{"/shop"}, User: "1000"}, []string{packed}, func(int64) {}); err != nil {
 		t.Fatal(err)
 	}
 	return image

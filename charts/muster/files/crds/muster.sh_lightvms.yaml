@@ -191,6 +191,48 @@ spec:
                   type: object
                   x-kubernetes-map-type: atomic
                 type: array
+              logFiles:
+                description: LogFiles lists files in the VM whose lines are available
+                  as log sources, in addition to the journal.
+                items:
+                  description: LogFile is a file whose lines are available as a log
+                    source.
+                  properties:
+                    name:
+                      description: Name is the name of the log source, such as access.
+                        The container log-NAME prints the file.
+                      maxLength: 40
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'invalid name: use lowercase letters, digits and
+                          dashes, such as access'
+                        rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      - message: 'stdout, stderr and journal are built-in log sources:
+                          choose another name'
+                        rule: '!(self in [''stdout'', ''stderr'', ''journal''])'
+                    path:
+                      description: |-
+                        Path is the absolute path of the file, such as /var/log/shop/access.log. Wildcards are not supported. The file
+                        does not need to exist yet.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'invalid path: use an absolute path in a directory,
+                          such as /var/log/shop/access.log, with only letters, digits
+                          and -_.@+'
+                        rule: self.matches('^(/[-A-Za-z0-9_.@+]+){2,}$') && !self.matches('/[.][.]?(/|$)')
+                      - message: 'a log file cannot be in /proc, /sys, /dev or Muster''s
+                          directories: choose a directory such as /var/log'
+                        rule: '!self.matches(''^/(proc|sys|dev|muster|muster-[^/]*)/'')'
+                  required:
+                  - name
+                  - path
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               nodeSelector:
                 additionalProperties:
                   type: string

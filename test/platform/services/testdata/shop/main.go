@@ -6,12 +6,18 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 )
 
 func main() {
 	if len(os.Args) == 3 && os.Args[1] == "visit" {
 		visit(os.Args[2])
+	}
+	if len(os.Args) == 2 && os.Args[1] == "log" {
+		writeLog()
+		return
 	}
 	if why := os.Getenv("BROKEN"); why != "" {
 		fmt.Fprintln(os.Stderr, why)
@@ -30,6 +36,23 @@ func main() {
 	})
 	fmt.Fprintln(os.Stderr, http.ListenAndServe(":8080", nil))
 	os.Exit(1)
+}
+
+// writeLog writes one line to a private log file at the start, and one line at the stop.
+func writeLog() {
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGTERM)
+	log, err := os.OpenFile("/var/log/shop/access.log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		panic(err)
+	}
+	banner, err := os.ReadFile("/var/log/shop/banner")
+	if err != nil {
+		panic(err)
+	}
+	fmt.Fprintf(log, "%s", banner)
+	<-stop
+	fmt.Fprint(log, "stopped")
 }
 
 // visit prints each response that differs from the previous one, and every failed request.
