@@ -24,6 +24,10 @@ func TestTheMachineSeesTheGrantedSizeAndIsChargedForGrowth(t *testing.T) {
 	vm, granted := &v1alpha1.LightVM{Spec: v1alpha1.LightVMSpec{Resources: size("100", "1Gi")}}, size("1", "1Gi")
 	pod := Pod(vm, Options{})
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "machine", Resources: &granted, AllocatedResources: granted.Requests}}
+	sidecar := pod.Spec.InitContainers[1]
+	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{
+		{Name: sidecar.Name, Resources: &sidecar.Resources, AllocatedResources: sidecar.Resources.Requests},
+	}
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonInfeasible}}
 	annotated := WithGrantedSize(pod)
 	if annotated.Annotations[grantedAnnotation("cpu")] != "1000" || annotated.Annotations[grantedAnnotation("memory")] != "1073741824" || WithGrantedSize(annotated) != nil {
