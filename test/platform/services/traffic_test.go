@@ -15,8 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/dev/layer"
-	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
+	"muster.sh/muster/internal/dev/machineimage"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
@@ -31,9 +31,9 @@ func TestRequestsAreAnsweredWhileVersionsChange(t *testing.T) {
 	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, CPUs: 4, Operators: true})
 	s := &fixture{t, c, ctx}
 	s.must(c.LoadImage(ctx, buildShop(t)))
-	withBinary, err := localcluster.MachineImage(ctx) // A local cluster copies muster-vm from this image.
-	s.must(err)
-	s.must(c.LoadImage(ctx, withBinary))
+	// A local cluster copies muster-vm from the image with this name.
+	s.must(c.LoadImage(ctx, buildImage(t, "../../../cmd/muster-vm", machineimage.Local, "muster-vm")))
+	s.printsLogFiles()
 	greeting := filepath.Join(t.TempDir(), "greeting")
 	s.must(os.WriteFile(greeting, []byte("hello"), 0o600))
 
@@ -52,7 +52,6 @@ func TestRequestsAreAnsweredWhileVersionsChange(t *testing.T) {
 	if output := s.visitor(); strings.Contains(output, "FAILED") {
 		s.Errorf("some requests failed:\n%s", output)
 	}
-	s.printsLogFiles()
 }
 
 // printsLogFiles checks the log file of a service that has no shell, is not root, and needs a file that its image has
@@ -73,6 +72,7 @@ func (s *fixture) printsLogFiles() {
 	if rest, err := io.ReadAll(lines); first+string(rest) != "from the image\nstopped\n" {
 		s.Errorf("the source printed %q and %q (%v)", first, rest, err)
 	}
+	s.requireOutput("deleted", "service", "delete", "logger")
 }
 
 // awaitAnswer waits until the client pod receives the given response.
@@ -104,9 +104,15 @@ func (s *fixture) visitor() string {
 // buildShop builds the image of the service.
 func buildShop(t *testing.T) string {
 	t.Helper()
+	return buildImage(t, "./testdata/shop", shopImage, "shop")
+}
+
+// buildImage builds an image that has no shell and runs the binary /name as an unprivileged user.
+func buildImage(t *testing.T, source, tag, name string) string {
+	t.Helper()
 	dir := t.TempDir()
 	program, packed, image := filepath.Join(dir, "shop"), filepath.Join(dir, "layer"), filepath.Join(dir, "shop.tar")
-	build := gobuild.Build{Env: []string{"CGO_ENABLED=0", gobuild.Flags}, Args: []string{"-ldflags", "-s -w", "-o", program}, Packages: []string{"./testdata/shop"}}
+	build := gobuild.Build{Env: []string{"CGO_ENABLED=0", gobuild.Flags}, Args: []string{"-ldflags", "-s -w", "-o", program}, Packages: []string{source}}
 	if err := build.Run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -124,11 +130,11 @@ func buildShop(t *testing.T) string {
 		t.Fatal(err)
 	}
 	w := layer.NewWriter(file, time.Time{})
-	err = w.Stream("shop", binary, info.Size(), 0o755)
+	err = w.Stream(name, binary, info.Size(), 0o755)
 	if err := errors.Join(err, w.File("var/log/shop/banner", []byte("from the image\n"), 0o644), w.Close(), file.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if err := layer.WriteImage(image, shopImage, v1.Config{Entrypoint: []string{"/shop"}, User: "1000"}, []string{packed}, func(int64) {}); err != nil {
+	if err := layer.WriteImage(image, tag, v1.Config{Entrypoint: []string{"/" + name}, Env: []string{"PATH=/"}, User: "1000"}, []string{packed}, func(int64) {}); err != nil {
 		t.Fatal(err)
 	}
 	return image
