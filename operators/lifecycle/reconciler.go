@@ -215,7 +215,7 @@ func (r *Reconciler) apply(ctx context.Context, job *observed, d *after.Decision
 		fields = r.kind.SuspendPatch(true)
 		maps.Copy(annotations, cancellation(cause.DependencyFailed, d.Why))
 	case after.Supersede:
-		return r.cancel(ctx, o, cause.Superseded, "Superseded", d.Why)
+		return r.cancel(ctx, o, cause.Superseded, "CancelledAfterWait", d.Why)
 	}
 	if err := r.patch(ctx, o, fields, annotations); err != nil || len(annotations) == 0 {
 		return err

@@ -24,7 +24,7 @@ type submitOptions struct {
 }
 
 func (w *submitOptions) addFlags(cmd *cobra.Command) {
-	cmd.Flags().StringSliceVar(&w.after, "after", nil, "comma-separated names or IDs of jobs or schedules that must succeed before this job starts")
+	cmd.Flags().StringSliceVar(&w.after, "after", nil, "comma-separated names or IDs of jobs or schedules that must succeed first")
 	cmd.Flags().StringVar(&w.schedule, "schedule", "", `run a SparkApplication or a Job on this cron schedule, such as "0 2 * * *"`)
 	cmd.Flags().StringVar(&w.timeZone, "time-zone", "", "time zone of --schedule, such as Europe/Paris (default: UTC)")
 	cmd.Flags().BoolVar(&w.replace, "replace", false, "update the schedule, or replace the finished job, that has the same name")

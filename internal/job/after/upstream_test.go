@@ -96,7 +96,7 @@ func expected(facts []fact, at int) Act {
 	return unless(Wait)
 }
 
-// visible returns what the objects in the cluster show of a history.
+// visible returns the part of a history that the objects in the cluster show.
 func visible(facts []fact, period int) *Schedule {
 	s := every(period)
 	s.Due = s.Next(minute(len(facts) - 1))

@@ -214,11 +214,11 @@ func Taken(existing *jobview.Job) *TakenError {
 	switch {
 	case existing.Kind.Class == jobview.ServerClass:
 	case existing.Kind.IsSchedule():
-		e.Fix = "To update the schedule, " + addReplace + ". Otherwise choose another name."
+		e.Fix = "Choose another name, or " + addReplace + " to update the schedule."
 	case existing.IsFinished():
-		e.Fix = "To replace the finished job, " + addReplace + ". Otherwise choose another name."
+		e.Fix = "Choose another name, or " + addReplace + " to replace the finished job."
 	default:
-		e.Fix = "Wait until the job ends or cancel it, and then " + addReplace + ". Otherwise choose another name."
+		e.Fix = "Choose another name, or wait until the job ends or cancel it, and then " + addReplace + "."
 	}
 	return e
 }
