@@ -3,15 +3,18 @@ package api
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/operators/spark/schedule"
+	"muster.sh/muster/test/testcluster"
 )
 
 // scheduled has the fields of a response that describe schedules and their runs.
@@ -82,6 +85,12 @@ func (s *fixture) schedules(t *testing.T) {
 		t.Errorf("got %+v before a run has succeeded", got)
 	}
 	for _, driver := range s.Pods.List(func(p *podType) bool { return p.Name == manual.Name+"-driver" }) {
+		hasExecutor := func(all []*podType) bool {
+			return slices.ContainsFunc(all, func(p *podType) bool { return metav1.IsControlledBy(p, driver) && testcluster.Running(p) })
+		}
+		if err := s.Pods.Await(s.ctx, "the executor runs", hasExecutor); err != nil {
+			t.Fatal(err)
+		}
 		s.end(t, driver, corev1.PodSucceeded, 0)
 	}
 	s.follow(t, "/v1/jobs/"+report.ID+"/events", "").until("Succeeded")
