@@ -1,6 +1,7 @@
 package logsource
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
@@ -22,7 +23,7 @@ func Apply(files []v1alpha1.LogFile, changes []string) ([]v1alpha1.LogFile, erro
 		switch {
 		case strings.HasPrefix(text, "/"):
 			base := strings.ToLower(strings.TrimSuffix(path.Base(text), path.Ext(text)))
-			name, file = strings.Trim(notInName.ReplaceAllString(base, "-"), "-"), text
+			name, file = cmp.Or(strings.Trim(notInName.ReplaceAllString(base, "-"), "-"), "log"), text
 		case !named && strings.HasSuffix(text, "-"):
 			name = strings.TrimSuffix(text, "-")
 			files = slices.DeleteFunc(files, hasName)

@@ -12,6 +12,7 @@ func TestApply(t *testing.T) {
 	for changes, want := range map[string]string{
 		"/var/log/My_App.log":   "[{old /a/old} {my-app /var/log/My_App.log}]",
 		"old=/b/c new=/b/d":     "[{old /b/c} {new /b/d}]",
+		"/a/_.log":              "[{old /a/old} {log /a/_.log}]",
 		"old-":                  "[]",
 		"app.log":               "absolute path",
 		"a=b.log":               "absolute path",
