@@ -86,7 +86,7 @@ spec:
             - -remoteWrite.url=http://store.muster.local/insert/native
             - -tmpDataPath=/var/lib/vlagent
             - -remoteWrite.maxDiskUsagePerURL=10GiB
-            - -remoteWrite.queues=2
+            - -remoteWrite.queues=1
             - -loggerLevel=WARN
             - -httpListenAddr=127.0.0.1:9429
           securityContext:

@@ -32,7 +32,7 @@ import (
 type LogFilter struct {
 	Role      string `query:"role" maxLength:"64" example:"worker" doc:"The role of the pod, such as driver, executor or worker. It can include an index, as in worker-1. Defaults to the driver, the chief or the first pod."`
 	Index     string `query:"index" pattern:"^[0-9]{1,9}$" doc:"The index of the pod within its role."`
-	All       bool   `query:"all" doc:"Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order."`
+	All       bool   `query:"all" doc:"Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order."`
 	Container string `query:"container" maxLength:"253" doc:"The container to read, which can be a sidecar or an init container. Defaults to the pod's main container."`
 	Source    string `query:"source" maxLength:"59" example:"journal" doc:"The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them."`
 	Follow    bool   `query:"follow" doc:"Wait for pods, and keep streaming the log until the workload ends."`
@@ -245,7 +245,7 @@ func (o *logObserver) observe(ctx context.Context) (*joblog.Workload, error) {
 	w := o.last
 	var selectors []string
 	// An array job can have 100,000 pods, so list only the selected index.
-	if _, index := jobview.SplitRole(o.query.Role); index >= 0 && w.Indexes != nil && !o.query.All {
+	if _, index := jobview.SplitRole(o.query.Role); index >= 0 && w.Indexes != nil {
 		selectors = append(selectors, batchv1.JobCompletionIndexAnnotation+"="+strconv.Itoa(index))
 	}
 	w.Why = func() string {

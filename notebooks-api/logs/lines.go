@@ -25,7 +25,7 @@ func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.Lin
 		}
 		p := &pager{Store: s, Search: q, limit: q.PageBytes / (2 * lineBytes), lease: budget.From(ctx)}
 		defer func() { p.lease.Release(p.held) }()
-		if p.window = q.Interval * time.Duration(p.limit); p.window <= 0 || q.Text != "" {
+		if p.window = q.Interval * time.Duration(p.limit); p.window <= 0 {
 			p.window = q.Until.Sub(q.Since)
 		}
 		var err error

@@ -182,7 +182,8 @@ spec:
             # The collector buffers logs here while the store is unavailable.
             - -tmpDataPath=/var/lib/vlagent
             - -remoteWrite.maxDiskUsagePerURL={{ $logs.buffer }}
-            - -remoteWrite.queues=2
+            # With one queue, lines reach the store in order, so readers know which lines have arrived.
+            - -remoteWrite.queues=1
             - -loggerLevel=WARN
             # The port accepts log lines for any namespace without a login, so no other pod may reach it.
             - -httpListenAddr=127.0.0.1:9429

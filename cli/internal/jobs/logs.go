@@ -72,7 +72,7 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 	fs.BoolVarP(&q.Follow, "follow", "f", false, "wait for the pod, and stream the log until the workload ends")
 	fs.StringVar(&q.Role, "role", "", "select the pod with this role, as listed by \"muster status\"")
 	fs.IntVar(&executor, "executor", 0, "select the Spark executor with this number")
-	fs.BoolVar(&q.All, "all", false, "print the logs of all pods")
+	fs.BoolVar(&q.All, "all", false, "print the logs of all pods, or of all pods with a --role such as worker")
 	fs.StringVarP(&q.Container, "container", "c", "", "print the log of this container, such as a sidecar or an init container")
 	fs.StringVar(&q.Source, "source", "", "print this log source: journal, the name of a declared log file, stdout or stderr")
 	fs.BoolVar(&q.Previous, "previous", false, "print only the container's run before its last restart")
@@ -80,7 +80,8 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 	fs.StringVar(&until, "until", "", "print only lines older than a duration or a timestamp")
 	fs.StringVar(&q.Text, "grep", "", "print only lines that contain this text, ignoring case and ANSI escapes")
 	fs.Int64Var(&q.Tail, "tail", 0, "print only this many lines from the end (default: all lines)")
-	cmd.MarkFlagsMutuallyExclusive("role", "executor", "all")
+	cmd.MarkFlagsMutuallyExclusive("role", "executor")
+	cmd.MarkFlagsMutuallyExclusive("all", "executor")
 	return cmd
 }
 
@@ -203,7 +204,8 @@ func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPr
 		// A server of an earlier release rejects the parameters, and has no routes for the logs of services.
 		err := out.copy(ctx, remoteLog(conn.Server, at))
 		status := statusOf(err)
-		if out.started || status != http.StatusUnprocessableEntity && (status != http.StatusNotFound || j.Kind.Class != jobview.ServerClass) {
+		outdated := status == http.StatusUnprocessableEntity || status == http.StatusNotFound && j.Kind.Class == jobview.ServerClass
+		if out.started || !outdated {
 			return err
 		}
 	}
@@ -215,7 +217,9 @@ func logPath(j *workload.Job) string {
 	if j.Kind.Class != jobview.ServerClass {
 		return jobPath(j)
 	}
-	collections := map[*jobview.Kind]string{jobview.Notebook: "/v1/notebooks", jobview.Microservice: "/v1/services", jobview.LightVM: "/v1/vms"}
+	collections := map[*jobview.Kind]string{
+		jobview.Notebook: "/v1/notebooks", jobview.Microservice: "/v1/services", jobview.LightVM: "/v1/vms",
+	}
 	if collection := collections[j.Kind]; collection != "" {
 		return apiclient.ObjectPath(collection, j.Object)
 	}

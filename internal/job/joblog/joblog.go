@@ -28,7 +28,8 @@ const SourcePrefix = "log-"
 
 // Query selects a part of a log.
 type Query struct {
-	// Role selects the pods with a role. All selects every pod. By default, the main pod is selected.
+	// Role selects the first pod with a role, which may omit its index. All selects every pod, or every pod with that
+	// role. By default, the main pod is selected.
 	Role string
 	All  bool
 	// Container selects a container by its name. Source selects stdout, stderr or a declared log source. By default,

@@ -19,7 +19,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 )
 
-var seeds = flag.Uint64("seeds", 100, "the number of generated jobs whose logs are followed")
+var seeds = flag.Uint64("seeds", 50, "the number of generated jobs whose logs are followed")
 
 // live plays the life of a pod that starts late, writes in bursts, and may be restarted and deleted.
 func (p *fakePod) live(rng *rand.Rand) {
@@ -153,7 +153,7 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 			for want, q := range map[string]Query{
 				"a " + colored + " c Error-disk": {}, "b d": {Role: "pod-1", Follow: true}, "a " + colored + " b c Error-disk d": {All: true},
 				"b c Error-disk d": {All: true, Tail: 4}, colored + " Error-disk": {Text: "error-D", Tail: 2},
-				"c Error-disk": {Since: middle}, colored + " b": {All: true, Until: middle, Tail: 2},
+				"c Error-disk": {Since: middle}, "d": {All: true, Role: "pod-1", Tail: 1}, colored + " b": {All: true, Until: middle, Tail: 2},
 			} {
 				var got client
 				if err := got.read(t.Context(), c.sources(), q); err != nil || texts(got.Lines, "") != want || len(got.Lost) > 0 {

@@ -172,7 +172,7 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		return false, err
 	}
 	defer func() { _ = log.Close() }() // The log is only read.
-	s.closed = time.Time{}
+	s.closed, s.sawEmpty = time.Time{}, time.Time{}
 	in, seen, reached, delivered := newScanner(log), false, false, false
 	// isNew reports whether a line is after the position.
 	isNew := func(l *Line) bool {
@@ -187,8 +187,10 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 	}
 	for {
 		more, waited := dog.next(ctx, s, in, live)
+		// If the client is slow, the kubelet can skip whole files. Such a gap is a jump in time that the stream did not wait for.
+		skipped := func(until time.Time) bool { return until.Sub(later(s.pos.at(), opened))-waited > lateStart/2 }
 		if !more {
-			s.idle = waited >= time.Second
+			s.idle = waited >= time.Second && !skipped(time.Now())
 			break
 		}
 		l := &in.line
@@ -200,10 +202,8 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		if seen = !l.Time.IsZero(); !isNew(l) {
 			continue
 		}
-		// If the client is slow, the kubelet can skip whole files. A jump in time that the client did not wait for may be
-		// such a gap, which the next attempt finds.
-		if jump := l.Time.Sub(s.pos.at()); live && delivered && l.Time.After(opened) && jump > lateStart/2 && waited < jump/2 {
-			return false, nil
+		if live && skipped(l.Time) && time.Since(opened) > lateStart/2 {
+			return false, nil // The next attempt finds out whether lines are missing.
 		}
 		if err := s.deliver(ctx, l, storedTime(l)); err != nil || s.passed {
 			return s.passed, err

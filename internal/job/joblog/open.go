@@ -92,7 +92,8 @@ func (r *Reader) parseQuery(w *Workload) error {
 	if q.Cursor != "" {
 		given, valid := decodeCursor(q.Cursor)
 		if !valid || given.workload != r.cursor.workload {
-			return &Message{Code: InvalidQuery, Text: "the cursor is invalid, or belongs to another log", Fix: "use the cursor of the last batch"}
+			return &Message{Code: InvalidQuery, Text: "the cursor is invalid, or belongs to another log",
+				Fix: "use the cursor of the last batch"}
 		}
 		r.cursor, q.Tail = given, 0
 	}
@@ -143,7 +144,8 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 	case r.store != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and the log store has no lines of its pods"}
 	case r.output != nil:
-		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes separate stdout from stderr", Fix: "omit the source"}
+		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes separate stdout from stderr",
+			Fix: "omit the source"}
 	}
 	return &Message{Code: PodDeleted, Text: w.Name() + " has no pods any more, so its log is gone", Fix: enableStore}
 }

@@ -86,7 +86,8 @@ func (r *Reader) Read(ctx context.Context, emit func(*Batch) error) error {
 func (r *Reader) reportVanished() {
 	for k, p := range r.cursor.positions {
 		if r.byKey[k] == nil && !p.ended && (r.store == nil || p.count > 0) {
-			r.reportOnce(&r.batch.Lost, Message{Code: PodDeleted, Text: "a pod was deleted before its log was read to the end", Fix: r.fix()})
+			r.reportOnce(&r.batch.Lost, Message{Code: PodDeleted, Text: "a pod was deleted before its log was read to the end",
+				Fix: r.fix()})
 			p.ended = true
 			r.cursor.positions[k] = p
 		}

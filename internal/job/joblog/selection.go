@@ -73,6 +73,12 @@ func (r *Reader) selectPods(w *Workload) ([]corev1.Pod, error) {
 	pods := r.knownPods(w)
 	// The pods of a Job without parallelism are attempts at the same work, but each has a role of its own.
 	attempts := w.Kind == jobview.BatchJob && w.Indexes == nil && w.Wanted <= 1 && r.query.Role == ""
+	if role := r.query.Role; r.query.All && role != "" {
+		if _, err := w.LogPod(pods, role); err != nil && len(pods) > 0 {
+			return nil, &Message{Code: NotFound, Text: err.Error()}
+		}
+		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return !strings.HasPrefix(w.Kind.Role(&p)+"-", role+"-") })
+	}
 	if r.query.All || attempts || len(pods) == 0 {
 		return pods, nil
 	}
@@ -120,7 +126,8 @@ func (r *Reader) selectContainers(w *Workload, pod *corev1.Pod) []string {
 	if !r.mainKnown {
 		r.mainKnown = true
 		for _, set := range w.PodSets() {
-			r.mainContainers = append(r.mainContainers, w.Kind.Container(&corev1.Pod{ObjectMeta: set.Template.ObjectMeta, Spec: set.Template.Spec}))
+			planned := &corev1.Pod{ObjectMeta: set.Template.ObjectMeta, Spec: set.Template.Spec}
+			r.mainContainers = append(r.mainContainers, w.Kind.Container(planned))
 		}
 	}
 	reversed := pod.DeepCopy()

@@ -199,6 +199,7 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 // empty. It reads these lines from the store, or else reports them as lost.
 func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line, live bool) error {
 	const moment = 3 * pollInterval
+	probed := time.Now()
 	// At the start of a run there is no earlier line, so only the time can show that lines are missing.
 	atStart := s.pos.time == 0 || s.pos.ended && run.number <= s.pos.run+1
 	watched := time.Since(s.sawEmpty) < moment || first == nil && s.idle && time.Since(s.closed) < moment
@@ -240,11 +241,11 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 		s.push(entry{lost: &Message{Code: StoreUnavailable, Pod: s.pod, Fix: storeUnavailable.Fix,
 			Text: fmt.Sprintf("the first lines of pod %s may be missing, because the log store is unavailable", s.pod)}})
 	case silence > lateStart && begins.After(s.query.Since) && s.query.Tail == 0 && (first != nil || !live):
-		s.push(entry{notice: &Message{Code: LateStart, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("the node has no lines from the first %s "+
-			"of pod %s; if the pod wrote more than 10 MiB, the node has discarded them", silence.Round(time.Second), s.pod)}})
+		s.push(entry{notice: &Message{Code: LateStart, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("the node has no lines from the "+
+			"first %s of pod %s; if the pod wrote more than 10 MiB, the node has discarded them", silence.Round(time.Second), s.pod)}})
 	}
 	if s.sawEmpty = (time.Time{}); first == nil {
-		s.sawEmpty = time.Now()
+		s.sawEmpty = probed
 	}
 	return nil
 }
@@ -268,9 +269,9 @@ func (s *stream) confirm(ctx context.Context, expected *run) error {
 func (s *stream) drain(ctx context.Context, w *Workload) error {
 	s.drained = true
 	unfinished := s.begun && !s.pos.ended
-	m := &Message{Code: PodDeleted, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("pod %s was deleted before its log was read to the end", s.pod)}
+	m := &Message{Code: PodDeleted, Pod: s.pod, Fix: s.fix(), Text: "pod " + s.pod + " was deleted before its log was read to the end"}
 	if s.store == nil {
-		if !unfinished || time.Since(s.closed) < lateStart {
+		if !unfinished || time.Since(later(s.closed, s.sawEmpty)) < lateStart {
 			m = nil
 		}
 		if l := s.unterminated; unfinished && m == nil && l != nil {

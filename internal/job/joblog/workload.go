@@ -44,8 +44,11 @@ func (w *Workload) owns(pod *corev1.Pod) bool {
 	if owner := metav1.GetControllerOfNoCopy(pod); owner != nil && owner.Kind == w.Kind.API {
 		return owner.UID == uid
 	}
-	created := pod.CreationTimestamp.Time
-	return !created.Before(w.Object.GetCreationTimestamp().Time) && (w.Deleted.IsZero() || created.Before(w.Deleted))
+	created, end := pod.CreationTimestamp.Time, w.Deleted
+	if !end.IsZero() && !w.Finished.IsZero() { // The deletion is recorded late if the server was down.
+		end = earlier(end, w.Finished.Add(storeLag))
+	}
+	return !created.Before(w.Object.GetCreationTimestamp().Time) && (end.IsZero() || created.Before(end))
 }
 
 func (w *Workload) pod(name string) *corev1.Pod {

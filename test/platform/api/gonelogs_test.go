@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -12,8 +13,15 @@ import (
 	"testing"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
+	kubeletconfig "k8s.io/kubelet/config/v1beta1"
+	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/cli"
+	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/node"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
@@ -22,13 +30,15 @@ import (
 // linesVariable sets the number of lines that the test binary writes when it runs in a pod.
 const linesVariable = "MUSTER_WRITE_LINES"
 
+const lineFormat = "stored order=ZX81-%04d (2 parts) in /data/part-00017.parquet\n"
+
 func TestAPodWritesLines(t *testing.T) {
 	lines, err := strconv.Atoi(os.Getenv(linesVariable))
 	if err != nil {
 		t.Skip("runs only in a pod")
 	}
 	for i := range lines {
-		fmt.Printf("stored order=ZX81-%04d (2 parts) in /data/part-00017.parquet\n", i)
+		fmt.Printf(lineFormat, i)
 		if i%100 == 0 {
 			time.Sleep(100 * time.Millisecond) // Keep writing while the test stops the store.
 		}
@@ -42,26 +52,15 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 	shared := t.TempDir()
 	program := filepath.Join(shared, "program")
 	copyOfThis(t, program)
-	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, SharedFolders: []string{shared}, API: true, Logs: true})
+	c := testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, SharedFolders: []string{shared}, API: true, Logs: true,
+		Kubelet: func(k *kubeletconfig.KubeletConfiguration) { k.ContainerLogMaxSize = "1Mi" },
+	})
 	s := &fixture{T: t, Cluster: c, ctx: ctx, tokens: map[string]string{}, replicas: []string{c.APIURL()}}
 	s.tenant("a", "edit")
 	s.tenant("b", "edit")
 
 	const lines = 5000
-	manifest, err := json.Marshal(map[string]any{
-		"apiVersion": "batch/v1", "kind": "Job", "metadata": map[string]any{"name": "writer"}, "spec": map[string]any{"template": map[string]any{"spec": map[string]any{
-			"restartPolicy": "Never", "volumes": []any{map[string]any{"name": "shared", "hostPath": map[string]any{"path": shared}}},
-			"containers": []any{map[string]any{
-				"name": "main", "image": node.PauseImage, "imagePullPolicy": "Never", "command": []any{program, "-test.run", "^TestAPodWritesLines$"},
-				"env":          []any{map[string]any{"name": linesVariable, "value": strconv.Itoa(lines)}},
-				"volumeMounts": []any{map[string]any{"name": "shared", "mountPath": shared}},
-			}},
-		}}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	made := s.send(request{by: "a", method: post, path: "/v1/jobs", body: string(manifest)}).job(t, http.StatusCreated)
+	made := s.submitWriter(t, program, lines)
 	at := "/v1/jobs/" + made.ID
 	events := s.follow(t, at+"/events", "")
 	events.until("Running")
@@ -79,7 +78,7 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 		t.Fatalf("delete: got status %d: %s", gone.status, gone.body)
 	}
 	var log apiResponse
-	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
+	err := wait.PollUntilContextCancel(ctx, time.Second, true, func(context.Context) (bool, error) {
 		log = s.send(request{by: "a", path: at + "/logs?all=true"})
 		return log.status == http.StatusOK && strings.Count(log.body, "order=") >= lines, nil
 	})
@@ -95,7 +94,7 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 		from = rest
 	}
 	if doubles := strings.Count(log.body, "order=") - lines; doubles > 0 {
-		t.Logf("%d lines are duplicated", doubles)
+		t.Errorf("%d lines are duplicated", doubles)
 	}
 	for _, part := range []string{"ZX81-4471", "x81-447", "order=ZX81-4471", "4471+(2", "-4471+(2+parts)+in+%2Fdata%2F"} {
 		if found := s.send(request{by: "a", path: at + "/logs?all=true&grep=" + part}); !strings.Contains(found.body, "ZX81-4471 ") || strings.Contains(found.body, "ZX81-0001 ") {
@@ -105,4 +104,93 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 	if others := s.send(request{by: "b", path: at + "/logs?all=true"}); others.status != http.StatusNotFound || strings.Contains(others.body, "order=") {
 		t.Errorf("read as another tenant: got status %d: %.300s", others.status, others.body)
 	}
+	s.followsAcrossRotation(t, program)
+	if earlier := s.send(request{by: "a", path: at + "/logs"}); strings.Count(earlier.body, "order=") != lines {
+		t.Errorf("after a job with the same name has run, the deleted job has %d lines", strings.Count(earlier.body, "order="))
+	}
+}
+
+// followsAcrossRotation follows a job from its submission. The server is down while the kubelet rotates the log.
+func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
+	t.Helper()
+	const lines = 30_000
+	made := s.submitWriter(t, program, lines)
+	var want strings.Builder
+	for i := range lines {
+		fmt.Fprintf(&want, lineFormat, i)
+	}
+	want.WriteString("PASS\n")
+	logs := func(out io.Writer, args ...string) error {
+		muster := cli.NewRoot("muster")
+		muster.SetArgs(append([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "--namespace", "a", "logs"}, args...))
+		muster.SetOut(out)
+		muster.SetErr(t.Output())
+		return muster.ExecuteContext(s.ctx)
+	}
+	in, out := io.Pipe()
+	go func() { _ = out.CloseWithError(logs(out, "--follow", made.Name)) }()
+	beginning := make([]byte, 1000)
+	if _, err := io.ReadFull(in, beginning); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Kill(localcluster.APIComponent); err != nil {
+		t.Fatal(err)
+	}
+	pods := s.Client().CoreV1().Pods("a")
+	if err := wait.PollUntilContextCancel(s.ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+		list, err := pods.List(ctx, metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + made.ID})
+		if err != nil {
+			return false, err
+		}
+		file, err := pods.GetLogs(list.Items[0].Name, &corev1.PodLogOptions{LimitBytes: ptr.To[int64](100)}).DoRaw(ctx)
+		return !strings.Contains(string(file), "ZX81-0000 "), err
+	}); err != nil {
+		t.Fatalf("wait for the rotation: %v", err)
+	}
+	if err := s.Start(s.ctx, localcluster.APIComponent); err != nil {
+		t.Fatal(err)
+	}
+	rest, err := io.ReadAll(in)
+	if got := string(beginning) + string(rest); err != nil || got != want.String() {
+		t.Errorf("following the log returned %d lines, want %d in order: %v", strings.Count(got, "\n"), lines+1, err)
+	}
+	check := func(when string) {
+		for text, args := range map[string][]string{
+			want.String(): {made.Name}, fmt.Sprintf(lineFormat, lines-1) + "PASS\n": {made.ID, "--tail", "2"},
+			fmt.Sprintf(lineFormat, 7): {made.Name, "--role", "pod", "--grep", "zx81-0007 ", "--tail", "1"},
+		} {
+			var got strings.Builder
+			if err := logs(&got, args...); err != nil || got.String() != text {
+				t.Errorf("%s, muster logs %v printed %d lines: %.200s (%v)", when, args, strings.Count(got.String(), "\n"), &got, err)
+			}
+		}
+	}
+	check("with the pod")
+	if err := pods.DeleteCollection(s.ctx, metav1.DeleteOptions{GracePeriodSeconds: new(int64)}, metav1.ListOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	check("without the pod")
+	if split := s.send(request{by: "a", path: "/v1/jobs/" + made.ID + "/logs?source=stderr"}); split.status != http.StatusConflict {
+		t.Errorf("stderr of a deleted pod: got status %d: %.300s", split.status, split.body)
+	}
+}
+
+// submitWriter submits the job "writer" for tenant a.
+func (s *fixture) submitWriter(t *testing.T, program string, lines int) job {
+	t.Helper()
+	shared := filepath.Dir(program)
+	manifest, err := json.Marshal(map[string]any{
+		"apiVersion": "batch/v1", "kind": "Job", "metadata": map[string]any{"name": "writer"}, "spec": map[string]any{"template": map[string]any{"spec": map[string]any{
+			"restartPolicy": "Never", "volumes": []any{map[string]any{"name": "shared", "hostPath": map[string]any{"path": shared}}},
+			"containers": []any{map[string]any{
+				"name": "main", "image": node.PauseImage, "imagePullPolicy": "Never", "command": []any{program, "-test.run", "^TestAPodWritesLines$"},
+				"env":          []any{map[string]any{"name": linesVariable, "value": strconv.Itoa(lines)}},
+				"volumeMounts": []any{map[string]any{"name": "shared", "mountPath": shared}},
+			}},
+		}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s.send(request{by: "a", method: post, path: "/v1/jobs", body: string(manifest)}).job(t, http.StatusCreated)
 }

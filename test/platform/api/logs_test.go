@@ -51,6 +51,9 @@ func TestLogsOverHTTP(t *testing.T) {
 			t.Errorf("muster logs through %s: got %s, %v; want %s", how, &out, err, page.body)
 		}
 	}
+	if split := s.send(request{by: "a", path: at + "/logs?source=stderr"}); !strings.Contains(split.body, "PodLogsQuerySplitStreams") {
+		t.Errorf("stderr without the feature gate: got status %d: %s", split.status, split.body)
+	}
 	if before := s.send(request{by: "a", path: at + "/logs?previous=true"}); before.status != http.StatusBadRequest {
 		t.Errorf("the log of a nonexistent container: got status %d: %s", before.status, before.body)
 	}

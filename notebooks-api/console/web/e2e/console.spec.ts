@@ -215,9 +215,14 @@ test('cancelled jobs stay visible after they are deleted', async ({ page }) => {
 // Simulated pods write no logs, so this test mocks the log response.
 test('log search finds and highlights any substring', async ({ page }) => {
   const id = await submit(page, 'seen-log', '100m')
-  await page.route('**/v1/jobs/*/logs?*', (route) =>
-    route.fulfill({ headers: { 'Muster-Pods': '1/1' }, body: '2030-01-01T00:00:01Z pod-0 stored order=ZX81-4471 (2 parts) in /data/part-00017.parquet\n2030-01-01T00:00:02Z pod-0 <img src=x> *\n' }),
-  )
+  const line = (text: string) => ({ time: '2030-01-01T00:00:01Z', pod: 'seen-log-0', role: 'pod-0', text })
+  await page.route('**/v1/jobs/*/logs?*', (route) => {
+    // The first response breaks after one line.
+    const batch = new URL(route.request().url()).searchParams.has('cursor')
+      ? { lines: [line('<img src=x> *')], lost: [{ code: 'Rotated', message: 'lines may be missing' }], end: true }
+      : { lines: [line('stored \x1b[1morder\x1b[0m=ZX81-4471 (2 parts) in /data/part-00017.parquet')], cursor: 'next' }
+    return route.fulfill({ body: `${JSON.stringify(batch)}\n` })
+  })
   await change(page, 'cancel', id)
   await signIn(page, `/console/jobs/${id}`)
   const log = page.getByRole('region', { name: 'Log lines' })
@@ -226,4 +231,8 @@ test('log search finds and highlights any substring', async ({ page }) => {
     await page.getByLabel('Search the log').fill(part)
     await expect(log.locator('mark')).toHaveText(part)
   }
+  await expect(page.getByText('lines may be missing')).toBeVisible()
+  await page.reload()
+  await expect(log.locator('mark')).toHaveText('src=')
+  await expect(page.getByRole('link', { name: 'Download' })).toHaveAttribute('href', /grep=src%3D.*download=true/)
 })

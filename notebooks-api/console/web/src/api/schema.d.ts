@@ -527,7 +527,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** Read the log of a job's driver, chief or another pod */
+        /** Read the log of an existing or deleted job */
         get: operations["read-log"];
         put?: never;
         post?: never;
@@ -807,6 +807,23 @@ export interface paths {
         patch: operations["change-notebook"];
         trace?: never;
     };
+    "/v1/notebooks/{id}/logs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Read the log of a Notebook */
+        get: operations["read-notebook-log"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/notebooks/{id}:start": {
         parameters: {
             query?: never;
@@ -910,6 +927,23 @@ export interface paths {
         head?: never;
         /** Change or scale a service */
         patch: operations["change-service"];
+        trace?: never;
+    };
+    "/v1/services/{id}/logs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Read the log of a Microservice */
+        get: operations["read-service-log"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/services/{id}/versions": {
@@ -1121,6 +1155,23 @@ export interface paths {
         post?: never;
         /** Delete a VM */
         delete: operations["delete-vm"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}/logs": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Read the log of a LightVM */
+        get: operations["read-vm-log"];
+        put?: never;
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -1784,6 +1835,36 @@ export interface components {
             parent?: string;
             pending?: number[] | null;
             used: number[] | null;
+        };
+        LogBatch: {
+            /** @description Continues the log after this batch. Omitted if the log has too many pods. */
+            cursor?: string;
+            /** @description True in the last batch. A response that ends without it was interrupted. */
+            end?: boolean;
+            lines?: components["schemas"]["LogLine"][] | null;
+            /** @description Parts of the log that are missing, or may be missing, after these lines. */
+            lost?: components["schemas"]["LogMessage"][] | null;
+            /** @description Information for the user, such as the reason why the log has not started. */
+            notices?: components["schemas"]["LogMessage"][] | null;
+        };
+        LogLine: {
+            /** @description The exact line, if it is not valid UTF-8. */
+            bytes?: string;
+            /** @description True if no line end follows. Lines of more than 64 KiB can arrive in parts. */
+            partial?: boolean;
+            pod: string;
+            role: string;
+            /** @description The line, without its line end. */
+            text: string;
+            /** Format: date-time */
+            time: string;
+        };
+        LogMessage: {
+            /** @example Rotated */
+            code: string;
+            fix?: string;
+            message: string;
+            pod?: string;
         };
         NUMAZone: {
             allocatable: {
@@ -5289,21 +5370,29 @@ export interface operations {
                 role?: string;
                 /** @description The index of the pod within its role. */
                 index?: string;
-                /** @description Merge the logs of all pods, up to 50. Each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
                 all?: boolean;
-                /** @description The container to read. Defaults to the pod's main container. */
+                /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
-                /** @description Keep streaming the log until the container exits. */
+                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                source?: string;
+                /** @description Wait for pods, and keep streaming the log until the workload ends. */
                 follow?: boolean;
-                /** @description Read the log of the container's previous run, before its last restart. */
+                /** @description Read only the container's previous run, before its last restart. */
                 previous?: boolean;
                 /** @description Return only lines from this time on. Use a timestamp, or a duration before now such as 2h. */
                 since?: string;
-                /** @description Return only lines before this time. Requires all. */
+                /** @description Return only lines before this time. */
                 until?: string;
-                /** @description Return only lines that contain this text, ignoring case. The text is not a regular expression. */
+                /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
                 grep?: string;
-                /** @description Return only this many lines from the end of the log. */
+                /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
+                format?: "text" | "json";
+                /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
+                cursor?: string;
+                /** @description Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost. */
+                download?: boolean;
+                /** @description Return only this many lines from the end of the selected lines. */
                 tail?: number;
             };
             header?: never;
@@ -5321,6 +5410,7 @@ export interface operations {
                     [name: string]: unknown;
                 };
                 content: {
+                    "application/x-ndjson": components["schemas"]["LogBatch"];
                     "text/plain": string;
                 };
             };
@@ -7334,6 +7424,149 @@ export interface operations {
             };
         };
     };
+    "read-notebook-log": {
+        parameters: {
+            query?: {
+                /** @description The role of the pod, such as driver, executor or worker. It can include an index, as in worker-1. Defaults to the driver, the chief or the first pod. */
+                role?: string;
+                /** @description The index of the pod within its role. */
+                index?: string;
+                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                all?: boolean;
+                /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
+                container?: string;
+                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                source?: string;
+                /** @description Wait for pods, and keep streaming the log until the workload ends. */
+                follow?: boolean;
+                /** @description Read only the container's previous run, before its last restart. */
+                previous?: boolean;
+                /** @description Return only lines from this time on. Use a timestamp, or a duration before now such as 2h. */
+                since?: string;
+                /** @description Return only lines before this time. */
+                until?: string;
+                /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
+                grep?: string;
+                /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
+                format?: "text" | "json";
+                /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
+                cursor?: string;
+                /** @description Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost. */
+                download?: boolean;
+                /** @description Return only this many lines from the end of the selected lines. */
+                tail?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/x-ndjson": components["schemas"]["LogBatch"];
+                    "text/plain": string;
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "start-notebook": {
         parameters: {
             query?: never;
@@ -8234,6 +8467,149 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "read-service-log": {
+        parameters: {
+            query?: {
+                /** @description The role of the pod, such as driver, executor or worker. It can include an index, as in worker-1. Defaults to the driver, the chief or the first pod. */
+                role?: string;
+                /** @description The index of the pod within its role. */
+                index?: string;
+                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                all?: boolean;
+                /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
+                container?: string;
+                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                source?: string;
+                /** @description Wait for pods, and keep streaming the log until the workload ends. */
+                follow?: boolean;
+                /** @description Read only the container's previous run, before its last restart. */
+                previous?: boolean;
+                /** @description Return only lines from this time on. Use a timestamp, or a duration before now such as 2h. */
+                since?: string;
+                /** @description Return only lines before this time. */
+                until?: string;
+                /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
+                grep?: string;
+                /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
+                format?: "text" | "json";
+                /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
+                cursor?: string;
+                /** @description Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost. */
+                download?: boolean;
+                /** @description Return only this many lines from the end of the selected lines. */
+                tail?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/x-ndjson": components["schemas"]["LogBatch"];
+                    "text/plain": string;
                 };
             };
             /** @description Bad Request */
@@ -10017,6 +10393,149 @@ export interface operations {
                 };
                 content: {
                     "application/json": components["schemas"]["VMDeletion"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "read-vm-log": {
+        parameters: {
+            query?: {
+                /** @description The role of the pod, such as driver, executor or worker. It can include an index, as in worker-1. Defaults to the driver, the chief or the first pod. */
+                role?: string;
+                /** @description The index of the pod within its role. */
+                index?: string;
+                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                all?: boolean;
+                /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
+                container?: string;
+                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                source?: string;
+                /** @description Wait for pods, and keep streaming the log until the workload ends. */
+                follow?: boolean;
+                /** @description Read only the container's previous run, before its last restart. */
+                previous?: boolean;
+                /** @description Return only lines from this time on. Use a timestamp, or a duration before now such as 2h. */
+                since?: string;
+                /** @description Return only lines before this time. */
+                until?: string;
+                /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
+                grep?: string;
+                /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
+                format?: "text" | "json";
+                /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
+                cursor?: string;
+                /** @description Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost. */
+                download?: boolean;
+                /** @description Return only this many lines from the end of the selected lines. */
+                tail?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/x-ndjson": components["schemas"]["LogBatch"];
+                    "text/plain": string;
                 };
             };
             /** @description Bad Request */

@@ -11,7 +11,7 @@ const labels: Record<Verb, string> = { suspend: 'Suspend', resume: 'Resume', can
 
 const consequences: Partial<Record<Verb, string>> = {
   cancel: 'The job’s pods will be stopped, and unsaved work will be lost. The job stays in the list.',
-  delete: 'The job’s pods will be stopped, and the job and its logs will be deleted.',
+  delete: 'The job’s pods will be stopped, and the job will be deleted. Its logs are kept only if the log store is enabled.',
 }
 
 function availableActions({ state }: Job): Verb[] {

@@ -1,70 +1,95 @@
 import { type ReactNode, useEffect, useMemo, useRef, useState } from 'react'
+import { useSearchParams } from 'react-router'
 
 import { useDebounced } from '../ui/debounce'
 import { count } from '../format/text'
-import { type Line, useLog } from './lines'
-
-const maxShownLines = 2000
+import { type Line, type LogFilter, logURL, useLog } from './lines'
 
 // kindOf returns a pod's role, which is its name without the numeric suffix.
 const kindOf = (pod: string) => pod.replace(/-\d+$/, '')
 
-// Log shows the merged, searchable log of all pods of a job, in time order.
-export function Log({ id, live }: { id: string; live: boolean }) {
-  const [pod, setPod] = useState('')
-  const [text, setText] = useState('')
-  const [from, setFrom] = useState('')
-  const [to, setTo] = useState('')
-  // If the log is too long to load in full, the server does the search.
-  const [searchOnServer, setLong] = useState(false)
-  const log = useLog(id, live, useDebounced({ from, to, text: searchOnServer ? text : '' }))
-  if (log.truncated && !searchOnServer) setLong(true)
-  const pods = useMemo(() => [...new Set(log.lines.map((line) => line.pod))].sort((a, b) => a.localeCompare(b, 'en', { numeric: true })), [log.lines])
-  const kinds = useMemo(() => [...new Set(pods.map(kindOf))].filter((kind) => pods.some((name) => name !== kind && kindOf(name) === kind)), [pods])
-  const found = useMemo(() => {
-    const wanted = text.toLowerCase()
-    return log.lines.filter((line) => (pod === '' || line.pod === pod || pod === `${kindOf(line.pod)}*`) && line.text.toLowerCase().includes(wanted))
-  }, [log.lines, pod, text])
-  const box = useFollowing(found.length)
-  const [some, all] = log.pods.split('/')
+// Log shows the merged, searchable log of all pods of a job, in time order. roles lists the job's existing pods.
+export function Log({ id, live, roles }: { id: string; live: boolean; roles: string[] }) {
+  const [filter, change] = useFilter()
+  // pages holds the end of each earlier page that the user has opened.
+  const [pages, setPages] = useState<string[]>([])
+  const set = (field: keyof LogFilter, value: string) => {
+    setPages([])
+    change(field, value)
+  }
+  const applied = useDebounced(filter)
+  const log = useLog(id, live, { ...applied, until: pages.at(-1) ?? applied.until })
+  const [pods, setPods] = useState<string[]>([])
+  const known = new Set([...pods, ...roles, ...log.lines.map((line) => line.pod)])
+  if (known.size > pods.length) setPods([...known].sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
+  const kinds = [...new Set(pods.map(kindOf))].filter((kind) => !known.has(kind))
+  const box = useFollowing(log.lines)
+  const first = log.lines[0]
+  const empty = Object.values(applied).some(Boolean) ? 'No matching lines.' : live ? 'No log output yet.' : 'The pods wrote no output.'
   return (
     <section>
       <div className="head">
         <h2>Log</h2>
         <span className="q" role="status">
-          {text || pod ? `${found.length} of ${count(log.lines.length, 'line')}` : count(log.lines.length, 'line')}
-          {log.truncated && ', most recent only'}
-          {some && all && some !== all && `, from ${some} of ${all} pods`}
+          {count(log.lines.length, 'line')}
+          {log.truncated && pages.length === 0 && ', most recent only'}
+          {`, times in ${Intl.DateTimeFormat().resolvedOptions().timeZone}`}
         </span>
       </div>
       <div className="bar">
-        <input type="search" placeholder="Search the log" aria-label="Search the log" value={text} onChange={(event) => setText(event.target.value)} />
-        <select aria-label="Pod" value={pod} onChange={(event) => setPod(event.target.value)}>
+        <input type="search" placeholder="Search the log" aria-label="Search the log" value={filter.grep} onChange={(event) => set('grep', event.target.value)} />
+        <select aria-label="Pod" value={filter.role} onChange={(event) => set('role', event.target.value)}>
           <option value="">{pods.length > 1 ? `All ${pods.length} pods` : 'All pods'}</option>
-          {kinds.map((kind) => <option key={kind} value={`${kind}*`}>All {kind} pods</option>)}
+          {kinds.map((kind) => <option key={kind} value={kind}>All {kind} pods</option>)}
           {pods.map((name) => <option key={name}>{name}</option>)}
         </select>
-        <label>from <input type="datetime-local" step="1" value={from} max={to || undefined} onChange={(event) => setFrom(event.target.value)} /></label>
-        <label>to <input type="datetime-local" step="1" value={to} min={from || undefined} onChange={(event) => setTo(event.target.value)} /></label>
+        <input type="search" className="short" placeholder="Main container" aria-label="Container" value={filter.container} onChange={(event) => set('container', event.target.value)} />
+        <label>from <input type="datetime-local" step="1" value={toField(filter.since, 0)} onChange={(event) => set('since', fromField(event.target.value, 0))} /></label>
+        <label>to <input type="datetime-local" step="1" value={toField(filter.until, second)} onChange={(event) => set('until', fromField(event.target.value, second))} /></label>
+        <a href={logURL(id, { ...applied, download: 'true' })} download>Download</a>
       </div>
-      {log.missing && <p className="stale" role="status">{log.missing}</p>}
-      {log.error && <p className="stale" role="status">{log.error}</p>}
-      {(!log.error || log.lines.length > 0) && (
+      {[...log.lost, log.error].map((text, i) => text && <p key={i} className="stale" role="status">{text}</p>)}
+      {log.note && <p className="q" role="status">{log.note}</p>}
+      {(!log.error || first) && (
         <>
-          {found.length > 0 && <Histogram lines={found} />}
-          <div className={found.length > 0 ? 'log' : 'log none'} ref={box} tabIndex={0} role="region" aria-label="Log lines">
-            {found.length === 0 && <p className="q">{text || pod ? 'No matching lines.' : live ? 'No log output yet.' : 'The pods wrote no output, or their logs are no longer available.'}</p>}
-            {found.length > maxShownLines && <p className="q">Showing the last {maxShownLines} lines. Search to find earlier lines.</p>}
-            {found.slice(-maxShownLines).map((line, i) => (
+          {first && <Histogram lines={log.lines} />}
+          <div className={first ? 'log' : 'log none'} ref={box} tabIndex={0} role="region" aria-label="Log lines">
+            {!first && <p className="q">{log.loading && !live ? 'Loading the log…' : empty}</p>}
+            {first && log.truncated && <button type="button" onClick={() => setPages([...pages, first.time])}>Show earlier lines</button>}
+            {log.lines.map((line, i) => (
               <div key={i} className={levelOf(line.text)}>
-                <time>{timeOf(line.at)}</time><span>{line.pod}</span><p>{highlight(line.text, text)}</p>
+                <time title={line.time}>{timeOf(line.at)}</time><span>{line.pod}</span><p>{highlight(line.text, applied.grep)}</p>
               </div>
             ))}
+            {pages.length > 0 && <button type="button" onClick={() => setPages(pages.slice(0, -1))}>Show later lines</button>}
           </div>
         </>
       )}
     </section>
   )
+}
+
+// useFilter keeps the filter in the page's address, so that a link shows the same lines in any time zone.
+function useFilter(): [LogFilter, (field: keyof LogFilter, value: string) => void] {
+  const [address, setAddress] = useSearchParams()
+  const get = (name: string) => address.get(name) ?? ''
+  // The inputs need state that changes at once, and the address changes later.
+  const [filter, setFilter] = useState({ since: get('since'), until: get('until'), grep: get('grep'), role: get('role'), container: get('container') })
+  return [filter, (field, value) => {
+    const changed = { ...filter, [field]: value }
+    setFilter(changed)
+    setAddress(Object.entries(changed).filter(([, text]) => text !== ''), { replace: true, preventScrollReset: true })
+  }]
+}
+
+// second is added to the field "to", so that the lines of that second are included.
+const second = 1000
+
+const fromField = (local: string, offset: number) => (local ? new Date(new Date(local).getTime() + offset).toISOString() : '')
+
+function toField(timestamp: string, offset: number): string {
+  const at = new Date(Date.parse(timestamp) - offset)
+  return Number.isNaN(at.getTime()) ? '' : new Date(at.getTime() - at.getTimezoneOffset() * 60 * second).toISOString().slice(0, 19)
 }
 
 // highlight returns the line with each occurrence of text highlighted.
@@ -115,7 +140,7 @@ function Histogram({ lines }: { lines: Line[] }) {
 }
 
 // useFollowing scrolls to new lines, unless the user has scrolled up.
-function useFollowing(lines: number) {
+function useFollowing(lines: Line[]) {
   const box = useRef<HTMLDivElement>(null)
   const atEnd = useRef(true)
   useEffect(() => {
@@ -128,6 +153,7 @@ function useFollowing(lines: number) {
     return () => element.removeEventListener('scroll', onScroll)
   }, [])
   useEffect(() => {
+    if (lines.length === 0) atEnd.current = true
     if (atEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight })
   }, [lines])
   return box

@@ -1,11 +1,16 @@
-import { useEffect, useState } from 'react'
+import { useCallback, useEffect, useState } from 'react'
 
 import { Problem, send } from '../api/client'
+import type { components } from '../api/schema'
 
-// maxLines is the number of most recent lines to keep. A full log may not fit in the browser's memory.
-export const maxLines = 20_000
+type Batch = components['schemas']['LogBatch']
+
+// page is the number of lines that are loaded at once. A full log may not fit in the browser's memory.
+export const page = 2000
 
 export interface Line {
+  // time is the exact timestamp, and at is the same time in milliseconds.
+  time: string
   at: number
   pod: string
   text: string
@@ -13,73 +18,97 @@ export interface Line {
 
 export interface LogState {
   lines: Line[]
-  // pods is the number of pods in the log and the total number of pods, such as 50/400.
-  pods: string
+  loading: boolean
+  // truncated is true if there may be earlier lines.
   truncated: boolean
-  // missing describes any part of the log that the server could not return.
-  missing?: string
+  // lost describes the parts of the log that the server could not return.
+  lost: string[]
+  note?: string
   error?: string
 }
 
-// LogFilter selects part of a log. Times use the format of datetime-local inputs. An empty filter selects the end of
-// the log.
+// LogFilter selects part of a log. The times are RFC 3339 timestamps, and until is exclusive. Empty fields select the
+// end of the whole log.
 export interface LogFilter {
-  from: string
-  to: string
-  text: string
+  since: string
+  until: string
+  grep: string
+  role: string
+  container: string
 }
 
-const emptyLog: LogState = { lines: [], pods: '', truncated: false }
+const emptyLog: LogState = { lines: [], loading: true, truncated: false, lost: [] }
 
-// useLog reads the log of all pods of a job, and follows it while the job is running.
-export function useLog(id: string, live: boolean, { from, to, text }: LogFilter): LogState {
+// logURL returns the address of the merged log of a job's pods.
+export function logURL(id: string, parameters: Record<string, string>): string {
+  const query = new URLSearchParams(Object.entries({ all: 'true', ...parameters }).filter(([, value]) => value !== ''))
+  return `/v1/jobs/${encodeURIComponent(id)}/logs?${query.toString()}`
+}
+
+// useLog reads the last page of a job's log, and follows the log while the job is running.
+export function useLog(id: string, live: boolean, { since, until, grep, role, container }: LogFilter): LogState {
   const [state, set] = useState(emptyLog)
+  const add = useCallback((batch: Batch) => set((current) => withBatch(current, batch)), [])
   useEffect(() => {
     const stop = new AbortController()
+    const parameters = { since, until, grep, role, container, format: 'json', tail: String(page), follow: String(live && !until) }
     set(emptyLog)
-    follow(id, live, { from, to, text }, stop.signal, set).catch((error: unknown) => {
-      if (!stop.signal.aborted) set((current) => ({ ...current, error: error instanceof Problem ? `${error.message}. ${error.detail}` : 'The log stream was interrupted. Reload the page.' }))
-    })
+    const stopped = () => stop.signal.aborted
+    void (async () => {
+      // The cursor is null if the log cannot be continued.
+      let cursor: string | null = ''
+      while (!stopped()) {
+        try {
+          for await (const batch of batches(logURL(id, { ...parameters, cursor: cursor ?? '' }), stop.signal)) {
+            if (cursor === null) set(emptyLog)
+            add(batch)
+            cursor = batch.cursor ?? ''
+            if (batch.end) return
+          }
+        } catch (error) {
+          if (stopped()) return
+          const refused = error instanceof Problem && error.status >= 400 && error.status < 500 && error.status !== 429
+          const text = error instanceof Problem ? `${error.message}. ${error.detail}` : 'The connection broke. Reconnecting…'
+          set((current) => ({ ...current, loading: false, error: text }))
+          if (refused) return
+        }
+        if (cursor === '') cursor = null
+        await new Promise((resolve) => setTimeout(resolve, 2000))
+      }
+    })()
     return () => stop.abort()
-  }, [id, live, from, to, text])
+  }, [id, live, since, until, grep, role, container, add])
   return state
 }
 
-const toISOTime = (field: string) => new Date(field).toISOString()
-
-async function follow(id: string, live: boolean, { from, to, text }: LogFilter, signal: AbortSignal, setState: (update: (current: LogState) => LogState) => void): Promise<void> {
-  const query = new URLSearchParams({
-    all: 'true', follow: String(live && !to), tail: String(maxLines),
-    ...(from && { since: toISOTime(from) }), ...(to && { until: toISOTime(to) }), ...(text && { grep: text }),
-  })
-  const response = await send(new Request(`/v1/jobs/${encodeURIComponent(id)}/logs?${query.toString()}`, { signal }))
-  const pods = response.headers.get('Muster-Pods') ?? ''
-  const missing = response.headers.get('Muster-Incomplete')
-  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader()
-  let partialLine = ''
-  for (;;) {
-    const chunk = await reader?.read()
-    const texts = (partialLine + (chunk?.value ?? '')).split('\n')
-    partialLine = chunk && !chunk.done ? (texts.pop() ?? '') : ''
-    const added = texts.filter((text) => text !== '').map(parseLine)
-    setState((current) => {
-      const all = mergeByTime(current.lines, added)
-      return { lines: all.slice(-maxLines), pods, truncated: current.truncated || all.length >= maxLines, ...(missing && { missing }) }
-    })
-    if (!chunk || chunk.done) return
+async function* batches(url: string, signal: AbortSignal): AsyncGenerator<Batch> {
+  const reader = (await send(new Request(url, { signal }))).body?.pipeThrough(new TextDecoderStream()).getReader()
+  let rest = ''
+  for (let chunk = await reader?.read(); chunk && !chunk.done; chunk = await reader?.read()) {
+    const texts = (rest + chunk.value).split('\n')
+    rest = texts.pop() ?? ''
+    for (const text of texts) yield JSON.parse(text) as Batch
   }
 }
 
-function parseLine(text: string): Line {
-  const match = /^(\S+) (\S+) ?(.*)$/s.exec(text)
-  return { at: Date.parse(match?.[1] ?? ''), pod: match?.[2] ?? '', text: match?.[3] ?? text }
+const describe = (m: { message: string; fix?: string }) => (m.fix ? `${m.message}; ${m.fix}` : m.message)
+
+function withBatch(current: LogState, batch: Batch): LogState {
+  const added = (batch.lines ?? []).map((line) => ({ time: line.time, at: Date.parse(line.time), pod: line.role, text: asShown(line.text) }))
+  // Lines from different pods can arrive out of order.
+  const all = added.length === 0 ? current.lines : [...current.lines, ...added].sort((a, b) => a.at - b.at)
+  const note = batch.notices?.map(describe).at(-1) ?? (current.lines.length === 0 && added.length > 0 ? undefined : current.note)
+  return {
+    lines: all.length > page ? all.slice(-page) : all,
+    loading: current.loading && added.length === 0 && !batch.end && !note,
+    truncated: all.length >= page,
+    lost: [...current.lost, ...(batch.lost ?? []).map(describe)].slice(-5),
+    ...(note && { note }),
+  }
 }
 
-// mergeByTime adds lines in timestamp order. Lines from different pods can arrive out of order.
-function mergeByTime(before: Line[], added: Line[]): Line[] {
-  const all = [...before, ...added]
-  const first = Math.min(...added.map(({ at }) => at))
-  const last = before.at(-1)?.at ?? -Infinity
-  if (first >= last && added.every(({ at }, i) => i === 0 || at >= (added[i - 1]?.at ?? 0))) return all
-  return all.sort((a, b) => a.at - b.at)
-}
+// escapes matches the ANSI escapes that a search on the server ignores.
+const escapes = /\x1b(\[[0-?]*[ -/]*[@-~]?|\][^\x07\x1b]*(\x07|\x1b\\)|[ -/]+[0-~])/g
+
+// asShown removes escapes from a line, and puts each state of a progress bar on a row of its own.
+const asShown = (text: string) => text.replace(escapes, '').replace(/^\r+|\r+$/g, '').replace(/\r+/g, '\n')
