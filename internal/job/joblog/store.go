@@ -46,7 +46,7 @@ func (s *stream) awaitStore(ctx context.Context, w *Workload, wanted, settled ti
 		case err != nil && (!s.query.Follow || s.pos.time == 0 || time.Since(succeeded) > patience):
 			return newest, err
 		case err != nil:
-			settled = later(settled, time.Now().Add(storeLag)) // The collectors must send what they have buffered.
+			settled = later(settled, time.Now().Add(storeLag)) // The collectors must send their buffers.
 		case !wanted.IsZero() && !at.Before(wanted):
 			if polls > 0 || time.Since(wanted) < storeLag {
 				err = sleep(ctx, storeSettle)

@@ -149,6 +149,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 		if done {
 			s.finished, progressed = append(s.finished[max(0, len(s.finished)-2):], run.id), time.Now()
 			s.pos.ended, s.pos.run = !run.running && !s.passed, run.number
+			s.sawEmpty, s.idle = time.Time{}, false // These fields do not apply to the next run.
 		}
 		s.push(entry{})
 		if err := s.send(ctx); err != nil {

@@ -659,6 +659,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/jobs/{id}:run": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Start a run of a schedule now */
+        post: operations["run-schedule"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/jobs/{id}:suspend": {
         parameters: {
             query?: never;
@@ -1513,7 +1530,7 @@ export interface components {
             role?: string;
         };
         Job: {
-            /** @description The actions that the job supports: any of suspend, retry, changeQueue, changePriority and reshape. */
+            /** @description The actions that the job supports: any of suspend, retry, run, changeQueue, changePriority and reshape. */
             actions?: string[] | null;
             /**
              * @description A more specific code than reason. It is also set for a running job that has a problem. Later releases can add codes.
@@ -1576,12 +1593,18 @@ export interface components {
              * @enum {string}
              */
             reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
+            /** @description The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission. */
+            replaced?: string;
             /** @description The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist. */
             requests?: {
                 [key: string]: string;
             };
             /** @description The ID of the job that this job retries. */
             retryOf?: string;
+            /** @description The schedule that the job is a run of. */
+            runOf?: components["schemas"]["RunOf"];
+            /** @description The times of a schedule. */
+            schedule?: components["schemas"]["Timing"];
             /**
              * Format: date-time
              * @description The time at which the job started, if its object reports it.
@@ -1592,7 +1615,7 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
-            /** @description The user who submitted the job through this API. Omitted for jobs that were created with kubectl. */
+            /** @description The user who submitted the job through this API. For a run of a schedule, the user who submitted the schedule. Omitted for jobs that were created with kubectl. */
             user?: string;
             /** @description The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists. */
             waits?: components["schemas"]["JobWait"][] | null;
@@ -2318,6 +2341,17 @@ export interface components {
             /** Format: double */
             memoryGiBHours: number;
         };
+        RunOf: {
+            /** @description The ID of the schedule. */
+            id: string;
+            /** @description The name of the schedule. */
+            name: string;
+            /**
+             * Format: date-time
+             * @description The time for which the run was scheduled or requested. A retry keeps this time.
+             */
+            scheduled?: string;
+        };
         RuntimeForecast: {
             /** Format: date-time */
             end: string;
@@ -2578,6 +2612,23 @@ export interface components {
             namespace: string;
             /** @description Values that were corrected, and fields that have no effect. */
             warnings?: string[] | null;
+        };
+        Timing: {
+            /**
+             * @description The cron expression.
+             * @example 0 2 * * *
+             */
+            expression: string;
+            /**
+             * Format: date-time
+             * @description The time of the next run. Omitted if the schedule is suspended or invalid.
+             */
+            nextRun?: string;
+            /**
+             * @description The time zone, if the schedule specifies one.
+             * @example Europe/Paris
+             */
+            timeZone?: string;
         };
         UsageItem: {
             /**
@@ -4469,6 +4520,8 @@ export interface operations {
                 namespace?: string;
                 /** @description Return only jobs with this name. */
                 name?: string;
+                /** @description Return only the runs of the schedule with this name or ID. If the server has a database, deleted runs are included. */
+                schedule?: string;
                 /** @description Return only jobs that are charged to this queue. */
                 queue?: string;
                 /** @description Return only jobs that this user submitted through this API. */
@@ -4604,6 +4657,12 @@ export interface operations {
                 array?: number;
                 /** @description Start all pods of the array together as one gang. */
                 together?: boolean;
+                /** @description A cron expression. Creates a schedule that runs the SparkApplication or Job, instead of running the job now. */
+                schedule?: string;
+                /** @description The time zone of the schedule. Defaults to UTC. */
+                timeZone?: string;
+                /** @description If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced. */
+                replace?: boolean;
             };
             header?: {
                 /** @description A unique value for each job, such as a UUID. Repeating a request with the same key does not create another job. */
@@ -4683,7 +4742,7 @@ export interface operations {
             };
         };
         responses: {
-            /** @description The result of a dry run. Nothing was created. */
+            /** @description The result of a dry run, or a schedule that was updated. */
             200: {
                 headers: {
                     [name: string]: unknown;
@@ -5370,7 +5429,7 @@ export interface operations {
                 role?: string;
                 /** @description The index of the pod within its role. */
                 index?: string;
-                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                /** @description Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
@@ -6227,6 +6286,124 @@ export interface operations {
             };
             header?: {
                 /** @description A unique value for each retry, such as a UUID. Repeating a request with the same key does not create another job. */
+                "Idempotency-Key"?: string;
+            };
+            path: {
+                /** @description The ID of the job. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    ETag?: string;
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "run-schedule": {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description A unique value for each run, such as a UUID. Repeating a request with the same key does not create another run. */
                 "Idempotency-Key"?: string;
             };
             path: {
@@ -7431,7 +7608,7 @@ export interface operations {
                 role?: string;
                 /** @description The index of the pod within its role. */
                 index?: string;
-                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                /** @description Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
@@ -8568,7 +8745,7 @@ export interface operations {
                 role?: string;
                 /** @description The index of the pod within its role. */
                 index?: string;
-                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                /** @description Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
@@ -10494,7 +10671,7 @@ export interface operations {
                 role?: string;
                 /** @description The index of the pod within its role. */
                 index?: string;
-                /** @description Merge the logs of all pods. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
+                /** @description Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order. */
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
