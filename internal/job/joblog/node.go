@@ -173,7 +173,8 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 	}
 	defer func() { _ = log.Close() }() // The log is only read.
 	s.closed, s.sawEmpty = time.Time{}, time.Time{}
-	in, seen, reached, delivered := newScanner(log), false, false, false
+	in := newScanner(log)
+	var seen, reached, delivered, behind bool
 	// isNew reports whether a line is after the position.
 	isNew := func(l *Line) bool {
 		if !reached && l.Time.After(anchor) {
@@ -190,7 +191,7 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		// If the client is slow, the kubelet can skip whole files. Such a gap is a jump in time that the stream did not wait for.
 		skipped := func(until time.Time) bool { return until.Sub(later(s.pos.at(), opened))-waited > lateStart/2 }
 		if !more {
-			s.idle = waited >= time.Second && !skipped(time.Now())
+			s.idle, behind = waited >= time.Second, skipped(time.Now())
 			break
 		}
 		l := &in.line
@@ -212,8 +213,10 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 	}
 	if live {
 		if idle := errors.Is(context.Cause(request), errIdle); idle || in.err == nil {
-			s.closed, s.passed = time.Now(), !s.query.Until.IsZero() && time.Now().After(s.query.Until) && idle
-			s.unterminated = in.rest
+			if !behind {
+				s.closed = time.Now()
+			}
+			s.unterminated, s.passed = in.rest, idle && !s.query.Until.IsZero() && time.Now().After(s.query.Until)
 			return s.passed, nil
 		}
 	}

@@ -57,8 +57,8 @@ type stream struct {
 	finished []string
 	// drained reports whether the end of a deleted pod has been handled, and passed whether Query.Until has been reached.
 	drained, passed bool
-	// closed is the time at which the node ended a followed log without an error, and idle reports whether the log
-	// was silent before that. sawEmpty is the time at which no lines were missing and the node's file was empty.
+	// closed is the time at which the node ended a followed log that the stream had kept up with, and idle reports whether
+	// the log was silent before that. sawEmpty is the time at which no lines were missing and the node's file was empty.
 	closed, sawEmpty time.Time
 	idle             bool
 	// lastEnd is the last line of the previous response, and unterminated is the text that followed that line.
