@@ -66,7 +66,12 @@ type LightVMSpec struct {
 	// +kubebuilder:validation:MaxLength=65536
 	// +optional
 	FirstStart string `json:"firstStart,omitempty"`
-	// LogFiles lists files in the VM whose lines are available as log sources, in addition to the journal.
+	// LogJournal makes the VM's systemd journal available as the log source "journal", to all users who may read pod logs
+	// in the namespace. Each log source adds 25m CPU and 32Mi of memory to the pod's requests.
+	//
+	// +optional
+	LogJournal bool `json:"logJournal,omitempty"`
+	// LogFiles lists files in the VM whose lines are available as log sources.
 	//
 	// +kubebuilder:validation:MaxItems=8
 	// +listType=map

@@ -65,6 +65,7 @@ change while the VM is running.`,
 	fs.StringVar(&o.SSHKeysSecret, "ssh-keys-secret", "", "existing Secret with SSH public keys for root")
 	fs.StringVar(&o.Queue, "queue", "", "queue that the VM is charged to")
 	fs.StringVar(&scriptFile, "first-start", "", "script that runs as root on the first start")
+	fs.BoolVar(&o.LogJournal, "log-journal", false, "make the systemd journal available to muster logs --source journal")
 	fs.StringArrayVar(&o.LogFiles, "log-file", nil, "file for muster logs --source NAME, as PATH or NAME=PATH (repeatable)")
 	fs.Int32SliceVar(&o.Expose, "expose", nil, "ports to open on the cluster's nodes, such as 22,8080")
 	fs.StringVar(&o.Pool, "pool", "", "IPPool from which the VM gets a fixed IP address")

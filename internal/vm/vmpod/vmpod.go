@@ -50,8 +50,9 @@ const DataVolume = "data-volume"
 // FirstStart is the environment variable that holds the first-start script.
 const FirstStart = "MUSTER_FIRST_START"
 
-// LogFiles is the environment variable that holds the VM's log files as NAME=PATH, separated by spaces.
-const LogFiles = "MUSTER_LOG_FILES"
+// LogSources is the environment variable that lists the VM's log sources, separated by spaces: Journal, or NAME=PATH for
+// a file.
+const LogSources = "MUSTER_LOG_SOURCES"
 
 // LogPipes is the directory with one named pipe for each log source. The VM writes to the pipes, and sidecars print them.
 const LogPipes = ProgramDir + "/logs"

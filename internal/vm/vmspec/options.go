@@ -68,6 +68,7 @@ type Options struct {
 	SSHKeys       []string `json:"sshKeys,omitempty" maxItems:"100" doc:"Public keys that log in as root. They are stored in the Secret NAME-ssh-keys."`
 	SSHKeysSecret string   `json:"sshKeysSecret,omitempty" maxLength:"253" doc:"An existing Secret with public keys, instead of sshKeys."`
 	FirstStart    string   `json:"firstStart,omitempty" maxLength:"65536" doc:"A script that root runs at the first start of a new disk."`
+	LogJournal    bool     `json:"logJournal,omitempty" doc:"Whether to offer the systemd journal as a log source."`
 	LogFiles      []string `json:"logFiles,omitempty" maxItems:"8" doc:"Files to offer as log sources, as PATH or NAME=PATH."`
 	Expose        []int32  `json:"expose,omitempty" maxItems:"100" doc:"Ports to open on the cluster's nodes."`
 	Pool          string   `json:"pool,omitempty" maxLength:"253" doc:"The IPPool that gives the VM a fixed IP address."`
@@ -87,7 +88,7 @@ func (o *Options) set(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 		return nil, fmt.Errorf("firstStart: %w", err)
 	}
 	vm.Spec = v1alpha1.LightVMSpec{
-		Image: o.Image, Queue: o.Queue, SSHKeys: o.SSHKeysSecret, FirstStart: string(script),
+		Image: o.Image, Queue: o.Queue, SSHKeys: o.SSHKeysSecret, FirstStart: string(script), LogJournal: o.LogJournal,
 		Resources: corev1.ResourceRequirements{Limits: limits}, Disk: v1alpha1.LightVMDisk{Size: disk},
 	}
 	if vm.Spec.LogFiles, err = logsource.Apply(nil, o.LogFiles); err != nil {

@@ -32,9 +32,9 @@ RestartSec=1
 // enableLogs enables the unit that sends the logs. Its positions are on the disk, but not among the VM's files, so they
 // survive a stop and are not saved in an image.
 func (m *machine) enableLogs() error {
-	files, hasSidecars := os.LookupEnv(vmpod.LogFiles)
-	if !hasSidecars {
-		return nil // An earlier release of the operator created the pod.
+	sources := os.Getenv(vmpod.LogSources)
+	if sources == "" {
+		return nil
 	}
 	pipes, positions := vmpod.LogPipes, filepath.Join(m.disk, state, "logs")
 	if err := os.MkdirAll(pipes, 0o700); err != nil {
@@ -49,15 +49,15 @@ func (m *machine) enableLogs() error {
 		pipes, positions = pipesInside, positionsInside
 	}
 	// The CRD allows no characters in names and paths that systemd would interpret.
-	unit := fmt.Sprintf(logsUnit, time.Now().Unix(), pipes, positions, files)
+	unit := fmt.Sprintf(logsUnit, time.Now().Unix(), pipes, positions, sources)
 	return m.enable("muster-logs.service", unit, "sysinit.target")
 }
 
-// SendLogs writes the journal, and the files given as NAME=PATH, to their pipes until ctx is done. At the first start
+// SendLogs writes the sources, given as in vmpod.LogSources, to their pipes until ctx is done. At the first start
 // of a disk, the journal begins at since.
-func SendLogs(ctx context.Context, since time.Time, pipes, positions string, files []string) error {
+func SendLogs(ctx context.Context, since time.Time, pipes, positions string, sources []string) error {
 	var followers []func(context.Context)
-	for _, source := range append([]string{vmpod.Journal}, files...) {
+	for _, source := range sources {
 		name, path, isFile := strings.Cut(source, "=")
 		pipe, err := logfollow.OpenPipe(filepath.Join(pipes, name))
 		if err != nil {

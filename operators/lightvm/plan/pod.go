@@ -78,7 +78,7 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 			Secret: &corev1.SecretVolumeSource{SecretName: s.SSHKeys, DefaultMode: ptr.To[int32](0o444)},
 		}})
 	}
-	withLogSources(&pod.Spec, s.LogFiles)
+	withLogSources(&pod.Spec, &vm.Spec)
 	if o.DataVolumes {
 		withDataVolume(&pod.Spec)
 	}

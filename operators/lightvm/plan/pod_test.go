@@ -24,10 +24,6 @@ func TestTheMachineSeesTheGrantedSizeAndIsChargedForGrowth(t *testing.T) {
 	vm, granted := &v1alpha1.LightVM{Spec: v1alpha1.LightVMSpec{Resources: size("100", "1Gi")}}, size("1", "1Gi")
 	pod := Pod(vm, Options{})
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "machine", Resources: &granted, AllocatedResources: granted.Requests}}
-	sidecar := pod.Spec.InitContainers[1]
-	pod.Status.InitContainerStatuses = []corev1.ContainerStatus{
-		{Name: sidecar.Name, Resources: &sidecar.Resources, AllocatedResources: sidecar.Resources.Requests},
-	}
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodResizePending, Status: corev1.ConditionTrue, Reason: corev1.PodReasonInfeasible}}
 	annotated := WithGrantedSize(pod)
 	if annotated.Annotations[grantedAnnotation("cpu")] != "1000" || annotated.Annotations[grantedAnnotation("memory")] != "1073741824" || WithGrantedSize(annotated) != nil {
@@ -117,5 +113,20 @@ func TestThePodGetsThePullSecretsOfTheVM(t *testing.T) {
 	vm.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}}
 	if got := Pod(vm, Options{}).Spec.ImagePullSecrets; !slices.Equal(got, vm.Spec.ImagePullSecrets) {
 		t.Errorf("the pod has the pull secrets %v", got)
+	}
+}
+
+func TestOnlyDeclaredLogSourcesGetSidecars(t *testing.T) {
+	vm := &v1alpha1.LightVM{}
+	plain := Pod(vm, Options{})
+	if len(plain.Spec.InitContainers) != 1 {
+		t.Errorf("a VM without log sources has the init containers %v", plain.Spec.InitContainers)
+	}
+	vm.Spec.LogJournal, vm.Spec.LogFiles = true, []v1alpha1.LogFile{{Name: "app", Path: "/var/log/app.log"}}
+	if got := Pod(vm, Options{}).Spec.InitContainers; len(got) != 3 || got[1].Name != "log-journal" || got[2].Name != "log-app" {
+		t.Errorf("got the init containers %v", got)
+	}
+	if !IsOutdated(vm, plain, Options{}) {
+		t.Error("the pod without sidecars is not outdated")
 	}
 }

@@ -83,7 +83,7 @@ func IsOutdated(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options) bool {
 	wanted := Pod(vm, o)
 	return Resize(vm, pod) != nil || needsNewAddress(vm) || !slices.Equal(dependencies(wanted), dependencies(pod)) ||
 		wanted.Labels[v1alpha1.QueueLabel] != pod.Labels[v1alpha1.QueueLabel] ||
-		!maps.Equal(wanted.Spec.NodeSelector, pod.Spec.NodeSelector) || logFilesOf(wanted) != logFilesOf(pod) ||
+		!maps.Equal(wanted.Spec.NodeSelector, pod.Spec.NodeSelector) || logSourcesOf(wanted) != logSourcesOf(pod) ||
 		wanted.Spec.PriorityClassName != "" && wanted.Spec.PriorityClassName != pod.Spec.PriorityClassName
 }
 

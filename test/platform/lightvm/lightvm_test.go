@@ -212,7 +212,7 @@ func (s *fixture) work(t *testing.T) {
 	vm := &v1alpha1.LightVM{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "t1"},
 		Spec: v1alpha1.LightVMSpec{
-			Address: &v1alpha1.LightVMAddress{Pool: "games"}, LogFiles: []v1alpha1.LogFile{{Name: "app", Path: "/data/app.log"}},
+			Address: &v1alpha1.LightVMAddress{Pool: "games"}, LogFiles: []v1alpha1.LogFile{{Name: "app", Path: "/data/app.log"}}, LogJournal: true,
 			SSHKeys: keys.Name, FirstStart: "echo first >> /root/starts", Resources: corev1.ResourceRequirements{Limits: size("500m", "512Mi")},
 		},
 	}

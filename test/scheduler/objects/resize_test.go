@@ -51,8 +51,7 @@ func (f *fixture) resizesWithinQuota(t *testing.T) {
 	resize := func(vm *unstructured.Unstructured, cpu int, memory string) {
 		must(t, f.patch(vm, fmt.Sprintf(`{"spec": {"resources": {"limits": {"cpu": %d, "memory": %q}}}}`, cpu, memory)))
 	}
-	// The capabilities include the journal's sidecar, which has 25m CPU and 32Mi of memory in each VM.
-	studio := f.create(t, fmt.Sprintf(queue, "studio", "capability: {cpu: 5050m}"))
+	studio := f.create(t, fmt.Sprintf(queue, "studio", "capability: {cpu: 5}"))
 	left := f.create(t, fmt.Sprintf(queue, "left", "parent: studio, capability: {memory: 2Gi}"))
 	right := f.create(t, fmt.Sprintf(queue, "right", "parent: studio"))
 	a, b := f.create(t, fmt.Sprintf(machine, "left")), f.create(t, fmt.Sprintf(machine, "right"))
@@ -67,7 +66,7 @@ func (f *fixture) resizesWithinQuota(t *testing.T) {
 	f.awaitStatus(t, a, "waiting for quota in queue left to grow by memory 7Gi")
 	f.awaitEvent(t, a, "LightVMResizePending")
 	requireText(t, f.size(t, a), "1 1Gi")
-	must(t, f.patch(left, `{"spec": {"capability": {"memory": "8224Mi"}}}`))
+	must(t, f.patch(left, `{"spec": {"capability": {"memory": "8Gi"}}}`))
 	f.awaitSize(t, a, "1 8Gi")
 	requireText(t, <-output, "waiting for quota in queue left", "is resized")
 

@@ -193,7 +193,7 @@ spec:
                 type: array
               logFiles:
                 description: LogFiles lists files in the VM whose lines are available
-                  as log sources, in addition to the journal.
+                  as log sources.
                 items:
                   description: LogFile is a file whose lines are available as a log
                     source.
@@ -233,6 +233,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              logJournal:
+                description: |-
+                  LogJournal makes the VM's systemd journal available as the log source "journal", to all users who may read pod logs
+                  in the namespace. Each log source adds 25m CPU and 32Mi of memory to the pod's requests.
+                type: boolean
               nodeSelector:
                 additionalProperties:
                   type: string
