@@ -20,9 +20,7 @@ func (a *API) registerStreams(api huma.API) {
 	events.Description = "A stream of server-sent events. The data of each event is the whole job. The first event is sent immediately, " +
 		"unless its ID equals Last-Event-ID. Later events are sent when the job changes. The stream ends when the job ends."
 	huma.Register(api, events, a.followJob)
-	log := server.Stream(operation("read-log", http.MethodGet, pathJob+"/logs", "Read the log of a job's driver, chief or another pod", 400,
-		403, 404, 409), "text/plain")
-	huma.Register(api, log, a.readLog)
+	a.registerLogs(api)
 }
 
 // FollowRequest is a request to watch a job.

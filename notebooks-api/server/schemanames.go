@@ -35,6 +35,9 @@ var schemaNames = map[string]string{
 	"jobs.Phase":    "JobPhase",
 	"jobs.Template": "JobTemplate",
 
+	"joblog.Line":    "LogLine",
+	"joblog.Message": "LogMessage",
+
 	"kernels.Model":             "Kernel",
 	"KernelSpecSpecStruct":      "KernelSpecFile",
 	"WantedSessionKernelStruct": "SessionKernelRequest",

@@ -3,7 +3,6 @@ package jobs
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"net/http"
 	"net/url"
 	"time"
@@ -20,9 +19,8 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 )
 
-// operations suspends, cancels and deletes jobs, and reads their logs. One implementation uses the Kubernetes API
-// directly. The other implementation uses Muster's server, which records the user who made each change. Reading
-// anything other than logs works the same way in both modes, so the interface omits it.
+// operations suspends, cancels and deletes jobs. One implementation uses the Kubernetes API directly. The other
+// implementation uses Muster's server, which records the user who made each change.
 type operations interface {
 	suspend(ctx context.Context, j *workload.Job, suspended bool) error
 	// cancel suspends a job and records the user who cancelled the job. If the job cannot be suspended, cancel deletes
@@ -30,8 +28,6 @@ type operations interface {
 	cancel(ctx context.Context, j *workload.Job) error
 	// kill deletes a job, and any owner that would re-create it.
 	kill(ctx context.Context, j *workload.Job) error
-	// copyLog prints the log of a job.
-	copyLog(ctx context.Context, to io.Writer, j *workload.Job, w *logOptions) error
 }
 
 // operationsFor returns the implementation for a connection.
@@ -110,33 +106,4 @@ func (s remoteJobs) cancel(ctx context.Context, j *workload.Job) error {
 
 func (s remoteJobs) kill(ctx context.Context, j *workload.Job) error {
 	return s.Do(ctx, apiclient.Request{Method: http.MethodDelete, Path: jobPath(j)}, nil)
-}
-
-func (s remoteJobs) copyLog(ctx context.Context, to io.Writer, j *workload.Job, w *logOptions) error {
-	return s.copyLogOf(ctx, to, jobPath(j), w)
-}
-
-// copyLogOf prints the log of the job at a path.
-func (s remoteJobs) copyLogOf(ctx context.Context, to io.Writer, path string, w *logOptions) error {
-	query := url.Values{}
-	for name, value := range map[string]string{"role": w.role, "grep": w.text} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
-	for name, set := range map[string]bool{"follow": w.follow, "all": w.all} {
-		if set {
-			query.Set(name, "true")
-		}
-	}
-	if !w.since.IsZero() {
-		query.Set("since", w.since.UTC().Format(time.RFC3339))
-	}
-	log, err := s.Open(ctx, apiclient.Request{Path: path + "/logs", Query: query})
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
-	_, err = io.Copy(to, log)
-	return err
 }
