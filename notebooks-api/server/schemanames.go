@@ -35,6 +35,7 @@ var schemaNames = map[string]string{
 	"jobs.Phase":    "JobPhase",
 	"jobs.Template": "JobTemplate",
 
+	"jobview.Timing": "ScheduleTiming",
 	"joblog.Line":    "LogLine",
 	"joblog.Message": "LogMessage",
 
