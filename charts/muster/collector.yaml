@@ -83,6 +83,7 @@ spec:
           args:
             - -kubernetesCollector
             - -kubernetesCollector.timeField=muster.sh/none
+            - -kubernetesCollector.msgField=muster.sh/none
             - -remoteWrite.url=http://store.muster.local/insert/native
             - -tmpDataPath=/var/lib/vlagent
             - -remoteWrite.maxDiskUsagePerURL=10GiB

@@ -71,9 +71,10 @@ func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
 	} else {
 		until = since.Add(p.window)
 	}
-	// Lines with the same time are sorted by their text, so that pages do not overlap.
-	query := fmt.Sprintf("%s%s | delete %s*, _stream, _stream_id | sort by (_time%[4]s, _msg%[4]s) offset %d limit %d",
-		streamFilter(&p.Search), p.filter, kubernetesPrefix, direction, p.skip, p.limit)
+	// Lines with the same time are sorted by their text or their JSON message, so that pages do not overlap.
+	order := strings.Join([]string{"_time", "_msg", `"message"`, `"msg"`, `"log"`}, direction+", ") + direction
+	query := fmt.Sprintf("%s%s | delete %s*, _stream, _stream_id | sort by (%s) offset %d limit %d",
+		streamFilter(&p.Search), p.filter, kubernetesPrefix, order, p.skip, p.limit)
 	var end time.Time
 	rows, ties := 0, p.skip
 	err = p.query(ctx, p.Namespace, query, since, until, func(row map[string]string) error {
@@ -85,7 +86,8 @@ func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
 			ties = 0
 		}
 		rows, ties, end = rows+1, ties+1, at
-		line := joblog.Line{Time: at, Text: strings.ReplaceAll(reconstruct(row, at), "\n", " ")}
+		text, rebuilt := reconstruct(row, at)
+		line := joblog.Line{Time: at, Text: strings.ReplaceAll(text, "\n", " "), Rebuilt: rebuilt}
 		if at.Equal(p.last.Time) && line.Text == p.last.Text { // The collector repeats a request that may have failed.
 			return nil
 		}
@@ -130,7 +132,8 @@ func (s *Store) textFilter(ctx context.Context, q *joblog.Search) (string, error
 	word := slices.MaxFunc(append(words.FindAllString(text, -1), ""), func(a, b string) int { return len(a) - len(b) })
 	var fields []string
 	size := 0
-	query := fmt.Sprintf("%s | field_names | filter !name:=%q* !name:=_* | limit %d", streamFilter(q), kubernetesPrefix, maxFields+1)
+	query := fmt.Sprintf("%s | field_names | filter !name:=%q* !name:in(%s) | limit %d",
+		streamFilter(q), kubernetesPrefix, strings.Join(storeFields, ","), maxFields+1)
 	err := s.query(ctx, q.Namespace, query, q.Since, q.Until, func(row map[string]string) error {
 		fields, size = append(fields, row["name"]), size+len(row["name"])
 		return nil
@@ -145,6 +148,9 @@ func (s *Store) textFilter(ctx context.Context, q *joblog.Search) (string, error
 	// The pipe decolorize removes only the most common escapes.
 	filter := fmt.Sprintf(` | format "<lc:_msg>" as %[1]s | decolorize %[1]s | filter %[1]s:~%[2]q or %[1]s:~"\x1b"`,
 		folded, regexp.QuoteMeta(text))
+	if strings.Contains("{}", text) { // An empty JSON object has no fields.
+		filter += fmt.Sprintf(" or _msg:=%q*", noMessage)
+	}
 	for _, name := range fields {
 		isTime := name == "source_line" && strings.Trim(word, "iwef0123456789") == "" // The time in the header is not a field.
 		if isTime || strings.Contains(strings.ToLower(name)+" msg", word) {

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -10,17 +11,24 @@ import (
 	"time"
 )
 
+// storeFields are the fields that the store adds to each line.
+var storeFields = []string{"_msg", "_time", "_stream", "_stream_id"}
+
 // reconstruct rebuilds an approximation of the original log line from its stored fields. The log collector splits a
-// line into fields if the line is JSON, or is in the log format of Kubernetes and TensorFlow.
-func reconstruct(fields map[string]string, at time.Time) string {
+// line into fields if the line is JSON, or is in the log format of Kubernetes and TensorFlow. Other lines are
+// stored unchanged, and rebuilt is false for them.
+func reconstruct(fields map[string]string, at time.Time) (text string, rebuilt bool) {
 	message, own := fields["_msg"], map[string]string{}
 	for name, value := range fields {
-		if !strings.HasPrefix(name, "_") && !strings.HasPrefix(name, kubernetesPrefix) && value != "" {
+		if !slices.Contains(storeFields, name) && !strings.HasPrefix(name, kubernetesPrefix) && value != "" {
 			own[name] = value
 		}
 	}
+	if message == "" || strings.HasPrefix(message, noMessage) {
+		return object(own), true
+	}
 	if len(own) == 0 {
-		return message
+		return message, false
 	}
 	if source, thread := own["source_line"], own["thread_id"]; source != "" && thread != "" && own["level"] != "" {
 		var more strings.Builder
@@ -29,20 +37,25 @@ func reconstruct(fields map[string]string, at time.Time) string {
 				fmt.Fprintf(&more, " %s=%s", name, strconv.Quote(own[name]))
 			}
 		}
-		return fmt.Sprintf("%c%s %s %s] %s%s", own["level"][0], at.UTC().Format("0102 15:04:05.000000"), thread, source, message, &more)
+		stamp := at.UTC().Format("0102 15:04:05.000000")
+		return fmt.Sprintf("%c%s %s %s] %s%s", own["level"][0], stamp, thread, source, message, &more), true
 	}
-	if message != "" && !strings.HasPrefix(message, noMessage) {
+	// A collector with the default -kubernetesCollector.msgField does not record the name of the message field.
+	if own["msg"] == "" {
 		own["msg"] = message
+	} else {
+		own["message"] = cmp.Or(own["message"], message)
 	}
-	return object(own)
+	return object(own), true
 }
 
-// object encodes fields as JSON. Their types are lost, so a value that looks like a number is encoded as a number.
+// object encodes fields as JSON. Their types are lost, so a value that looks like a number, a boolean or an array is
+// encoded as such. The collector omits null and flattens objects, so a value that looks like these was a string.
 func object(fields map[string]string) string {
 	values := map[string]any{}
 	for name, value := range fields {
 		values[name] = value
-		if value[0] != '"' && json.Valid([]byte(value)) {
+		if !strings.ContainsAny(value[:1], `"{n`) && value == strings.TrimSpace(value) && json.Valid([]byte(value)) {
 			values[name] = json.RawMessage(value)
 		}
 	}
@@ -56,4 +69,4 @@ func object(fields map[string]string) string {
 }
 
 // noMessage is the prefix of the collector's placeholder for JSON lines without a message.
-const noMessage = "missing _msg field"
+const noMessage = "missing _msg field; see https://docs.victoriametrics.com/"

@@ -15,10 +15,14 @@ func TestOriginalLinesAreReconstructed(t *testing.T) {
 		{map[string]string{"_msg": "stored order=ZX81 <b>", podField: "p"}, "stored order=ZX81 <b>"},
 		{map[string]string{"_msg": "stored", "order": "ZX81", "n": "5", "who": "<b>"}, `{"msg":"stored","n":5,"order":"ZX81","who":"<b>"}`},
 		{map[string]string{"_msg": noMessage + "; see", "order": "ZX81"}, `{"order":"ZX81"}`},
+		{map[string]string{"_msg": noMessage, podField: "p"}, `{}`},
+		{map[string]string{"_msg": noMessage, "message": "load failed", "_id": "7"}, `{"_id":7,"message":"load failed"}`},
+		{map[string]string{"_msg": noMessage, "a": "null", "b": "{}", "c": " 1", "d": "[1]"}, `{"a":"null","b":"{}","c":" 1","d":[1]}`},
+		{map[string]string{"_msg": "first", "msg": "second"}, `{"message":"first","msg":"second"}`},
 		{map[string]string{"_msg": "Created device", "level": "INFO", "thread_id": "42", "source_line": "gpu.cc:1"}, "I1221 17:08:13.000005 42 gpu.cc:1] Created device"},
 	} {
-		if got := reconstruct(c.fields, at); got != c.want {
-			t.Errorf("%v is formatted as %s, want %s", c.fields, got, c.want)
+		if got, rebuilt := reconstruct(c.fields, at); got != c.want || rebuilt != (got != c.fields["_msg"]) {
+			t.Errorf("%v is formatted as %s (rebuilt: %t), want %s", c.fields, got, rebuilt, c.want)
 		}
 	}
 	for _, invalid := range []string{"victoria-logs:9428", "ftp://logs", "http://"} {

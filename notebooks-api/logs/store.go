@@ -25,8 +25,9 @@ import (
 // authorized. The restriction uses the stream fields, which the collector sets, because a tenant's program can forge
 // other fields.
 type Store struct {
-	url    string
-	client *http.Client
+	url      string
+	client   *http.Client
+	watchdog watchdog
 }
 
 // NewStore returns a client for the store at a URL.
@@ -37,7 +38,23 @@ func NewStore(address string) (*Store, error) {
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.DialContext = (&net.Dialer{Timeout: dialTimeout}).DialContext
-	return &Store{strings.TrimRight(u.String(), "/"), &http.Client{Transport: transport}}, nil
+	s := &Store{url: strings.TrimRight(u.String(), "/"), client: &http.Client{Transport: transport}}
+	s.watchdog = watchdog{probe: s.probe, frozen: make(chan struct{})}
+	return s, nil
+}
+
+// probe sends a request that does not wait in the store's queue of queries, and accepts any status. Unlike /health, the
+// path is one that a proxy in front of the store forwards.
+func (s *Store) probe(ctx context.Context) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url+"/select/buildinfo", http.NoBody)
+	if err != nil {
+		return err
+	}
+	resp, err := s.client.Do(request)
+	if err != nil {
+		return err
+	}
+	return resp.Body.Close()
 }
 
 // dialTimeout limits connecting to the store. If the store's node is down, logs from other sources are delayed by this
@@ -110,6 +127,8 @@ func (s *Store) query(ctx context.Context, namespace, query string, since, until
 	const timeout = time.Minute
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	ctx, stop := s.watchdog.guard(ctx)
+	defer stop()
 	form := url.Values{
 		"query":                {query},
 		"extra_stream_filters": {fmt.Sprintf("{%q:%q}", namespaceField, namespace)}, // This parameter takes JSON.

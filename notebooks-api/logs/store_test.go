@@ -96,6 +96,13 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 		add("mixed", i, map[string]string{"_msg": text})
 	}
 	add("mixed", 5, map[string]string{"_msg": "stored", "order": "ZX81"})
+	add("mixed", 6, map[string]string{"_msg": noMessage, "message": "load failed", "_id": "k9"})
+	add("plain", 6, map[string]string{"_msg": noMessage})
+	var objects []string
+	for i := range 100 {
+		objects = append(objects, fmt.Sprintf(`{"message":"m%03d"}`, i))
+		add("json", 0, map[string]string{"_msg": noMessage, "message": fmt.Sprintf("m%03d", i*7%100)})
+	}
 	if err := server.Insert(t.Context(), &rows); err != nil {
 		t.Fatal(err)
 	}
@@ -120,11 +127,15 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 			t.Errorf("%s: got the runs %+v, %v", pod, runs, err)
 		}
 	}
+	if got := readAll(t, store, search("json")); !slices.Equal(got, objects) {
+		t.Errorf("JSON lines with the same time: got %q", got)
+	}
 	if newest, err := store.Newest(t.Context(), search("missing")); err != nil || !newest.IsZero() {
 		t.Errorf("a pod without lines: got %s, %v", newest, err)
 	}
 	for pod, texts := range map[string][]string{
-		"plain": {"error disk", "k (FU", "grün x"}, "mixed": {"error disk", `"order":"zx8`, `stored","or`, "rder"},
+		"plain": {"error disk", "k (FU", "grün x", "{}"},
+		"mixed": {"error disk", `"order":"zx8`, `stored","or`, "rder", `"message":"load failed"`, "k9"},
 	} {
 		for _, text := range texts {
 			q := search(pod)

@@ -21,6 +21,9 @@ const JSONLines = "application/x-ndjson"
 // incomplete is the header or trailer that describes the first lost part of a log.
 const incomplete = "Muster-Incomplete"
 
+// rebuilt is the trailer that reports lines that were rebuilt from stored fields.
+const rebuilt = "Muster-Rebuilt"
+
 // Format selects how a log is sent.
 type Format struct {
 	JSON bool
@@ -40,7 +43,7 @@ func Stream(reader *joblog.Reader, q *joblog.Query, format Format) *huma.StreamR
 		encoder := json.NewEncoder(out)
 		encoder.SetEscapeHTML(false)
 		var text []byte
-		var lost string
+		var lost, changed string
 		err := reader.Read(c.Context(), func(b *joblog.Batch) error {
 			if format.JSON {
 				return encoder.Encode(b)
@@ -54,6 +57,11 @@ func Stream(reader *joblog.Reader, q *joblog.Query, format Format) *huma.StreamR
 					text = fmt.Appendf(text, "[muster: %s]\n", m.Text)
 				}
 			}
+			for _, m := range b.Notices {
+				if m.Code == joblog.Rebuilt {
+					changed = m.Text
+				}
+			}
 			_, err := out.Write(text)
 			return err
 		})
@@ -62,6 +70,9 @@ func Stream(reader *joblog.Reader, q *joblog.Query, format Format) *huma.StreamR
 		}
 		if lost != "" {
 			c.SetHeader(http.TrailerPrefix+incomplete, lost)
+		}
+		if changed != "" {
+			c.SetHeader(http.TrailerPrefix+rebuilt, changed)
 		}
 	}}
 }

@@ -178,6 +178,8 @@ spec:
             - -kubernetesCollector
             # Use the time at which a line was written, not a timestamp in the line's content.
             - -kubernetesCollector.timeField=muster.sh/none
+            # Keep the name of the message field of a JSON line.
+            - -kubernetesCollector.msgField=muster.sh/none
             - -remoteWrite.url={{ include "muster.logsURL" . }}/insert/native
             # The collector buffers logs here while the store is unavailable.
             - -tmpDataPath=/var/lib/vlagent

@@ -218,7 +218,9 @@ func (r *fakeResponse) advance() (wait bool) {
 func (p *fakePod) stored() []Line {
 	lines := slices.DeleteFunc(slices.Clone(p.written), func(l Line) bool { return l.Partial || time.Since(l.Time) < 11*time.Second })
 	for i := range lines {
-		lines[i].Time = storedTime(&lines[i])
+		if at, isKlog := klogTime(&lines[i]); isKlog {
+			lines[i].Time, lines[i].Rebuilt = at, true
+		}
 	}
 	slices.SortStableFunc(lines, func(a, b Line) int { return a.Time.Compare(b.Time) })
 	return lines

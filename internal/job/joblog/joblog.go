@@ -66,6 +66,8 @@ type Line struct {
 	Text    string    `json:"text" doc:"The line, without its line end."`
 	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
 	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
+	// Rebuilt reports whether the text was rebuilt from stored fields, and can differ from the original.
+	Rebuilt bool `json:"-"`
 }
 
 // Code identifies the cause of a Message.
@@ -84,6 +86,7 @@ const (
 const (
 	Waiting   Code = "Waiting"
 	LateStart Code = "LateStart"
+	Rebuilt   Code = "Rebuilt"
 )
 
 // The codes of the errors that Open returns.
@@ -122,8 +125,8 @@ type Store interface {
 	Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]StoredRun, error)
 	// Newest returns the time of the last line that q selects, or zero. It ignores q.Text.
 	Newest(ctx context.Context, q Search) (time.Time, error)
-	// Lines yields the lines that q selects, sorted by time. It sets only their time and text, and may also yield lines
-	// that do not contain q.Text.
+	// Lines yields the lines that q selects, sorted by time. It sets only Time, Text and Rebuilt, and may also yield
+	// lines that do not contain q.Text.
 	Lines(ctx context.Context, q Search) iter.Seq2[Line, error]
 }
 

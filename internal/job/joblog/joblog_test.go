@@ -164,6 +164,46 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 	}
 }
 
+func TestBackdatedLinesArriveOnceAndRebuiltLinesAreReportedOnce(t *testing.T) {
+	for _, age := range []time.Duration{time.Second / 2, 8 * time.Hour} {
+		for _, rotated := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				time.Sleep(24 * time.Hour) // The simulated clock starts at the beginning of a year.
+				c := newFakeCluster(0)
+				header := "I" + time.Now().Add(-age).UTC().Format("0102 15:04:05.000000") + " 1 a.go:1] "
+				p, notices := c.addPod(0).start(), 0
+				if rotated {
+					p.write(header+"same", header+"rotated").rotate()
+					notices = 1
+				}
+				p.write("plain", header+"same", header+"last").stop()
+				c.end()
+				time.Sleep(time.Minute)
+				var got client
+				err := got.read(t.Context(), c.sources(), Query{})
+				have, want := strings.Fields(texts(got.Lines, "")), strings.Fields(texts(p.written, ""))
+				slices.Sort(have)
+				slices.Sort(want)
+				if err != nil || !slices.Equal(have, want) || !slices.Equal(got.Notices, slices.Repeat([]Message{rebuiltLines}, notices)) {
+					t.Errorf("age %s, rotated %t: got %q, %v, %v", age, rotated, texts(got.Lines, ""), got.Notices, err)
+				}
+			})
+		}
+	}
+}
+
+func TestThePreviousRunOfADeletedPodIsExplained(t *testing.T) {
+	for want, noStore := range map[string]bool{"omit the option previous": false, "logs.enabled": true} {
+		c := newFakeCluster(0)
+		c.noStore = noStore
+		c.addPod(0).start().delete()
+		c.end()
+		if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestTheTextOfALogIsUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, long := newFakeCluster(0), strings.Repeat("ü", maxLineBytes)

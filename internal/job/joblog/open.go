@@ -42,6 +42,7 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	if err := r.parseQuery(w); err != nil {
 		return nil, err
 	}
+	r.nodeOnly = from.Store != nil && r.store == nil
 	storeErr := r.openStore(ctx, w)
 	if storeErr != nil {
 		if len(w.Pods) == 0 && (w.isOver() || !r.query.Follow) || q.Cursor != "" {
@@ -60,6 +61,8 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	}
 	return r, r.reserveStreams(min(len(r.streams), maxOpen))
 }
+
+const readWholeLog = "to include the lines in the log store, omit the option previous and the sources stdout and stderr"
 
 var storeUnavailable = Message{
 	Code: StoreUnavailable, Text: "the log store is unavailable, so the logs of deleted pods are missing", Fix: "try again later",
@@ -143,6 +146,9 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 		return &Message{Code: NotStarted, Text: w.Name() + " has no log, because it ended before its containers started"}
 	case r.store != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and the log store has no lines of its pods"}
+	case r.query.Previous && r.nodeOnly:
+		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes keep the previous run separately",
+			Fix: "omit the option previous to read all runs from the log store"}
 	case r.output != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes separate stdout from stderr",
 			Fix: "omit the source"}

@@ -34,6 +34,8 @@ type Reader struct {
 	opened    time.Time
 	// output is the option that selects stdout or stderr, or nil.
 	output *string
+	// nodeOnly reports whether a store exists, but cannot serve the query.
+	nodeOnly bool
 
 	// The remaining fields belong to the goroutine that calls Read.
 	role, container string
@@ -96,6 +98,9 @@ func (r *Reader) reportVanished() {
 
 // fix returns the advice for lost lines.
 func (r *Reader) fix() string {
+	if r.nodeOnly {
+		return readWholeLog
+	}
 	if r.store != nil {
 		return "ask an administrator to check the log store and its collectors"
 	}
@@ -120,6 +125,9 @@ func (r *Reader) reserveStreams(count int) error {
 	return r.reserve(bytes)
 }
 
+var rebuiltLines = Message{Code: Rebuilt, Text: "JSON and klog lines from the log store are rebuilt from their fields, " +
+	"so field order, nesting, types and empty values can differ from the original"}
+
 // add adds an entry to the batch, and sends the batch if it is full.
 func (r *Reader) add(s *stream, e *entry) error {
 	r.cursor.positions[s.key] = e.pos
@@ -127,6 +135,9 @@ func (r *Reader) add(s *stream, e *entry) error {
 	case e.isLine:
 		r.batch.Lines = append(r.batch.Lines, e.line)
 		r.size += len(e.line.Text) + lineOverhead
+		if e.line.Rebuilt {
+			r.reportOnce(&r.batch.Notices, rebuiltLines)
+		}
 	case e.lost != nil:
 		r.batch.Lost = append(r.batch.Lost, *e.lost)
 	case e.notice != nil:

@@ -105,7 +105,11 @@ func (s *stream) fill(ctx context.Context, w *Workload, run *run, first *Line, e
 			return complete && err == nil, err
 		}
 	}
-	err = s.readStored(ctx, q)
+	unread := s.runs(w)
+	for len(unread) > 0 && unread[0].id != run.id {
+		unread = unread[1:]
+	}
+	err = s.readStored(ctx, q, &backdated{stream: s, unread: unread, boundary: boundary})
 	return complete && err == nil, err
 }
 
@@ -117,7 +121,7 @@ func (s *stream) fillEmpty(ctx context.Context, w *Workload, run *run, settled t
 	}
 	newest, err := s.awaitStore(ctx, w, until, settled)
 	if err == nil {
-		err = s.readStored(ctx, s.search(w, until))
+		err = s.readStored(ctx, s.search(w, until), nil)
 	}
 	return err == nil && (s.pos.count == 0 || newest.After(s.pos.at().Add(-maxSkew))), err
 }
@@ -136,16 +140,20 @@ func (s *stream) readRest(ctx context.Context, w *Workload, settled time.Time) (
 		}
 		until = own.stored[s.pod].containers[s.container].Last.Add(1)
 	}
-	return true, s.readStored(ctx, s.search(w, until))
+	return true, s.readStored(ctx, s.search(w, until), nil)
 }
 
-// readStored delivers the stored lines that q selects and that are after the position.
-func (s *stream) readStored(ctx context.Context, q Search) error {
+// readStored delivers the stored lines that q selects and that are after the position. It omits the lines in onNode,
+// which may be nil.
+func (s *stream) readStored(ctx context.Context, q Search, onNode *backdated) error {
 	from, skip := position{time: s.pos.time + s.pos.skew}.at(), s.pos.count
 	q.Since, q.Until = later(q.Since, later(from, s.query.Since)), earlier(q.Until, s.query.Until)
 	for l, err := range s.store.Lines(ctx, q) {
 		if err != nil {
 			return err
+		}
+		if onNode != nil && onNode.take(ctx, &l) {
+			continue
 		}
 		if l.Time.Equal(from) && skip > 0 {
 			// The count includes lines that the search omits, so with a search, all lines at this time have been read.

@@ -45,17 +45,24 @@ func (q *Query) AppendText(to []byte, lines []Line) []byte {
 
 var klogHeader = regexp.MustCompile(`^[IWEF](\d{4} \d\d:\d\d:\d\d\.\d{6}) +[^ ]+ [^\]]+\] .`)
 
-// storedTime returns the time under which the store keeps a line. For a line in the log format of Kubernetes and
-// TensorFlow, vlagent uses the time in the text, and has no option to turn that off.
-func storedTime(l *Line) time.Time {
+// klogTime returns the time in the text of a line in the log format of Kubernetes and TensorFlow. vlagent stores such a
+// line under this time, and has no option to turn that off.
+func klogTime(l *Line) (at time.Time, isKlog bool) {
 	if len(l.Text) < 6 || l.Text[5] != ' ' {
-		return l.Time
+		return at, false
 	}
-	if header := klogHeader.FindStringSubmatch(l.Text); header != nil {
-		at, err := time.Parse("0102 15:04:05.000000", header[1])
-		if at = at.AddDate(l.Time.Year(), 0, 0); err == nil && l.Time.Sub(at).Abs() < maxSkew {
-			return at
-		}
+	header := klogHeader.FindStringSubmatch(l.Text)
+	if header == nil {
+		return at, false
+	}
+	at, err := time.Parse("0102 15:04:05.000000", header[1])
+	return at.AddDate(l.Time.Year(), 0, 0), err == nil
+}
+
+// storedTime returns the time under which the store keeps a line, or the node's time if the two differ by maxSkew or more.
+func storedTime(l *Line) time.Time {
+	if at, isKlog := klogTime(l); isKlog && l.Time.Sub(at).Abs() < maxSkew {
+		return at
 	}
 	return l.Time
 }
