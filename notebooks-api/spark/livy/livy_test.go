@@ -79,6 +79,9 @@ func (c *cluster) drive(settings string) string {
 	driver := exec.CommandContext(c.t.Context(), "python3", stub, settings)
 	driver.Env = append(os.Environ(), "PYTHONPATH="+dir, "PYTHONDONTWRITEBYTECODE=1")
 	driver.Stderr = c.t.Output()
+	if _, err := driver.StdinPipe(); err != nil { // Spark also leaves stdin open.
+		c.t.Fatal(err)
+	}
 	out, err := driver.StdoutPipe()
 	if err == nil {
 		err = driver.Start()

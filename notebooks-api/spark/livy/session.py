@@ -13,6 +13,7 @@ import itertools
 import json
 import linecache
 import math
+import os
 import re
 import signal
 import sys
@@ -51,6 +52,11 @@ class Stream:
             return self.log.write(text)
         captured.write(text[:max(MAX_TEXT + 1 - captured.tell(), 0)])
         return len(text)
+
+    @property
+    def buffer(self) -> Stream:
+        """Captures binary output too, because write accepts bytes."""
+        return self
 
     def writelines(self, lines: Iterable[str]) -> None:
         for line in lines:
@@ -194,14 +200,16 @@ class Session:
 
     def run(self, start_spark: Callable[[], Spark]) -> None:
         sys.modules["__main__"] = self.module  # pickle looks up the classes of statements there.
+        with open(os.devnull) as empty:  # Spark never writes to stdin or closes it, so input() and debuggers would wait forever.
+            os.dup2(empty.fileno(), 0)
         sys.stdout, sys.stderr = self.stdout, self.stderr
         self.spark = start_spark()
         self.names.update(self.spark.names())
-        signal.signal(signal.SIGINT, self.on_interrupt)
         with self.changed:
             self.state = "busy" if self.waiting else "idle"
             self.last_work = time.monotonic()
         while True:
+            signal.signal(signal.SIGINT, self.on_interrupt)  # Spark and earlier statements can replace the handler.
             with self.changed:
                 self.changed.wait_for(lambda: self.waiting or self.ended)
                 if self.ended:
@@ -259,7 +267,10 @@ class Session:
 
     def printed(self) -> str:
         """Stops capturing, and returns stdout followed by stderr, as Livy does."""
-        return "\n".join(text for text in (self.stdout.end(), self.stderr.end()) if text)
+        printed = "\n".join(text for text in (self.stdout.end(), self.stderr.end()) if text)
+        if printed and self.running is not None and self.statements[self.running]["state"] == "cancelling":
+            print(printed, file=self.stdout.log, flush=True)  # A cancelled statement has no output.
+        return printed
 
     def evaluate(self, number: int, code: str) -> dict[str, Any]:
         """Runs code as an interactive Python does: the value of the last expression is printed."""

@@ -1604,7 +1604,7 @@ export interface components {
             /** @description The schedule that the job is a run of. */
             runOf?: components["schemas"]["RunOf"];
             /** @description The times of a schedule. */
-            schedule?: components["schemas"]["Timing"];
+            schedule?: components["schemas"]["ScheduleTiming"];
             /**
              * Format: date-time
              * @description The time at which the job started, if its object reports it.
@@ -1615,7 +1615,7 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
-            /** @description The user who submitted the job through this API. For a run of a schedule, the user who submitted the schedule. Omitted for jobs that were created with kubectl. */
+            /** @description The user who submitted the job through this API. A run has its schedule's user. Omitted for jobs that were created with kubectl. */
             user?: string;
             /** @description The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists. */
             waits?: components["schemas"]["JobWait"][] | null;
@@ -1927,6 +1927,8 @@ export interface components {
             interval?: string;
             /** @description Exposes the TCP and UDP ports through a load balancer. */
             loadBalancer?: boolean;
+            /** @description Log files to add as PATH or NAME=PATH, or to remove as NAME-. */
+            logFiles?: string[] | null;
             /**
              * Format: int32
              * @description Turns autoscaling on, up to this number of pods.
@@ -1971,6 +1973,10 @@ export interface components {
             image?: string;
             /** @description Names of Secrets for pulling the image. */
             imagePullSecrets?: string[] | null;
+            /** @description Files to offer as log sources, as PATH or NAME=PATH. */
+            logFiles?: string[] | null;
+            /** @description Whether to offer the systemd journal as a log source. */
+            logJournal?: boolean;
             /** @description The amount of memory, such as 4Gi. A new VM defaults to 1Gi. */
             memory?: string;
             /** @description The workload's name. Use lowercase letters, digits and dashes. */
@@ -2360,6 +2366,23 @@ export interface components {
             /** Format: int64 */
             runs?: number;
         };
+        ScheduleTiming: {
+            /**
+             * @description The cron expression.
+             * @example 0 2 * * *
+             */
+            expression: string;
+            /**
+             * Format: date-time
+             * @description The time of the next run. Omitted if the schedule is suspended or invalid.
+             */
+            nextRun?: string;
+            /**
+             * @description The time zone, if the schedule specifies one.
+             * @example Europe/Paris
+             */
+            timeZone?: string;
+        };
         ServerVersion: {
             version: string;
         };
@@ -2447,6 +2470,8 @@ export interface components {
             interval?: string;
             /** @description Exposes the TCP and UDP ports through a load balancer. */
             loadBalancer?: boolean;
+            /** @description Log files to add as PATH or NAME=PATH, or to remove as NAME-. */
+            logFiles?: string[] | null;
             /**
              * Format: int32
              * @description Turns autoscaling on, up to this number of pods.
@@ -2612,23 +2637,6 @@ export interface components {
             namespace: string;
             /** @description Values that were corrected, and fields that have no effect. */
             warnings?: string[] | null;
-        };
-        Timing: {
-            /**
-             * @description The cron expression.
-             * @example 0 2 * * *
-             */
-            expression: string;
-            /**
-             * Format: date-time
-             * @description The time of the next run. Omitted if the schedule is suspended or invalid.
-             */
-            nextRun?: string;
-            /**
-             * @description The time zone, if the schedule specifies one.
-             * @example Europe/Paris
-             */
-            timeZone?: string;
         };
         UsageItem: {
             /**
