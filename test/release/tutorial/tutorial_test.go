@@ -3,37 +3,29 @@ package tutorial
 
 import (
 	"context"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"muster.sh/muster/internal/dev/guidetest"
 )
 
 const page = "../../../docs/getting-started/tutorial.md"
 
 var (
-	// step matches a block of commands, and the block of expected output that may follow it.
-	step = regexp.MustCompile("(?s)```sh\n(.*?)```(?:\n\n```text\n(.*?)```)?")
-	age  = regexp.MustCompile(`\b(\d+[hms])+\b`)
-	gap  = regexp.MustCompile(` +`)
+	age = regexp.MustCompile(`\b(\d+[hms])+\b`)
+	gap = regexp.MustCompile(` +`)
 )
 
 func TestTutorial(t *testing.T) {
-	local := os.Getenv("MUSTER_LOCAL")
-	if local == "" || testing.Short() {
-		t.Skip("needs the binaries of make build: run make test-e2e")
+	if testing.Short() {
+		t.Skip("starts a cluster: run make test-e2e")
 	}
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	env := append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
-		"MUSTER_LOCAL_DIR="+filepath.Join(t.TempDir(), "cluster"), "XDG_CONFIG_HOME="+t.TempDir())
+	env := guidetest.Environment(t)
 	// setup holds the blocks that change the state of the reader's shell.
 	setup := ""
 	run := func(ctx context.Context, commands string) (string, error) {
@@ -46,9 +38,8 @@ func TestTutorial(t *testing.T) {
 		setup = ""
 		_, _ = run(context.Background(), "muster-local down") // The last step has stopped the cluster, unless the test failed.
 	})
-	compared := 0
-	for _, match := range step.FindAllStringSubmatch(string(text), -1) {
-		commands, want := match[1], match[2]
+	for _, step := range guidetest.Steps(t, page, 5) {
+		commands, want := step.Commands, step.Want
 		var got string
 		// Commands with expected output only read, so they are repeated until the cluster has caught up.
 		err := wait.PollUntilContextTimeout(t.Context(), 500*time.Millisecond, 5*time.Minute, true, func(ctx context.Context) (bool, error) {
@@ -67,12 +58,6 @@ func TestTutorial(t *testing.T) {
 		if strings.HasPrefix(commands, "export ") {
 			setup += commands
 		}
-		if want != "" {
-			compared++
-		}
-	}
-	if compared < 5 {
-		t.Errorf("compared the output of only %d steps", compared)
 	}
 }
 

@@ -1,0 +1,74 @@
+// Package guidetest runs the commands of a documentation page in a test, and compares their output with the page.
+package guidetest
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Step is a block of commands, and the expected output if the page shows it.
+type Step struct{ Commands, Want string }
+
+var stepPattern = regexp.MustCompile("(?s)```sh\n(.*?)```(?:\n\n```text\n(.*?)```)?")
+
+// Steps returns the steps of a page. It fails the test if fewer than minOutputs steps have expected output.
+func Steps(t *testing.T, page string, minOutputs int) (steps []Step) {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	outputs := 0
+	for _, match := range stepPattern.FindAllStringSubmatch(string(text), -1) {
+		if steps = append(steps, Step{match[1], match[2]}); match[2] != "" {
+			outputs++
+		}
+	}
+	if outputs < minOutputs {
+		t.Fatalf("%s shows the output of only %d steps", page, outputs)
+	}
+	return steps
+}
+
+// Environment returns an environment with Muster's binaries, but without a cluster or a configuration. It
+// skips the test if the binaries are missing.
+func Environment(t *testing.T) []string {
+	t.Helper()
+	local := os.Getenv("MUSTER_LOCAL")
+	if local == "" {
+		t.Skip("needs the binaries of make build: run make test-e2e")
+	}
+	return append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
+		"MUSTER_LOCAL_DIR="+filepath.Join(t.TempDir(), "cluster"), "XDG_CONFIG_HOME="+t.TempDir())
+}
+
+// Run runs each step of a page once, in an empty directory and with additional environment variables. The standard
+// output must match the page exactly. See Steps for minOutputs.
+func Run(t *testing.T, page string, minOutputs int, variables ...string) {
+	t.Helper()
+	env, dir := append(Environment(t), variables...), t.TempDir()
+	// Each block inherits the exported variables of the previous block, as in the reader's shell.
+	run := func(ctx context.Context, commands string) (stdout, stderr string, err error) {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
+		defer cancel()
+		shell := exec.CommandContext(ctx, "bash", "-euc", "touch .exports; . ./.exports\n"+commands+"\nexport -p > .exports")
+		var errors strings.Builder
+		shell.Dir, shell.Env, shell.Stderr, shell.WaitDelay = dir, env, &errors, time.Second
+		output, err := shell.Output()
+		return string(output), errors.String(), err
+	}
+	t.Cleanup(func() { _, _, _ = run(context.Background(), "muster-local down") })
+	for _, step := range Steps(t, page, minOutputs) {
+		got, stderr, err := run(t.Context(), step.Commands)
+		t.Logf("commands:\n%s\noutput:\n%s%s", step.Commands, got, stderr)
+		if err != nil || step.Want != "" && got != step.Want {
+			t.Fatalf("got error %v, want the output:\n%s", err, step.Want)
+		}
+	}
+}
