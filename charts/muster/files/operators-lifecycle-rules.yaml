@@ -6,9 +6,13 @@
   resources: [jobs]
   verbs: [get, list, watch, patch]
 # Jobs can depend on a CronJob. A cancelled run is ended if it would block the later runs of its CronJob.
+# An annotation on a schedule records its manual runs and retries.
 - apiGroups: [batch]
   resources: [cronjobs]
-  verbs: [get, list, watch]
+  verbs: [get, list, watch, patch]
+- apiGroups: [sparkoperator.k8s.io]
+  resources: [scheduledsparkapplications]
+  verbs: [patch]
 # Jobs that other operators run are suspended while they wait, and cancelled when they exceed a limit.
 - apiGroups: [kubeflow.org]
   resources: [pytorchjobs]

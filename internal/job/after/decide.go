@@ -70,7 +70,7 @@ func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) [
 		if me.Retry && !decided && (u.End == Failed || u.End == Cancelled) {
 			d.FailedBefore = append(d.FailedBefore, u.ID)
 		}
-		isGone := len(found) == 0 || u.End == Deleted
+		isGone := len(found) == 0 || u.End == Deleted && !u.fromRecord // A record would show a success.
 		if u.End == Succeeded || u.End != Open && (policy == Start || last.SkipsFailed) || isGone && slices.Contains(doneEarlier, name) {
 			d.Done = append(d.Done, name)
 			continue

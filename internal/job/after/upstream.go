@@ -25,6 +25,8 @@ type Job struct {
 	Retry, Run bool
 	// Schedule is nil unless this value describes a schedule.
 	Schedule *Schedule
+	// fromRecord reports whether the job is known only from a Rerun.
+	fromRecord bool
 }
 
 // Describe returns the description of a job that has the given outcome.
@@ -51,6 +53,8 @@ type Schedule struct {
 	Last Job
 	// Runs holds the known runs, including manual runs and retries.
 	Runs []Job
+	// Reruns holds the recorded manual runs and retries. As for Last, each is used only if the run no longer exists.
+	Reruns []Job
 }
 
 // upstream is the job that one dependency of a waiting job resolves to.
@@ -120,6 +124,11 @@ func (s *Schedule) runs() []Job {
 	attempts := map[int64][]Job{}
 	for _, run := range s.Runs {
 		attempts[run.Time.Unix()] = append(attempts[run.Time.Unix()], run)
+	}
+	for _, run := range s.Reruns {
+		if at := run.Time.Unix(); !slices.ContainsFunc(attempts[at], func(known Job) bool { return known.ID == run.ID }) {
+			attempts[at] = append(attempts[at], run)
+		}
 	}
 	if last := s.Last.Time; !last.IsZero() && attempts[last.Unix()] == nil {
 		attempts[last.Unix()] = []Job{s.Last}

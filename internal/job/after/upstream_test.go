@@ -67,15 +67,28 @@ type fact struct {
 	// state is "due", "skipped", "scheduled", "pruned" or "manual", or "" if nothing happened.
 	state    string
 	attempts []End
+	// deleted holds the indexes of the deleted attempts. Each is a manual run or a retry.
+	deleted []int
 }
 
 func (f fact) is(end End) bool { return len(f.attempts) > 0 && f.attempts[len(f.attempts)-1] == end }
+
+// isRerun reports whether an attempt is a manual run or a retry.
+func (f fact) isRerun(attempt int) bool { return f.state == "manual" || attempt > 0 }
+
+// isDeleted reports whether the latest attempt was deleted.
+func (f fact) isDeleted() bool { return slices.Contains(f.deleted, len(f.attempts)-1) }
+
+// showsSuccess reports whether the run has succeeded, and an object or a record still shows that.
+func (f fact) showsSuccess() bool {
+	return f.is(Succeeded) && (f.state != "pruned" || f.isRerun(len(f.attempts)-1))
+}
 
 // expected is the oracle: it walks back from the minute of the dependent run through the complete history.
 func expected(facts []fact, at int) Act {
 	later := facts[min(at+1, len(facts)):]
 	unless := func(act Act) Act {
-		if slices.ContainsFunc(later, func(f fact) bool { return f.is(Succeeded) && f.state != "pruned" }) {
+		if slices.ContainsFunc(later, fact.showsSuccess) {
 			return Start
 		}
 		return act
@@ -87,6 +100,8 @@ func expected(facts []fact, at int) Act {
 			return unless(Wait)
 		case f.is(Succeeded):
 			return Start
+		case f.isDeleted():
+			return unless(Wait)
 		case f.is(Open):
 			return Wait
 		case f.is(Failed):
@@ -98,7 +113,7 @@ func expected(facts []fact, at int) Act {
 
 // visible returns the part of a history that the objects in the cluster show.
 func visible(facts []fact, period int) *Schedule {
-	s := every(period)
+	s, object := every(period), &metav1.ObjectMeta{UID: "etl", Annotations: map[string]string{}}
 	s.Due = s.Next(minute(len(facts) - 1))
 	for m, f := range slices.Backward(facts) {
 		if f.state == "due" {
@@ -110,46 +125,60 @@ func visible(facts []fact, period int) *Schedule {
 		for i, end := range f.attempts {
 			attempt := run("etl", m, end)
 			attempt.Name, attempt.Retry = attempt.Name+strings.Repeat("-retry", i), i > 0
-			if f.state != "pruned" {
+			attempt.ID = types.UID(attempt.Name)
+			if f.isRerun(i) {
+				object.Annotations[bookkeeping.Reruns] = WithRerun(object, attempt.Rerun())
+			}
+			if f.state != "pruned" && !slices.Contains(f.deleted, i) {
 				s.Runs = append(s.Runs, attempt)
 			}
 		}
 	}
+	s.Reruns = RerunsOf(object, "job")
 	return s
 }
 
-// The upstream controller lags, skips runs and prunes its history, and users start and retry runs. The dependent run is
-// decided at arbitrary moments from the visible objects and its own annotation only, as after a restart of the operator.
+// The upstream controller lags, skips runs and prunes its history, and users start, retry and delete runs. The dependent
+// run is decided at arbitrary moments from the visible objects and its own annotation only, as after a restart of the
+// operator.
 func TestADependentRunFollowsTheLatestUpstreamRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		period, at := rapid.IntRange(1, 3).Draw(t, "period"), rapid.IntRange(1, 7).Draw(t, "time")
+		period, at := rapid.SampledFrom([]int{1, 2, 3, 10}).Draw(t, "period"), rapid.IntRange(1, 7).Draw(t, "time")
 		zone := time.FixedZone("", rapid.IntRange(-24, 28).Draw(t, "zone")*1800)
 		me, facts := waitingRun(minute(at).In(zone), ""), []fact{{}}
-		for range 80 {
+		events := []string{"tick", "manual", "create", "create", "skip", "end", "end", "retry", "prune", "delete", "delete"}
+		// The first decision can be late, as for a retry, so that the upstream runs have time to end and to be deleted.
+		first := 20 * rapid.IntRange(0, 3).Draw(t, "first decision")
+		for step := range 80 {
 			f := &facts[rapid.IntRange(0, len(facts)-1).Draw(t, "minute")]
 			due := slices.IndexFunc(facts, func(f fact) bool { return f.state == "due" })
-			switch event := rapid.SampledFrom([]string{"tick", "manual", "create", "create", "skip", "end", "end", "retry", "prune"}).Draw(t, "event"); {
+			switch event := rapid.SampledFrom(events).Draw(t, "event"); {
 			case (event == "tick" || event == "manual") && len(facts)%period == 0:
 				facts = append(facts, fact{state: "due"})
 			case event == "tick":
 				facts = append(facts, fact{})
 			case event == "manual":
-				facts = append(facts, fact{"manual", []End{Open}})
+				facts = append(facts, fact{state: "manual", attempts: []End{Open}})
 			case event == "create" && due >= 0:
-				facts[due] = fact{"scheduled", []End{Open}}
+				facts[due] = fact{state: "scheduled", attempts: []End{Open}}
 			case event == "skip" && due >= 0:
 				facts[due].state = "skipped"
-			case event == "end" && f.is(Open):
+			case event == "end" && f.is(Open) && !f.isDeleted():
 				f.attempts[len(f.attempts)-1] = rapid.SampledFrom([]End{Succeeded, Failed}).Draw(t, "end")
 			case event == "retry" && f.is(Failed):
 				f.attempts = append(f.attempts, Open)
+			case event == "delete" && len(f.attempts) > 0 && f.isRerun(len(f.attempts)-1):
+				f.deleted = append(f.deleted, len(f.attempts)-1)
 			case event == "prune": // The history limit removes the oldest of several successful runs.
 				kept := func(f fact) bool { return f.is(Succeeded) && f.state != "pruned" }
 				if i := slices.IndexFunc(facts, kept); i >= 0 && facts[i].state == "scheduled" && slices.ContainsFunc(facts[i+1:], kept) {
 					facts[i].state = "pruned"
 				}
 			}
-			if len(facts) <= at || rapid.Bool().Draw(t, "operator is down") {
+			if len(facts) > maxReruns { // A longer history could lose records.
+				return
+			}
+			if step < first || len(facts) <= at || rapid.Bool().Draw(t, "operator is down") {
 				continue
 			}
 			d := decide(me, finder(schedule("etl", visible(facts, period))))
@@ -188,6 +217,25 @@ func TestAnEarlierRunDoesNotReplaceAMissingRun(t *testing.T) {
 		next.Runs = append(slices.Clone(next.Runs), run("etl", 25, Succeeded))
 		if d := decide(me, finder(schedule("etl", &next))); d.Act != Start {
 			t.Errorf("%s: the run does not start after a later run: %+v", name, d)
+		}
+	}
+}
+
+func TestADeletedManualRunOrRetryDecidesByItsRecord(t *testing.T) {
+	// The earlier attempt of this run has started after the first run of etl.
+	first := waitingRun(minute(5), "")
+	decide(first, finder(schedule("etl", every(10, run("etl", 1, Succeeded)))))
+	for end, want := range map[End]Act{Open: Wait, Failed: Wait, Cancelled: Wait, Succeeded: Start} {
+		for _, facts := range [][]fact{
+			{{}, {state: "manual", attempts: []End{Succeeded}}, {state: "manual", attempts: []End{end}, deleted: []int{0}}},
+			{{}, {state: "manual", attempts: []End{Succeeded, end}, deleted: []int{1}}},
+			{{}, {state: "manual", attempts: []End{Failed, end}, deleted: []int{1}}},
+		} {
+			for _, me := range []*metav1.ObjectMeta{waitingRun(minute(5), ""), retryOf(first)} {
+				if d := decide(me, finder(schedule("etl", visible(facts, 10)))); d.Act != want {
+					t.Errorf("%s after %v: got %+v, want action %d", me.Name, facts, d, want)
+				}
+			}
 		}
 	}
 }

@@ -114,7 +114,7 @@ func (j *Job) Timing(now time.Time) *Timing {
 // Upstream returns the state of a schedule for the jobs that depend on it, without its runs.
 func (j *Job) Upstream(now time.Time) *after.Schedule {
 	c := j.calendar
-	s := &after.Schedule{Next: c.next, Suspended: j.Paused || j.Failed, Last: c.last}
+	s := &after.Schedule{Next: c.next, Suspended: j.Paused || j.Failed, Last: c.last, Reruns: after.RerunsOf(j.Object, j.Kind.Runs.Name)}
 	if s.Suspended {
 		return s
 	}

@@ -106,6 +106,7 @@ func StripServerFields(job *unstructured.Unstructured) *unstructured.Unstructure
 	}
 	unstructured.RemoveNestedField(job.Object, "status")
 	unstructured.RemoveNestedField(job.Object, "metadata", "annotations", bookkeeping.Lineage)
+	unstructured.RemoveNestedField(job.Object, "metadata", "annotations", bookkeeping.Reruns)
 	for _, field := range []string{"uid", "resourceVersion", "generation", "creationTimestamp", "managedFields", "selfLink"} {
 		unstructured.RemoveNestedField(job.Object, "metadata", field)
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/util/retry"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -159,6 +160,9 @@ func (r *Submission) update(ctx context.Context, objects Objects, stored *unstru
 		annotations[v1alpha1.SubmittedByAnnotation] = owner
 	}
 	maps.Copy(annotations, o.GetAnnotations())
+	if reruns := stored.GetAnnotations()[bookkeeping.Reruns]; reruns != "" {
+		annotations[bookkeeping.Reruns] = reruns
+	}
 	stored.Object["spec"] = o.Object["spec"]
 	stored.SetLabels(o.GetLabels())
 	stored.SetAnnotations(annotations)
