@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/spf13/cobra"
@@ -14,6 +15,7 @@ import (
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 )
@@ -125,10 +127,7 @@ func buildRun(ctx context.Context, conn *apiclient.Cluster, schedule *workload.J
 func findRetried(ctx context.Context, conn *apiclient.Cluster, name string) (*workload.Job, error) {
 	job, err := workload.FindJob(ctx, conn, name)
 	if err == nil && job.Kind.IsSchedule() {
-		schedule := job
-		if job, err = workload.LatestRun(ctx, conn, schedule); job == nil && err == nil {
-			err = fmt.Errorf("%s has no runs to retry; \"muster run %s\" starts a run", schedule.Name(), name)
-		}
+		job, err = latestRunToRetry(ctx, conn, job)
 	}
 	if err != nil {
 		return nil, err
@@ -137,6 +136,30 @@ func findRetried(ctx context.Context, conn *apiclient.Cluster, name string) (*wo
 		return nil, fmt.Errorf("cannot retry %s: %w", job.Name(), err)
 	}
 	return job, nil
+}
+
+// latestRunToRetry returns the latest run of a schedule. It returns an error if that run was deleted, because the retry
+// of an earlier run would not release the jobs that wait for the schedule.
+func latestRunToRetry(ctx context.Context, conn *apiclient.Cluster, schedule *workload.Job) (*workload.Job, error) {
+	runs, err := workload.RunsOf(ctx, conn, schedule)
+	if err != nil {
+		return nil, err
+	}
+	var latest time.Time
+	for i := range runs {
+		if at := after.TimeOf(&runs[i]); at.After(latest) {
+			latest = at
+		}
+	}
+	advice := fmt.Sprintf(`"muster run %s" starts a run`, schedule.Object.GetName())
+	if schedule.Upstream(time.Now()).HasRunAfter(latest) {
+		return nil, fmt.Errorf("cannot retry %s: its latest run was deleted; %s", schedule.Name(), advice)
+	}
+	run := schedule.LatestRun(runs)
+	if run == nil {
+		return nil, fmt.Errorf("%s has no runs to retry; %s", schedule.Name(), advice)
+	}
+	return &workload.Job{Job: *run}, nil
 }
 
 func buildRetry(ctx context.Context, conn *apiclient.Cluster, job *workload.Job) (*unstructured.Unstructured, error) {

@@ -132,12 +132,28 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 			continue
 		}
 		s.warn(cmd, result.Warnings)
+		if result.Replaced != "" {
+			s.warn(cmd, blockingRunWarnings(cmd.Context(), conn, o))
+		}
 		fmt.Fprintln(out, describeSubmission(o, &result, conn.Namespace))
 	}
 	if len(errs) > 0 || !s.wait {
 		return errors.Join(errs...)
 	}
 	return awaitAll(cmd.Context(), conn, out, objects)
+}
+
+// blockingRunWarnings returns a warning if an updated schedule forbids concurrent runs and has an unfinished run.
+func blockingRunWarnings(ctx context.Context, conn *apiclient.Cluster, o *unstructured.Unstructured) []string {
+	if policy, _, _ := unstructured.NestedString(o.Object, "spec", "concurrencyPolicy"); policy != "Forbid" || !kindOf(o).IsSchedule() {
+		return nil
+	}
+	run, _ := workload.LatestRun(ctx, conn, &workload.Job{Job: kindOf(o).Stored(o)}) // The update has succeeded anyway.
+	if run == nil || run.IsFinished() {
+		return nil
+	}
+	return []string{fmt.Sprintf(`the run %s is %s: it keeps the previous settings, and can block new runs until it ends; `+
+		`to end it, run "muster cancel -n %s %[1]s"`, run.Name(), run.Phase(), o.GetNamespace())}
 }
 
 // validateAll submits all jobs as a dry run before any job is created. If only some jobs of a file were created, the
