@@ -115,7 +115,7 @@ func measure(ctx context.Context, from joblog.Sources, q joblog.Query) (lines in
 	live := func() int64 {
 		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 		metrics.Read(sample)
-		return int64(sample[0].Value.Uint64()) //nolint:gosec // The heap is smaller than 2^63 bytes.
+		return int64(sample[0].Value.Uint64())
 	}
 	runtime.GC()
 	before, began := live(), time.Now()

@@ -17,7 +17,8 @@ import (
 func logCommands() []*cobra.Command {
 	var since int64
 	send := &cobra.Command{
-		Use: "send-logs PIPES POSITIONS [journal|NAME=PATH]...", Short: "Write the VM's journal and log files to pipes", Args: cobra.MinimumNArgs(2),
+		Use: "send-logs PIPES POSITIONS [journal|NAME=PATH]...", Short: "Write the VM's journal and log files to pipes",
+		Args: cobra.MinimumNArgs(2),
 		RunE: untilSignal(func(ctx context.Context, args []string) error {
 			return inside.SendLogs(ctx, time.Unix(since, 0), args[0], args[1], args[2:])
 		}),

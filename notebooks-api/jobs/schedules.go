@@ -41,7 +41,8 @@ func (a *API) runSchedule(ctx context.Context, r *RunRequest) (*JobResponse, err
 		}
 	}
 	s := &submission{kind: rec.kind.Runs, key: r.Key}
-	if s.object, err = request.Run(new(rec.kind.Stored(o)), unfinished); err != nil {
+	schedule := rec.kind.Stored(o)
+	if s.object, err = request.Run(&schedule, unfinished); err != nil {
 		return nil, problem.New(http.StatusConflict, err.Error(), "")
 	}
 	if s.key != "" {

@@ -104,9 +104,10 @@ func Problem(err error) error {
 		return problem.Of(err)
 	}
 	status, fix := http.StatusConflict, ""
-	if m.Code == joblog.NotFound {
+	switch m.Code {
+	case joblog.NotFound:
 		status = http.StatusNotFound
-	} else if m.Code == joblog.InvalidQuery {
+	case joblog.InvalidQuery:
 		status = http.StatusBadRequest
 	}
 	if m.Fix != "" {

@@ -115,7 +115,7 @@ func newBatch(ctx context.Context, id int32, job *jobs.Job) Batch {
 	b := Batch{ID: id, Owner: optional(job.User), ProxyUser: optional(job.User), State: batchStates[job.State], Log: statusLog(job)}
 	if b.State != "starting" {
 		at := serverURL(ctx) + "/v1/jobs/" + job.ID
-		b.AppInfo = AppInfo{DriverLogURL: new(at + "/logs"), SparkUIURL: new(at + "/ui")}
+		b.AppInfo = AppInfo{DriverLogURL: optional(at + "/logs"), SparkUIURL: optional(at + "/ui")}
 	}
 	return b
 }
