@@ -148,7 +148,7 @@ func (s *Store) textFilter(ctx context.Context, q *joblog.Search) (string, error
 	// The pipe decolorize removes only the most common escapes.
 	filter := fmt.Sprintf(` | format "<lc:_msg>" as %[1]s | decolorize %[1]s | filter %[1]s:~%[2]q or %[1]s:~"\x1b"`,
 		folded, regexp.QuoteMeta(text))
-	if strings.Contains("{}", text) { // An empty JSON object has no fields.
+	if emptyObject := "{}"; strings.Contains(emptyObject, text) { // An empty JSON object has no fields.
 		filter += fmt.Sprintf(" or _msg:=%q*", noMessage)
 	}
 	for _, name := range fields {

@@ -19,7 +19,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 	cores, gpus := resource.Vector{MilliCPU: 4000}, resource.Of(map[string]int64{gpu: 12})
 	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for want, v := range map[string]gang.Verdict{
-		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Its parallelism must be 4 or more. If it is: kubectl describe job train": {
+		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Set parallelism to at least 4. For other causes, run kubectl describe job train": {
 			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Name: "train"})},
 		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or correct the group name in the pod template.": {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},

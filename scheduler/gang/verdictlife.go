@@ -30,15 +30,15 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 	command := fmt.Sprintf("kubectl describe %s %s", strings.ToLower(owner.Kind), owner.Name)
 	switch owner.Kind {
 	case "PodGroup":
-		w.Fix = "See what creates them, such as a Job."
+		w.Fix = "Check the controller that creates the pods, such as a Job."
 	case "ReplicaSet":
-		w.Fix = fmt.Sprintf("It needs %d replicas or more, and maxSurge: 100%% for rollouts. If it has both: %s", minimum, command)
+		w.Fix = fmt.Sprintf("Set replicas to at least %d, and use maxSurge: 100%%. For other causes, run %s", minimum, command)
 	case "StatefulSet":
-		w.Fix = "It needs podManagementPolicy: Parallel. If it has that: " + command
+		w.Fix = "Set podManagementPolicy to Parallel. For other causes, run " + command
 	case "Job":
-		w.Fix = fmt.Sprintf("Its parallelism must be %d or more. If it is: %s", minimum, command)
+		w.Fix = fmt.Sprintf("Set parallelism to at least %d. For other causes, run %s", minimum, command)
 	default:
-		w.Fix = "See what creates them: " + command
+		w.Fix = "To find the cause, run " + command
 	}
 	return w
 }
