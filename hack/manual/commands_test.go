@@ -83,7 +83,7 @@ func (p manualPage) commands() []string {
 	var commands []string
 	for _, line := range lines {
 		for _, m := range inner.FindAllStringSubmatch(line, -1) {
-			commands = append(commands, m[1])
+			commands = append(commands, separators.Split(m[1], -1)...)
 		}
 		line, _, _ = strings.Cut(inner.ReplaceAllString(line, "X"), " #")
 		commands = append(commands, separators.Split(line, -1)...)

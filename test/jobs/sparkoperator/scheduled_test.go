@@ -92,7 +92,7 @@ func (s *fixture) runs(ctx context.Context, t *testing.T, name string) []v1beta2
 }
 
 func (s *fixture) guidesSchedule(ctx context.Context, t *testing.T) {
-	examples := testcluster.Examples(t, guide, "ScheduledSparkApplication")
+	examples := testcluster.Examples(t, "../../../docs/guides/schedules.md", "ScheduledSparkApplication")
 	if len(examples) != 1 {
 		t.Fatalf("the guide has %d examples", len(examples))
 	}

@@ -4,6 +4,9 @@ metadata:
   name: t1
   namespace: default
 spec:
+  logJournal: true
+  logFiles:
+  - {name: game, path: /var/log/game.log}
   image: machine:1
   imagePullSecrets:
   - name: registry

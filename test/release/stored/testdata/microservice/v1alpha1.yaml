@@ -4,6 +4,8 @@ metadata:
   name: shop
   namespace: default
 spec:
+  logFiles:
+  - {name: access, path: /var/log/shop/access.log}
   image: shop:1
   command: [/shop]
   args: [serve]
