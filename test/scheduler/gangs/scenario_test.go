@@ -27,6 +27,11 @@ func runScenarios(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// A Job whose controller has not yet counted a succeeded pod would replace that pod when Clear deletes it.
+	withPods := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
+	if err := c.Client().BatchV1().Jobs(testcluster.Namespace).DeleteCollection(ctx, withPods, metav1.ListOptions{}); err != nil {
+		t.Fatal(err)
+	}
 	all := scenario{Cluster: c, ctx: ctx}
 	for _, n := range nodes.Items {
 		all.node = append(all.node, n.Name)
