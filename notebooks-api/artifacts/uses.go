@@ -64,7 +64,7 @@ func neededKeys(kind *jobview.Kind, o *unstructured.Unstructured) []string {
 		}
 	}
 	if len(keys) > 0 && !kind.IsSchedule() {
-		if job := kind.Stored(o); job.Ended || job.Phase() == jobview.Cancelled {
+		if job := kind.Stored(o); job.IsFinished() {
 			return nil
 		}
 	}

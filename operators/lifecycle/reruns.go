@@ -7,19 +7,22 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/view"
 )
 
-// rerunRequest asks to record a manual run or a retry on its schedule. The request holds the whole record, because the
+// rerunRequest asks to record a run on its schedule. The request holds the whole record, because the
 // run can be deleted as soon as it ends.
 type rerunRequest struct {
 	Schedule   types.NamespacedName
@@ -30,18 +33,40 @@ type rerunRequest struct {
 // instantiateAnnotation is set by "kubectl create job --from=cronjob/NAME".
 const instantiateAnnotation = "cronjob.kubernetes.io/instantiate"
 
-// addRerunRecorder adds the controller that records manual runs and retries on their schedules.
+// addRerunRecorder adds the controller that records on a schedule the runs that its status does not describe.
 func (s *controllers) addRerunRecorder(r *Reconciler, runs cache.Cache) error {
 	return builder.TypedControllerManagedBy[rerunRequest](s.mgr).Named("reruns-" + r.kind.Name).
 		WatchesRawSource(source.TypedKind(runs, r.kind.New(), handler.TypedEnqueueRequestsFromMapFunc(r.rerunRequests))).
+		WatchesRawSource(source.TypedKind(runs, r.kind.New(), handler.TypedFuncs[client.Object, rerunRequest]{DeleteFunc: r.recordDeletion})).
 		Complete(reconcile.TypedFunc[rerunRequest](r.recordRerun))
 }
 
-// rerunRequests returns the request for a job, if the job is a manual run or a retry of a run.
+// rerunRequests returns the request for a job, if the job is a run whose outcome the schedule's status does not show.
+// These are manual runs, retries, and the failed runs of a CronJob. A CronJob has only the time of its last success, so
+// an earlier run that ends late makes a later run appear to have succeeded.
 func (r *Reconciler) rerunRequests(_ context.Context, o client.Object) []rerunRequest {
-	owner := after.ScheduleOf(o)
 	isRerun := o.GetLabels()[bookkeeping.RerunLabel] != "" || o.GetAnnotations()[instantiateAnnotation] == "manual"
-	if !isRerun || owner == nil || owner.Kind != r.scheduleKind.API {
+	if isRerun || r.kind == jobview.BatchJob && endOf(r.kind, o) == after.Failed {
+		return r.requestsFor(o)
+	}
+	return nil
+}
+
+// recordDeletion records a run of a CronJob that was deleted before it succeeded, for the reason given at rerunRequests.
+func (r *Reconciler) recordDeletion(
+	_ context.Context, e event.TypedDeleteEvent[client.Object], queue workqueue.TypedRateLimitingInterface[rerunRequest],
+) {
+	if r.kind == jobview.BatchJob && !e.DeleteStateUnknown && endOf(r.kind, e.Object) != after.Succeeded {
+		for _, request := range r.requestsFor(e.Object) {
+			queue.Add(request)
+		}
+	}
+}
+
+// requestsFor returns the request that records a job, if the job is a run of a schedule.
+func (r *Reconciler) requestsFor(o client.Object) []rerunRequest {
+	owner := after.ScheduleOf(o)
+	if owner == nil || owner.Kind != r.scheduleKind.API {
 		return nil
 	}
 	run := describe(r.kind, o)

@@ -9,8 +9,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
@@ -54,6 +57,46 @@ func TestAScheduleRecordsManualRunsThatNoLongerExist(t *testing.T) {
 			if len(got.Reruns) != 1 || got.Reruns[0].End != step.want || got.HasRunAfter(created) || !got.HasRunAfter(created.Add(-time.Second)) {
 				t.Errorf("%s, step %d: got %+v, want the outcome %d", k.API, i, got.Reruns, step.want)
 			}
+		}
+	}
+}
+
+// An earlier run that succeeds late moves lastSuccessfulTime past the time of the latest run.
+func TestADeletedRunOfACronJobCountsOnlyIfItSucceeded(t *testing.T) {
+	scheduled := time.Unix(1_900_000_800, 0)
+	for condition, want := range map[batchv1.JobConditionType]after.Act{
+		batchv1.JobComplete: after.Start, batchv1.JobFailed: after.Wait, batchv1.JobSuspended: after.Wait,
+	} {
+		c := newFakeCluster()
+		schedule := &batchv1.CronJob{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "etl", UID: "etl"}, Spec: batchv1.CronJobSpec{Schedule: "0 * * * *"},
+		}
+		utilruntime.Must(c.Create(t.Context(), schedule))
+		run := &batchv1.Job{
+			ObjectMeta: metav1.ObjectMeta{
+				Namespace: "team", Name: "etl-1", UID: "run", CreationTimestamp: metav1.NewTime(scheduled),
+				OwnerReferences: []metav1.OwnerReference{{Kind: "CronJob", Name: "etl", UID: schedule.UID}},
+			},
+			Status: batchv1.JobStatus{Conditions: []batchv1.JobCondition{{Type: condition, Status: corev1.ConditionTrue}}},
+		}
+		r := &Reconciler{kind: jobview.BatchJob, scheduleKind: jobview.BatchJob.Schedule(), Client: c, Live: c}
+		queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[rerunRequest]())
+		t.Cleanup(queue.ShutDown)
+		r.recordDeletion(t.Context(), event.TypedDeleteEvent[client.Object]{Object: run}, queue)
+		for queue.Len() > 0 {
+			request, _ := queue.Get()
+			utilruntime.Must(r.storeRerun(t.Context(), request))
+		}
+
+		utilruntime.Must(c.Get(t.Context(), client.ObjectKeyFromObject(schedule), schedule))
+		now := metav1.NewTime(scheduled.Add(time.Minute))
+		schedule.Status = batchv1.CronJobStatus{LastScheduleTime: &run.CreationTimestamp, LastSuccessfulTime: &now}
+		view := r.scheduleKind.Of(schedule)
+		upstream := after.Job{Reference: after.Reference{Kind: r.scheduleKind.Name, Name: "etl"}, Schedule: view.Upstream(now.Time)}
+		dependent := &metav1.ObjectMeta{Name: "report", CreationTimestamp: now, Annotations: map[string]string{v1alpha1.AfterAnnotation: "etl"}}
+		got := jobview.Awaitable.Decide(dependent, jobview.BatchJob.Name, func(after.Reference) []after.Job { return []after.Job{upstream} })
+		if got.Act != want {
+			t.Errorf("the run was %s: got the action %d (%s), want %d", condition, got.Act, got.Waits, want)
 		}
 	}
 }

@@ -13,8 +13,9 @@ import (
 	"muster.sh/muster/internal/job/bookkeeping"
 )
 
-// Rerun is the record of a manual run or a retry. A schedule's status does not describe these runs, so the schedule
-// keeps their records in an annotation. Otherwise an earlier run would take the place of a deleted run.
+// Rerun is the record of a manual run, a retry, or a CronJob's run that did not succeed. A schedule's status does not
+// describe these runs, so the schedule keeps their records in an annotation. Otherwise an earlier run would take the
+// place of a deleted run.
 type Rerun struct {
 	Name string    `json:"name"`
 	ID   types.UID `json:"id"`

@@ -53,7 +53,7 @@ type Schedule struct {
 	Last Job
 	// Runs holds the known runs, including manual runs and retries.
 	Runs []Job
-	// Reruns holds the recorded manual runs and retries. As for Last, each is used only if the run no longer exists.
+	// Reruns holds the runs that have a Rerun. As for Last, each is used only if the run no longer exists.
 	Reruns []Job
 }
 

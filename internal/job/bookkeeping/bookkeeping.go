@@ -40,7 +40,7 @@ const (
 	OriginalSpec = v1alpha1.Prefix + "original-spec"
 	// Lineage records on a retry, as JSON, the earlier attempts of the job.
 	Lineage = v1alpha1.Prefix + "lineage"
-	// Reruns records on a schedule, as JSON, its latest manual runs and retries, and whether they succeeded.
+	// Reruns records on a schedule, as JSON, the latest runs that its status does not describe, and whether they succeeded.
 	Reruns = v1alpha1.Prefix + "reruns"
 	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
 	RerunLabel = v1alpha1.Prefix + "rerun"
