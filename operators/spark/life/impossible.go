@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -38,23 +39,52 @@ func (l *life) gracePeriod(code cause.Code) time.Duration {
 // failImpossibleStart fails an application with a waiting client if its pending driver can never start. It reports
 // whether the application has failed. Other applications keep waiting, so that their users can fix the cause.
 func (l *life) failImpossibleStart(driver *corev1.Pod) bool {
-	if !sparkspec.HasWaitingClient(l.App) {
-		return false
+	code, why := l.permanentObstacle(driver)
+	if code != "" {
+		l.fail(code, why)
+		l.step.Delete = append(l.step.Delete, driver)
 	}
-	obstacle, since := jobview.Spark.Inspect(driver), starttimeout.Since(driver)
+	return code != ""
+}
+
+// failImpossibleExecutors fails an application with a waiting client if no executor has started, and the containers of
+// an executor can never start. An application that has had an executor continues, because its settings have worked.
+func (l *life) failImpossibleExecutors(driver *corev1.Pod) {
+	for _, state := range l.step.Status.ExecutorState {
+		if state != v1beta2.ExecutorStatePending {
+			return
+		}
+	}
+	for i := range l.Executors {
+		pod := &l.Executors[i]
+		if pod.DeletionTimestamp != nil || stuck(pod) == "" {
+			continue
+		}
+		if code, why := l.permanentObstacle(pod); code != "" {
+			l.fail(code, "executor "+pod.Name+" cannot start: "+why)
+			l.step.Delete = append(l.step.Delete, driver)
+			return
+		}
+	}
+}
+
+// permanentObstacle returns the obstacle of a pending pod if a client is waiting and the grace period has ended.
+func (l *life) permanentObstacle(pod *corev1.Pod) (code cause.Code, why string) {
+	if !sparkspec.HasWaitingClient(l.App) {
+		return "", ""
+	}
+	obstacle, since := jobview.Spark.Inspect(pod), starttimeout.Since(pod)
 	isVerdict := func(c corev1.PodCondition) bool { return c.Type == v1alpha1.VerdictPodCondition }
-	if i := slices.IndexFunc(driver.Status.Conditions, isVerdict); i >= 0 && driver.Spec.NodeName == "" {
-		since = driver.Status.Conditions[i].LastTransitionTime.Time
+	if i := slices.IndexFunc(pod.Status.Conditions, isVerdict); i >= 0 && pod.Spec.NodeName == "" {
+		since = pod.Status.Conditions[i].LastTransitionTime.Time
 	}
 	grace := l.gracePeriod(obstacle.Cause)
 	if grace == 0 || since.IsZero() {
-		return false
+		return "", ""
 	}
 	if left := since.Add(grace).Sub(l.Now); left > 0 {
 		l.requeueAfter(left)
-		return false
+		return "", ""
 	}
-	l.fail(obstacle.Cause, obstacle.Message)
-	l.step.Delete = append(l.step.Delete, driver)
-	return true
+	return obstacle.Cause, obstacle.Message
 }

@@ -56,3 +56,37 @@ func TestAWaitingClientsApplicationFailsIfItCanNeverStart(t *testing.T) {
 		})
 	}
 }
+
+func TestAWaitingClientsApplicationFailsIfNoExecutorCanStart(t *testing.T) {
+	for name, tc := range map[string]struct {
+		label   string
+		age     time.Duration
+		earlier map[string]v1beta2.ExecutorState
+		fails   bool
+	}{
+		"a missing image":        {label: v1alpha1.LivyBatchLabel, age: 3 * time.Minute, fails: true},
+		"a registry may recover": {label: v1alpha1.LivyBatchLabel, age: time.Minute},
+		"no client waits":        {label: "other", age: time.Hour},
+		"an executor has run": {
+			label: v1alpha1.LivySessionLabel, age: time.Hour, earlier: map[string]v1beta2.ExecutorState{"gone": v1beta2.ExecutorStateRunning},
+		},
+	} {
+		app := submitted(v1beta2.ApplicationStateRunning, nil)
+		app.Labels, app.Status.ExecutorState = map[string]string{tc.label: "1"}, tc.earlier
+		executor := corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Name: "exec-2", Labels: map[string]string{labelExecutorID: "2"}}, Spec: corev1.PodSpec{NodeName: "node"},
+			Status: corev1.PodStatus{
+				Phase: corev1.PodPending, ContainerStatuses: []corev1.ContainerStatus{waits("main", "ImagePullBackOff", "the reason")},
+				Conditions: []corev1.PodCondition{
+					{Type: corev1.PodScheduled, Status: corev1.ConditionTrue, LastTransitionTime: metav1.NewTime(now.Add(-tc.age))},
+				},
+			},
+		}
+		step := Next(Seen{App: app, Now: now, Drivers: driverOf(app, corev1.PodRunning, nil), Executors: []corev1.Pod{executor}, MaxExecutors: 9})
+		got := step.Status.AppState
+		if (got.State == v1beta2.ApplicationStateFailing) != tc.fails || (len(step.Delete) == 1) != tc.fails ||
+			(step.Cause == cause.ImagePullFailed) != tc.fails || !strings.Contains(got.ErrorMessage, "the reason") {
+			t.Errorf("%s: got %+v with the cause %q, and %d drivers deleted", name, got, step.Cause, len(step.Delete))
+		}
+	}
+}

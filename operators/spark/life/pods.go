@@ -40,6 +40,7 @@ func (l *life) watch() {
 	case corev1.PodRunning:
 		code, why := l.stuckExecutor(driver)
 		l.setStateWithCause(v1beta2.ApplicationStateRunning, code, why)
+		l.failImpossibleExecutors(driver)
 	case corev1.PodSucceeded:
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 		l.setState(v1beta2.ApplicationStateSucceeding, "")
