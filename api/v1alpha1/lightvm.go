@@ -61,7 +61,8 @@ type LightVMSpec struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +optional
 	SSHKeys string `json:"sshKeys,omitempty"`
-	// FirstStart is a script that runs once as root on a new disk, after the network is up.
+	// FirstStart is a script that runs once as root on a new disk, after the network is up. Until the script succeeds,
+	// every boot runs the current value of this field. The result is in status.firstStart.
 	//
 	// +kubebuilder:validation:MaxLength=65536
 	// +optional
@@ -104,8 +105,14 @@ type LightVMSpec struct {
 	//
 	// +optional
 	Tolerations []corev1.Toleration `json:"tolerations,omitempty"`
+	// DisruptionBudget protects the running VM with a PodDisruptionBudget, so that a node drain waits until you stop
+	// the VM. Changes are applied to the running VM.
+	//
+	// +optional
+	DisruptionBudget bool `json:"disruptionBudget,omitempty"`
 	// Stopped stops the VM and releases its capacity. The disk is kept. Muster also sets this field when the VM is
-	// powered off from inside or cannot start. Set it to false to start the VM again.
+	// powered off from inside or cannot start. Set it to false to start the VM again. A VM that could not start also
+	// starts again when you change another field of the spec.
 	//
 	// +optional
 	Stopped bool `json:"stopped,omitempty"`
@@ -270,7 +277,40 @@ type LightVMStatus struct {
 	//
 	// +optional
 	DataVolume string `json:"dataVolume,omitempty"`
+	// FirstStart is the result of the script in spec.firstStart at the VM's last boot.
+	//
+	// +optional
+	FirstStart LightVMFirstStart `json:"firstStart,omitzero"`
 }
+
+// LightVMFirstStart is the result of a VM's first-start script.
+type LightVMFirstStart struct {
+	// State is Running, Succeeded, Failed, Skipped or Unknown.
+	//
+	// +optional
+	State FirstStartState `json:"state,omitempty"`
+	// Message is a human-readable explanation of the state, with a suggested fix.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+}
+
+// FirstStartState is the state of a VM's first-start script.
+type FirstStartState string
+
+// The states of a first-start script.
+const (
+	// FirstStartRunning means that the script has not ended yet.
+	FirstStartRunning FirstStartState = "Running"
+	// FirstStartSucceeded means that a script has succeeded on this disk. No script runs on the disk again.
+	FirstStartSucceeded FirstStartState = "Succeeded"
+	// FirstStartFailed means that the script failed. The next boot runs the script that the spec has at that time.
+	FirstStartFailed FirstStartState = "Failed"
+	// FirstStartSkipped means that the script does not run, because the disk had its first start without a script.
+	FirstStartSkipped FirstStartState = "Skipped"
+	// FirstStartUnknown means that the operator cannot read the result from the VM's console output.
+	FirstStartUnknown FirstStartState = "Unknown"
+)
 
 // LightVMList is a list of LightVMs.
 //

@@ -112,6 +112,11 @@ spec:
                     or create a VM with a smaller disk'
                   rule: '!has(oldSelf.size) || !has(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size))
                     >= 0'
+              disruptionBudget:
+                description: |-
+                  DisruptionBudget protects the running VM with a PodDisruptionBudget, so that a node drain waits until you stop
+                  the VM. Changes are applied to the running VM.
+                type: boolean
               expose:
                 description: Expose makes ports of the VM reachable from outside the
                   cluster. Changes are applied to the running VM.
@@ -160,8 +165,9 @@ spec:
                 - ports
                 type: object
               firstStart:
-                description: FirstStart is a script that runs once as root on a new
-                  disk, after the network is up.
+                description: |-
+                  FirstStart is a script that runs once as root on a new disk, after the network is up. Until the script succeeds,
+                  every boot runs the current value of this field. The result is in status.firstStart.
                 maxLength: 65536
                 type: string
               image:
@@ -323,7 +329,8 @@ spec:
               stopped:
                 description: |-
                   Stopped stops the VM and releases its capacity. The disk is kept. Muster also sets this field when the VM is
-                  powered off from inside or cannot start. Set it to false to start the VM again.
+                  powered off from inside or cannot start. Set it to false to start the VM again. A VM that could not start also
+                  starts again when you change another field of the spec.
                 type: boolean
               tolerations:
                 description: Tolerations allow the VM to run on nodes with matching
@@ -388,6 +395,18 @@ spec:
                 description: DiskSize is the most recently requested size of the VM's
                   disk.
                 type: string
+              firstStart:
+                description: FirstStart is the result of the script in spec.firstStart
+                  at the VM's last boot.
+                properties:
+                  message:
+                    description: Message is a human-readable explanation of the state,
+                      with a suggested fix.
+                    type: string
+                  state:
+                    description: State is Running, Succeeded, Failed, Skipped or Unknown.
+                    type: string
+                type: object
               hostname:
                 description: Hostname is the VM's name in the cluster DNS.
                 type: string

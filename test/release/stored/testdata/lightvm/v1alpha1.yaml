@@ -37,6 +37,7 @@ spec:
   tolerations:
   - key: gpu
     operator: Exists
+  disruptionBudget: true
   stopped: true
 status:
   phase: Running
@@ -53,3 +54,6 @@ status:
   claimName: t1-disk
   diskSize: 20Gi
   dataVolume: only /data outlives a reboot
+  firstStart:
+    state: Failed
+    message: words
