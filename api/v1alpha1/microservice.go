@@ -33,7 +33,8 @@ type Microservice struct {
 
 // MicroserviceSpec is the desired state of a Microservice.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.hosts) || size(self.hosts) == 0 || (has(self.ports) && self.ports.exists(p, !has(p.protocol) || p.protocol == 'HTTP'))",message="hosts require an HTTP port; add one to ports, such as {port: 8080}"
+// +kubebuilder:validation:XValidation:rule="!has(self.hosts) || size(self.hosts) == 0 || (has(self.ports) && self.ports.exists(p, !has(p.protocol) || p.protocol in ['HTTP', 'GRPC']))",message="hosts require an HTTP port; add one to ports, such as {port: 8080}"
+// +kubebuilder:validation:XValidation:rule="!has(self.paths) || size(self.paths) == 0 || (has(self.hosts) && size(self.hosts) > 0)",message="paths require a host; add one to hosts, such as shop.example.com"
 type MicroserviceSpec struct {
 	MicroserviceVersion `json:",inline"`
 
@@ -64,6 +65,13 @@ type MicroserviceSpec struct {
 	// +listType=set
 	// +optional
 	Hosts []MicroserviceHost `json:"hosts,omitempty"`
+	// Paths lists the path prefixes that are routed to the Microservice at each host, such as /api. Microservices of
+	// one namespace can share a host if their paths differ. The longest matching prefix wins. Defaults to all paths.
+	//
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=set
+	// +optional
+	Paths []MicroservicePath `json:"paths,omitempty"`
 	// Gateway is the Gateway that receives the requests for spec.hosts. Defaults to the Gateway that the administrator
 	// configured.
 	//
@@ -78,6 +86,11 @@ type MicroserviceSpec struct {
 	//
 	// +optional
 	Rollout *MicroserviceRollout `json:"rollout,omitempty"`
+	// RolledBackFrom is the number of the version that the last rollback replaced. That version gets the outcome
+	// RolledBack, so that another rollback does not return to it. "muster service rollback" sets this field.
+	//
+	// +optional
+	RolledBackFrom int64 `json:"rolledBackFrom,omitempty"`
 }
 
 // MicroserviceRollout configures canary rollouts. A version that fails is rolled back.
@@ -98,8 +111,8 @@ type MicroserviceRollout struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[+]?(0|(([0-9]{1,6}[.]?|[0-9]{0,6}[.][0-9]+)(ns|us|µs|ms|s|m|h)|[0-9]{7,9}(ns|us|µs|ms|s))+)$') && duration(self) >= duration('0s')",message="invalid duration: use a value such as 90s, 5m or 24h, with at most 6 digits; the largest unit is h"
 	// +optional
 	Interval *metav1.Duration `json:"interval,omitempty"`
-	// Check is a Prometheus query that must pass at each step. If no check is set or the query returns no data, only
-	// the readiness and restarts of pods are checked.
+	// Check is a Prometheus query that must pass during each step and at its end. If no check is set, only the
+	// readiness and restarts of pods are checked.
 	//
 	// +optional
 	Check *MicroserviceCheck `json:"check,omitempty"`
@@ -112,6 +125,16 @@ type MicroserviceRollout struct {
 	//
 	// +optional
 	Promote int64 `json:"promote,omitempty"`
+	// Advance is a counter. Increase it by 1 to end the current step now, even if the rollout is paused.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +optional
+	Advance int64 `json:"advance,omitempty"`
+	// Retry is a counter. Increase it to start the rollout of a failed version again from the first step.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +optional
+	Retry int64 `json:"retry,omitempty"`
 }
 
 // MicroserviceCheck is a Prometheus query whose result determines whether a new version is healthy.
@@ -123,7 +146,7 @@ type MicroserviceCheck struct {
 	Name string `json:"name,omitempty"`
 	// Query is a custom PromQL query. The administrator must allow custom queries. In the query, {{namespace}} and
 	// {{name}} identify the Microservice, {{service}} is the Service of the new version, and {{seconds}} is the
-	// duration of a step.
+	// time range to evaluate.
 	//
 	// +kubebuilder:validation:MaxLength=4096
 	// +optional
@@ -138,7 +161,24 @@ type MicroserviceCheck struct {
 	// +kubebuilder:validation:Pattern=`^-?[0-9]+([.][0-9]+)?$`
 	// +optional
 	AtMost string `json:"atMost,omitempty"`
+	// OnMissingData is the action at the end of a step if the query returns no data, for example because there are no
+	// requests. Pause waits for data. Continue starts the next step if the pods are healthy. Defaults to the
+	// administrator's setting, or to Continue. A query that cannot run always pauses the rollout.
+	//
+	// +optional
+	OnMissingData MissingDataAction `json:"onMissingData,omitempty"`
 }
+
+// MissingDataAction is the action that a canary rollout takes if its check has no data.
+//
+// +kubebuilder:validation:Enum=Pause;Continue
+type MissingDataAction string
+
+// The actions for a check without data.
+const (
+	MissingDataPause    MissingDataAction = "Pause"
+	MissingDataContinue MissingDataAction = "Continue"
+)
 
 // MicroserviceVersion contains the fields that define a Microservice's pods. Changing any of them creates a new
 // version.
@@ -227,16 +267,128 @@ type MicroserviceVersion struct {
 	//
 	// +optional
 	SecurityContext *corev1.PodSecurityContext `json:"securityContext,omitempty"`
+	// Volumes lists volumes to mount into the container and the sidecars.
+	//
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=mountPath
+	// +optional
+	Volumes []MicroserviceVolume `json:"volumes,omitempty"`
+	// Sidecars lists additional containers, which start before the application and stop after it.
+	//
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	Sidecars []MicroserviceSidecar `json:"sidecars,omitempty"`
+	// PodAnnotations are added to the pods. Annotations that control scheduling or security profiles are not allowed.
+	//
+	// +kubebuilder:validation:MaxProperties=64
+	// +optional
+	PodAnnotations map[string]string `json:"podAnnotations,omitempty"`
+	// TerminationGracePeriodSeconds is how long a terminating pod may run before it is killed. The period includes up to
+	// 5 seconds before SIGTERM, in which traffic moves to other pods. Defaults to 30.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=3600
+	// +optional
+	TerminationGracePeriodSeconds *int64 `json:"terminationGracePeriodSeconds,omitempty"`
+}
+
+// MicroserviceVolume is a volume in the pods of a Microservice. It has exactly one source, which is in the
+// Microservice's namespace. Other volume types, such as hostPath, are not supported.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.claimName), has(self.configMapName), has(self.secretName), has(self.ephemeral) && self.ephemeral].exists_one(set, set)",message="set exactly one of claimName, configMapName, secretName and ephemeral"
+type MicroserviceVolume struct {
+	// MountPath is the absolute path of the volume in the containers.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:Pattern=`^/.+`
+	MountPath string `json:"mountPath"`
+	// ClaimName is the name of an existing PersistentVolumeClaim, which all pods of all versions mount.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	ClaimName string `json:"claimName,omitempty"`
+	// ConfigMapName is the name of a ConfigMap to mount. Each key becomes a file.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	ConfigMapName string `json:"configMapName,omitempty"`
+	// SecretName is the name of a Secret to mount. Each key becomes a file.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +optional
+	SecretName string `json:"secretName,omitempty"`
+	// Ephemeral mounts an empty directory on the node's disk. Its files are lost when the pod is deleted.
+	//
+	// +optional
+	Ephemeral bool `json:"ephemeral,omitempty"`
+	// SubPath is the relative path of a directory in the volume to mount, or a key of the Secret or ConfigMap. Defaults
+	// to the whole volume.
+	//
+	// +kubebuilder:validation:MaxLength=1024
+	// +optional
+	SubPath string `json:"subPath,omitempty"`
+	// ReadOnly mounts the volume read-only. ConfigMaps and Secrets are always read-only.
+	//
+	// +optional
+	ReadOnly bool `json:"readOnly,omitempty"`
+}
+
+// MicroserviceSidecar is an additional container in the pods of a Microservice. It has the same files, volumes and
+// security settings as the application's container.
+type MicroserviceSidecar struct {
+	// Name is the name of the container.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([a-z0-9-]*[a-z0-9])?$`
+	// +kubebuilder:validation:XValidation:rule="self != 'main' && self != 'muster'",message="the names main and muster are reserved; rename the sidecar"
+	Name string `json:"name"`
+	// Image is the container image of the sidecar.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=1024
+	Image string `json:"image"`
+	// Command overrides the image's entrypoint.
+	//
+	// +optional
+	Command []string `json:"command,omitempty"`
+	// Args lists the arguments for the command.
+	//
+	// +optional
+	Args []string `json:"args,omitempty"`
+	// Env lists the sidecar's environment variables.
+	//
+	// +optional
+	Env []corev1.EnvVar `json:"env,omitempty"`
+	// EnvFrom lists Secrets and ConfigMaps whose keys all become environment variables.
+	//
+	// +optional
+	EnvFrom []corev1.EnvFromSource `json:"envFrom,omitempty"`
+	// Resources sets the sidecar's resource requests and limits, which count toward the queue's quota.
+	//
+	// +optional
+	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
+	// ReadinessProbe checks whether the sidecar is ready. A pod receives requests only if all its containers are ready.
+	//
+	// +optional
+	ReadinessProbe *corev1.Probe `json:"readinessProbe,omitempty"`
+	// StartupProbe checks whether the sidecar has started. The application starts only after the probe succeeds.
+	//
+	// +optional
+	StartupProbe *corev1.Probe `json:"startupProbe,omitempty"`
 }
 
 // MicroserviceProtocol is the protocol of a port.
 //
-// +kubebuilder:validation:Enum=HTTP;TCP;UDP
+// +kubebuilder:validation:Enum=HTTP;GRPC;TCP;UDP
 type MicroserviceProtocol string
 
 // The protocols of ports.
 const (
 	MicroserviceHTTP MicroserviceProtocol = "HTTP"
+	MicroserviceGRPC MicroserviceProtocol = "GRPC"
 	MicroserviceTCP  MicroserviceProtocol = "TCP"
 	MicroserviceUDP  MicroserviceProtocol = "UDP"
 )
@@ -254,7 +406,8 @@ type MicroservicePort struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=65535
 	Port int32 `json:"port"`
-	// Protocol is HTTP, TCP or UDP. Defaults to HTTP.
+	// Protocol is HTTP, GRPC, TCP or UDP. GRPC is an HTTP port that the Gateway reaches with HTTP/2 without TLS. Defaults
+	// to HTTP.
 	//
 	// +optional
 	Protocol MicroserviceProtocol `json:"protocol,omitempty"`
@@ -328,6 +481,12 @@ type MicroserviceAutoscaling struct {
 // +kubebuilder:validation:MaxLength=253
 // +kubebuilder:validation:XValidation:rule="self.matches('^([*][.])?([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])*[a-z0-9]([-a-z0-9]*[a-z0-9])?$')",message="a host is a name such as shop.example.com or *.shop.example.com: lowercase letters, digits, dashes and dots, without a port or https://"
 type MicroserviceHost string
+
+// MicroservicePath is a prefix of URL paths. It matches whole segments: /api matches /api/orders, but not /apis.
+//
+// +kubebuilder:validation:MaxLength=256
+// +kubebuilder:validation:XValidation:rule="self.matches('^(/|(/[.]?[-A-Za-z0-9_~][-A-Za-z0-9._~]*)+)$')",message="a path is a prefix such as /api or /shop/v2: letters, digits and -._~, without wildcards or a slash at the end"
+type MicroservicePath string
 
 // MicroserviceGateway refers to a Gateway of the Gateway API.
 type MicroserviceGateway struct {
@@ -430,6 +589,13 @@ type MicroserviceStatus struct {
 	//
 	// +optional
 	Rollout *MicroserviceTrial `json:"rollout,omitempty"`
+	// History lists the outcome of each stored version, the oldest first. Versions from before Muster recorded outcomes
+	// have no entry.
+	//
+	// +listType=map
+	// +listMapKey=version
+	// +optional
+	History []MicroserviceRecord `json:"history,omitempty"`
 	// Conditions lists the Microservice's conditions: Accepted, Available and UpToDate, plus Reachable if it has hosts
 	// or a load balancer, and Scaling if it uses autoscaling.
 	//
@@ -437,6 +603,37 @@ type MicroserviceStatus struct {
 	// +listMapKey=type
 	// +optional
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// MicroserviceOutcome is the result of the rollout of a version.
+type MicroserviceOutcome string
+
+// The outcomes of versions.
+const (
+	// OutcomeRollingOut means that the rollout has not ended.
+	OutcomeRollingOut MicroserviceOutcome = "RollingOut"
+	// OutcomeServed means that all pods ran the version and were ready.
+	OutcomeServed MicroserviceOutcome = "Served"
+	// OutcomeFailed means that the version failed as a canary.
+	OutcomeFailed MicroserviceOutcome = "Failed"
+	// OutcomeAborted means that a user returned to an earlier version before the rollout ended.
+	OutcomeAborted MicroserviceOutcome = "Aborted"
+	// OutcomeSuperseded means that a newer version was deployed before the rollout ended.
+	OutcomeSuperseded MicroserviceOutcome = "Superseded"
+	// OutcomeRolledBack means that the version served until a user rolled it back.
+	OutcomeRolledBack MicroserviceOutcome = "RolledBack"
+)
+
+// MicroserviceRecord is the outcome of one version.
+type MicroserviceRecord struct {
+	// Version is the number of the version.
+	Version int64 `json:"version"`
+	// Outcome is RollingOut, Served, Failed, Aborted, Superseded or RolledBack.
+	Outcome MicroserviceOutcome `json:"outcome"`
+	// Message explains why the version failed, or that it passed a step without data for its check.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
 }
 
 // MicroserviceTrial is the progress of a canary rollout.
@@ -457,6 +654,26 @@ type MicroserviceTrial struct {
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
+	// Started is the time when the first step began. A check does not evaluate earlier requests.
+	//
+	// +optional
+	Started *metav1.Time `json:"started,omitempty"`
+	// Checked is the time when the check last ran.
+	//
+	// +optional
+	Checked *metav1.Time `json:"checked,omitempty"`
+	// Held is the reason why the rollout stays at a step that has ended, such as a check that cannot run.
+	//
+	// +optional
+	Held string `json:"held,omitempty"`
+	// Advance is the value of spec.rollout.advance that the rollout has processed.
+	//
+	// +optional
+	Advance int64 `json:"advance,omitempty"`
+	// Retry is the value of spec.rollout.retry that the rollout has processed.
+	//
+	// +optional
+	Retry int64 `json:"retry,omitempty"`
 	// URL is the in-cluster URL that reaches only the new version.
 	//
 	// +optional
@@ -465,7 +682,8 @@ type MicroserviceTrial struct {
 	//
 	// +optional
 	JudgedBy string `json:"judgedBy,omitempty"`
-	// Failed is the reason why the new version was rolled back. The rollout is not retried until the spec changes.
+	// Failed is the reason why the new version was rolled back. The version gets no requests until you retry or
+	// promote it.
 	//
 	// +optional
 	Failed string `json:"failed,omitempty"`

@@ -349,10 +349,14 @@ func TestAdmissionPoliciesAreOnByDefault(t *testing.T) {
 		all = append(all, a.Policy.Name, a.Binding.Spec.PolicyName)
 	}
 	slices.Sort(all)
+	const checks = "r.microservice-checks.muster.sh"
 	for set, want := range map[string][]string{
-		`operators.refuseAtAdmission=true`:  all,
-		`operators.refuseAtAdmission=false`: nil,
-		`operators.enabled=false`:           nil,
+		`operators.refuseAtAdmission=true`:                                                   slices.Concat([]string{checks, checks}, all),
+		`microservices.prometheus.url="http://prometheus:9090"`:                              all,
+		`operators.config={"microservices":{"prometheus":{"url":"http://prometheus:9090"}}}`: all,
+		`operators.config={"controllers":["spark"]}`:                                         all,
+		`operators.refuseAtAdmission=false`:                                                  nil,
+		`operators.enabled=false`:                                                            nil,
 	} {
 		r := renderPart(t, "operators", set)
 		if slices.Sort(r.admissions); !slices.Equal(r.admissions, want) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -43,10 +42,18 @@ func (c Client) Create(ctx context.Context, ms *v1alpha1.Microservice, o *Option
 func (c Client) Change(ctx context.Context, ms *v1alpha1.Microservice, o *Options) error {
 	secrets := newSecrets(c.Objects, o.Secrets)
 	return secrets.finish(ctx, ms, c.update(ctx, ms, func() error {
+		before := Version{Spec: *ms.Spec.MicroserviceVersion.DeepCopy()}
 		if err := o.Set(&ms.Spec); err != nil {
 			return apistatus.Invalid(err)
 		}
-		return secrets.set(ctx, ms, true)
+		if err := secrets.set(ctx, ms, true); err != nil {
+			return err
+		}
+		// A promotion applies to one version. The changed spec may get the same number.
+		if r := ms.Spec.Rollout; r != nil && (r.Promote == ms.Status.Version || !before.has(&ms.Spec.MicroserviceVersion)) {
+			r.Promote = 0
+		}
+		return nil
 	}))
 }
 
@@ -68,27 +75,6 @@ func (c Client) update(ctx context.Context, ms *v1alpha1.Microservice, change fu
 		}
 		return c.Objects.Update(ctx, ms)
 	})
-}
-
-// Promote replaces the old version with the canary, and skips the remaining steps.
-func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
-	if ms.Status.Rollout == nil {
-		return errNoCanary(ms)
-	}
-	patch := fmt.Appendf(nil, `{"spec":{"rollout":{"promote":%d}}}`, ms.Status.Rollout.Version)
-	return c.Objects.Patch(ctx, ms, client.RawPatch(types.MergePatchType, patch))
-}
-
-// Abort rolls back to the version that served before the canary, and returns that version.
-func (c Client) Abort(ctx context.Context, ms *v1alpha1.Microservice) (VersionSummary, error) {
-	if ms.Status.Rollout == nil {
-		return VersionSummary{}, errNoCanary(ms)
-	}
-	return c.Rollback(ctx, ms, ms.Status.Rollout.From)
-}
-
-func errNoCanary(ms *v1alpha1.Microservice) error {
-	return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
 }
 
 // Delete deletes a Microservice. The garbage collector then deletes the objects that the Microservice owns, except

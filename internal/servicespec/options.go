@@ -35,8 +35,9 @@ type Options struct {
 	Replicas int32 `json:"replicas,omitempty" minimum:"1" doc:"The number of pods, or their minimum number with autoscaling."`
 	Max      int32 `json:"maxReplicas,omitempty" minimum:"1" doc:"Turns autoscaling on, up to this number of pods."`
 
-	Ports        []string `json:"ports,omitempty" maxItems:"100" doc:"All ports, such as 8080 for HTTP, or 7000/udp."`
+	Ports        []string `json:"ports,omitempty" maxItems:"100" doc:"All ports, such as 8080 for HTTP, 9000/grpc or 7000/udp."`
 	Hosts        []string `json:"hosts,omitempty" maxItems:"100" doc:"All external host names, such as shop.example.com."`
+	Paths        []string `json:"paths,omitempty" maxItems:"100" doc:"All path prefixes that are routed to the service at its hosts, such as /api. / selects all paths."`
 	LoadBalancer bool     `json:"loadBalancer,omitempty" doc:"Exposes the TCP and UDP ports through a load balancer."`
 	Probe        string   `json:"probe,omitempty" maxLength:"1024" doc:"The path of the readiness probe, such as /healthz."`
 
@@ -47,9 +48,15 @@ type Options struct {
 	FileSecrets []string          `json:"fileSecrets,omitempty" maxItems:"100" doc:"Files from existing Secrets, as PATH=SECRET/KEY."`
 	LogFiles    []string          `json:"logFiles,omitempty" maxItems:"16" doc:"Log files to add as PATH or NAME=PATH, or to remove as NAME-."`
 
-	Steps    []int32 `json:"steps,omitempty" maxItems:"100" doc:"The percentages of requests that a canary gets, such as 5, 25 and 100."`
-	Interval string  `json:"interval,omitempty" maxLength:"64" doc:"The duration of each canary step. Defaults to 1m."`
-	Check    string  `json:"check,omitempty" maxLength:"253" doc:"The query that checks each canary step, such as traefik or envoy."`
+	Volumes        []string `json:"volumes,omitempty" maxItems:"100" doc:"Volumes to add as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH, optionally with :ro, or as PATH for an empty directory. PATH- removes a volume."`
+	Sidecars       []string `json:"sidecars,omitempty" maxItems:"16" doc:"Sidecars to set as NAME=IMAGE, optionally followed by a command with spaces between its arguments, or to remove as NAME-."`
+	PodAnnotations []string `json:"podAnnotations,omitempty" maxItems:"100" doc:"Annotations of the pods to set as KEY=VALUE, or to remove as KEY-."`
+	GracePeriod    string   `json:"gracePeriod,omitempty" maxLength:"64" doc:"How long a terminating pod may run before it is killed, such as 2m. Defaults to 30s."`
+
+	Steps         []int32 `json:"steps,omitempty" maxItems:"100" doc:"The percentages of requests that a canary gets, such as 5, 25 and 100."`
+	Interval      string  `json:"interval,omitempty" maxLength:"64" doc:"The duration of each canary step. Defaults to 1m."`
+	Check         string  `json:"check,omitempty" maxLength:"253" doc:"The query that checks each canary step, such as traefik or envoy. The value none removes the check."`
+	OnMissingData string  `json:"onMissingData,omitempty" maxLength:"16" doc:"The action at the end of a step if the check has no data: pause or continue."`
 }
 
 // Warnings returns a note for each size that is not written as a Kubernetes quantity, such as 4g.
@@ -76,18 +83,27 @@ func (o *Options) Set(spec *v1alpha1.MicroserviceSpec) error {
 			spec.Hosts = append(spec.Hosts, v1alpha1.MicroserviceHost(strings.ToLower(strings.TrimSpace(host))))
 		}
 	}
+	if len(o.Paths) > 0 {
+		spec.Paths = nil
+		for _, path := range o.Paths {
+			if path = cmp.Or(strings.TrimSuffix(path, "/"), "/"); path != "/" || len(o.Paths) > 1 {
+				spec.Paths = append(spec.Paths, v1alpha1.MicroservicePath(path))
+			}
+		}
+	}
 	if o.LoadBalancer && spec.LoadBalancer == nil {
 		spec.LoadBalancer = &v1alpha1.MicroserviceLoadBalancer{}
 	}
 	o.setReplicas(spec)
 	for _, set := range []func(*v1alpha1.MicroserviceSpec) error{
-		o.setRollout, o.setPorts, o.setResources, o.setEnv, o.setFiles, o.setLogFiles, o.setProbe,
+		o.setRollout, o.setCheck, o.setPorts, o.setResources, o.setEnv, o.setFiles, o.setLogFiles, o.setProbe,
+		o.setVolumes, o.setSidecars, o.setPodAnnotations, o.setGracePeriod,
 	} {
 		if err := set(spec); err != nil {
 			return err
 		}
 	}
-	return nil
+	return Validate(&spec.MicroserviceVersion)
 }
 
 func (o *Options) setReplicas(spec *v1alpha1.MicroserviceSpec) {
@@ -107,7 +123,7 @@ func (o *Options) setReplicas(spec *v1alpha1.MicroserviceSpec) {
 }
 
 func (o *Options) setRollout(spec *v1alpha1.MicroserviceSpec) error {
-	if len(o.Steps) == 0 && o.Interval == "" && o.Check == "" {
+	if len(o.Steps) == 0 && o.Interval == "" && (o.Check == "" || o.Check == noCheck) {
 		return nil
 	}
 	if spec.Rollout == nil {
@@ -123,8 +139,31 @@ func (o *Options) setRollout(spec *v1alpha1.MicroserviceSpec) error {
 		}
 		spec.Rollout.Interval = &metav1.Duration{Duration: interval}
 	}
-	if o.Check != "" {
-		spec.Rollout.Check = &v1alpha1.MicroserviceCheck{Name: o.Check}
+	return nil
+}
+
+// noCheck is the value of Options.Check that removes the check.
+const noCheck = "none"
+
+func (o *Options) setCheck(spec *v1alpha1.MicroserviceSpec) error {
+	rollout := cmp.Or(spec.Rollout, &v1alpha1.MicroserviceRollout{})
+	switch {
+	case o.Check == noCheck:
+		rollout.Check = nil
+	case o.Check != "":
+		old := cmp.Or(rollout.Check, &v1alpha1.MicroserviceCheck{})
+		rollout.Check = &v1alpha1.MicroserviceCheck{Name: o.Check, OnMissingData: old.OnMissingData}
+	}
+	switch {
+	case o.OnMissingData == "":
+	case rollout.Check == nil:
+		return errors.New("on-missing-data: the service has no check; name one, such as --check traefik")
+	case strings.EqualFold(o.OnMissingData, string(v1alpha1.MissingDataPause)):
+		rollout.Check.OnMissingData = v1alpha1.MissingDataPause
+	case strings.EqualFold(o.OnMissingData, string(v1alpha1.MissingDataContinue)):
+		rollout.Check.OnMissingData = v1alpha1.MissingDataContinue
+	default:
+		return fmt.Errorf("on-missing-data %.40q: use pause or continue", o.OnMissingData)
 	}
 	return nil
 }
@@ -139,9 +178,11 @@ func (o *Options) setPorts(spec *v1alpha1.MicroserviceSpec) error {
 		number, protocol, _ := strings.Cut(strings.TrimSpace(text), "/")
 		p := v1alpha1.MicroservicePort{Protocol: v1alpha1.MicroserviceProtocol(strings.ToUpper(protocol))}
 		n, err := strconv.ParseUint(number, 10, 16)
-		protocols := []v1alpha1.MicroserviceProtocol{"", v1alpha1.MicroserviceHTTP, v1alpha1.MicroserviceTCP, v1alpha1.MicroserviceUDP}
+		protocols := []v1alpha1.MicroserviceProtocol{
+			"", v1alpha1.MicroserviceHTTP, v1alpha1.MicroserviceGRPC, v1alpha1.MicroserviceTCP, v1alpha1.MicroserviceUDP,
+		}
 		if err != nil || n == 0 || !slices.Contains(protocols, p.Protocol) {
-			return fmt.Errorf("port %.40q: use a number such as 8080, or for other protocols than HTTP, 7000/udp or 7000/tcp", text)
+			return fmt.Errorf("port %.40q: use a number such as 8080, or for other protocols than HTTP, 7000/udp, 7000/tcp or 9000/grpc", text)
 		}
 		p.Port = int32(n)
 		if at := slices.IndexFunc(old, func(existing v1alpha1.MicroservicePort) bool {

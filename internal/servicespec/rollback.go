@@ -9,7 +9,6 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -23,6 +22,8 @@ type VersionSummary struct {
 	Image   string    `json:"image"`
 	Created time.Time `json:"created"`
 	Serving bool      `json:"serving" doc:"Whether this is the latest version that all pods have run."`
+	Outcome string    `json:"outcome,omitempty" doc:"RollingOut, Served, Failed, Aborted, Superseded or RolledBack. Absent for versions from before Muster recorded outcomes."`
+	Message string    `json:"message,omitempty" doc:"Why the version failed, or that a step ended without a result of its check."`
 }
 
 // Versions returns the stored versions of a Microservice, the newest first.
@@ -36,7 +37,11 @@ func (c Client) Versions(ctx context.Context, ms *v1alpha1.Microservice) ([]Vers
 }
 
 func summarize(ms *v1alpha1.Microservice, v *Version) VersionSummary {
-	return VersionSummary{Number: v.Number, Image: v.Spec.Image, Created: v.Created.UTC(), Serving: v.Number == ms.Status.Version}
+	record := recordOf(ms, v.Number)
+	return VersionSummary{
+		Number: v.Number, Image: v.Spec.Image, Created: v.Created.UTC(), Serving: v.Number == ms.Status.Version,
+		Outcome: string(record.Outcome), Message: record.Message,
+	}
 }
 
 func (c Client) history(ctx context.Context, ms *v1alpha1.Microservice) ([]Version, error) {
@@ -48,20 +53,24 @@ func (c Client) history(ctx context.Context, ms *v1alpha1.Microservice) ([]Versi
 	return History(slices.DeleteFunc(list.Items, func(r appsv1.ControllerRevision) bool { return !metav1.IsControlledBy(&r, ms) }))
 }
 
-// Rollback writes a stored version to the spec, and returns that version. The number 0 selects the previous version.
+// Rollback writes a stored version to the spec, and returns that version. The number 0 selects the last
+// version that served successfully.
 func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number int64) (summary VersionSummary, err error) {
 	err = c.update(ctx, ms, func() error {
 		history, err := c.history(ctx, ms)
 		if err != nil {
 			return err
 		}
-		chosen, err := choose(history, &ms.Spec.MicroserviceVersion, number)
+		chosen, err := choose(ms, history, number)
 		if err != nil {
 			return apistatus.Conflict("service %s: %v", ms.Name, err)
 		}
 		summary, ms.Spec.MicroserviceVersion = summarize(ms, chosen), chosen.Spec
+		if ms.Spec.RolledBackFrom = 0; chosen.Number < ms.Status.Version {
+			ms.Spec.RolledBackFrom = ms.Status.Version
+		}
 		if ms.Spec.Rollout != nil {
-			ms.Spec.Rollout.Promote = withoutSteps(ms, history, chosen.Number)
+			ms.Spec.Rollout.Promote = withoutSteps(ms, history, chosen)
 		}
 		return nil
 	})
@@ -70,37 +79,53 @@ func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number 
 
 // withoutSteps returns the value of rollout.promote for a rollback. A rollback skips the canary steps, because the
 // earlier version has already served traffic.
-func withoutSteps(ms *v1alpha1.Microservice, history []Version, to int64) int64 {
-	last, trial := history[len(history)-1].Number, ms.Status.Rollout
+func withoutSteps(ms *v1alpha1.Microservice, history []Version, to *Version) int64 {
+	last, trial := &history[len(history)-1], ms.Status.Rollout
 	switch {
-	case to == last:
-		return last
-	case to == ms.Status.Version, trial != nil && to == trial.From: // The target version still serves, and keeps its number.
-		return ms.Spec.Rollout.Promote
+	case Find(history, ms.Status.Version).has(&to.Spec), trial != nil && Find(history, trial.From).has(&to.Spec):
+		return 0 // The operator returns to these versions without steps, and they keep their numbers.
+	case last.has(&to.Spec):
+		return last.Number
 	}
-	return last + 1
+	return last.Number + 1
 }
 
-// choose returns the version with the given number. For the number 0, it returns the version that preceded the current
-// spec.
-func choose(history []Version, current *v1alpha1.MicroserviceVersion, to int64) (*Version, error) {
+// choose returns the version with the given number, or lastServed for the number 0.
+func choose(ms *v1alpha1.Microservice, history []Version, to int64) (*Version, error) {
 	if to == 0 {
-		at := len(history) - 1
-		for at > 0 && !equality.Semantic.DeepEqual(&history[at].Spec, current) {
-			at--
-		}
-		if at < 1 {
-			return nil, errors.New("it has no earlier version")
-		}
-		return &history[at-1], nil
+		return lastServed(ms, history)
 	}
-	at := slices.IndexFunc(history, func(v Version) bool { return v.Number == to })
-	if at < 0 {
-		var numbers []string
-		for _, v := range history {
-			numbers = append(numbers, fmt.Sprint(v.Number))
-		}
-		return nil, fmt.Errorf("version %d is not stored; the stored versions are %s", to, strings.Join(numbers, ", "))
+	if v := Find(history, to); v != nil {
+		return v, nil
 	}
-	return &history[at], nil
+	var numbers []string
+	for i := range history {
+		numbers = append(numbers, fmt.Sprint(history[i].Number))
+	}
+	return nil, fmt.Errorf("version %d is not stored; the stored versions are %s", to, strings.Join(numbers, ", "))
+}
+
+// lastServed returns the newest version that served successfully and differs from the spec. It skips a version if an
+// identical newer version has failed, or was aborted or rolled back.
+func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) {
+	rejected := []*Version{{Spec: ms.Spec.MicroserviceVersion}}
+	for i := range slices.Backward(history) {
+		v, outcome := &history[i], recordOf(ms, history[i].Number).Outcome
+		switch {
+		case slices.ContainsFunc(rejected, func(r *Version) bool { return r.has(&v.Spec) }):
+		case outcome == v1alpha1.OutcomeFailed, outcome == v1alpha1.OutcomeAborted, outcome == v1alpha1.OutcomeRolledBack,
+			v.Number == ms.Spec.RolledBackFrom:
+			rejected = append(rejected, v)
+		case outcome == v1alpha1.OutcomeServed:
+			return v, nil
+		case outcome != "", v.Number > ms.Status.Version: // The version never ran on all pods.
+		case ms.Spec.Rollout != nil: // The version may have been a failed canary.
+			return nil, fmt.Errorf("an earlier release of Muster did not record whether version %d served successfully; "+
+				"name the version to return to, such as --to %d", v.Number, v.Number)
+		default:
+			return v, nil
+		}
+	}
+	return nil, errors.New(`it has no earlier version that served successfully; to use another version, name it with --to. ` +
+		`"muster service status" lists the versions`)
 }

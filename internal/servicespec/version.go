@@ -8,6 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -44,4 +45,48 @@ func History(revisions []appsv1.ControllerRevision) ([]Version, error) {
 	}
 	slices.SortFunc(all, func(a, b Version) int { return cmp.Compare(a.Number, b.Number) })
 	return all, nil
+}
+
+// Find returns the version with the given number, or nil.
+func Find(history []Version, number int64) *Version {
+	if i := slices.IndexFunc(history, func(v Version) bool { return v.Number == number }); i >= 0 {
+		return &history[i]
+	}
+	return nil
+}
+
+// Records returns a copy of status.history. If an earlier release of Muster wrote the status, Records derives the
+// outcomes of the serving version and of the canary.
+func Records(ms *v1alpha1.Microservice) []v1alpha1.MicroserviceRecord {
+	s := &ms.Status
+	if len(s.History) > 0 {
+		return slices.Clone(s.History)
+	}
+	var records []v1alpha1.MicroserviceRecord
+	if s.Version != 0 {
+		records = append(records, v1alpha1.MicroserviceRecord{Version: s.Version, Outcome: v1alpha1.OutcomeServed})
+	}
+	if t := s.Rollout; t != nil && t.Version > s.Version {
+		record := v1alpha1.MicroserviceRecord{Version: t.Version, Outcome: v1alpha1.OutcomeRollingOut, Message: t.Failed}
+		if t.Failed != "" {
+			record.Outcome = v1alpha1.OutcomeFailed
+		}
+		records = append(records, record)
+	}
+	return records
+}
+
+// recordOf returns the record of a version. Its outcome is empty if none was recorded.
+func recordOf(ms *v1alpha1.Microservice, number int64) v1alpha1.MicroserviceRecord {
+	for _, record := range Records(ms) {
+		if record.Version == number {
+			return record
+		}
+	}
+	return v1alpha1.MicroserviceRecord{}
+}
+
+// has reports whether a version has the given spec. The version may be nil.
+func (v *Version) has(spec *v1alpha1.MicroserviceVersion) bool {
+	return v != nil && equality.Semantic.DeepEqual(&v.Spec, spec)
 }

@@ -58,7 +58,7 @@ type changeServiceRequest struct {
 
 type rollbackRequest struct {
 	ObjectRequest
-	To int64 `query:"to" minimum:"0" doc:"The number of the version. Defaults to the previous version."`
+	To int64 `query:"to" minimum:"0" doc:"The number of the version. Defaults to the last version that served successfully."`
 }
 
 func (a *API) registerServices(api huma.API) {
@@ -74,6 +74,9 @@ func (a *API) registerServices(api huma.API) {
 		a.listVersions)
 	huma.Register(api, op("rollback-service", http.MethodPost, one+":rollback", "Roll back to an earlier version", 403, 404, 409), a.rollback)
 	huma.Register(api, op("promote-service", http.MethodPost, one+":promote", "Promote the canary immediately", 403, 404, 409), a.promote)
+	huma.Register(api, op("promote-service-step", http.MethodPost, one+":promote-step", "End the current canary step", 403, 404, 409),
+		a.promoteStep)
+	huma.Register(api, op("retry-service", http.MethodPost, one+":retry", "Retry a failed or aborted canary", 403, 404, 409), a.retry)
 	huma.Register(api, op("abort-service", http.MethodPost, one+":abort", "Abort the canary rollout", 403, 404, 409), a.abort)
 }
 
@@ -148,27 +151,45 @@ func (a *API) listVersions(ctx context.Context, r *ObjectRequest) (*Response[Ser
 	return &Response[ServiceVersionList]{ServiceVersionList{items}}, problem.Of(err)
 }
 
-func (a *API) rollback(ctx context.Context, r *rollbackRequest) (*Response[ServiceVersion], error) {
+// toVersion runs an operation that selects a version, and returns that version.
+func (a *API) toVersion(
+	ctx context.Context, id string, operation func(context.Context, *v1alpha1.Microservice) (servicespec.VersionSummary, error),
+) (*Response[ServiceVersion], error) {
 	ms, version := &v1alpha1.Microservice{}, servicespec.VersionSummary{}
-	err := a.change(ctx, services, r.ID, ms, func() (err error) {
-		version, err = a.services().Rollback(ctx, ms, r.To)
+	err := a.change(ctx, services, id, ms, func() (err error) {
+		version, err = operation(ctx, ms)
 		return err
 	})
 	return &Response[ServiceVersion]{ServiceVersion(version)}, err
+}
+
+func (a *API) rollback(ctx context.Context, r *rollbackRequest) (*Response[ServiceVersion], error) {
+	return a.toVersion(ctx, r.ID, func(ctx context.Context, ms *v1alpha1.Microservice) (servicespec.VersionSummary, error) {
+		return a.services().Rollback(ctx, ms, r.To)
+	})
 }
 
 func (a *API) abort(ctx context.Context, r *ObjectRequest) (*Response[ServiceVersion], error) {
-	ms, version := &v1alpha1.Microservice{}, servicespec.VersionSummary{}
-	err := a.change(ctx, services, r.ID, ms, func() (err error) {
-		version, err = a.services().Abort(ctx, ms)
-		return err
-	})
-	return &Response[ServiceVersion]{ServiceVersion(version)}, err
+	return a.toVersion(ctx, r.ID, a.services().Abort)
+}
+
+func (a *API) retry(ctx context.Context, r *ObjectRequest) (*Response[ServiceVersion], error) {
+	return a.toVersion(ctx, r.ID, a.services().Retry)
 }
 
 func (a *API) promote(ctx context.Context, r *ObjectRequest) (*Response[Service], error) {
+	return a.promoteWith(ctx, r.ID, a.services().Promote)
+}
+
+func (a *API) promoteStep(ctx context.Context, r *ObjectRequest) (*Response[Service], error) {
+	return a.promoteWith(ctx, r.ID, a.services().PromoteStep)
+}
+
+func (a *API) promoteWith(
+	ctx context.Context, id string, operation func(context.Context, *v1alpha1.Microservice) error,
+) (*Response[Service], error) {
 	ms := &v1alpha1.Microservice{}
-	if err := a.change(ctx, services, r.ID, ms, func() error { return a.services().Promote(ctx, ms) }); err != nil {
+	if err := a.change(ctx, services, id, ms, func() error { return operation(ctx, ms) }); err != nil {
 		return nil, err
 	}
 	return a.serviceResponse(ctx, ms), nil

@@ -36,6 +36,10 @@ func (r *Reconciler) apply(ctx context.Context, ms *v1alpha1.Microservice, o cli
 	if err != nil {
 		return err
 	}
+	if kind.Kind == "HTTPRoute" && observed.Route != nil {
+		// The status of the observed route does not acknowledge this write.
+		observed.Route.Generation = max(observed.Route.Generation, stored.GetGeneration())
+	}
 	r.applied.put(client.ObjectKeyFromObject(ms), key, applyRecord{digest, stateOf(stored)})
 	return nil
 }

@@ -10,10 +10,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
@@ -23,6 +25,8 @@ type observation struct {
 	revisions []appsv1.ControllerRevision
 	// objects holds all objects that Muster created for the Microservice, except its revisions, by kind and name.
 	objects map[object]client.Object
+	// isMounting is true if a pod waits for its volumes.
+	isMounting bool
 }
 
 // object identifies an object by kind and name.
@@ -69,7 +73,40 @@ func (r *Reconciler) observe(ctx context.Context, ms *v1alpha1.Microservice) (*o
 		return nil, err
 	}
 	v.Route = findOwned(v, ms, "HTTPRoute", ms.Name, routes.Items)
+	v.Now = r.Now()
+	r.observeMounts(ctx, v)
 	return v, nil
+}
+
+// observeMounts reads the events of one pod of each version that waits for its volumes.
+func (r *Reconciler) observeMounts(ctx context.Context, v *observation) {
+	v.Warnings = jobview.Warnings{}
+	inspected := map[string]bool{}
+	for i := range v.Pods {
+		pod := &v.Pods[i]
+		version := pod.Labels[v1alpha1.MicroserviceVersionLabel]
+		if !plan.IsMounting(pod) || inspected[version] {
+			continue
+		}
+		v.isMounting = true
+		if v.Now.Sub(pod.CreationTimestamp.Time) < soon { // Most pods have started by then.
+			continue
+		}
+		inspected[version] = true
+		const maxEvents = 100
+		events := &corev1.EventList{}
+		if err := r.Live.List(ctx, events, client.InNamespace(pod.Namespace), client.Limit(maxEvents),
+			client.MatchingFields{"involvedObject.uid": string(pod.UID)}); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "cannot list the events of a pod", "pod", pod.Name) // Only the status message is affected.
+			return
+		}
+		// The kubelet pulls images after it has mounted all volumes, so earlier warnings are obsolete.
+		if !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == "Pulling" }) {
+			for i := range events.Items {
+				v.Warnings.Note(&events.Items[i])
+			}
+		}
+	}
 }
 
 // findOwned returns the named object and adds it to v, if the Microservice controls it. Objects of an earlier

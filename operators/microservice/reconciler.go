@@ -32,7 +32,9 @@ type Reconciler struct {
 	// HasRoutes reports whether the HTTPRoute CRD is currently installed.
 	HasRoutes func(ctx context.Context) (bool, error)
 
-	// Ask runs a Prometheus query. It is nil if Prometheus is not configured.
+	// Now returns the current time.
+	Now func() time.Time
+	// Ask runs a Prometheus query. It is nil unless Options.HasMetrics is true.
 	Ask func(ctx context.Context, query string) plan.Answer
 
 	applied applyCache
@@ -47,6 +49,8 @@ const (
 	recheck = time.Minute
 	// soon is the requeue delay for transient problems.
 	soon = 2 * time.Second
+	// mountCheckInterval is the requeue delay while a pod waits for its volumes, because events are not watched.
+	mountCheckInterval = 10 * time.Second
 )
 
 // Reconcile makes the objects of a Microservice match its spec.
@@ -108,6 +112,8 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 	result := ctrl.Result{RequeueAfter: course.After}
 	switch {
 	case course.After > 0:
+	case observed.isMounting:
+		result.RequeueAfter = mountCheckInterval
 	case len(ms.Spec.Hosts) > 0 && !observed.HasRoutes:
 		result.RequeueAfter = crdCheckInterval
 	case status.Message != "":
@@ -143,17 +149,17 @@ func (r *Reconciler) initReplicas(ctx context.Context, ms *v1alpha1.Microservice
 	return client.IgnoreNotFound(r.Client.Patch(ctx, ms, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{})))
 }
 
-// setStatus stores the status and records events, if the status has changed.
+// setStatus stores the status, updates ms and records events, if the status has changed.
 func (r *Reconciler) setStatus(ctx context.Context, ms *v1alpha1.Microservice, status v1alpha1.MicroserviceStatus) error {
 	if equality.Semantic.DeepEqual(ms.Status, status) {
 		return nil
 	}
-	before := ms.Status
-	ms = ms.DeepCopy()
-	ms.Status = status
-	if err := r.Client.Status().Update(ctx, ms); err != nil {
+	before, updated := ms.Status, ms.DeepCopy()
+	updated.Status = status
+	if err := r.Client.Status().Update(ctx, updated); err != nil {
 		return client.IgnoreNotFound(err)
 	}
+	ms.Status, ms.ResourceVersion = status, updated.ResourceVersion
 	for _, event := range plan.Events(&before, &status) {
 		r.Events.Eventf(ms, nil, event.Type, event.Reason, action, "%s", eventnote.Fit(event.Message))
 	}

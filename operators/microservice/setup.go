@@ -55,9 +55,9 @@ func AddToManager(mgr ctrl.Manager, c *config.Microservices, namespaces []string
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
 		Options: plan.Options{
 			SchedulerName: c.SchedulerName, Gateway: c.Gateway, Checks: c.Prometheus.Checks, OwnQueries: c.Prometheus.OwnQueries,
-			ReservedHosts: c.ReservedHosts, Image: c.Image,
+			ReservedHosts: c.ReservedHosts, Image: c.Image, HasMetrics: c.Prometheus.URL != "", OnMissingData: c.Prometheus.OnMissingData,
 		},
-		HasRoutes: routes.installed,
+		HasRoutes: routes.installed, Now: time.Now,
 	}
 	if c.Prometheus.URL != "" {
 		if r.Ask, err = newPrometheusQuerier(c.Prometheus.URL); err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/servicespec"
 	"muster.sh/muster/operators/microservice/plan"
@@ -39,16 +37,16 @@ func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observ
 	if problem := lenient.Problem(ms); problem != "" {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", problem)
 	}
-	// Check only the memory limit, because pods can run even with a memory request of a few bytes.
-	if err := quantity.CheckSize(ms.Spec.Resources.Limits[corev1.ResourceMemory]); err != nil {
-		return nil, nil, refused(plan.ReasonInvalid, "spec.resources.limits.memory: %s", err)
+	if err := servicespec.Validate(&ms.Spec.MicroserviceVersion); err != nil {
+		return nil, nil, refused(plan.ReasonInvalid, "%s", err)
 	}
 	history, err := servicespec.History(observed.revisions)
 	if err != nil {
 		return nil, nil, err
 	}
 	version, isNew := plan.Latest(ms, history, plan.Serving(observed.Deployment))
-	course, err := plan.Steer(ms, version, history, &observed.Seen, time.Now(), r.querier(ctx), &r.Options)
+	ask := func(query string) plan.Answer { return r.Ask(ctx, query) }
+	course, err := plan.Steer(ms, version, history, &observed.Seen, observed.Now, ask, &r.Options)
 	if err != nil {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", err)
 	}
@@ -56,23 +54,16 @@ func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observ
 	if err != nil {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", err)
 	}
-	return version, course, r.applyAll(ctx, ms, version, isNew, wanted, history, observed)
-}
-
-// querier returns a function that queries Prometheus about the canary version.
-func (r *Reconciler) querier(ctx context.Context) func(string) plan.Answer {
-	return func(query string) plan.Answer {
-		if r.Ask == nil {
-			return plan.Answer{Missing: "no Prometheus configured (microservices.prometheus.url in Muster's chart)"}
-		}
-		return r.Ask(ctx, query)
+	if err := r.applyAll(ctx, ms, version, isNew, course, wanted, observed); err != nil {
+		return nil, nil, err
 	}
+	return version, course, r.pruneRevisions(ctx, ms, history, version)
 }
 
-// applyAll validates the desired objects, writes them, and deletes obsolete objects and versions.
+// applyAll validates the desired objects, writes them, and deletes obsolete objects.
 func (r *Reconciler) applyAll(
 	ctx context.Context, ms *v1alpha1.Microservice, version *plan.Version, isNew bool,
-	wanted []client.Object, history []plan.Version, observed *observation,
+	course *plan.Course, wanted []client.Object, observed *observation,
 ) error {
 	if isNew || ms.Status.ObservedGeneration != ms.Generation || !isAccepted(ms) || !r.hasAll(observed, wanted) {
 		if err := r.dryRun(ctx, ms, version, isNew, wanted, observed); err != nil {
@@ -80,19 +71,17 @@ func (r *Reconciler) applyAll(
 		}
 	}
 	if err := r.claimHosts(ctx, ms, routeAmong(wanted), observed, func() error {
-		return r.write(ctx, ms, version, isNew, wanted, observed)
+		return r.write(ctx, ms, version, isNew, course, wanted, observed)
 	}); err != nil {
 		return err
 	}
-	if err := r.prune(ctx, ms, wanted, observed); err != nil {
-		return err
-	}
-	return r.pruneRevisions(ctx, ms, history, version)
+	return r.prune(ctx, ms, wanted, observed)
 }
 
 // write stores the version and applies the desired objects.
 func (r *Reconciler) write(
-	ctx context.Context, ms *v1alpha1.Microservice, version *plan.Version, isNew bool, wanted []client.Object, observed *observation,
+	ctx context.Context, ms *v1alpha1.Microservice, version *plan.Version, isNew bool,
+	course *plan.Course, wanted []client.Object, observed *observation,
 ) error {
 	if isNew {
 		if err := r.createRevision(ctx, ms, version); err != nil {
@@ -104,10 +93,32 @@ func (r *Reconciler) write(
 			return asRefusal(err)
 		}
 	}
+	if err := r.storeDecision(ctx, ms, course); err != nil {
+		return err
+	}
 	for _, o := range wanted {
 		if err := r.apply(ctx, ms, o, observed); err != nil {
 			return asRefusal(err)
 		}
+	}
+	return nil
+}
+
+// storeDecision stores the start or the failure of a canary before any object changes. During a rollout, it returns
+// errStale if the cache lacks the latest status, which may contain such a decision.
+func (r *Reconciler) storeDecision(ctx context.Context, ms *v1alpha1.Microservice, course *plan.Course) error {
+	if status := plan.Decision(ms, course); status != nil {
+		return r.setStatus(ctx, ms, *status)
+	}
+	if ms.Status.Rollout == nil {
+		return nil
+	}
+	stored := &v1alpha1.Microservice{}
+	if err := r.Live.Get(ctx, client.ObjectKeyFromObject(ms), stored); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if stored.ResourceVersion != ms.ResourceVersion {
+		return errStale
 	}
 	return nil
 }
@@ -278,8 +289,8 @@ func (r *Reconciler) prune(ctx context.Context, ms *v1alpha1.Microservice, wante
 		if key.name == plan.PublicName(ms.Name) && ms.Spec.LoadBalancer != nil {
 			continue // Keep the Service until the version with its ports is serving.
 		}
-		if plan.LeadsTo(observed.Route, key.name) && key.name == plan.NextName(ms.Name) {
-			continue // Keep the object until the route no longer points to it. Otherwise the Gateway would return errors.
+		if key.name == plan.NextName(ms.Name) && (plan.LeadsTo(observed.Route, key.name) || plan.IsPending(observed.Route)) {
+			continue // Keep the object until the Gateway has acknowledged a route without it. Otherwise requests would fail.
 		}
 		if slices.ContainsFunc(wanted, func(w client.Object) bool {
 			kind, err := r.Client.GroupVersionKindFor(w)

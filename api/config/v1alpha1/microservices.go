@@ -2,6 +2,7 @@ package v1alpha1
 
 import (
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,15 +35,19 @@ type Microservices struct {
 // MicroserviceMetrics configures the metrics that decide whether a new version of a Microservice is healthy.
 type MicroserviceMetrics struct {
 	// URL is the URL of Prometheus or of a compatible server, such as http://prometheus.monitoring:9090. If it is
-	// empty, canary rollouts check only the readiness and restarts of pods.
+	// empty, Microservices with a check are rejected.
 	URL string `json:"url,omitempty"`
 	// Checks defines queries that Microservices can refer to by name, such as {traefik: {query: …, atLeast: "0.99"}}.
 	// In a query, {{namespace}} and {{name}} identify the Microservice, {{service}} is the Service of the new version,
-	// and {{seconds}} is the duration of a rollout step. The chart defines checks for Traefik and Envoy Gateway.
+	// {{backend}} is the suffix of its Envoy cluster, and {{seconds}} is the time range to evaluate. The chart defines
+	// checks for Traefik and Envoy Gateway.
 	Checks map[string]v1alpha1.MicroserviceCheck `json:"checks,omitempty"`
 	// OwnQueries allows users to write their own queries, which lets them read any metric in Prometheus. Defaults to
 	// false.
 	OwnQueries bool `json:"ownQueries,omitempty"`
+	// OnMissingData is the action for checks that return no data and do not set onMissingData: Pause or Continue.
+	// Defaults to Continue.
+	OnMissingData v1alpha1.MissingDataAction `json:"onMissingData,omitempty"`
 }
 
 func (m *Microservices) setDefaults() {
@@ -74,7 +79,9 @@ func (m *MicroserviceMetrics) validate(path *field.Path) field.ErrorList {
 			errs = append(errs, field.Invalid(path.Child("url"), m.URL, "must be a URL such as http://prometheus.monitoring:9090"))
 		}
 	}
+	errs = append(errs, validateMissingData(path, m.OnMissingData)...)
 	for name, check := range m.Checks {
+		errs = append(errs, validateMissingData(path.Child("checks").Key(name), check.OnMissingData)...)
 		if check.Query == "" || check.AtLeast == "" && check.AtMost == "" {
 			errs = append(errs, field.Invalid(path.Child("checks").Key(name), name, "must have a query, and atLeast or atMost"))
 		}
@@ -85,4 +92,12 @@ func (m *MicroserviceMetrics) validate(path *field.Path) field.ErrorList {
 		}
 	}
 	return errs
+}
+
+func validateMissingData(parent *field.Path, action v1alpha1.MissingDataAction) field.ErrorList {
+	supported := []v1alpha1.MissingDataAction{v1alpha1.MissingDataPause, v1alpha1.MissingDataContinue}
+	if action == "" || slices.Contains(supported, action) {
+		return nil
+	}
+	return field.ErrorList{field.NotSupported(parent.Child("onMissingData"), action, supported)}
 }

@@ -28,9 +28,8 @@ type deployment struct {
 	interval time.Duration
 	files    []string
 	secrets  []string
-	wait     bool
+	wait     waitFlags
 	dryRun   bool
-	timeout  time.Duration
 }
 
 func newDeployCommand(c *apiclient.Caller) *cobra.Command {
@@ -57,8 +56,9 @@ Changing the image, command, environment variables or files creates a new versio
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&d.Image, "image", "", "container image")
-	fs.StringArrayVar(&d.Ports, "port", nil, "port that the container listens on, such as 8080 for HTTP, or 7000/udp (repeatable)")
+	fs.StringArrayVar(&d.Ports, "port", nil, "port that the container listens on, such as 8080 for HTTP, 9000/grpc or 7000/udp (repeatable)")
 	fs.StringArrayVar(&d.Hosts, "host", nil, "host name for access from outside the cluster (repeatable)")
+	fs.StringArrayVar(&d.Paths, "path", nil, "path prefix to route at the hosts, such as /api; / routes all paths (repeatable)")
 	fs.BoolVar(&d.LoadBalancer, "load-balancer", false, "expose the TCP and UDP ports through a load balancer")
 	fs.StringVar(&d.Queue, "queue", "", "queue that the service is charged to")
 	fs.Int32Var(&d.Replicas, "replicas", 0, "number of pods; with --max, the minimum number")
@@ -76,11 +76,17 @@ Changing the image, command, environment variables or files creates a new versio
 		"file to mount from a Secret, such as /etc/tls/tls.key=shop-tls/tls.key (repeatable)")
 	fs.StringArrayVar(&d.LogFiles, "log-file", nil, "file for muster logs --source NAME, as PATH or NAME=PATH; NAME- removes it (repeatable)")
 	fs.StringVar(&d.Probe, "probe", "", "HTTP path of the readiness probe, such as /healthz")
+	fs.StringArrayVar(&d.Volumes, "volume", nil, "volume to mount, as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH, optionally "+
+		"with :ro; PATH mounts an empty directory, and PATH- removes a volume (repeatable)")
+	fs.StringArrayVar(&d.Sidecars, "sidecar", nil, "additional container, as NAME=IMAGE or 'NAME=IMAGE COMMAND ARG...'; NAME- removes it "+
+		"(repeatable)")
+	fs.StringArrayVar(&d.PodAnnotations, "pod-annotation", nil, "annotation of the pods, as KEY=VALUE; KEY- removes it (repeatable)")
+	fs.StringVar(&d.GracePeriod, "grace-period", "", "time that a terminating pod has before it is killed, such as 2m (default 30s)")
 	fs.Int32SliceVar(&d.Steps, "steps", nil, "canary steps for new versions, in percent of requests, such as 5,25,100")
 	fs.Var(timespan.NewFlag(&d.interval, 0), "interval", "duration of each canary step (default 1m)")
-	fs.StringVar(&d.Check, "check", "", "name of the predefined metrics query (such as traefik or envoy) that checks each canary step")
-	fs.BoolVar(&d.wait, "wait", false, "wait until all pods are updated, and fail if the rollout fails")
-	fs.Var(timespan.NewFlag(&d.timeout, 10*time.Minute), "timeout", "time limit for --wait, in addition to the duration of the canary steps")
+	fs.StringVar(&d.Check, "check", "", "metrics query that checks each canary step, such as traefik or envoy; none removes it")
+	fs.StringVar(&d.OnMissingData, "on-missing-data", "", "action if the check has no data at the end of a step: pause or continue")
+	d.wait.add(cmd)
 	fs.BoolVar(&d.dryRun, "dry-run", false, "print the Microservice without applying it")
 	return cmd
 }
@@ -162,9 +168,14 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 	if err := store(ctx, ms, &d.Options); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "service %s %s\n", name, done)
-	if !d.wait {
-		return nil
+	if d.Check != "" { // Without the chart's admission policy, only the operator knows whether the check can run.
+		if ms, err = getObserved(ctx, conn, name); err == nil {
+			err = refusalOf(ms)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return awaitService(ctx, conn, out, name, d.timeout)
+	fmt.Fprintf(out, "service %s %s\n", name, done)
+	return d.wait.run(cmd, conn, name)
 }

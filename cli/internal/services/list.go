@@ -101,12 +101,18 @@ func serviceDetails(ms *v1alpha1.Microservice) *output.Details {
 
 // versionTable lists the versions of a service.
 func versionTable(versions []servicespec.VersionSummary) *output.Table {
-	t := &output.Table{Headings: []string{"VERSION", output.AgeHeading, "IMAGE"}}
+	t := &output.Table{Headings: []string{"VERSION", output.AgeHeading, "IMAGE", "OUTCOME"}}
 	for _, v := range versions {
 		if v.Serving {
 			v.Image += " (serving)"
 		}
-		t.Rows = append(t.Rows, output.Row{Cells: []string{versionText(v.Number), duration.HumanDuration(time.Since(v.Created)), v.Image}})
+		outcome := output.OrDash(v.Outcome)
+		if v.Message != "" {
+			outcome += ": " + v.Message
+		}
+		t.Rows = append(t.Rows, output.Row{Cells: []string{
+			versionText(v.Number), duration.HumanDuration(time.Since(v.Created)), v.Image, outcome,
+		}})
 	}
 	return t
 }

@@ -20,6 +20,8 @@ type operations interface {
 	Versions(ctx context.Context, ms *v1alpha1.Microservice) ([]servicespec.VersionSummary, error)
 	Rollback(ctx context.Context, ms *v1alpha1.Microservice, number int64) (servicespec.VersionSummary, error)
 	Promote(ctx context.Context, ms *v1alpha1.Microservice) error
+	PromoteStep(ctx context.Context, ms *v1alpha1.Microservice) error
+	Retry(ctx context.Context, ms *v1alpha1.Microservice) (servicespec.VersionSummary, error)
 	Abort(ctx context.Context, ms *v1alpha1.Microservice) (servicespec.VersionSummary, error)
 	Delete(ctx context.Context, ms *v1alpha1.Microservice) error
 }
@@ -67,6 +69,17 @@ func (s remoteServices) Rollback(ctx context.Context, ms *v1alpha1.Microservice,
 // Promote implements operations.
 func (s remoteServices) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
 	return s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: apiclient.ObjectPath(servicesPath, ms) + ":promote"}, nil)
+}
+
+// PromoteStep implements operations.
+func (s remoteServices) PromoteStep(ctx context.Context, ms *v1alpha1.Microservice) error {
+	return s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: apiclient.ObjectPath(servicesPath, ms) + ":promote-step"}, nil)
+}
+
+// Retry implements operations.
+func (s remoteServices) Retry(ctx context.Context, ms *v1alpha1.Microservice) (v servicespec.VersionSummary, err error) {
+	err = s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: apiclient.ObjectPath(servicesPath, ms) + ":retry"}, &v)
+	return v, err
 }
 
 // Abort implements operations.

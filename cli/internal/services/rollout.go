@@ -2,21 +2,20 @@ package services
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster.sh/muster/cli/internal/apiclient"
-	"muster.sh/muster/internal/input/timespan"
 )
 
 func newRollbackCommand(c *apiclient.Caller) *cobra.Command {
-	to, wait, timeout := int64(0), false, time.Duration(0)
+	to, wait := int64(0), &waitFlags{}
 	cmd := &cobra.Command{
 		Use: "rollback NAME", Short: "Roll back a service to an earlier version", Args: cobra.ExactArgs(1),
 		Example: "  muster service rollback shop",
-		Long: `Restore the image, command, environment variables and files of an earlier version of a service. The number
-of pods, the queue and the hosts do not change. "muster service status" lists the versions.`,
+		Long: `Restore the image, command, environment variables and files of the last version that served successfully.
+Versions that failed, were aborted or were rolled back are skipped, unless you name one with --to. The number
+of pods, the queue and the hosts do not change. "muster service status" lists the versions and their outcomes.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {
@@ -27,38 +26,66 @@ of pods, the queue and the hosts do not change. "muster service status" lists th
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "service %s is rolling back to version %d, %s\n", args[0], v.Number, v.Image)
-			if !wait {
-				return nil
-			}
-			return awaitService(cmd.Context(), conn, cmd.OutOrStdout(), args[0], timeout)
+			return wait.run(cmd, conn, args[0])
 		},
 	}
-	cmd.Flags().Int64Var(&to, "to", 0, "version number to roll back to (default: the previous version)")
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until all pods are updated")
-	cmd.Flags().Var(timespan.NewFlag(&timeout, 10*time.Minute), "timeout",
-		"time limit for --wait, in addition to the duration of the canary steps")
+	cmd.Flags().Int64Var(&to, "to", 0, "version number to roll back to (default: the last version that served successfully)")
+	wait.add(cmd)
 	return cmd
 }
 
 func newPromoteCommand(c *apiclient.Caller) *cobra.Command {
-	return &cobra.Command{
+	step := false
+	cmd := &cobra.Command{
 		Use: "promote NAME", Short: "Promote the canary version of a service", Args: cobra.ExactArgs(1),
-		Example: "  muster service promote shop",
-		Long: "Replace the old version of a service with the new version, and skip the remaining canary steps.\nThis also works if the new " +
-			"version was rolled back.",
+		Example: "  muster service promote shop\n  muster service promote shop --step",
+		Long: `Replace the old version of a service with the new version, and skip the remaining canary steps.
+This also works if the new version was rolled back. With --step, only the current step ends, even if the
+rollout is paused or its check has no data.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
 			}
-			canary := ms.Status.Rollout.DeepCopy()
-			if err := operationsFor(conn).Promote(cmd.Context(), ms); err != nil || canary == nil {
-				return err
+			canary, promote := ms.Status.Rollout.DeepCopy(), operationsFor(conn).Promote
+			if step {
+				promote = operationsFor(conn).PromoteStep
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s replaces version %d\n", canary.Version, ms.Name, canary.From)
+			switch err = promote(cmd.Context(), ms); {
+			case err != nil || canary == nil:
+			case step:
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s moves to its next step\n", canary.Version, ms.Name)
+			default:
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s replaces version %d\n", canary.Version, ms.Name, canary.From)
+			}
 			return err
 		},
 	}
+	cmd.Flags().BoolVar(&step, "step", false, "end only the current canary step")
+	return cmd
+}
+
+func newRetryCommand(c *apiclient.Caller) *cobra.Command {
+	wait := &waitFlags{}
+	cmd := &cobra.Command{
+		Use: "retry NAME", Short: "Retry a failed or aborted canary rollout", Args: cobra.ExactArgs(1),
+		Example: "  muster service retry shop --wait",
+		Long:    "Start the rollout of the newest version again, with new pods and from the first canary step.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, ms, err := openService(cmd.Context(), c, args[0])
+			if err != nil {
+				return err
+			}
+			v, err := operationsFor(conn).Retry(cmd.Context(), ms)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(cmd.OutOrStdout(), "service %s retries version %d, %s\n", args[0], v.Number, v.Image)
+			return wait.run(cmd, conn, args[0])
+		},
+	}
+	wait.add(cmd)
+	return cmd
 }
 
 func newAbortCommand(c *apiclient.Caller) *cobra.Command {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +15,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/workload"
 )
 
 // NewCommand returns the command "muster service".
@@ -24,18 +26,33 @@ func NewCommand(c *apiclient.Caller) *cobra.Command {
 optionally an external host name or IP address. It is stored as a Microservice, which you can also edit with kubectl.`,
 	}
 	cmd.AddCommand(newDeployCommand(c), newListCommand(c), newStatusCommand(c), newLogsCommand(c), newPromoteCommand(c),
-		newAbortCommand(c), newRollbackCommand(c), newDeleteCommand(c))
+		newAbortCommand(c), newRetryCommand(c), newRollbackCommand(c), newDeleteCommand(c))
 	return cmd
 }
 
-// openService connects to the cluster and returns the service with the given name.
+// openService connects to the cluster and returns the service with the given name. See getObserved.
 func openService(ctx context.Context, c *apiclient.Caller, name string) (*apiclient.Cluster, *v1alpha1.Microservice, error) {
 	conn, err := c.Connect()
 	if err != nil {
 		return nil, nil, err
 	}
-	ms, err := getService(ctx, conn, name)
+	ms, err := getObserved(ctx, conn, name)
 	return conn, ms, err
+}
+
+// getObserved returns a service after the operator has seen its latest change, so that a command can directly follow a
+// deployment. If the operator does not respond within a few seconds, getObserved returns the service anyway.
+func getObserved(ctx context.Context, c *apiclient.Cluster, name string) (*v1alpha1.Microservice, error) {
+	const attempts, pause = 25, 200 * time.Millisecond
+	for attempt := 1; ; attempt++ {
+		ms, err := getService(ctx, c, name)
+		if err != nil || ms.Status.ObservedGeneration == ms.Generation || attempt == attempts {
+			return ms, err
+		}
+		if err := workload.Pause(ctx, pause); err != nil {
+			return nil, err
+		}
+	}
 }
 
 var errNoServices = errors.New("the cluster has no CRD for Microservices; install Muster's chart, or apply charts/muster/crds")

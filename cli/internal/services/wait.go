@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -14,8 +15,30 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/servicespec"
 )
+
+// waitFlags holds the flags of the commands that can wait for a rollout.
+type waitFlags struct {
+	enabled bool
+	timeout time.Duration
+}
+
+func (w *waitFlags) add(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&w.enabled, "wait", false, "wait until all pods are updated, and fail if the rollout fails")
+	cmd.Flags().Var(timespan.NewFlag(&w.timeout, 10*time.Minute), "timeout",
+		"time limit for --wait, in addition to the duration of the canary steps")
+}
+
+// run waits for the rollout of a service if --wait is set.
+func (w *waitFlags) run(cmd *cobra.Command, c *apiclient.Cluster, name string) error {
+	if !w.enabled {
+		return nil
+	}
+	return awaitService(cmd.Context(), c, cmd.OutOrStdout(), name, w.timeout)
+}
 
 // awaitService waits until a service matches its spec, and prints each new status message. It returns an error if the
 // rollout fails or times out.
@@ -86,13 +109,15 @@ func isDeployed(ms *v1alpha1.Microservice) (done bool, why string, err error) {
 	if s.ObservedGeneration != ms.Generation {
 		return false, "", nil
 	}
-	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceAccepted); c != nil && c.Status == metav1.ConditionFalse &&
-		c.Reason != "Waiting" {
-		return false, "", fmt.Errorf("service %s: %s", ms.Name, c.Message)
+	if err := refusalOf(ms); err != nil {
+		return false, "", err
 	}
-	if s.Rollout != nil && s.Rollout.Failed != "" {
-		return false, "", fmt.Errorf("service %s: version %d was rolled back, and version %d is serving: %s",
-			ms.Name, s.Rollout.Version, s.Rollout.From, s.Rollout.Failed)
+	if s.Rollout != nil && s.Rollout.Failed != "" && !servicespec.IsRetrying(ms, s.Rollout) {
+		return false, "", fmt.Errorf("service %s: version %d was rolled back, and version %d is serving: %s. "+
+			"To try the same version again, run: muster service retry %s", ms.Name, s.Rollout.Version, s.Rollout.From, s.Rollout.Failed, ms.Name)
+	}
+	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceReachable); c != nil && c.Reason == "RouteNotAcknowledged" {
+		return false, c.Message, nil
 	}
 	for _, kind := range []string{v1alpha1.MicroserviceAccepted, v1alpha1.MicroserviceUpToDate, v1alpha1.MicroserviceReachable} {
 		if c := meta.FindStatusCondition(s.Conditions, kind); c != nil && c.Status != metav1.ConditionTrue {
@@ -100,4 +125,13 @@ func isDeployed(ms *v1alpha1.Microservice) (done bool, why string, err error) {
 		}
 	}
 	return meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceUpToDate) != nil, "", nil
+}
+
+// refusalOf returns an error if the operator has rejected the current spec of a service.
+func refusalOf(ms *v1alpha1.Microservice) error {
+	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceAccepted)
+	if ms.Status.ObservedGeneration == ms.Generation && c != nil && c.Status == metav1.ConditionFalse && c.Reason != "Waiting" {
+		return fmt.Errorf("service %s: %s", ms.Name, c.Message)
+	}
+	return nil
 }

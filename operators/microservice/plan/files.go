@@ -1,7 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,7 +12,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-// volumes holds the volumes and mounts for a version's files. Each file is mounted with a subPath, so it does not
+// volumes holds the volumes and mounts of a version. Each file is mounted with a subPath, so it does not
 // change while the pod runs, even if its source object changes.
 type volumes struct {
 	all    []corev1.Volume
@@ -23,24 +25,76 @@ func volumesOf(ms *v1alpha1.Microservice, v *Version) *volumes {
 	for i := range v.Spec.Files {
 		switch file := &v.Spec.Files[i]; {
 		case file.Secret != nil:
-			vs.mount(file.Path, file.Secret.Key, "secret/"+file.Secret.Name, corev1.VolumeSource{
-				Secret: &corev1.SecretVolumeSource{SecretName: file.Secret.Name},
-			})
+			requireKey(vs.mount(file.Path, file.Secret.Key, "secret/"+file.Secret.Name, ofSecret(file.Secret.Name)), file.Secret.Key)
 		case file.ConfigMap != nil:
-			vs.mount(file.Path, file.ConfigMap.Key, "configmap/"+file.ConfigMap.Name, ofConfigMap(file.ConfigMap.Name))
+			from := file.ConfigMap
+			requireKey(vs.mount(file.Path, from.Key, "configmap/"+from.Name, ofConfigMap(from.Name)), from.Key)
 		default:
 			vs.mount(file.Path, fileKey(i), "", ofConfigMap(RevisionName(ms.Name, v.Number)))
 		}
 	}
+	for i := range v.Spec.Volumes {
+		vs.add(&v.Spec.Volumes[i], fmt.Sprintf("volume-%d", i))
+	}
 	return vs
+}
+
+// add mounts an entry of spec.volumes.
+func (vs *volumes) add(v *v1alpha1.MicroserviceVolume, name string) {
+	var source corev1.VolumeSource
+	switch {
+	case v.ClaimName != "":
+		source.PersistentVolumeClaim = &corev1.PersistentVolumeClaimVolumeSource{ClaimName: v.ClaimName}
+		// A pod that has two volumes for one claim may never start.
+		vs.named["pvc/"+v.ClaimName] = cmp.Or(vs.named["pvc/"+v.ClaimName], name)
+		name = vs.named["pvc/"+v.ClaimName]
+	case v.SecretName != "":
+		source = ofSecret(v.SecretName)
+	case v.ConfigMapName != "":
+		source = ofConfigMap(v.ConfigMapName)
+	default:
+		source.EmptyDir = &corev1.EmptyDirVolumeSource{}
+	}
+	if v.SubPath != "" {
+		requireKey(&source, v.SubPath)
+	}
+	if vs.index(name) < 0 {
+		vs.all = append(vs.all, corev1.Volume{Name: name, VolumeSource: source})
+	}
+	vs.mounts = append(vs.mounts, corev1.VolumeMount{Name: name, MountPath: v.MountPath, SubPath: v.SubPath, ReadOnly: v.ReadOnly})
+}
+
+func (vs *volumes) index(name string) int {
+	return slices.IndexFunc(vs.all, func(v corev1.Volume) bool { return v.Name == name })
+}
+
+// requireKey makes the mount of a Secret or ConfigMap fail while a key is missing. Otherwise the kubelet would create an
+// empty directory for the subPath.
+func requireKey(source *corev1.VolumeSource, key string) {
+	var items *[]corev1.KeyToPath
+	switch {
+	case source.Secret != nil:
+		items = &source.Secret.Items
+	case source.ConfigMap != nil:
+		items = &source.ConfigMap.Items
+	default:
+		return
+	}
+	if item := (corev1.KeyToPath{Key: key, Path: key}); !slices.Contains(*items, item) {
+		*items = append(*items, item)
+	}
+}
+
+func ofSecret(name string) corev1.VolumeSource {
+	return corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: name}}
 }
 
 func ofConfigMap(name string) corev1.VolumeSource {
 	return corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{LocalObjectReference: corev1.LocalObjectReference{Name: name}}}
 }
 
-// mount mounts one key of an object. All keys of an object share one volume.
-func (vs *volumes) mount(path, key, object string, from corev1.VolumeSource) {
+// mount mounts one key of an object, and returns the source of its volume. All keys of an object share one volume.
+func (vs *volumes) mount(path, key, object string, from corev1.VolumeSource) *corev1.VolumeSource {
 	name, known := vs.named[object]
 	if !known {
 		name = filesVolume
@@ -51,6 +105,7 @@ func (vs *volumes) mount(path, key, object string, from corev1.VolumeSource) {
 		vs.all = append(vs.all, corev1.Volume{Name: name, VolumeSource: from})
 	}
 	vs.mounts = append(vs.mounts, corev1.VolumeMount{Name: name, MountPath: path, SubPath: key, ReadOnly: true})
+	return &vs.all[vs.index(name)].VolumeSource
 }
 
 func fileKey(index int) string { return fmt.Sprintf("file-%d", index) }

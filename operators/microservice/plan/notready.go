@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -39,8 +38,8 @@ func whyNotReady(seen *Seen) (reason, why string) {
 		}
 		waiting = append(waiting, *pod)
 	}
-	// Pass the zero time, so that Obstacle never reports an unresponsive scheduler.
-	obstacle := jobview.Microservice.Obstacle(time.Time{}, waiting...)
+	// Leave the time at zero, so that Obstacle never reports an unresponsive scheduler.
+	obstacle := (&jobview.Observed{Pods: jobview.Microservice.InspectAll(waiting), Warnings: seen.Warnings}).Obstacle()
 	reason, why = string(obstacle.Cause.QueuedReason()), obstacle.Message
 	switch obstacle.Cause {
 	case "":
@@ -49,6 +48,8 @@ func whyNotReady(seen *Seen) (reason, why string) {
 		why += ". Correct spec.image, or name a Secret for its registry in spec.imagePullSecrets"
 	case cause.ContainerConfigInvalid:
 		why += ". Create it, or correct spec.env"
+	case cause.VolumeUnavailable:
+		why += ". Create what is missing, or correct spec.files or spec.volumes"
 	}
 	return reason, why
 }
@@ -113,4 +114,12 @@ func tail(text string) string {
 		text = "…" + strings.ToValidUTF8(text[len(text)-maxBytes:], "")
 	}
 	return text
+}
+
+// IsMounting reports whether a pod has a node but no sandbox yet. The kubelet mounts volumes before it creates the
+// sandbox, and reports a failed mount only in an event.
+func IsMounting(pod *corev1.Pod) bool {
+	sandbox := condition(pod, corev1.PodReadyToStartContainers)
+	return !isOver(pod) && pod.Spec.NodeName != "" && pod.Status.Phase == corev1.PodPending && len(pod.Spec.Volumes) > 0 &&
+		(sandbox == nil || sandbox.Status != corev1.ConditionTrue)
 }

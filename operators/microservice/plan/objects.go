@@ -28,6 +28,10 @@ type Options struct {
 	// Checks holds the predefined rollout checks by name. OwnQueries also allows custom queries.
 	Checks     map[string]v1alpha1.MicroserviceCheck
 	OwnQueries bool
+	// HasMetrics is true if a Prometheus is configured.
+	HasMetrics bool
+	// OnMissingData is the default action for a check without data.
+	OnMissingData v1alpha1.MissingDataAction
 	// ReservedHosts are hosts and wildcards that no Microservice may use.
 	ReservedHosts []string
 }
@@ -133,7 +137,11 @@ func servicePorts(ports []v1alpha1.MicroservicePort) []corev1.ServicePort {
 	var all []corev1.ServicePort
 	for i := range ports {
 		p := &ports[i]
-		all = append(all, corev1.ServicePort{Name: portName(p), Port: p.Port, Protocol: transport(p), TargetPort: intstr.FromString(portName(p))})
+		port := corev1.ServicePort{Name: portName(p), Port: p.Port, Protocol: transport(p), TargetPort: intstr.FromString(portName(p))}
+		if p.Protocol == v1alpha1.MicroserviceGRPC {
+			port.AppProtocol = ptr.To("kubernetes.io/h2c")
+		}
+		all = append(all, port)
 	}
 	return all
 }

@@ -32,7 +32,7 @@ const (
 func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) corev1.PodTemplateSpec {
 	spec, volumes := &v.Spec, volumesOf(ms, v)
 	pod := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: trackLabels(ms, track)},
+		ObjectMeta: metav1.ObjectMeta{Labels: trackLabels(ms, track), Annotations: spec.PodAnnotations},
 		Spec: corev1.PodSpec{
 			SchedulerName: o.SchedulerName, PriorityClassName: ms.Spec.PriorityClassName,
 			ServiceAccountName: spec.ServiceAccountName, AutomountServiceAccountToken: ptr.To(spec.ServiceAccountName != ""),
@@ -42,9 +42,13 @@ func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) c
 			EnableServiceLinks:       ptr.To(false), // Service links add environment variables for every Service in the namespace.
 			ImagePullSecrets:         spec.ImagePullSecrets, NodeSelector: spec.NodeSelector, Tolerations: spec.Tolerations,
 			SecurityContext: podSecurity(spec), Containers: []corev1.Container{container(spec, volumes)}, Volumes: volumes.all,
+			TerminationGracePeriodSeconds: spec.TerminationGracePeriodSeconds,
 		},
 	}
 	withLogFiles(&pod.Spec, spec.LogFiles, o.Image)
+	for i := range spec.Sidecars {
+		pod.Spec.InitContainers = append(pod.Spec.InitContainers, sidecar(&spec.Sidecars[i], &pod.Spec.Containers[0]))
+	}
 	pod.Labels[v1alpha1.ManagedByLabel] = v1alpha1.ManagedBy
 	pod.Labels[v1alpha1.MicroserviceVersionLabel] = strconv.FormatInt(v.Number, 10)
 	if ms.Spec.Queue != "" {
@@ -84,13 +88,24 @@ func container(spec *v1alpha1.MicroserviceVersion, volumes *volumes) corev1.Cont
 			Name: portName(&spec.Ports[i]), ContainerPort: spec.Ports[i].Port, Protocol: transport(&spec.Ports[i]),
 		})
 	}
-	if len(spec.Ports) > 0 {
-		c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: drainSeconds}}}
+	// The application keeps at least half of a short grace period for its own shutdown.
+	drain := min(drainSeconds, ptr.Deref(spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)/2)
+	if len(spec.Ports) > 0 && drain > 0 {
+		c.Lifecycle = &corev1.Lifecycle{PreStop: &corev1.LifecycleHandler{Sleep: &corev1.SleepAction{Seconds: drain}}}
 	}
 	if c.ReadinessProbe == nil {
 		c.ReadinessProbe = defaultProbe(spec)
 	}
 	return c
+}
+
+// sidecar returns an init container that keeps running. The kubelet stops it after the application has exited.
+func sidecar(s *v1alpha1.MicroserviceSidecar, main *corev1.Container) corev1.Container {
+	return corev1.Container{
+		Name: s.Name, Image: s.Image, Command: s.Command, Args: s.Args, Env: s.Env, EnvFrom: s.EnvFrom, Resources: s.Resources,
+		ReadinessProbe: s.ReadinessProbe, StartupProbe: s.StartupProbe, RestartPolicy: ptr.To(corev1.ContainerRestartPolicyAlways),
+		VolumeMounts: main.VolumeMounts, SecurityContext: main.SecurityContext, TerminationMessagePolicy: main.TerminationMessagePolicy,
+	}
 }
 
 // defaultProbe returns a TCP probe for the first port that is not UDP, or nil if there is no such port.
@@ -111,7 +126,7 @@ func portName(p *v1alpha1.MicroservicePort) string {
 }
 
 func isHTTP(p *v1alpha1.MicroservicePort) bool {
-	return cmp.Or(p.Protocol, v1alpha1.MicroserviceHTTP) == v1alpha1.MicroserviceHTTP
+	return p.Protocol != v1alpha1.MicroserviceTCP && p.Protocol != v1alpha1.MicroserviceUDP
 }
 
 func transport(p *v1alpha1.MicroservicePort) corev1.Protocol {

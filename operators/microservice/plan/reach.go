@@ -3,7 +3,9 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -37,8 +39,16 @@ func (s *status) setReachable(ms *v1alpha1.Microservice, seen *Seen, o *Options)
 	var found []finding
 	if len(ms.Spec.Hosts) > 0 {
 		f := checkHosts(ms, seen, o)
-		if host := string(ms.Spec.Hosts[0]); f.holds && !strings.HasPrefix(host, "*") {
+		isRouted := f.holds || f.reason == pendingReason
+		if host := string(ms.Spec.Hosts[0]); isRouted && !strings.HasPrefix(host, "*") {
 			s.URL = scheme(gatewayOf(ms, o)) + "://" + host
+			if len(ms.Spec.Paths) > 0 {
+				s.URL += strings.TrimSuffix(string(ms.Spec.Paths[0]), "/")
+			}
+		}
+		if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceReachable); f.reason == pendingReason && c != nil &&
+			c.Status == metav1.ConditionFalse && seen.Now.Sub(c.LastTransitionTime.Time) >= acknowledgeTimeout {
+			f = overdue(ms, gatewayOf(ms, o), seen)
 		}
 		found = append(found, f)
 	}
@@ -57,6 +67,56 @@ func (s *status) setReachable(ms *v1alpha1.Microservice, seen *Seen, o *Options)
 		}
 	}
 	s.set(v1alpha1.MicroserviceReachable, found[0])
+}
+
+const (
+	// pendingReason means that the Gateway has not acknowledged the latest change of a route that it had accepted.
+	pendingReason = "RoutePending"
+	// overdueReason replaces pendingReason after acknowledgeTimeout.
+	overdueReason      = "RouteNotAcknowledged"
+	acknowledgeTimeout = time.Minute
+)
+
+// overdue returns the Reachable condition for a Gateway that does not acknowledge a change of the route.
+func overdue(ms *v1alpha1.Microservice, gateway *v1alpha1.MicroserviceGateway, seen *Seen) finding {
+	message := fmt.Sprintf("Gateway %s/%s has not acknowledged the latest change of the route, and may still use the previous route. "+
+		"Ask an administrator whether the Gateway's controller is running", gateway.Namespace, gateway.Name)
+	if seen.Next != nil {
+		message += ". Until then, the rollout waits and the canary pods are kept"
+		if !LeadsTo(seen.Route, seen.Next.Name) {
+			message += fmt.Sprintf(". To remove the pods anyway, run: kubectl -n %s delete deployment %s", ms.Namespace, seen.Next.Name)
+		}
+	}
+	return no(overdueReason, message)
+}
+
+// IsPending reports whether a Gateway may still use an earlier generation of a route. That is not the case for a route
+// that no Gateway has accepted. The route may be nil.
+func IsPending(route *gatewayv1.HTTPRoute) bool {
+	if route == nil {
+		return false
+	}
+	for i := range route.Status.Parents {
+		parent := &route.Status.Parents[i]
+		// A controller that is gone cannot remove its entry for a Gateway that the route no longer names.
+		if slices.ContainsFunc(route.Spec.ParentRefs, func(p gatewayv1.ParentReference) bool { return isSameParent(route, &p, &parent.ParentRef) }) &&
+			isBehind(route, parent) {
+			return true
+		}
+	}
+	return false
+}
+
+// isBehind reports whether a Gateway has not processed the current generation of a route that it may have applied
+// before. A Gateway that reports no generation is never behind.
+func isBehind(route *gatewayv1.HTTPRoute, parent *gatewayv1.RouteParentStatus) bool {
+	c := meta.FindStatusCondition(parent.Conditions, string(gatewayv1.RouteConditionAccepted))
+	return c != nil && (c.Status == metav1.ConditionUnknown ||
+		c.Status == metav1.ConditionTrue && c.ObservedGeneration != 0 && c.ObservedGeneration < route.Generation)
+}
+
+func isSameParent(route *gatewayv1.HTTPRoute, a, b *gatewayv1.ParentReference) bool {
+	return gatewayKey(route, a) == gatewayKey(route, b) && ptr.Deref(a.SectionName, "") == ptr.Deref(b.SectionName, "")
 }
 
 func scheme(gateway *v1alpha1.MicroserviceGateway) string {
@@ -82,9 +142,13 @@ func checkHosts(ms *v1alpha1.Microservice, seen *Seen, o *Options) finding {
 	if seen.Route != nil {
 		for i := range seen.Route.Status.Parents {
 			parent := &seen.Route.Status.Parents[i]
-			if string(parent.ParentRef.Name) != gateway.Name ||
-				string(ptr.Deref(parent.ParentRef.Namespace, gatewayv1.Namespace(ms.Namespace))) != gateway.Namespace {
+			accepted := meta.FindStatusCondition(parent.Conditions, string(gatewayv1.RouteConditionAccepted))
+			if gatewayKey(seen.Route, &parent.ParentRef) != name || string(ptr.Deref(parent.ParentRef.SectionName, "")) != gateway.Listener ||
+				accepted == nil {
 				continue
+			}
+			if isBehind(seen.Route, parent) {
+				return no(pendingReason, fmt.Sprintf("waiting for Gateway %s to acknowledge the latest change of the route", name))
 			}
 			return routeFinding(parent.Conditions, prefix, name, string(host))
 		}

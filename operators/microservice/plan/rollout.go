@@ -1,14 +1,12 @@
 package plan
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -23,6 +21,10 @@ type Course struct {
 	Share, Weight int32
 	// Trial is the rollout state to store in the status, for a canary version that is being tested or was rolled back.
 	Trial *v1alpha1.MicroserviceTrial
+	// MarksCanary is true if the route must add a header to the canary's requests. See metricCheck.needsMark.
+	MarksCanary bool
+	// Note is a remark for the history of the latest version.
+	Note string
 	// After is the delay until the next reconciliation. Zero means to wait for a change.
 	After time.Duration
 }
@@ -32,6 +34,9 @@ const (
 	fullWeight = 100
 	// canaryPollInterval is how often pods are checked during a rollout, because some failures are timeouts.
 	canaryPollInterval = 10 * time.Second
+	// checkDelay is how long a canary runs before its check is evaluated within a step. A ratio of the first few requests
+	// would fail on a single error.
+	checkDelay = 30 * time.Second
 )
 
 // interval returns the duration of each rollout step.
@@ -62,51 +67,74 @@ func steps(r *v1alpha1.MicroserviceRollout, splits bool) []int32 {
 func Steer(
 	ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Seen, now time.Time, ask func(query string) Answer, o *Options,
 ) (*Course, error) {
+	serving := Serving(seen.Deployment)
+	trial := trialOf(ms, latest, seen)
+	from := -1
+	if trial != nil {
+		from = slices.IndexFunc(history, func(v Version) bool { return v.Number == trial.From })
+	}
 	check, err := metricCheckOf(ms, o)
-	if err != nil {
-		return nil, err
-	}
-	serving, trial := Serving(seen.Deployment), ms.Status.Rollout.DeepCopy()
-	isRollback := trial != nil && trial.From == latest.Number // A rollback returns to a known good version.
-	if trial != nil && trial.Version != latest.Number {
-		trial = nil
-	}
-	// If the previous version never worked, replace it without a canary, because its pods may use the queue's whole
-	// quota.
-	isFirst := serving == 0 || ms.Status.Version == 0 && seen.Deployment.Status.AvailableReplicas == 0
-	if ms.Spec.Rollout == nil || ms.Spec.Rollout.Promote == latest.Number || isFirst ||
-		isRollback || trial == nil && serving == latest.Number {
-		return &Course{Serving: latest}, nil
-	}
-	if trial == nil {
-		trial = &v1alpha1.MicroserviceTrial{Version: latest.Number, From: serving, JudgedBy: byPods}
-		if before := ms.Status.Rollout; before != nil && before.Version == serving {
-			trial.From = before.From // The serving version has not passed the last step of its own rollout, so keep the earlier rollback target.
+	if from < 0 { // No canary is needed, or there is no version to roll back to.
+		// An unusable check must not block the way back to an earlier version.
+		if err != nil && !isWayBack(ms, latest, serving) && !isAccepted(ms) {
+			return nil, err
 		}
-		if check != nil {
-			trial.JudgedBy = check.name + ", " + byPods
-		}
-	}
-	i := slices.IndexFunc(history, func(v Version) bool { return v.Number == trial.From })
-	if i < 0 { // There is no version to roll back to.
 		return &Course{Serving: latest}, nil
 	}
 	t := &canary{
-		ms: ms, latest: latest, from: &history[i], seen: seen, now: now, trial: trial,
+		ms: ms, latest: latest, from: &history[from], seen: seen, now: now.Truncate(time.Second), trial: trial, check: check, ask: ask,
 		splits: seen.HasRoutes && gatewayOf(ms, o) != nil && len(ms.Spec.Hosts) > 0,
 	}
-	t.steps = steps(ms.Spec.Rollout, t.splits)
-	t.evaluate = func() (bool, string) {
-		if check == nil {
-			return true, byPods
-		}
-		service := NextName(ms.Name)
-		if t.isLast() {
-			service = ms.Name
-		}
-		return check.evaluate(ask(check.queryFor(ms, service)))
+	if trial.Failed != "" && !t.retry() {
+		return &Course{Serving: t.from, Trial: trial}, nil
 	}
-	return t.advance(), nil
+	if err != nil {
+		return nil, err
+	}
+	t.steps = steps(ms.Spec.Rollout, t.splits)
+	course := t.advance()
+	course.MarksCanary, course.Note = check != nil && check.needsMark(), t.note
+	return course, nil
+}
+
+// trialOf returns a copy of the state of the latest version's canary rollout, or nil if that version needs no canary.
+func trialOf(ms *v1alpha1.Microservice, latest *Version, seen *Seen) *v1alpha1.MicroserviceTrial {
+	serving, rollout, before := Serving(seen.Deployment), ms.Spec.Rollout, ms.Status.Rollout
+	continues := before != nil && before.Version == latest.Number
+	switch {
+	case isWayBack(ms, latest, serving):
+		return nil
+	case continues && before.Failed != "": // The version stays rolled back, even if spec.rollout is removed.
+		return before.DeepCopy()
+	case rollout == nil:
+		return nil
+	case ms.Status.Version == 0 && (serving == 0 || seen.Deployment.Status.AvailableReplicas == 0):
+		return nil // The previous version never worked, and its pods may use the queue's whole quota.
+	case continues:
+		return before.DeepCopy()
+	case serving == 0, serving == latest.Number:
+		return nil
+	case before != nil && before.Version == serving: // The serving version has not passed the last step of its own rollout.
+		serving = before.From
+	}
+	return newTrial(rollout, latest.Number, serving)
+}
+
+func newTrial(r *v1alpha1.MicroserviceRollout, version, from int64) *v1alpha1.MicroserviceTrial {
+	return &v1alpha1.MicroserviceTrial{Version: version, From: from, Advance: r.Advance, Retry: r.Retry}
+}
+
+// isWayBack reports whether the user has asked for the latest version without canary steps, by a promotion or by a
+// return to the version that served before.
+func isWayBack(ms *v1alpha1.Microservice, latest *Version, serving int64) bool {
+	return ms.Spec.Rollout != nil && ms.Spec.Rollout.Promote == latest.Number ||
+		ms.Status.Rollout != nil && ms.Status.Rollout.From == latest.Number ||
+		ms.Status.Version == latest.Number && serving != latest.Number
+}
+
+// isAccepted reports whether the current generation of the spec has been applied before.
+func isAccepted(ms *v1alpha1.Microservice) bool {
+	return ms.Status.ObservedGeneration == ms.Generation && meta.IsStatusConditionTrue(ms.Status.Conditions, v1alpha1.MicroserviceAccepted)
 }
 
 // Serving returns the version number in a Deployment's pod template, or zero if there is none.
@@ -127,46 +155,164 @@ type canary struct {
 	trial        *v1alpha1.MicroserviceTrial
 	steps        []int32
 	splits       bool // whether traffic can be split between the versions
-	evaluate     func() (good bool, by string)
+	check        *metricCheck
+	ask          func(query string) Answer
+	note         string
+}
+
+// retry restarts a failed rollout if the user has asked for that, and reports whether it did. The restart waits until
+// the failed pods are gone, because their restarts and age would fail the new attempt.
+func (t *canary) retry() bool {
+	rollout := t.ms.Spec.Rollout
+	if rollout == nil {
+		t.trial.Retry = 0
+		return false
+	}
+	t.trial.Retry = min(t.trial.Retry, rollout.Retry) // Replacing the object with a manifest resets the counter.
+	if rollout.Retry == t.trial.Retry || t.seen.Next != nil || t.hasPodsOf(t.latest.Number) {
+		return false
+	}
+	*t.trial = *newTrial(rollout, t.trial.Version, t.trial.From)
+	return true
+}
+
+func (t *canary) hasPodsOf(version int64) bool {
+	for i := range t.seen.Pods {
+		if runs(&t.seen.Pods[i], version) {
+			return true
+		}
+	}
+	return false
 }
 
 // advance moves the rollout forward by at most one step.
 func (t *canary) advance() *Course {
-	if t.trial.Failed != "" {
-		return &Course{Serving: t.from, Trial: t.trial}
+	rollout, trial := t.ms.Spec.Rollout, t.trial
+	trial.Retry, trial.Advance = rollout.Retry, min(trial.Advance, rollout.Advance)
+	if trial.Checked == nil || t.check == nil {
+		trial.JudgedBy = t.check.criteria()
+	}
+	if t.seen.Next != nil && Serving(t.seen.Next) != t.latest.Number {
+		// The Gateway may still send requests to the previous canary, so its pods must not be replaced in place.
+		return &Course{Serving: t.from, Trial: trial, After: canaryPollInterval}
 	}
 	if why := t.failure(); why != "" {
 		return t.rollBack(why)
 	}
-	if !t.isReady() {
+	isReady := t.isReady()
+	if isReady {
+		t.beginStep()
+	}
+	isRouted := t.isRouted()
+	if trial.Since != nil && !isRouted { // A step lasts from the time when the Gateway applies its weight.
+		trial.Since = &metav1.Time{Time: t.now}
+	}
+	canEnd, isSkipped := isReady && isRouted, rollout.Advance > trial.Advance
+	hasEnded := canEnd && (isSkipped || !rollout.Paused && t.left() <= 0)
+	if !hasEnded {
+		trial.Held = ""
+	}
+	verdict, why := t.evaluate(hasEnded, isSkipped)
+	switch {
+	case verdict == failed:
+		return t.rollBack(why)
+	case !hasEnded && canEnd && !rollout.Paused:
+		return t.course(min(t.left(), canaryPollInterval))
+	case !hasEnded:
+		return t.course(canaryPollInterval)
+	case isSkipped:
+		trial.Advance++
+	case verdict == held:
+		trial.Held = why
 		return t.course(canaryPollInterval)
 	}
-	if t.trial.Since == nil {
-		t.trial.Since = &metav1.Time{Time: t.now.Truncate(time.Second)}
-		if !t.ms.Spec.Rollout.Paused {
-			t.trial.Weight = t.weight()
+	if verdict != passed {
+		t.note = "a step ended without a result: " + why
+	}
+	return t.endStep()
+}
+
+// beginStep gives a ready canary the weight of its step, and starts the step's clock if the step has not begun.
+func (t *canary) beginStep() {
+	rollout, trial := t.ms.Spec.Rollout, t.trial
+	weight, isNew := t.weight(), trial.Since == nil
+	if rollout.Paused && trial.Step == 0 && trial.Weight == 0 && weight > 0 { // The rollout is paused before its first request.
+		if rollout.Advance > trial.Advance {
+			trial.Advance++
+		} else {
+			weight = 0
 		}
 	}
-	if t.ms.Spec.Rollout.Paused {
-		return t.course(canaryPollInterval)
+	if isNew || weight != trial.Weight {
+		trial.Since = &metav1.Time{Time: t.now}
+		if trial.Started == nil || trial.Weight == 0 && weight > 0 {
+			trial.Started = trial.Since
+		}
+		trial.Weight = weight
 	}
-	if t.trial.Weight != t.weight() { // The rollout was paused before this step began.
-		t.trial.Weight, t.trial.Since = t.weight(), &metav1.Time{Time: t.now.Truncate(time.Second)}
+	if trial.Started == nil { // An earlier release of Muster began the step.
+		trial.Started = trial.Since
 	}
-	if left := interval(t.ms) - t.now.Sub(t.trial.Since.Time); left > 0 {
-		return t.course(min(left, canaryPollInterval))
-	}
-	good, by := t.evaluate()
-	if !good {
-		return t.rollBack(by)
-	}
-	t.trial.JudgedBy = by
+}
+
+func (t *canary) endStep() *Course {
 	if t.isLast() {
 		return &Course{Serving: t.latest}
 	}
 	t.trial.Step++
-	t.trial.Since = nil
+	t.trial.Since, t.trial.Held = nil, ""
 	return t.course(time.Second)
+}
+
+// left returns the remaining time of a step that has begun.
+func (t *canary) left() time.Duration { return interval(t.ms) - t.now.Sub(t.trial.Since.Time) }
+
+// isOnStablePods reports whether the new version has replaced the stable pods.
+func (t *canary) isOnStablePods() bool { return t.isLast() && t.trial.Since != nil }
+
+// isRouted reports whether the Gateway has applied the weight of the current step.
+func (t *canary) isRouted() bool {
+	route := t.seen.Route
+	if !t.splits || route == nil || t.isLast() {
+		return true
+	}
+	return weightOf(route, NextName(t.ms.Name)) == t.trial.Weight && !IsPending(route)
+}
+
+// evaluate runs the check at the end of a step, and periodically before that. It returns the verdict with its reason.
+func (t *canary) evaluate(hasEnded, isSkipped bool) (verdict, string) {
+	trial := t.trial
+	if t.check == nil || trial.Started == nil {
+		return passed, ""
+	}
+	isRecent := trial.Checked != nil && t.now.Sub(trial.Checked.Time) < canaryPollInterval
+	switch {
+	case hasEnded && trial.Held != "" && isRecent && !isSkipped:
+		return held, trial.Held
+	case hasEnded:
+	case isRecent, t.now.Sub(trial.Started.Time) < checkDelay, t.ms.Spec.Rollout.Paused && trial.Weight == 0:
+		return passed, ""
+	}
+	trial.Checked = &metav1.Time{Time: t.now}
+	answer := t.ask(t.check.queryFor(t.ms, !t.isOnStablePods(), t.window()))
+	result, why := t.check.evaluate(answer)
+	if trial.JudgedBy = byPods + ", because " + why; result == passed {
+		trial.JudgedBy = why + ", " + byPods
+	}
+	return result, why
+}
+
+// window returns the time range that the check evaluates: the current step, but at least a minute, so that Prometheus
+// has enough samples. The range never includes requests that another version got through the same Service.
+func (t *canary) window() time.Duration {
+	window, start := time.Minute, t.trial.Started
+	if t.trial.Since != nil {
+		window = max(window, t.now.Sub(t.trial.Since.Time))
+	}
+	if t.isOnStablePods() {
+		start = t.trial.Since
+	}
+	return max(min(window, t.now.Sub(start.Time)), time.Second)
 }
 
 // share returns the percentage of pods that run the canary version in the current rollout step.
@@ -199,7 +345,8 @@ func (t *canary) course(after time.Duration) *Course {
 }
 
 func (t *canary) rollBack(why string) *Course {
-	t.trial.Failed, t.trial.Weight, t.trial.Since = why, 0, nil
+	t.trial.Failed, t.trial.Weight, t.trial.Since, t.trial.Held = why, 0, nil, ""
+	t.trial.JudgedBy = t.check.criteria()
 	return &Course{Serving: t.from, Trial: t.trial}
 }
 
@@ -211,75 +358,8 @@ func (t *canary) isReady() bool {
 	}
 	d := t.seen.Next
 	return Serving(d) == t.latest.Number && d.Status.ObservedGeneration >= d.Generation &&
-		d.Status.AvailableReplicas >= percentOf(replicas, t.share())
+		d.Status.UpdatedReplicas == d.Status.Replicas && d.Status.AvailableReplicas >= percentOf(replicas, t.share())
 }
 
 // percentOf returns a percentage of a pod count, rounded up, and at least 1.
 func percentOf(total, percent int32) int32 { return max(1, (total*percent+fullWeight-1)/fullWeight) }
-
-const (
-	// readyTimeout is how long a scheduled pod may take to become ready.
-	readyTimeout = 10 * time.Minute
-	// stuckTimeout is how long a scheduled pod may report that it cannot start, for example because of its image.
-	stuckTimeout = 2 * time.Minute
-	// unreadyTimeout is how long a pod that was ready may fail its readinessProbe.
-	unreadyTimeout = 30 * time.Second
-	// maxRestarts is the number of container restarts at which a canary version fails. Fewer restarts are tolerated,
-	// because the application's dependencies may start late.
-	maxRestarts = 3
-)
-
-// failure returns why the pods of the canary version have failed, or "". A pod that waits in the queue or was evicted
-// does not count as failed.
-func (t *canary) failure() string {
-	for i := range t.seen.Pods {
-		pod := &t.seen.Pods[i]
-		if isOver(pod) || pod.Labels[v1alpha1.MicroserviceVersionLabel] != strconv.FormatInt(t.latest.Number, 10) {
-			continue
-		}
-		if why := t.failureOf(pod); why != "" {
-			return why
-		}
-	}
-	return ""
-}
-
-func (t *canary) failureOf(pod *corev1.Pod) string {
-	for i := range pod.Status.ContainerStatuses {
-		if container := &pod.Status.ContainerStatuses[i]; container.RestartCount >= maxRestarts || t.failedSince(container) {
-			return cmp.Or(crash(pod), "the container keeps restarting")
-		}
-	}
-	scheduled, ready := condition(pod, corev1.PodScheduled), condition(pod, corev1.PodReady)
-	if isReady(pod) || scheduled == nil || scheduled.Status != corev1.ConditionTrue {
-		return ""
-	}
-	waits := t.now.Sub(scheduled.LastTransitionTime.Time)
-	reason, why := whyNotReady(&Seen{Pods: []corev1.Pod{*pod}})
-	switch {
-	case waits > stuckTimeout && reason != startingReason:
-		return why
-	case waits > readyTimeout:
-		return fmt.Sprintf("a pod is not ready %s after it was scheduled", readyTimeout)
-	case ready != nil && t.trial.Since != nil && ready.LastTransitionTime.After(t.trial.Since.Time) &&
-		t.now.Sub(ready.LastTransitionTime.Time) > unreadyTimeout:
-		return "a pod that was ready fails its readinessProbe"
-	}
-	return ""
-}
-
-// failedSince reports whether a container has terminated during the current step. A step begins when all its pods are
-// ready.
-func (t *canary) failedSince(container *corev1.ContainerStatus) bool {
-	end := container.LastTerminationState.Terminated
-	return t.trial.Since != nil && end != nil && !end.FinishedAt.Before(t.trial.Since)
-}
-
-func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {
-	for i := range pod.Status.Conditions {
-		if c := &pod.Status.Conditions[i]; c.Type == kind {
-			return c
-		}
-	}
-	return nil
-}

@@ -50,7 +50,14 @@ func Route(ms *v1alpha1.Microservice, c *Course, o *Options) *gatewayv1.HTTPRout
 	backends := []gatewayv1.HTTPBackendRef{backend(ms.Name, port.Port, fullWeight-c.Weight)}
 	if c.Next != nil {
 		if nextPort := webPort(c.Next); nextPort != nil {
-			backends = append(backends, backend(NextName(ms.Name), nextPort.Port, c.Weight))
+			canary := backend(NextName(ms.Name), nextPort.Port, c.Weight)
+			if c.MarksCanary {
+				canary.Filters = []gatewayv1.HTTPRouteFilter{{
+					Type:                  gatewayv1.HTTPRouteFilterRequestHeaderModifier,
+					RequestHeaderModifier: &gatewayv1.HTTPHeaderFilter{Set: []gatewayv1.HTTPHeader{{Name: "X-Muster-Canary", Value: "true"}}},
+				}}
+			}
+			backends = append(backends, canary)
 		}
 	}
 	route := &gatewayv1.HTTPRoute{ObjectMeta: objectMeta(ms, ms.Name), Spec: gatewayv1.HTTPRouteSpec{
@@ -59,6 +66,11 @@ func Route(ms *v1alpha1.Microservice, c *Course, o *Options) *gatewayv1.HTTPRout
 	}}
 	for _, host := range ms.Spec.Hosts {
 		route.Spec.Hostnames = append(route.Spec.Hostnames, gatewayv1.Hostname(host))
+	}
+	for _, path := range ms.Spec.Paths {
+		route.Spec.Rules[0].Matches = append(route.Spec.Rules[0].Matches, gatewayv1.HTTPRouteMatch{
+			Path: &gatewayv1.HTTPPathMatch{Type: ptr.To(gatewayv1.PathMatchPathPrefix), Value: ptr.To(string(path))},
+		})
 	}
 	return route
 }
@@ -76,6 +88,43 @@ func LeadsTo(route *gatewayv1.HTTPRoute, service string) bool {
 	})
 }
 
+// weightOf returns the weight that a route gives to a Service.
+func weightOf(route *gatewayv1.HTTPRoute, service string) int32 {
+	for i := range route.Spec.Rules {
+		for _, b := range route.Spec.Rules[i].BackendRefs {
+			if string(b.Name) == service {
+				return ptr.Deref(b.Weight, 1)
+			}
+		}
+	}
+	return 0
+}
+
+// pathsOf returns the paths that a route matches.
+func pathsOf(route *gatewayv1.HTTPRoute) []string {
+	var paths []string
+	for i := range route.Spec.Rules {
+		matches := route.Spec.Rules[i].Matches
+		if len(matches) == 0 {
+			matches = []gatewayv1.HTTPRouteMatch{{}}
+		}
+		for _, match := range matches {
+			paths = append(paths, ptr.Deref(ptr.Deref(match.Path, gatewayv1.HTTPPathMatch{}).Value, "/"))
+		}
+	}
+	return paths
+}
+
+// sharedPath returns a path that two routes have in common, or "".
+func sharedPath(a, b *gatewayv1.HTTPRoute) string {
+	for _, path := range pathsOf(a) {
+		if slices.Contains(pathsOf(b), path) {
+			return path
+		}
+	}
+	return ""
+}
+
 // Taken returns a message, with a fix, if another route already uses one of the host names of route. Otherwise it
 // returns "". A stored route keeps the host names that it already uses. If two routes use the same host name, the older
 // route wins, as in the Gateway API.
@@ -88,17 +137,18 @@ func Taken(route *gatewayv1.HTTPRoute, stored *gatewayv1.HTTPRoute, others []gat
 		}
 		// A route that uses the host name on another Gateway has no precedence on this Gateway.
 		holds := func(host gatewayv1.Hostname) bool {
-			return stored != nil && shareGateway(stored, other) && slices.Contains(stored.Spec.Hostnames, host)
+			return stored != nil && competes(stored, other) && slices.Contains(stored.Spec.Hostnames, host)
 		}
 		for _, host := range other.Spec.Hostnames {
 			if !slices.Contains(route.Spec.Hostnames, host) || holds(host) && older(stored, other) {
 				continue
 			}
-			by := "in another namespace"
 			if same {
-				by = "of Microservice " + other.Labels[v1alpha1.MicroserviceLabel]
+				return fmt.Sprintf("host %s is taken by an HTTPRoute of Microservice %s for the path %s; choose another host in spec.hosts, "+
+					"or another path in spec.paths", host, other.Labels[v1alpha1.MicroserviceLabel], sharedPath(route, other))
 			}
-			return fmt.Sprintf("host %s is taken by an HTTPRoute %s; choose another in spec.hosts, or remove the host from that route", host, by)
+			return fmt.Sprintf("host %s is taken by an HTTPRoute in another namespace; choose another in spec.hosts, or remove the host "+
+				"from that route", host)
 		}
 		if same || !hasBackends(other) { // A wildcard route that only redirects, for example from HTTP to HTTPS, does not reserve host names.
 			continue
@@ -123,17 +173,35 @@ func Precedes(rival, ms *v1alpha1.Microservice, route *gatewayv1.HTTPRoute, o *O
 	return wanted != nil && Taken(route, nil, []gatewayv1.HTTPRoute{*wanted}) != ""
 }
 
-// competes reports whether two routes are forbidden to use the same host name. A manually created route in the
+// competes reports whether two routes are forbidden to use the same host name. Namespaces never share a host, even with
+// different paths or listeners, because a page can read the cookies of its whole host. A manually created route in the
 // Microservice's own namespace is exempt, so that users can send some requests for the host to other backends.
 func competes(route, other *gatewayv1.HTTPRoute) bool {
-	exempt := other.Namespace == route.Namespace && (other.Name == route.Name || other.Labels[v1alpha1.MicroserviceLabel] == "")
-	return !exempt && shareGateway(route, other)
+	if other.Namespace != route.Namespace {
+		return shareGateway(route, other) && !onlyChangesScheme(other)
+	}
+	return other.Name != route.Name && other.Labels[v1alpha1.MicroserviceLabel] != "" && shareGateway(route, other) &&
+		sharedPath(route, other) != ""
 }
 
-// AddsHosts reports whether a route has a host or a Gateway that the stored route lacks. The stored route may be nil.
+// onlyChangesScheme reports whether a route redirects the requests of specific listeners to the same host, typically
+// from HTTP to HTTPS, and does nothing else.
+func onlyChangesScheme(route *gatewayv1.HTTPRoute) bool {
+	return len(route.Spec.Rules) > 0 && !hasBackends(route) &&
+		!slices.ContainsFunc(route.Spec.ParentRefs, func(p gatewayv1.ParentReference) bool { return p.SectionName == nil && p.Port == nil }) &&
+		!slices.ContainsFunc(route.Spec.Rules, func(r gatewayv1.HTTPRouteRule) bool {
+			return !slices.ContainsFunc(r.Filters, func(f gatewayv1.HTTPRouteFilter) bool {
+				return f.RequestRedirect != nil && f.RequestRedirect.Hostname == nil
+			})
+		})
+}
+
+// AddsHosts reports whether a route has a host, a path or a Gateway that the stored route lacks. The stored route may
+// be nil.
 func AddsHosts(route, stored *gatewayv1.HTTPRoute) bool {
 	return stored == nil || !shareGateway(route, stored) ||
-		slices.ContainsFunc(route.Spec.Hostnames, func(host gatewayv1.Hostname) bool { return !slices.Contains(stored.Spec.Hostnames, host) })
+		slices.ContainsFunc(route.Spec.Hostnames, func(host gatewayv1.Hostname) bool { return !slices.Contains(stored.Spec.Hostnames, host) }) ||
+		slices.ContainsFunc(pathsOf(route), func(path string) bool { return !slices.Contains(pathsOf(stored), path) })
 }
 
 // Lost reports whether another route already used a host name when the stored route was created. An older route counts
@@ -176,12 +244,14 @@ func hasBackends(route *gatewayv1.HTTPRoute) bool {
 
 // shareGateway reports whether two routes have a Gateway in common.
 func shareGateway(a, b *gatewayv1.HTTPRoute) bool {
-	parentKey := func(r *gatewayv1.HTTPRoute, p *gatewayv1.ParentReference) string {
-		return string(ptr.Deref(p.Namespace, gatewayv1.Namespace(r.Namespace))) + "/" + string(p.Name)
-	}
 	return slices.ContainsFunc(a.Spec.ParentRefs, func(p gatewayv1.ParentReference) bool {
-		return slices.ContainsFunc(b.Spec.ParentRefs, func(q gatewayv1.ParentReference) bool { return parentKey(a, &p) == parentKey(b, &q) })
+		return slices.ContainsFunc(b.Spec.ParentRefs, func(q gatewayv1.ParentReference) bool { return gatewayKey(a, &p) == gatewayKey(b, &q) })
 	})
+}
+
+// gatewayKey returns the namespace and name of a route's parent.
+func gatewayKey(route *gatewayv1.HTTPRoute, p *gatewayv1.ParentReference) string {
+	return string(ptr.Deref(p.Namespace, gatewayv1.Namespace(route.Namespace))) + "/" + string(p.Name)
 }
 
 func older(a, b metav1.Object) bool {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -13,6 +14,8 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/servicespec"
 )
 
 // Seen holds the observed objects of a Microservice.
@@ -27,11 +30,16 @@ type Seen struct {
 	Route      *gatewayv1.HTTPRoute
 	// HasRoutes is true if the HTTPRoute CRD is installed.
 	HasRoutes bool
+	// Warnings holds events about pods whose volumes cannot be mounted.
+	Warnings jobview.Warnings
+	// Now is the time of the observation.
+	Now time.Time
 }
 
 // Status returns the status of a Microservice whose spec was accepted.
 func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o *Options) v1alpha1.MicroserviceStatus {
 	s := newStatus(ms)
+	s.now = seen.Now
 	wanted := Replicas(ms)
 	ready := int32(0)
 	s.Replicas = 0
@@ -46,7 +54,7 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 		if c.Next != nil {
 			s.Rollout.URL = inCluster(NextName(ms.Name), ms.Namespace, c.Next)
 		}
-		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(c, wanted, seen))
+		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(ms, c, seen))
 	} else {
 		upToDate := current(latest, wanted, seen)
 		s.set(v1alpha1.MicroserviceUpToDate, upToDate)
@@ -54,6 +62,7 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 			s.Version = latest.Number
 		}
 	}
+	s.History = outcomes(ms, latest.Number, c, wanted > 0 && meta.IsStatusConditionTrue(s.Conditions, v1alpha1.MicroserviceUpToDate))
 	s.URL = inCluster(ms.Name, ms.Namespace, c.Serving)
 	s.setReachable(ms, seen, o)
 	s.setScaling(ms, seen.Autoscaler)
@@ -98,10 +107,12 @@ func no(reason, message string) finding { return finding{false, reason, message}
 type status struct {
 	v1alpha1.MicroserviceStatus
 	generation int64
+	// now is the time of changed conditions. If it is zero, they get the current time.
+	now time.Time
 }
 
 func newStatus(ms *v1alpha1.Microservice) *status {
-	s := &status{*ms.Status.DeepCopy(), ms.Generation}
+	s := &status{MicroserviceStatus: *ms.Status.DeepCopy(), generation: ms.Generation}
 	s.ObservedGeneration = ms.Generation
 	s.Selector = v1alpha1.MicroserviceLabel + "=" + ms.Name + "," + v1alpha1.MicroserviceTrackLabel + "=" + stable
 	return s
@@ -109,6 +120,7 @@ func newStatus(ms *v1alpha1.Microservice) *status {
 
 func (s *status) set(kind string, f finding) {
 	c := metav1.Condition{Type: kind, Status: metav1.ConditionFalse, Reason: f.reason, Message: f.message, ObservedGeneration: s.generation}
+	c.LastTransitionTime = metav1.NewTime(s.now)
 	if f.holds {
 		c.Status = metav1.ConditionTrue
 	}
@@ -117,6 +129,9 @@ func (s *status) set(kind string, f finding) {
 
 // firstProblem returns the message of the first false condition, or "".
 func (s *status) firstProblem() string {
+	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceReachable); c != nil && c.Reason == overdueReason {
+		return c.Message // The other conditions describe weights that the Gateway has not applied.
+	}
 	for _, kind := range []string{
 		v1alpha1.MicroserviceAvailable, v1alpha1.MicroserviceUpToDate, v1alpha1.MicroserviceReachable, v1alpha1.MicroserviceScaling,
 	} {
@@ -157,21 +172,29 @@ func current(v *Version, wanted int32, seen *Seen) finding {
 }
 
 // canaryFinding returns the UpToDate condition for a canary version that is being tested or was rolled back.
-func canaryFinding(c *Course, wanted int32, seen *Seen) finding {
+func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	t := c.Trial
 	switch {
+	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
+		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
 	case t.Failed != "":
-		return no("TakenBack", fmt.Sprintf("version %d was rolled back, and version %d is serving: %s. Fix the new version, or promote it to "+
-			"serve it anyway", t.Version, t.From, t.Failed))
+		return no("TakenBack", fmt.Sprintf("version %d was rolled back, and version %d is serving: %s. Fix the new version, "+
+			"retry it, or promote it to serve it anyway", t.Version, t.From, t.Failed))
+	case t.Held != "":
+		return no(ReasonWaiting, fmt.Sprintf("version %d stays at %d %% of the requests, because %s. The rollout continues when the check "+
+			"passes. To continue without the check, run: muster service promote %s --step", t.Version, t.Weight, t.Held, ms.Name))
+	case t.Since != nil && ms.Spec.Rollout.Paused && t.Weight > 0:
+		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, and the rollout is paused. It is evaluated by %s",
+			t.Version, t.Weight, t.JudgedBy))
 	case t.Since != nil && t.Weight == 0:
 		return no("Trying",
 			fmt.Sprintf("version %d is available at its own URL, and gets no other requests. It is evaluated by %s", t.Version, t.JudgedBy))
 	case t.Since != nil:
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, evaluated by %s", t.Version, t.Weight, t.JudgedBy))
 	case c.Serving.Number == t.Version:
-		return current(c.Serving, wanted, seen)
+		return current(c.Serving, Replicas(ms), seen)
 	}
-	reason, why := whyNotReady(&Seen{Deployment: seen.Next, Pods: seen.Pods})
+	reason, why := whyNotReady(&Seen{Deployment: seen.Next, Pods: seen.Pods, Warnings: seen.Warnings})
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
 }
 

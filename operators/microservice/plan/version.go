@@ -19,23 +19,22 @@ const historyLimit = 20
 type Version = servicespec.Version
 
 // Latest returns the version that the spec requests. It reuses an existing version that matches the spec: the serving
-// version, the version from which the current rollout started, or the newest version. If none of these matches, it
-// returns a new version.
+// version, the version from which the current rollout started, the last version that all pods ran, or the newest
+// version. If none of these matches, it returns a new version.
 func Latest(ms *v1alpha1.Microservice, history []Version, serving int64) (v *Version, isNew bool) {
-	before := int64(0)
+	var before, newest int64
 	if ms.Status.Rollout != nil {
 		before = ms.Status.Rollout.From
 	}
-	next := int64(1)
-	for i := range history {
-		version := &history[i]
-		next = version.Number + 1
-		if (version.Number == serving || version.Number == before || i == len(history)-1) &&
-			equality.Semantic.DeepEqual(version.Spec, ms.Spec.MicroserviceVersion) {
-			return version, false
+	if len(history) > 0 {
+		newest = history[len(history)-1].Number
+	}
+	for _, number := range []int64{serving, before, ms.Status.Version, newest} {
+		if v := servicespec.Find(history, number); v != nil && equality.Semantic.DeepEqual(v.Spec, ms.Spec.MicroserviceVersion) {
+			return v, false
 		}
 	}
-	return &Version{Number: next, Spec: ms.Spec.MicroserviceVersion}, true
+	return &Version{Number: newest + 1, Spec: ms.Spec.MicroserviceVersion}, true
 }
 
 // Outdated returns the numbers of the versions that exceed the history limit and are not in use.

@@ -687,6 +687,29 @@ spec:
                 description: NodeSelector restricts the pods to nodes that have these
                   labels.
                 type: object
+              paths:
+                description: |-
+                  Paths lists the path prefixes that are routed to the Microservice at each host, such as /api. Microservices of
+                  one namespace can share a host if their paths differ. The longest matching prefix wins. Defaults to all paths.
+                items:
+                  description: 'MicroservicePath is a prefix of URL paths. It matches
+                    whole segments: /api matches /api/orders, but not /apis.'
+                  maxLength: 256
+                  type: string
+                  x-kubernetes-validations:
+                  - message: 'a path is a prefix such as /api or /shop/v2: letters,
+                      digits and -._~, without wildcards or a slash at the end'
+                    rule: self.matches('^(/|(/[.]?[-A-Za-z0-9_~][-A-Za-z0-9._~]*)+)$')
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: set
+              podAnnotations:
+                additionalProperties:
+                  type: string
+                description: PodAnnotations are added to the pods. Annotations that
+                  control scheduling or security profiles are not allowed.
+                maxProperties: 64
+                type: object
               ports:
                 description: Ports lists the ports that the application listens on.
                 items:
@@ -967,15 +990,27 @@ spec:
                       More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
                     type: object
                 type: object
+              rolledBackFrom:
+                description: |-
+                  RolledBackFrom is the number of the version that the last rollback replaced. That version gets the outcome
+                  RolledBack, so that another rollback does not return to it. "muster service rollback" sets this field.
+                format: int64
+                type: integer
               rollout:
                 description: |-
                   Rollout enables canary rollouts, in which a new version runs next to the old version before replacing it. Without
                   this field, new pods replace old pods as they become ready.
                 properties:
+                  advance:
+                    description: Advance is a counter. Increase it by 1 to end the
+                      current step now, even if the rollout is paused.
+                    format: int64
+                    minimum: 0
+                    type: integer
                   check:
                     description: |-
-                      Check is a Prometheus query that must pass at each step. If no check is set or the query returns no data, only
-                      the readiness and restarts of pods are checked.
+                      Check is a Prometheus query that must pass during each step and at its end. If no check is set, only the
+                      readiness and restarts of pods are checked.
                     properties:
                       atLeast:
                         description: AtLeast is the lowest query result that passes
@@ -992,11 +1027,20 @@ spec:
                           defined, such as traefik or envoy.
                         maxLength: 63
                         type: string
+                      onMissingData:
+                        description: |-
+                          OnMissingData is the action at the end of a step if the query returns no data, for example because there are no
+                          requests. Pause waits for data. Continue starts the next step if the pods are healthy. Defaults to the
+                          administrator's setting, or to Continue. A query that cannot run always pauses the rollout.
+                        enum:
+                        - Pause
+                        - Continue
+                        type: string
                       query:
                         description: |-
                           Query is a custom PromQL query. The administrator must allow custom queries. In the query, {{namespace}} and
                           {{name}} identify the Microservice, {{service}} is the Service of the new version, and {{seconds}} is the
-                          duration of a step.
+                          time range to evaluate.
                         maxLength: 4096
                         type: string
                     type: object
@@ -1019,6 +1063,12 @@ spec:
                     description: Promote is the number of a version to promote immediately,
                       skipping its remaining steps.
                     format: int64
+                    type: integer
+                  retry:
+                    description: Retry is a counter. Increase it to start the rollout
+                      of a failed version again from the first step.
+                    format: int64
+                    minimum: 0
                     type: integer
                   steps:
                     description: |-
@@ -1269,6 +1319,646 @@ spec:
                   token.
                 maxLength: 253
                 type: string
+              sidecars:
+                description: Sidecars lists additional containers, which start before
+                  the application and stop after it.
+                items:
+                  description: |-
+                    MicroserviceSidecar is an additional container in the pods of a Microservice. It has the same files, volumes and
+                    security settings as the application's container.
+                  properties:
+                    args:
+                      description: Args lists the arguments for the command.
+                      items:
+                        type: string
+                      type: array
+                    command:
+                      description: Command overrides the image's entrypoint.
+                      items:
+                        type: string
+                      type: array
+                    env:
+                      description: Env lists the sidecar's environment variables.
+                      items:
+                        description: EnvVar represents an environment variable present
+                          in a Container.
+                        properties:
+                          name:
+                            description: |-
+                              Name of the environment variable.
+                              May consist of any printable ASCII characters except '='.
+                            type: string
+                          value:
+                            description: |-
+                              Variable references $(VAR_NAME) are expanded
+                              using the previously defined environment variables in the container and
+                              any service environment variables. If a variable cannot be resolved,
+                              the reference in the input string will be unchanged. Double $$ are reduced
+                              to a single $, which allows for escaping the $(VAR_NAME) syntax: i.e.
+                              "$$(VAR_NAME)" will produce the string literal "$(VAR_NAME)".
+                              Escaped references will never be expanded, regardless of whether the variable
+                              exists or not.
+                              Defaults to "".
+                            type: string
+                          valueFrom:
+                            description: Source for the environment variable's value.
+                              Cannot be used if value is not empty.
+                            properties:
+                              configMapKeyRef:
+                                description: Selects a key of a ConfigMap.
+                                properties:
+                                  key:
+                                    description: |-
+                                      The key to select from the ConfigMap's Data field.
+                                      Keys in the BinaryData field are not currently propagated to container env vars.
+                                    type: string
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                  optional:
+                                    description: Specify whether the ConfigMap or
+                                      its key must be defined
+                                    type: boolean
+                                required:
+                                - key
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              fieldRef:
+                                description: |-
+                                  Selects a field of the pod: supports metadata.name, metadata.namespace, `metadata.labels['<KEY>']`, `metadata.annotations['<KEY>']`,
+                                  spec.nodeName, spec.serviceAccountName, status.hostIP, status.podIP, status.podIPs.
+                                properties:
+                                  apiVersion:
+                                    description: Version of the schema the FieldPath
+                                      is written in terms of, defaults to "v1".
+                                    type: string
+                                  fieldPath:
+                                    description: Path of the field to select in the
+                                      specified API version.
+                                    type: string
+                                required:
+                                - fieldPath
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              fileKeyRef:
+                                description: |-
+                                  FileKeyRef selects a key of the env file.
+                                  Requires the EnvFiles feature gate to be enabled.
+                                properties:
+                                  key:
+                                    description: |-
+                                      The key within the env file. An invalid key will prevent the pod from starting.
+                                      The keys defined within a source may consist of any printable ASCII characters except '='.
+                                      During Alpha stage of the EnvFiles feature gate, the key size is limited to 128 characters.
+                                    type: string
+                                  optional:
+                                    default: false
+                                    description: |-
+                                      Specify whether the file or its key must be defined. If the file or key
+                                      does not exist, then the env var is not published.
+                                      If optional is set to true and the specified key does not exist,
+                                      the environment variable will not be set in the Pod's containers.
+
+                                      If optional is set to false and the specified key does not exist,
+                                      an error will be returned during Pod creation.
+                                    type: boolean
+                                  path:
+                                    description: |-
+                                      The path within the volume from which to select the file.
+                                      Must be relative and may not contain the '..' path or start with '..'.
+                                    type: string
+                                  volumeName:
+                                    description: The name of the volume mount containing
+                                      the env file.
+                                    type: string
+                                required:
+                                - key
+                                - path
+                                - volumeName
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              resourceFieldRef:
+                                description: |-
+                                  Selects a resource of the container: only resources limits and requests
+                                  (limits.cpu, limits.memory, limits.ephemeral-storage, requests.cpu, requests.memory and requests.ephemeral-storage) are currently supported.
+                                properties:
+                                  containerName:
+                                    description: 'Container name: required for volumes,
+                                      optional for env vars'
+                                    type: string
+                                  divisor:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    description: Specifies the output format of the
+                                      exposed resources, defaults to "1"
+                                    pattern: ^(?<use_a_quantity_such_as_500m_or_16Gi>[+-]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?)$
+                                    x-kubernetes-int-or-string: true
+                                  resource:
+                                    description: 'Required: resource to select'
+                                    type: string
+                                required:
+                                - resource
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              secretKeyRef:
+                                description: Selects a key of a secret in the pod's
+                                  namespace
+                                properties:
+                                  key:
+                                    description: The key of the secret to select from.  Must
+                                      be a valid secret key.
+                                    type: string
+                                  name:
+                                    default: ""
+                                    description: |-
+                                      Name of the referent.
+                                      This field is effectively required, but due to backwards compatibility is
+                                      allowed to be empty. Instances of this type with an empty value here are
+                                      almost certainly wrong.
+                                      More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                    type: string
+                                  optional:
+                                    description: Specify whether the Secret or its
+                                      key must be defined
+                                    type: boolean
+                                required:
+                                - key
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            type: object
+                        required:
+                        - name
+                        type: object
+                      type: array
+                    envFrom:
+                      description: EnvFrom lists Secrets and ConfigMaps whose keys
+                        all become environment variables.
+                      items:
+                        description: EnvFromSource represents the source of a set
+                          of ConfigMaps or Secrets
+                        properties:
+                          configMapRef:
+                            description: The ConfigMap to select from
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                              optional:
+                                description: Specify whether the ConfigMap must be
+                                  defined
+                                type: boolean
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          prefix:
+                            description: |-
+                              Optional text to prepend to the name of each environment variable.
+                              May consist of any printable ASCII characters except '='.
+                            type: string
+                          secretRef:
+                            description: The Secret to select from
+                            properties:
+                              name:
+                                default: ""
+                                description: |-
+                                  Name of the referent.
+                                  This field is effectively required, but due to backwards compatibility is
+                                  allowed to be empty. Instances of this type with an empty value here are
+                                  almost certainly wrong.
+                                  More info: https://kubernetes.io/docs/concepts/overview/working-with-objects/names/#names
+                                type: string
+                              optional:
+                                description: Specify whether the Secret must be defined
+                                type: boolean
+                            type: object
+                            x-kubernetes-map-type: atomic
+                        type: object
+                      type: array
+                    image:
+                      description: Image is the container image of the sidecar.
+                      maxLength: 1024
+                      minLength: 1
+                      type: string
+                    name:
+                      description: Name is the name of the container.
+                      maxLength: 63
+                      pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                      type: string
+                      x-kubernetes-validations:
+                      - message: the names main and muster are reserved; rename the
+                          sidecar
+                        rule: self != 'main' && self != 'muster'
+                    readinessProbe:
+                      description: ReadinessProbe checks whether the sidecar is ready.
+                        A pod receives requests only if all its containers are ready.
+                      properties:
+                        exec:
+                          description: Exec specifies a command to execute in the
+                            container.
+                          properties:
+                            command:
+                              description: |-
+                                Command is the command line to execute inside the container, the working directory for the
+                                command  is root ('/') in the container's filesystem. The command is simply exec'd, it is
+                                not run inside a shell, so traditional shell instructions ('|', etc) won't work. To use
+                                a shell, you need to explicitly call out to that shell.
+                                Exit status of 0 is treated as live/healthy and non-zero is unhealthy.
+                              items:
+                                type: string
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          type: object
+                        failureThreshold:
+                          description: |-
+                            Minimum consecutive failures for the probe to be considered failed after having succeeded.
+                            Defaults to 3. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        grpc:
+                          description: GRPC specifies a GRPC HealthCheckRequest.
+                          properties:
+                            mode:
+                              description: |-
+                                mode specifies the connection mode for the gRPC health probe.
+                                Set to "TLS" to use TLS without certificate verification.
+                                Set to "Plaintext" to use a plaintext (insecure) connection explicitly.
+                                If not specified, the probe uses a plaintext (insecure) connection.
+                              type: string
+                            port:
+                              description: Port number of the gRPC service. Number
+                                must be in the range 1 to 65535.
+                              format: int32
+                              type: integer
+                            service:
+                              default: ""
+                              description: |-
+                                Service is the name of the service to place in the gRPC HealthCheckRequest
+                                (see https://github.com/grpc/grpc/blob/master/doc/health-checking.md).
+
+                                If this is not specified, the default behavior is defined by gRPC.
+                              type: string
+                          required:
+                          - port
+                          type: object
+                        httpGet:
+                          description: HTTPGet specifies an HTTP GET request to perform.
+                          properties:
+                            host:
+                              description: |-
+                                Host name to connect to, defaults to the pod IP. You probably want to set
+                                "Host" in httpHeaders instead.
+                              type: string
+                            httpHeaders:
+                              description: Custom headers to set in the request. HTTP
+                                allows repeated headers.
+                              items:
+                                description: HTTPHeader describes a custom header
+                                  to be used in HTTP probes
+                                properties:
+                                  name:
+                                    description: |-
+                                      The header field name.
+                                      This will be canonicalized upon output, so case-variant names will be understood as the same header.
+                                    type: string
+                                  value:
+                                    description: The header field value
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            path:
+                              description: Path to access on the HTTP server.
+                              type: string
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                Name or number of the port to access on the container.
+                                Number must be in the range 1 to 65535.
+                                Name must be an IANA_SVC_NAME.
+                              x-kubernetes-int-or-string: true
+                            protocol:
+                              description: |-
+                                Protocol selects the wire protocol for the probe connection.
+                                Nil defaults to HTTP/1.1.
+                              type: string
+                            scheme:
+                              description: |-
+                                Scheme to use for connecting to the host.
+                                Defaults to HTTP.
+                              type: string
+                          required:
+                          - port
+                          type: object
+                        initialDelaySeconds:
+                          description: |-
+                            Number of seconds after the container has started before liveness probes are initiated.
+                            More info: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle#container-probes
+                          format: int32
+                          type: integer
+                        periodSeconds:
+                          description: |-
+                            How often (in seconds) to perform the probe.
+                            Default to 10 seconds. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        successThreshold:
+                          description: |-
+                            Minimum consecutive successes for the probe to be considered successful after having failed.
+                            Defaults to 1. Must be 1 for liveness and startup. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        tcpSocket:
+                          description: TCPSocket specifies a connection to a TCP port.
+                          properties:
+                            host:
+                              description: 'Optional: Host name to connect to, defaults
+                                to the pod IP.'
+                              type: string
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                Number or name of the port to access on the container.
+                                Number must be in the range 1 to 65535.
+                                Name must be an IANA_SVC_NAME.
+                              x-kubernetes-int-or-string: true
+                          required:
+                          - port
+                          type: object
+                        terminationGracePeriodSeconds:
+                          description: |-
+                            Optional duration in seconds the pod needs to terminate gracefully upon probe failure.
+                            The grace period is the duration in seconds after the processes running in the pod are sent
+                            a termination signal and the time when the processes are forcibly halted with a kill signal.
+                            Set this value longer than the expected cleanup time for your process.
+                            If this value is nil, the pod's terminationGracePeriodSeconds will be used. Otherwise, this
+                            value overrides the value provided by the pod spec.
+                            Value must be non-negative integer. The value zero indicates stop immediately via
+                            the kill signal (no opportunity to shut down).
+                            This is a beta field and requires enabling ProbeTerminationGracePeriod feature gate.
+                            Minimum value is 1. spec.terminationGracePeriodSeconds is used if unset.
+                          format: int64
+                          type: integer
+                        timeoutSeconds:
+                          description: |-
+                            Number of seconds after which the probe times out.
+                            Defaults to 1 second. Minimum value is 1.
+                            More info: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle#container-probes
+                          format: int32
+                          type: integer
+                      type: object
+                    resources:
+                      description: Resources sets the sidecar's resource requests
+                        and limits, which count toward the queue's quota.
+                      properties:
+                        claims:
+                          description: |-
+                            Claims lists the names of resources, defined in spec.resourceClaims,
+                            that are used by this container.
+
+                            This field depends on the
+                            DynamicResourceAllocation feature gate.
+
+                            This field is immutable. It can only be set for containers.
+                          items:
+                            description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                            properties:
+                              name:
+                                description: |-
+                                  Name must match the name of one entry in pod.spec.resourceClaims of
+                                  the Pod where this field is used. It makes that resource available
+                                  inside a container.
+                                type: string
+                              request:
+                                description: |-
+                                  Request is the name chosen for a request in the referenced claim.
+                                  If empty, everything from the claim is made available, otherwise
+                                  only the result of this request.
+                                type: string
+                            required:
+                            - name
+                            type: object
+                          type: array
+                          x-kubernetes-list-map-keys:
+                          - name
+                          x-kubernetes-list-type: map
+                        limits:
+                          additionalProperties:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            pattern: ^(?<use_a_quantity_such_as_500m_or_16Gi>[+-]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?)$
+                            x-kubernetes-int-or-string: true
+                          description: |-
+                            Limits describes the maximum amount of compute resources allowed.
+                            More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                          type: object
+                        requests:
+                          additionalProperties:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            pattern: ^(?<use_a_quantity_such_as_500m_or_16Gi>[+-]?([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?)$
+                            x-kubernetes-int-or-string: true
+                          description: |-
+                            Requests describes the minimum amount of compute resources required.
+                            If Requests is omitted for a container, it defaults to Limits if that is explicitly specified,
+                            otherwise to an implementation-defined value. Requests cannot exceed Limits.
+                            More info: https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/
+                          type: object
+                      type: object
+                    startupProbe:
+                      description: StartupProbe checks whether the sidecar has started.
+                        The application starts only after the probe succeeds.
+                      properties:
+                        exec:
+                          description: Exec specifies a command to execute in the
+                            container.
+                          properties:
+                            command:
+                              description: |-
+                                Command is the command line to execute inside the container, the working directory for the
+                                command  is root ('/') in the container's filesystem. The command is simply exec'd, it is
+                                not run inside a shell, so traditional shell instructions ('|', etc) won't work. To use
+                                a shell, you need to explicitly call out to that shell.
+                                Exit status of 0 is treated as live/healthy and non-zero is unhealthy.
+                              items:
+                                type: string
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          type: object
+                        failureThreshold:
+                          description: |-
+                            Minimum consecutive failures for the probe to be considered failed after having succeeded.
+                            Defaults to 3. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        grpc:
+                          description: GRPC specifies a GRPC HealthCheckRequest.
+                          properties:
+                            mode:
+                              description: |-
+                                mode specifies the connection mode for the gRPC health probe.
+                                Set to "TLS" to use TLS without certificate verification.
+                                Set to "Plaintext" to use a plaintext (insecure) connection explicitly.
+                                If not specified, the probe uses a plaintext (insecure) connection.
+                              type: string
+                            port:
+                              description: Port number of the gRPC service. Number
+                                must be in the range 1 to 65535.
+                              format: int32
+                              type: integer
+                            service:
+                              default: ""
+                              description: |-
+                                Service is the name of the service to place in the gRPC HealthCheckRequest
+                                (see https://github.com/grpc/grpc/blob/master/doc/health-checking.md).
+
+                                If this is not specified, the default behavior is defined by gRPC.
+                              type: string
+                          required:
+                          - port
+                          type: object
+                        httpGet:
+                          description: HTTPGet specifies an HTTP GET request to perform.
+                          properties:
+                            host:
+                              description: |-
+                                Host name to connect to, defaults to the pod IP. You probably want to set
+                                "Host" in httpHeaders instead.
+                              type: string
+                            httpHeaders:
+                              description: Custom headers to set in the request. HTTP
+                                allows repeated headers.
+                              items:
+                                description: HTTPHeader describes a custom header
+                                  to be used in HTTP probes
+                                properties:
+                                  name:
+                                    description: |-
+                                      The header field name.
+                                      This will be canonicalized upon output, so case-variant names will be understood as the same header.
+                                    type: string
+                                  value:
+                                    description: The header field value
+                                    type: string
+                                required:
+                                - name
+                                - value
+                                type: object
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            path:
+                              description: Path to access on the HTTP server.
+                              type: string
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                Name or number of the port to access on the container.
+                                Number must be in the range 1 to 65535.
+                                Name must be an IANA_SVC_NAME.
+                              x-kubernetes-int-or-string: true
+                            protocol:
+                              description: |-
+                                Protocol selects the wire protocol for the probe connection.
+                                Nil defaults to HTTP/1.1.
+                              type: string
+                            scheme:
+                              description: |-
+                                Scheme to use for connecting to the host.
+                                Defaults to HTTP.
+                              type: string
+                          required:
+                          - port
+                          type: object
+                        initialDelaySeconds:
+                          description: |-
+                            Number of seconds after the container has started before liveness probes are initiated.
+                            More info: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle#container-probes
+                          format: int32
+                          type: integer
+                        periodSeconds:
+                          description: |-
+                            How often (in seconds) to perform the probe.
+                            Default to 10 seconds. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        successThreshold:
+                          description: |-
+                            Minimum consecutive successes for the probe to be considered successful after having failed.
+                            Defaults to 1. Must be 1 for liveness and startup. Minimum value is 1.
+                          format: int32
+                          type: integer
+                        tcpSocket:
+                          description: TCPSocket specifies a connection to a TCP port.
+                          properties:
+                            host:
+                              description: 'Optional: Host name to connect to, defaults
+                                to the pod IP.'
+                              type: string
+                            port:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: |-
+                                Number or name of the port to access on the container.
+                                Number must be in the range 1 to 65535.
+                                Name must be an IANA_SVC_NAME.
+                              x-kubernetes-int-or-string: true
+                          required:
+                          - port
+                          type: object
+                        terminationGracePeriodSeconds:
+                          description: |-
+                            Optional duration in seconds the pod needs to terminate gracefully upon probe failure.
+                            The grace period is the duration in seconds after the processes running in the pod are sent
+                            a termination signal and the time when the processes are forcibly halted with a kill signal.
+                            Set this value longer than the expected cleanup time for your process.
+                            If this value is nil, the pod's terminationGracePeriodSeconds will be used. Otherwise, this
+                            value overrides the value provided by the pod spec.
+                            Value must be non-negative integer. The value zero indicates stop immediately via
+                            the kill signal (no opportunity to shut down).
+                            This is a beta field and requires enabling ProbeTerminationGracePeriod feature gate.
+                            Minimum value is 1. spec.terminationGracePeriodSeconds is used if unset.
+                          format: int64
+                          type: integer
+                        timeoutSeconds:
+                          description: |-
+                            Number of seconds after which the probe times out.
+                            Defaults to 1 second. Minimum value is 1.
+                            More info: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle#container-probes
+                          format: int32
+                          type: integer
+                      type: object
+                  required:
+                  - image
+                  - name
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               startupProbe:
                 description: |-
                   StartupProbe checks whether the container has started. The other probes run only after it succeeds. There is no
@@ -1434,6 +2124,14 @@ spec:
                     format: int32
                     type: integer
                 type: object
+              terminationGracePeriodSeconds:
+                description: |-
+                  TerminationGracePeriodSeconds is how long a terminating pod may run before it is killed. The period includes up to
+                  5 seconds before SIGTERM, in which traffic moves to other pods. Defaults to 30.
+                format: int64
+                maximum: 3600
+                minimum: 0
+                type: integer
               tolerations:
                 description: Tolerations allow the pods to run on nodes with matching
                   taints.
@@ -1475,6 +2173,62 @@ spec:
                       type: string
                   type: object
                 type: array
+              volumes:
+                description: Volumes lists volumes to mount into the container and
+                  the sidecars.
+                items:
+                  description: |-
+                    MicroserviceVolume is a volume in the pods of a Microservice. It has exactly one source, which is in the
+                    Microservice's namespace. Other volume types, such as hostPath, are not supported.
+                  properties:
+                    claimName:
+                      description: ClaimName is the name of an existing PersistentVolumeClaim,
+                        which all pods of all versions mount.
+                      maxLength: 253
+                      type: string
+                    configMapName:
+                      description: ConfigMapName is the name of a ConfigMap to mount.
+                        Each key becomes a file.
+                      maxLength: 253
+                      type: string
+                    ephemeral:
+                      description: Ephemeral mounts an empty directory on the node's
+                        disk. Its files are lost when the pod is deleted.
+                      type: boolean
+                    mountPath:
+                      description: MountPath is the absolute path of the volume in
+                        the containers.
+                      maxLength: 1024
+                      pattern: ^/.+
+                      type: string
+                    readOnly:
+                      description: ReadOnly mounts the volume read-only. ConfigMaps
+                        and Secrets are always read-only.
+                      type: boolean
+                    secretName:
+                      description: SecretName is the name of a Secret to mount. Each
+                        key becomes a file.
+                      maxLength: 253
+                      type: string
+                    subPath:
+                      description: |-
+                        SubPath is the relative path of a directory in the volume to mount, or a key of the Secret or ConfigMap. Defaults
+                        to the whole volume.
+                      maxLength: 1024
+                      type: string
+                  required:
+                  - mountPath
+                  type: object
+                  x-kubernetes-validations:
+                  - message: set exactly one of claimName, configMapName, secretName
+                      and ephemeral
+                    rule: '[has(self.claimName), has(self.configMapName), has(self.secretName),
+                      has(self.ephemeral) && self.ephemeral].exists_one(set, set)'
+                maxItems: 32
+                type: array
+                x-kubernetes-list-map-keys:
+                - mountPath
+                x-kubernetes-list-type: map
             required:
             - image
             type: object
@@ -1483,6 +2237,9 @@ spec:
                 8080}'
               rule: '!has(self.hosts) || size(self.hosts) == 0 || (has(self.ports)
                 && self.ports.exists(p, !has(p.protocol) || p.protocol == ''HTTP''))'
+            - message: paths require a host; add one to hosts, such as shop.example.com
+              rule: '!has(self.paths) || size(self.paths) == 0 || (has(self.hosts)
+                && size(self.hosts) > 0)'
           status:
             description: Status is the observed state of the Microservice.
             properties:
@@ -1554,6 +2311,33 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              history:
+                description: |-
+                  History lists the outcome of each stored version, the oldest first. Versions from before Muster recorded outcomes
+                  have no entry.
+                items:
+                  description: MicroserviceRecord is the outcome of one version.
+                  properties:
+                    message:
+                      description: Message explains why the version failed, or that
+                        it passed a step without data for its check.
+                      type: string
+                    outcome:
+                      description: Outcome is RollingOut, Served, Failed, Aborted,
+                        Superseded or RolledBack.
+                      type: string
+                    version:
+                      description: Version is the number of the version.
+                      format: int64
+                      type: integer
+                  required:
+                  - outcome
+                  - version
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - version
+                x-kubernetes-list-type: map
               message:
                 description: Message describes the current problem and how to fix
                   it. It is empty if the Microservice is healthy.
@@ -1575,22 +2359,46 @@ spec:
                 description: Rollout is the progress of a canary rollout, or the reason
                   for its rollback.
                 properties:
+                  advance:
+                    description: Advance is the value of spec.rollout.advance that
+                      the rollout has processed.
+                    format: int64
+                    type: integer
+                  checked:
+                    description: Checked is the time when the check last ran.
+                    format: date-time
+                    type: string
                   failed:
-                    description: Failed is the reason why the new version was rolled
-                      back. The rollout is not retried until the spec changes.
+                    description: |-
+                      Failed is the reason why the new version was rolled back. The version gets no requests until you retry or
+                      promote it.
                     type: string
                   from:
                     description: From is the number of the previous version, which
                       is restored if the new version fails.
                     format: int64
                     type: integer
+                  held:
+                    description: Held is the reason why the rollout stays at a step
+                      that has ended, such as a check that cannot run.
+                    type: string
                   judgedBy:
                     description: JudgedBy describes the checks that evaluate the new
                       version.
                     type: string
+                  retry:
+                    description: Retry is the value of spec.rollout.retry that the
+                      rollout has processed.
+                    format: int64
+                    type: integer
                   since:
                     description: Since is the time when the current step began. It
                       is unset while the new version's pods are starting.
+                    format: date-time
+                    type: string
+                  started:
+                    description: Started is the time when the first step began. A
+                      check does not evaluate earlier requests.
                     format: date-time
                     type: string
                   step:

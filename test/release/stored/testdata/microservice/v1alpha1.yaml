@@ -55,6 +55,25 @@ spec:
     operator: Exists
   securityContext:
     runAsUser: 1000
+  volumes:
+  - {mountPath: /data, claimName: shop, subPath: a, readOnly: true}
+  - {mountPath: /keys, secretName: keys}
+  - {mountPath: /etc/proxy, configMapName: proxy}
+  - {mountPath: /cache, ephemeral: true}
+  sidecars:
+  - name: proxy
+    image: proxy:1
+    command: [/proxy]
+    args: [serve]
+    env: [{name: A, value: b}]
+    envFrom: [{secretRef: {name: proxy}}]
+    resources: {requests: {cpu: 100m}}
+    readinessProbe: {tcpSocket: {port: 9000}}
+    startupProbe: {tcpSocket: {port: 9000}}
+  podAnnotations: {prometheus.io/scrape: "true"}
+  terminationGracePeriodSeconds: 120
+  paths: [/api]
+  rolledBackFrom: 2
   replicas: 3
   autoscaling:
     min: 2
@@ -82,8 +101,11 @@ spec:
       query: up
       atLeast: "0.99"
       atMost: "1"
+      onMissingData: Pause
     paused: true
     promote: 3
+    advance: 2
+    retry: 1
 status:
   observedGeneration: 4
   message: words
@@ -102,6 +124,14 @@ status:
     url: http://shop-next.default:8080
     judgedBy: readiness
     failed: words
+    started: "2030-01-01T11:55:00Z"
+    checked: "2030-01-01T12:00:10Z"
+    held: words
+    advance: 2
+    retry: 1
+  history:
+  - {version: 3, outcome: Served}
+  - {version: 4, outcome: Failed, message: words}
   conditions:
   - type: Accepted
     status: "True"

@@ -1,0 +1,96 @@
+package servicespec
+
+import (
+	"context"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/apistatus"
+)
+
+// Promote replaces the old version with the canary, and skips the remaining steps.
+func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
+	return c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
+		if trial == nil {
+			return errNoCanary(ms)
+		}
+		ms.Spec.Rollout.Promote = trial.Version
+		return nil
+	})
+}
+
+// PromoteStep ends the current step of the canary.
+func (c Client) PromoteStep(ctx context.Context, ms *v1alpha1.Microservice) error {
+	return c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
+		switch {
+		case trial == nil:
+			return errNoCanary(ms)
+		case trial.Failed != "":
+			return apistatus.Conflict("version %d of service %s was rolled back, so it has no next step; retry it, or promote it without steps",
+				trial.Version, ms.Name)
+		}
+		ms.Spec.Rollout.Advance++
+		return nil
+	})
+}
+
+// Retry starts the rollout of the newest version again, if that version has failed or was aborted. It returns the
+// version.
+func (c Client) Retry(ctx context.Context, ms *v1alpha1.Microservice) (summary VersionSummary, err error) {
+	err = c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, history []Version) error {
+		var newest *Version
+		var outcome v1alpha1.MicroserviceOutcome
+		if len(history) > 0 {
+			newest = &history[len(history)-1]
+			outcome = recordOf(ms, newest.Number).Outcome
+		}
+		if outcome != v1alpha1.OutcomeFailed && outcome != v1alpha1.OutcomeAborted {
+			return apistatus.Conflict("service %s has nothing to retry: its newest version has not failed and was not aborted", ms.Name)
+		}
+		if trial == nil && !Find(history, ms.Status.Version).has(&ms.Spec.MicroserviceVersion) && !newest.has(&ms.Spec.MicroserviceVersion) {
+			return apistatus.Conflict("service %s has a change that is not rolled out yet; wait for it, or roll it back", ms.Name)
+		}
+		summary, ms.Spec.MicroserviceVersion, ms.Spec.Rollout.Promote = summarize(ms, newest), newest.Spec, 0
+		ms.Spec.Rollout.Retry++
+		return nil
+	})
+	return summary, err
+}
+
+// IsRetrying reports whether a retry of a failed canary was requested and has not started yet.
+func IsRetrying(ms *v1alpha1.Microservice, trial *v1alpha1.MicroserviceTrial) bool {
+	return trial.Failed != "" && ms.Spec.Rollout != nil && ms.Spec.Rollout.Retry > trial.Retry
+}
+
+// steer calls change and stores the result. The trial is nil unless the status describes a canary with the current spec.
+// While change runs, ms.Spec.Rollout is not nil.
+func (c Client) steer(ctx context.Context, ms *v1alpha1.Microservice, change func(*v1alpha1.MicroserviceTrial, []Version) error) error {
+	return c.update(ctx, ms, func() error {
+		history, err := c.history(ctx, ms)
+		if err != nil {
+			return err
+		}
+		trial := ms.Status.Rollout
+		if trial != nil && !Find(history, trial.Version).has(&ms.Spec.MicroserviceVersion) {
+			trial = nil
+		}
+		if ms.Spec.Rollout == nil {
+			if trial == nil {
+				return errNoCanary(ms)
+			}
+			ms.Spec.Rollout = &v1alpha1.MicroserviceRollout{}
+		}
+		return change(trial, history)
+	})
+}
+
+// Abort rolls back to the version that served before the canary, and returns that version.
+func (c Client) Abort(ctx context.Context, ms *v1alpha1.Microservice) (VersionSummary, error) {
+	if ms.Status.Rollout == nil {
+		return VersionSummary{}, errNoCanary(ms)
+	}
+	return c.Rollback(ctx, ms, ms.Status.Rollout.From)
+}
+
+func errNoCanary(ms *v1alpha1.Microservice) error {
+	return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
+}

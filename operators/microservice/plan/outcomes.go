@@ -1,0 +1,68 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/servicespec"
+)
+
+// outcomes returns status.history. isComplete is true if the latest version runs on all pods, and there is at least one
+// pod.
+func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isComplete bool) []v1alpha1.MicroserviceRecord {
+	records := servicespec.Records(ms)
+	if !slices.ContainsFunc(records, func(r v1alpha1.MicroserviceRecord) bool { return r.Version == latest }) {
+		records = append(records, v1alpha1.MicroserviceRecord{Version: latest})
+		slices.SortFunc(records, func(a, b v1alpha1.MicroserviceRecord) int { return cmp.Compare(a.Version, b.Version) })
+	}
+	for i := range records {
+		switch r := &records[i]; {
+		case r.Version == latest:
+			updateLatest(r, c, isComplete)
+		case r.Outcome == v1alpha1.OutcomeRollingOut && (r.Version > latest || r.Version == ms.Spec.RolledBackFrom):
+			r.Outcome = v1alpha1.OutcomeAborted
+		case r.Outcome == v1alpha1.OutcomeRollingOut:
+			r.Outcome = v1alpha1.OutcomeSuperseded
+		case r.Outcome == v1alpha1.OutcomeServed && r.Version == ms.Spec.RolledBackFrom && r.Version == ms.Status.Version:
+			r.Outcome = v1alpha1.OutcomeRolledBack
+		}
+	}
+	// Keep the records of the versions that pruning keeps.
+	oldest := records[len(records)-1].Version - historyLimit
+	return slices.DeleteFunc(records, func(r v1alpha1.MicroserviceRecord) bool {
+		return r.Version <= oldest && r.Version != latest && r.Version != ms.Status.Version && r.Version != c.Serving.Number
+	})
+}
+
+// updateLatest updates the record of the latest version.
+func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
+	switch {
+	case c.Trial != nil && c.Trial.Failed != "":
+		r.Outcome, r.Message = v1alpha1.OutcomeFailed, c.Trial.Failed
+		return
+	case c.Trial == nil && r.Outcome == v1alpha1.OutcomeFailed:
+		r.Message = "promoted after it failed: " + r.Message
+	case r.Outcome == v1alpha1.OutcomeFailed:
+		r.Message = ""
+	}
+	r.Message = cmp.Or(c.Note, r.Message)
+	if isComplete {
+		r.Outcome = v1alpha1.OutcomeServed
+	} else if r.Outcome != v1alpha1.OutcomeServed {
+		r.Outcome = v1alpha1.OutcomeRollingOut
+	}
+}
+
+// Decision returns the status that must be stored before the objects are changed, or nil. That is the case when a
+// canary starts or fails. If the operator stopped after it changed the objects, it would otherwise take an untested
+// version for the serving version, or send requests to a failed version again.
+func Decision(ms *v1alpha1.Microservice, c *Course) *v1alpha1.MicroserviceStatus {
+	before := ms.Status.Rollout
+	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed {
+		return nil
+	}
+	status := ms.Status.DeepCopy()
+	status.Rollout, status.History = c.Trial.DeepCopy(), outcomes(ms, c.Trial.Version, c, false)
+	return status
+}
