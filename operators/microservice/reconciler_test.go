@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
@@ -55,7 +56,7 @@ func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.MicroserviceSpe
 	return &rig{&Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: events.NewFakeRecorder(100),
 		Options:   plan.Options{SchedulerName: "muster", Gateway: &v1alpha1.MicroserviceGateway{Name: "web"}},
-		HasRoutes: func(context.Context) (bool, error) { return true, nil },
+		HasRoutes: func(context.Context) (bool, error) { return true, nil }, Now: time.Now,
 	}, t}
 }
 
@@ -252,5 +253,30 @@ func TestLaterOfTwoConcurrentHostClaimsIsRefused(t *testing.T) {
 		if !r.has(&appsv1.Deployment{}) {
 			t.Error("the pods were deleted")
 		}
+	}
+}
+
+// The kubelet reports a failed mount only in an event.
+func TestAMissingKeyIsReported(t *testing.T) {
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "shop-a", UID: "p", Labels: map[string]string{v1alpha1.MicroserviceLabel: "shop"}},
+		Spec:       corev1.PodSpec{NodeName: "node", Volumes: []corev1.Volume{{Name: "files-0"}}},
+		Status:     corev1.PodStatus{Phase: corev1.PodPending},
+	}
+	const message = `MountVolume.SetUp failed for volume "files-0" : references non-existent secret key: password`
+	recorded := []corev1.Event{{Type: corev1.EventTypeWarning, Reason: "FailedMount", Message: message, InvolvedObject: corev1.ObjectReference{UID: "p"}}}
+	r := newRig(t, interceptor.Funcs{}, v1alpha1.MicroserviceSpec{}, pod)
+	r.Live = interceptor.NewClient(r.Live.(client.WithWatch), interceptor.Funcs{
+		List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
+			list.(*corev1.EventList).Items = recorded
+			return nil
+		},
+	})
+	if got := r.settle().Status.Message; !strings.Contains(got, message) {
+		t.Errorf("got message %q", got)
+	}
+	recorded = append(recorded, corev1.Event{Reason: "Pulling"})
+	if got := r.settle().Status.Message; strings.Contains(got, message) {
+		t.Errorf("after the mount has succeeded: got message %q", got)
 	}
 }

@@ -47,6 +47,9 @@ func TestPodsAreChargedAndDrain(t *testing.T) {
 	if c.Lifecycle.PreStop.Sleep.Seconds == 0 || c.ReadinessProbe.TCPSocket.Port.IntVal != 8080 || len(pod.Spec.Volumes) != 2 || len(c.VolumeMounts) != 4 {
 		t.Errorf("got container %+v, volumes %+v", c, pod.Spec.Volumes)
 	}
+	if items := pod.Spec.Volumes[1].Secret.Items; len(items) != 2 {
+		t.Errorf("a missing key would become a directory: the volume requires %v", items)
+	}
 	files := Files(ms, first(ms), metav1.OwnerReference{})
 	for _, mount := range c.VolumeMounts {
 		if want := strings.TrimPrefix(mount.MountPath, "/etc/"); mount.Name == "files" && files.Data[mount.SubPath] != want {
@@ -158,6 +161,16 @@ func TestHostBelongsToOneRoute(t *testing.T) {
 	now.CreationTimestamp = at(5)
 	elsewhere := now.DeepCopy()
 	elsewhere.Spec.ParentRefs[0].Name = "inside"
+	withPath := func(r *gatewayv1.HTTPRoute, path string) *gatewayv1.HTTPRoute {
+		r.Spec.Rules[0].Matches = []gatewayv1.HTTPRouteMatch{{Path: &gatewayv1.HTTPPathMatch{Value: &path}}}
+		return r
+	}
+	redirect := func(to gatewayv1.HTTPRequestRedirectFilter) func(*gatewayv1.HTTPRoute) {
+		return func(r *gatewayv1.HTTPRoute) {
+			r.Spec.ParentRefs[0].SectionName = ptr.To[gatewayv1.SectionName]("http")
+			r.Spec.Rules = []gatewayv1.HTTPRouteRule{{Filters: []gatewayv1.HTTPRouteFilter{{RequestRedirect: &to}}}}
+		}
+	}
 	for name, tc := range map[string]struct {
 		now    *gatewayv1.HTTPRoute
 		change func(*gatewayv1.HTTPRoute)
@@ -171,6 +184,12 @@ func TestHostBelongsToOneRoute(t *testing.T) {
 		"another host":                          {nil, func(r *gatewayv1.HTTPRoute) { r.Spec.Hostnames[0] = "b.example" }, false},
 		"a hand-written route in the namespace": {nil, func(r *gatewayv1.HTTPRoute) { r.Namespace, r.Labels = "team", nil }, false},
 		"another Microservice of the namespace": {nil, func(r *gatewayv1.HTTPRoute) { r.Namespace = "team" }, true},
+		"another path in the namespace":         {nil, func(r *gatewayv1.HTTPRoute) { r.Namespace = "team"; withPath(r, "/api") }, false},
+		"another path in another namespace":     {nil, func(r *gatewayv1.HTTPRoute) { withPath(r, "/api") }, true},
+		"a path of a newer route":               {withPath(now.DeepCopy(), "/api"), func(r *gatewayv1.HTTPRoute) { r.Namespace, r.CreationTimestamp = "team", at(9) }, true},
+		"another listener":                      {nil, func(r *gatewayv1.HTTPRoute) { r.Spec.ParentRefs[0].SectionName = ptr.To[gatewayv1.SectionName]("http") }, true},
+		"a redirect to HTTPS":                   {nil, redirect(gatewayv1.HTTPRequestRedirectFilter{Scheme: ptr.To("https")}), false},
+		"a redirect to another host":            {nil, redirect(gatewayv1.HTTPRequestRedirectFilter{Hostname: ptr.To[gatewayv1.PreciseHostname]("a")}), true},
 		"the route itself":                      {now, func(r *gatewayv1.HTTPRoute) { r.Namespace, r.Name = "team", "shop" }, false},
 	} {
 		other := route.DeepCopy()
@@ -249,6 +268,11 @@ func TestStatusMessage(t *testing.T) {
 			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
 			s.Route.Status.Parents = parent(metav1.Condition{Type: "Accepted", Status: metav1.ConditionFalse, Reason: "NotAllowedByListeners", Message: "not from here"})
 		}, "set allowedRoutes.namespaces on its listeners", "http://shop.team:8080"},
+		"the Gateway has not decided": {atHost, func(s *Seen) {
+			ready(s)
+			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
+			s.Route.Status.Parents = parent(metav1.Condition{Type: "Accepted", Status: metav1.ConditionUnknown})
+		}, "waiting for Gateway infra/web", ""},
 		"the Gateway accepts the route": {atHost, func(s *Seen) {
 			ready(s)
 			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
@@ -280,3 +304,34 @@ func TestStatusMessage(t *testing.T) {
 }
 
 func atHost(s *v1alpha1.MicroserviceSpec) { s.Hosts = []v1alpha1.MicroserviceHost{"shop.example"} }
+
+func TestSidecarsShareTheVolumes(t *testing.T) {
+	ms := shop(func(s *v1alpha1.MicroserviceSpec) {
+		s.Volumes = []v1alpha1.MicroserviceVolume{
+			{MountPath: "/a", ClaimName: "data", SubPath: "a"}, {MountPath: "/b", ClaimName: "data", ReadOnly: true},
+			{MountPath: "/key", SecretName: "tls", SubPath: "key"},
+		}
+		s.Sidecars, s.TerminationGracePeriodSeconds = []v1alpha1.MicroserviceSidecar{{Name: "proxy", Image: "proxy:1"}}, ptr.To[int64](4)
+	})
+	pod := Deployments(ms, &Course{Serving: first(ms)}, options)[0].Spec.Template.Spec
+	if len(pod.Volumes) != 2 || len(pod.Volumes[1].Secret.Items) != 1 {
+		t.Errorf("got volumes %+v", pod.Volumes)
+	}
+	if c := pod.InitContainers[0]; c.RestartPolicy == nil || len(c.VolumeMounts) != 3 || *c.SecurityContext.AllowPrivilegeEscalation {
+		t.Errorf("got sidecar %+v", c)
+	}
+	if drain := pod.Containers[0].Lifecycle.PreStop.Sleep.Seconds; drain != 2 || *pod.TerminationGracePeriodSeconds != 4 {
+		t.Errorf("the pod drains for %d of %d seconds", drain, *pod.TerminationGracePeriodSeconds)
+	}
+}
+
+// Envoy Gateway counts the requests of each backend only if a backend has a filter.
+func TestOnlyChecksOfEnvoyClustersAddAFilter(t *testing.T) {
+	ms := shop(atHost)
+	for query, want := range map[string]int{"{{service}}": 0, "rule/0{{backend}}": 1} {
+		c := &Course{Serving: first(ms), Next: first(ms), MarksCanary: (&metricCheck{query: query}).needsMark()}
+		if got := Route(ms, c, options).Spec.Rules[0].BackendRefs[1].Filters; len(got) != want {
+			t.Errorf("%s: got filters %v", query, got)
+		}
+	}
+}

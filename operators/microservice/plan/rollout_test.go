@@ -24,6 +24,8 @@ type stage struct {
 	response Answer
 	asked    []string
 	bad      func(*corev1.Pod)
+	// onMissingData is the administrator's default.
+	onMissingData v1alpha1.MissingDataAction
 }
 
 func newStage(t *testing.T, change func(*v1alpha1.MicroserviceSpec)) *stage {
@@ -48,7 +50,7 @@ func (s *stage) step() *Course {
 	c, err := Steer(s.ms, latest, s.history, s.seen, s.now, func(query string) Answer {
 		s.asked = append(s.asked, query)
 		return s.response
-	}, &Options{Gateway: options.Gateway, Checks: map[string]v1alpha1.MicroserviceCheck{"traefik": {Query: "good{{{service}}}", AtLeast: "0.99"}}})
+	}, &Options{Gateway: options.Gateway, HasMetrics: true, OnMissingData: s.onMissingData, Checks: map[string]v1alpha1.MicroserviceCheck{"traefik": {Query: "good{{{service}}}[{{seconds}}s]", AtLeast: "0.99"}}})
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -123,7 +125,7 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 		"no check":                  {nil, Answer{}, nil, through, ""},
 		"check passes":              {check, Answer{Known: true, Value: 1}, nil, through, ""},
 		"no requests":               {check, Answer{}, nil, through, ""},
-		"Prometheus is unavailable": {check, Answer{Missing: "no response"}, nil, through, ""},
+		"Prometheus is unavailable": {check, Answer{Missing: "no response"}, nil, "v1+0%v2 v1+5%v2", ""},
 		"check fails":               {check, Answer{Known: true, Value: 0.5}, nil, "v1+0%v2 v1+5%v2 v1", "returned 0.5, below the minimum of 0.99"},
 		"crash":                     {nil, Answer{}, restarts, "v1+0%v2 v1", "no such table"},
 		"restart before ready":      {nil, Answer{}, slow, through, ""},
@@ -147,7 +149,7 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 			if tc.why == "" && failed != "" || !strings.Contains(failed, tc.why) || tc.why != "" && !strings.Contains(s.ms.Status.Message, tc.why) {
 				t.Errorf("rolled back because of %q, with message %q", failed, s.ms.Status.Message)
 			}
-			if tc.change != nil && len(s.asked) > 0 && s.asked[0] != "good{shop-next}" {
+			if tc.change != nil && len(s.asked) > 0 && s.asked[0] != "good{shop-next}[60s]" {
 				t.Errorf("got Prometheus queries %v", s.asked)
 			}
 		})
@@ -177,6 +179,9 @@ func TestCanaryBaselineIsAGoodVersion(t *testing.T) {
 	for s.step().Serving.Number != 2 { // It is at its last step.
 	}
 	s.ms.Spec.Image = "shop:3"
+	if c := s.step(); c.Serving.Number != 1 || c.Next != nil {
+		t.Errorf("the pods of the previous canary are not removed first: %+v", c)
+	}
 	if c := s.step(); c.Serving.Number != 1 || c.Next == nil || c.Next.Number != 3 {
 		t.Errorf("with version 3 as canary, the stable version is %+v", c.Serving)
 	}
@@ -200,5 +205,71 @@ func TestPodsThatWaitForTheQueueAreNotBad(t *testing.T) {
 	}
 	if r := s.ms.Status.Rollout; r == nil || r.Failed != "" || !strings.Contains(s.ms.Status.Message, "waiting for quota") {
 		t.Errorf("got %+v: %s", r, s.ms.Status.Message)
+	}
+}
+
+func withCheck(s *v1alpha1.MicroserviceSpec) {
+	s.Rollout.Check = &v1alpha1.MicroserviceCheck{Name: "traefik"}
+}
+
+func TestMissingDataPausesOrContinues(t *testing.T) {
+	const pause, proceed = v1alpha1.MissingDataPause, v1alpha1.MissingDataContinue
+	for _, tc := range []struct {
+		own, byDefault v1alpha1.MissingDataAction
+		pauses         bool
+	}{{"", "", false}, {"", pause, true}, {proceed, pause, false}, {pause, proceed, true}} {
+		s := newStage(t, withCheck)
+		s.ms.Spec.Rollout.Check.OnMissingData, s.onMissingData = tc.own, tc.byDefault
+		s.rolls("shop:2")
+		if paused := strings.Contains(s.ms.Status.Message, "stays at 5 % of the requests, because check traefik has no data"); paused != tc.pauses {
+			t.Errorf("%+v: got message %q", tc, s.ms.Status.Message)
+		}
+		s.response = Answer{Known: true, Value: 1}
+		s.rolls("shop:2")
+		if r := s.ms.Status.History[1]; r.Outcome != v1alpha1.OutcomeServed || strings.Contains(r.Message, "has no data") == tc.pauses {
+			t.Errorf("%+v: got the record %+v", tc, r)
+		}
+	}
+}
+
+func TestACheckFailsWithinAStep(t *testing.T) {
+	s := newStage(t, withCheck)
+	s.ms.Spec.Rollout.Interval, s.response = &metav1.Duration{Duration: time.Hour}, Answer{Known: true}
+	if got := s.rolls("shop:2"); got != "v1+0%v2 v1+5%v2 v1" {
+		t.Errorf("got %s", got)
+	}
+	s.ms.Spec.Rollout = nil
+	if got := s.rolls("shop:2"); got != "v1" {
+		t.Errorf("after spec.rollout is removed: got %s", got)
+	}
+	s.ms.Spec.Rollout, s.response = &v1alpha1.MicroserviceRollout{Retry: 1}, Answer{Known: true, Value: 1}
+	if got := s.rolls("shop:2"); got != "v1+0%v2 v1+5%v2 v1+25%v2 v2+25%v2 v2" {
+		t.Errorf("after a retry: got %s", got)
+	}
+}
+
+// The Services of a canary and of the stable pods have the same names for all versions.
+func TestACheckSeesNoRequestsOfOtherVersions(t *testing.T) {
+	s := newStage(t, withCheck)
+	s.ms.Spec.Rollout.Steps, s.ms.Spec.Rollout.Interval, s.ms.Spec.Image = []int32{50}, &metav1.Duration{Duration: 10 * time.Second}, "shop:2"
+	for range 8 {
+		s.step()
+		s.now = s.now.Add(-50 * time.Second)
+	}
+	if got := strings.Join(s.asked, " "); got != "good{shop-next}[10s] good{shop}[10s]" {
+		t.Errorf("got the queries %s", got)
+	}
+}
+
+func TestAPausedRolloutAdvancesByOneStep(t *testing.T) {
+	s := newStage(t, func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Paused, s.Rollout.Advance = true, 7 })
+	for _, want := range []string{"v1+0%v2", "v1+5%v2", "v1+5%v2 v1+25%v2", "v2+25%v2 v2"} {
+		if got := s.rolls("shop:2"); got != want || s.ms.Status.Rollout == nil {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		s.ms.Spec.Rollout.Advance++
+	}
+	if s.rolls("shop:2"); s.ms.Status.Version != 2 {
+		t.Errorf("after the last step: %+v", s.ms.Status)
 	}
 }

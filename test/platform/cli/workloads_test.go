@@ -103,6 +103,9 @@ func (s *fixture) deploysService(token string) {
 	s.fails("a service has its own roles", "pod-", "service", "logs", "shop", "--role", "driver")
 	s.fails("there is no canary", "no canary rollout", "service", "promote", "shop")
 	s.fails("there is no canary", "no canary rollout", "service", "abort", "shop")
+	s.fails("there is no canary", "no canary rollout", "service", "promote", "shop", "--step")
+	s.fails("there is no canary", "no canary rollout", "service", "retry", "shop")
+	s.requireOutput("RolledBack", "service", "status", "shop")
 	for _, want := range []string{`"state":"Running"`, `"user":"` + ann, `"memory":"1Gi"`, `"podStatuses":[{`} {
 		s.responds(token, "GET /v1/services/ann.shop", "", http.StatusOK, want)
 	}

@@ -146,6 +146,13 @@ func (s *fixture) refuses() {
 	deploy := []string{"service", "deploy", "--image", "a", "--port", "80"}
 	s.fails("the name is not a DNS label", "start with a letter", append(deploy, "7up")...)
 	s.fails("the host is a URL", "without a port", append(deploy, "a", "--host", "https://a.example:80")...)
+	s.fails("the path has a wildcard", "without wildcards", append(deploy, "a", "--host", "a.example", "--path", "/api/*")...)
+	s.fails("a path has no host", "paths require a host", append(deploy, "a", "--path", "/api")...)
+	s.fails("the sidecar has the application's name", "reserved", append(deploy, "a", "--sidecar", "main=a")...)
+	s.fails("there is no Prometheus", "no Prometheus is configured", append(deploy, "checked", "--check", "traefik")...)
+	s.requireOutput("serves version 1", "service", "deploy", "checked", "--check", "none", "--wait", "--volume", "/cache", "--sidecar", "proxy=a",
+		"--pod-annotation", "prometheus.io/scrape=true", "--grace-period", "2s", "--port", "9000/grpc")
+	s.requireOutput("deleted", "service", "delete", "checked")
 	s.fails("duplicate port", "a port is there twice", append(deploy, "a", "--port", "80")...)
 	for file, want := range map[string]string{
 		"/a.log": "invalid path", "/var/../a.log": "invalid path", "/var/log/*.log": "invalid path", "a=/var/$(A) %n": "invalid path",
@@ -177,6 +184,8 @@ func (s *fixture) isReached() {
 	s.requireOutput("https://shop.example.com", "service", "list")
 	s.fails("another service owns the host", "host shop.example.com is taken by an HTTPRoute of Microservice shop",
 		"service", "deploy", "thief", "--image", "a", "--port", "80", "--host", "shop.example.com", "--wait")
+	s.requireOutput("changed", "service", "deploy", "thief", "--path", "/api")
+	s.awaitMessage("thief", v1alpha1.MicroserviceAccepted, "the spec is applied")
 }
 
 // rollsOut runs canary rollouts of one good and one bad version.
@@ -201,6 +210,11 @@ func (s *fixture) rollsOut() {
 	s.must(err)
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 was rolled back, and version 2 is serving: the container exits with code 1: no such table")
 	s.awaitPods("basket-next-", 0)
+	s.requireOutput("Failed: the container exits with code 1", "service", "status", "basket")
+	s.requireOutput("retries version 3", "service", "retry", "basket")
+	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 gets 5 %")
+	s.requireOutput("moves to its next step", "service", "promote", "basket", "--step")
+	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 gets 50 %")
 	s.requireOutput("version 3 of service basket replaces version 2", "service", "promote", "basket")
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 3")
 
@@ -209,6 +223,12 @@ func (s *fixture) rollsOut() {
 	s.requireOutput("service basket stays at version 3", "service", "abort", "basket")
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 3")
 	s.awaitPods("basket-next-", 0)
+
+	s.requireOutput("changed", append(basket, "registry.example.com/basket:5")...)
+	s.requireOutput("version 5 of service basket replaces version 3", "service", "promote", "basket")
+	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 5")
+	s.requireOutput("is rolling back to version 3", "service", "rollback", "basket")
+	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 6")
 	s.requireOutput("service basket deleted", "service", "delete", "basket")
 }
 

@@ -14,6 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/layer"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
 	"muster.sh/muster/internal/dev/machineimage"
@@ -34,6 +35,7 @@ func TestRequestsAreAnsweredWhileVersionsChange(t *testing.T) {
 	// A local cluster copies muster-vm from the image with this name.
 	s.must(c.LoadImage(ctx, buildImage(t, "../../../cmd/muster-vm", machineimage.Local, "muster-vm")))
 	s.printsLogFiles()
+	s.waitsForAMissingKey()
 	greeting := filepath.Join(t.TempDir(), "greeting")
 	s.must(os.WriteFile(greeting, []byte("hello"), 0o600))
 
@@ -73,6 +75,21 @@ func (s *fixture) printsLogFiles() {
 		s.Errorf("the source printed %q and %q (%v)", first, rest, err)
 	}
 	s.requireOutput("deleted", "service", "delete", "logger")
+}
+
+// waitsForAMissingKey checks that a pod does not start until its Secret has the key of a file.
+func (s *fixture) waitsForAMissingKey() {
+	secrets := s.Client().CoreV1().Secrets(testcluster.Namespace)
+	secret, err := secrets.Create(s.ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "texts"}}, metav1.CreateOptions{})
+	s.must(err)
+	s.requireOutput("created", "service", "deploy", "late", "--image", shopImage, "--port", "8080", "--file-secret", "/etc/shop/greeting=texts/greeting",
+		"--volume", "/cache", "--sidecar", "visitor="+shopImage+" /shop visit http://127.0.0.1:8080", "--grace-period", "2s")
+	s.awaitMessage("late", v1alpha1.MicroserviceAvailable, "non-existent secret key: greeting")
+	secret.StringData = map[string]string{"greeting": "hello"}
+	_, err = secrets.Update(s.ctx, secret, metav1.UpdateOptions{})
+	s.must(err)
+	s.awaitMessage("late", v1alpha1.MicroserviceUpToDate, "all pods have version 1")
+	s.requireOutput("deleted", "service", "delete", "late")
 }
 
 // awaitAnswer waits until the client pod receives the given response.

@@ -729,9 +729,12 @@ spec:
                       minimum: 1
                       type: integer
                     protocol:
-                      description: Protocol is HTTP, TCP or UDP. Defaults to HTTP.
+                      description: |-
+                        Protocol is HTTP, GRPC, TCP or UDP. GRPC is an HTTP port that the Gateway reaches with HTTP/2 without TLS. Defaults
+                        to HTTP.
                       enum:
                       - HTTP
+                      - GRPC
                       - TCP
                       - UDP
                       type: string
@@ -2236,7 +2239,8 @@ spec:
             - message: 'hosts require an HTTP port; add one to ports, such as {port:
                 8080}'
               rule: '!has(self.hosts) || size(self.hosts) == 0 || (has(self.ports)
-                && self.ports.exists(p, !has(p.protocol) || p.protocol == ''HTTP''))'
+                && self.ports.exists(p, !has(p.protocol) || p.protocol in [''HTTP'',
+                ''GRPC'']))'
             - message: paths require a host; add one to hosts, such as shop.example.com
               rule: '!has(self.paths) || size(self.paths) == 0 || (has(self.hosts)
                 && size(self.hosts) > 0)'
