@@ -254,7 +254,7 @@ func TestRandomOperationsNeverReviveAFailedVersion(t *testing.T) {
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			m := &model{world: newWorld(t), random: rand.New(rand.NewPCG(seed, 0)), failed: map[string]bool{}}
+			m := &scenario{world: newWorld(t), random: rand.New(rand.NewPCG(seed, 0)), failed: map[string]bool{}}
 			for i := range operations {
 				m.operate(i)
 				for range m.random.IntN(10) {
@@ -271,8 +271,8 @@ func TestRandomOperationsNeverReviveAFailedVersion(t *testing.T) {
 	}
 }
 
-// model performs random operations, and tracks which images may get requests.
-type model struct {
+// scenario performs random operations, and tracks which images may get requests.
+type scenario struct {
 	*world
 	random *rand.Rand
 	// failed has a key for each image that failed its check and that the user has not named since. The value is true once
@@ -282,7 +282,7 @@ type model struct {
 	failure string
 }
 
-func (m *model) operate(i int) {
+func (m *scenario) operate(i int) {
 	ctx, ms := m.Context(), m.service()
 	operations := []string{"deploy good", "deploy bad", "deploy bad", "abort", "promote", "step", "retry", "roll back", "roll back to", "scale", "restart"}
 	operation, namesVersion := operations[m.random.IntN(len(operations))], false
@@ -320,7 +320,7 @@ func (m *model) operate(i int) {
 }
 
 // tick lets the operator work once. The pods and the Gateway may lag behind.
-func (m *model) tick() {
+func (m *scenario) tick() {
 	m.reconcile()
 	m.runPods(m.random.IntN(4) > 0)
 	m.verify()
@@ -331,7 +331,7 @@ func (m *model) tick() {
 	m.now = m.now.Add(20 * time.Second)
 }
 
-func (m *model) verify() {
+func (m *scenario) verify() {
 	ms, failure := m.service(), ""
 	if t := ms.Status.Rollout; t != nil && t.Failed != "" {
 		failure = fmt.Sprint(t.Version, "/", t.Retry)
