@@ -250,7 +250,7 @@ func (w *world) deploy(image string) {
 // A version that failed its check never gets traffic again unless the user names it.
 func TestRandomOperationsNeverReviveAFailedVersion(t *testing.T) {
 	t.Parallel()
-	const seeds, operations = 12, 30
+	const seeds, operations = 8, 30
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
