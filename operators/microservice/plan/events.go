@@ -24,7 +24,8 @@ func Events(before, now *v1alpha1.MicroserviceStatus) []Event {
 		events = append(events, Event{
 			corev1.EventTypeWarning, "MicroserviceTakenBack", fmt.Sprintf("version %d was rolled back: %s", t.Version, t.Failed),
 		})
-	} else if c := newlyFalse(before, now, v1alpha1.MicroserviceUpToDate); c != nil && (t == nil || t.Held != "") && c.Reason != startingReason {
+	} else if c := newlyFalse(before, now, v1alpha1.MicroserviceUpToDate); c != nil && (t == nil || t.Held != "") &&
+		c.Reason != startingReason {
 		events = append(events, Event{corev1.EventTypeWarning, "MicroserviceHindered", c.Message})
 	}
 	if c := newlyFalse(before, now, v1alpha1.MicroserviceReachable); c != nil && c.Reason == overdueReason {

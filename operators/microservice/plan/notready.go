@@ -49,7 +49,7 @@ func whyNotReady(seen *Seen) (reason, why string) {
 	case cause.ContainerConfigInvalid:
 		why += ". Create it, or correct spec.env"
 	case cause.VolumeUnavailable:
-		why += ". Create what is missing, or correct spec.files or spec.volumes"
+		why += ". Create the missing object or key, or correct spec.files or spec.volumes"
 	}
 	return reason, why
 }

@@ -99,8 +99,8 @@ func IsPending(route *gatewayv1.HTTPRoute) bool {
 	for i := range route.Status.Parents {
 		parent := &route.Status.Parents[i]
 		// A controller that is gone cannot remove its entry for a Gateway that the route no longer names.
-		if slices.ContainsFunc(route.Spec.ParentRefs, func(p gatewayv1.ParentReference) bool { return isSameParent(route, &p, &parent.ParentRef) }) &&
-			isBehind(route, parent) {
+		isParent := func(p gatewayv1.ParentReference) bool { return isSameParent(route, &p, &parent.ParentRef) }
+		if slices.ContainsFunc(route.Spec.ParentRefs, isParent) && isBehind(route, parent) {
 			return true
 		}
 	}
