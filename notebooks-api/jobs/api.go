@@ -12,12 +12,12 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 
+	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/limit"
-	"muster.sh/muster/notebooks-api/logs"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 )
@@ -36,8 +36,8 @@ type API struct {
 	cluster        kubernetes.Interface
 	scheduler      *schedulerclient.Client
 	access         *auth.Access
-	logs           logs.Source
-	logStore       logs.Searcher
+	logs           joblog.Node
+	logStore       joblog.Store
 	checker        *manifest.Checker
 	schedulerName  string
 	forecastLimits *limit.Limits
@@ -53,7 +53,7 @@ type Options struct {
 }
 
 // New returns an API.
-func New(index *Index, clients Clients, access *auth.Access, source logs.Source, o Options) (*API, error) {
+func New(index *Index, clients Clients, access *auth.Access, source joblog.Node, o Options) (*API, error) {
 	checker, err := manifest.NewChecker()
 	if err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 		"also at most a fifth of the volume")
 	fs.Var(timespan.NewFlag(&f.Artifacts.Life, 30*24*time.Hour), "artifacts-life", "how long an unused file is kept after its upload")
 	fs.StringVar(&f.HistoryServer, "history-server", "", "the URL of the Spark history server, which serves the UI of jobs that have ended")
-	fs.StringVar(&f.LogStore, "log-store", "", "the URL of a VictoriaLogs instance that vlagent fills with pod logs, for reading the logs "+
+	fs.StringVar(&f.LogStore, "log-store", "", "the URL of a VictoriaLogs instance that stores pod logs, for reading the logs "+
 		"of deleted pods; only this server should be able to reach it")
 	fs.StringVar(&f.Prometheus, "prometheus", "", "the URL of a Prometheus server with GPU metrics from muster-node or the DCGM exporter, "+
 		"for reporting idle GPUs in usage")

@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
+	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
@@ -116,7 +117,7 @@ func (p *platform) setupJobs(config *rest.Config) error {
 	if p.history, err = newHistoryService(&p.Options, index, p.watcher); err != nil {
 		return err
 	}
-	p.jobs, err = jobs.New(index, p.callerClients, p.access, logs.Pods{Cluster: p.callerClients.Cluster},
+	p.jobs, err = jobs.New(index, p.callerClients, p.access, joblog.Cluster{Cluster: p.callerClients.Cluster},
 		jobs.Options{SchedulerName: p.SchedulerName, Templates: jobs.Templates(p.Templates)})
 	if err != nil {
 		return err

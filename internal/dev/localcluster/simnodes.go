@@ -16,11 +16,13 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
+
+	"muster.sh/muster/internal/kube/simulated"
 )
 
 const (
 	// SimulatedLabel marks simulated nodes ("true").
-	SimulatedLabel = "muster.sh/simulated"
+	SimulatedLabel = simulated.Label
 	// ZonesLabel holds a simulated node's number of NUMA zones.
 	ZonesLabel = "muster.sh/numa-zones"
 	// DurationAnnotation sets how long a pod runs on a simulated node before it succeeds.

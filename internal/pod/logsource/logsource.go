@@ -8,11 +8,14 @@ import (
 	"k8s.io/utils/ptr"
 )
 
+// Prefix begins the name of the container that prints a log source.
+const Prefix = "log-"
+
 // Sidecar returns the container of a log source. The container belongs in a pod's init containers, so that it starts
 // before the main container and stops after it.
 func Sidecar(source, image string, command ...string) corev1.Container {
 	return corev1.Container{
-		Name: "log-" + source, Image: image, Command: command, Resources: Resources(),
+		Name: Prefix + source, Image: image, Command: command, Resources: Resources(),
 		RestartPolicy: ptr.To(corev1.ContainerRestartPolicyAlways), TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 	}
 }
