@@ -14,7 +14,9 @@ func TestTheExamplesInstallTheirComponentsWithSecureSettings(t *testing.T) {
 	workloads := map[string][]string{
 		"scheduler.yaml": {"r-scheduler"},
 		"batch.yaml":     {"r-api", "r-operators", "r-scheduler"},
-		"platform.yaml":  {"r-api", "r-logs", "r-logs-collector", "r-node", "r-operators", "r-scheduler"},
+		"platform.yaml": {
+			"r-api", "r-gateway", "r-logs", "r-logs-collector", "r-metallb-controller", "r-metallb-speaker", "r-node", "r-operators", "r-scheduler",
+		},
 	}
 	files, err := filepath.Glob("examples/*")
 	if err != nil || len(files) != len(workloads) {

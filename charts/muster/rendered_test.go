@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +16,11 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 	requireCurrent(t, "rendered.yaml", asRendered, "", own...)
 	requireCurrent(t, "collector.yaml", collectorAsRendered, "component: log-collector",
 		append(own, `api.enabled=true`, fmt.Sprintf(`logs={"enabled":true,"url":%q,"collectorImage":%q}`, collectorStore, CollectorImage))...)
+	requireCurrent(t, "gateway.yaml", gatewayAsRendered, `templates/(gateway|load-balancer)\.yaml`, append(own,
+		fmt.Sprintf(`gateway={"enabled":true,"replicas":1,"image":%q,"tls":{"secretName":%q}}`, TraefikImage, GatewaySecret),
+		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),
+		fmt.Sprintf(`loadBalancer={"addresses":[%q],"controllerImage":%q,"speakerImage":%q}`,
+			LoadBalancerAddresses, MetalLBControllerImage, MetalLBSpeakerImage))...)
 	for name, file := range map[string]string{"muster-scheduler": "scheduler.yaml", "muster-operators": "operators.yaml"} {
 		if p := Programs()[name]; len(p.Args) == 0 || !strings.HasSuffix(p.File, file) || p.Config == "" {
 			t.Errorf("%s is started as %+v", name, p)
@@ -22,7 +28,7 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 	}
 }
 
-// requireCurrent compares a stored file with the rendered documents that contain the given text.
+// requireCurrent compares a stored file with the rendered documents that match the regular expression with.
 func requireCurrent(t *testing.T, file, kept, with string, set ...string) {
 	t.Helper()
 	out, err := helmAs(t, "muster", RenderedNamespace, set...)
@@ -34,7 +40,7 @@ func requireCurrent(t *testing.T, file, kept, with string, set ...string) {
 		lines := slices.DeleteFunc(strings.Split(document, "\n"), func(line string) bool {
 			return strings.HasPrefix(strings.TrimSpace(line), "#") || strings.TrimSpace(line) == ""
 		})
-		if len(lines) > 0 && strings.Contains(document, with) {
+		if len(lines) > 0 && regexp.MustCompile(with).MatchString(document) {
 			documents = append(documents, strings.Join(lines, "\n"))
 		}
 	}

@@ -162,7 +162,7 @@ lightVMs:
 # Settings for Microservices, which require muster-operators. See docs/guides/services.md.
 microservices:
   # The default Gateway that routes external requests to Microservices, such as {namespace: infra, name: web, tls:
-  # true}.
+  # true}. Defaults to the chart's Gateway if gateway.enabled is set.
   gateway: {}
   # The Prometheus server and queries that check a new version of a Microservice during a canary rollout.
   prometheus:
@@ -191,6 +191,77 @@ microservices:
         atLeast: "0.99"
     # Allow users to write their own queries for canary checks. Such queries can read every metric in Prometheus.
     ownQueries: false
+
+# Traefik and a Gateway, which route HTTP and HTTPS from outside the cluster to Microservices and to the console. Leave
+# it off if the cluster has a Gateway, and set microservices.gateway instead. See docs/admin/load-balancing.md.
+gateway:
+  # Deploy Traefik and the Gateway <release>-gateway, and install the Gateway API CRDs if they are missing.
+  enabled: false
+  # The image of Traefik. Versions before 3.7.10 can confuse the routes of different namespaces.
+  image: docker.io/library/traefik:v3.7.13
+  # The number of Traefik replicas. All replicas serve requests.
+  replicas: 2
+  # The certificate for HTTPS. By default, the chart generates a self-signed certificate, which clients do not trust.
+  tls:
+    # A TLS Secret in the release's namespace, with a certificate for all hosts of the Gateway.
+    secretName: ""
+    # The cert-manager issuer that signs the Gateway's certificate, such as {kind: ClusterIssuer, name: letsencrypt}.
+    issuerRef: {}
+    # The hosts of the certificate that cert-manager requests, such as ["*.apps.example.com"]. The chart adds the
+    # console's hosts if the console uses this Gateway.
+    dnsNames: []
+  # The labels of the namespaces whose routes the Gateway accepts, such as {example.com/public: "true"}. Empty means all
+  # namespaces. To publish the console, label the release's namespace too.
+  namespaceLabels: {}
+  # The time within which a client must send a whole request. It also ends gRPC streams on which the client still
+  # sends, but not WebSockets or long responses. 0s disables the timeout.
+  readTimeout: 1h
+  service:
+    # The type of Traefik's Service: LoadBalancer, NodePort or ClusterIP.
+    type: LoadBalancer
+    # Local preserves the client's address, and only nodes with a Traefik pod accept connections. With Cluster, all nodes
+    # accept connections, and Traefik sees a node's address.
+    externalTrafficPolicy: Local
+    # Annotations of Traefik's Service, such as metallb.io/loadBalancerIPs for a fixed address.
+    annotations: {}
+  # Additional command-line flags for Traefik, such as --accessLog.
+  extraArgs: []
+  # The node selector of Traefik's pods.
+  nodeSelector: {}
+  # The tolerations of Traefik's pods.
+  tolerations: []
+  # The resource requests and limits of Traefik's container.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 128Mi
+
+# MetalLB, which gives external addresses to Services of type LoadBalancer: the Gateway, Microservices and LightVMs.
+# Leave it off if the cluster has a load balancer, as cloud clusters do. See docs/admin/load-balancing.md.
+loadBalancer:
+  # Unused addresses, as ranges, networks or single addresses, such as [192.0.2.100-192.0.2.150, 198.51.100.0/28]. If
+  # set, the chart deploys MetalLB in the namespace <release>-metallb.
+  addresses: []
+  # The routers to which the nodes announce the addresses with BGP, such as [{peerAddress: 192.0.2.1, peerASN: 64500,
+  # myASN: 64501}]. Each entry is the spec of a MetalLB BGPPeer. If empty, MetalLB uses layer 2 mode, and the addresses
+  # must be in the nodes' subnet.
+  peers: []
+  # Also announce addresses from nodes with the label node.kubernetes.io/exclude-from-external-load-balancers. kubeadm
+  # adds this label to control plane nodes, so a cluster without other nodes needs this setting.
+  ignoreExcludeLabel: false
+  # The image of MetalLB's controller, which assigns the addresses.
+  controllerImage: quay.io/metallb/controller:v0.16.2
+  # The image of MetalLB's speaker, which announces the addresses from each node.
+  speakerImage: quay.io/metallb/speaker:v0.16.2
+  # The node selector of the speakers. Only nodes with a speaker receive external traffic.
+  nodeSelector: {}
+  # The tolerations of the speakers. By default, they tolerate all taints.
+  tolerations: [{operator: Exists}]
+  # The resource requests and limits of MetalLB's containers.
+  resources:
+    requests:
+      cpu: 10m
+      memory: 64Mi
 
 # Integration with Prometheus and Grafana. The alerts and the dashboard are also available as files in
 # charts/muster/files/monitoring.
@@ -270,7 +341,7 @@ api:
     # TLS.
     enabled: false
     # The HTTPS listeners of the Gateway that the HTTPRoute attaches to, such as [{namespace: infra, name: web,
-    # sectionName: https}].
+    # sectionName: https}]. Defaults to the chart's Gateway if gateway.enabled is set.
     parentRefs: []
     # The Gateway's timeout for a request. 0s disables the timeout, so that log streams stay open. Set it to "" if the
     # Gateway does not support timeouts.
@@ -490,4 +561,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-23ad6c1f1a37
+valuesDigest: sha256-f900366ce5ad

@@ -23,15 +23,25 @@ operators:
   # sparkConf cannot set service accounts, tokens or images.
   restrictSparkConf: true
 
-# Needs a default StorageClass, an Ingress controller, DNS records and a certificate for both hosts, and an OIDC issuer.
+# Traefik routes requests to services and to the console. Needs a TLS Secret with a certificate for all hosts.
+# If the cluster has a Gateway, delete this section, and set microservices.gateway and api.httpRoute.parentRefs.
+gateway:
+  enabled: true
+  tls: {secretName: muster-tls}
+
+# MetalLB gives addresses to the Gateway, services and VMs. Needs unused addresses in the nodes' subnet.
+# If the cluster has a load balancer, as cloud clusters do, delete this section.
+loadBalancer:
+  addresses: [192.0.2.100-192.0.2.150]
+
+# Needs a default StorageClass, DNS records for both hosts, and an OIDC issuer.
 api:
   enabled: true
   publicURL: https://muster.example.com
   # A separate domain keeps scripts in notebooks from setting cookies for the console.
   notebookOrigins: https://*.example-notebooks.com
-  ingress:
+  httpRoute:
     enabled: true
-    tlsSecretName: muster-tls
   oidc:
     issuerURL: https://login.example.com
     clientID: muster
@@ -65,9 +75,8 @@ notebooks:
 lightVMs:
   machineImage: registry.example.com/machine:1
 
-# Needs a Gateway that accepts routes from the namespaces of your teams, and Prometheus for canary checks.
+# Needs Prometheus for canary checks.
 microservices:
-  gateway: {namespace: infra, name: web, tls: true}
   prometheus:
     url: http://prometheus.monitoring:9090
 

@@ -63,6 +63,27 @@ crds:
   keep: true
 enforceQueues: false
 extraArgs: []
+gateway:
+  enabled: false
+  extraArgs: []
+  image: docker.io/library/traefik:v3.7.13
+  namespaceLabels: {}
+  nodeSelector: {}
+  readTimeout: 1h
+  replicas: 2
+  resources:
+    requests:
+      cpu: 100m
+      memory: 128Mi
+  service:
+    annotations: {}
+    externalTrafficPolicy: Local
+    type: LoadBalancer
+  tls:
+    dnsNames: []
+    issuerRef: {}
+    secretName: ""
+  tolerations: []
 global:
   imageRegistry: ""
 historyServer:
@@ -100,6 +121,19 @@ lightVMs:
     create: true
     handler: lightvm
     nodeSelector: {}
+loadBalancer:
+  addresses: []
+  controllerImage: quay.io/metallb/controller:v0.16.2
+  ignoreExcludeLabel: false
+  nodeSelector: {}
+  peers: []
+  resources:
+    requests:
+      cpu: 10m
+      memory: 64Mi
+  speakerImage: quay.io/metallb/speaker:v0.16.2
+  tolerations:
+  - operator: Exists
 logs:
   buffer: 10GiB
   collectorImage: docker.io/victoriametrics/vlagent:v1.52.2
@@ -207,7 +241,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-23ad6c1f1a37
+valuesDigest: sha256-f900366ce5ad
 visibility:
   annotations: {}
   certificate:

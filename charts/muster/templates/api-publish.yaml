@@ -54,30 +54,12 @@ spec:
                 port: {number: {{ $port }}}
     {{- end }}
 {{- end }}
-{{- if $route.enabled }}
+{{- /* gateway.yaml creates the route to the chart's own Gateway. */}}
+{{- if and $route.enabled (not (include "muster.consoleUsesGateway" .)) }}
 {{- if not $route.parentRefs }}
-{{- fail "api.httpRoute.parentRefs is empty: name the Gateway's HTTPS listeners, such as [{namespace: infra, name: web, sectionName: https}]" }}
+{{- fail "api.httpRoute.parentRefs is empty: set gateway.enabled=true, or name your Gateway's HTTPS listeners, such as [{namespace: infra, name: web, sectionName: https}]" }}
 {{- end }}
 ---
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "muster.apiLabels" . | nindent 4 }}
-  {{- with $route.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  parentRefs: {{- toYaml $route.parentRefs | nindent 4 }}
-  hostnames: {{ toJson $hosts }}
-  rules:
-    - backendRefs:
-        - name: {{ $name }}
-          port: {{ $port }}
-      {{- with $route.requestTimeout }}
-      timeouts:
-        request: {{ quote . }}
-      {{- end }}
+{{ include "muster.apiRoute" (list . $route.parentRefs) }}
 {{- end }}
 {{- end }}
