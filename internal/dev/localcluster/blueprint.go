@@ -74,6 +74,9 @@ func (b *blueprint) portNames() []string {
 	if b.spec.Logs {
 		names = append(names, logStore)
 	}
+	if b.spec.Gateway {
+		names = append(names, portGatewayHTTP, portGatewayHTTPS)
+	}
 	for _, program := range b.spec.Programs {
 		for _, port := range program.Ports {
 			names = append(names, program.port(port))

@@ -14,23 +14,26 @@ import (
 // chartArgs returns the arguments that the Helm chart passes to a Muster binary. It also writes the configuration file
 // that the arguments refer to: the chart's configuration merged with overrides. Callers append flags for local settings
 // such as addresses, which take precedence over the file.
-func (b *blueprint) chartArgs(program, component, overrides string) ([]string, error) {
+func (b *blueprint) chartArgs(program, component string, overrides ...string) ([]string, error) {
 	defaults := chart.Programs()[program]
 	args := []string{"--kubeconfig=" + b.paths.kubeconfig(component)}
 	file := b.paths.configFile(component)
 	for _, arg := range defaults.Args {
 		args = append(args, strings.ReplaceAll(arg, defaults.File, file))
 	}
-	settings, overrideValues := map[string]any{}, map[string]any{}
+	settings := map[string]any{}
 	if err := yaml.Unmarshal([]byte(defaults.Config), &settings); err != nil {
 		return nil, fmt.Errorf("the chart's configuration of %s: %w", program, err)
 	}
-	if err := yaml.Unmarshal([]byte(overrides), &overrideValues); err != nil {
-		return nil, fmt.Errorf("configuration of %s: %w", component, err)
-	}
 	// A local cluster has no Helm release namespace.
 	overwrite(settings, map[string]any{"leaderElection": map[string]any{"resourceNamespace": metav1.NamespaceSystem}})
-	overwrite(settings, overrideValues)
+	for _, override := range overrides {
+		var values map[string]any
+		if err := yaml.Unmarshal([]byte(override), &values); err != nil {
+			return nil, fmt.Errorf("configuration of %s: %w", component, err)
+		}
+		overwrite(settings, values)
+	}
 	data, err := yaml.Marshal(settings)
 	if err == nil {
 		err = os.WriteFile(file, data, 0o600)

@@ -179,6 +179,9 @@ func (c *Cluster) up(ctx context.Context) error {
 	if err := c.collectLogs(ctx); err != nil {
 		return err
 	}
+	if err := c.startGateway(ctx); err != nil {
+		return err
+	}
 	c.steps.redirect(c.spec.Progress) // stop redrawing progress lines
 	return c.saveState()
 }

@@ -59,7 +59,11 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 			config = simulatedDrivers
 		}
 	}
-	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, config)
+	overrides := []string{config}
+	if b.spec.Gateway {
+		overrides = []string{gatewayConfig, config}
+	}
+	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, overrides...)
 	c.args = slices.Concat(c.args, args, []string{
 		"--leader-elect=false",
 		"--bind-address=" + b.net.bind,

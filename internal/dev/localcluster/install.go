@@ -25,12 +25,7 @@ import (
 // replicas and probes. The image contains this muster-local binary under the names of Muster's binaries. The cluster
 // must not already run Muster's scheduler.
 func (c *Cluster) InstallMuster(ctx context.Context) error {
-	archive := filepath.Join(c.paths.dir, "muster.tar")
-	defer func() { _ = os.Remove(archive) }() // best-effort cleanup
-	if err := c.writeMusterImage(archive); err != nil {
-		return fmt.Errorf("build Muster's image: %w", err)
-	}
-	if err := c.LoadImage(ctx, archive); err != nil {
+	if err := c.LoadMusterImage(ctx); err != nil {
 		return err
 	}
 	objects, err := chartObjects()
@@ -43,6 +38,16 @@ func (c *Cluster) InstallMuster(ctx context.Context) error {
 		}
 		return c.awaitMuster(ctx)
 	})
+}
+
+// LoadMusterImage loads the image [chart.RenderedImage] on the real nodes.
+func (c *Cluster) LoadMusterImage(ctx context.Context) error {
+	archive := filepath.Join(c.paths.dir, "muster.tar")
+	defer func() { _ = os.Remove(archive) }() // best-effort cleanup
+	if err := c.writeMusterImage(archive); err != nil {
+		return fmt.Errorf("build Muster's image: %w", err)
+	}
+	return c.LoadImage(ctx, archive)
 }
 
 // writeMusterImage writes an image with one copy of muster-local and a symbolic link to it for each Muster binary.
@@ -91,18 +96,24 @@ func chartObjects() ([]*unstructured.Unstructured, error) {
 		return nil, err
 	}
 	for _, object := range chart.Rendered() {
-		containers, found, _ := unstructured.NestedSlice(object.Object, "spec", "template", "spec", "containers")
-		for _, c := range containers {
-			delete(c.(map[string]any), "resources")
-		}
-		if found {
-			if err := unstructured.SetNestedSlice(object.Object, containers, "spec", "template", "spec", "containers"); err != nil {
-				return nil, err
-			}
+		if err := removeResources(object); err != nil {
+			return nil, err
 		}
 		all = append(all, object)
 	}
 	return all, nil
+}
+
+// removeResources removes the resource requests and limits from an object's pod template, if it has one.
+func removeResources(object *unstructured.Unstructured) error {
+	containers, found, _ := unstructured.NestedSlice(object.Object, "spec", "template", "spec", "containers")
+	if !found {
+		return nil
+	}
+	for _, c := range containers {
+		delete(c.(map[string]any), "resources")
+	}
+	return unstructured.SetNestedSlice(object.Object, containers, "spec", "template", "spec", "containers")
 }
 
 // awaitMuster waits until Muster's Deployments and the scheduler's APIService are available.

@@ -24,6 +24,8 @@ import (
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
+
+	chart "muster.sh/muster/charts/muster"
 )
 
 const (
@@ -44,7 +46,14 @@ func (s *Spec) ownObjects() ([]*unstructured.Unstructured, error) {
 	if err != nil {
 		return nil, fmt.Errorf("CoreDNS's role: %w", err)
 	}
+	if s.Gateway { // The operators look for the Gateway API when they start.
+		objects = append(objects, slices.DeleteFunc(chart.Gateway(), func(o *unstructured.Unstructured) bool { return !isDefinition(o) })...)
+	}
 	return append(objects, rbac...), nil
+}
+
+func isDefinition(o *unstructured.Unstructured) bool {
+	return o.GetKind() == "CustomResourceDefinition"
 }
 
 // objects returns all objects to apply before the schedulers start.
@@ -72,7 +81,7 @@ func (c *Cluster) Apply(ctx context.Context, objects ...*unstructured.Unstructur
 	mapper := restmapper.NewDeferredDiscoveryRESTMapper(memory.NewMemCacheClient(c.client.Discovery()))
 	var definitions, others []*unstructured.Unstructured
 	for _, object := range objects {
-		if object.GetKind() == "CustomResourceDefinition" {
+		if isDefinition(object) {
 			definitions = append(definitions, object)
 		} else {
 			others = append(others, object)
@@ -82,7 +91,7 @@ func (c *Cluster) Apply(ctx context.Context, objects ...*unstructured.Unstructur
 		if err := applyOne(ctx, client, mapper, object); err != nil {
 			return fmt.Errorf("apply %s %s: %w", object.GetKind(), object.GetName(), err)
 		}
-		if object.GetKind() == "CustomResourceDefinition" {
+		if isDefinition(object) {
 			if err := awaitCondition(ctx, client, crdResource, object.GetName(), "Established"); err != nil {
 				return err
 			}

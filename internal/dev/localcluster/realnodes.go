@@ -246,6 +246,14 @@ func (c *Cluster) Dial(address string) (net.Conn, error) {
 	return c.hub.Dial(address)
 }
 
+// NewClient creates a machine outside the cluster, on the real nodes' network. The caller must close the client.
+func (c *Cluster) NewClient() (*network.Client, error) {
+	if c.hub == nil {
+		return nil, errors.New("the cluster has no real nodes")
+	}
+	return c.hub.NewClient()
+}
+
 // FailGPU injects a fault such as "xid 79" into a mock GPU of a running real node. gpu is an index or a UUID. The fault
 // "well" clears earlier faults.
 func (c *Cluster) FailGPU(nodeName, gpu, fault string) error {

@@ -70,6 +70,9 @@ type Spec struct {
 	// Logs stores the logs of pods on real nodes, including deleted pods, in a VictoriaLogs instance that muster-api
 	// queries.
 	Logs bool `json:"logs,omitempty"`
+	// Gateway deploys the chart's Traefik and MetalLB on the real nodes, and forwards two ports of 127.0.0.1 to the
+	// Gateway.
+	Gateway bool `json:"gateway,omitempty"`
 	// Programs lists additional processes, which start together with the schedulers.
 	Programs []ProgramSpec `json:"programs,omitempty"`
 	// Manifests lists YAML or JSON files, or directories of such files, to apply before the schedulers start. The
@@ -209,6 +212,9 @@ func (s *Spec) validate() error {
 	}
 	if s.Logs && s.Nodes == 0 {
 		errs = append(errs, errors.New("logs: pods on simulated nodes write no logs; add real nodes"))
+	}
+	if s.Gateway && s.Nodes == 0 {
+		errs = append(errs, errors.New("gateway: Traefik and MetalLB cannot run on simulated nodes; add real nodes"))
 	}
 	if s.NodeMemory.Sign() < 0 {
 		errs = append(errs, fmt.Errorf("node memory: %s must not be below 0", s.NodeMemory.String()))

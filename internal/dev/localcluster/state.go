@@ -25,6 +25,8 @@ type State struct {
 	Kubeconfig string `json:"kubeconfig"`
 	// API is the URL of the HTTP API, or empty if muster-api is disabled.
 	API string `json:"api,omitempty"`
+	// Gateway holds the URLs of the Gateway, or is nil if the cluster has none.
+	Gateway *GatewayURLs `json:"gateway,omitempty"`
 	// Notes lists the features that are unavailable to real nodes on this host, and how to enable each feature.
 	Notes []string `json:"notes,omitempty"`
 	// Components lists the components in start order.
@@ -78,6 +80,7 @@ func (c *Cluster) saveState() error {
 		c.state.Server = c.plan.outsideURL()
 		c.state.Kubeconfig = c.Kubeconfig()
 		c.state.API = c.plan.apiURL()
+		c.state.Gateway = c.Gateway()
 	}
 	c.state.Components = nil
 	for _, u := range c.units {

@@ -43,6 +43,9 @@ func printStatus(ctx context.Context, out io.Writer, state localcluster.State) e
 	if state.API != "" {
 		fmt.Fprintf(out, "http api    %s\n", state.API)
 	}
+	if state.Gateway != nil {
+		fmt.Fprintf(out, "gateway     %s %s\n", state.Gateway.HTTP, state.Gateway.HTTPS)
+	}
 	fmt.Fprintln(out)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "COMPONENT\tPROCESS\tLOG")

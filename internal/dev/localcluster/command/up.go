@@ -46,6 +46,7 @@ its objects, ports and certificates, and resized to match the flags.`,
 		Example: `  muster-local up --sim-nodes 100 --sim-node-shape cpu=32,memory=256Gi,nvidia.com/gpu=8
   muster-local up --nodes 2                 # real nodes: needs root
   muster-local up --nodes 2 --gpus 8        # with eight mock GPUs each
+  muster-local up --nodes 2 --gateway       # with Traefik and MetalLB
   muster-local up --sim-nodes 4 --kubernetes-version 1.34
   export KUBECONFIG=$(muster-local kubeconfig)`,
 		Args: cobra.NoArgs,
@@ -84,6 +85,8 @@ its objects, ports and certificates, and resized to match the flags.`,
 	f.BoolVar(&flags.api, "api", true, "run muster-api, the HTTP API server")
 	f.BoolVar(&flags.spec.Logs, "logs", false, "store the logs of pods on real nodes, including deleted pods; the first run builds the log "+
 		"store, which takes minutes")
+	f.BoolVar(&flags.spec.Gateway, "gateway", false, "run Traefik and MetalLB, and print the Gateway's URLs; starts one real node "+
+		"unless --nodes is set; the first run downloads Traefik")
 	f.BoolVar(&flags.spec.AuditLog, "audit-log", false, "record every write request in audit.log in the state directory")
 	f.BoolVar(&flags.spec.SeparateProcesses, "separate-processes", false, "run etcd, API server and controller manager as three processes")
 	f.StringSliceVar(&flags.spec.Manifests, "manifest", nil, "YAML file or directory to apply before the schedulers start (repeatable)")
@@ -97,6 +100,9 @@ its objects, ports and certificates, and resized to match the flags.`,
 func (f *upFlags) complete() (localcluster.Spec, error) {
 	spec := f.spec
 	spec.Keep = true
+	if spec.Gateway && spec.Nodes == 0 {
+		spec.Nodes = 1
+	}
 	var err error
 	if spec.Dir, err = clusterDir(f.dir); err != nil {
 		return spec, err
@@ -157,7 +163,7 @@ func readSchedulerConfig(path string) (string, error) {
 
 // simulateInstead replaces real nodes with simulated nodes if the host cannot run real nodes, and prints the reason.
 func simulateInstead(ctx context.Context, out io.Writer, spec *localcluster.Spec) {
-	if spec.Nodes == 0 {
+	if spec.Nodes == 0 || spec.Gateway { // A gateway cannot be simulated, so Up reports the missing requirements.
 		return
 	}
 	missing := localcluster.MissingForNodes(ctx, spec.Dir)
@@ -208,7 +214,7 @@ func upForeground(spec localcluster.Spec, dirFlag string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag))
+	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag) + gatewayText(cluster.Gateway(), cluster.APIURL()))
 	<-ctx.Done()
 	cancel() // a second Ctrl-C terminates this process and all its children
 	return cluster.Close()
@@ -229,7 +235,7 @@ func upBackground(ctx context.Context, spec localcluster.Spec, dirFlag string) e
 	if state, err = localcluster.ReadState(spec.Dir); err != nil {
 		return err
 	}
-	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag))
+	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API))
 	return nil
 }
 
@@ -245,4 +251,18 @@ func readyText(kubeconfig, api, dirFlag string) string {
 		token += " --dir " + dirFlag
 	}
 	return text + "\njobs over HTTP: export URL=" + api + " TOKEN=$(" + token + ")"
+}
+
+// gatewayText returns instructions for using the Gateway, with a leading newline, or "" if there is no Gateway.
+func gatewayText(gateway *localcluster.GatewayURLs, api string) string {
+	if gateway == nil {
+		return ""
+	}
+	text := ""
+	if api != "" {
+		text = "\nconsole through the gateway: " + gateway.HTTP
+	}
+	hosts := strings.NewReplacer("localhost", "NAME.muster.localhost")
+	return text + "\nservices with --host NAME.muster.localhost: curl " + hosts.Replace(gateway.HTTP) +
+		"\n  or: curl --cacert " + gateway.CA + " " + hosts.Replace(gateway.HTTPS)
 }

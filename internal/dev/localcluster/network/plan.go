@@ -21,11 +21,15 @@ const (
 	MaxNodes = 200
 
 	hubNumber       = 1
+	clientNumber    = 2
 	firstNodeNumber = 11
 )
 
 // HubIP returns the address of the control plane and of DNS.
 func HubIP() netip.Addr { return numbered(hubNumber) }
+
+// ClientIP returns the address of the Client.
+func ClientIP() netip.Addr { return numbered(clientNumber) }
 
 // NodeIP returns the address of node i, counted from zero.
 func NodeIP(i int) netip.Addr {

@@ -54,7 +54,7 @@ func newRecipe(ctx context.Context, source, tool string) (*recipe, error) {
 		if HasSeccomp(ctx) {
 			r.tags = append(r.tags, "seccomp")
 		}
-	case CNI, Coscheduling, Kueue, Karpenter, GangControllers, Multus, Helm, SparkOperator, VersityGW, Skipper, VictoriaLogs:
+	case CNI, Coscheduling, Kueue, Karpenter, GangControllers, Multus, Helm, SparkOperator, VersityGW, Skipper, VictoriaLogs, MetalLB:
 	case CoreDNS, Monitoring, MPIOperator, Trainer:
 		r.packages = []string{"."}
 	case JobOperators:

@@ -41,6 +41,7 @@ const (
 
 	VersityGW = "versitygw" // versitygw: an S3-compatible object store
 	Skipper   = "skipper"   // skipper: an ingress controller
+	MetalLB   = "metallb"   // controller, speaker: a load balancer
 
 	VictoriaLogs = "victoria-logs" // victoria-logs: a log store; vlagent: its collector
 )
