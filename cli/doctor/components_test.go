@@ -79,7 +79,7 @@ func parse(text string) *unstructured.Unstructured {
 // componentChecks leaves out the slow checks of CRDs and RBAC.
 var componentChecks = []string{
 	"Scheduler", "LogStore", "NodeDaemons", "PodSecurity", "Platforms", "GPUs", "VMRuntime", "Storage", "Gateways",
-	"Ingress", "Monitoring",
+	"LoadBalancers", "SetupJobs", "Ingress", "Monitoring",
 }
 
 type scenarios map[string]struct {
@@ -316,12 +316,13 @@ func TestPreflight(t *testing.T) {
 		}, []string{
 			"Warning PodSecurity", "Warning Platforms: On g1 (Ubuntu 20.04.6 LTS), muster-node needs glibc 2.34",
 			"Warning Platforms: On g1, containerd 1.7 has CDI turned off", "Warning VMRuntime", "Warning Storage", "Warning Gateways",
-			"Warning Ingress", "Warning Monitoring",
+			"Warning LoadBalancers: No load balancer was found", "Warning Ingress", "Warning Monitoring",
 		}},
 		"nothing is missing": {func(w *world) {
 			*w = world{minor: "37", preflight: true}
 			w.addGPUNode(corev1.NodeSystemInfo{}).Status.RuntimeHandlers = []corev1.NodeRuntimeHandler{{Name: "lightvm"}}
 			w.addGateway("True", "All")
+			w.addAddressPool("192.0.2.0/28", "")
 			w.objects = append(w.objects, parse(`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
 				metadata: {name: servicemonitors.monitoring.coreos.com}}`))
 			w.kube = append(w.kube, &networkingv1.IngressClass{ObjectMeta: metav1.ObjectMeta{Name: "nginx"}}, &storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{

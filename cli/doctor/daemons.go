@@ -132,6 +132,8 @@ func (e *examination) podSecurity(ctx context.Context) ([]Finding, error) {
 	if err != nil {
 		return nil, err
 	}
+	// MetalLB has its own namespace, which the chart labels.
+	daemons = slices.DeleteFunc(slices.Clone(daemons), func(d appsv1.DaemonSet) bool { return d.Labels[componentLabel] == speakerComponent })
 	name := defaultNamespace
 	if len(daemons) > 0 {
 		name = daemons[0].Namespace

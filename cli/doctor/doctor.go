@@ -115,6 +115,10 @@ var checks = []struct {
 	{"VMRuntime", (*examination).vmRuntime},
 	{"Storage", (*examination).storage},
 	{"Gateways", (*examination).gateways},
+	{"Traefik", deploymentsOf("gateway")},
+	{"LoadBalancers", (*examination).loadBalancers},
+	{"MetalLB", deploymentsOf("load-balancer")},
+	{"SetupJobs", (*examination).setupJobs},
 	{"Ingress", (*examination).ingress},
 	{"Monitoring", (*examination).monitoring},
 }

@@ -188,6 +188,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 		definitionResource: "CustomResourceDefinitionList", apiServices: "APIServiceList", topologyResources[0]: "NodeResourceTopologyList", topologyResources[1]: "NumatopologyList",
 		{Group: "scheduling.volcano.sh", Version: "v1beta1", Resource: "queues"}: "QueueList",
 		gatewayResource: "GatewayList", routeResource: "HTTPRouteList",
+		addressPoolResource: "IPAddressPoolList", metalLBStateResource: "ConfigurationStateList", ipPoolResource: "IPPoolList",
 	}
 	for _, kind := range workloads {
 		kinds[kind.resource] = kind.resource.Resource + "List"

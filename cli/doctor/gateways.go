@@ -37,7 +37,7 @@ func (e *examination) gateways(ctx context.Context) ([]Finding, error) {
 	})
 	if apierrors.IsNotFound(routesErr) {
 		return e.unmet(len(defaults) > 0, "The Gateway API is not installed. Microservices need it for their hosts.",
-			"Install the Gateway API's CRDs and an implementation, and create a Gateway."), nil
+			"Set the chart value gateway.enabled=true, or install another Gateway API implementation and create a Gateway."), nil
 	}
 	routes = slices.DeleteFunc(routes, func(r gatewayv1.HTTPRoute) bool {
 		owner := metav1.GetControllerOf(&r)
@@ -57,7 +57,7 @@ func (e *examination) gateways(ctx context.Context) ([]Finding, error) {
 	}
 	if len(used) == 0 && !slices.ContainsFunc(gateways, func(g gatewayv1.Gateway) bool { return isProgrammed(&g) && isShared(&g) }) {
 		found = e.unmet(false, "No programmed Gateway allows routes from other namespaces. Microservices need one for their hosts.",
-			"Create a Gateway, and name it in the chart value microservices.gateway. "+allowRoutes)
+			"Set the chart value gateway.enabled=true, or create a Gateway and name it in microservices.gateway. "+allowRoutes)
 	}
 	for _, name := range used {
 		var gateway *gatewayv1.Gateway
@@ -84,6 +84,9 @@ func (e *examination) defaultGateways() []types.NamespacedName {
 
 // checkGateway checks a Gateway that is in use. The Gateway is nil if it does not exist.
 func checkGateway(name types.NamespacedName, g *gatewayv1.Gateway, isDefault bool) []Finding {
+	if found := unloadedCertificates(g); len(found) > 0 {
+		return found // Some controllers also report the whole Gateway as not programmed.
+	}
 	switch {
 	case g == nil:
 		return []Finding{{
@@ -104,8 +107,45 @@ func checkGateway(name types.NamespacedName, g *gatewayv1.Gateway, isDefault boo
 		return []Finding{{
 			Level: Warning, Problem: fmt.Sprintf("The default Gateway %s allows only routes from its own namespace.", name), Fix: allowRoutes,
 		}}
+	case g.Labels["app.kubernetes.io/name"] == "muster" && slices.Contains(certificates(g, "https"), g.Name+"-self-signed"):
+		return []Finding{{
+			Level: Warning, Problem: fmt.Sprintf("Gateway %s has a self-signed certificate, which clients do not trust.", name),
+			Fix: "Set the chart value gateway.tls.secretName or gateway.tls.issuerRef.",
+		}}
 	}
 	return nil
+}
+
+// certificates returns the names of the Secrets with a listener's certificates.
+func certificates(g *gatewayv1.Gateway, listener gatewayv1.SectionName) []string {
+	var names []string
+	for _, l := range g.Spec.Listeners {
+		if l.Name == listener && l.TLS != nil {
+			for _, ref := range l.TLS.CertificateRefs {
+				names = append(names, string(ref.Name))
+			}
+		}
+	}
+	return names
+}
+
+// unloadedCertificates reports the listeners whose certificate is missing or invalid. The Gateway may be nil.
+func unloadedCertificates(g *gatewayv1.Gateway) []Finding {
+	if g == nil {
+		return nil
+	}
+	var found []Finding
+	for _, l := range g.Status.Listeners {
+		c := meta.FindStatusCondition(l.Conditions, string(gatewayv1.ListenerConditionResolvedRefs))
+		if c != nil && c.Status == metav1.ConditionFalse && c.Reason == string(gatewayv1.ListenerReasonInvalidCertificateRef) {
+			found = append(found, Finding{
+				Level: Fault, Problem: fmt.Sprintf("Listener %s of Gateway %s cannot load its certificate from Secret %s: %s.",
+					l.Name, klog.KObj(g), list(certificates(g, l.Name)), logtail.Printable(c.Message)),
+				Fix: fmt.Sprintf("Create the TLS Secret, or if cert-manager issues it: kubectl -n %s describe certificates", g.Namespace),
+			})
+		}
+	}
+	return found
 }
 
 func isProgrammed(g *gatewayv1.Gateway) bool {
