@@ -58,8 +58,9 @@ func (f *finder) find(ctx context.Context, ref after.Reference) []after.Job {
 	return f.found[ref]
 }
 
-// findJobs returns the jobs that match a reference. A deleted job matches only if no existing job matches. A job that
-// is part of another job has the lowest priority: for example, a RayJob creates a submitter Job with the same name.
+// findJobs returns the jobs that match a reference. A deleted job matches only if no existing job matches, or if it is
+// the recorded retry of an existing job. A job that is part of another job has the lowest priority: for example, a
+// RayJob creates a submitter Job with the same name.
 func (f *finder) findJobs(ctx context.Context, ref after.Reference) []after.Job {
 	var existing, deleted, parts []after.Job
 	for _, other := range f.watched() {
@@ -78,6 +79,11 @@ func (f *finder) findJobs(ctx context.Context, ref after.Reference) []after.Job 
 				parts = append(parts, describe(k, o))
 			} else {
 				existing = append(existing, describe(k, o))
+			}
+			for _, retry := range after.RerunsOf(o, k.Name) {
+				if !slices.ContainsFunc(objects, func(o client.Object) bool { return o.GetUID() == retry.ID }) {
+					existing = append(existing, retry)
+				}
 			}
 		}
 		switch {

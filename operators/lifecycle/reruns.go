@@ -22,18 +22,20 @@ import (
 	"muster.sh/muster/operators/view"
 )
 
-// rerunRequest asks to record a run on its schedule. The request holds the whole record, because the
-// run can be deleted as soon as it ends.
+// rerunRequest asks to record a run on its schedule, or a retry on an earlier attempt. The request holds the whole
+// record, because the run can be deleted as soon as it ends.
 type rerunRequest struct {
-	Schedule   types.NamespacedName
-	ScheduleID types.UID
+	// On and OnID identify the object that stores the record.
+	On         types.NamespacedName
+	OnID       types.UID
+	OnSchedule bool
 	Run        after.Rerun
 }
 
 // instantiateAnnotation is set by "kubectl create job --from=cronjob/NAME".
 const instantiateAnnotation = "cronjob.kubernetes.io/instantiate"
 
-// addRerunRecorder adds the controller that records on a schedule the runs that its status does not describe.
+// addRerunRecorder adds the controller that records runs and retries whose outcome must outlive them.
 func (s *controllers) addRerunRecorder(r *Reconciler, runs cache.Cache) error {
 	return builder.TypedControllerManagedBy[rerunRequest](s.mgr).Named("reruns-" + r.kind.Name).
 		WatchesRawSource(source.TypedKind(runs, r.kind.New(), handler.TypedEnqueueRequestsFromMapFunc(r.rerunRequests))).
@@ -63,38 +65,47 @@ func (r *Reconciler) recordDeletion(
 	}
 }
 
-// requestsFor returns the request that records a job, if the job is a run of a schedule.
-func (r *Reconciler) requestsFor(o client.Object) []rerunRequest {
-	owner := after.ScheduleOf(o)
-	if owner == nil || owner.Kind != r.scheduleKind.API {
-		return nil
-	}
+// requestsFor returns the requests that record a job on its earlier attempts and on its schedule.
+func (r *Reconciler) requestsFor(o client.Object) (requests []rerunRequest) {
 	run := describe(r.kind, o)
-	return []rerunRequest{{types.NamespacedName{Namespace: o.GetNamespace(), Name: owner.Name}, owner.UID, run.Rerun()}}
+	add := func(name string, id types.UID, isSchedule bool) {
+		requests = append(requests, rerunRequest{types.NamespacedName{Namespace: o.GetNamespace(), Name: name}, id, isSchedule, run.Rerun()})
+	}
+	for name, id := range after.EarlierAttempts(o) {
+		add(name, id, false)
+	}
+	if owner := after.ScheduleOf(o); owner != nil && r.scheduleKind != nil && owner.Kind == r.scheduleKind.API {
+		add(owner.Name, owner.UID, true)
+	}
+	return requests
 }
 
-// recordRerun handles a request. It can write only in the namespace of the schedule.
+// recordRerun handles a request. It can write only in the namespace of the run.
 func (r *Reconciler) recordRerun(ctx context.Context, request rerunRequest) (reconcile.Result, error) {
 	return view.Confine(reconcile.Func(func(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
 		return reconcile.Result{}, r.storeRerun(ctx, request)
-	})).Reconcile(ctx, reconcile.Request{NamespacedName: request.Schedule})
+	})).Reconcile(ctx, reconcile.Request{NamespacedName: request.On})
 }
 
-// storeRerun stores the record of a run on its schedule.
+// storeRerun stores the record of a run.
 func (r *Reconciler) storeRerun(ctx context.Context, request rerunRequest) error {
+	k := r.kind
+	if request.OnSchedule {
+		k = r.scheduleKind
+	}
 	err := retry.OnError(retry.DefaultRetry, func(err error) bool { return errors.Is(err, errStale) }, func() error {
-		schedule := r.scheduleKind.Object()
-		if err := r.Live.Get(ctx, request.Schedule, schedule); err != nil || schedule.GetUID() != request.ScheduleID {
+		o := k.Object()
+		if err := r.Live.Get(ctx, request.On, o); err != nil || o.GetUID() != request.OnID {
 			return client.IgnoreNotFound(err)
 		}
-		text := after.WithRerun(schedule, request.Run)
-		if text == schedule.GetAnnotations()[bookkeeping.Reruns] {
+		text := after.WithRerun(o, request.Run)
+		if text == o.GetAnnotations()[bookkeeping.Reruns] {
 			return nil
 		}
-		return patch(ctx, r.Client, r.scheduleKind, schedule, map[string]any{}, map[string]any{bookkeeping.Reruns: text})
+		return patch(ctx, r.Client, k, o, map[string]any{}, map[string]any{bookkeeping.Reruns: text})
 	})
 	if err != nil {
-		return fmt.Errorf("record the run %s on %s %s: %w", request.Run.Name, r.scheduleKind.API, request.Schedule, err)
+		return fmt.Errorf("record the run %s on %s %s: %w", request.Run.Name, k.API, request.On, err)
 	}
 	return nil
 }

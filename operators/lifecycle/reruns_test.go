@@ -8,6 +8,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -97,6 +98,39 @@ func TestADeletedRunOfACronJobCountsOnlyIfItSucceeded(t *testing.T) {
 		got := jobview.Awaitable.Decide(dependent, jobview.BatchJob.Name, func(after.Reference) []after.Job { return []after.Job{upstream} })
 		if got.Act != want {
 			t.Errorf("the run was %s: got the action %d (%s), want %d", condition, got.Act, got.Waits, want)
+		}
+	}
+}
+
+func TestADeletedRetryStillDecidesTheOutcomeOfItsJob(t *testing.T) {
+	for _, tc := range []struct {
+		first, retry batchv1.JobConditionType
+		want         after.Act
+	}{
+		{batchv1.JobComplete, batchv1.JobSuspended, after.Wait},
+		{batchv1.JobComplete, batchv1.JobFailed, after.Wait},
+		{batchv1.JobFailed, batchv1.JobComplete, after.Start},
+	} {
+		attempt := func(name string, created int64, end batchv1.JobConditionType) *batchv1.Job {
+			return &batchv1.Job{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name, UID: types.UID("id-" + name), CreationTimestamp: metav1.Unix(created, 0)},
+				Status:     batchv1.JobStatus{Conditions: []batchv1.JobCondition{{Type: end, Status: corev1.ConditionTrue}}},
+			}
+		}
+		first, retry, dependent := attempt("etl", 100, tc.first), attempt("etl-retry-x", 200, tc.retry), attempt("report", 300, "")
+		retry.Labels = map[string]string{bookkeeping.RerunLabel: "true"}
+		retry.Annotations = map[string]string{bookkeeping.Lineage: after.LineageOfRetry(first)}
+		dependent.Annotations = map[string]string{v1alpha1.AfterAnnotation: "etl"}
+		c := newFakeCluster(first)
+		r := &Reconciler{kind: jobview.BatchJob, Client: c, Live: c, deleted: newDeletedJobs()}
+		r.watched = func() []watchedKind { return []watchedKind{{Reconciler: r}} }
+		for _, request := range r.rerunRequests(t.Context(), retry) {
+			utilruntime.Must(r.storeRerun(t.Context(), request))
+		}
+		f := r.newFinder("team", true)
+		got := jobview.Awaitable.Decide(dependent, r.kind.Name, func(ref after.Reference) []after.Job { return f.find(t.Context(), ref) })
+		if got.Act != tc.want || f.err != nil {
+			t.Errorf("%+v: got the action %d (%s%s) and the error %v", tc, got.Act, got.Waits, got.Why, f.err)
 		}
 	}
 }

@@ -191,10 +191,8 @@ func (s *controllers) add(ctx context.Context, k *jobview.Kind, in cluster.Clust
 	if err := s.connect(watchedKind{r, in.GetCache(), built.Watch}); err != nil {
 		return err
 	}
-	if r.scheduleKind != nil {
-		if err := s.addRerunRecorder(r, in.GetCache()); err != nil {
-			return err
-		}
+	if err := s.addRerunRecorder(r, in.GetCache()); err != nil {
+		return err
 	}
 	n := &Notifier{kind: k, Client: r.Client, Live: r.Live, Events: r.Events, Send: s.send, limiter: s.limiter}
 	return ctrl.NewControllerManagedBy(s.mgr).Named("notify-" + k.Name).

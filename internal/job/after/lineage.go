@@ -9,6 +9,8 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"muster.sh/muster/internal/job/bookkeeping"
 )
@@ -44,6 +46,17 @@ func LineageOfRetry(job metav1.Object) string {
 	l.Done = slices.Compact(slices.Sorted(slices.Values(append(l.Done, StateOf(job).Done...))))
 	text, _ := json.Marshal(l) // The time was decoded from the same format, so it can be encoded.
 	return string(text)
+}
+
+// EarlierAttempts returns the IDs of the earlier attempts of a retry, by name.
+func EarlierAttempts(job metav1.Object) map[string]types.UID {
+	attempts := map[string]types.UID{}
+	for earlier := lineageOf(job).Earlier; len(earlier) >= 2; earlier = earlier[2:] {
+		if len(validation.IsDNS1123Subdomain(earlier[0])) == 0 {
+			attempts[earlier[0]] = types.UID(earlier[1])
+		}
+	}
+	return attempts
 }
 
 // ScheduleOf returns the owner reference to the schedule that a job is a run of, or nil. Kubeflow's operator does not

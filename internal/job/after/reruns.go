@@ -15,7 +15,7 @@ import (
 
 // Rerun is the record of a manual run, a retry, or a CronJob's run that did not succeed. A schedule's status does not
 // describe these runs, so the schedule keeps their records in an annotation. Otherwise an earlier run would take the
-// place of a deleted run.
+// place of a deleted run. For the same reason, a job keeps the record of its latest retry.
 type Rerun struct {
 	Name string    `json:"name"`
 	ID   types.UID `json:"id"`
@@ -28,7 +28,7 @@ type Rerun struct {
 
 // rerunLog is the content of the annotation bookkeeping.Reruns.
 type rerunLog struct {
-	// Schedule is the UID of the schedule, so that a copy of the schedule does not inherit the records.
+	// Schedule is the UID of the schedule or the job that has the annotation, so that a copy does not inherit the records.
 	Schedule types.UID `json:"schedule"`
 	// Runs holds the latest attempt of each run, oldest first.
 	Runs []Rerun `json:"runs"`
@@ -64,7 +64,7 @@ func storedReruns(schedule metav1.Object) []Rerun {
 
 func newestReruns(runs []Rerun) []Rerun { return runs[max(0, len(runs)-maxReruns):] }
 
-// RerunsOf returns the value of Schedule.Reruns for a schedule whose runs have the given kind.
+// RerunsOf returns the recorded runs of a schedule, or the recorded retry of a job. They have the given kind.
 func RerunsOf(schedule metav1.Object, kind string) (runs []Job) {
 	for _, r := range storedReruns(schedule) {
 		runs = append(runs, r.job(kind))

@@ -41,6 +41,7 @@ const (
 	// Lineage records on a retry, as JSON, the earlier attempts of the job.
 	Lineage = v1alpha1.Prefix + "lineage"
 	// Reruns records on a schedule, as JSON, the latest runs that its status does not describe, and whether they succeeded.
+	// On a job, it records the latest retry.
 	Reruns = v1alpha1.Prefix + "reruns"
 	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
 	RerunLabel = v1alpha1.Prefix + "rerun"
