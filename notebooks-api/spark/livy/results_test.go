@@ -74,6 +74,7 @@ func TestNoStatementBreaksASession(t *testing.T) {
 		{"print('x' * (5 << 20))", "truncated after 4 MiB"},
 		{"raise ValueError('x' * (100 << 20))", "characters truncated"},
 		{"class Mute(Exception):\n  def __str__(self): raise self\nraise Mute", "ename:Mute"},
+		{"exit()", "ename:SystemExit"},
 		{"input()", "ename:EOFError"},
 		{"breakpoint()\nkept", "status:error"},
 		{"_ = sys.stdout.buffer.write(b'bytes')", "text/plain:bytes]"},

@@ -83,6 +83,17 @@ class Spark:
     def __init__(self, session: Any = None) -> None:
         self.session = session
         self.context = session and session.sparkContext
+        if session:  # Stopping deletes the driver's Service, so the executors of a second context could not connect.
+            self.session.stop = self.context.stop = self.ignore_stop
+
+    @staticmethod
+    def ignore_stop() -> None:
+        print("stop() has no effect in a Livy session. To free its executors or to change its settings, delete the session.",
+              file=sys.stderr)
+
+    def stop(self) -> None:
+        del self.session.stop, self.context.stop
+        self.session.stop()
 
     def names(self) -> dict[str, Any]:
         names = {"spark": self.session, "sc": self.context}
@@ -251,6 +262,7 @@ class Session:
     def execute(self, number: int, code: str, kind: str) -> Encoded:
         """Runs a statement and returns its output. The output is encoded here, so later changes to a value cannot affect it."""
         sys.stdout, sys.stderr = self.stdout.begin(), self.stderr.begin()
+        sys.stdin = io.StringIO()  # exit() closes the previous one.
         try:
             self.spark.begin(group_of(number), code)
             try:
@@ -632,6 +644,6 @@ if __name__ == "__main__":
     session = Session(**settings)
     serve(session, port)
     session.run(start_spark)
-    session.spark.session.stop()
+    session.spark.stop()
     # Printed last, because clients are shown the end of the log.
     print("the session has ended: " + session.ended, file=session.stdout, flush=True)

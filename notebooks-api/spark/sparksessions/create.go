@@ -118,6 +118,10 @@ func (a *API) connect(r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.Spa
 		return nil, problem.New(http.StatusBadRequest,
 			fmt.Sprintf("invalid idleTimeout %.40q: it must be a duration of at least one minute", body.Idle), "Use a value such as 30m or 8h.")
 	}
+	if body.MaxExecutors > 0 && body.MaxExecutors < body.Executors {
+		return nil, problem.New(http.StatusBadRequest, fmt.Sprintf("maxExecutors (%d) is less than executors (%d)", body.MaxExecutors,
+			body.Executors), "Raise maxExecutors, or omit it for a fixed number of executors.")
+	}
 	conf := maps.Clone(a.defaults)
 	if conf == nil {
 		conf = map[string]string{}

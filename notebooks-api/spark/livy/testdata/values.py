@@ -154,6 +154,9 @@ def check_spark(values: list[Value]) -> None:
         assert result["data"] == rows and result["truncated"] == truncated, (sql, len(result["data"]), result["truncated"])
     table = run("%table spark.table('v')")["application/vnd.livy.table.v1+json"]
     assert table == {"headers": [{"name": "one", "type": "BIGINT_TYPE"}], "data": [[1]], "truncated": False}, table
+    assert "no effect" in run("spark.stop(); sc.stop()")["text/plain"]
+    assert run("type(spark).builder.getOrCreate().range(3).count()")["text/plain"] == "3"
+    running.spark.stop()
 
 
 running = session.Session()
