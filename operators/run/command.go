@@ -14,6 +14,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/input/configflags"
 	"muster.sh/muster/internal/version"
+	"muster.sh/muster/operators/apply"
 )
 
 // flags holds the command-line flags, which override the configuration file. A flag that also exists in
@@ -54,6 +55,8 @@ OperatorsConfiguration); flags override the file.`,
 	}
 	f.add(cmd.Flags())
 	version.AddFlag(cmd)
+	cmd.AddCommand(apply.NewCommand())
+	cmd.CompletionOptions.DisableDefaultCmd = true
 	return cmd
 }
 

@@ -29,7 +29,9 @@ type RealSpec struct {
 	WithoutMuster bool
 	// API runs muster-api, and Logs stores the logs of deleted pods.
 	API, Logs bool
-	Config    string // the scheduler's configuration, without apiVersion and kind
+	// Gateway runs the chart's Traefik and MetalLB. The first use downloads Traefik, so only slow tests may set it.
+	Gateway bool
+	Config  string // the scheduler's configuration, without apiVersion and kind
 	// Programs are additional processes that run next to the schedulers.
 	Programs []localcluster.ProgramSpec
 }
@@ -50,7 +52,7 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 	}
 	local := localcluster.Spec{
 		Dir: dir, Nodes: spec.Nodes, NodeCPUs: spec.CPUs, SharedFolders: spec.SharedFolders, Programs: spec.Programs,
-		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs,
+		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
 		Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
 	}
 	if spec.WithoutMuster {

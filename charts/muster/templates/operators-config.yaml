@@ -13,7 +13,7 @@
 {{- with .Values.notebooks }}
 {{- $_ := mergeOverwrite $fixed.notebooks . }}
 {{- end -}}
-{{- $gateway := dig "gateway" dict (.Values.microservices | default dict) | default dict }}
+{{- $gateway := include "muster.defaultGateway" . | fromJson }}
 {{- if $gateway.name }}
 {{- $_ := set $fixed.microservices "gateway" $gateway }}
 {{- end -}}
