@@ -36,7 +36,18 @@ It also prints the log files of LightVMs and Microservices.`,
 		start(),
 		&cobra.Command{
 			Use: "size", Short: "Keep updating the files from which free, top and uptime read the VM's statistics", Args: cobra.NoArgs,
-			RunE: func(cmd *cobra.Command, _ []string) error { return inside.Reporter().Run(cmd.Context()) },
+			RunE: func(cmd *cobra.Command, _ []string) error {
+				go inside.KeepGroupOOMKillDisabled(cmd.Context())
+				return inside.Reporter().Run(cmd.Context())
+			},
+		},
+		&cobra.Command{
+			Use: "limit-oom-kills", Short: "Make the kernel kill only one process when memory runs out, also after a resize", Args: cobra.NoArgs,
+			Run: func(cmd *cobra.Command, _ []string) { inside.KeepGroupOOMKillDisabled(cmd.Context()) },
+		},
+		&cobra.Command{
+			Use: "report-first-start", Short: "Write the result of the first-start script to the console", Args: cobra.NoArgs,
+			RunE: func(cmd *cobra.Command, _ []string) error { return inside.ReportFirstStart(cmd.Context()) },
 		},
 		&cobra.Command{
 			Use: "stop", Short: "Shut down the VM", Args: cobra.NoArgs,

@@ -31,6 +31,15 @@ type VM struct {
 	ClaimName string    `json:"claimName,omitempty" doc:"The PersistentVolumeClaim of the VM's disk."`
 	DiskSize  string    `json:"diskSize,omitempty"`
 	Started   time.Time `json:"started,omitzero" doc:"The time at which the VM's operating system last started."`
+
+	FirstStart       VMFirstStart `json:"firstStart,omitzero" doc:"The result of the first-start script at the VM's last boot."`
+	DisruptionBudget bool         `json:"disruptionBudget,omitempty" doc:"Whether a node drain waits until the VM is stopped."`
+}
+
+// VMFirstStart is the result of a VM's first-start script.
+type VMFirstStart struct {
+	State   string `json:"state" doc:"Running, Succeeded, Failed, Skipped or Unknown."`
+	Message string `json:"message,omitempty"`
 }
 
 // VMList is the VMs of a namespace.
@@ -85,6 +94,7 @@ func vmOf(vm *v1alpha1.LightVM, seen *evidence) VM {
 	view := VM{
 		Workload: seen.describe(vm), Phase: string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), Image: cmp.Or(s.Image, vm.Spec.Image),
 		Address: s.Address, Hostname: s.Hostname, Node: s.Node, ClaimName: s.ClaimName, DiskSize: s.DiskSize,
+		FirstStart: VMFirstStart{string(s.FirstStart.State), s.FirstStart.Message}, DisruptionBudget: vm.Spec.DisruptionBudget,
 	}
 	if s.StartedAt != nil {
 		view.Started = s.StartedAt.UTC()

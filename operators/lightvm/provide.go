@@ -69,7 +69,7 @@ func (r *Reconciler) ensureDisk(ctx context.Context, vm *v1alpha1.LightVM) error
 	if disk == nil {
 		return nil
 	}
-	err = onepod.ProvideVolume(ctx, r.Client, disk)
+	err = onepod.ProvideVolumeOfClass(ctx, r.Client, disk)
 	if err != nil || vm.Spec.Disk.Size == "" || vm.Spec.Disk.Size == vm.Status.DiskSize {
 		return err
 	}
@@ -94,8 +94,8 @@ func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev
 	return err
 }
 
-// adjust applies the changes that are possible while a VM has a pod: its resources, disk size and ports. A rejected
-// change is reported in the status and retried.
+// adjust applies the changes that are possible while a VM has a pod: its resources, disk size, ports and disruption
+// budget. A rejected change is reported in the status and retried.
 func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *corev1.Pod, step *plan.Step) error {
 	if problem := lenient.Problem(vm); problem != "" {
 		step.Hold(vm, "LightVMHindered", "can't be changed: "+problem)
@@ -105,6 +105,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		func() error { return r.resize(ctx, vm, pod, step) },
 		func() error { return r.resizeDisk(ctx, vm, step) },
 		func() error { return r.expose(ctx, vm) },
+		func() error { return r.syncBudget(ctx, vm) },
 	} {
 		err := change()
 		if err == nil {
@@ -114,7 +115,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		if why == "" {
 			return err
 		}
-		step.Status.Message, step.After = strings.Replace(why, "can't start: ", "can't be changed: ", 1), onepod.Recheck
+		step.Status.Message, step.After = strings.Replace(why, "can't start", "can't be changed", 1), onepod.Recheck
 	}
 	return nil
 }

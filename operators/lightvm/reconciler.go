@@ -29,7 +29,9 @@ type Reconciler struct {
 	Addresses *address.Book
 	// Quota checks the queue's quota before a running VM gets more resources. If Quota is nil, every increase is
 	// allowed.
-	Quota   *Quota
+	Quota *Quota
+	// Console reads the results of first-start scripts. If Console is nil, the results stay unknown.
+	Console Console
 	Events  events.EventRecorder
 	Options plan.Options
 	// StartTimeouts applies muster.sh/start-timeout. If it is nil, the annotation is ignored.
@@ -48,11 +50,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if vm.DeletionTimestamp != nil {
 		return ctrl.Result{}, nil // The garbage collector deletes the VM's pod and Services.
 	}
+	if err := r.resumeIfCorrected(ctx, vm); err != nil {
+		return onepod.Result(0, client.IgnoreNotFound(err))
+	}
 	pod, err := onepod.OwnedPod(ctx, r.Client, vm, vmpod.Name(vm.Name))
 	if err != nil {
 		return ctrl.Result{}, err
 	}
 	step := plan.Next(vm, pod, r.Options, time.Now())
+	if step.NoSandbox {
+		step.Explain(r.findObstacle(ctx, pod, time.Now()))
+	}
 	if !step.Delete {
 		job := jobview.LightVM.Of(vm)
 		why, next := r.StartTimeouts.CheckPod(ctx, r.Events, &job, pod, time.Now())
@@ -60,6 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 			step = plan.TimedOut(step, why)
 		}
 	}
+	step.RetryIfChanged(vm)
 	err = r.applyStep(ctx, vm, pod, &step)
 	return onepod.Result(step.After, err)
 }
@@ -77,10 +86,21 @@ func (r *Reconciler) applyStep(ctx context.Context, vm *v1alpha1.LightVM, pod *c
 		if err := r.adjust(ctx, vm, pod, step); err != nil {
 			return err
 		}
+		if err := r.syncFirstStart(ctx, vm, pod, step); err != nil {
+			return err
+		}
 	}
 	step.Status.ObservedGeneration = vm.Generation
 	if err := r.setStatus(ctx, vm, step.Status, step.Event); err != nil {
 		return err
+	}
+	if step.Stop && step.Status.Phase == v1alpha1.LightVMFailed {
+		if err := r.stopAfterFailure(ctx, vm); err != nil {
+			return client.IgnoreNotFound(err)
+		}
+	}
+	if vm.Spec.Stopped && pod == nil {
+		return r.syncBudget(ctx, vm)
 	}
 	return kind.Apply(ctx, r.Client, r.Live, vm, pod, onepod.Actions{
 		Stop: step.Stop, Delete: step.Delete, Create: step.Create, Stopped: &vm.Spec.Stopped,

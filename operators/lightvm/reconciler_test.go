@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -31,16 +33,21 @@ type rig struct {
 	*testing.T
 }
 
-func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.LightVMSpec, others ...client.Object) *rig {
+func newScheme(t *testing.T) *runtime.Scheme {
 	t.Helper()
 	known := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, v1alpha1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, policyv1.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(known); err != nil {
 			t.Fatal(err)
 		}
 	}
+	return known
+}
+
+func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.LightVMSpec, others ...client.Object) *rig {
+	t.Helper()
 	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1", UID: "u"}, Spec: spec}
-	server := fake.NewClientBuilder().WithScheme(known).WithObjects(append(others, vm)...).WithStatusSubresource(vm).Build()
+	server := fake.NewClientBuilder().WithScheme(newScheme(t)).WithObjects(append(others, vm)...).WithStatusSubresource(vm).Build()
 	return &rig{&Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: events.NewFakeRecorder(100), Options: plan.Options{SchedulerName: "muster"},
 	}, t}
@@ -205,6 +212,19 @@ func TestExposedPortsFollowTheSpec(t *testing.T) {
 		service := &corev1.Service{}
 		if exists := r.has(service, "t1-ports"); exists != (ports != nil) || len(service.Spec.Ports) != len(ports) {
 			t.Errorf("with %v: got Service %+v", ports, service.Spec)
+		}
+	}
+}
+
+func TestACorrectedStorageClassNamesTheFix(t *testing.T) {
+	for phase, hindered := range map[corev1.PersistentVolumeClaimPhase]bool{corev1.ClaimPending: true, corev1.ClaimBound: false} {
+		claim := &corev1.PersistentVolumeClaim{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-disk"},
+			Spec:       corev1.PersistentVolumeClaimSpec{StorageClassName: ptr.To("fsat")}, Status: corev1.PersistentVolumeClaimStatus{Phase: phase},
+		}
+		r := newRig(t, interceptor.Funcs{}, v1alpha1.LightVMSpec{Image: "m:1", Disk: v1alpha1.LightVMDisk{StorageClassName: ptr.To("fast")}}, claim)
+		if s := r.settle().Status; strings.Contains(s.Message, "kubectl delete pvc t1-disk") != hindered || r.has(&corev1.Pod{}, "t1-vm") == hindered {
+			t.Errorf("with a claim in phase %s: got %+v", phase, s)
 		}
 	}
 }

@@ -2,13 +2,16 @@ package lightvm
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
@@ -65,6 +68,9 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 // patchSize resizes a pod only if the pod is unchanged since it was read, because the quota check used that version of
 // the pod.
 func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod) error {
-	return client.IgnoreNotFound(r.Client.SubResource("resize").Patch(ctx, resized,
-		client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})))
+	err := r.Client.SubResource("resize").Patch(ctx, resized, client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{}))
+	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && onepod.CauseOf(err) == cause.PodRefused {
+		return onepod.Hindrance(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, or stop and start the VM", err))
+	}
+	return client.IgnoreNotFound(err)
 }

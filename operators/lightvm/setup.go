@@ -6,9 +6,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/selection"
 	"k8s.io/apimachinery/pkg/types"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -44,7 +46,7 @@ func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) err
 	}
 	labeled := cache.ByObject{Label: labels.NewSelector().Add(*hasLabel)}
 	own, err := view.New(mgr, string(config.LightVMController), namespaces, map[client.Object]cache.ByObject{
-		&corev1.Pod{}: labeled, &corev1.Service{}: labeled,
+		&corev1.Pod{}: labeled, &corev1.Service{}: labeled, &policyv1.PodDisruptionBudget{}: labeled,
 	})
 	if err != nil {
 		return err
@@ -53,8 +55,12 @@ func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) err
 	if err != nil {
 		return err
 	}
+	core, err := corev1client.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
 	r := &Reconciler{
-		Quota:  &Quota{Scheduler: scheduler},
+		Quota: &Quota{Scheduler: scheduler}, Console: consoleFromLogs(core),
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(jobview.Operator),
 		StartTimeouts: starttimeout.NewDefaults(own.GetAPIReader()),
 		Options: plan.Options{
@@ -97,6 +103,9 @@ func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) err
 			mgr.GetScheme(), mgr.GetRESTMapper(), &v1alpha1.LightVM{}, handler.OnlyControllerOwner()))).
 		WatchesRawSource(source.Kind(own.GetCache(), &corev1.Service{}, handler.TypedEnqueueRequestForOwner[*corev1.Service](
 			mgr.GetScheme(), mgr.GetRESTMapper(), &v1alpha1.LightVM{}, handler.OnlyControllerOwner()))).
+		WatchesRawSource(source.Kind(own.GetCache(), &policyv1.PodDisruptionBudget{},
+			handler.TypedEnqueueRequestForOwner[*policyv1.PodDisruptionBudget](
+				mgr.GetScheme(), mgr.GetRESTMapper(), &v1alpha1.LightVM{}, handler.OnlyControllerOwner()))).
 		Complete(view.Confine(r))
 }
 

@@ -35,6 +35,9 @@ func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan
 			return r.refused(ctx, vm, step, err)
 		}
 	}
+	if err := r.syncBudget(ctx, vm); err != nil {
+		return r.refused(ctx, vm, step, err)
+	}
 	if err := r.ensureDisk(ctx, vm); err != nil {
 		if onepod.IsUnbound(err) && vm.Status.ClaimName != plan.ClaimName(vm) {
 			status := vm.Status

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -86,6 +87,9 @@ type Kind struct{ Name, Label string }
 func (k Kind) Taken(ctx context.Context, live client.Reader, owner metav1.Object, kind string, o client.Object) error {
 	stored := metav1.PartialObjectMetadata{}
 	stored.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(kind))
+	if _, isBudget := o.(*policyv1.PodDisruptionBudget); isBudget {
+		stored.APIVersion = policyv1.SchemeGroupVersion.String()
+	}
 	switch err := live.Get(ctx, client.ObjectKeyFromObject(o), &stored); {
 	case client.IgnoreNotFound(err) != nil:
 		return err

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -16,7 +17,24 @@ import (
 // server evaluates ResourceQuotas before it detects a duplicate, and would reject the request if the existing claim
 // fills the quota.
 func ProvideVolume(ctx context.Context, c client.Client, claim *corev1.PersistentVolumeClaim) error {
-	existing := claim.DeepCopy()
+	return provideVolume(ctx, c, claim, claim.DeepCopy())
+}
+
+// ProvideVolumeOfClass is like [ProvideVolume]. It also reports an existing claim that has no volume yet and another
+// StorageClass than the given claim, because the class of a claim cannot be corrected.
+func ProvideVolumeOfClass(ctx context.Context, c client.Client, claim *corev1.PersistentVolumeClaim) error {
+	existing, wanted := claim.DeepCopy(), claim.DeepCopy().Spec.StorageClassName
+	err := provideVolume(ctx, c, claim, existing)
+	if class := existing.Spec.StorageClassName; wanted != nil && !ptr.Equal(class, wanted) &&
+		existing.Status.Phase == corev1.ClaimPending && existing.DeletionTimestamp == nil {
+		return unbound{Hindrance(fmt.Sprintf("PersistentVolumeClaim %s has no volume yet, and its StorageClass cannot change from %q to %q; "+
+			"run: kubectl delete pvc %[1]s --namespace %[4]s", claim.Name, ptr.Deref(class, ""), *wanted, claim.Namespace))}
+	}
+	return err
+}
+
+// provideVolume implements ProvideVolume. The argument existing is a copy of claim, and receives the stored claim.
+func provideVolume(ctx context.Context, c client.Client, claim, existing *corev1.PersistentVolumeClaim) error {
 	// The operators lack permission to read claims, so an empty patch tests for existence. Custom RBAC rules may also
 	// deny the patch; in that case, try to create the claim.
 	err := c.Patch(ctx, existing, client.RawPatch(types.MergePatchType, []byte("{}")))

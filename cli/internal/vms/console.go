@@ -52,7 +52,7 @@ func openConsole(ctx context.Context, c *apiclient.Caller, vm *v1alpha1.LightVM)
 	} else {
 		streams.Stderr = os.Stderr
 	}
-	return tty.Safe(func() error { return run.StreamWithContext(ctx, streams) })
+	return withExitStatus(tty.Safe(func() error { return run.StreamWithContext(ctx, streams) }))
 }
 
 // sizeQueue adapts kubectl's terminal size queue to remotecommand.

@@ -48,7 +48,7 @@ change while the VM is running.`,
 			if vm, err = getVM(ctx, conn, vm.Name); err != nil {
 				return err
 			}
-			if err := awaitVM(ctx, conn, vm, isUp, func(why string) { fmt.Fprintln(out, why) }); err != nil {
+			if err := awaitVM(ctx, conn, vm, isSetUp, func(why string) { fmt.Fprintln(out, why) }); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(out, "light VM %s is running; log in with: muster vm ssh %s\n", vm.Name, vm.Name)
@@ -61,6 +61,9 @@ change while the VM is running.`,
 	fs.StringVar(&o.CPU, "cpu", vmspec.DefaultCPU, "number of CPUs, such as 2 or 500m")
 	fs.StringVar(&o.Memory, "memory", vmspec.DefaultMemory, "amount of memory")
 	fs.StringVar(&o.Disk, "disk", "", "size of the disk, if a new one is created (default 10Gi)")
+	fs.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of the disk, if a new one is created (default: the cluster's default)")
+	fs.BoolVar(&o.Ephemeral, "ephemeral", false, "use no persistent disk; the VM loses its files when it stops")
+	fs.BoolVar(&o.DisruptionBudget, "disruption-budget", false, "make a node drain wait until you stop the VM")
 	fs.StringSliceVar(&keyFiles, "ssh-key", nil, "file with SSH public keys for root (repeatable)")
 	fs.StringVar(&o.SSHKeysSecret, "ssh-keys-secret", "", "existing Secret with SSH public keys for root")
 	fs.StringVar(&o.Queue, "queue", "", "queue that the VM is charged to")
@@ -70,7 +73,7 @@ change while the VM is running.`,
 	fs.Int32SliceVar(&o.Expose, "expose", nil, "ports to open on the cluster's nodes, such as 22,8080")
 	fs.StringVar(&o.Pool, "pool", "", "IPPool from which the VM gets a fixed IP address")
 	fs.StringVar(&o.Address, "address", "", "IP address from the pool (default: a free address)")
-	fs.BoolVar(&wait, "wait", false, "wait until the VM accepts logins")
+	fs.BoolVar(&wait, "wait", false, "wait until the VM accepts logins and its first-start script has ended")
 	cmd.MarkFlagsMutuallyExclusive("ssh-key", "ssh-keys-secret")
 	return cmd
 }

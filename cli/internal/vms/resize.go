@@ -34,5 +34,6 @@ func newResizeCommand(c *apiclient.Caller) *cobra.Command {
 
 // isResized reports whether a VM has its new size, or will have it at its next start.
 func isResized(current, _ *v1alpha1.LightVM) bool {
-	return isDown(current, nil) || isUp(current, nil) && current.Status.Message == ""
+	s := &current.Status
+	return isDown(current, nil) || isUp(current, nil) && (s.Message == "" || s.Message == s.FirstStart.Message)
 }

@@ -13,9 +13,11 @@ import (
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilexec "k8s.io/client-go/util/exec"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/diagnostics"
 	"muster.sh/muster/internal/pod/podport"
 	"muster.sh/muster/internal/vm/vmpod"
 )
@@ -25,7 +27,7 @@ func newSSHCommand(c *apiclient.Caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ssh NAME [COMMAND...]", Short: "Log in to a light VM with SSH, or run a command in it", Args: cobra.MinimumNArgs(1),
 		Long: `Log in with the local ssh client. Like "kubectl port-forward", the connection goes through the API server,
-so it needs no route to the cluster network.`,
+so it needs no route to the cluster network. The exit code is the remote command's, or 255 if ssh fails.`,
 		Example: "  muster vm ssh t1\n  muster vm ssh t1 -- tail -f /var/log/syslog",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := connectDirectly(cmd, c)
@@ -58,11 +60,7 @@ func runSSH(cmd *cobra.Command, vm *v1alpha1.LightVM, user, identity string, com
 		return err
 	}
 	proxyCommand := []string{quote(self), "vm", "proxy", quote(vm.Name), quote("--namespace=" + vm.Namespace)}
-	cmd.InheritedFlags().Visit(func(f *pflag.Flag) {
-		if f.Name != "namespace" {
-			proxyCommand = append(proxyCommand, quote("--"+f.Name+"="+f.Value.String()))
-		}
-	})
+	proxyCommand = append(proxyCommand, connectionFlags(cmd)...)
 	args := []string{
 		"-o", "ProxyCommand=" + strings.ReplaceAll(strings.Join(proxyCommand, " "), "%", "%%"),
 		"-o", "StrictHostKeyChecking=accept-new",
@@ -74,7 +72,39 @@ func runSSH(cmd *cobra.Command, vm *v1alpha1.LightVM, user, identity string, com
 	args = append(append(args, user+"@"+vm.Name), command...)
 	run := exec.CommandContext(cmd.Context(), binary, args...)
 	run.Stdin, run.Stdout, run.Stderr = os.Stdin, cmd.OutOrStdout(), cmd.ErrOrStderr()
-	return run.Run()
+	return withExitStatus(run.Run())
+}
+
+// connectionFlags returns the global flags that the user has set, such as --context, quoted for a shell. The ProxyCommand
+// needs them to connect to the same cluster.
+func connectionFlags(cmd *cobra.Command) (flags []string) {
+	cmd.InheritedFlags().VisitAll(func(f *pflag.Flag) { // Visit would find no flag, because another FlagSet has parsed them.
+		if !f.Changed || f.Name == "namespace" {
+			return
+		}
+		values := []string{f.Value.String()}
+		if list, repeatable := f.Value.(pflag.SliceValue); repeatable {
+			values = list.GetSlice()
+		}
+		for _, value := range values {
+			flags = append(flags, quote("--"+f.Name+"="+value))
+		}
+	})
+	return flags
+}
+
+// withExitStatus replaces the error for the exit code of a command in a VM, so that muster exits with the same code and
+// prints nothing more.
+func withExitStatus(err error) error {
+	var local *exec.ExitError
+	var remote utilexec.ExitError
+	switch {
+	case errors.As(err, &local) && local.ExitCode() > 0:
+		return diagnostics.ExitStatus(local.ExitCode())
+	case errors.As(err, &remote):
+		return diagnostics.ExitStatus(remote.ExitStatus())
+	}
+	return err
 }
 
 // hostKeyOptions returns the ssh options that identify a VM's host key. The options identify the VM by its UID. The

@@ -42,7 +42,7 @@ func newStartCommand(c *apiclient.Caller) *cobra.Command {
 		Use: "start NAME...", Short: "Start stopped light VMs",
 		Example: "  muster vm start t1",
 	}, c, vmVerb{
-		done: "starting", until: isUp, reached: "is running",
+		done: "starting", until: isSetUp, reached: "is running",
 		do: func(ctx context.Context, vms operations, vm *v1alpha1.LightVM) (string, error) {
 			return "", vms.SetStopped(ctx, vm, false)
 		},
@@ -202,14 +202,20 @@ func isUp(current, _ *v1alpha1.LightVM) bool {
 	return current.Status.Phase == v1alpha1.LightVMRunning
 }
 
+// isSetUp reports whether a VM is running, and its first-start script is neither running nor failed.
+func isSetUp(current, _ *v1alpha1.LightVM) bool {
+	state := current.Status.FirstStart.State
+	return isUp(current, nil) && state != v1alpha1.FirstStartRunning && state != v1alpha1.FirstStartFailed
+}
+
 // isDown reports whether a VM is stopped or has failed to start, and will stay down until it is started again.
 func isDown(current, _ *v1alpha1.LightVM) bool {
 	return current.Spec.Stopped && (current.Status.Phase == v1alpha1.LightVMStopped || current.Status.Phase == v1alpha1.LightVMFailed)
 }
 
-// hasRestarted reports whether a VM is running and has a new start time.
+// hasRestarted reports whether a VM is set up and has a new start time.
 func hasRestarted(current, original *v1alpha1.LightVM) bool {
-	return isUp(current, original) && !current.Status.StartedAt.Equal(original.Status.StartedAt)
+	return isSetUp(current, original) && !current.Status.StartedAt.Equal(original.Status.StartedAt)
 }
 
 // awaitVM waits for the function until to return true. If that function is nil, it waits for the VM's deletion. It
@@ -219,7 +225,7 @@ func awaitVM(
 	until func(current, original *v1alpha1.LightVM) bool, report func(string),
 ) error {
 	const pollInterval = 300 * time.Millisecond
-	for lastMessage := ""; ; {
+	for lastMessage := original.Status.FirstStart.Message; ; { // The result of an earlier boot is not progress.
 		current := &v1alpha1.LightVM{}
 		err := c.Get(ctx, client.ObjectKeyFromObject(original), current)
 		gone := apierrors.IsNotFound(err) || err == nil && current.UID != original.UID
@@ -235,10 +241,15 @@ func awaitVM(
 			if s.DataVolume != "" {
 				report(s.DataVolume)
 			}
+			if isUp(current, nil) && s.FirstStart.Message != "" {
+				report(s.FirstStart.Message)
+			}
 			return nil
 		case s.Phase == v1alpha1.LightVMFailed:
-			return fmt.Errorf("light VM %s cannot start%s; start it again with: muster vm start %s",
+			return fmt.Errorf("light VM %s cannot start%s; correct its spec, or fix the cause and run: muster vm start %s",
 				original.Name, messageSuffix(current), original.Name)
+		case s.FirstStart.State == v1alpha1.FirstStartFailed && until(withoutFirstStart(current), original):
+			return fmt.Errorf("light VM %s is running, but %s", original.Name, s.FirstStart.Message)
 		case s.Message != "" && s.Message != lastMessage:
 			lastMessage = s.Message
 			report(output.FirstLine(lastMessage))
@@ -247,6 +258,13 @@ func awaitVM(
 			return err
 		}
 	}
+}
+
+// withoutFirstStart returns a copy of a VM without the result of its first-start script.
+func withoutFirstStart(vm *v1alpha1.LightVM) *v1alpha1.LightVM {
+	vm = vm.DeepCopy()
+	vm.Status.FirstStart = v1alpha1.LightVMFirstStart{}
+	return vm
 }
 
 // messageSuffix returns the status message of a VM with a leading colon, or "" if it has none.

@@ -1,13 +1,19 @@
 package vms
 
 import (
+	"errors"
+	"io"
+	"os/exec"
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilexec "k8s.io/client-go/util/exec"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli/internal/diagnostics"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
@@ -75,5 +81,25 @@ func TestAListShowsTheCauseFromThePods(t *testing.T) {
 	got := vmTable([]v1alpha1.LightVM{vm}, "team", (&workload.Surroundings{}).Describer(jobview.LightVM, []corev1.Pod{pod})).Rows[0]
 	if !strings.Contains(got.Cells[5], cause) || got.Tone != output.ToneAction {
 		t.Errorf("got %+v, want %q", got, cause)
+	}
+}
+
+func TestTheExitCodeOfARemoteCommandIsKept(t *testing.T) {
+	for _, err := range []error{exec.CommandContext(t.Context(), "sh", "-c", "exit 7").Run(), utilexec.CodeExitError{Err: io.EOF, Code: 7}} {
+		if got := withExitStatus(err); !errors.Is(got, diagnostics.ExitStatus(7)) {
+			t.Errorf("%T: got %v", err, got)
+		}
+	}
+}
+
+func TestTheProxyCommandGetsTheGlobalFlags(t *testing.T) {
+	root, got := &cobra.Command{}, ""
+	root.PersistentFlags().String("context", "", "")
+	root.PersistentFlags().String("unset", "", "")
+	root.PersistentFlags().StringArray("as-group", nil, "")
+	root.AddCommand(&cobra.Command{Use: "ssh", Run: func(cmd *cobra.Command, _ []string) { got = strings.Join(connectionFlags(cmd), " ") }})
+	root.SetArgs([]string{"ssh", "--context=test", "--as-group=a", "--as-group=b"})
+	if err := root.Execute(); err != nil || got != "'--as-group=a' '--as-group=b' '--context=test'" {
+		t.Errorf("got %s (%v)", got, err)
 	}
 }

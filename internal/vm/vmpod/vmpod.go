@@ -41,6 +41,9 @@ const (
 // limits differ from the limits in the pod's spec. The files are empty until the operator has annotated the pod.
 const Granted = "granted-"
 
+// Unlimited is the content of a Granted file if the kubelet has applied no limit.
+const Unlimited = "unlimited"
+
 // Files is the directory on the disk that holds the VM's files, under their paths in the VM.
 const Files = "files"
 
@@ -66,6 +69,10 @@ const (
 	ExitReboot   = 129
 	ExitPowerOff = 130
 )
+
+// FailedSpecAnnotation marks a LightVM that the operator has stopped because the VM could not start. The value is a hash
+// of the spec. While the annotation exists, a change to the spec starts the VM again.
+const FailedSpecAnnotation = "lightvm.muster.sh/failed-spec"
 
 // Name returns the name of a LightVM's pod. The name is fixed, so that two pods never write to the same disk.
 func Name(vm string) string { return vm + "-vm" }

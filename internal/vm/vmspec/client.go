@@ -85,9 +85,11 @@ func (c Client) ownKeys(ctx context.Context, vm *v1alpha1.LightVM) (*corev1.Secr
 	return keys, users[keys.Name], err
 }
 
-// SetStopped stops or starts a VM.
+// SetStopped stops or starts a VM. After a stop, a VM that has failed no longer starts when its spec changes.
 func (c Client) SetStopped(ctx context.Context, vm *v1alpha1.LightVM, stopped bool) error {
-	return c.patchSpec(ctx, vm, map[string]any{"stopped": stopped})
+	return c.patch(ctx, vm, map[string]any{
+		"metadata": map[string]any{"annotations": map[string]any{vmpod.FailedSpecAnnotation: nil}}, "spec": map[string]any{"stopped": stopped},
+	})
 }
 
 // Resize changes the CPUs, memory or disk of a VM.
@@ -118,7 +120,7 @@ func (c Client) Resize(ctx context.Context, vm *v1alpha1.LightVM, size Size) err
 		}
 		spec["disk"] = map[string]any{"size": disk}
 	}
-	return c.patchSpec(ctx, vm, spec)
+	return c.patch(ctx, vm, map[string]any{"spec": spec})
 }
 
 // rejectShrink returns an error if size is less than the size of a VM's disk. The CRD has the same rule, but only for a
@@ -150,8 +152,8 @@ func (c Client) rejectShrink(ctx context.Context, vm *v1alpha1.LightVM, size str
 	})
 }
 
-func (c Client) patchSpec(ctx context.Context, vm *v1alpha1.LightVM, spec map[string]any) error {
-	patch, err := json.Marshal(map[string]any{"spec": spec})
+func (c Client) patch(ctx context.Context, vm *v1alpha1.LightVM, fields map[string]any) error {
+	patch, err := json.Marshal(fields)
 	if err != nil {
 		return err
 	}

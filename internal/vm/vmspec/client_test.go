@@ -50,14 +50,16 @@ func TestSizesAreReadAsUsersIntend(t *testing.T) {
 func TestARefusedVMIsNotCreated(t *testing.T) {
 	foreign := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-ssh-keys"}}
 	for want, o := range map[string]*Options{
-		"cpu: ":             {Size: Size{CPU: "two"}},
-		"only 4 bytes":      {Size: Size{Memory: "4"}},
-		"disk: ":            {Size: Size{Disk: "-1Gi"}},
-		"needs a pool":      {Address: "10.20.0.7"},
-		"sshKeys[1]":        {SSHKeys: []string{publicKey, publicKey[:40]}},
-		"not both":          {SSHKeys: []string{publicKey}, SSHKeysSecret: "keys"},
-		"firstStart: ":      {FirstStart: "a\x00"},
-		"--ssh-keys-secret": {SSHKeys: []string{publicKey}},
+		"cpu: ":                 {Size: Size{CPU: "two"}},
+		"only 4 bytes":          {Size: Size{Memory: "4"}},
+		"disk: ":                {Size: Size{Disk: "-1Gi"}},
+		"no persistent disk":    {Ephemeral: true, StorageClass: "fast"},
+		"invalid storage class": {StorageClass: "Fast SSD"},
+		"needs a pool":          {Address: "10.20.0.7"},
+		"sshKeys[1]":            {SSHKeys: []string{publicKey, publicKey[:40]}},
+		"not both":              {SSHKeys: []string{publicKey}, SSHKeysSecret: "keys"},
+		"firstStart: ":          {FirstStart: "a\x00"},
+		"--ssh-keys-secret":     {SSHKeys: []string{publicKey}},
 	} {
 		c, vm := newClient(t, foreign.DeepCopy()), newVM()
 		if err := c.Create(t.Context(), vm, o); err == nil || !strings.Contains(err.Error(), want) {

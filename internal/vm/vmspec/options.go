@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
@@ -75,6 +76,9 @@ type Options struct {
 	Address       string   `json:"address,omitempty" maxLength:"64" doc:"The IP address from the pool. Defaults to a free address."`
 
 	ImagePullSecrets []string `json:"imagePullSecrets,omitempty" maxItems:"16" doc:"Names of Secrets for pulling the image."`
+	StorageClass     string   `json:"storageClass,omitempty" maxLength:"253" doc:"The StorageClass of a new disk. Defaults to the cluster's default."`
+	Ephemeral        bool     `json:"ephemeral,omitempty" doc:"Whether the VM has no persistent disk, and loses its files when it stops."`
+	DisruptionBudget bool     `json:"disruptionBudget,omitempty" doc:"Whether a node drain waits until the VM is stopped."`
 }
 
 // set writes the options to the spec of a new VM. It returns the Secret for the SSH keys, or nil if there are no keys.
@@ -89,7 +93,17 @@ func (o *Options) set(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 	}
 	vm.Spec = v1alpha1.LightVMSpec{
 		Image: o.Image, Queue: o.Queue, SSHKeys: o.SSHKeysSecret, FirstStart: string(script), LogJournal: o.LogJournal,
-		Resources: corev1.ResourceRequirements{Limits: limits}, Disk: v1alpha1.LightVMDisk{Size: disk},
+		Resources: corev1.ResourceRequirements{Limits: limits}, Disk: v1alpha1.LightVMDisk{Size: disk, Ephemeral: o.Ephemeral},
+		DisruptionBudget: o.DisruptionBudget,
+	}
+	if o.Ephemeral && (o.Disk != "" || o.StorageClass != "") {
+		return nil, errors.New("an ephemeral VM has no persistent disk: remove either ephemeral, or the disk's size and storage class")
+	}
+	if o.StorageClass != "" {
+		if len(validation.IsDNS1123Subdomain(o.StorageClass)) > 0 {
+			return nil, fmt.Errorf("invalid storage class %.40q: use a name that kubectl get storageclasses lists", o.StorageClass)
+		}
+		vm.Spec.Disk.StorageClassName = &o.StorageClass
 	}
 	if vm.Spec.LogFiles, err = logsource.Apply(nil, o.LogFiles); err != nil {
 		return nil, err

@@ -17,23 +17,6 @@ AuthorizedKeysCommand ` + program + ` keys %u
 AuthorizedKeysCommandUser nobody
 `
 
-// firstStart is the systemd unit that runs the first-start script at every boot until the script succeeds.
-const firstStart = `[Unit]
-Description=Commands for the first start
-After=multi-user.target
-
-[Service]
-Type=oneshot
-ExecStart=` + firstStartScript + `
-ExecStartPost=/bin/mv ` + firstStartScript + ` ` + firstStartScript + `.done
-StandardOutput=journal+console
-`
-
-const (
-	firstStartUnit   = "muster-first-start.service"
-	firstStartScript = "/var/lib/muster/first-start"
-)
-
 // configure writes the sshd configuration and enables the first-start unit.
 func (m *machine) configure() error {
 	dropInDir := m.in("/etc/ssh/sshd_config.d")
@@ -42,10 +25,7 @@ func (m *machine) configure() error {
 			return err
 		}
 	}
-	if _, err := os.Stat(m.in(firstStartScript)); err != nil {
-		return nil // There is no script, or it has already succeeded.
-	}
-	return m.enable(firstStartUnit, firstStart, "multi-user.target")
+	return m.enableFirstStart()
 }
 
 // units is the directory of runtime systemd units, which last until the VM stops.
@@ -61,12 +41,4 @@ func (m *machine) enable(name, unit, target string) error {
 		return err
 	}
 	return os.Symlink("../"+name, filepath.Join(wants, name))
-}
-
-// script returns a user's commands as an executable script. It adds a shebang line if there is none.
-func script(text string) string {
-	if len(text) > 1 && text[:2] == "#!" {
-		return text
-	}
-	return "#!/bin/sh\nset -e\n" + text + "\n"
 }

@@ -28,13 +28,6 @@ func (m *machine) prepare() error {
 	return os.WriteFile(mark, nil, 0o600)
 }
 
-func (m *machine) writeFirstStart() error {
-	if m.firstStart == "" {
-		return nil
-	}
-	return replace(m.in(firstStartScript), script(m.firstStart), 0o700)
-}
-
 // identify creates a new machine ID and removes inherited identity files, because the image may be a snapshot of
 // another VM.
 func (m *machine) identify() error {
@@ -45,7 +38,7 @@ func (m *machine) identify() error {
 	if err := replace(m.in("/etc/machine-id"), hex.EncodeToString(id)+"\n", 0o444); err != nil {
 		return fmt.Errorf("write the machine ID: %w", err)
 	}
-	inherited := []string{m.in("/var/lib/systemd/random-seed"), m.in(firstStartScript)}
+	inherited := []string{m.in("/var/lib/systemd/random-seed"), m.in(firstStartScript), m.in(firstStartDone)}
 	// The D-Bus machine ID is either a copy of /etc/machine-id or a link to it.
 	if info, err := os.Lstat(m.in("/var/lib/dbus/machine-id")); err == nil && info.Mode().IsRegular() {
 		inherited = append(inherited, m.in("/var/lib/dbus/machine-id"))

@@ -2,10 +2,14 @@ package inside
 
 import (
 	"bytes"
+	"context"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func write(t *testing.T, path, text string) {
@@ -27,7 +31,8 @@ func read(t *testing.T, path string) string {
 // newMachine returns a VM whose image is a snapshot of another VM.
 func newMachine(t *testing.T) *machine {
 	t.Helper()
-	m := &machine{disk: t.TempDir(), root: t.TempDir(), firstStart: "apt-get install -y git"}
+	m := &machine{disk: t.TempDir(), firstStart: "apt-get install -y git", console: io.Discard}
+	m.root = filepath.Join(m.disk, upper) // The upper directory stands in for the overlay.
 	if err := os.Mkdir(filepath.Join(m.disk, state), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -132,4 +137,17 @@ func TestPodEnvironmentIsNotInherited(t *testing.T) {
 	if text := strings.Join(got, " "); strings.Contains(text, "KUBERNETES") || strings.Contains(text, "secret") || !strings.Contains(text, "PATH=/bin") {
 		t.Errorf("got environment %q", got)
 	}
+}
+
+func TestAResizeDoesNotEnableTheGroupOOMKill(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		setting := filepath.Join(t.TempDir(), "memory.oom.group")
+		write(t, setting, "0\n")
+		time.AfterFunc(10500*time.Millisecond, func() { write(t, setting, "1\n") }) // as the kubelet does
+		if keepGroupOOMKillDisabled(ctx, filepath.Dir(setting)); read(t, setting) != "0" {
+			t.Error("an OOM kill ends all processes again")
+		}
+	})
 }

@@ -3,6 +3,7 @@ package inside
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -19,6 +20,10 @@ type machine struct {
 	root string // the mount point of the VM's root before the chroot
 	// firstStart is the user's script that runs when the VM starts for the first time, or empty.
 	firstStart string
+	// dataVolume is true if the VM uses the container's root file system instead of an overlay.
+	dataVolume bool
+	// console receives the reports for the operator.
+	console io.Writer
 }
 
 // in converts a path inside the VM to the corresponding path in the container.

@@ -29,13 +29,18 @@ func Start(dataVolume bool) error {
 		return err
 	}
 	disableGroupOOMKill(cgroupsDir)
-	m := machine{disk: vmpod.DiskDir, root: filepath.Join(vmpod.ProgramDir, "root"), firstStart: os.Getenv(vmpod.FirstStart)}
+	m := machine{
+		disk: vmpod.DiskDir, root: filepath.Join(vmpod.ProgramDir, "root"), firstStart: currentScript(), dataVolume: dataVolume,
+		console: os.Stdout,
+	}
 	steps := []func() error{
 		m.mountDisk, m.mountKernel, m.bindFiles, m.prepare, m.configure, m.enableLogs, m.enter, m.makeHostKeys, m.showSize, leaveNode,
 	}
 	if dataVolume {
 		m.root = "/"
-		steps = []func() error{m.emptyRun, m.restrictDirs, m.restore, m.configure, m.enableLogs, m.exitOnReboot, m.makeHostKeys, m.saveIdentity}
+		steps = []func() error{
+			m.emptyRun, m.restrictDirs, m.restore, m.configure, m.enableLogs, m.exitOnReboot, m.limitOOMKills, m.makeHostKeys, m.saveIdentity,
+		}
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -71,16 +76,6 @@ func checkCgroups(dir string) error {
 		}
 	}
 	return nil
-}
-
-// disableGroupOOMKill makes the kernel kill only one process when memory runs out, as on a regular machine. By default,
-// Kubernetes configures the kernel to kill all processes of a container. The setting does not exist under cgroup v1,
-// which always kills one process.
-func disableGroupOOMKill(dir string) {
-	setting := filepath.Join(dir, "memory.oom.group")
-	if _, err := os.Stat(setting); err == nil {
-		_ = os.WriteFile(setting, []byte("0"), 0o644) // If this fails, an OOM kill restarts the whole VM.
-	}
 }
 
 // environment returns the environment for systemd. It omits the variables that are meant for the container and for this

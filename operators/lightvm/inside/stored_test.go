@@ -1,9 +1,13 @@
 package inside
 
 import (
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"muster.sh/muster/internal/vm/vmpod"
 )
 
 // storedDisk is the layout of a disk after its first start with release fb5af9b1. Do not change it.
@@ -21,7 +25,7 @@ func TestADiskOfAnEarlierVersionOpens(t *testing.T) {
 		write(t, filepath.Join(disk, path), text)
 	}
 	// The upper directory stands in for the overlay, which only a privileged process can mount.
-	overlay := &machine{disk: disk, root: filepath.Join(disk, upper), firstStart: "another script"}
+	overlay := &machine{disk: disk, root: filepath.Join(disk, upper), firstStart: storedDisk["files"+firstStartScript], console: io.Discard}
 	dataVolume := &machine{disk: disk, root: t.TempDir()}
 	for _, step := range []func() error{overlay.prepare, overlay.configure, dataVolume.restore, dataVolume.saveIdentity} {
 		if err := step(); err != nil {
@@ -42,5 +46,29 @@ func TestADiskOfAnEarlierVersionOpens(t *testing.T) {
 	}
 	if _, err := os.Stat(filepath.Join(overlay.in(units), firstStartUnit)); err != nil {
 		t.Errorf("the unfinished first-start script does not run again: %v", err)
+	}
+}
+
+// Release fb5af9b1 wrote first-start at the first start, and renamed it to first-start.done when the script succeeded.
+func TestOnlyAnUnfinishedScriptIsReplaced(t *testing.T) {
+	for stored, want := range map[string]string{
+		"first-start": vmpod.ScriptRunning, "first-start.done": vmpod.ScriptSucceeded, "other": vmpod.ScriptSkipped,
+	} {
+		var console strings.Builder
+		m := &machine{disk: t.TempDir(), root: t.TempDir(), firstStart: "corrected", console: &console}
+		write(t, filepath.Join(m.disk, "state/prepared"), "")
+		write(t, filepath.Join(m.disk, "files/var/lib/muster", stored), "old")
+		write(t, m.in(firstStartScript), "old") // from the disk, or from an image that was saved from another VM
+		for _, step := range []func() error{m.prepare, m.configure} {
+			if err := step(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, err := os.Stat(filepath.Join(m.in(units), firstStartUnit))
+		state, _ := vmpod.LastReport(console.String())
+		if runs := want == vmpod.ScriptRunning; state != want || (err == nil) != runs ||
+			strings.Contains(read(t, m.in(firstStartScript)), "corrected") != runs {
+			t.Errorf("with the file %s: state %q, unit: %v", stored, state, err)
+		}
 	}
 }

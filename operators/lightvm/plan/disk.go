@@ -12,6 +12,9 @@ import (
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
+// storageClassAnnotation is the pod annotation with the StorageClass that the VM's spec named when the pod was created.
+const storageClassAnnotation = "lightvm.muster.sh/storage-class"
+
 // ClaimName returns the name of the PersistentVolumeClaim for a VM's disk, or "" if the disk is ephemeral.
 func ClaimName(vm *v1alpha1.LightVM) string {
 	if vm.Spec.Disk.Ephemeral {

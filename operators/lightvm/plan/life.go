@@ -46,6 +46,8 @@ type Step struct {
 	// Create and Delete request the creation or deletion of the VM's pod.
 	Create, Delete bool
 	Event          *Event
+	// NoSandbox is true if the node has not started the pod, and only the pod's events have the reason. See [Step.Explain].
+	NoSandbox bool
 	// After is the delay until the next reconciliation. Zero means to wait for a change.
 	After time.Duration
 }
@@ -64,6 +66,9 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 		return step
 	case pod.DeletionTimestamp != nil:
 		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "waiting for the previous pod to terminate")
+		if why := evictionOf(pod); why != "" && vm.Status.Phase == v1alpha1.LightVMRunning {
+			step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "restarting: " + why}
+		}
 		return step
 	case pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
 		return ended(step, pod)
@@ -78,12 +83,45 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 	return alive(step, pod, now)
 }
 
+// evictionOf returns why a pod is being evicted, or "" if it is not.
+func evictionOf(pod *corev1.Pod) string {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
+			return cmp.Or(c.Message, c.Reason)
+		}
+	}
+	return ""
+}
+
+// RetryIfChanged replaces the failure of a pod with a new start if the pod was created from an earlier spec, because the
+// change may have corrected the cause.
+func (s *Step) RetryIfChanged(vm *v1alpha1.LightVM) {
+	if s.Stop && s.Status.Phase == v1alpha1.LightVMFailed && vm.Generation != vm.Status.PodGeneration {
+		s.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "re-creating the pod because the spec has changed")
+		s.Stop, s.Cause, s.Event = false, "", nil
+	}
+}
+
+// Explain replaces the possible reasons why a pod has no sandbox with the reason from the pod's events, if there is one.
+func (s *Step) Explain(obstacle jobview.Finding) {
+	switch {
+	case obstacle.Message == "":
+	case s.Stop:
+		*s = giveUp(*s, obstacle.Cause, fmt.Sprintf("%s; gave up after %s", obstacle.Message, startTimeout))
+	default:
+		s.Status.Reason, s.Status.Message = string(obstacle.Cause.QueuedReason()), obstacle.Message
+	}
+}
+
 // setPhase sets the phase of a VM, and clears the status fields that belong to the previous phase.
 func (s *Step) setPhase(phase v1alpha1.LightVMPhase, reason, message string) {
 	old := s.Status
+	if old.FirstStart.State == v1alpha1.FirstStartRunning {
+		old.FirstStart = v1alpha1.LightVMFirstStart{} // The shutdown has interrupted the script.
+	}
 	s.Status = v1alpha1.LightVMStatus{
 		Phase: phase, Reason: reason, Message: message, Hostname: old.Hostname, Image: old.Image, PodGeneration: old.PodGeneration,
-		ClaimName: old.ClaimName, DiskSize: old.DiskSize, ReservedAddress: old.ReservedAddress,
+		ClaimName: old.ClaimName, DiskSize: old.DiskSize, ReservedAddress: old.ReservedAddress, FirstStart: old.FirstStart,
 	}
 }
 
@@ -117,7 +155,7 @@ func alive(step Step, pod *corev1.Pod, now time.Time) Step {
 	case running != nil && container.Ready:
 		if step.Status.Phase != v1alpha1.LightVMRunning || !running.StartedAt.Equal(step.Status.StartedAt) {
 			step.setPhase(v1alpha1.LightVMRunning, "", "")
-			step.Status.StartedAt = running.StartedAt.DeepCopy()
+			step.Status.StartedAt, step.Status.FirstStart = running.StartedAt.DeepCopy(), firstStartAtBoot(pod)
 			step.Event = &Event{corev1.EventTypeNormal, "LightVMStarted", "the VM accepts SSH connections"}
 		}
 		step.Status.Reason, step.Status.Message = "", ResizeWaits(pod)
@@ -169,16 +207,17 @@ func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 	if why != "" {
 		timeout = stuckTimeout
 	}
+	step.NoSandbox = why == "" && podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() && waited >= sandboxGrace
+	if step.NoSandbox {
+		why = sandboxHint(pod)
+	}
 	if waited >= timeout {
 		return giveUp(step, cmp.Or(obstacle.Cause, cause.StartTimeout),
 			fmt.Sprintf("%s; gave up after %s", cmp.Or(why, "the operating system has not started"), timeout))
 	}
 	step.After = timeout - waited
-	if why == "" && podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() {
-		// The exact reason is only in the pod's events, which the controller does not read.
-		if why = sandboxHint(pod); waited < sandboxGrace {
-			step.After, why = sandboxGrace-waited, ""
-		}
+	if podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() { // A new event of the pod causes no reconciliation.
+		step.After = min(step.After, sandboxGrace-waited%sandboxGrace)
 	}
 	step.setPhase(v1alpha1.LightVMStarting, reason, cmp.Or(why, "pulling the image and booting"))
 	return step

@@ -7,8 +7,11 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
@@ -85,10 +88,13 @@ func TestNext(t *testing.T) {
 // A user can fix the spec of a VM that cannot start without stopping the VM first.
 func TestAMachineThatHasNotStartedFollowsItsSpec(t *testing.T) {
 	for name, correct := range map[string]func(*v1alpha1.LightVMSpec){
-		"image": func(s *v1alpha1.LightVMSpec) { s.Image = "m:2" },
-		"keys":  func(s *v1alpha1.LightVMSpec) { s.SSHKeys = "keys" },
-		"queue": func(s *v1alpha1.LightVMSpec) { s.Queue = "other" },
-		"disk":  func(s *v1alpha1.LightVMSpec) { s.Disk.ClaimName = "mine" },
+		"image":       func(s *v1alpha1.LightVMSpec) { s.Image = "m:2" },
+		"keys":        func(s *v1alpha1.LightVMSpec) { s.SSHKeys = "keys" },
+		"class":       func(s *v1alpha1.LightVMSpec) { s.Disk.StorageClassName = ptr.To("fast") },
+		"pull secret": func(s *v1alpha1.LightVMSpec) { s.ImagePullSecrets = []corev1.LocalObjectReference{{Name: "registry"}} },
+		"toleration":  func(s *v1alpha1.LightVMSpec) { s.Tolerations = []corev1.Toleration{{Key: "gpu"}} },
+		"queue":       func(s *v1alpha1.LightVMSpec) { s.Queue = "other" },
+		"disk":        func(s *v1alpha1.LightVMSpec) { s.Disk.ClaimName = "mine" },
 	} {
 		vm := machineOf("m:1")
 		pod := podOf(vm, time.Minute, lacksImage)
@@ -133,5 +139,27 @@ func TestStoppedVMKeepsItsMessage(t *testing.T) {
 	vm.Status = v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMFailed, Message: "no init"}
 	if step := Next(vm, podOf(vm, time.Hour), Options{}, now); !step.Delete || step.Status.Message != "no init" {
 		t.Errorf("got %+v", step)
+	}
+}
+
+func TestTheReasonFromThePodsEventsIsReported(t *testing.T) {
+	vm := machineOf("m:1")
+	for waited, phase := range map[time.Duration]v1alpha1.LightVMPhase{time.Minute: v1alpha1.LightVMStarting, time.Hour + time.Second: v1alpha1.LightVMFailed} {
+		step := Next(vm, podOf(vm, waited, noSandbox), Options{}, now)
+		step.Explain(jobview.Finding{Cause: cause.VolumeUnavailable, Message: `secret "keys" not found`})
+		if !step.NoSandbox || step.Status.Phase != phase || !strings.HasPrefix(step.Status.Message, `secret "keys" not found`) {
+			t.Errorf("after %s: got %+v", waited, step)
+		}
+	}
+}
+
+func TestAnEvictionIsReported(t *testing.T) {
+	vm := machineOf("m:1")
+	pod := podOf(vm, time.Hour, runs(time.Hour, true))
+	vm.Status = Next(vm, pod, Options{}, now).Status
+	pod.DeletionTimestamp = ptr.To(ago(0))
+	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Message: "Eviction API: evicting"}}
+	if event := Next(vm, pod, Options{}, now).Event; event == nil || event.Reason != "LightVMRestarted" {
+		t.Errorf("got event %+v", event)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/pod/podtext"
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
@@ -78,6 +77,10 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 			Secret: &corev1.SecretVolumeSource{SecretName: s.SSHKeys, DefaultMode: ptr.To[int32](0o444)},
 		}})
 	}
+	if class := s.Disk.StorageClassName; class != nil {
+		pod.Annotations[storageClassAnnotation] = *class
+	}
+	withFirstStart(pod, s.FirstStart)
 	withLogSources(&pod.Spec, &vm.Spec)
 	if o.DataVolumes {
 		withDataVolume(&pod.Spec)
@@ -161,9 +164,6 @@ func machine(vm *v1alpha1.LightVM, o Options) corev1.Container {
 	}
 	if vm.Spec.SSHKeys != "" {
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "keys", MountPath: vmpod.KeysDir, ReadOnly: true})
-	}
-	if vm.Spec.FirstStart != "" {
-		c.Env = []corev1.EnvVar{{Name: vmpod.FirstStart, Value: podtext.Literal(vm.Spec.FirstStart)}}
 	}
 	return c
 }

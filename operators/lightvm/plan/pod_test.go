@@ -130,3 +130,16 @@ func TestOnlyDeclaredLogSourcesGetSidecars(t *testing.T) {
 		t.Error("the pod without sidecars is not outdated")
 	}
 }
+
+func TestAResizeKeepsTheQoSClassOfAVMWithoutLimits(t *testing.T) {
+	vm := machineOf("m:1")
+	pod := podOf(vm, time.Hour, runs(time.Hour, true))
+	pod.Status.QOSClass, vm.Spec.Resources.Limits = corev1.PodQOSBurstable, amounts("2", "2Gi")
+	resized := Resize(vm, pod)
+	if got := resized.Spec.Containers[0].Resources; got.Requests.Cpu().String() != "1999m" || got.Limits.Cpu().String() != "2" {
+		t.Errorf("resized to %+v", got)
+	}
+	if Resize(vm, resized) != nil {
+		t.Error("the pod is resized in a loop")
+	}
+}

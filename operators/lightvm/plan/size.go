@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -19,7 +20,7 @@ var resizable = []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory}
 
 // Resize returns a copy of a VM's pod with the resources from the VM's spec, or nil if the pod already has them.
 func Resize(vm *v1alpha1.LightVM, pod *corev1.Pod) *corev1.Pod {
-	resized, differs := pod.DeepCopy(), false
+	resized := pod.DeepCopy()
 	for i := range resized.Spec.Containers {
 		c := &resized.Spec.Containers[i]
 		if c.Name != vmpod.Container {
@@ -34,18 +35,32 @@ func Resize(vm *v1alpha1.LightVM, pod *corev1.Pod) *corev1.Pod {
 			// A value that is removed from the spec stays in effect until the next start.
 			if current := c.Resources.Limits[name]; limited && !current.Equal(limit) {
 				put(&c.Resources.Limits, name, limit)
-				differs = true
 			}
 			if current := c.Resources.Requests[name]; requested && !current.Equal(request) {
 				put(&c.Resources.Requests, name, request)
-				differs = true
 			}
 		}
+		// A resize must not change the QoS class. The pod of a VM that started without limits stays Burstable.
+		if cpu := c.Resources.Requests.Cpu().MilliValue(); pod.Status.QOSClass == corev1.PodQOSBurstable && isGuaranteed(resized) && cpu > 1 {
+			put(&c.Resources.Requests, corev1.ResourceCPU, *resource.NewMilliQuantity(cpu-1, resource.DecimalSI))
+		}
 	}
-	if !differs {
+	if equality.Semantic.DeepEqual(resized.Spec.Containers, pod.Spec.Containers) {
 		return nil
 	}
 	return resized
+}
+
+// isGuaranteed reports whether the resources of a pod's containers give it the QoS class Guaranteed.
+func isGuaranteed(pod *corev1.Pod) bool {
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		for _, name := range resizable {
+			if limit := c.Resources.Limits[name]; limit.IsZero() || !limit.Equal(c.Resources.Requests[name]) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // WithGrantedSize returns a copy of a pod whose annotations have the limits that the kubelet has applied, or nil if
@@ -59,9 +74,11 @@ func WithGrantedSize(pod *corev1.Pod) *corev1.Pod {
 	for file, amount := range map[string]int64{
 		vmpod.LimitOfCPU: granted.Limits.Cpu().MilliValue(), vmpod.LimitOfMemory: granted.Limits.Memory().Value(),
 	} {
+		value := vmpod.Unlimited
 		if amount > 0 {
-			metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, grantedAnnotation(file), strconv.FormatInt(amount, 10))
+			value = strconv.FormatInt(amount, 10)
 		}
+		metav1.SetMetaDataAnnotation(&annotated.ObjectMeta, grantedAnnotation(file), value)
 	}
 	if maps.Equal(annotated.Annotations, pod.Annotations) {
 		return nil
@@ -84,7 +101,17 @@ func IsOutdated(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options) bool {
 	return Resize(vm, pod) != nil || needsNewAddress(vm) || !slices.Equal(dependencies(wanted), dependencies(pod)) ||
 		wanted.Labels[v1alpha1.QueueLabel] != pod.Labels[v1alpha1.QueueLabel] ||
 		!maps.Equal(wanted.Spec.NodeSelector, pod.Spec.NodeSelector) || logSourcesOf(wanted) != logSourcesOf(pod) ||
+		wanted.Annotations[storageClassAnnotation] != pod.Annotations[storageClassAnnotation] ||
+		wanted.Annotations[scriptAnnotation] != "" && pod.Annotations[scriptAnnotation] == "" ||
+		!containsAll(pod.Spec.ImagePullSecrets, wanted.Spec.ImagePullSecrets) || !containsAll(pod.Spec.Tolerations, wanted.Spec.Tolerations) ||
 		wanted.Spec.PriorityClassName != "" && wanted.Spec.PriorityClassName != pod.Spec.PriorityClassName
+}
+
+// containsAll reports whether a pod's list has all wanted items. Admission controllers can add further items.
+func containsAll[T any](list, wanted []T) bool {
+	return !slices.ContainsFunc(wanted, func(w T) bool {
+		return !slices.ContainsFunc(list, func(item T) bool { return equality.Semantic.DeepEqual(item, w) })
+	})
 }
 
 // needsNewAddress reports whether a VM's reserved address does not match its spec.

@@ -24,7 +24,7 @@ type Reporter struct {
 	Limits string
 	// Group is the VM's cgroup, and Proc is its procfs.
 	Group, Proc string
-	// To is the directory for the generated files, and for copies of the node's original files.
+	// To is the directory for the generated files, and for copies of the node's files and of the limits at boot.
 	To string
 
 	load load
@@ -35,8 +35,8 @@ func (r *Reporter) Begin() error {
 	if err := os.MkdirAll(filepath.Join(r.To, nodeDir), 0o755); err != nil {
 		return err
 	}
-	for _, name := range []string{"cpuinfo", "meminfo"} {
-		text, err := os.ReadFile(filepath.Join(r.Proc, name))
+	for name, dir := range map[string]string{"cpuinfo": r.Proc, "meminfo": r.Proc, vmpod.LimitOfCPU: r.Limits, vmpod.LimitOfMemory: r.Limits} {
+		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
 			return err
 		}
@@ -89,8 +89,12 @@ func (r *Reporter) write(now time.Time, up time.Duration) error {
 
 // limit returns the limit that the kubelet has granted or, if that is unknown, the limit in the pod's spec.
 func (r *Reporter) limit(name string) (int64, error) {
-	if granted, err := number(filepath.Join(r.Limits, vmpod.Granted+name)); err == nil {
+	file := filepath.Join(r.Limits, vmpod.Granted+name)
+	if granted, err := number(file); err == nil {
 		return granted, nil
+	}
+	if text, _ := os.ReadFile(file); string(text) == vmpod.Unlimited { // The spec may have a first limit that is not granted yet.
+		return number(filepath.Join(r.To, nodeDir, name))
 	}
 	return number(filepath.Join(r.Limits, name))
 }

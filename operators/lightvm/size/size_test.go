@@ -70,7 +70,8 @@ func TestMeminfo(t *testing.T) {
 
 func TestTheGrantedSizeIsShownDuringAResize(t *testing.T) {
 	r, fs := machine(t)
-	for granted, want := range map[string]uint64{"": 1024, "268435456": 256} {
+	put(t, r.Limits, vmpod.LimitOfMemory, "536870912") // The VM has booted with 1024 MiB.
+	for granted, want := range map[string]uint64{"": 512, "268435456": 256, vmpod.Unlimited: 1024} {
 		put(t, r.Limits, vmpod.Granted+vmpod.LimitOfMemory, granted)
 		must(0, r.write(time.Now(), time.Second))(t)
 		if got := *must(fs.Meminfo())(t).MemTotal >> 10; got != want {

@@ -43,7 +43,7 @@ type fixture struct {
 
 func TestPeopleWorkOnLightVMs(t *testing.T) {
 	slowtest.Skip(t)
-	ctx := testcluster.Within(t, 15*time.Minute)
+	ctx := testcluster.Within(t, 18*time.Minute)
 	image, err := localcluster.MachineImage(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -70,6 +70,7 @@ func TestPeopleWorkOnLightVMs(t *testing.T) {
 	}
 	t.Run("SSH keys can change and the disk persists", s.work)
 	t.Run("a VM is saved as an image", func(t *testing.T) { s.save(t, image) })
+	t.Run("mistakes are reported and corrected", s.correctMistakes)
 	t.Run("with a data volume where nodes have no user namespaces", s.withDataVolume)
 	t.Run("a VM reports why it cannot start", s.refused)
 	t.Run("a deleted VM releases its address", s.leave)

@@ -105,6 +105,8 @@ func (s *fixture) withDataVolume(t *testing.T) {
 	on = s.mustLogin(t, up.Status.Address, s.bySecret)
 	// The first-start script has run once for each new root file system.
 	s.awaitOutput(t, on, "cat /data/a /opt/a /root/starts /etc/machine-id 2> /dev/null || true", "kept\nfirst\nfirst\nfirst\n"+s.id)
+	s.await(t, "t1", "reporting its script", func(vm *v1alpha1.LightVM) bool { return vm.Status.FirstStart.State == v1alpha1.FirstStartSucceeded })
+	s.awaitOutput(t, on, "systemctl is-active muster-oom || true", "active")
 	end(t, on, "systemctl poweroff")
 	s.await(t, "t1", "powered off", func(vm *v1alpha1.LightVM) bool { return vm.Status.Reason == v1alpha1.LightVMPoweredOff })
 }

@@ -1965,6 +1965,10 @@ export interface components {
             cpu?: string;
             /** @description The size of the disk, which can only grow. A new VM defaults to 10Gi. */
             disk?: string;
+            /** @description Whether a node drain waits until the VM is stopped. */
+            disruptionBudget?: boolean;
+            /** @description Whether the VM has no persistent disk, and loses its files when it stops. */
+            ephemeral?: boolean;
             /** @description Ports to open on the cluster's nodes. */
             expose?: number[] | null;
             /** @description A script that root runs at the first start of a new disk. */
@@ -1991,6 +1995,8 @@ export interface components {
             sshKeys?: string[] | null;
             /** @description An existing Secret with public keys, instead of sshKeys. */
             sshKeysSecret?: string;
+            /** @description The StorageClass of a new disk. Defaults to the cluster's default. */
+            storageClass?: string;
         };
         Node: {
             allocatable: {
@@ -2689,8 +2695,12 @@ export interface components {
             /** Format: date-time */
             created?: string;
             diskSize?: string;
+            /** @description Whether a node drain waits until the VM is stopped. */
+            disruptionBudget?: boolean;
             /** @description The queue that the workload is charged to. */
             effectiveQueue: string;
+            /** @description The result of the first-start script at the VM's last boot. */
+            firstStart?: components["schemas"]["VMFirstStart"];
             /** @description The VM's name in the cluster's DNS. */
             hostname?: string;
             /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -2751,6 +2761,11 @@ export interface components {
             keysUsedBy?: string;
             /** @description The name of that Secret. */
             secretName?: string;
+        };
+        VMFirstStart: {
+            message?: string;
+            /** @description Running, Succeeded, Failed, Skipped or Unknown. */
+            state: string;
         };
         VMList: {
             items: components["schemas"]["VM"][] | null;
