@@ -14,11 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/dev/logstore"
 	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pod/logrow"
 	"muster.sh/muster/notebooks-api/logs"
 )
 
@@ -97,15 +99,19 @@ func run(ctx context.Context, out io.Writer, lines int) error {
 	return table.Flush()
 }
 
-// writeLog writes colored lines that are spread over an hour, with the fields that vlagent adds.
+// writeLog writes the collector's rows for colored lines that are spread over an hour.
 func writeLog(to io.Writer, start time.Time, lines int) error {
-	out := bufio.NewWriter(to)
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "a", Name: "long-x", UID: "2", CreationTimestamp: metav1.NewTime(start),
+		Labels: map[string]string{batchv1.JobNameLabel: "long", batchv1.ControllerUidLabel: "1"},
+	}}
+	out, rows := bufio.NewWriter(to), logrow.Encoder{Fields: logrow.RunFields(pod, "main", 0)}
 	for i := range lines {
-		fmt.Fprintf(out, `{"_time":%q,"_msg":"\u001b[31mERROR\u001b[0m order=ZX81-%07d (2 parts) is not in /data/part-%05d.parquet",`+
-			`"kubernetes.pod_namespace":"a","kubernetes.pod_name":"long-x","kubernetes.container_name":"main",`+
-			`"kubernetes.container_id":"1","kubernetes.pod_labels.%s":"long","kubernetes.pod_labels.%s":"1"}`+"\n",
-			start.Add(time.Hour/time.Duration(lines)*time.Duration(i)).Format(time.RFC3339Nano), i, i%977,
-			batchv1.JobNameLabel, batchv1.ControllerUidLabel)
+		text := fmt.Appendf(nil, "\x1b[31mERROR\x1b[0m order=ZX81-%07d (2 parts) is not in /data/part-%05d.parquet\n", i, i%977)
+		at := start.Add(time.Hour / time.Duration(lines) * time.Duration(i))
+		if _, err := out.Write(rows.Append(out.AvailableBuffer(), at, "stdout", text)); err != nil {
+			return err
+		}
 	}
 	return out.Flush()
 }

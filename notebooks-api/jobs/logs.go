@@ -9,14 +9,12 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -34,7 +32,7 @@ type LogFilter struct {
 	Index     string `query:"index" pattern:"^[0-9]{1,9}$" doc:"The index of the pod within its role."`
 	All       bool   `query:"all" doc:"Merge the logs of all pods, or of all pods with the role. In the text format, each line begins with its timestamp and the role of its pod. With follow, lines are sent as they arrive, so they may be out of order."`
 	Container string `query:"container" maxLength:"253" doc:"The container to read, which can be a sidecar or an init container. Defaults to the pod's main container."`
-	Source    string `query:"source" maxLength:"59" example:"journal" doc:"The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them."`
+	Source    string `query:"source" maxLength:"59" example:"journal" doc:"The log source: journal, the name of a declared log file, stdout or stderr. The sources stdout and stderr need the log store."`
 	Follow    bool   `query:"follow" doc:"Wait for pods, and keep streaming the log until the workload ends."`
 	Previous  bool   `query:"previous" doc:"Read only the container's previous run, before its last restart."`
 	Since     When   `query:"since" doc:"Return only lines from this time on. Use a timestamp, or a duration before now such as 2h."`
@@ -199,7 +197,7 @@ func (a *API) findDeleted(ctx context.Context, id string) (*joblog.Workload, err
 }
 
 // SetLogStore enables reading the logs of deleted pods from store.
-func (a *API) SetLogStore(store logs.Searcher) { a.logStore = store }
+func (a *API) SetLogStore(store joblog.Store) { a.logStore = store }
 
 var logResource = schema.GroupResource{Resource: "pods/log"}
 
@@ -234,10 +232,8 @@ type logObserver struct {
 }
 
 func (o *logObserver) observe(ctx context.Context) (*joblog.Workload, error) {
-	if o.started && o.last.Deleted.IsZero() {
-		old := o.last.Object
-		object, err := o.objects.Resource(o.last.Kind.Resource()).Namespace(old.GetNamespace()).Get(ctx, old.GetName(), metav1.GetOptions{})
-		if err := o.update(object, err); err != nil {
+	if o.started {
+		if err := o.last.Refresh(func() (*jobview.Job, error) { return o.get(ctx) }); err != nil {
 			return nil, err
 		}
 	}
@@ -262,18 +258,14 @@ func (o *logObserver) observe(ctx context.Context) (*joblog.Workload, error) {
 	return &w, err
 }
 
-func (o *logObserver) update(object *unstructured.Unstructured, err error) error {
-	switch {
-	case apierrors.IsNotFound(err):
-		o.last.Deleted = time.Now()
-	case err != nil:
-		return err
-	case object.GetUID() != o.last.Object.GetUID():
-		o.last.Deleted = object.GetCreationTimestamp().Time
-	default:
-		o.last.Job = o.last.Kind.Stored(object)
+// get returns the object that has the workload's name now.
+func (o *logObserver) get(ctx context.Context) (*jobview.Job, error) {
+	kind, old := o.last.Kind, o.last.Object
+	object, err := o.objects.Resource(kind.Resource()).Namespace(old.GetNamespace()).Get(ctx, old.GetName(), metav1.GetOptions{})
+	if err != nil {
+		return nil, err
 	}
-	return nil
+	return new(kind.Stored(object)), nil
 }
 
 // trimPod removes the large parts of a pod that a log reader does not need, because a log can be followed for days.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/job/joblog"
+	"muster.sh/muster/internal/pod/logrow"
 	"muster.sh/muster/notebooks-api/budget"
 )
 
@@ -18,8 +19,8 @@ const lineBytes = 150
 
 // Lines implements joblog.Store. It reads a page completely before it yields the lines, because the store runs only a few
 // queries at once, and a slow client must not occupy one of them.
-func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.Line, error] {
-	return func(yield func(joblog.Line, error) bool) {
+func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.StoredLine, error] {
+	return func(yield func(joblog.StoredLine, error) bool) {
 		if !q.Since.Before(q.Until) {
 			return
 		}
@@ -30,8 +31,11 @@ func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.Lin
 		}
 		var err error
 		p.filter, err = s.textFilter(ctx, &q)
+		if q.Output != nil {
+			p.filter = fmt.Sprintf(" | filter %q:=%q", logrow.OutputField, strings.ToLower(*q.Output)) + p.filter
+		}
 		for err == nil && p.Since.Before(p.Until) {
-			var page []joblog.Line
+			var page []joblog.StoredLine
 			page, err = p.next(ctx)
 			for _, line := range page {
 				if !yield(line, nil) {
@@ -40,7 +44,7 @@ func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.Lin
 			}
 		}
 		if err != nil {
-			yield(joblog.Line{}, err)
+			yield(joblog.StoredLine{}, err)
 		}
 	}
 }
@@ -56,13 +60,13 @@ type pager struct {
 	window time.Duration
 	// skip is the number of lines at the beginning of the range that have been read, and last is the last line.
 	skip int
-	last joblog.Line
+	last joblog.StoredLine
 
 	lease *budget.Lease
 	held  int64
 }
 
-func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
+func (p *pager) next(ctx context.Context) (page []joblog.StoredLine, err error) {
 	p.lease.Release(p.held)
 	p.held = 0
 	since, until, direction := p.Since, p.Until, ""
@@ -71,10 +75,10 @@ func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
 	} else {
 		until = since.Add(p.window)
 	}
-	// Lines with the same time are sorted by their text or their JSON message, so that pages do not overlap.
-	order := strings.Join([]string{"_time", "_msg", `"message"`, `"msg"`, `"log"`}, direction+", ") + direction
+	// The rows of earlier releases have no index. They are sorted by their text or JSON message, so that pages do not overlap.
+	order := strings.Join([]string{"_time", logrow.IndexField, "_msg", `"message"`, `"msg"`, `"log"`}, direction+", ") + direction
 	query := fmt.Sprintf("%s%s | delete %s*, _stream, _stream_id | sort by (%s) offset %d limit %d",
-		streamFilter(&p.Search), p.filter, kubernetesPrefix, order, p.skip, p.limit)
+		streamFilter(&p.Search), p.filter, logrow.RunPrefix, order, p.skip, p.limit)
 	var end time.Time
 	rows, ties := 0, p.skip
 	err = p.query(ctx, p.Namespace, query, since, until, func(row map[string]string) error {
@@ -82,13 +86,12 @@ func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
 		if err != nil {
 			return err
 		}
-		if !at.Equal(p.last.Time) {
+		if !at.Equal(p.last.Anchor) {
 			ties = 0
 		}
 		rows, ties, end = rows+1, ties+1, at
-		text, rebuilt := reconstruct(row, at)
-		line := joblog.Line{Time: at, Text: strings.ReplaceAll(text, "\n", " "), Rebuilt: rebuilt}
-		if at.Equal(p.last.Time) && line.Text == p.last.Text { // The collector repeats a request that may have failed.
+		line, isNew := p.decode(row, at)
+		if !isNew {
 			return nil
 		}
 		size := int64(len(line.Text) + lineBytes)
@@ -117,6 +120,23 @@ func (p *pager) next(ctx context.Context) (page []joblog.Line, err error) {
 	return page, nil
 }
 
+// decode returns the line in a row, and reports whether the line is new. A collector repeats a request that may have failed.
+func (p *pager) decode(row map[string]string, at time.Time) (line joblog.StoredLine, isNew bool) {
+	line.Anchor = at
+	tied := at.Equal(p.last.Anchor)
+	if stored, ok := logrow.Decode(row, at); ok {
+		text, complete := strings.CutSuffix(stored.Text, "\n")
+		line.Time, line.Text, line.Partial, line.Index = stored.Time, text, !complete, stored.Index
+		return line, !tied || line.Index != p.last.Index && (line.Index < p.last.Index) == p.NewestFirst
+	}
+	text, rebuilt := reconstruct(row, at)
+	line.Time, line.Text, line.Rebuilt = at, strings.ReplaceAll(text, "\n", " "), rebuilt
+	if tied {
+		line.Index = p.last.Index + 1
+	}
+	return line, !tied || line.Text != p.last.Text
+}
+
 // maxFields is the number of fields up to which a search runs in the store. The length of a query is limited.
 const maxFields = 60
 
@@ -128,12 +148,12 @@ func (s *Store) textFilter(ctx context.Context, q *joblog.Search) (string, error
 	if text == "" {
 		return "", nil
 	}
-	// A structured line is stored as separate fields, so only a single word of the text is certain to be in one field.
+	// Earlier releases stored a structured line as fields, so only a single word of the text is certain to be in one field.
 	word := slices.MaxFunc(append(words.FindAllString(text, -1), ""), func(a, b string) int { return len(a) - len(b) })
 	var fields []string
 	size := 0
 	query := fmt.Sprintf("%s | field_names | filter !name:=%q* !name:in(%s) | limit %d",
-		streamFilter(q), kubernetesPrefix, strings.Join(storeFields, ","), maxFields+1)
+		streamFilter(q), logrow.RunPrefix, strings.Join(storeFields, ","), maxFields+1)
 	err := s.query(ctx, q.Namespace, query, q.Since, q.Until, func(row map[string]string) error {
 		fields, size = append(fields, row["name"]), size+len(row["name"])
 		return nil
@@ -146,8 +166,8 @@ func (s *Store) textFilter(ctx context.Context, q *joblog.Search) (string, error
 		text = word
 	}
 	// The pipe decolorize removes only the most common escapes.
-	filter := fmt.Sprintf(` | format "<lc:_msg>" as %[1]s | decolorize %[1]s | filter %[1]s:~%[2]q or %[1]s:~"\x1b"`,
-		folded, regexp.QuoteMeta(text))
+	filter := fmt.Sprintf(` | format "<lc:_msg>" as %[1]s | decolorize %[1]s | filter %[1]s:~%[2]q or %[1]s:~"\x1b" or %[3]q:*`,
+		folded, regexp.QuoteMeta(text), logrow.BytesField)
 	if emptyObject := "{}"; strings.Contains(emptyObject, text) { // An empty JSON object has no fields.
 		filter += fmt.Sprintf(" or _msg:=%q*", noMessage)
 	}

@@ -9,18 +9,22 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"muster.sh/muster/internal/pod/logrow"
 )
 
-// storeFields are the fields that the store adds to each line.
-var storeFields = []string{"_msg", "_time", "_stream", "_stream_id"}
+// storeFields are the fields that are not part of a line's text.
+var storeFields = []string{
+	"_msg", "_time", "_stream", "_stream_id", logrow.OutputField, logrow.IndexField, logrow.TimeField, logrow.BytesField,
+}
 
-// reconstruct rebuilds an approximation of the original log line from its stored fields. The log collector splits a
-// line into fields if the line is JSON, or is in the log format of Kubernetes and TensorFlow. Other lines are
-// stored unchanged, and rebuilt is false for them.
+// reconstruct rebuilds an approximation of a line that an earlier release stored. Its collector, vlagent, split a line
+// into fields if the line was JSON, or was in the log format of Kubernetes and TensorFlow. Other lines were stored
+// unchanged, and rebuilt is false for them.
 func reconstruct(fields map[string]string, at time.Time) (text string, rebuilt bool) {
 	message, own := fields["_msg"], map[string]string{}
 	for name, value := range fields {
-		if !slices.Contains(storeFields, name) && !strings.HasPrefix(name, kubernetesPrefix) && value != "" {
+		if !slices.Contains(storeFields, name) && !strings.HasPrefix(name, logrow.RunPrefix) && value != "" {
 			own[name] = value
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster.sh/muster/internal/pod/logrow"
 )
 
 func TestOriginalLinesAreReconstructed(t *testing.T) {
@@ -12,10 +14,10 @@ func TestOriginalLinesAreReconstructed(t *testing.T) {
 		fields map[string]string
 		want   string
 	}{
-		{map[string]string{"_msg": "stored order=ZX81 <b>", podField: "p"}, "stored order=ZX81 <b>"},
+		{map[string]string{"_msg": "stored order=ZX81 <b>", logrow.PodField: "p"}, "stored order=ZX81 <b>"},
 		{map[string]string{"_msg": "stored", "order": "ZX81", "n": "5", "who": "<b>"}, `{"msg":"stored","n":5,"order":"ZX81","who":"<b>"}`},
 		{map[string]string{"_msg": noMessage + "; see", "order": "ZX81"}, `{"order":"ZX81"}`},
-		{map[string]string{"_msg": noMessage, podField: "p"}, `{}`},
+		{map[string]string{"_msg": noMessage, logrow.PodField: "p"}, `{}`},
 		{map[string]string{"_msg": noMessage, "message": "load failed", "_id": "7"}, `{"_id":7,"message":"load failed"}`},
 		{map[string]string{"_msg": noMessage, "a": "null", "b": "{}", "c": " 1", "d": "[1]"}, `{"a":"null","b":"{}","c":" 1","d":[1]}`},
 		{map[string]string{"_msg": "first", "msg": "second"}, `{"message":"first","msg":"second"}`},

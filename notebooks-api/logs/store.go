@@ -1,3 +1,5 @@
+// Package logs connects package joblog to the HTTP API. It provides the client of the log store, and the responses that
+// stream a log. Package jobs finds the workload and authorizes the caller.
 package logs
 
 import (
@@ -15,15 +17,16 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/job/joblog"
+	"muster.sh/muster/internal/pod/logrow"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
-// Store is a client of a VictoriaLogs instance that vlagent fills with the logs of all pods, including deleted pods.
+// Store is a client of a VictoriaLogs instance that holds the logs of all pods, including deleted pods.
 //
 // Only this server queries the store. Each query is restricted to one namespace, for which the caller has been
-// authorized. The restriction uses the stream fields, which the collector sets, because a tenant's program can forge
-// other fields.
+// authorized. The restriction uses the stream fields, which the collector sets, because a tenant's program could forge
+// other fields in earlier releases.
 type Store struct {
 	url      string
 	client   *http.Client
@@ -61,18 +64,11 @@ func (s *Store) probe(ctx context.Context) error {
 // long.
 const dialTimeout = 3 * time.Second
 
-// The fields in which vlagent identifies the pod of a line.
-const (
-	kubernetesPrefix = "kubernetes."
-	podLabel         = kubernetesPrefix + "pod_labels."
-	namespaceField   = kubernetesPrefix + "pod_namespace"
-	podField         = kubernetesPrefix + "pod_name"
-	containerField   = kubernetesPrefix + "container_name"
-	containerIDField = kubernetesPrefix + "container_id"
-)
+// containerIDField identifies a run in the rows of earlier releases, which have no pod UID and no restart count.
+const containerIDField = logrow.RunPrefix + "container_id"
 
-// oneNamespace is a filter that omits streams with two namespaces. A JSON line that has a field with the name of a
-// stream field adds a second value to its stream, and would otherwise appear in the log of another tenant.
+// oneNamespace is a filter that omits streams with two namespaces. In earlier releases, a JSON line with the name of a
+// stream field added a second value to its stream. Such a line would otherwise appear in the log of another tenant.
 const oneNamespace = `| copy _stream as kubernetes.stream | filter !kubernetes.stream:~"pod_namespace=.*pod_namespace="`
 
 // maxRuns limits the number of container runs of a workload.
@@ -80,12 +76,16 @@ const maxRuns = 20_000
 
 // Runs implements joblog.Store.
 func (s *Store) Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]joblog.StoredRun, error) {
-	query := fmt.Sprintf(`{%q=%q} %q:=%q %s | stats by (%q, %q, %q) min(_time) first, max(_time) last, count() lines, row_any(%s*) labels`+
+	runFields := []string{
+		logrow.PodField, logrow.ContainerField, containerIDField, logrow.UIDField, logrow.CreatedField, logrow.RestartsField,
+	}
+	query := fmt.Sprintf(`{%q=%q} %q:=%q %s | stats by (%s) min(_time) first, max(_time) last, count() lines, row_any(%s*) labels`+
 		` | sort by (last desc) limit %d`,
-		namespaceField, namespace, podLabel+label, value, oneNamespace, podField, containerField, containerIDField, podLabel, maxRuns)
+		logrow.NamespaceField, namespace, logrow.LabelPrefix+label, value, oneNamespace, strings.Join(runFields, ", "),
+		logrow.LabelPrefix, maxRuns)
 	var runs []joblog.StoredRun
 	err := s.query(ctx, namespace, query, since, time.Time{}, func(row map[string]string) error {
-		run := joblog.StoredRun{Pod: row[podField], Container: row[containerField], Labels: map[string]string{}}
+		run := joblog.StoredRun{Pod: row[logrow.PodField], Container: row[logrow.ContainerField], Labels: map[string]string{}}
 		var labels map[string]string
 		var errs [4]error
 		run.First, errs[0] = time.Parse(time.RFC3339Nano, row["first"])
@@ -93,7 +93,11 @@ func (s *Store) Runs(ctx context.Context, namespace, label, value string, since 
 		run.Lines, errs[2] = strconv.ParseInt(row["lines"], 10, 64)
 		errs[3] = json.Unmarshal([]byte(row["labels"]), &labels)
 		for name, value := range labels {
-			run.Labels[strings.TrimPrefix(name, podLabel)] = value
+			run.Labels[strings.TrimPrefix(name, logrow.LabelPrefix)] = value
+		}
+		var missing error
+		if run.Created, missing = time.Parse(time.RFC3339, row[logrow.CreatedField]); missing != nil {
+			run.Created, run.LastLegacy = run.First, run.Last
 		}
 		runs = append(runs, run)
 		return errors.Join(errors.Join(errs[:]...), budget.From(ctx).Take(2*int64(len(row["labels"]))))
@@ -116,7 +120,12 @@ func (s *Store) Newest(ctx context.Context, q joblog.Search) (newest time.Time, 
 }
 
 func streamFilter(q *joblog.Search) string {
-	return fmt.Sprintf("{%q=%q,%q=%q,%q=%q} %s", namespaceField, q.Namespace, podField, q.Pod, containerField, q.Container, oneNamespace)
+	filter := fmt.Sprintf("{%q=%q,%q=%q,%q=%q}",
+		logrow.NamespaceField, q.Namespace, logrow.PodField, q.Pod, logrow.ContainerField, q.Container)
+	if q.Run != nil {
+		filter += fmt.Sprintf(` %q:="%d"`, logrow.RestartsField, *q.Run)
+	}
+	return filter + " " + oneNamespace
 }
 
 // errEnough stops a query before its last row.
@@ -131,7 +140,7 @@ func (s *Store) query(ctx context.Context, namespace, query string, since, until
 	defer stop()
 	form := url.Values{
 		"query":                {query},
-		"extra_stream_filters": {fmt.Sprintf("{%q:%q}", namespaceField, namespace)}, // This parameter takes JSON.
+		"extra_stream_filters": {fmt.Sprintf("{%q:%q}", logrow.NamespaceField, namespace)}, // This parameter takes JSON.
 		"start":                {since.UTC().Format(time.RFC3339Nano)},
 	}
 	if !until.IsZero() {
@@ -171,7 +180,7 @@ func (s *Store) post(ctx context.Context, form url.Values) (io.ReadCloser, error
 	return resp.Body, nil
 }
 
-// maxLine limits the encoded size of a line. vlagent accepts up to 2 MiB, and JSON escaping can take six bytes per
+// maxLine limits the encoded size of a line. VictoriaLogs accepts up to 2 MiB, and JSON escaping can take six bytes per
 // character.
 const maxLine = 16 << 20
 

@@ -12,9 +12,13 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"muster.sh/muster/internal/dev/logstore"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/job/joblog"
+	"muster.sh/muster/internal/pod/logrow"
 )
 
 func TestEveryQueryIsRestrictedToOneNamespace(t *testing.T) {
@@ -68,10 +72,11 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 	}
 	start := time.Now().Add(-time.Hour).Truncate(time.Second)
 	var rows bytes.Buffer
+	// add writes a row as earlier releases did.
 	add := func(pod string, offset int, fields map[string]string) {
 		row := map[string]string{
-			"_time": start.Add(time.Duration(offset)).Format(time.RFC3339Nano), namespaceField: "a", podField: pod,
-			containerField: "main", containerIDField: pod, podLabel + "muster.sh/job": pod,
+			"_time": start.Add(time.Duration(offset)).Format(time.RFC3339Nano), logrow.NamespaceField: "a", logrow.PodField: pod,
+			logrow.ContainerField: "main", containerIDField: pod, logrow.LabelPrefix + "muster.sh/job": pod,
 		}
 		maps.Copy(row, fields)
 		if err := json.NewEncoder(&rows).Encode(row); err != nil {
@@ -103,6 +108,21 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 		objects = append(objects, fmt.Sprintf(`{"message":"m%03d"}`, i))
 		add("json", 0, map[string]string{"_msg": noMessage, "message": fmt.Sprintf("m%03d", i*7%100)})
 	}
+	exact := []string{`{"b": 1, "a": null}`, "I0101 00:00:00.000000       1 a.go:1] x", "", "", "a\xff", "\x00\r<\u2028", noMessage}
+	exact = append(exact, strings.Repeat("\x01", logrow.MaxText-1))
+	for i := range 300 {
+		exact = append(exact, fmt.Sprintf("%d.50", 300-i))
+	}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "a", Name: "exact", UID: "u", CreationTimestamp: metav1.NewTime(start.Add(-time.Minute)), Labels: map[string]string{"job": "j"},
+	}}
+	for range 2 { // The collector sends all lines twice.
+		encoder := logrow.Encoder{Fields: logrow.RunFields(pod, "main", 3)}
+		for i, text := range exact {
+			output := []string{"stdout", "stdout", "stderr"}[i%3]
+			rows.Write(encoder.Append(nil, start.Add(time.Duration(100+i/100*100-i%100)), output, []byte(text+"\n")))
+		}
+	}
 	if err := server.Insert(t.Context(), &rows); err != nil {
 		t.Fatal(err)
 	}
@@ -123,9 +143,36 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 			t.Errorf("%s: the newest line is at %s (%v), want %s", pod, newest, err, last)
 		}
 		runs, err := store.Runs(t.Context(), "a", "muster.sh/job", pod, start)
-		if err != nil || len(runs) != 1 || runs[0].Pod != pod || !runs[0].Last.Equal(last) || runs[0].Labels["muster.sh/job"] != pod {
+		if err != nil || len(runs) != 1 || runs[0].Pod != pod || !runs[0].Last.Equal(last) || !runs[0].LastLegacy.Equal(last) ||
+			runs[0].Labels["muster.sh/job"] != pod {
 			t.Errorf("%s: got the runs %+v, %v", pod, runs, err)
 		}
+	}
+	for name, c := range map[string]struct {
+		change func(q *joblog.Search)
+		want   []string
+	}{
+		"all lines":   {func(q *joblog.Search) { q.Run = new(int64(3)) }, exact},
+		"backward":    {func(q *joblog.Search) { q.NewestFirst = true }, exact},
+		"another run": {func(q *joblog.Search) { q.Run = new(int64(2)) }, nil},
+		"stderr":      {func(q *joblog.Search) { q.Output, q.Text = new(corev1.LogStreamStderr), "300.5" }, []string{"300.50"}},
+		"stdout":      {func(q *joblog.Search) { q.Output, q.Text = new(corev1.LogStreamStdout), "300.5" }, nil},
+		"search":      {func(q *joblog.Search) { q.Text = `1, "A": n` }, exact[:1]},
+		"binary":      {func(q *joblog.Search) { q.Text = "a\xff" }, exact[4:5]},
+	} {
+		q := search("exact")
+		c.change(&q)
+		got := slices.DeleteFunc(readAll(t, store, q), func(text string) bool { return !joblog.Matcher(q.Text)(text) })
+		if q.NewestFirst {
+			slices.Reverse(got)
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %d lines, want %d: %.40q", name, len(got), len(c.want), got)
+		}
+	}
+	if runs, err := store.Runs(t.Context(), "a", "job", "j", start); err != nil || len(runs) != 1 ||
+		!runs[0].Created.Equal(pod.CreationTimestamp.Time) || !runs[0].LastLegacy.IsZero() {
+		t.Errorf("got the runs %+v, %v", runs, err)
 	}
 	if got := readAll(t, store, search("json")); !slices.Equal(got, objects) {
 		t.Errorf("JSON lines with the same time: got %q", got)

@@ -14,10 +14,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/joblog"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/simulated"
 )
 
 // silenceTimeout is the time without a batch after which a connection to the server counts as broken.
@@ -75,25 +76,22 @@ func logParameters(q *joblog.Query) url.Values {
 
 // directLog reads the log of a workload through the Kubernetes API.
 func directLog(conn *apiclient.Cluster, j *workload.Job) logSource {
-	var deleted time.Time
+	last := joblog.Workload{Job: j.Job}
 	observe := func(ctx context.Context) (*joblog.Workload, error) {
-		if deleted.IsZero() {
-			switch now, err := workload.Get(ctx, conn, j.Kind, j.Object.GetName()); {
-			case apierrors.IsNotFound(err):
-				deleted = time.Now()
-			case err != nil:
+		err := last.Refresh(func() (*jobview.Job, error) {
+			now, err := workload.Get(ctx, conn, j.Kind, j.Object.GetName())
+			if err != nil {
 				return nil, err
-			case now.Object.GetUID() != j.Object.GetUID():
-				deleted = now.Object.GetCreationTimestamp().Time
-			default:
-				j = now
 			}
+			return &now.Job, nil
+		})
+		if err != nil {
+			return nil, err
 		}
-		current := j
-		pods, err := workload.PodsOf(ctx, conn, current)
-		w := &joblog.Workload{Job: current.Job, Deleted: deleted, Pods: pods}
+		w, current := last, &workload.Job{Job: last.Job}
+		w.Pods, err = workload.PodsOf(ctx, conn, current)
 		w.Why = func() string { return workload.StatusOf(context.WithoutCancel(ctx), conn, current, w.Pods).Message }
-		return w, err
+		return &w, err
 	}
 	return func(ctx context.Context, q joblog.Query, opened func(), emit func(*joblog.Batch) error) error {
 		reader, err := joblog.Open(ctx, joblog.Sources{Observe: observe, Node: clusterLogs{conn}}, q)
@@ -121,9 +119,6 @@ func (c clusterLogs) Open(ctx context.Context, namespace, pod string, options *c
 	return nil, err
 }
 
-// simulatedLabel marks the simulated nodes of a local cluster.
-const simulatedLabel = v1alpha1.Prefix + "simulated"
-
 // simulatedNode returns the name of a pod's node if that node is simulated and the user may read it.
 func (c clusterLogs) simulatedNode(ctx context.Context, namespace, name string) string {
 	pod, err := c.Kube.CoreV1().Pods(namespace).Get(ctx, name, metav1.GetOptions{})
@@ -131,7 +126,7 @@ func (c clusterLogs) simulatedNode(ctx context.Context, namespace, name string) 
 		return ""
 	}
 	node, err := c.Kube.CoreV1().Nodes().Get(ctx, pod.Spec.NodeName, metav1.GetOptions{})
-	if err != nil || node.Labels[simulatedLabel] != "true" {
+	if err != nil || node.Labels[simulated.Label] != "true" {
 		return ""
 	}
 	return pod.Spec.NodeName

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
+	"muster.sh/muster/internal/pod/logrow"
 )
 
 // Server is a running VictoriaLogs process that listens on the loopback interface.
@@ -55,10 +56,9 @@ func (s *Server) Stop() {
 	_ = s.process.Wait()
 }
 
-// Insert stores JSON lines with the stream fields that vlagent uses, and returns when the lines are searchable.
-func (s *Server) Insert(ctx context.Context, lines io.Reader) error {
-	const path = "/insert/jsonline?_stream_fields=kubernetes.container_name,kubernetes.pod_name,kubernetes.pod_namespace"
-	if err := s.post(ctx, path, lines); err != nil {
+// Insert stores rows as the collector does, and returns when the rows are searchable.
+func (s *Server) Insert(ctx context.Context, rows io.Reader) error {
+	if err := s.post(ctx, logrow.InsertPath, rows); err != nil {
 		return err
 	}
 	return s.post(ctx, "/internal/force_flush", http.NoBody)

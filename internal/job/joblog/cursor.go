@@ -1,6 +1,7 @@
 package joblog
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
@@ -22,11 +23,12 @@ type position struct {
 	time int64
 	// count is the number of lines that have been read from the anchor on, including the anchor.
 	count int64
-	// skew is the highest stored time of the lines that have been read, minus time. See storedTime.
-	skew int64
 	// run is the container's restart count, and ended reports whether that run has been read to its end.
 	run   int64
 	ended bool
+	// final reports whether no run follows. omitted reports whether the client's cursor had only that information.
+	// Neither field is encoded.
+	final, omitted bool
 }
 
 func (p position) at() time.Time {
@@ -36,17 +38,12 @@ func (p position) at() time.Time {
 	return time.Unix(0, p.time).UTC()
 }
 
-// advance moves the position past a line that has the given times on the node and in the store.
-func (p *position) advance(at, stored time.Time) {
-	highest := stored.UnixNano()
-	if p.count > 0 {
-		highest = max(highest, p.time+p.skew)
-	}
+// advance moves the position past a line from a node.
+func (p *position) advance(at time.Time) {
 	if at.UnixNano() > p.time {
 		p.time, p.count = at.UnixNano(), 0
 	}
-	p.count++
-	p.skew, p.ended = highest-p.time, false
+	p.count, p.ended = p.count+1, false
 }
 
 // key identifies a stream in a cursor.
@@ -65,24 +62,33 @@ type cursor struct {
 	// since is the time at which the streams without a position begin, in Unix nanoseconds.
 	since     int64
 	positions map[key]position
+	// covered is a number of oldest streams among which a stream without a position has been read completely. coveredSum
+	// identifies these streams. See Reader.encodeCursor.
+	covered    int64
+	coveredSum key
 }
 
-const cursorVersion = 1
+// cursorVersion is the first byte of a cursor. Version 1 had no covered streams, and one more number in each position.
+const cursorVersion = 2
 
-// encode returns the cursor as text, or an empty string if the text would be too long.
+// encode returns the cursor as text, or an empty string if the text would be too long or a position is unknown.
 func (c *cursor) encode() string {
 	if len(c.positions) > MaxCursorLength/len(key{}) {
 		return ""
 	}
 	data := binary.AppendVarint(append([]byte{cursorVersion}, c.workload[:]...), c.since)
+	data = append(binary.AppendVarint(data, c.covered), c.coveredSum[:]...)
 	for _, k := range slices.SortedFunc(maps.Keys(c.positions), func(a, b key) int { return slices.Compare(a[:], b[:]) }) {
 		p := c.positions[k]
+		if p.omitted {
+			return ""
+		}
 		state := 2 * p.run
 		if p.ended {
 			state++
 		}
 		data = append(data, k[:]...)
-		for _, n := range []int64{p.time, p.count, p.skew, state} {
+		for _, n := range []int64{p.time, p.count, state} {
 			data = binary.AppendVarint(data, n)
 		}
 	}
@@ -98,10 +104,10 @@ func decodeCursor(text string) (*cursor, bool) {
 		return nil, false
 	}
 	data, err := base64.RawURLEncoding.DecodeString(text)
-	if err != nil || len(data) == 0 || data[0] != cursorVersion {
+	if err != nil || len(data) == 0 || data[0] != cursorVersion && data[0] != 1 {
 		return nil, false
 	}
-	data = data[1:]
+	version, data := data[0], data[1:]
 	valid := true
 	readKey := func() (k key) {
 		n := copy(k[:], data)
@@ -115,12 +121,73 @@ func decodeCursor(text string) (*cursor, bool) {
 	}
 	const latest = math.MaxInt64 / 2 // Sums of times cannot overflow.
 	c := &cursor{workload: readKey(), since: read(0, latest), positions: map[key]position{}}
+	if version > 1 {
+		c.covered, c.coveredSum = read(0, maxStreams), readKey()
+	}
 	for valid && len(data) > 0 {
 		k := readKey()
-		p := position{time: read(0, latest), count: read(0, math.MaxInt32), skew: read(-latest, latest)}
+		p := position{time: read(0, latest), count: read(0, math.MaxInt32)}
+		if version == 1 {
+			read(-latest, latest)
+		}
 		state := read(0, math.MaxInt32)
 		p.run, p.ended = state/2, state%2 == 1
 		c.positions[k] = p
 	}
 	return c, valid
+}
+
+// encodeCursor returns the cursor of the log. If the positions of all streams do not fit, the cursor omits the finished
+// streams among the oldest streams, up to the first stream that has not been read.
+func (r *Reader) encodeCursor() string {
+	if text := r.cursor.encode(); text != "" {
+		return text
+	}
+	short, streams := *r.cursor, r.oldestFirst()
+	short.positions = maps.Clone(short.positions)
+	for _, s := range streams {
+		p, found := short.positions[s.key]
+		if !found {
+			break
+		}
+		if short.covered++; p.final {
+			delete(short.positions, s.key)
+		}
+	}
+	short.coveredSum = sumOf(streams[:short.covered])
+	return short.encode()
+}
+
+// skipCovered marks the streams that the cursor omits as finished.
+func (r *Reader) skipCovered() error {
+	c := r.cursor
+	if c.covered == 0 {
+		return nil
+	}
+	streams := r.oldestFirst()
+	if streams = streams[:min(int(c.covered), len(streams))]; sumOf(streams) != c.coveredSum {
+		return &Message{Code: PodDeleted, Text: "the log cannot be continued, because it has many pods and some of them are gone",
+			Fix: "read the log again without the cursor"}
+	}
+	for _, s := range streams {
+		if !s.begun {
+			s.passed, c.positions[s.key] = true, position{ended: true, final: true, omitted: true}
+		}
+	}
+	c.covered, c.coveredSum = 0, key{}
+	return nil
+}
+
+func (r *Reader) oldestFirst() []*stream {
+	return slices.SortedFunc(slices.Values(r.streams), func(a, b *stream) int {
+		return cmp.Or(a.created.Compare(b.created), slices.Compare(a.key[:], b.key[:]))
+	})
+}
+
+func sumOf(streams []*stream) key {
+	sum := sha256.New()
+	for _, s := range streams {
+		sum.Write(s.key[:])
+	}
+	return key(sum.Sum(nil))
 }

@@ -30,6 +30,8 @@ type fakeCluster struct {
 	pods    []*fakePod
 	rng     *rand.Rand
 	noStore bool
+	// noCollector keeps the store empty.
+	noCollector bool
 	// breaks is the probability that a response breaks before a line. hidden makes such a response end normally, as the
 	// API server does.
 	breaks float64
@@ -41,6 +43,8 @@ type fakePod struct {
 	cluster *fakeCluster
 	gone    bool
 	runs    []*fakeRun
+	// legacy reports whether an earlier release stored the lines.
+	legacy bool
 	// written holds all lines of the main container.
 	written []Line
 }
@@ -49,6 +53,8 @@ type fakeRun struct {
 	state corev1.ContainerStateTerminated
 	// file is the newest file. A rotation replaces it.
 	file *[]Line
+	// first is the number of lines of earlier runs.
+	first, lines int
 }
 
 func newFakeCluster(seed uint64) *fakeCluster {
@@ -70,7 +76,7 @@ func (c *fakeCluster) end() { c.do(func() { c.ended = time.Now() }) }
 
 func (c *fakeCluster) addPod(index int) *fakePod {
 	p := &fakePod{cluster: c, Pod: corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("j-%d-%s", index, c.job.UID), Labels: map[string]string{
+		ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprintf("j-%d-%s", index, c.job.UID), CreationTimestamp: seconds(), Labels: map[string]string{
 			batchv1.ControllerUidLabel: string(c.job.UID), batchv1.JobCompletionIndexAnnotation: fmt.Sprint(index),
 		}},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}, {Name: "log-access"}}},
@@ -81,7 +87,9 @@ func (c *fakeCluster) addPod(index int) *fakePod {
 
 func (p *fakePod) start() *fakePod {
 	p.cluster.do(func() {
-		p.runs = append(p.runs, &fakeRun{corev1.ContainerStateTerminated{ContainerID: fmt.Sprint(len(p.runs)), StartedAt: seconds()}, &[]Line{}})
+		p.runs = append(p.runs, &fakeRun{
+			state: corev1.ContainerStateTerminated{ContainerID: fmt.Sprint(len(p.runs)), StartedAt: seconds()}, file: &[]Line{}, first: len(p.written),
+		})
 	})
 	return p
 }
@@ -92,7 +100,10 @@ func (p *fakePod) rotate()           { p.cluster.do(func() { p.current().file = 
 func (p *fakePod) delete()           { p.cluster.do(func() { p.gone = true }) }
 
 func (p *fakePod) add(l Line) {
-	p.cluster.do(func() { *p.current().file, p.written = append(*p.current().file, l), append(p.written, l) })
+	p.cluster.do(func() {
+		*p.current().file, p.written = append(*p.current().file, l), append(p.written, l)
+		p.current().lines++
+	})
 }
 
 func (p *fakePod) write(texts ...string) *fakePod {
@@ -214,15 +225,22 @@ func (r *fakeResponse) advance() (wait bool) {
 	return false
 }
 
+// outputOf returns the output to which the fake program writes a line. Lines that end with b go to stderr.
+func outputOf(l *Line) string {
+	if strings.HasSuffix(l.Text, "b") {
+		return corev1.LogStreamStderr
+	}
+	return corev1.LogStreamStdout
+}
+
 // stored returns the lines that have reached the store.
-func (p *fakePod) stored() []Line {
-	lines := slices.DeleteFunc(slices.Clone(p.written), func(l Line) bool { return l.Partial || time.Since(l.Time) < 11*time.Second })
-	for i := range lines {
-		if at, isKlog := klogTime(&lines[i]); isKlog {
-			lines[i].Time, lines[i].Rebuilt = at, true
+func (p *fakePod) stored() (lines []StoredLine) {
+	var pos position
+	for _, l := range p.written {
+		if pos.advance(l.Time); time.Since(pos.at()) >= 11*time.Second && !p.cluster.noCollector {
+			lines = append(lines, StoredLine{Line: l, Anchor: pos.at(), Index: pos.count - 1, Rebuilt: p.legacy && l.Text[0] == '{'})
 		}
 	}
-	slices.SortStableFunc(lines, func(a, b Line) int { return a.Time.Compare(b.Time) })
 	return lines
 }
 
@@ -230,7 +248,14 @@ func (c *fakeCluster) Runs(context.Context, string, string, string, time.Time) (
 	c.do(func() {
 		for _, p := range c.pods {
 			if lines := p.stored(); len(lines) > 0 {
-				runs = append(runs, StoredRun{p.Name, "main", p.Labels, lines[0].Time, lines[len(lines)-1].Time, int64(len(lines))})
+				run := StoredRun{
+					Pod: p.Name, Container: "main", Labels: p.Labels, Created: p.CreationTimestamp.Time,
+					First: lines[0].Anchor, Last: lines[len(lines)-1].Anchor, Lines: int64(len(lines)),
+				}
+				if p.legacy {
+					run.LastLegacy = run.Last
+				}
+				runs = append(runs, run)
 			}
 		}
 	})
@@ -238,21 +263,29 @@ func (c *fakeCluster) Runs(context.Context, string, string, string, time.Time) (
 }
 
 func (c *fakeCluster) Newest(ctx context.Context, q Search) (time.Time, error) {
-	q.NewestFirst, q.Text = true, ""
+	q.NewestFirst, q.Text, q.Output = true, "", nil
 	for l := range c.Lines(ctx, q) {
-		return l.Time, nil
+		return l.Anchor, nil
 	}
 	return time.Time{}, nil
 }
 
-func (c *fakeCluster) Lines(_ context.Context, q Search) iter.Seq2[Line, error] {
-	return func(yield func(Line, error) bool) {
-		var lines []Line
-		if c.do(func() { lines = c.find(q.Pod).stored() }); q.NewestFirst {
+func (c *fakeCluster) Lines(_ context.Context, q Search) iter.Seq2[StoredLine, error] {
+	return func(yield func(StoredLine, error) bool) {
+		var lines []StoredLine
+		c.do(func() {
+			p := c.find(q.Pod)
+			if lines = p.stored(); q.Run != nil {
+				first := p.runs[*q.Run].first
+				lines = lines[min(first, len(lines)):min(first+p.runs[*q.Run].lines, len(lines))]
+			}
+		})
+		if q.NewestFirst {
 			slices.Reverse(lines)
 		}
 		for _, l := range lines {
-			if !l.Time.Before(q.Since) && l.Time.Before(q.Until) && Matcher(q.Text)(l.Text) && !yield(l, nil) {
+			selected := !l.Anchor.Before(q.Since) && l.Anchor.Before(q.Until) && (q.Output == nil || *q.Output == outputOf(&l.Line))
+			if selected && Matcher(q.Text)(l.Text) && !yield(l, nil) {
 				return
 			}
 		}

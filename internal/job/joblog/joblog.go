@@ -23,9 +23,6 @@ const (
 	pollInterval = time.Second
 )
 
-// SourcePrefix begins the name of a container that prints a log source, such as a file or a journal.
-const SourcePrefix = "log-"
-
 // Query selects a part of a log.
 type Query struct {
 	// Role selects the first pod with a role, which may omit its index. All selects every pod, or every pod with that
@@ -54,7 +51,7 @@ type Batch struct {
 	Lines   []Line    `json:"lines,omitempty"`
 	Lost    []Message `json:"lost,omitempty" doc:"Parts of the log that are missing, or may be missing, after these lines."`
 	Notices []Message `json:"notices,omitempty" doc:"Information for the user, such as the reason why the log has not started."`
-	Cursor  string    `json:"cursor,omitempty" doc:"Continues the log after this batch. Omitted if the log has too many pods."`
+	Cursor  string    `json:"cursor,omitempty" doc:"Continues the log after this batch. Omitted if the log has too many running pods."`
 	End     bool      `json:"end,omitempty" doc:"True in the last batch. A response that ends without it was interrupted."`
 }
 
@@ -66,8 +63,6 @@ type Line struct {
 	Text    string    `json:"text" doc:"The line, without its line end."`
 	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
 	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
-	// Rebuilt reports whether the text was rebuilt from stored fields, and can differ from the original.
-	Rebuilt bool `json:"-"`
 }
 
 // Code identifies the cause of a Message.
@@ -80,6 +75,7 @@ const (
 	NodeUnavailable  Code = "NodeUnavailable"
 	StoreUnavailable Code = "StoreUnavailable"
 	TooManyPods      Code = "TooManyPods"
+	SourceUnknown    Code = "SourceUnknown"
 )
 
 // The codes of notices.
@@ -123,11 +119,21 @@ type Node interface {
 type Store interface {
 	// Runs returns the container runs in a namespace whose pods have a label, and that have lines after a time.
 	Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]StoredRun, error)
-	// Newest returns the time of the last line that q selects, or zero. It ignores q.Text.
+	// Newest returns the anchor of the last line that q selects, or zero. It ignores q.Text and q.Output.
 	Newest(ctx context.Context, q Search) (time.Time, error)
-	// Lines yields the lines that q selects, sorted by time. It sets only Time, Text and Rebuilt, and may also yield
-	// lines that do not contain q.Text.
-	Lines(ctx context.Context, q Search) iter.Seq2[Line, error]
+	// Lines yields each line that q selects once, sorted by anchor and index. It may also yield lines that do not contain
+	// q.Text.
+	Lines(ctx context.Context, q Search) iter.Seq2[StoredLine, error]
+}
+
+// StoredLine is a line in a Store. Of the Line, only Time, Text and Partial are set.
+type StoredLine struct {
+	Line
+	// Anchor is the highest time of this line and all earlier lines. Index is the number of earlier lines with that anchor.
+	Anchor time.Time
+	Index  int64
+	// Rebuilt reports whether an earlier release stored the line as fields, so that the text can differ from the original.
+	Rebuilt bool
 }
 
 // StoredRun describes the stored lines of one run of a container.
@@ -136,15 +142,23 @@ type StoredRun struct {
 	Labels         map[string]string
 	First, Last    time.Time
 	Lines          int64
+	// Created is the pod's creation time, or else the time of the first line.
+	Created time.Time
+	// LastLegacy is the time of the last line that an earlier release stored, or zero. Such lines do not record their
+	// output, and a klog line has the time in its text.
+	LastLegacy time.Time
 }
 
 // Search selects stored lines of one stream.
 type Search struct {
 	Namespace, Pod, Container string
-	// Since and Until bound the time of the lines. Both are required, and Until is exclusive.
+	// Since and Until bound the anchors of the lines. Both are required, and Until is exclusive.
 	Since, Until time.Time
 	Text         string
-	NewestFirst  bool
+	// Output is corev1.LogStreamStdout or corev1.LogStreamStderr. Run is the restart count of a run. Both may be nil.
+	Output      *string
+	Run         *int64
+	NewestFirst bool
 	// Interval estimates the time between two lines. It is zero if it is unknown.
 	Interval time.Duration
 	// PageBytes limits the memory for buffered lines.

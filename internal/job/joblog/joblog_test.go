@@ -1,6 +1,7 @@
 package joblog
 
 import (
+	"encoding/base64"
 	"errors"
 	"flag"
 	"fmt"
@@ -33,13 +34,9 @@ func (p *fakePod) live(rng *rand.Rand) {
 				n++
 				time.Sleep(time.Millisecond)
 				l := Line{Time: time.Now(), Text: fmt.Sprint(n)}
-				if rng.IntN(10) == 0 {
-					l.Text = "I" + l.Time.Add(-200*time.Microsecond).UTC().Format("0102_15:04:05.000000") + " 1 a.go:1] " + l.Text
-					l.Text = strings.Replace(l.Text, "_", " ", 1)
-				}
 				p.add(l)
-				if rng.IntN(10) == 0 && l.Text[0] != 'I' { // A line on stderr can be older than the line before it.
-					p.add(Line{Time: l.Time.Add(-time.Duration(rng.IntN(2)) * time.Microsecond * time.Duration(p.inversions())), Text: l.Text + "b"})
+				if rng.IntN(10) == 0 { // A line on stderr can be older than the line before it.
+					p.add(Line{Time: l.Time.Add(-time.Duration(rng.IntN(2)) * time.Microsecond), Text: l.Text + "b"})
 				}
 			}
 			if pause(8 * time.Second); time.Since(rotated) > lateStart && rng.IntN(2) == 0 {
@@ -53,14 +50,6 @@ func (p *fakePod) live(rng *rand.Rand) {
 	if rng.IntN(2) == 0 {
 		p.delete()
 	}
-}
-
-// inversions returns 1 if lines may be out of order. The store sorts lines by time, so a test with a store has none.
-func (p *fakePod) inversions() int {
-	if p.cluster.noStore {
-		return 1
-	}
-	return 0
 }
 
 // With the store, every line arrives exactly once and in order. Without the store, no line arrives twice, and a missing
@@ -91,14 +80,21 @@ func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 					}
 					return rng.IntN(40) == 0
 				}}
-				if err := got.read(t.Context(), c.sources(), Query{All: true, Follow: true}); err != nil || !got.End {
+				q := Query{All: true, Follow: true}
+				if seed%4 == 2 {
+					q.Source = []string{"stdout", "stderr"}[rng.IntN(2)]
+				}
+				if err := got.read(t.Context(), c.sources(), q); err != nil || !got.End {
 					t.Fatalf("the log ended with %v", err)
 				}
 				if job.Wait(); len(got.Lost) > 0 {
 					reported++
 				}
 				for _, p := range c.pods {
-					have, want := texts(got.Lines, p.Name), texts(p.written, "")
+					selected := slices.DeleteFunc(slices.Clone(p.written), func(l Line) bool {
+						return q.Source != "" && !strings.EqualFold(q.Source, outputOf(&l))
+					})
+					have, want := texts(got.Lines, p.Name), texts(selected, "")
 					switch {
 					case !c.noStore && len(got.Lost) > 0:
 						t.Fatalf("lines are reported as lost: %v", got.Lost)
@@ -154,6 +150,7 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 				"a " + colored + " c Error-disk": {}, "b d": {Role: "pod-1", Follow: true}, "a " + colored + " b c Error-disk d": {All: true},
 				"b c Error-disk d": {All: true, Tail: 4}, colored + " Error-disk": {Text: "error-D", Tail: 2},
 				"c Error-disk": {Since: middle}, "d": {All: true, Role: "pod-1", Tail: 1}, colored + " b": {All: true, Until: middle, Tail: 2},
+				"b": {All: true, Source: "stderr"}, "Error-disk d": {All: true, Source: "stdout", Tail: 2},
 			} {
 				var got client
 				if err := got.read(t.Context(), c.sources(), q); err != nil || texts(got.Lines, "") != want || len(got.Lost) > 0 {
@@ -164,31 +161,116 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 	}
 }
 
-func TestBackdatedLinesArriveOnceAndRebuiltLinesAreReportedOnce(t *testing.T) {
-	for _, age := range []time.Duration{time.Second / 2, 8 * time.Hour} {
-		for _, rotated := range []bool{false, true} {
+func TestAPodThatIsNeverSeenRunningIsFollowed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		p := c.addPod(0)
+		time.AfterFunc(2100*time.Millisecond, func() {
+			p.start().write("a").delete()
+			c.end()
+		})
+		var got client
+		if err := got.read(t.Context(), c.sources(), Query{Follow: true}); err != nil || texts(got.Lines, "") != "a" {
+			t.Errorf("got %+v, %v", got.Batch, err)
+		}
+	})
+}
+
+func TestLinesOfAnEarlierReleaseAreReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		p := c.addPod(0).start().write("{}", "plain", "{}")
+		p.legacy = true
+		p.delete()
+		c.end()
+		var all, split client
+		if err := all.read(t.Context(), c.sources(), Query{}); err != nil || texts(all.Lines, "") != "{} plain {}" ||
+			!slices.Equal(all.Notices, []Message{rebuiltLines}) {
+			t.Errorf("got %+v, %v", all.Batch, err)
+		}
+		if err := split.read(t.Context(), c.sources(), Query{Source: "stderr"}); err != nil || len(split.Lost) != 1 || split.Lost[0].Code != SourceUnknown {
+			t.Errorf("stderr: got %+v, %v", split.Batch, err)
+		}
+	})
+}
+
+func TestAnOutputOfARunningPodWaitsForTheCollector(t *testing.T) {
+	for _, noCollector := range []bool{false, true} {
+		for want, q := range map[string]Query{"1b 2b 3b": {}, "3b": {Tail: 1}, "2b": {Previous: true}} {
 			synctest.Test(t, func(t *testing.T) {
-				time.Sleep(24 * time.Hour) // The simulated clock starts at the beginning of a year.
 				c := newFakeCluster(0)
-				header := "I" + time.Now().Add(-age).UTC().Format("0102 15:04:05.000000") + " 1 a.go:1] "
-				p, notices := c.addPod(0).start(), 0
-				if rotated {
-					p.write(header+"same", header+"rotated").rotate()
-					notices = 1
-				}
-				p.write("plain", header+"same", header+"last").stop()
-				c.end()
-				time.Sleep(time.Minute)
+				c.noCollector, q.Source = noCollector, "stderr"
+				p := c.addPod(0)
+				p.start().write("1", "1b").stop()
+				p.start().write("2", "2b").stop()
+				p.start().write("3b", "3")
 				var got client
-				err := got.read(t.Context(), c.sources(), Query{})
-				have, want := strings.Fields(texts(got.Lines, "")), strings.Fields(texts(p.written, ""))
-				slices.Sort(have)
-				slices.Sort(want)
-				if err != nil || !slices.Equal(have, want) || !slices.Equal(got.Notices, slices.Repeat([]Message{rebuiltLines}, notices)) {
-					t.Errorf("age %s, rotated %t: got %q, %v, %v", age, rotated, texts(got.Lines, ""), got.Notices, err)
+				err := got.read(t.Context(), c.sources(), q)
+				if err != nil || noCollector != (len(got.Lost) > 0) || !noCollector && texts(got.Lines, "") != want {
+					t.Errorf("%+v, without a collector %t: got %q, %v, %v", q, noCollector, texts(got.Lines, ""), got.Lost, err)
 				}
 			})
 		}
+	}
+}
+
+func TestLossesBeforeTheFirstReadAreReportedWithoutAStore(t *testing.T) {
+	write := func(p *fakePod, lines int) { p.write(slices.Repeat([]string{strings.Repeat("x", 2000)}, lines)...) }
+	for name, c := range map[string]struct {
+		live func(p *fakePod)
+		lost bool
+	}{
+		"rotation":     {func(p *fakePod) { write(p, 5000); p.rotate(); write(p, 100) }, true},
+		"two restarts": {func(p *fakePod) { p.write("a").stop(); p.start().stop(); p.start().write("b") }, true},
+		"silent start": {func(p *fakePod) { time.Sleep(time.Minute); write(p, 10) }, false},
+		"fast start":   {func(p *fakePod) { write(p, 100) }, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cluster := newFakeCluster(0)
+			cluster.noStore = true
+			c.live(cluster.addPod(0).start())
+			var got, tail client
+			err := errors.Join(got.read(t.Context(), cluster.sources(), Query{}), tail.read(t.Context(), cluster.sources(), Query{Tail: 1}))
+			if err != nil || c.lost != (len(got.Lost) == 1 && got.Lost[0].Code == Rotated) || len(tail.Lost) > 0 {
+				t.Errorf("%s: got %v, and %v for the last line: %v", name, got.Lost, tail.Lost, err)
+			}
+		})
+	}
+}
+
+func TestALogOfManyPodsCanBeContinued(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, text := newFakeCluster(0), strings.Repeat("x", 1000)
+		c.noStore = true
+		const pods = 400
+		for i := range pods {
+			time.Sleep(50 * time.Millisecond)
+			p := c.addPod(i)
+			p.Spec.RestartPolicy = corev1.RestartPolicyNever
+			if p.start().write(text); i > 0 {
+				p.stop()
+			}
+		}
+		batches := 0
+		got := client{interrupt: func() bool { batches++; return batches == 4 }}
+		if err := got.read(t.Context(), c.sources(), Query{All: true}); err != nil || len(got.Lines) != pods || got.Cursor == "" {
+			t.Fatalf("got %d lines and the cursor %q: %v", len(got.Lines), got.Cursor, err)
+		}
+		c.pods[0].write("new")
+		if err := got.read(t.Context(), c.sources(), Query{All: true}); err != nil || texts(got.Lines[pods:], "") != "new" {
+			t.Errorf("got %d more lines: %v", len(got.Lines)-pods, err)
+		}
+		c.pods[1].delete()
+		if err := got.read(t.Context(), c.sources(), Query{All: true}); !errors.As(err, new(*Message)) {
+			t.Errorf("without one of the pods, the cursor causes %v", err)
+		}
+	})
+}
+
+func TestACursorOfVersion1IsAccepted(t *testing.T) {
+	c, valid := decodeCursor(base64.RawURLEncoding.EncodeToString([]byte("\x01worklo\x0astream\x12\x04\x01\x0e")))
+	if !valid || c.since != 5 || c.positions[key([]byte("stream"))] != (position{time: 9, count: 2, run: 3, ended: true}) {
+		t.Errorf("got %+v", c)
 	}
 }
 
@@ -218,6 +300,8 @@ func TestTheTextOfALogIsUnchanged(t *testing.T) {
 			err := got.read(t.Context(), c.sources(), q)
 			if text := string(q.AppendText(nil, got.Lines)); err != nil || text != "\na\xff\n"+long+"\nb\nno line end" {
 				t.Errorf("%+v: got %q, %v", q, strings.ReplaceAll(text, long, "LONG"), err)
+			} else if len(got.Lines[2].Text) != maxLineBytes {
+				t.Errorf("%+v: the first part of a long line has %d bytes, unlike in the store", q, len(got.Lines[2].Text))
 			}
 		}
 	})
@@ -243,13 +327,14 @@ func TestLossesAreReportedWithoutAStore(t *testing.T) {
 func TestQueriesThatSelectNothingAreExplained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(0)
+		c.noStore = true
 		c.addPod(0).start().write("a")
 		c.addPod(1)
 		other := (&cursor{workload: keyOf("other", "")}).encode()
 		for want, q := range map[string]Query{
 			"its pods are pod-0, pod-1": {Role: "pod-7"}, "is not running yet": {Role: "pod-1"}, "has not restarted": {Previous: true},
 			"its containers are main, log-access": {Container: "x"}, "its sources are stdout, stderr, access": {Source: "x", Follow: true},
-			"PodLogsQuerySplitStreams": {Source: "stderr"}, "the cursor is invalid": {Cursor: "!"}, "belongs to another log": {Cursor: other},
+			"logs.enabled": {Source: "stderr"}, "the cursor is invalid": {Cursor: "!"}, "belongs to another log": {Cursor: other},
 		} {
 			if _, err := Open(t.Context(), c.sources(), q); !errors.As(err, new(*Message)) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%+v: got %v, want %q", q, err, want)
@@ -270,7 +355,7 @@ func TestPodsWithoutAUIDBelongToTheWorkloadOfTheirTime(t *testing.T) {
 }
 
 func FuzzCursor(f *testing.F) {
-	f.Add((&cursor{since: 5, positions: map[key]position{keyOf("p", "c"): {time: 9, count: 2, skew: -1, run: 3, ended: true}}}).encode())
+	f.Add((&cursor{since: 5, positions: map[key]position{keyOf("p", "c"): {time: 9, count: 2, run: 3, ended: true}}}).encode())
 	f.Add("AQ")
 	f.Fuzz(func(t *testing.T, text string) {
 		c, valid := decodeCursor(text)

@@ -16,11 +16,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/pod/logrow"
 )
 
 const (
-	// maxLineBytes is the length at which a line from a node is split.
-	maxLineBytes = 64 << 10
+	// maxLineBytes is the length at which a line is split. A position counts the parts, so the store has the same parts.
+	maxLineBytes = logrow.MaxText
 	// probeTimeout limits a request for a single line.
 	probeTimeout = 15 * time.Second
 	// idleTimeout is the silence after which a log is opened again. The kubelet can miss a rotation and then stays silent.
@@ -50,7 +52,7 @@ func newScanner(log io.Reader) *scanner { return &scanner{in: bufio.NewReaderSiz
 
 // next advances to the next line, and reports whether there is one.
 func (s *scanner) next() bool {
-	data, err := s.in.ReadSlice('\n')
+	data, err := s.read()
 	full := errors.Is(err, bufio.ErrBufferFull)
 	if err != nil && !full && (len(data) == 0 || !errors.Is(err, io.EOF)) {
 		if !errors.Is(err, io.EOF) {
@@ -77,6 +79,25 @@ func (s *scanner) next() bool {
 	return false
 }
 
+// read returns the next line or part. The timestamp does not count toward the length of a part.
+func (s *scanner) read() ([]byte, error) {
+	data, err := s.in.ReadSlice('\n')
+	if !errors.Is(err, bufio.ErrBufferFull) || s.line.Partial {
+		return data, err
+	}
+	data = bytes.Clone(data)
+	for range bytes.IndexByte(data[:len(time.RFC3339Nano)+1], ' ') + 1 {
+		b, err := s.in.ReadByte()
+		if err != nil {
+			return data, err
+		}
+		if data = append(data, b); b == '\n' {
+			return data, nil
+		}
+	}
+	return data, err
+}
+
 // mayBlock reports whether the next line has not arrived completely.
 func (s *scanner) mayBlock() bool {
 	buffered, _ := s.in.Peek(s.in.Buffered()) // Peeking at buffered bytes cannot fail.
@@ -86,8 +107,8 @@ func (s *scanner) mayBlock() bool {
 func (s *stream) open(ctx context.Context, options *corev1.PodLogOptions) (io.ReadCloser, error) {
 	log, err := s.node.Open(ctx, s.namespace, s.pod, options)
 	if options.Stream != nil && apierrors.IsInvalid(err) {
-		return nil, &Message{Code: InvalidQuery, Text: "this cluster cannot separate stdout from stderr",
-			Fix: "omit the source, or ask an administrator to enable the Kubernetes feature gate PodLogsQuerySplitStreams"}
+		return nil, &Message{Code: InvalidQuery, Text: "the nodes cannot separate stdout from stderr",
+			Fix: "omit the source, or read the log through a Muster server that has the chart value logs.enabled"}
 	}
 	return log, err
 }
@@ -206,7 +227,7 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		if live && skipped(l.Time) && time.Since(opened) > lateStart/2 {
 			return false, nil // The next attempt finds out whether lines are missing.
 		}
-		if err := s.deliver(ctx, l, storedTime(l)); err != nil || s.passed {
+		if err := s.deliver(ctx, l); err != nil || s.passed {
 			return s.passed, err
 		}
 		delivered = true
@@ -228,7 +249,7 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		return false, nil
 	}
 	if s.unterminated = nil; in.rest != nil && !run.running && isNew(in.rest) {
-		return true, s.deliver(ctx, in.rest, in.rest.Time)
+		return true, s.deliver(ctx, in.rest)
 	}
 	return true, nil
 }

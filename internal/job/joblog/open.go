@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/pod/logsource"
 )
 
 // Sources are the systems that a Reader reads from.
@@ -34,6 +36,9 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	if r.reserve == nil {
 		r.reserve = func(int64) error { return nil }
 	}
+	if q.Cursor != "" {
+		r.observer.resumed = r.opened
+	}
 	w, err := r.observer.get(ctx, 0)
 	if err != nil {
 		return nil, err
@@ -45,13 +50,16 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	r.nodeOnly = from.Store != nil && r.store == nil
 	storeErr := r.openStore(ctx, w)
 	if storeErr != nil {
-		if len(w.Pods) == 0 && (w.isOver() || !r.query.Follow) || q.Cursor != "" {
+		if len(w.Pods) == 0 && (w.isOver() || !r.query.Follow) || q.Cursor != "" || r.storeOnly() {
 			return nil, storeErr
 		}
 		r.reportOnce(&r.batch.Lost, storeUnavailable)
 	}
 	// A role that is not found may belong to a pod that starts later.
 	if err := r.selectStreams(w); err != nil && q.Cursor == "" && (!r.query.Follow || w.isOver() || r.role != "" || r.container != "") {
+		return nil, err
+	}
+	if err := r.skipCovered(); err != nil {
 		return nil, err
 	}
 	if q.Cursor == "" {
@@ -62,8 +70,6 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	return r, r.reserveStreams(min(len(r.streams), maxOpen))
 }
 
-const readWholeLog = "to include the lines in the log store, omit the option previous and the sources stdout and stderr"
-
 var storeUnavailable = Message{
 	Code: StoreUnavailable, Text: "the log store is unavailable, so the logs of deleted pods are missing", Fix: "try again later",
 }
@@ -73,15 +79,15 @@ func (r *Reader) parseQuery(w *Workload) error {
 	q := &r.query
 	switch {
 	case q.Source == "stdout":
-		r.output, r.store = ptr.To(corev1.LogStreamStdout), nil // vlagent does not record the stream of a line.
+		r.output = ptr.To(corev1.LogStreamStdout)
 	case q.Source == "stderr":
-		r.output, r.store = ptr.To(corev1.LogStreamStderr), nil
+		r.output = ptr.To(corev1.LogStreamStderr)
 	case q.Source != "" && q.Container != "":
 		return &Message{Code: InvalidQuery, Text: "a container can be combined only with the sources stdout and stderr"}
 	case q.Source != "":
-		r.container = SourcePrefix + q.Source
+		r.container = logsource.Prefix + q.Source
 	}
-	if q.Previous {
+	if q.Previous && r.output == nil {
 		r.store = nil
 	}
 	if q.Previous || !q.Until.IsZero() && q.Until.Before(time.Now()) {
@@ -107,7 +113,7 @@ func (r *Reader) parseQuery(w *Workload) error {
 // openStore lists the workload's pods in the store. If the workload has just ended and its pods are gone, openStore
 // first waits for their last lines.
 func (r *Reader) openStore(ctx context.Context, w *Workload) error {
-	if r.store == nil {
+	if r.store == nil || r.query.Previous {
 		return nil
 	}
 	if end := earlier(w.Finished, w.Deleted); len(w.Pods) == 0 && !end.IsZero() {
@@ -127,9 +133,11 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 		if len(runs) == 0 {
 			continue
 		}
-		_, err := s.oneLine(ctx, &corev1.PodLogOptions{
-			Previous: runs[0].previous && r.query.Previous, Stream: r.output, LimitBytes: ptr.To[int64](firstBytes),
-		})
+		options := &corev1.PodLogOptions{Previous: runs[0].previous && r.query.Previous, LimitBytes: ptr.To[int64](firstBytes)}
+		if !r.storeOnly() {
+			options.Stream = r.output
+		}
+		_, err := s.oneLine(ctx, options)
 		if isDenied(err) || !stored && len(r.streams) == 1 && (apierrors.IsNotFound(err) || !r.query.Follow) && err != nil {
 			return err
 		}
@@ -144,14 +152,11 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 		return &Message{Code: NotStarted, Text: r.whyWaiting(w), Fix: "follow the log to wait for the pod"}
 	case len(w.Pods) > 0:
 		return &Message{Code: NotStarted, Text: w.Name() + " has no log, because it ended before its containers started"}
+	case r.query.Previous && (r.nodeOnly || r.store != nil):
+		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, so it has no previous run",
+			Fix: "omit the option previous to read all runs from the log store"}
 	case r.store != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and the log store has no lines of its pods"}
-	case r.query.Previous && r.nodeOnly:
-		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes keep the previous run separately",
-			Fix: "omit the option previous to read all runs from the log store"}
-	case r.output != nil:
-		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and only nodes separate stdout from stderr",
-			Fix: "omit the source"}
 	}
 	return &Message{Code: PodDeleted, Text: w.Name() + " has no pods any more, so its log is gone", Fix: enableStore}
 }

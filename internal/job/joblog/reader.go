@@ -99,7 +99,7 @@ func (r *Reader) reportVanished() {
 // fix returns the advice for lost lines.
 func (r *Reader) fix() string {
 	if r.nodeOnly {
-		return readWholeLog
+		return "to include the lines in the log store, omit the option previous"
 	}
 	if r.store != nil {
 		return "ask an administrator to check the log store and its collectors"
@@ -125,9 +125,6 @@ func (r *Reader) reserveStreams(count int) error {
 	return r.reserve(bytes)
 }
 
-var rebuiltLines = Message{Code: Rebuilt, Text: "JSON and klog lines from the log store are rebuilt from their fields, " +
-	"so field order, nesting, types and empty values can differ from the original"}
-
 // add adds an entry to the batch, and sends the batch if it is full.
 func (r *Reader) add(s *stream, e *entry) error {
 	r.cursor.positions[s.key] = e.pos
@@ -135,9 +132,6 @@ func (r *Reader) add(s *stream, e *entry) error {
 	case e.isLine:
 		r.batch.Lines = append(r.batch.Lines, e.line)
 		r.size += len(e.line.Text) + lineOverhead
-		if e.line.Rebuilt {
-			r.reportOnce(&r.batch.Notices, rebuiltLines)
-		}
 	case e.lost != nil:
 		r.batch.Lost = append(r.batch.Lost, *e.lost)
 	case e.notice != nil:
@@ -150,7 +144,7 @@ func (r *Reader) add(s *stream, e *entry) error {
 }
 
 func (r *Reader) flush() error {
-	r.batch.Cursor = r.cursor.encode()
+	r.batch.Cursor = r.encodeCursor()
 	err := r.emit(&r.batch)
 	r.batch, r.size, r.sent = Batch{Lines: r.batch.Lines[:0]}, 0, time.Now()
 	return err
@@ -246,7 +240,8 @@ type follower struct {
 	chunks  chan chunk
 	reading sync.WaitGroup
 	open    map[*stream]bool
-	// relisted reports whether the store has been listed again after the end of the workload.
+	// ended is the time at which the workload ended, and relisted reports whether the store has been listed again since.
+	ended     time.Time
 	relisted  bool
 	explained time.Time
 	why       string
@@ -287,9 +282,17 @@ func (f *follower) schedule(ctx context.Context) (ended bool, err error) {
 		return false, nil
 	}
 	if f.store != nil && !f.relisted { // A pod may have come and gone between two observations.
+		if f.awaitsLines(w) {
+			return false, nil
+		}
 		f.relisted = true
 		if f.listStored(ctx, w) != nil {
 			f.reportOnce(&f.batch.Lost, storeUnavailable)
+		}
+		for _, s := range f.streams {
+			if stored := f.stored[s.pod]; stored != nil && s.summary == nil && !s.begun {
+				s.summary = stored.containers[s.container]
+			}
 		}
 		return f.schedule(ctx)
 	}
@@ -299,6 +302,15 @@ func (f *follower) schedule(ctx context.Context) (ended bool, err error) {
 		f.batch.Notices = append(f.batch.Notices, Message{Code: NotStarted, Text: w.Name() + " ended without a log"})
 	}
 	return true, nil
+}
+
+// awaitsLines reports whether the lines of a pod that was never seen running may still be on their way to the store.
+func (f *follower) awaitsLines(w *Workload) bool {
+	if f.ended.IsZero() {
+		f.ended = earlier(time.Now(), w.Finished)
+	}
+	missed := slices.ContainsFunc(f.streams, func(s *stream) bool { return !s.begun && s.summary == nil && w.pod(s.pod) == nil })
+	return (missed || f.observer.wasInterrupted()) && time.Since(f.ended) < storeLag
 }
 
 // hasEnded reports whether no selected container will start any more.

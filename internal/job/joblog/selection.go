@@ -13,11 +13,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pod/logsource"
 )
 
 // storedPod is a pod of the workload that has lines in the store.
 type storedPod struct {
-	labels map[string]string
+	labels  map[string]string
+	created time.Time
 	// containers holds the sum of the runs of each container.
 	containers map[string]*StoredRun
 }
@@ -33,16 +35,16 @@ func (r *Reader) listStored(ctx context.Context, w *Workload) error {
 			return err
 		}
 		for _, run := range runs {
-			// vlagent does not record a pod's UID or creation time, so the time of the run's first line stands in.
-			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: run.Labels, CreationTimestamp: metav1.NewTime(run.First)}}
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Labels: run.Labels, CreationTimestamp: metav1.NewTime(run.Created)}}
 			if !w.owns(pod) || w.Kind != jobview.Ray && !w.Kind.Claims(pod) { // Ray recognizes its submitter by the spec.
 				continue
 			}
 			if pods[run.Pod] == nil {
-				pods[run.Pod] = &storedPod{run.Labels, map[string]*StoredRun{}}
+				pods[run.Pod] = &storedPod{run.Labels, run.Created, map[string]*StoredRun{}}
 			}
 			if sum := pods[run.Pod].containers[run.Container]; sum != nil {
 				run.First, run.Last, run.Lines = earlier(sum.First, run.First), later(sum.Last, run.Last), sum.Lines+run.Lines
+				run.LastLegacy = later(sum.LastLegacy, run.LastLegacy)
 			}
 			pods[run.Pod].containers[run.Container] = &run
 		}
@@ -58,7 +60,9 @@ func (r *Reader) knownPods(w *Workload) []corev1.Pod {
 		if w.pod(name) != nil {
 			continue
 		}
-		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: r.stored[name].labels}}
+		pod := corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+			Name: name, Labels: r.stored[name].labels, CreationTimestamp: metav1.NewTime(r.stored[name].created),
+		}}
 		for _, container := range slices.Sorted(maps.Keys(r.stored[name].containers)) {
 			pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{Name: container})
 		}
@@ -133,13 +137,13 @@ func (r *Reader) selectContainers(w *Workload, pod *corev1.Pod) []string {
 	reversed := pod.DeepCopy()
 	slices.Reverse(reversed.Spec.Containers)
 	candidates := r.mainContainers
-	if main := w.Kind.Container(pod); main == w.Kind.Container(reversed) && !strings.HasPrefix(main, SourcePrefix) {
+	if main := w.Kind.Container(pod); main == w.Kind.Container(reversed) && !strings.HasPrefix(main, logsource.Prefix) {
 		candidates = append([]string{main}, candidates...)
 	}
 	if i := slices.IndexFunc(candidates, func(name string) bool { return slices.Contains(names, name) }); i >= 0 {
 		return candidates[i : i+1]
 	}
-	return slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, SourcePrefix) })
+	return slices.DeleteFunc(names, func(name string) bool { return strings.HasPrefix(name, logsource.Prefix) })
 }
 
 // selectStreams adds the streams that the query selects in the given state of the workload.
@@ -162,9 +166,17 @@ func (r *Reader) selectStreams(w *Workload) error {
 				return nil
 			}
 			s := &stream{Reader: r, key: k, pod: pod.Name, role: cmp.Or(w.Kind.Role(pod), pod.Name), container: container}
+			s.created = pod.CreationTimestamp.Time
 			s.pos, s.begun = r.cursor.positions[k]
 			if stored := r.stored[pod.Name]; stored != nil {
 				s.summary = stored.containers[container]
+			}
+			if runs := s.runs(w); r.query.Previous && len(runs) > 0 {
+				s.previous = runs[0].number
+			}
+			if r.output != nil && s.summary != nil && s.summary.LastLegacy.After(r.query.Since) && !s.begun {
+				r.reportOnce(&r.batch.Lost, Message{Code: SourceUnknown, Pod: pod.Name, Fix: "omit the source",
+					Text: "an earlier release stored lines of pod " + pod.Name + " without separating stdout from stderr"})
 			}
 			r.streams, r.byKey[k] = append(r.streams, s), s
 		}
@@ -183,7 +195,7 @@ func (r *Reader) noSuchContainer(pod *corev1.Pod) error {
 	}
 	sources := []string{"stdout", "stderr"}
 	for _, name := range names {
-		if source, ok := strings.CutPrefix(name, SourcePrefix); ok {
+		if source, ok := strings.CutPrefix(name, logsource.Prefix); ok {
 			sources = append(sources, source)
 		}
 	}

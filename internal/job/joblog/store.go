@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// storeLag is the time within which a line normally reaches the store. vlagent checks a silent file every 10
-	// seconds, and both vlagent and VictoriaLogs buffer lines for a second.
+	// storeLag is the time within which a line reaches the store, even on a busy node. Both the collector and
+	// VictoriaLogs buffer lines for a second.
 	storeLag = 15 * time.Second
 	// storeSettle is the time within which a line is searchable after a later line is.
 	storeSettle = 2 * time.Second
@@ -19,7 +19,7 @@ func pageBytes(streams int) int { return max(4<<20/streams, 64<<10) }
 // search returns the query for the stream's stored lines before a time, which may be zero.
 func (s *stream) search(w *Workload, until time.Time) Search {
 	q := Search{
-		Namespace: s.namespace, Pod: s.pod, Container: s.container, Text: s.query.Text, PageBytes: s.pageBytes,
+		Namespace: s.namespace, Pod: s.pod, Container: s.container, Text: s.query.Text, Output: s.output, PageBytes: s.pageBytes,
 		Since: w.Object.GetCreationTimestamp().Time, Until: time.Now().AddDate(0, 0, 1),
 	}
 	// Workloads with the same name can have pods with the same name, but never at the same time.
@@ -29,7 +29,10 @@ func (s *stream) search(w *Workload, until time.Time) Search {
 			q.Until = s.summary.Last.Add(1)
 		}
 	} else if runs := s.runs(w); len(runs) > 0 && runs[0].number == 0 {
-		q.Since = later(q.Since, runs[0].started)
+		q.Since = later(q.Since, earlier(runs[0].started, s.created)) // A line can be older than the reported start.
+	}
+	if s.query.Previous {
+		q.Run = &s.previous
 	}
 	q.Until = earlier(q.Until, until)
 	return q
@@ -78,7 +81,7 @@ func (s *stream) fill(ctx context.Context, w *Workload, run *run, first *Line, e
 		}
 		return s.fillEmpty(ctx, w, run, settled)
 	}
-	boundary := earlier(first.Time, storedTime(first))
+	boundary := first.Time
 	wanted, settled := boundary, time.Time{}
 	if expected {
 		settled = later(boundary.Add(storeLag), time.Now().Add(storeSettle))
@@ -93,23 +96,17 @@ func (s *stream) fill(ctx context.Context, w *Workload, run *run, first *Line, e
 		if err != nil {
 			return false, err
 		}
-		// vlagent drops empty lines and a last line without a line end.
-		dropped := first.Text == "" || first.Partial && len(first.Text) < firstBytes/2
-		complete = !newest.Before(boundary) || dropped && !newest.IsZero() || !expected
+		// The collector holds back an unfinished line.
+		complete = !newest.Before(boundary) || first.Partial && !newest.IsZero() || !expected
 	}
-	q := s.search(w, boundary)
-	// The stored times of the first lines can be slightly earlier than the node's, which must not look like a rotation.
-	const tolerance = 100 * time.Millisecond
-	if s.pos.time == 0 && run.number == 0 {
+	// An earlier release stored a klog line under the slightly earlier time in its text, which must not look like a rotation.
+	if s.pos.time == 0 && run.number == 0 && s.summary != nil && !s.summary.LastLegacy.IsZero() {
+		const tolerance = 100 * time.Millisecond
 		if at, err := s.store.Newest(ctx, s.search(w, boundary.Add(-tolerance))); err != nil || at.IsZero() {
 			return complete && err == nil, err
 		}
 	}
-	unread := s.runs(w)
-	for len(unread) > 0 && unread[0].id != run.id {
-		unread = unread[1:]
-	}
-	err = s.readStored(ctx, q, &backdated{stream: s, unread: unread, boundary: boundary})
+	err = s.readStored(ctx, s.search(w, boundary))
 	return complete && err == nil, err
 }
 
@@ -121,9 +118,9 @@ func (s *stream) fillEmpty(ctx context.Context, w *Workload, run *run, settled t
 	}
 	newest, err := s.awaitStore(ctx, w, until, settled)
 	if err == nil {
-		err = s.readStored(ctx, s.search(w, until), nil)
+		err = s.readStored(ctx, s.search(w, until))
 	}
-	return err == nil && (s.pos.count == 0 || newest.After(s.pos.at().Add(-maxSkew))), err
+	return err == nil && (s.pos.count == 0 || !newest.Before(s.pos.at())), err
 }
 
 // readRest reads all stored lines after the position, and reports whether the store has any line of the stream.
@@ -140,29 +137,29 @@ func (s *stream) readRest(ctx context.Context, w *Workload, settled time.Time) (
 		}
 		until = own.stored[s.pod].containers[s.container].Last.Add(1)
 	}
-	return true, s.readStored(ctx, s.search(w, until), nil)
+	return true, s.readStored(ctx, s.search(w, until))
 }
 
-// readStored delivers the stored lines that q selects and that are after the position. It omits the lines in onNode,
-// which may be nil.
-func (s *stream) readStored(ctx context.Context, q Search, onNode *backdated) error {
-	from, skip := position{time: s.pos.time + s.pos.skew}.at(), s.pos.count
-	q.Since, q.Until = later(q.Since, later(from, s.query.Since)), earlier(q.Until, s.query.Until)
+var rebuiltLines = Message{Code: Rebuilt, Text: "an earlier release stored JSON and klog lines as fields, " +
+	"so their field order, nesting, types and empty values can differ from the original"}
+
+// readStored delivers the stored lines that q selects and that are after the position.
+func (s *stream) readStored(ctx context.Context, q Search) error {
+	q.Since, q.Until = later(q.Since, later(s.pos.at(), s.query.Since)), earlier(q.Until, s.query.Until)
+	noted := false
 	for l, err := range s.store.Lines(ctx, q) {
 		if err != nil {
 			return err
 		}
-		if onNode != nil && onNode.take(ctx, &l) {
+		if l.Anchor.Equal(s.pos.at()) && l.Index < s.pos.count {
 			continue
 		}
-		if l.Time.Equal(from) && skip > 0 {
-			// The count includes lines that the search omits, so with a search, all lines at this time have been read.
-			if q.Text == "" {
-				skip--
-			}
-			continue
+		if l.Rebuilt && !noted {
+			noted = true
+			s.push(entry{notice: &rebuiltLines})
 		}
-		if err := s.deliver(ctx, &l, l.Time); err != nil {
+		s.pos.time, s.pos.count, s.pos.ended = l.Anchor.UnixNano(), l.Index+1, false
+		if err := s.offer(ctx, &l.Line); err != nil {
 			return err
 		}
 	}

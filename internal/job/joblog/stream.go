@@ -14,9 +14,6 @@ const (
 	chunkBytes = 32 << 10
 	// lineOverhead estimates the memory of a line without its text.
 	lineOverhead = 150
-	// lateStart is the silence at the start of a container from which its first lines may have been rotated away. The
-	// kubelet does not report rotation, and checks the size of a log file at this interval.
-	lateStart = 10 * time.Second
 )
 
 // entry is a line, a message or only a new position.
@@ -47,12 +44,19 @@ type stream struct {
 	*Reader
 	key                  key
 	pod, role, container string
+	// created is the creation time of the pod.
+	created time.Time
 	// summary describes the stream's lines in the store when the stream was selected. It is nil if there were none.
 	summary *StoredRun
+
+	// previous is the restart count of the run that Query.Previous selects.
+	previous int64
 
 	pos position
 	// begun reports whether a container of the stream is known to have started.
 	begun bool
+	// checked reports whether the stream has looked for runs that the node has discarded.
+	checked bool
 	// finished lists the IDs of the last runs that have been read.
 	finished []string
 	// drained reports whether the end of a deleted pod has been handled, and passed whether Query.Until has been reached.
@@ -64,6 +68,10 @@ type stream struct {
 	// lastEnd is the last line of the previous response, and unterminated is the text that followed that line.
 	lastEnd      Line
 	unterminated *Line
+	// polled is the time up to which a followed output has been read from the store, and outage reports whether the last
+	// poll failed.
+	polled time.Time
+	outage bool
 
 	out       chan<- chunk
 	pending   []entry
@@ -130,7 +138,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 		if s.query.Follow && !follow && run.running {
 			return nil // The container has restarted, and the follower continues with it.
 		}
-		s.begun, s.drained = true, false
+		s.begun, s.drained, s.pos.final = true, false, false
 		live := follow && run.running && !s.observer.outlives(s.pod, s.container)
 		before := s.pos
 		done, err := s.readRun(ctx, w, run, live)
@@ -149,6 +157,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 		if done {
 			s.finished, progressed = append(s.finished[max(0, len(s.finished)-2):], run.id), time.Now()
 			s.pos.ended, s.pos.run = !run.running && !s.passed, run.number
+			s.pos.final = s.pos.ended && !run.previous && isFinal(w.pod(s.pod), s.container)
 			s.sawEmpty, s.idle = time.Time{}, false // These fields do not apply to the next run.
 		}
 		s.push(entry{})
@@ -176,6 +185,9 @@ var errStale = errors.New("the log changed while it was opened")
 
 // readRun makes one attempt to read a run from the position on, and reports whether it has reached the end.
 func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) (done bool, err error) {
+	if s.storeOnly() {
+		return s.readOutput(ctx, w, run, live)
+	}
 	first, err := s.firstLine(ctx, run.previous)
 	if err != nil {
 		return false, err
@@ -183,13 +195,17 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 	if first != nil && !run.finished.IsZero() && first.Time.After(run.finished.Add(2*time.Second)) {
 		return false, errStale
 	}
+	if !s.checked && s.store == nil && s.pos == (position{}) && len(s.finished) == 0 {
+		s.checkEarlierRuns(run)
+	}
+	s.checked = true
 	from := later(s.pos.at(), s.query.Since)
 	switch {
 	case first == nil || first.Time.After(from):
 		if err := s.bridge(ctx, w, run, first, live); err != nil || first == nil || s.passed {
 			return err == nil && (!live || s.passed), err
 		}
-		s.pos = position{time: first.Time.UnixNano(), skew: storedTime(first).Sub(first.Time).Nanoseconds(), run: run.number}
+		s.pos = position{time: first.Time.UnixNano(), run: run.number}
 	case s.pos.time == 0:
 		s.pos = position{time: from.UnixNano(), run: run.number}
 	}
@@ -241,9 +257,8 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 	case err != nil && silence > moment:
 		s.push(entry{lost: &Message{Code: StoreUnavailable, Pod: s.pod, Fix: storeUnavailable.Fix,
 			Text: fmt.Sprintf("the first lines of pod %s may be missing, because the log store is unavailable", s.pod)}})
-	case silence > lateStart && begins.After(s.query.Since) && s.query.Tail == 0 && (first != nil || !live):
-		s.push(entry{notice: &Message{Code: LateStart, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("the node has no lines from the "+
-			"first %s of pod %s; if the pod wrote more than 10 MiB, the node has discarded them", silence.Round(time.Second), s.pod)}})
+	default:
+		s.checkStart(ctx, run, begins, first == nil, live)
 	}
 	if s.sawEmpty = (time.Time{}); first == nil {
 		s.sawEmpty = probed
@@ -276,7 +291,7 @@ func (s *stream) drain(ctx context.Context, w *Workload) error {
 			m = nil
 		}
 		if l := s.unterminated; unfinished && m == nil && l != nil {
-			if err := s.deliver(ctx, l, l.Time); err != nil {
+			if err := s.deliver(ctx, l); err != nil {
 				return err
 			}
 		}
@@ -294,32 +309,41 @@ func (s *stream) drain(ctx context.Context, w *Workload) error {
 			m.Code, m.Text = StoreUnavailable, m.Text+", and the log store is unavailable"
 		}
 	}
-	s.pos.ended = true
+	s.pos.ended, s.pos.final = true, true
 	s.push(entry{lost: m})
 	return nil
 }
 
 // giveUp reads a run from the store, because its node does not serve it.
 func (s *stream) giveUp(ctx context.Context, w *Workload, run *run, cause error) error {
+	code := NodeUnavailable
 	if s.store != nil {
 		found, err := s.readRest(ctx, w, earlier(time.Now(), run.finished).Add(storeLag))
 		if ctx.Err() != nil || err == nil && found && !run.running {
 			return ctx.Err()
 		}
+		if err != nil && s.storeOnly() {
+			code, cause = StoreUnavailable, errors.New("the log store is unavailable")
+		}
 	}
 	if cause == nil {
 		cause = errors.New("the connection keeps breaking")
 	}
-	s.push(entry{lost: &Message{Code: NodeUnavailable, Pod: s.pod, Text: fmt.Sprintf("cannot read the log of pod %s: %v", s.pod, cause)}})
+	s.push(entry{lost: &Message{Code: code, Pod: s.pod, Text: fmt.Sprintf("cannot read the log of pod %s: %v", s.pod, cause)}})
 	return nil
 }
 
-// deliver advances the position past a line, and passes the line on if the query selects it.
-func (s *stream) deliver(ctx context.Context, l *Line, stored time.Time) error {
+// deliver advances the position past a line from the node, and passes the line on if the query selects it.
+func (s *stream) deliver(ctx context.Context, l *Line) error {
 	if s.passed = !s.query.Until.IsZero() && !l.Time.Before(s.query.Until); s.passed {
 		return nil
 	}
-	s.pos.advance(l.Time, stored)
+	s.pos.advance(l.Time)
+	return s.offer(ctx, l)
+}
+
+// offer passes a line on if it contains the text of the query.
+func (s *stream) offer(ctx context.Context, l *Line) error {
 	if !s.matches(l.Text) {
 		return nil
 	}

@@ -75,6 +75,12 @@ func (r *Reader) seekTail(ctx context.Context) error {
 func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 	missing, until := all.limit, s.query.Until
 	runs := s.runs(w)
+	if s.storeOnly() && len(runs) > 0 {
+		newest, _, _ := s.catchUp(ctx, w, &runs[len(runs)-1])
+		until, runs = earlier(until, later(newest, time.Unix(0, 0)).Add(1)), nil
+	} else if s.summary != nil {
+		until = earlier(until, s.summary.Last.Add(1))
+	}
 	for i := len(runs) - 1; i >= 0 && missing > 0; i-- {
 		times, first, err := s.tailOfFile(ctx, &runs[i], missing)
 		if isDenied(err) {
@@ -87,17 +93,19 @@ func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 			break
 		}
 	}
-	if s.store == nil || s.summary == nil || missing == 0 {
+	if s.store == nil || s.summary == nil && !s.storeOnly() || missing == 0 {
 		return nil
 	}
-	q := s.search(w, earlier(until, s.summary.Last.Add(1)))
+	q := s.search(w, until)
 	q.Since, q.NewestFirst = later(q.Since, s.query.Since), true
+	var counted time.Time
 	for l, err := range s.store.Lines(ctx, q) {
 		if err != nil || missing == 0 {
 			break
 		}
-		if s.matches(l.Text) {
-			if missing--; all.add(l.Time.UnixNano()) != nil {
+		// The parts of a long line count as one line.
+		if s.matches(l.Text) && (!l.Partial || !l.Anchor.Equal(counted)) {
+			if missing, counted = missing-1, l.Anchor; all.add(l.Anchor.UnixNano()) != nil {
 				break
 			}
 		}
@@ -136,7 +144,7 @@ func (s *stream) scanTimes(ctx context.Context, options *corev1.PodLogOptions, c
 	// visit reports whether the scan continues.
 	visit := func(l *Line) bool {
 		if counted = counted && !in.starts; first.IsZero() && in.starts {
-			first = earlier(l.Time, storedTime(l))
+			first = l.Time
 		}
 		if !s.query.Until.IsZero() && !l.Time.Before(s.query.Until) {
 			return false

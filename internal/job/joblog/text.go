@@ -3,7 +3,6 @@ package joblog
 import (
 	"regexp"
 	"strings"
-	"time"
 )
 
 // escapes matches ANSI control sequences, operating system commands such as hyperlinks, and character set selections.
@@ -42,31 +41,3 @@ func (q *Query) AppendText(to []byte, lines []Line) []byte {
 	}
 	return to
 }
-
-var klogHeader = regexp.MustCompile(`^[IWEF](\d{4} \d\d:\d\d:\d\d\.\d{6}) +[^ ]+ [^\]]+\] .`)
-
-// klogTime returns the time in the text of a line in the log format of Kubernetes and TensorFlow. vlagent stores such a
-// line under this time, and has no option to turn that off.
-func klogTime(l *Line) (at time.Time, isKlog bool) {
-	if len(l.Text) < 6 || l.Text[5] != ' ' {
-		return at, false
-	}
-	header := klogHeader.FindStringSubmatch(l.Text)
-	if header == nil {
-		return at, false
-	}
-	at, err := time.Parse("0102 15:04:05.000000", header[1])
-	return at.AddDate(l.Time.Year(), 0, 0), err == nil
-}
-
-// storedTime returns the time under which the store keeps a line, or the node's time if the two differ by maxSkew or more.
-func storedTime(l *Line) time.Time {
-	if at, isKlog := klogTime(l); isKlog && l.Time.Sub(at).Abs() < maxSkew {
-		return at
-	}
-	return l.Time
-}
-
-// maxSkew limits the difference between a line's time on the node and in the store. A larger difference means that the
-// program logs in another time zone, and its stored lines are out of order anyway.
-const maxSkew = time.Minute

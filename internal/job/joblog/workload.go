@@ -8,6 +8,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -24,6 +25,25 @@ type Workload struct {
 	Pods []corev1.Pod
 	// Why returns the reason why the workload's pods are not running. It may be nil.
 	Why func() string
+}
+
+// Refresh updates a workload that has not been deleted. The function get returns the object that has the workload's name
+// now. If that object is missing or has another UID, the workload keeps its last state, and counts as deleted.
+func (w *Workload) Refresh(get func() (*jobview.Job, error)) error {
+	if !w.Deleted.IsZero() {
+		return nil
+	}
+	switch now, err := get(); {
+	case apierrors.IsNotFound(err):
+		w.Deleted = time.Now()
+	case err != nil:
+		return err
+	case now.Object.GetUID() != w.Object.GetUID():
+		w.Deleted = now.Object.GetCreationTimestamp().Time
+	default:
+		w.Job = *now
+	}
+	return nil
 }
 
 // isOver reports whether the workload will not start any more containers.
@@ -67,6 +87,8 @@ type observer struct {
 	observed time.Time
 	// overSince is the time at which the workload was first seen to be over.
 	overSince time.Time
+	// resumed is the end of the last interruption, during which a pod may have come and gone.
+	resumed time.Time
 }
 
 // get returns a state that is younger than maxAge.
@@ -86,8 +108,19 @@ func (o *observer) get(ctx context.Context, maxAge time.Duration) (*Workload, er
 	} else if o.overSince.IsZero() {
 		o.overSince = time.Now()
 	}
+	const interruption = 6 * pollInterval
+	if o.last != nil && time.Since(o.observed) > interruption {
+		o.resumed = time.Now()
+	}
 	o.last, o.observed = w, time.Now()
 	return w, nil
+}
+
+// wasInterrupted reports whether the lines of a pod that was not observed may still be on their way to the store.
+func (o *observer) wasInterrupted() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return time.Since(o.resumed) < storeLag
 }
 
 // outlives reports whether a container is still running some time after its workload ended, as a parameter server can.
@@ -111,6 +144,16 @@ type run struct {
 	previous, running bool
 	// started and finished are truncated to seconds.
 	started, finished time.Time
+}
+
+// isFinal reports whether a container that has stopped will not be restarted.
+func isFinal(pod *corev1.Pod, container string) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed ||
+		slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool {
+			policy, exit := pod.Spec.RestartPolicy, s.State.Terminated
+			return s.Name == container && exit != nil &&
+				(policy == corev1.RestartPolicyNever || policy == corev1.RestartPolicyOnFailure && exit.ExitCode == 0)
+		})
 }
 
 // runsOf returns the runs of a container, oldest first. The pod may be nil.
