@@ -254,6 +254,7 @@ func TestOperatorsConfigurationAndPermissions(t *testing.T) {
 	want.Spark.SchedulerName, want.Spark.Workers, want.TensorFlow.SchedulerName = "own", 3, "own"
 	want.Notebooks.SchedulerName, want.Notebooks.Image = "own", r.deployment.Spec.Template.Spec.Containers[0].Image
 	want.Microservices.SchedulerName, want.Microservices.Image = "own", want.Notebooks.Image
+	want.Microservices.Prometheus.OnMissingData = "Continue"
 	want.Notebooks.Profiles = map[string]config.NotebookProfile{}
 	want.LightVMs.SchedulerName, want.LightVMs.Image, want.LightVMs.RuntimeClassName = "own", want.Notebooks.Image, "r-lightvm"
 	got, err := config.ParseOperators([]byte(r.settings.Data["operators.yaml"]))

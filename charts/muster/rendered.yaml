@@ -95,12 +95,13 @@ data:
         checks:
           envoy:
             atLeast: "0.99"
-            query: 1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*",envoy_response_code_class="5"}[{{seconds}}s]))
-              or vector(0)) / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*"}[{{seconds}}s]))
+            query: 1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}",envoy_response_code_class="5"}[{{seconds}}s]))
+              or vector(0)) / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}"}[{{seconds}}s]))
           traefik:
             atLeast: "0.99"
-            query: 1 - (sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s]))
-              or vector(0)) / sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
+            query: 1 - (sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s]))
+              or vector(0)) / sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
+        onMissingData: Continue
         ownQueries: false
         url: ""
       schedulerName: muster
@@ -750,7 +751,7 @@ spec:
         app.kubernetes.io/component: operators
         app.kubernetes.io/instance: muster
       annotations:
-        checksum/config: fc3f6dad8f7de82a1a81eeacc13539c16183b87d612da02a2fa3e80a84918e1f
+        checksum/config: 84dbe7c66f7e607012795525505e6fe9c0af5893a3306265684824d3bc0503a9
     spec:
       serviceAccountName: muster-operators
       priorityClassName: system-cluster-critical

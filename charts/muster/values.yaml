@@ -166,27 +166,30 @@ microservices:
   gateway: {}
   # The Prometheus server and queries that check a new version of a Microservice during a canary rollout.
   prometheus:
-    # The URL of Prometheus, such as http://prometheus.monitoring:9090. If empty, canary rollouts check only pod
-    # readiness and restarts.
+    # The URL of Prometheus, such as http://prometheus.monitoring:9090. If empty, Microservices with a check are
+    # rejected.
     url: ""
+    # The action at the end of a canary step if a check returns no data and does not set onMissingData: Pause waits for
+    # data, and Continue starts the next step if the pods are healthy.
+    onMissingData: Continue
     # Named queries, each with a threshold, that Microservices can use as canary checks. In a query, {{namespace}} and
-    # {{name}} identify the Microservice, {{service}} is the Service of the new version, and {{seconds}} is the duration
-    # of a step.
+    # {{name}} identify the Microservice, {{service}} is the Service of the new version, {{backend}} is the suffix of
+    # its Envoy cluster, and {{seconds}} is the time range to evaluate.
     checks:
       traefik:
         # The fraction of the new version's responses that are not 5xx errors, from Traefik's metrics. The query counts
-        # errors, because the series for successful responses does not exist until a request succeeds.
+        # errors, because the series for successful responses does not exist until a request succeeds. Traefik 3.7.6
+        # and later prefix the label service with the name of the route.
         query: >-
-          1 - (sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s])) or vector(0))
-          / sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
+          1 - (sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s])) or vector(0))
+          / sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
         # The lowest success rate that passes the traefik check.
         atLeast: "0.99"
       envoy:
-        # The fraction of responses that are not 5xx errors, from Envoy Gateway's metrics. The query covers both
-        # versions together, because Envoy Gateway has no per-version metrics.
+        # The fraction of the new version's responses that are not 5xx errors, from Envoy Gateway's metrics.
         query: >-
-          1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*",envoy_response_code_class="5"}[{{seconds}}s])) or vector(0))
-          / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*"}[{{seconds}}s]))
+          1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}",envoy_response_code_class="5"}[{{seconds}}s])) or vector(0))
+          / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}"}[{{seconds}}s]))
         # The lowest success rate that passes the envoy check.
         atLeast: "0.99"
     # Allow users to write their own queries for canary checks. Such queries can read every metric in Prometheus.
@@ -561,4 +564,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-f900366ce5ad
+valuesDigest: sha256-c386294cc7cc

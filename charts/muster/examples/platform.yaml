@@ -79,6 +79,8 @@ lightVMs:
 microservices:
   prometheus:
     url: http://prometheus.monitoring:9090
+    # A canary does not advance until its check has data.
+    onMissingData: Pause
 
 # Needs the CRDs of the Prometheus Operator.
 metrics:

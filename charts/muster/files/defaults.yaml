@@ -173,12 +173,13 @@ microservices:
     checks:
       envoy:
         atLeast: "0.99"
-        query: 1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*",envoy_response_code_class="5"}[{{seconds}}s]))
-          or vector(0)) / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/.*"}[{{seconds}}s]))
+        query: 1 - (sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}",envoy_response_code_class="5"}[{{seconds}}s]))
+          or vector(0)) / sum(rate(envoy_cluster_upstream_rq_xx{envoy_cluster_name=~"httproute/{{namespace}}/{{name}}/rule/0{{backend}}"}[{{seconds}}s]))
       traefik:
         atLeast: "0.99"
-        query: 1 - (sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s]))
-          or vector(0)) / sum(rate(traefik_service_requests_total{service=~"{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
+        query: 1 - (sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway",code=~"5.."}[{{seconds}}s]))
+          or vector(0)) / sum(rate(traefik_service_requests_total{service=~"(httproute-.+-[0-9a-f]{20}-svc-)?{{namespace}}-{{service}}-(http-)?[0-9]+@kubernetesgateway"}[{{seconds}}s]))
+    onMissingData: Continue
     ownQueries: false
     url: ""
 node:
@@ -241,7 +242,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-f900366ce5ad
+valuesDigest: sha256-c386294cc7cc
 visibility:
   annotations: {}
   certificate:

@@ -43,25 +43,34 @@ func TestChecksDistinguishGoodAndBadVersions(t *testing.T) {
 	if err := yaml.Unmarshal(text, &values); err != nil {
 		t.Fatal(err)
 	}
-	series := map[string]string{
-		"traefik": `traefik_service_requests_total{service="team-shop-next-http-8080@kubernetesgateway",code="C00"}`,
-		"envoy":   `envoy_cluster_upstream_rq_xx{envoy_cluster_name="httproute/team/shop/rule/0",envoy_response_code_class="C"}`,
+	const route = "httproute-team-shop-gw-muster-web-ep-http-0-cf99cd1374e6056a6755-svc-"
+	traefik := func(service string) string {
+		return `traefik_service_requests_total{service="` + service + `@kubernetesgateway",code="C00"}`
 	}
-	spoken := strings.NewReplacer("{{namespace}}", "team", "{{name}}", "shop", "{{service}}", "shop-next", "{{seconds}}", "120")
+	envoy := func(cluster string) string {
+		return `envoy_cluster_upstream_rq_xx{envoy_cluster_name="httproute/team/shop/rule/0` + cluster + `",envoy_response_code_class="C"}`
+	}
+	series := []struct{ check, canary, stable string }{
+		{"traefik", traefik("team-shop-next-http-8080"), traefik("team-shop-http-8080")},
+		{"traefik", traefik(route + "team-shop-next-1"), traefik(route + "team-shop-0")},
+		{"envoy", envoy("/backend/1"), envoy("/backend/0")},
+	}
+	spoken := strings.NewReplacer("{{namespace}}", "team", "{{name}}", "shop", "{{service}}", "shop-next", "{{backend}}", "/backend/1", "{{seconds}}", "120")
 	var tests []any
-	for check, definition := range values.Microservices.Prometheus.Checks {
+	for _, s := range series {
 		for name, of := range responseCounts {
-			input, samples := []any{}, []any{}
+			// The errors of the old version must not affect the result.
+			input, samples := []any{map[string]any{"series": strings.Replace(s.stable, `"C`, `"5`, 1), "values": "0+60x10"}}, []any{}
 			for code, counts := range of.codes {
-				input = append(input, map[string]any{"series": strings.Replace(series[check], `"C`, `"`+code, 1), "values": counts})
+				input = append(input, map[string]any{"series": strings.Replace(s.canary, `"C`, `"`+code, 1), "values": counts})
 			}
 			if of.part != nil {
 				samples = append(samples, map[string]any{"labels": "{}", "value": of.part})
 			}
 			// Treat NaN like a missing series.
-			query := "(" + spoken.Replace(definition.Query) + ") >= 0"
+			query := "(" + spoken.Replace(values.Microservices.Prometheus.Checks[s.check].Query) + ") >= 0"
 			tests = append(tests, map[string]any{
-				"name": check + ": " + name, "interval": "1m", "input_series": input,
+				"name": s.canary + ": " + name, "interval": "1m", "input_series": input,
 				"promql_expr_test": []any{map[string]any{"expr": query, "eval_time": "5m", "exp_samples": samples}},
 			})
 		}
@@ -75,7 +84,7 @@ func TestChecksDistinguishGoodAndBadVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	output, err := exec.CommandContext(t.Context(), filepath.Join(testcluster.Prometheus(t), "promtool"), "test", "rules", path).CombinedOutput()
-	if err != nil || len(tests) != len(series)*len(responseCounts) {
+	if err != nil || len(values.Microservices.Prometheus.Checks) != 2 {
 		t.Errorf("%d tests: %v\n%s", len(tests), err, output)
 	}
 }
