@@ -18,6 +18,21 @@
   resources: [pods/resize, persistentvolumeclaims, services]
   verbs: [patch]
 
+# A LightVM with spec.disruptionBudget has a PodDisruptionBudget.
+- apiGroups: [policy]
+  resources: [poddisruptionbudgets]
+  verbs: [get, list, watch, create, delete]
+
+# A LightVM reports the result of its first-start script on its console, which is the log of its pod.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
+
+# Only the events of a pod name a missing Secret or a volume that cannot be mounted.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
+
 # Before a LightVM grows, a what-if request to the scheduler checks the queue's quota. The request stores nothing.
 - apiGroups: [visibility.muster.sh]
   resources: [gangs]
