@@ -19,13 +19,7 @@ metadata:
 rules:
 - apiGroups: [""]
   resources: [pods]
-  verbs: [get, list, watch]
-- apiGroups: [""]
-  resources: [nodes]
-  verbs: [get]
-- apiGroups: [""]
-  resources: [namespaces]
-  verbs: [list]
+  verbs: [list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -78,18 +72,18 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       containers:
-        - name: vlagent
-          image: "muster.local/vlagent:local"
+        - name: collector
+          image: "muster.local/muster:local"
+          imagePullPolicy: IfNotPresent
+          command: [muster-node]
           args:
-            - -kubernetesCollector
-            - -kubernetesCollector.timeField=muster.sh/none
-            - -kubernetesCollector.msgField=muster.sh/none
-            - -remoteWrite.url=http://store.muster.local/insert/native
-            - -tmpDataPath=/var/lib/vlagent
-            - -remoteWrite.maxDiskUsagePerURL=10GiB
-            - -remoteWrite.queues=1
-            - -loggerLevel=WARN
-            - -httpListenAddr=127.0.0.1:9429
+            - logs
+            - --store=http://store.muster.local
+            - --buffer=10GiB
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -101,7 +95,7 @@ spec:
               memory: 128Mi
           volumeMounts:
             - {name: logs, mountPath: /var/log, readOnly: true}
-            - {name: data, mountPath: /var/lib/vlagent}
+            - {name: data, mountPath: /var/lib/muster-logs}
       volumes:
         - name: logs
           hostPath: {path: /var/log}

@@ -20,11 +20,12 @@ func TestTheChartDeploysLogStorageIfEnabled(t *testing.T) {
 	if !slices.Contains(api.deployment.Spec.Template.Spec.Containers[0].Args, "--log-store="+at) {
 		t.Errorf("muster-api runs with %v", api.deployment.Spec.Template.Spec.Containers[0].Args)
 	}
-	if args := collector.daemons.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "-remoteWrite.url="+at+"/insert/native") {
+	if args := collector.daemons.Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--store="+at) {
 		t.Errorf("the collector runs with %v", args)
 	}
-	if pod := collector.daemons.Spec.Template.Spec; pod.HostNetwork || !slices.Contains(pod.Containers[0].Args, "-httpListenAddr=127.0.0.1:9429") {
-		t.Errorf("other pods can send log lines to the collector, which runs with %v", pod.Containers[0].Args)
+	reused := renderPart(t, "log-collector", append(slices.Clone(set), `logs.collectorImage="vlagent:1"`)...)
+	if got := reused.daemons.Spec.Template.Spec.Containers[0].Image; got != api.deployment.Spec.Template.Spec.Containers[0].Image {
+		t.Errorf("with the values of an earlier release, the collector has the image %s", got)
 	}
 	if !reflect.DeepEqual(collector.clusterRole.Rules, LogCollectorRules()) {
 		t.Errorf("the collector may do %v", collector.clusterRole.Rules)
@@ -44,7 +45,7 @@ func TestTheChartDeploysLogStorageIfEnabled(t *testing.T) {
 	if r := renderPart(t, "logs", own...); r.deployment.Name != "" || r.claim.Name != "" {
 		t.Errorf("the chart creates %s although an external store is set", r.deployment.Name)
 	}
-	if r := renderPart(t, "log-collector", own...); !slices.Contains(r.daemons.Spec.Template.Spec.Containers[0].Args, "-remoteWrite.url=http://logs.monitoring:9428/insert/native") {
+	if r := renderPart(t, "log-collector", own...); !slices.Contains(r.daemons.Spec.Template.Spec.Containers[0].Args, "--store=http://logs.monitoring:9428") {
 		t.Errorf("the collector runs with %v", r.daemons.Spec.Template.Spec.Containers[0].Args)
 	}
 }

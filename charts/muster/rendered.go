@@ -28,12 +28,8 @@ const RenderedNamespace = "muster"
 //go:embed collector.yaml
 var collectorAsRendered string
 
-const (
-	// CollectorImage is the name of the vlagent image in the objects that LogCollector returns.
-	CollectorImage = "muster.local/vlagent:local"
-	// collectorStore is the placeholder for the log store's URL in collector.yaml.
-	collectorStore = "http://store.muster.local"
-)
+// collectorStore is the placeholder for the log store's URL in collector.yaml.
+const collectorStore = "http://store.muster.local"
 
 // Rendered returns the objects that Helm creates for the scheduler and the operators.
 func Rendered() []*unstructured.Unstructured { return objectsOf(asRendered) }

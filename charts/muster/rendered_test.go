@@ -15,7 +15,7 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 	own = append(own, `visibility.port=10263`)
 	requireCurrent(t, "rendered.yaml", asRendered, "", own...)
 	requireCurrent(t, "collector.yaml", collectorAsRendered, "component: log-collector",
-		append(own, `api.enabled=true`, fmt.Sprintf(`logs={"enabled":true,"url":%q,"collectorImage":%q}`, collectorStore, CollectorImage))...)
+		append(own, `api.enabled=true`, fmt.Sprintf(`logs={"enabled":true,"url":%q}`, collectorStore))...)
 	requireCurrent(t, "gateway.yaml", gatewayAsRendered, `templates/(gateway|load-balancer)\.yaml`, append(own,
 		fmt.Sprintf(`gateway={"enabled":true,"replicas":1,"image":%q,"tls":{"secretName":%q}}`, TraefikImage, GatewaySecret),
 		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),

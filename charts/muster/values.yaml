@@ -423,15 +423,15 @@ api:
     limits:
       memory: 1Gi
 
-# Log storage for the console and "muster logs", including the logs of deleted pods. The collector vlagent sends the
-# logs of every node to VictoriaLogs. See docs/guides/logs.md.
+# Log storage for the console and "muster logs", including the logs of deleted pods. A collector on every node sends
+# the logs to VictoriaLogs. See docs/guides/logs.md.
 logs:
   # Collect and store the logs of all pods. Requires api.enabled, because only muster-api reads the stored logs.
   enabled: false
   # The image of VictoriaLogs, the log store.
   image: docker.io/victoriametrics/victoria-logs:v1.52.2
-  # The image of vlagent, the log collector.
-  collectorImage: docker.io/victoriametrics/vlagent:v1.52.2
+  # Has no effect, because the log collector is part of Muster's image.
+  collectorImage: ""
   # The URL of an existing VictoriaLogs, such as http://victoria-logs.monitoring:9428. If set, the chart does not deploy
   # its own log store.
   url: ""

@@ -30,6 +30,7 @@ import (
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/netd/networks"
+	"muster.sh/muster/node/logcollector"
 )
 
 // NewCommand returns the root command of muster-node.
@@ -45,7 +46,7 @@ A separate binary, muster-nvml, reads the GPUs. All other features work without 
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
-	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory())
+	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand())
 	return root
 }
 

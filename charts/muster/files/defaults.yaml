@@ -136,7 +136,7 @@ loadBalancer:
   - operator: Exists
 logs:
   buffer: 10GiB
-  collectorImage: docker.io/victoriametrics/vlagent:v1.52.2
+  collectorImage: ""
   collectorResources:
     requests:
       cpu: 50m

@@ -172,23 +172,18 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       containers:
-        - name: vlagent
-          image: {{ include "muster.image" (list . $logs.collectorImage) | quote }}
+        - name: collector
+          image: "{{ include "muster.ownImage" . }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command: [muster-node]
           args:
-            - -kubernetesCollector
-            # Use the time at which a line was written, not a timestamp in the line's content.
-            - -kubernetesCollector.timeField=muster.sh/none
-            # Keep the name of the message field of a JSON line.
-            - -kubernetesCollector.msgField=muster.sh/none
-            - -remoteWrite.url={{ include "muster.logsURL" . }}/insert/native
-            # The collector buffers logs here while the store is unavailable.
-            - -tmpDataPath=/var/lib/vlagent
-            - -remoteWrite.maxDiskUsagePerURL={{ $logs.buffer }}
-            # With one queue, lines reach the store in order, so readers know which lines have arrived.
-            - -remoteWrite.queues=1
-            - -loggerLevel=WARN
-            # The port accepts log lines for any namespace without a login, so no other pod may reach it.
-            - -httpListenAddr=127.0.0.1:9429
+            - logs
+            - --store={{ include "muster.logsURL" . }}
+            - --buffer={{ $logs.buffer }}
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -197,11 +192,12 @@ spec:
           resources: {{- toYaml $logs.collectorResources | nindent 12 }}
           volumeMounts:
             - {name: logs, mountPath: /var/log, readOnly: true}
-            - {name: data, mountPath: /var/lib/vlagent}
+            - {name: data, mountPath: /var/lib/muster-logs}
       volumes:
         - name: logs
           hostPath: {path: /var/log}
         - name: data
+          # The collector of earlier releases left its read positions in this directory.
           hostPath: {path: /var/lib/vlagent, type: DirectoryOrCreate}
       {{- with $logs.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}

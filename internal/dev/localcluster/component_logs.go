@@ -2,22 +2,21 @@ package localcluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strconv"
 	"time"
 
-	v1 "github.com/google/go-containerregistry/pkg/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	chart "muster.sh/muster/charts/muster"
-	"muster.sh/muster/internal/dev/layer"
+	"muster.sh/muster/internal/dev/localcluster/node"
+	"muster.sh/muster/internal/dev/localcluster/node/inside"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -44,25 +43,40 @@ func (c *Cluster) collectLogs(ctx context.Context) error {
 	if !c.spec.Logs {
 		return nil
 	}
-	archive := filepath.Join(c.paths.dir, "vlagent.tar")
-	defer func() { _ = os.Remove(archive) }() // best-effort cleanup
-	if err := writeProgramImage(archive, chart.CollectorImage, c.tools.Program(toolchain.VictoriaLogs, "vlagent")); err != nil {
-		return fmt.Errorf("build the vlagent image: %w", err)
-	}
-	if err := c.LoadImage(ctx, archive); err != nil {
-		return err
-	}
-	objects, err := unstructuredOf([]any{&corev1.Namespace{
+	objects := []any{&corev1.Namespace{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
-	}})
+	}}
+	for _, o := range chart.LogCollector(c.plan.logStoreURL()) {
+		if o.GetKind() != "DaemonSet" {
+			objects = append(objects, o)
+			continue
+		}
+		daemons := &appsv1.DaemonSet{}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, daemons); err != nil {
+			return err
+		}
+		useNodeBinary(&daemons.Spec.Template.Spec)
+		objects = append(objects, daemons)
+	}
+	manifests, err := unstructuredOf(objects)
 	if err != nil {
 		return err
 	}
 	return c.steps.run(ctx, "log collector", func(ctx context.Context) error {
-		if err := c.Apply(ctx, append(objects, chart.LogCollector(c.plan.logStoreURL())...)...); err != nil {
+		if err := c.Apply(ctx, manifests...); err != nil {
 			return err
 		}
 		return c.awaitCollector(ctx)
+	})
+}
+
+// useNodeBinary makes a pod run its command from the node's copy of muster-local, so that Muster's image is not needed.
+func useNodeBinary(pod *corev1.PodSpec) {
+	main := &pod.Containers[0]
+	main.Image, main.Command[0] = node.PauseImage, "/"+main.Command[0]
+	main.VolumeMounts = append(main.VolumeMounts, corev1.VolumeMount{Name: "binary", MountPath: main.Command[0], ReadOnly: true})
+	pod.Volumes = append(pod.Volumes, corev1.Volume{
+		Name: "binary", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: inside.Binary}},
 	})
 }
 
@@ -81,29 +95,4 @@ func (c *Cluster) awaitCollector(ctx context.Context) error {
 		return fmt.Errorf("wait for the log collector: %w", err)
 	}
 	return nil
-}
-
-// writeProgramImage writes an image that contains only one binary, which is its entrypoint.
-func writeProgramImage(archive, name, program string) error {
-	binary, err := os.Open(program)
-	if err != nil {
-		return err
-	}
-	defer binary.Close()
-	info, err := binary.Stat()
-	if err != nil {
-		return err
-	}
-	packed := archive + ".layer"
-	defer func() { _ = os.Remove(packed) }()
-	file, err := os.Create(packed)
-	if err != nil {
-		return err
-	}
-	w := layer.NewWriter(file, time.Time{})
-	at := filepath.Base(program)
-	if err := errors.Join(w.Stream(at, binary, info.Size(), 0o755), w.Close(), file.Close()); err != nil {
-		return err
-	}
-	return layer.WriteImage(archive, name, v1.Config{Entrypoint: []string{"/" + at}}, []string{packed}, func(int64) {})
 }

@@ -10,12 +10,14 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	kubeletconfig "k8s.io/kubelet/config/v1beta1"
 	"k8s.io/utils/ptr"
@@ -27,15 +29,28 @@ import (
 	"muster.sh/muster/test/testcluster"
 )
 
-// linesVariable sets the number of lines that the test binary writes when it runs in a pod.
+// linesVariable sets the number of lines that the test binary writes when it runs in a pod. With 0, the binary
+// writes unusual lines.
 const linesVariable = "MUSTER_WRITE_LINES"
 
 const lineFormat = "stored order=ZX81-%04d (2 parts) in /data/part-00017.parquet\n"
+
+// unusualLines returns lines that log collectors commonly change or drop.
+func unusualLines(mark string) string {
+	return `{"z": 1.50, "row": {"id": "7", "none": null}, "_time": "2001-01-01T00:00:00Z", "kubernetes.pod_namespace": "b"}` + "\n" +
+		"I0101 00:00:00.000000       1 main.go:7] \"backdated\" z=\"1\" a=\"2\"\n\n\n  \n" +
+		strings.Repeat("ü"+mark, 600_000) + "\n" + mark + " \xff\xfe\x00\n"
+}
 
 func TestAPodWritesLines(t *testing.T) {
 	lines, err := strconv.Atoi(os.Getenv(linesVariable))
 	if err != nil {
 		t.Skip("runs only in a pod")
+	}
+	if lines == 0 {
+		fmt.Fprint(os.Stdout, unusualLines("out"))
+		fmt.Fprint(os.Stderr, unusualLines("err")+"no line end")
+		syscall.Exit(0) // The test framework must not add lines.
 	}
 	for i := range lines {
 		fmt.Printf(lineFormat, i)
@@ -60,7 +75,7 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 	s.tenant("b", "edit")
 
 	const lines = 5000
-	made := s.submitWriter(t, program, lines)
+	made := s.submitWriter(t, program, "writer", lines)
 	at := "/v1/jobs/" + made.ID
 	events := s.follow(t, at+"/events", "")
 	events.until("Running")
@@ -104,31 +119,84 @@ func TestLogsOutliveTheirPods(t *testing.T) {
 	if others := s.send(request{by: "b", path: at + "/logs?all=true"}); others.status != http.StatusNotFound || strings.Contains(others.body, "order=") {
 		t.Errorf("read as another tenant: got status %d: %.300s", others.status, others.body)
 	}
+	s.keepsLinesExact(t, program)
 	s.followsAcrossRotation(t, program)
 	if earlier := s.send(request{by: "a", path: at + "/logs"}); strings.Count(earlier.body, "order=") != lines {
 		t.Errorf("after a job with the same name has run, the deleted job has %d lines", strings.Count(earlier.body, "order="))
 	}
 }
 
+// musterLogs runs "muster logs" as tenant a.
+func (s *fixture) musterLogs(out io.Writer, args ...string) error {
+	muster := cli.NewRoot("muster")
+	muster.SetArgs(append([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "--namespace", "a", "logs"}, args...))
+	muster.SetOut(out)
+	muster.SetErr(s.Output())
+	return muster.ExecuteContext(s.ctx)
+}
+
+// keepsLinesExact reads unusual lines of a short-lived pod, before and after the pod is deleted.
+func (s *fixture) keepsLinesExact(t *testing.T, program string) {
+	t.Helper()
+	made := s.submitWriter(t, program, "unusual", 0)
+	read := func(args ...string) string {
+		var got strings.Builder
+		if err := s.musterLogs(&got, append(args, made.Name)...); err != nil {
+			t.Errorf("muster logs %v: %v", args, err)
+		}
+		return got.String()
+	}
+	stdout, stderr := unusualLines("out"), unusualLines("err")+"no line end"
+	expect := func(when, want string, args ...string) {
+		if got := read(args...); got != want {
+			t.Errorf("%s, muster logs %v printed %d bytes, want %d: %.300q", when, args, len(got), len(want), got)
+		}
+	}
+	expect("from the start", stderr, "--follow", "--source", "stderr")
+	both := read() // The runtime decides how the two outputs are interleaved.
+	if len(both) != len(stdout)+len(stderr) {
+		t.Errorf("the log has %d bytes, want %d", len(both), len(stdout)+len(stderr))
+	}
+	check := func(when string) {
+		expect(when, stdout, "--source", "stdout")
+		expect(when, stderr, "--source", "stderr")
+		expect(when, "no line end", "--source", "stderr", "--tail", "1")
+		expect(when, both)
+	}
+	check("with the pod")
+	selector := metav1.ListOptions{LabelSelector: batchv1.ControllerUidLabel + "=" + made.ID}
+	if err := s.Client().CoreV1().Pods("a").DeleteCollection(s.ctx, metav1.DeleteOptions{GracePeriodSeconds: new(int64)}, selector); err != nil {
+		t.Fatal(err)
+	}
+	check("without the pod")
+
+	// Kubernetes deletes this job as soon as it ends.
+	brief := s.submitWriter(t, program, "brief", 0)
+	if _, err := s.Client().BatchV1().Jobs("a").Patch(s.ctx, brief.Name, types.MergePatchType,
+		[]byte(`{"spec":{"ttlSecondsAfterFinished":0}}`), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := wait.PollUntilContextCancel(s.ctx, time.Second, true, func(context.Context) (bool, error) {
+		return strings.Contains(s.send(request{by: "a", path: "/v1/jobs?gone=true&name=brief"}).body, `"deleted"`), nil
+	}); err != nil {
+		t.Fatalf("wait for the deletion of the job: %v", err)
+	}
+	made = brief
+	expect("after the job was deleted", stderr, "--source", "stderr")
+}
+
 // followsAcrossRotation follows a job from its submission. The server is down while the kubelet rotates the log.
 func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
 	t.Helper()
 	const lines = 30_000
-	made := s.submitWriter(t, program, lines)
+	made := s.submitWriter(t, program, "writer", lines)
 	var want strings.Builder
 	for i := range lines {
 		fmt.Fprintf(&want, lineFormat, i)
 	}
 	want.WriteString("PASS\n")
-	logs := func(out io.Writer, args ...string) error {
-		muster := cli.NewRoot("muster")
-		muster.SetArgs(append([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "--namespace", "a", "logs"}, args...))
-		muster.SetOut(out)
-		muster.SetErr(t.Output())
-		return muster.ExecuteContext(s.ctx)
-	}
 	in, out := io.Pipe()
-	go func() { _ = out.CloseWithError(logs(out, "--follow", made.Name)) }()
+	go func() { _ = out.CloseWithError(s.musterLogs(out, "--follow", made.Name)) }()
 	beginning := make([]byte, 1000)
 	if _, err := io.ReadFull(in, beginning); err != nil {
 		t.Fatal(err)
@@ -160,7 +228,7 @@ func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
 			fmt.Sprintf(lineFormat, 7): {made.Name, "--role", "pod", "--grep", "zx81-0007 ", "--tail", "1"},
 		} {
 			var got strings.Builder
-			if err := logs(&got, args...); err != nil || got.String() != text {
+			if err := s.musterLogs(&got, args...); err != nil || got.String() != text {
 				t.Errorf("%s, muster logs %v printed %d lines: %.200s (%v)", when, args, strings.Count(got.String(), "\n"), &got, err)
 			}
 		}
@@ -170,17 +238,14 @@ func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
 		t.Fatal(err)
 	}
 	check("without the pod")
-	if split := s.send(request{by: "a", path: "/v1/jobs/" + made.ID + "/logs?source=stderr"}); split.status != http.StatusConflict {
-		t.Errorf("stderr of a deleted pod: got status %d: %.300s", split.status, split.body)
-	}
 }
 
-// submitWriter submits the job "writer" for tenant a.
-func (s *fixture) submitWriter(t *testing.T, program string, lines int) job {
+// submitWriter submits a job for tenant a.
+func (s *fixture) submitWriter(t *testing.T, program, name string, lines int) job {
 	t.Helper()
 	shared := filepath.Dir(program)
 	manifest, err := json.Marshal(map[string]any{
-		"apiVersion": "batch/v1", "kind": "Job", "metadata": map[string]any{"name": "writer"}, "spec": map[string]any{"template": map[string]any{"spec": map[string]any{
+		"apiVersion": "batch/v1", "kind": "Job", "metadata": map[string]any{"name": name}, "spec": map[string]any{"template": map[string]any{"spec": map[string]any{
 			"restartPolicy": "Never", "volumes": []any{map[string]any{"name": "shared", "hostPath": map[string]any{"path": shared}}},
 			"containers": []any{map[string]any{
 				"name": "main", "image": node.PauseImage, "imagePullPolicy": "Never", "command": []any{program, "-test.run", "^TestAPodWritesLines$"},

@@ -47,7 +47,7 @@ func (u *user) enableComponents(nodes []string) {
 	enable("api.publicURL=https://muster.example.com,api.notebookOrigins=https://*.notebooks.example.com,api.ingress.enabled=true")
 	u.kubectl("get", "-n", namespace, "ingress/muster-api")
 
-	enable("logs.enabled=true,logs.image=" + placeholder + ",logs.collectorImage=" + placeholder)
+	enable("logs.enabled=true,logs.image=" + placeholder)
 	u.kubectl("get", "-n", namespace, "deployment/muster-logs", "daemonset/muster-logs-collector")
 
 	enable("historyServer.enabled=true,historyServer.logDirectory=s3a://events,historyServer.image=" + placeholder)

@@ -43,7 +43,7 @@ const (
 	Skipper   = "skipper"   // skipper: an ingress controller
 	MetalLB   = "metallb"   // controller, speaker: a load balancer
 
-	VictoriaLogs = "victoria-logs" // victoria-logs: a log store; vlagent: its collector
+	VictoriaLogs = "victoria-logs" // victoria-logs: a log store
 )
 
 // All returns the tools that real nodes need, in build order.

@@ -2,10 +2,7 @@ module muster.sh/muster/tools/cluster/victoria-logs
 
 go 1.26.5
 
-tool (
-	github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs
-	github.com/VictoriaMetrics/VictoriaLogs/app/vlagent
-)
+tool github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs
 
 require (
 	github.com/VictoriaMetrics/VictoriaLogs v1.52.2 // indirect
