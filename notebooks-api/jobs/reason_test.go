@@ -40,9 +40,14 @@ func TestKindStatesMapToAPIStates(t *testing.T) {
 	job := &batchv1.Job{}
 	for kind, want := range map[batchv1.JobConditionType]State{batchv1.JobComplete: Succeeded, batchv1.JobFailed: Failed, batchv1.JobSuspended: Suspended, "": Queued} {
 		job.Status.Conditions = []batchv1.JobCondition{{Type: kind, Status: corev1.ConditionTrue}}
+		job.Spec.Suspend = new(kind == batchv1.JobSuspended)
 		seen := jobview.BatchJob.Of(job)
 		if got := stateOf(&seen); got != want {
 			t.Errorf("Jobs that are %q are %s, not %s", kind, got, want)
 		}
+	}
+	job.Spec.Suspend, job.Status.Conditions = new(false), []batchv1.JobCondition{{Type: batchv1.JobSuspended, Status: corev1.ConditionTrue}}
+	if seen := jobview.BatchJob.Of(job); stateOf(&seen) != Queued {
+		t.Errorf("a resumed Job whose status is not yet updated is %s", stateOf(&seen))
 	}
 }

@@ -189,7 +189,9 @@ func readBatchJob(job *batchv1.Job) Job {
 		case batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet: // The Job gets its final condition after its pods have ended.
 			j.State = "Running"
 		case batchv1.JobSuspended:
-			j.State = "Suspended"
+			if j.Paused { // The condition remains for a moment after the Job is resumed.
+				j.State = "Suspended"
+			}
 		}
 	}
 	if IsCancelledRun(job) && !j.Paused && ptr.Deref(job.Spec.Parallelism, 1) == 0 { // See EndRun.
