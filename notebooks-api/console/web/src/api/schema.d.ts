@@ -1014,6 +1014,40 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/services/{id}:promote-step": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** End the current canary step */
+        post: operations["promote-service-step"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}:retry": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Retry a failed or aborted canary */
+        post: operations["retry-service"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/services/{id}:rollback": {
         parameters: {
             query?: never;
@@ -1860,7 +1894,7 @@ export interface components {
             used: number[] | null;
         };
         LogBatch: {
-            /** @description Continues the log after this batch. Omitted if the log has too many pods. */
+            /** @description Continues the log after this batch. Omitted if the log has too many running pods. */
             cursor?: string;
             /** @description True in the last batch. A response that ends without it was interrupted. */
             end?: boolean;
@@ -1903,7 +1937,7 @@ export interface components {
             };
         };
         NewService: {
-            /** @description The query that checks each canary step, such as traefik or envoy. */
+            /** @description The query that checks each canary step, such as traefik or envoy. The value none removes the check. */
             check?: string;
             /** @description The command and its arguments. Defaults to the image's command. */
             command?: string[] | null;
@@ -1919,6 +1953,8 @@ export interface components {
             files?: {
                 [key: string]: string;
             };
+            /** @description How long a terminating pod may run before it is killed, such as 2m. Defaults to 30s. */
+            gracePeriod?: string;
             /** @description All external host names, such as shop.example.com. */
             hosts?: string[] | null;
             /** @description The container image. A new service needs one. */
@@ -1940,7 +1976,13 @@ export interface components {
             name: string;
             /** @description The workload's namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
             namespace?: string;
-            /** @description All ports, such as 8080 for HTTP, or 7000/udp. */
+            /** @description The action at the end of a step if the check has no data: pause or continue. */
+            onMissingData?: string;
+            /** @description All path prefixes that are routed to the service at its hosts, such as /api. / selects all paths. */
+            paths?: string[] | null;
+            /** @description Annotations of the pods to set as KEY=VALUE, or to remove as KEY-. */
+            podAnnotations?: string[] | null;
+            /** @description All ports, such as 8080 for HTTP, 9000/grpc or 7000/udp. */
             ports?: string[] | null;
             /** @description The path of the readiness probe, such as /healthz. */
             probe?: string;
@@ -1955,8 +1997,12 @@ export interface components {
             secrets?: {
                 [key: string]: string;
             };
+            /** @description Sidecars to set as NAME=IMAGE, optionally followed by a command with spaces between its arguments, or to remove as NAME-. */
+            sidecars?: string[] | null;
             /** @description The percentages of requests that a canary gets, such as 5, 25 and 100. */
             steps?: number[] | null;
+            /** @description Volumes to add as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH, optionally with :ro, or as PATH for an empty directory. PATH- removes a volume. */
+            volumes?: string[] | null;
         };
         NewVM: {
             /** @description The IP address from the pool. Defaults to a free address. */
@@ -2452,7 +2498,7 @@ export interface components {
             warnings?: string[] | null;
         };
         ServiceChange: {
-            /** @description The query that checks each canary step, such as traefik or envoy. */
+            /** @description The query that checks each canary step, such as traefik or envoy. The value none removes the check. */
             check?: string;
             /** @description The command and its arguments. Defaults to the image's command. */
             command?: string[] | null;
@@ -2468,6 +2514,8 @@ export interface components {
             files?: {
                 [key: string]: string;
             };
+            /** @description How long a terminating pod may run before it is killed, such as 2m. Defaults to 30s. */
+            gracePeriod?: string;
             /** @description All external host names, such as shop.example.com. */
             hosts?: string[] | null;
             /** @description The container image. A new service needs one. */
@@ -2485,7 +2533,13 @@ export interface components {
             maxReplicas?: number;
             /** @description The memory request and limit of each pod, such as 512Mi. */
             memory?: string;
-            /** @description All ports, such as 8080 for HTTP, or 7000/udp. */
+            /** @description The action at the end of a step if the check has no data: pause or continue. */
+            onMissingData?: string;
+            /** @description All path prefixes that are routed to the service at its hosts, such as /api. / selects all paths. */
+            paths?: string[] | null;
+            /** @description Annotations of the pods to set as KEY=VALUE, or to remove as KEY-. */
+            podAnnotations?: string[] | null;
+            /** @description All ports, such as 8080 for HTTP, 9000/grpc or 7000/udp. */
             ports?: string[] | null;
             /** @description The path of the readiness probe, such as /healthz. */
             probe?: string;
@@ -2500,8 +2554,12 @@ export interface components {
             secrets?: {
                 [key: string]: string;
             };
+            /** @description Sidecars to set as NAME=IMAGE, optionally followed by a command with spaces between its arguments, or to remove as NAME-. */
+            sidecars?: string[] | null;
             /** @description The percentages of requests that a canary gets, such as 5, 25 and 100. */
             steps?: number[] | null;
+            /** @description Volumes to add as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH, optionally with :ro, or as PATH for an empty directory. PATH- removes a volume. */
+            volumes?: string[] | null;
         };
         ServiceList: {
             items: components["schemas"]["Service"][] | null;
@@ -2510,8 +2568,12 @@ export interface components {
             /** Format: date-time */
             created: string;
             image: string;
+            /** @description Why the version failed, or that a step ended without a result of its check. */
+            message?: string;
             /** Format: int64 */
             number: number;
+            /** @description RollingOut, Served, Failed, Aborted, Superseded or RolledBack. Absent for versions from before Muster recorded outcomes. */
+            outcome?: string;
             /** @description Whether this is the latest version that all pods have run. */
             serving: boolean;
         };
@@ -5456,7 +5518,7 @@ export interface operations {
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
-                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                /** @description The log source: journal, the name of a declared log file, stdout or stderr. The sources stdout and stderr need the log store. */
                 source?: string;
                 /** @description Wait for pods, and keep streaming the log until the workload ends. */
                 follow?: boolean;
@@ -7635,7 +7697,7 @@ export interface operations {
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
-                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                /** @description The log source: journal, the name of a declared log file, stdout or stderr. The sources stdout and stderr need the log store. */
                 source?: string;
                 /** @description Wait for pods, and keep streaming the log until the workload ends. */
                 follow?: boolean;
@@ -8772,7 +8834,7 @@ export interface operations {
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
-                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                /** @description The log source: journal, the name of a declared log file, stdout or stderr. The sources stdout and stderr need the log store. */
                 source?: string;
                 /** @description Wait for pods, and keep streaming the log until the workload ends. */
                 follow?: boolean;
@@ -9234,10 +9296,236 @@ export interface operations {
             };
         };
     };
+    "promote-service-step": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Service"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "retry-service": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ServiceVersion"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "rollback-service": {
         parameters: {
             query?: {
-                /** @description The number of the version. Defaults to the previous version. */
+                /** @description The number of the version. Defaults to the last version that served successfully. */
                 to?: number;
             };
             header?: never;
@@ -10698,7 +10986,7 @@ export interface operations {
                 all?: boolean;
                 /** @description The container to read, which can be a sidecar or an init container. Defaults to the pod's main container. */
                 container?: string;
-                /** @description The log source: journal, the name of a declared log file, or stdout or stderr if the cluster can separate them. */
+                /** @description The log source: journal, the name of a declared log file, stdout or stderr. The sources stdout and stderr need the log store. */
                 source?: string;
                 /** @description Wait for pods, and keep streaming the log until the workload ends. */
                 follow?: boolean;
