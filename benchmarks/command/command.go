@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/benchmarks/fleet"
 	"muster.sh/muster/benchmarks/floor"
 	"muster.sh/muster/benchmarks/fragmentation"
+	"muster.sh/muster/benchmarks/gateway"
 	"muster.sh/muster/benchmarks/longlog"
 	"muster.sh/muster/benchmarks/loop"
 	"muster.sh/muster/benchmarks/loop/process"
@@ -34,7 +35,7 @@ the API server's audit log and the CPU time of every process.`,
 	}
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
-		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand())
+		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand())
 	return root
 }
 
