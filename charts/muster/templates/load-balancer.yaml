@@ -57,7 +57,7 @@ metadata:
 {{- $advertisement := dict "apiVersion" "metallb.io/v1beta1" "metadata" $meta "spec" (dict "ipAddressPools" (list "default"))
       "kind" (empty $balancer.peers | ternary "L2Advertisement" "BGPAdvertisement") }}
 {{- $peers := list }}
-{{- range $i, $peer := $balancer.peers }}
+{{- range $i, $peer := $balancer.peers | default list }}
 {{- if not (and (kindIs "map" $peer) (include "muster.ipv4" (toString $peer.peerAddress)) $peer.peerASN $peer.myASN) }}
 {{- fail (printf "invalid loadBalancer.peers[%d]: set an IPv4 peerAddress, peerASN and myASN, such as {peerAddress: 192.0.2.1, peerASN: 64500, myASN: 64501}" $i) }}
 {{- end }}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -70,7 +72,7 @@ func (c *Cluster) writeMusterImage(archive string) error {
 	}
 	w := layer.NewWriter(file, time.Time{})
 	err = w.Stream(binDir+"/"+binaryName, binary, info.Size(), 0o755)
-	for program := range chart.Programs() {
+	for _, program := range append(slices.Collect(maps.Keys(chart.Programs())), APIComponent) {
 		err = errors.Join(err, w.Link(binDir+"/"+program, binaryName))
 	}
 	if err := errors.Join(err, w.Close(), file.Close()); err != nil {

@@ -59,6 +59,14 @@ func TestFlagsOfUpMakeTheSpec(t *testing.T) {
 	}
 }
 
+func TestAGatewayStartsOneRealNodeByDefault(t *testing.T) {
+	for flag, want := range map[string]int{"--sim-nodes=3": 1, "--nodes=2": 2} {
+		if spec, err := specOf(t, "--gateway", flag); err != nil || !spec.Gateway || spec.Nodes != want {
+			t.Errorf("%s: got %d real nodes (%v), want %d", flag, spec.Nodes, err, want)
+		}
+	}
+}
+
 func TestUpPassesOnTheSchedulerConfiguration(t *testing.T) {
 	const text = "apiVersion: config.muster.sh/v1alpha1\nkind: SchedulerConfiguration\nqueues: {bindNamespaces: true}\n"
 	path := filepath.Join(t.TempDir(), "scheduler.yaml")
