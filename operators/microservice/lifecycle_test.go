@@ -106,6 +106,10 @@ func (w *world) restart() {
 				}
 				return write(func() error { return w.apply(o.(runtime.Unstructured)) })
 			},
+			Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, _ ...client.PatchOption) error {
+				o.SetGeneration(o.GetGeneration() + 1)
+				return write(func() error { return c.Patch(ctx, o, p) })
+			},
 			SubResourceUpdate: func(ctx context.Context, c client.Client, _ string, o client.Object, _ ...client.SubResourceUpdateOption) error {
 				return write(func() error { return c.Status().Update(ctx, o) })
 			},
@@ -425,5 +429,24 @@ func TestACheckWithoutPrometheusIsRefused(t *testing.T) {
 	w.must(err)
 	if w.run(3, true); !slices.Equal(w.traffic(), []string{"good:0"}) || w.service().Status.Message != "" {
 		t.Errorf("after a rollback, %v get requests, with status %+v", w.traffic(), w.service().Status)
+	}
+}
+
+func TestACanaryGetsNoRequestsWhileTheSpecIsRefused(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("good:1")
+	w.run(3, true)
+	for _, step := range []struct {
+		check  string
+		rounds int
+		want   []string
+	}{
+		{"errors", 0, []string{"good:0", "good:1"}}, {"typo", 5, []string{"good:0"}},
+		{"errors", 2, []string{"good:0", "good:1"}}, {"errors", 14, []string{"good:1"}},
+	} {
+		w.must(w.user.Change(t.Context(), w.service(), &servicespec.Options{Check: step.check}))
+		if w.run(step.rounds, true); !slices.Equal(w.traffic(), step.want) {
+			t.Fatalf("with the check %s, %v get requests, want %v", step.check, w.traffic(), step.want)
+		}
 	}
 }

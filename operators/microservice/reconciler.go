@@ -93,17 +93,7 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 		r.turns.use(ms, maxFailures)
 	}
 	if errors.As(err, &refused) {
-		after := recheck
-		if refused.reason == plan.ReasonWaiting {
-			after = soon
-		}
-		if err := r.releaseLostHosts(ctx, observed.Route); err != nil {
-			return ctrl.Result{}, err
-		}
-		if err := r.scale(ctx, ms, observed.Deployment); err != nil {
-			return ctrl.Result{}, err
-		}
-		return ctrl.Result{RequeueAfter: after}, r.setStatus(ctx, ms, plan.Refused(ms, refused.reason, refused.why))
+		return r.handleRefusal(ctx, ms, observed, refused)
 	}
 	if err != nil {
 		return ctrl.Result{}, err
@@ -120,6 +110,34 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 		result.RequeueAfter = recheck
 	}
 	return result, r.setStatus(ctx, ms, status)
+}
+
+// handleRefusal keeps the existing objects of a Microservice safe while its spec cannot be applied, and reports why.
+func (r *Reconciler) handleRefusal(
+	ctx context.Context, ms *v1alpha1.Microservice, observed *observation, refused *refusedError,
+) (ctrl.Result, error) {
+	status, after := plan.Refused(ms, refused.reason, refused.why), recheck
+	if err := r.releaseLostHosts(ctx, observed.Route); err != nil {
+		return ctrl.Result{}, err
+	}
+	if refused.reason == plan.ReasonWaiting {
+		after = soon
+	} else if route := plan.WithoutCanaryTraffic(ms, observed.Route); route != nil { // No check runs without a valid spec.
+		if !equality.Semantic.DeepEqual(route.Spec, observed.Route.Spec) {
+			patch := client.MergeFromWithOptions(observed.Route, client.MergeFromWithOptimisticLock{})
+			if err := r.Client.Patch(ctx, route, patch); client.IgnoreNotFound(err) != nil {
+				return ctrl.Result{}, err
+			}
+		}
+		if status.Rollout != nil {
+			status.Rollout = status.Rollout.DeepCopy()
+			status.Rollout.Weight = 0
+		}
+	}
+	if err := r.scale(ctx, ms, observed.Deployment); err != nil {
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{RequeueAfter: after}, r.setStatus(ctx, ms, status)
 }
 
 // scale applies the autoscaler's replica count even if the rest of the spec is refused, because the previous version

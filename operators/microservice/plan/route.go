@@ -81,6 +81,23 @@ func backend(service string, port, weight int32) gatewayv1.HTTPBackendRef {
 	}}
 }
 
+// WithoutCanaryTraffic returns a copy of a stored route that sends all requests to the stable pods. It returns nil if
+// the route is nil or has no canary.
+func WithoutCanaryTraffic(ms *v1alpha1.Microservice, stored *gatewayv1.HTTPRoute) *gatewayv1.HTTPRoute {
+	if !LeadsTo(stored, NextName(ms.Name)) {
+		return nil
+	}
+	route := stored.DeepCopy()
+	weights := map[string]int32{ms.Name: fullWeight}
+	for i := range route.Spec.Rules {
+		for j := range route.Spec.Rules[i].BackendRefs {
+			b := &route.Spec.Rules[i].BackendRefs[j]
+			b.Weight = ptr.To(weights[string(b.Name)])
+		}
+	}
+	return route
+}
+
 // LeadsTo reports whether a route has a Service as a backend.
 func LeadsTo(route *gatewayv1.HTTPRoute, service string) bool {
 	return route != nil && slices.ContainsFunc(route.Spec.Rules, func(r gatewayv1.HTTPRouteRule) bool {
