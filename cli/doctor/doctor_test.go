@@ -297,11 +297,11 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			[]string{`Fault Operators: The configuration of muster/r-operators is invalid: unknown field "workers"`}},
 		"nothing is installed": {func(w *world) { w.kube, w.objects = nil, nil },
 			[]string{"Fault Scheduler: Muster's scheduler is not installed", "Warning VMRuntime", "Warning Storage", "Warning Gateways",
-				"Warning Ingress", "Warning Monitoring"}},
+				"Warning LoadBalancers", "Warning Ingress", "Warning Monitoring"}},
 		"only an expired Lease is left": {func(w *world) {
 			w.kube, w.objects = append(w.kube[:0], lease("muster", "muster-scheduler", 20*time.Second)), nil
 		}, []string{"Fault Scheduler: Muster's scheduler is not installed", "Warning VMRuntime", "Warning Storage", "Warning Gateways",
-			"Warning Ingress", "Warning Monitoring"}},
+			"Warning LoadBalancers", "Warning Ingress", "Warning Monitoring"}},
 		"no replica of the job API runs": {func(w *world) { w.install("api", "").Status.ReadyReplicas = 0 },
 			[]string{"Fault JobAPI: 0 of 1 replicas of muster/r-api are ready"}},
 		"the operators are off": {func(w *world) { w.operators.Spec.Replicas = ptr.To(int32(0)) },
