@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/localcluster"
+	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
@@ -55,12 +55,11 @@ spec:
   listeners: [{name: web, protocol: HTTP, port: 8000}]
 `
 
-// gatewayPrograms returns the specs of Traefik and of a Prometheus that scrapes it. Traefik comes from PATH, because
-// its module cannot be built on its own.
+// gatewayPrograms returns the specs of Traefik and of a Prometheus that scrapes it.
 func gatewayPrograms(t *testing.T) []localcluster.ProgramSpec {
-	traefik, err := exec.LookPath("traefik")
+	traefik, err := toolchain.Traefik(t.Context())
 	if err != nil {
-		t.Skip("traefik is not on PATH; install an official build or the conda-forge package")
+		t.Fatal(err)
 	}
 	return []localcluster.ProgramSpec{{
 		Name: "traefik", Binary: traefik, User: "traefik", Env: []string{"KUBECONFIG=$KUBECONFIG"},
