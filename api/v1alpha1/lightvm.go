@@ -17,6 +17,7 @@ import (
 // +kubebuilder:printcolumn:name="Uptime",type=date,JSONPath=`.status.startedAt`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.message`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$')",message="the name of a LightVM is its host name: use at most 52 lowercase letters, digits and dashes, start with a letter, and do not end with a dash"
+// +kubebuilder:validation:XValidation:rule="!self.?spec.disk.size.hasValue() || !oldSelf.?status.diskSize.hasValue() || oldSelf.?spec.disk.size.hasValue() && self.spec.disk.size == oldSelf.spec.disk.size || quantity(self.spec.disk.size).compareTo(quantity(oldSelf.status.diskSize)) >= 0",message="a disk can't shrink: set spec.disk.size to at least status.diskSize, or create a VM with a smaller disk"
 type LightVM struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -119,8 +120,6 @@ type LightVMSpec struct {
 }
 
 // LightVMDisk configures the volume that stores a VM's files.
-//
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.size) || !has(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0",message="a disk can't shrink: restore the previous disk.size, or create a VM with a smaller disk"
 type LightVMDisk struct {
 	// Size is the size of the volume, such as 20Gi. You can increase it if the StorageClass allows volume expansion.
 	// Defaults to 10Gi.
@@ -268,8 +267,9 @@ type LightVMStatus struct {
 	//
 	// +optional
 	ClaimName string `json:"claimName,omitempty"`
-	// DiskSize is the most recently requested size of the VM's disk.
+	// DiskSize is the latest value of spec.disk.size that the VM's PersistentVolumeClaim has accepted.
 	//
+	// +kubebuilder:validation:MaxLength=32
 	// +optional
 	DiskSize string `json:"diskSize,omitempty"`
 	// DataVolume lists the directories that are stored on the disk of a running VM. It is empty if the disk stores the

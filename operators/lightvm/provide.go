@@ -1,6 +1,7 @@
 package lightvm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -60,7 +61,7 @@ func (r *Reconciler) deleteExposedService(ctx context.Context, vm *v1alpha1.Ligh
 	return client.IgnoreNotFound(r.Client.Delete(ctx, existing, client.Preconditions{UID: &existing.UID}))
 }
 
-// ensureDisk creates the PersistentVolumeClaim for a VM's disk, or expands the existing claim.
+// ensureDisk creates the PersistentVolumeClaim for a VM's disk, unless the claim exists.
 func (r *Reconciler) ensureDisk(ctx context.Context, vm *v1alpha1.LightVM) error {
 	disk, err := plan.Disk(vm)
 	if err != nil {
@@ -69,15 +70,28 @@ func (r *Reconciler) ensureDisk(ctx context.Context, vm *v1alpha1.LightVM) error
 	if disk == nil {
 		return nil
 	}
-	err = onepod.ProvideVolumeOfClass(ctx, r.Client, disk)
-	if err != nil || vm.Spec.Disk.Size == "" || vm.Spec.Disk.Size == vm.Status.DiskSize {
-		return err
-	}
-	return r.grow(ctx, vm, disk)
+	return onepod.ProvideVolumeOfClass(ctx, r.Client, disk)
 }
 
-// grow expands a PersistentVolumeClaim. It does not need to read the current size first, because the API server rejects
-// a smaller size.
+// resizeDisk expands the PersistentVolumeClaim of a VM, and records the new size in status. It does not need to read the
+// current size first, because the API server rejects a smaller size.
+func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, status *v1alpha1.LightVMStatus) error {
+	if size := vm.Spec.Disk.Size; size == "" || size == vm.Status.DiskSize {
+		return nil
+	}
+	disk, err := plan.Disk(vm)
+	if err != nil {
+		return onepod.Hindrance(err.Error())
+	}
+	if disk != nil {
+		err = r.grow(ctx, vm, disk)
+	}
+	if err == nil {
+		status.DiskSize = vm.Spec.Disk.Size
+	}
+	return err
+}
+
 func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev1.PersistentVolumeClaim) error {
 	size := disk.Spec.Resources.Requests[corev1.ResourceStorage]
 	before := disk.DeepCopy()
@@ -88,8 +102,8 @@ func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev
 		return onepod.Hindrance(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; increase "+
 			"or remove spec.disk.size", disk.Name, size.String()))
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err):
-		return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; set spec.disk.size to %q again, or use a storage class with "+
-			"allowVolumeExpansion", size.String(), err, vm.Status.DiskSize))
+		return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, run: muster vm resize %s --disk %s",
+			size.String(), err, vm.Name, cmp.Or(vm.Status.DiskSize, "CURRENT_SIZE")))
 	}
 	return err
 }
@@ -103,7 +117,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	}
 	for _, change := range []func() error{
 		func() error { return r.resize(ctx, vm, pod, step) },
-		func() error { return r.resizeDisk(ctx, vm, step) },
+		func() error { return r.resizeDisk(ctx, vm, &step.Status) },
 		func() error { return r.expose(ctx, vm) },
 		func() error { return r.syncBudget(ctx, vm) },
 	} {
@@ -118,17 +132,6 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		step.Status.Message, step.After = strings.Replace(why, "can't start", "can't be changed", 1), onepod.Recheck
 	}
 	return nil
-}
-
-func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, step *plan.Step) error {
-	if size := vm.Spec.Disk.Size; size == "" || size == vm.Status.DiskSize {
-		return nil
-	}
-	err := r.ensureDisk(ctx, vm)
-	if err == nil {
-		step.Status.DiskSize = vm.Spec.Disk.Size
-	}
-	return err
 }
 
 // expose reconciles the Services for a VM's exposed ports and DNS name, and re-creates them if they were deleted.

@@ -228,3 +228,20 @@ func TestACorrectedStorageClassNamesTheFix(t *testing.T) {
 		}
 	}
 }
+
+func TestAMachineStartsIfItsDiskCannotGrow(t *testing.T) {
+	r := newRig(t, interceptor.Funcs{
+		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, options ...client.PatchOption) error {
+			if _, isClaim := o.(*corev1.PersistentVolumeClaim); isClaim {
+				return apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), o.GetName(), errors.New("no expansion"))
+			}
+			return c.Patch(ctx, o, p, options...)
+		},
+	}, v1alpha1.LightVMSpec{Image: "debian", Disk: v1alpha1.LightVMDisk{Size: "20Gi"}},
+		&corev1.PersistentVolumeClaim{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-disk"}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound},
+		})
+	if s := r.settle().Status; !r.has(&corev1.Pod{}, "t1-vm") || s.DiskSize != "" || !strings.Contains(s.Message, "can't grow") {
+		t.Errorf("got the status %+v", s)
+	}
+}

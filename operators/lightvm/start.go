@@ -1,7 +1,6 @@
 package lightvm
 
 import (
-	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
@@ -51,7 +50,11 @@ func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan
 	status := vm.Status
 	status.Hostname, status.ClaimName = plan.Hostname(vm), plan.ClaimName(vm)
 	status.Image, status.PodGeneration = plan.Image(vm, r.Options), vm.Generation
-	status.DiskSize, status.ReservedAddress = cmp.Or(vm.Spec.Disk.Size, status.DiskSize), address
+	status.ReservedAddress = address
+	// Some drivers expand only unused volumes. A rejected size does not prevent the start: adjust reports it.
+	if err := r.resizeDisk(ctx, vm, &status); err != nil && onepod.Meaning(err) == "" {
+		return err
+	}
 	if err := r.setStatus(ctx, vm, status, nil); err != nil {
 		return err
 	}

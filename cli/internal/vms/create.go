@@ -60,7 +60,7 @@ change while the VM is running.`,
 	fs.StringSliceVar(&o.ImagePullSecrets, "image-pull-secret", nil, "Secret with credentials for a private registry (repeatable)")
 	fs.StringVar(&o.CPU, "cpu", vmspec.DefaultCPU, "number of CPUs, such as 2 or 500m")
 	fs.StringVar(&o.Memory, "memory", vmspec.DefaultMemory, "amount of memory")
-	fs.StringVar(&o.Disk, "disk", "", "size of the disk, if a new one is created (default 10Gi)")
+	fs.StringVar(&o.Disk, "disk", "", "size of the disk; a smaller kept disk is expanded (default 10Gi)")
 	fs.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of the disk, if a new one is created (default: the cluster's default)")
 	fs.BoolVar(&o.Ephemeral, "ephemeral", false, "use no persistent disk; the VM loses its files when it stops")
 	fs.BoolVar(&o.DisruptionBudget, "disruption-budget", false, "make a node drain wait until you stop the VM")

@@ -250,9 +250,11 @@ func awaitVM(
 				original.Name, messageSuffix(current), original.Name)
 		case s.FirstStart.State == v1alpha1.FirstStartFailed && until(withoutFirstStart(current), original):
 			return fmt.Errorf("light VM %s is running, but %s", original.Name, s.FirstStart.Message)
+		case isUp(current, nil) && current.Spec.Disk.Size != "" && current.Spec.Disk.Size != s.DiskSize:
+			return fmt.Errorf("light VM %s is running, but its disk was not resized%s", original.Name, messageSuffix(current))
 		case s.Message != "" && s.Message != lastMessage:
 			lastMessage = s.Message
-			report(output.FirstLine(lastMessage))
+			report(wholeFirstLine(lastMessage))
 		}
 		if err := workload.Pause(ctx, pollInterval); err != nil {
 			return err
@@ -272,7 +274,13 @@ func messageSuffix(vm *v1alpha1.LightVM) string {
 	if vm.Status.Message == "" {
 		return ""
 	}
-	return ": " + output.FirstLine(vm.Status.Message)
+	return ": " + wholeFirstLine(vm.Status.Message)
+}
+
+// wholeFirstLine does not truncate the line, because a status message ends with the fix.
+func wholeFirstLine(message string) string {
+	line, _, _ := strings.Cut(message, "\n")
+	return output.Sanitize(line)
 }
 
 // awaitNoPod waits until the pod of a deleted light VM is gone.

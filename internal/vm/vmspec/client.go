@@ -124,19 +124,16 @@ func (c Client) Resize(ctx context.Context, vm *v1alpha1.LightVM, size Size) err
 }
 
 // rejectShrink returns an error if size is less than the size of a VM's disk. The CRD has the same rule, but only for a
-// VM whose spec has a disk size.
+// VM whose status has a disk size. The spec does not show the size, because the disk may have failed to grow.
 func (c Client) rejectShrink(ctx context.Context, vm *v1alpha1.LightVM, size string) error {
-	current := vm.Spec.Disk.Size
-	if current == "" { // The VM can use the disk of a deleted VM, which can have any size.
-		claim := &corev1.PersistentVolumeClaim{}
-		switch err := c.Objects.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: vmpod.DefaultClaim(vm.Name)}, claim); {
-		case err == nil:
-			current = claim.Spec.Resources.Requests.Storage().String()
-		case apierrors.IsNotFound(err):
-			current = vmpod.DefaultDiskSize
-		default: // If the caller may not read the claim, the operator reports a smaller size in the VM's status.
-			return volumeusers.IgnoreUnreadable(err)
-		}
+	current, claim := vmpod.DefaultDiskSize, &corev1.PersistentVolumeClaim{}
+	switch err := c.Objects.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: vmpod.DefaultClaim(vm.Name)}, claim); {
+	case err == nil:
+		current = claim.Spec.Resources.Requests.Storage().String()
+	case !apierrors.IsNotFound(err): // If the caller may not read the claim, the operator reports a smaller size in the VM's status.
+		return volumeusers.IgnoreUnreadable(err)
+	case vm.Spec.Disk.Size != "": // A quota may have rejected the claim.
+		return nil
 	}
 	from, fromErr := resource.ParseQuantity(current)
 	to, toErr := resource.ParseQuantity(size)

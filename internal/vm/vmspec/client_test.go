@@ -83,7 +83,9 @@ func TestADiskDoesNotShrink(t *testing.T) {
 	for name, tc := range map[string]struct{ spec, claim, size, current string }{
 		"a default disk that does not exist yet": {size: "1Gi", current: "10Gi"},
 		"a default disk":                         {claim: "10Gi", size: "1Gi", current: "10Gi"},
-		"a size in the spec":                     {spec: "20Gi", claim: "10Gi", size: "15Gi", current: "20Gi"},
+		"a disk that has grown":                  {spec: "20Gi", claim: "20Gi", size: "15Gi", current: "20Gi"},
+		"a disk that could not grow":             {spec: "20Gi", claim: "10Gi", size: "10Gi"},
+		"a disk that could not be created":       {spec: "20Ti", size: "20Gi"},
 		"the same size":                          {size: "10Gi"},
 		"the small disk of a deleted VM":         {claim: "2Gi", size: "5Gi"},
 	} {

@@ -411,8 +411,14 @@ func (s *fixture) refused(t *testing.T) {
 			t.Errorf("%s: error %v", name, err)
 		}
 	}
-	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "t1"}}
-	for _, c := range [][2]string{{"20Gi", ""}, {"19Gi", "can't shrink"}} {
+	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "disk"}, Spec: v1alpha1.LightVMSpec{Stopped: true}}
+	if err := s.Create(s.ctx, vm); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Status().Patch(s.ctx, vm, client.RawPatch(client.Merge.Type(), []byte(`{"status": {"diskSize": "10Gi"}}`))); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range [][2]string{{"20Gi", ""}, {"10Gi", ""}, {"9Gi", "can't shrink"}} {
 		size, says := c[0], c[1]
 		err := s.Patch(s.ctx, vm, client.RawPatch(client.Merge.Type(), fmt.Appendf(nil, `{"spec": {"disk": {"size": %q}}}`, size)))
 		if (err == nil) != (says == "") || err != nil && !strings.Contains(err.Error(), says) {

@@ -107,11 +107,6 @@ spec:
                       Defaults to the cluster's default class.
                     type: string
                 type: object
-                x-kubernetes-validations:
-                - message: 'a disk can''t shrink: restore the previous disk.size,
-                    or create a VM with a smaller disk'
-                  rule: '!has(oldSelf.size) || !has(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size))
-                    >= 0'
               disruptionBudget:
                 description: |-
                   DisruptionBudget protects the running VM with a PodDisruptionBudget, so that a node drain waits until you stop
@@ -392,8 +387,9 @@ spec:
                   whole file system.
                 type: string
               diskSize:
-                description: DiskSize is the most recently requested size of the VM's
-                  disk.
+                description: DiskSize is the latest value of spec.disk.size that the
+                  VM's PersistentVolumeClaim has accepted.
+                maxLength: 32
                 type: string
               firstStart:
                 description: FirstStart is the result of the script in spec.firstStart
@@ -453,6 +449,12 @@ spec:
             letters, digits and dashes, start with a letter, and do not end with a
             dash'
           rule: self.metadata.name.matches('^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$')
+        - message: 'a disk can''t shrink: set spec.disk.size to at least status.diskSize,
+            or create a VM with a smaller disk'
+          rule: '!self.?spec.disk.size.hasValue() || !oldSelf.?status.diskSize.hasValue()
+            || oldSelf.?spec.disk.size.hasValue() && self.spec.disk.size == oldSelf.spec.disk.size
+            || quantity(self.spec.disk.size).compareTo(quantity(oldSelf.status.diskSize))
+            >= 0'
     served: true
     storage: true
     subresources:
