@@ -1,7 +1,7 @@
 // Package logcollector sends the logs of a node's containers to VictoriaLogs, without changing their lines.
 //
 // The collector reads the runtime's log files, writes the rows to a queue on the node's disk, and then saves its
-// positions. A crash or a failed request can repeat rows, which readers recognize. See package logrow.
+// positions. A crash, a failed request or a restart of the store can repeat rows, which readers recognize. See package logrow.
 package logcollector
 
 import (
@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -78,7 +79,7 @@ func Run(ctx context.Context, client kubernetes.Interface, o Options) error {
 	var background sync.WaitGroup
 	defer background.Wait()
 	defer cancel()
-	background.Go(func() { c.queue.send(ctx, strings.TrimRight(o.Store, "/")+logrow.InsertPath) })
+	background.Go(func() { newSender(c.queue, http.DefaultClient, o.Store).run(ctx) })
 	pods := informers.NewSharedInformerFactoryWithOptions(client, 0, informers.WithTweakListOptions(func(list *metav1.ListOptions) {
 		list.FieldSelector = fields.OneTermEqualSelector("spec.nodeName", o.Node).String()
 	})).Core().V1().Pods().Informer()

@@ -201,6 +201,30 @@ func TestRotationLosesNoLines(t *testing.T) {
 	})
 }
 
+func TestTheRestOfALineInANewFileIsMarked(t *testing.T) {
+	withNode(t, func(n *testNode) {
+		long := strings.Repeat("x", logrow.MaxText)
+		n.write("stdout P a")
+		n.rotate()
+		rest := time.Now().Add(time.Millisecond)
+		n.write("stdout P " + long)
+		n.settle()
+		n.restart()
+		n.write("stdout F b")
+		n.rotate()
+		n.write("stdout P c", "stdout F d")
+		n.expect("", "a"+long+"b\ncd\n")
+		var got []string
+		for _, row := range n.queued() {
+			l, _ := logrow.Decode(row, must(time.Parse(time.RFC3339Nano, row["_time"])))
+			got = append(got, fmt.Sprint(l.Placeholder, l.Time.Equal(rest), l.Index))
+		}
+		if want := []string{"false false 0", "false false 1", "true true 0", "true true 1", "false false 0"}; !slices.Equal(got, want) {
+			t.Errorf("got the rows %q, want %q", got, want)
+		}
+	})
+}
+
 func TestTheLogOfADeletedPodIsReadToItsEnd(t *testing.T) {
 	withNode(t, func(n *testNode) {
 		n.observe(n.pod, time.Now())
@@ -249,6 +273,9 @@ func TestTheQueueKeepsTheNewestBatchesUntilTheStoreAcceptsThem(t *testing.T) {
 	}
 	received, requests := make(chan string, 3), 0
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost || r.ContentLength == 0 {
+			return
+		}
 		if requests++; requests == 1 {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
@@ -261,7 +288,7 @@ func TestTheQueueKeepsTheNewestBatchesUntilTheStoreAcceptsThem(t *testing.T) {
 		got = <-received + <-received + <-received
 		cancel()
 	}()
-	if must(openQueue(dir, 0)).send(ctx, store.URL); got != "223" {
+	if newSender(must(openQueue(dir, 0)), store.Client(), store.URL).run(ctx); got != "223" {
 		t.Errorf("the store received the batches %s", got)
 	}
 }

@@ -1,14 +1,8 @@
 package logcollector
 
 import (
-	"bytes"
-	"context"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -18,7 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// queue holds compressed batches of rows in numbered files, until the store has accepted them.
+// queue holds compressed batches of rows in numbered files, until the store has written them to its disk.
 type queue struct {
 	dir     string
 	limit   int64
@@ -29,6 +23,8 @@ type queue struct {
 	mu sync.Mutex
 	// The batches have the numbers from first to next-1, and size is their total size.
 	first, next, size int64
+	// accepted holds the times at which the store accepted the batches from first on.
+	accepted []time.Time
 }
 
 func openQueue(dir string, limit int64) (*queue, error) {
@@ -64,7 +60,9 @@ func (q *queue) add(rows []byte) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for q.limit > 0 && q.size+int64(len(batch)) > q.limit && q.first < q.next {
-		slog.Warn("dropping the oldest lines, because the buffer is full: check the log store, or raise logs.buffer")
+		if len(q.accepted) == 0 {
+			slog.Warn("dropping the oldest lines, because the buffer is full: check the log store, or raise logs.buffer")
+		}
 		q.removeFirst()
 	}
 	if err := writeFile(q.path(q.next), batch); err != nil {
@@ -83,71 +81,43 @@ func (q *queue) removeFirst() {
 	if info, err := os.Stat(q.path(q.first)); err == nil && os.Remove(q.path(q.first)) == nil {
 		q.size -= info.Size()
 	}
-	q.first++
+	q.first, q.accepted = q.first+1, q.accepted[min(1, len(q.accepted)):]
 }
 
-// send posts the batches until ctx ends. It posts one batch at a time, so that a stored line shows readers that all
-// earlier lines have arrived.
-func (q *queue) send(ctx context.Context, url string) {
-	var reported time.Time
-	for ctx.Err() == nil {
-		q.mu.Lock()
-		number, empty := q.first, q.first == q.next
-		q.mu.Unlock()
-		if empty {
-			select {
-			case <-ctx.Done():
-			case <-q.added:
-			}
-			continue
-		}
-		if err := post(ctx, url, q.path(number)); errors.Is(err, errDamaged) {
-			slog.Warn("dropping lines", "error", err)
-		} else if err != nil {
-			if time.Since(reported) > time.Minute && ctx.Err() == nil {
-				reported = time.Now()
-				slog.Warn("cannot send lines to the log store, so they are buffered", "error", err)
-			}
-			pause(ctx, 2*time.Second)
-			continue
-		}
-		q.mu.Lock()
-		if q.first == number {
-			q.removeFirst()
-		}
-		q.mu.Unlock()
+// pending returns the number of the next batch to send, and reports whether that batch exists. It also returns the
+// number of batches that have been sent and are still kept.
+func (q *queue) pending() (number int64, exists bool, kept int) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	number = q.first + int64(len(q.accepted))
+	return number, number < q.next, len(q.accepted)
+}
+
+// accept records that the store has accepted a batch.
+func (q *queue) accept(number int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if number >= q.first { // A full queue may have dropped the batch.
+		q.accepted = append(q.accepted, time.Now())
 	}
 }
 
-var errDamaged = errors.New("a file in the buffer is missing or damaged")
+// release deletes the batches that the store accepted before a time, and reports whether there were any.
+func (q *queue) release(before time.Time) (released bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.accepted) > 0 && q.accepted[0].Before(before) {
+		q.removeFirst()
+		released = true
+	}
+	return released
+}
 
-func post(ctx context.Context, url, path string) error {
-	batch, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return errDamaged
-	} else if err != nil {
-		return err
-	}
-	// An overloaded VictoriaLogs discards a request after a minute, and still responds with status 200.
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
-	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(batch))
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Content-Type", "application/stream+json")
-	request.Header.Set("Content-Encoding", "zstd")
-	resp, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = resp.Body.Close() }() // The body is only read.
-	if resp.StatusCode/100 == 2 {
-		return nil
-	}
-	if _, err := zstd.DecodeTo(nil, batch); err != nil {
-		return errDamaged
-	}
-	message, _ := io.ReadAll(io.LimitReader(resp.Body, 500)) // The status is enough if the body cannot be read.
-	return fmt.Errorf("the log store returned %s: %s", resp.Status, bytes.TrimSpace(message))
+// rewind marks all batches as unsent, and reports whether any batch had been sent.
+func (q *queue) rewind() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	sent := len(q.accepted) > 0
+	q.accepted = nil
+	return sent
 }

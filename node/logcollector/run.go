@@ -30,6 +30,8 @@ type run struct {
 	Offset int64  `json:"offset"`
 	// Line is the beginning of a line whose end has not been read.
 	Line *record `json:"line,omitempty"`
+	// Rest describes the part of Line that is in a later file than the beginning of Line.
+	Rest *lineRest `json:"rest,omitempty"`
 
 	// files holds the file that is being read and all later files. They are opened early, so that they can be read after
 	// the kubelet has deleted them.
@@ -48,6 +50,12 @@ type record struct {
 	Output string    `json:"output"`
 	// Text includes the line end, unless the record is a part that another record continues.
 	Text []byte `json:"text"`
+}
+
+// lineRest is the end of a line, with which a log file begins.
+type lineRest struct {
+	Time time.Time `json:"time"`
+	Size int       `json:"size"`
 }
 
 // parseRecord parses a line such as "2030-01-31T14:00:00.123456789Z stdout F text\n".
@@ -86,7 +94,8 @@ func (r *run) read(path string, rows []byte) ([]byte, progress) {
 		line, err := f.next()
 		if err == nil {
 			if f.offset > r.Offset { // Earlier records were read before the collector restarted.
-				r.Offset, rows = f.offset, r.add(rows, line)
+				rows = r.add(rows, line, r.Offset == 0)
+				r.Offset = f.offset
 			}
 			continue
 		}
@@ -152,18 +161,25 @@ func (r *run) openFiles(path string) {
 }
 
 // add appends the rows that a record completes. It skips an invalid record, as the kubelet does.
-func (r *run) add(rows, line []byte) []byte {
+func (r *run) add(rows, line []byte, startsFile bool) []byte {
 	next, ok := parseRecord(line)
 	if !ok {
 		return rows
 	}
 	if r.Line != nil && r.Line.Output != next.Output {
+		r.Rest = nil // The node joins this record to the rest, so readers must not skip the rest.
 		rows = r.endLine(rows)
 	}
 	if r.Line == nil {
 		r.Line = &next
 	} else {
 		r.Line.Text = append(r.Line.Text, next.Text...)
+		if startsFile {
+			r.Rest = &lineRest{Time: next.Time}
+		}
+		if r.Rest != nil {
+			r.Rest.Size += len(next.Text)
+		}
 	}
 	l, complete := r.Line, bytes.HasSuffix(next.Text, []byte("\n"))
 	for len(l.Text) > logrow.MaxText {
@@ -180,6 +196,9 @@ func (r *run) endLine(rows []byte) []byte {
 	if l := r.Line; l != nil && len(l.Text) > 0 {
 		rows = r.Append(rows, l.Time, l.Output, l.Text)
 	}
-	r.Line = nil
+	if r.Line != nil && r.Rest != nil {
+		rows = r.AppendPlaceholders(rows, r.Rest.Time, r.Line.Output, r.Rest.Size)
+	}
+	r.Line, r.Rest = nil, nil
 	return rows
 }

@@ -127,6 +127,7 @@ func (p *pager) decode(row map[string]string, at time.Time) (line joblog.StoredL
 	if stored, ok := logrow.Decode(row, at); ok {
 		text, complete := strings.CutSuffix(stored.Text, "\n")
 		line.Time, line.Text, line.Partial, line.Index = stored.Time, text, !complete, stored.Index
+		line.Placeholder = stored.Placeholder
 		return line, !tied || line.Index != p.last.Index && (line.Index < p.last.Index) == p.NewestFirst
 	}
 	text, rebuilt := reconstruct(row, at)

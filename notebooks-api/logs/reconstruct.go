@@ -16,6 +16,7 @@ import (
 // storeFields are the fields that are not part of a line's text.
 var storeFields = []string{
 	"_msg", "_time", "_stream", "_stream_id", logrow.OutputField, logrow.IndexField, logrow.TimeField, logrow.BytesField,
+	logrow.PlaceholderField,
 }
 
 // reconstruct rebuilds an approximation of a line that an earlier release stored. Its collector, vlagent, split a line

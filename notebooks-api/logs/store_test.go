@@ -123,6 +123,8 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 			rows.Write(encoder.Append(nil, start.Add(time.Duration(100+i/100*100-i%100)), output, []byte(text+"\n")))
 		}
 	}
+	pod.Name, pod.Labels = "cut", nil
+	rows.Write((&logrow.Encoder{Fields: logrow.RunFields(pod, "main", 0)}).AppendPlaceholders(nil, start, "stdout", logrow.MaxText+1))
 	if err := server.Insert(t.Context(), &rows); err != nil {
 		t.Fatal(err)
 	}
@@ -173,6 +175,13 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 	if runs, err := store.Runs(t.Context(), "a", "job", "j", start); err != nil || len(runs) != 1 ||
 		!runs[0].Created.Equal(pod.CreationTimestamp.Time) || !runs[0].LastLegacy.IsZero() {
 		t.Errorf("got the runs %+v, %v", runs, err)
+	}
+	var placeholders []bool
+	for line, err := range store.Lines(t.Context(), search("cut")) {
+		placeholders = append(placeholders, err == nil && line.Placeholder && line.Text == "")
+	}
+	if !slices.Equal(placeholders, []bool{true, true}) {
+		t.Errorf("got the placeholders %v, want two", placeholders)
 	}
 	if got := readAll(t, store, search("json")); !slices.Equal(got, objects) {
 		t.Errorf("JSON lines with the same time: got %q", got)

@@ -63,7 +63,7 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 				return err
 			}
 			if out.lost {
-				return errors.New("the log is incomplete; see the warnings above")
+				return errors.New("the log may be incomplete; see the warnings above")
 			}
 			return nil
 		},

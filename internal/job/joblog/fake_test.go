@@ -47,6 +47,8 @@ type fakePod struct {
 	legacy bool
 	// written holds all lines of the main container.
 	written []Line
+	// rests holds the time of the rest of each line that spans a rotation, by the index of the line in written.
+	rests map[int]time.Time
 }
 
 type fakeRun struct {
@@ -106,6 +108,20 @@ func (p *fakePod) add(l Line) {
 	})
 }
 
+// rotateWithin writes a line whose last byte is the first line of a new file.
+func (p *fakePod) rotateWithin(text string) {
+	time.Sleep(time.Millisecond)
+	p.cluster.do(func() {
+		r, cut, rest := p.current(), len(text)-1, time.Now().Add(time.Microsecond)
+		if p.rests == nil {
+			p.rests = map[int]time.Time{}
+		}
+		p.rests[len(p.written)], p.written = rest, append(p.written, Line{Time: time.Now(), Text: text})
+		*r.file = append(*r.file, Line{Time: time.Now(), Text: text[:cut], Partial: true})
+		r.file, r.lines = &[]Line{{Time: rest, Text: text[cut:]}}, r.lines+1
+	})
+}
+
 func (p *fakePod) write(texts ...string) *fakePod {
 	for _, text := range texts {
 		time.Sleep(time.Millisecond)
@@ -159,6 +175,8 @@ func (c *fakeCluster) Open(ctx context.Context, _, name string, o *corev1.PodLog
 		return nil, apierrors.NewInvalid(schema.GroupKind{}, name, nil)
 	case len(p.runs) == 0 || o.Previous && len(p.runs) == 1:
 		return nil, apierrors.NewBadRequest("the container is waiting to start")
+	case o.Previous && p.runs[len(p.runs)-2].file == nil:
+		return io.NopCloser(strings.NewReader("unable to retrieve container logs for containerd://0")), nil
 	}
 	r := &fakeResponse{ctx: ctx, cluster: c, options: o, run: p.current()}
 	if o.Previous {
@@ -181,6 +199,8 @@ type fakeResponse struct {
 	file    *[]Line
 	next    int
 	pending string
+	// midLine reports whether the last record had no line end.
+	midLine bool
 	err     error
 }
 
@@ -207,7 +227,10 @@ func (r *fakeResponse) advance() (wait bool) {
 		if r.next++; r.options.SinceTime != nil && l.Time.Before(r.options.SinceTime.Truncate(time.Second)) {
 			return false
 		}
-		if r.pending = l.Time.Format(time.RFC3339Nano) + " " + l.Text; !l.Partial {
+		if r.pending = l.Text; !r.midLine {
+			r.pending = l.Time.Format(time.RFC3339Nano) + " " + l.Text
+		}
+		if r.midLine = l.Partial; !l.Partial {
 			r.pending += "\n"
 		}
 		if r.options.LimitBytes == nil && r.options.TailLines == nil && c.rng.Float64() < c.breaks {
@@ -236,9 +259,13 @@ func outputOf(l *Line) string {
 // stored returns the lines that have reached the store.
 func (p *fakePod) stored() (lines []StoredLine) {
 	var pos position
-	for _, l := range p.written {
+	for i, l := range p.written {
 		if pos.advance(l.Time); time.Since(pos.at()) >= 11*time.Second && !p.cluster.noCollector {
 			lines = append(lines, StoredLine{Line: l, Anchor: pos.at(), Index: pos.count - 1, Rebuilt: p.legacy && l.Text[0] == '{'})
+			if rest, found := p.rests[i]; found {
+				pos.advance(rest)
+				lines = append(lines, StoredLine{Line: Line{Time: rest, Partial: true}, Anchor: rest, Placeholder: true})
+			}
 		}
 	}
 	return lines

@@ -134,6 +134,9 @@ type StoredLine struct {
 	Index  int64
 	// Rebuilt reports whether an earlier release stored the line as fields, so that the text can differ from the original.
 	Rebuilt bool
+	// Placeholder reports whether the entry only stands for the rest of the previous line, with which a file on the node
+	// begins. A placeholder has a position, but no text.
+	Placeholder bool
 }
 
 // StoredRun describes the stored lines of one run of a container.

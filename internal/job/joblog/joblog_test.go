@@ -40,7 +40,11 @@ func (p *fakePod) live(rng *rand.Rand) {
 				}
 			}
 			if pause(8 * time.Second); time.Since(rotated) > lateStart && rng.IntN(2) == 0 {
-				p.rotate()
+				if n++; n%2 == 0 && !p.cluster.noStore {
+					p.rotateWithin(fmt.Sprint(n, "-cut"))
+				} else {
+					p.rotate()
+				}
 				rotated = time.Now()
 			}
 		}
@@ -56,7 +60,12 @@ func (p *fakePod) live(rng *rand.Rand) {
 // line is reported.
 func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 	reported := 0
+	// In these jobs, the kubelet skips a file within a line, because the client is slow.
+	all := []uint64{152, 1156}
 	for seed := range *seeds {
+		all = append(all, seed)
+	}
+	for _, seed := range all {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, rng := newFakeCluster(seed), rand.New(rand.NewPCG(seed, 1))
@@ -158,6 +167,34 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestALineThatSpansARotationArrivesOnce(t *testing.T) {
+	for _, rest := range [][]string{nil, {"c"}} {
+		for _, deleted := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				c := newFakeCluster(0)
+				p := c.addPod(0).start().write("a")
+				time.Sleep(time.Minute)
+				p.rotateWithin("cut")
+				p.write(rest...).stop()
+				if c.end(); deleted {
+					p.delete()
+				}
+				all := append([]string{"a", "cut"}, rest...)
+				for q, want := range map[Query][]string{
+					{}: all, {Follow: true}: all, {Source: "stdout"}: all, {Text: "t"}: {"cut"}, {Text: "t", Tail: 1}: {"cut"},
+					{Tail: 1}: all[len(all)-1:], {Tail: 2}: all[len(all)-2:], {Tail: 3}: all,
+				} {
+					var got client
+					err := got.read(t.Context(), c.sources(), q)
+					if err != nil || texts(got.Lines, "") != strings.Join(want, " ") || len(got.Lost) > 0 {
+						t.Errorf("deleted %t, %+v: got %q, %v, %v; want %q", deleted, q, texts(got.Lines, ""), got.Lost, err, want)
+					}
+				}
+			})
+		}
 	}
 }
 
@@ -286,6 +323,18 @@ func TestThePreviousRunOfADeletedPodIsExplained(t *testing.T) {
 	}
 }
 
+func TestAPreviousRunThatTheNodeHasRemovedIsExplained(t *testing.T) {
+	c := newFakeCluster(0)
+	p := c.addPod(0).start()
+	p.stop()
+	p.start().runs[0].file = nil
+	var m *Message
+	if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); !errors.As(err, &m) || m.Code != NotFound ||
+		!strings.Contains(m.Fix, "omit the option previous") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestTheTextOfALogIsUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, long := newFakeCluster(0), strings.Repeat("ü", maxLineBytes)
@@ -335,6 +384,7 @@ func TestQueriesThatSelectNothingAreExplained(t *testing.T) {
 			"its pods are pod-0, pod-1": {Role: "pod-7"}, "is not running yet": {Role: "pod-1"}, "has not restarted": {Previous: true},
 			"its containers are main, log-access": {Container: "x"}, "its sources are stdout, stderr, access": {Source: "x", Follow: true},
 			"logs.enabled": {Source: "stderr"}, "the cursor is invalid": {Cursor: "!"}, "belongs to another log": {Cursor: other},
+			"the time range is empty": {Since: time.Now().Add(-time.Minute), Until: time.Now().Add(-time.Hour)},
 		} {
 			if _, err := Open(t.Context(), c.sources(), q); !errors.As(err, new(*Message)) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%+v: got %v, want %q", q, err, want)

@@ -37,6 +37,11 @@ func (c Cluster) Open(ctx context.Context, namespace, pod string, options *corev
 	return c.Cluster.CoreV1().Pods(namespace).GetLogs(pod, options).Stream(ctx)
 }
 
+// nodeError is the text that the kubelet returned instead of a log.
+type nodeError string
+
+func (e nodeError) Error() string { return fmt.Sprintf("the node returned %.200q", string(e)) }
+
 // scanner splits a log with timestamps into lines.
 type scanner struct {
 	in *bufio.Reader
@@ -74,7 +79,7 @@ func (s *scanner) next() bool {
 	case s.starts || continues:
 		s.rest = &l
 	default: // After it has sent status 200, the kubelet reports errors in the body.
-		s.err = fmt.Errorf("the node returned %.200q", l.Text)
+		s.err = nodeError(l.Text)
 	}
 	return false
 }
@@ -128,7 +133,7 @@ func (s *stream) oneLine(ctx context.Context, options *corev1.PodLogOptions) (*L
 		return in.rest, in.err
 	}
 	if !in.starts {
-		return nil, fmt.Errorf("the node returned %.200q", in.line.Text)
+		return nil, nodeError(in.line.Text)
 	}
 	return &in.line, nil
 }
@@ -226,6 +231,10 @@ func (s *stream) readFile(ctx context.Context, run *run, first *Line, live bool)
 		}
 		if live && skipped(l.Time) && time.Since(opened) > lateStart/2 {
 			return false, nil // The next attempt finds out whether lines are missing.
+		}
+		// If the kubelet skips a file within a line, it joins two lines. Only a line that is older than a whole file is affected.
+		if live && s.store != nil && time.Since(later(l.Time, opened))-waited > lateStart {
+			return false, nil
 		}
 		if err := s.deliver(ctx, l); err != nil || s.passed {
 			return s.passed, err

@@ -71,13 +71,18 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 }
 
 var storeUnavailable = Message{
-	Code: StoreUnavailable, Text: "the log store is unavailable, so the logs of deleted pods are missing", Fix: "try again later",
+	Code: StoreUnavailable, Fix: "try again later",
+	Text: "the log store is unavailable, so if any pods were deleted, their logs are missing",
 }
 
 // parseQuery validates the query, and derives the fields of r that depend on it.
 func (r *Reader) parseQuery(w *Workload) error {
 	q := &r.query
 	switch {
+	case q.Cursor == "" && !q.Until.IsZero() && q.Since.After(q.Until):
+		return &Message{Code: InvalidQuery, Fix: "use a value for since that is earlier than until", Text: fmt.Sprintf(
+			"the time range is empty, because since (%s) is after until (%s)",
+			q.Since.UTC().Format(time.RFC3339), q.Until.UTC().Format(time.RFC3339))}
 	case q.Source == "stdout":
 		r.output = ptr.To(corev1.LogStreamStdout)
 	case q.Source == "stderr":
@@ -138,6 +143,10 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 			options.Stream = r.output
 		}
 		_, err := s.oneLine(ctx, options)
+		if r.query.Previous && len(r.streams) == 1 && !r.storeOnly() && errors.As(err, new(nodeError)) {
+			return &Message{Code: NotFound, Fix: r.fix(),
+				Text: fmt.Sprintf("the previous run of pod %s is no longer on its node: %v", s.pod, err)}
+		}
 		if isDenied(err) || !stored && len(r.streams) == 1 && (apierrors.IsNotFound(err) || !r.query.Follow) && err != nil {
 			return err
 		}

@@ -106,8 +106,31 @@ func (s *stream) fill(ctx context.Context, w *Workload, run *run, first *Line, e
 			return complete && err == nil, err
 		}
 	}
-	err = s.readStored(ctx, s.search(w, boundary))
+	if err := s.readStored(ctx, s.search(w, boundary)); err != nil {
+		return false, err
+	}
+	parts, err := s.restParts(ctx, w, boundary)
+	if parts > 0 {
+		s.pos.time, s.pos.count, s.pos.ended = boundary.UnixNano(), parts, false
+	}
 	return complete && err == nil, err
+}
+
+// restParts returns the number of parts in the first line of the node's file, which has the time first, if that line is
+// only the rest of a line that spans a rotation. Otherwise, it returns zero.
+func (s *stream) restParts(ctx context.Context, w *Workload, first time.Time) (parts int64, err error) {
+	q := s.search(w, first.Add(1))
+	if !q.Since.Before(first) {
+		return 0, nil
+	}
+	q.Since, q.Text, q.Output = first, "", nil
+	for l, err := range s.store.Lines(ctx, q) {
+		if err != nil || !l.Placeholder {
+			return parts, err
+		}
+		parts++
+	}
+	return parts, nil
 }
 
 // fillEmpty reads the stored lines of a run whose file on the node is empty.
@@ -159,6 +182,9 @@ func (s *stream) readStored(ctx context.Context, q Search) error {
 			s.push(entry{notice: &rebuiltLines})
 		}
 		s.pos.time, s.pos.count, s.pos.ended = l.Anchor.UnixNano(), l.Index+1, false
+		if l.Placeholder {
+			continue
+		}
 		if err := s.offer(ctx, &l.Line); err != nil {
 			return err
 		}

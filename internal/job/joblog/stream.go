@@ -205,7 +205,10 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 		if err := s.bridge(ctx, w, run, first, live); err != nil || first == nil || s.passed {
 			return err == nil && (!live || s.passed), err
 		}
-		s.pos = position{time: first.Time.UnixNano(), run: run.number}
+		if !s.pos.at().Equal(first.Time) { // The position can already be past the rest of a line.
+			s.pos = position{time: first.Time.UnixNano()}
+		}
+		s.pos.run = run.number
 	case s.pos.time == 0:
 		s.pos = position{time: from.UnixNano(), run: run.number}
 	}
@@ -235,14 +238,15 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 	}
 	var err error
 	complete := watched
-	if s.store != nil && !watched {
+	// Even a file that was empty a moment ago can begin with the rest of a line.
+	if s.store != nil && (!watched || first != nil && !atStart) {
 		expected := !atStart || silence > moment || s.pos.time == 0 && run.number > 0
 		if complete, err = s.fill(ctx, w, run, first, expected); ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
 	switch {
-	case complete:
+	case complete, watched:
 	case !atStart, s.store != nil && s.pos.time != 0 && !s.pos.ended:
 		m := &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("lines of pod %s from %s to %s may be missing, "+
 			"because its node no longer has them", s.pod, s.pos.at().Format(time.RFC3339), begins.UTC().Format(time.RFC3339))}

@@ -86,6 +86,9 @@ func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 		if isDenied(err) {
 			return err
 		}
+		if len(times) > 0 && times[0] == first.UnixNano() && s.beginsWithRest(ctx, w, first) {
+			times, until = times[1:], earlier(s.query.Until, first)
+		}
 		if err := all.add(times...); err != nil {
 			return err
 		}
@@ -104,13 +107,25 @@ func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 			break
 		}
 		// The parts of a long line count as one line.
-		if s.matches(l.Text) && (!l.Partial || !l.Anchor.Equal(counted)) {
+		if !l.Placeholder && s.matches(l.Text) && (!l.Partial || !l.Anchor.Equal(counted)) {
 			if missing, counted = missing-1, l.Anchor; all.add(l.Anchor.UnixNano()) != nil {
 				break
 			}
 		}
 	}
 	return ctx.Err()
+}
+
+// beginsWithRest reports whether the first line of the node's file, which has the time first, is the rest of a stored line.
+func (s *stream) beginsWithRest(ctx context.Context, w *Workload, first time.Time) bool {
+	if s.store == nil || s.summary == nil || !s.summary.First.Before(first) {
+		return false
+	}
+	if _, err := s.awaitStore(ctx, w, first, first.Add(storeLag)); err != nil {
+		return false
+	}
+	parts, _ := s.restParts(ctx, w, first) // Reading the lines reports a failure.
+	return parts > 0
 }
 
 // tailOfFile returns the times of the last selected lines in the node's file. If it finds fewer lines than count, it

@@ -46,6 +46,8 @@ const (
 	TimeField = "muster.time"
 	// BytesField replaces _msg with its base64 encoding, if the line is not valid UTF-8 or is too long as a JSON string.
 	BytesField = "muster.bytes"
+	// PlaceholderField marks a row without text. See Encoder.AppendPlaceholders.
+	PlaceholderField = "muster.placeholder"
 )
 
 // InsertPath is the path and the query of a request that stores rows.
@@ -77,8 +79,8 @@ type Encoder struct {
 	Count int64     `json:"count"`
 }
 
-// Append appends the row of a line, or of a part of a line. The text includes the line end, if there is one.
-func (e *Encoder) Append(to []byte, at time.Time, output string, text []byte) []byte {
+// appendHeader appends a row up to its text.
+func (e *Encoder) appendHeader(to []byte, at time.Time, output string) []byte {
 	if at.After(e.Time) || e.Time.Sub(at) > time.Second { // A larger step back means that the clock was set.
 		e.Time, e.Count = at, 0
 	}
@@ -90,6 +92,21 @@ func (e *Encoder) Append(to []byte, at time.Time, output string, text []byte) []
 	to = strconv.AppendInt(append(to, `","`+IndexField+`":"`...), e.Count, 10)
 	to = strconv.AppendQuote(append(to, `","`+OutputField+`":`...), output)
 	e.Count++
+	return to
+}
+
+// AppendPlaceholders appends the rows that follow a line that spans a rotation. The node serves the rest of that line,
+// which has size bytes, as a separate line with the time at. Each placeholder makes readers skip one part of that rest.
+func (e *Encoder) AppendPlaceholders(to []byte, at time.Time, output string, size int) []byte {
+	for ; size > 0; size -= MaxText {
+		to = append(e.appendHeader(to, at, output), `,"`+PlaceholderField+`":"true"}`+"\n"...)
+	}
+	return to
+}
+
+// Append appends the row of a line, or of a part of a line. The text includes the line end, if there is one.
+func (e *Encoder) Append(to []byte, at time.Time, output string, text []byte) []byte {
+	to = e.appendHeader(to, at, output)
 	// By default, VictoriaLogs drops a row of more than 256 KiB.
 	if quoted, err := json.Marshal(string(text)); err == nil && utf8.Valid(text) && len(quoted) <= 2*MaxText {
 		return append(append(append(to, `,"_msg":`...), quoted...), "}\n"...)
@@ -104,6 +121,8 @@ type Line struct {
 	// Time is the runtime's timestamp.
 	Time  time.Time
 	Index int64
+	// Placeholder reports whether the row has no text. See Encoder.AppendPlaceholders.
+	Placeholder bool
 }
 
 // Decode returns the line in a row whose _time is at. It reports false if an Encoder did not write the row.
@@ -117,6 +136,9 @@ func Decode(row map[string]string, at time.Time) (l Line, ok bool) {
 		if l.Time, err = time.Parse(time.RFC3339Nano, stamp); err != nil {
 			return l, false
 		}
+	}
+	if row[PlaceholderField] != "" {
+		l.Text, l.Placeholder = "", true
 	}
 	if encoded := row[BytesField]; encoded != "" {
 		text, err := base64.StdEncoding.DecodeString(encoded)
