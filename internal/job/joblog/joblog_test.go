@@ -329,7 +329,7 @@ func TestAPreviousRunThatTheNodeHasRemovedIsExplained(t *testing.T) {
 	p.stop()
 	p.start().runs[0].file = nil
 	var m *Message
-	if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); !errors.As(err, &m) || m.Code != NotFound ||
+	if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); !errors.As(err, &m) || m.Code != Rotated ||
 		!strings.Contains(m.Fix, "omit the option previous") {
 		t.Errorf("got %v", err)
 	}

@@ -144,7 +144,7 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 		}
 		_, err := s.oneLine(ctx, options)
 		if r.query.Previous && len(r.streams) == 1 && !r.storeOnly() && errors.As(err, new(nodeError)) {
-			return &Message{Code: NotFound, Fix: r.fix(),
+			return &Message{Code: Rotated, Fix: r.fix(),
 				Text: fmt.Sprintf("the previous run of pod %s is no longer on its node: %v", s.pod, err)}
 		}
 		if isDenied(err) || !stored && len(r.streams) == 1 && (apierrors.IsNotFound(err) || !r.query.Follow) && err != nil {
