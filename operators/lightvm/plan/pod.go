@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"math"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -152,10 +153,9 @@ func machine(vm *v1alpha1.LightVM, o Options) corev1.Container {
 			{Name: "muster", MountPath: vmpod.ProgramDir}, {Name: "disk", MountPath: vmpod.DiskDir},
 			{Name: "limits", MountPath: vmpod.LimitsDir, ReadOnly: true},
 		},
-		ReadinessProbe: &corev1.Probe{
-			ProbeHandler:  corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(vmpod.SSHPort)}},
-			PeriodSeconds: 1, TimeoutSeconds: 5,
-		},
+		// sshd logs each probe, so probes are frequent only during the boot. The startup probe must never restart the VM.
+		StartupProbe:   &corev1.Probe{ProbeHandler: sshProbe(), PeriodSeconds: 1, TimeoutSeconds: 5, FailureThreshold: math.MaxInt32},
+		ReadinessProbe: &corev1.Probe{ProbeHandler: sshProbe(), PeriodSeconds: 30, TimeoutSeconds: 5},
 		Lifecycle: &corev1.Lifecycle{
 			PreStop: &corev1.LifecycleHandler{Exec: &corev1.ExecAction{Command: []string{vmpod.Inside + "/" + vmpod.Program, "stop"}}},
 		},
@@ -166,4 +166,8 @@ func machine(vm *v1alpha1.LightVM, o Options) corev1.Container {
 		c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "keys", MountPath: vmpod.KeysDir, ReadOnly: true})
 	}
 	return c
+}
+
+func sshProbe() corev1.ProbeHandler {
+	return corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(vmpod.SSHPort)}}
 }
