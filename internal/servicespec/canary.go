@@ -2,10 +2,24 @@ package servicespec
 
 import (
 	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/apistatus"
 )
+
+// retryAnnotation names the version that Retry has restored, and the generation of the Microservice that restored it.
+// The counter spec.rollout.retry is not enough after a rollback, because only status.rollout stores its previous value.
+const retryAnnotation = "muster.sh/retried-version"
+
+func retryMark(version, generation int64) string { return fmt.Sprintf("%d@%d", version, generation) }
+
+// IsRestoredByRetry reports whether the latest change of the spec was a retry of the given version.
+func IsRestoredByRetry(ms *v1alpha1.Microservice, version int64) bool {
+	return ms.Annotations[retryAnnotation] == retryMark(version, ms.Generation)
+}
 
 // Promote replaces the old version with the canary, and skips the remaining steps.
 func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
@@ -51,6 +65,9 @@ func (c Client) Retry(ctx context.Context, ms *v1alpha1.Microservice) (summary V
 		}
 		summary, ms.Spec.MicroserviceVersion, ms.Spec.Rollout.Promote = summarize(ms, newest), newest.Spec, 0
 		ms.Spec.Rollout.Retry++
+		if trial == nil {
+			metav1.SetMetaDataAnnotation(&ms.ObjectMeta, retryAnnotation, retryMark(newest.Number, ms.Generation+1))
+		}
 		return nil
 	})
 	return summary, err

@@ -69,6 +69,9 @@ func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number 
 		if ms.Spec.RolledBackFrom = 0; chosen.Number < ms.Status.Version {
 			ms.Spec.RolledBackFrom = ms.Status.Version
 		}
+		if ms.Spec.Rollout == nil && FailureOf(ms, history, &chosen.Spec) != "" { // Only a promotion overrides the failure.
+			ms.Spec.Rollout = &v1alpha1.MicroserviceRollout{}
+		}
 		if ms.Spec.Rollout != nil {
 			ms.Spec.Rollout.Promote = withoutSteps(ms, history, chosen)
 		}

@@ -86,6 +86,21 @@ func recordOf(ms *v1alpha1.Microservice, number int64) v1alpha1.MicroserviceReco
 	return v1alpha1.MicroserviceRecord{}
 }
 
+// FailureOf returns why a spec has failed as a canary, or "". The newest version that has this spec and an outcome
+// decides, so a retry or a promotion clears the failure.
+func FailureOf(ms *v1alpha1.Microservice, history []Version, spec *v1alpha1.MicroserviceVersion) string {
+	for _, record := range slices.Backward(Records(ms)) {
+		if !Find(history, record.Version).has(spec) {
+			continue
+		}
+		if record.Outcome == v1alpha1.OutcomeFailed {
+			return record.Message
+		}
+		break
+	}
+	return ""
+}
+
 // has reports whether a version has the given spec. The version may be nil.
 func (v *Version) has(spec *v1alpha1.MicroserviceVersion) bool {
 	return v != nil && equality.Semantic.DeepEqual(&v.Spec, spec)

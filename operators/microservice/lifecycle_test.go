@@ -288,12 +288,19 @@ type scenario struct {
 
 func (m *scenario) operate(i int) {
 	ctx, ms := m.Context(), m.service()
-	operations := []string{"deploy good", "deploy bad", "deploy bad", "abort", "promote", "step", "retry", "roll back", "roll back to", "scale", "restart"}
+	operations := []string{
+		"deploy good", "deploy bad", "deploy bad", "deploy again", "deploy again", "abort", "promote", "step", "retry", "roll back",
+		"roll back to", "scale", "restart",
+	}
 	operation, namesVersion := operations[m.random.IntN(len(operations))], false
 	var err error
 	switch operation {
 	case "deploy good", "deploy bad":
 		m.deploy(fmt.Sprintf("%s:%d", strings.TrimPrefix(operation, "deploy "), i+1))
+	case "deploy again":
+		versions, err := m.user.Versions(ctx, ms)
+		m.must(err)
+		m.deploy(versions[m.random.IntN(min(len(versions), 4))].Image)
 	case "abort":
 		_, err = m.user.Abort(ctx, ms)
 	case "promote":
@@ -448,5 +455,63 @@ func TestACanaryGetsNoRequestsWhileTheSpecIsRefused(t *testing.T) {
 		if w.run(step.rounds, true); !slices.Equal(w.traffic(), step.want) {
 			t.Fatalf("with the check %s, %v get requests, want %v", step.check, w.traffic(), step.want)
 		}
+	}
+}
+
+func TestAFailedSpecGetsNoRequestsUntilItIsNamed(t *testing.T) {
+	t.Parallel()
+	names := map[string]func(w *world) error{
+		"retry":         func(w *world) error { _, err := w.user.Retry(w.Context(), w.service()); return err },
+		"promote":       func(w *world) error { return w.user.Promote(w.Context(), w.service()) },
+		"rollback --to": func(w *world) error { _, err := w.user.Rollback(w.Context(), w.service(), 2); return err },
+	}
+	for name, request := range names {
+		for _, between := range []string{"good:0", "good:2"} {
+			w := newWorld(t)
+			w.deploy("bad:1")
+			w.run(8, true)
+			w.deploy(between)
+			w.run(14, true)
+			if between == "good:2" {
+				ms := w.service()
+				ms.Spec.Rollout = nil
+				w.must(w.user.Objects.Update(t.Context(), ms))
+			}
+			w.deploy("bad:1")
+			for range 4 {
+				if w.run(1, true); !slices.Equal(w.traffic(), []string{between}) {
+					t.Fatalf("after %s, %v get requests", between, w.traffic())
+				}
+			}
+			if s := w.service().Status; !strings.Contains(s.Message, "failed before: check errors") || s.History[1].Outcome != v1alpha1.OutcomeFailed {
+				t.Errorf("after %s, got the status %+v", between, s)
+			}
+			w.must(request(w))
+			if w.run(3, true); !slices.Contains(w.traffic(), "bad:1") {
+				t.Errorf("after %s and %s, %v get requests", between, name, w.traffic())
+			}
+		}
+	}
+}
+
+func TestARetryAfterARollbackAppliesOnce(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("bad:1")
+	rollBack := func() {
+		w.run(8, true)
+		_, err := w.user.Rollback(t.Context(), w.service(), 0)
+		w.must(err)
+		w.run(2, true)
+	}
+	rollBack()
+	_, err := w.user.Retry(t.Context(), w.service())
+	w.must(err)
+	if w.run(3, true); !slices.Contains(w.traffic(), "bad:1") {
+		t.Errorf("after the retry, %v get requests", w.traffic())
+	}
+	rollBack()
+	w.deploy("bad:1")
+	if w.run(3, true); slices.Contains(w.traffic(), "bad:1") {
+		t.Errorf("after the second failure, %v get requests", w.traffic())
 	}
 }

@@ -49,8 +49,9 @@ const (
 	recheck = time.Minute
 	// soon is the requeue delay for transient problems.
 	soon = 2 * time.Second
-	// mountCheckInterval is the requeue delay while a pod waits for its volumes, because events are not watched.
-	mountCheckInterval = 10 * time.Second
+	// podCheckInterval is the requeue delay while a pod waits for its volumes, because events are not watched, and while
+	// a restarted container must keep running.
+	podCheckInterval = 10 * time.Second
 )
 
 // Reconcile makes the objects of a Microservice match its spec.
@@ -102,8 +103,8 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 	result := ctrl.Result{RequeueAfter: course.After}
 	switch {
 	case course.After > 0:
-	case observed.isMounting:
-		result.RequeueAfter = mountCheckInterval
+	case observed.isMounting, plan.IsSettling(ms, latest, &observed.Seen):
+		result.RequeueAfter = podCheckInterval
 	case len(ms.Spec.Hosts) > 0 && !observed.HasRoutes:
 		result.RequeueAfter = crdCheckInterval
 	case status.Message != "":

@@ -52,8 +52,8 @@ func (t *canary) failureOf(pod *corev1.Pod) string {
 	}
 	for i := range pod.Status.InitContainerStatuses {
 		container := &pod.Status.InitContainerStatuses[i]
-		isSidecar := slices.ContainsFunc(t.latest.Spec.Sidecars, func(s v1alpha1.MicroserviceSidecar) bool { return s.Name == container.Name })
-		if isSidecar && (container.RestartCount >= maxRestarts || t.failedSince(container)) {
+		isDeclared := slices.ContainsFunc(t.latest.Spec.Sidecars, func(s v1alpha1.MicroserviceSidecar) bool { return s.Name == container.Name })
+		if isDeclared && (container.RestartCount >= maxRestarts || t.failedSince(container)) {
 			return cmp.Or(crash(pod), "sidecar "+container.Name+" has restarted")
 		}
 	}

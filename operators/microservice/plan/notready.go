@@ -83,8 +83,8 @@ func isReady(pod *corev1.Pod) bool {
 func crash(pod *corev1.Pod) string {
 	for i := range pod.Status.InitContainerStatuses {
 		container := &pod.Status.InitContainerStatuses[i]
-		if end := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); end != nil && end.ExitCode != 0 &&
-			!container.Ready {
+		if end := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); end != nil && !container.Ready &&
+			(end.ExitCode != 0 || isSidecar(pod, container.Name)) {
 			return fmt.Sprintf("container %s exits with code %d: %s", container.Name, end.ExitCode, cmp.Or(tail(end.Message), end.Reason))
 		}
 	}

@@ -76,7 +76,7 @@ func deployment(ms *v1alpha1.Microservice, name string, v *Version, track string
 				Type:          appsv1.RollingUpdateDeploymentStrategyType,
 				RollingUpdate: &appsv1.RollingUpdateDeployment{MaxUnavailable: &none, MaxSurge: &quarter},
 			},
-			RevisionHistoryLimit: ptr.To[int32](oldReplicaSets),
+			RevisionHistoryLimit: ptr.To[int32](oldReplicaSets), MinReadySeconds: minReadySeconds,
 		},
 	}
 }

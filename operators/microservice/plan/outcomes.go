@@ -35,6 +35,13 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isComplete boo
 	})
 }
 
+// hasServed reports whether a version has the outcome Served.
+func hasServed(ms *v1alpha1.Microservice, version int64) bool {
+	return slices.ContainsFunc(servicespec.Records(ms), func(r v1alpha1.MicroserviceRecord) bool {
+		return r.Version == version && r.Outcome == v1alpha1.OutcomeServed
+	})
+}
+
 // updateLatest updates the record of the latest version.
 func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 	switch {

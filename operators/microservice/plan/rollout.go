@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -10,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/servicespec"
 )
 
 // Course describes which versions a Microservice should run now.
@@ -68,7 +71,7 @@ func Steer(
 	ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Seen, now time.Time, ask func(query string) Answer, o *Options,
 ) (*Course, error) {
 	serving := Serving(seen.Deployment)
-	trial := trialOf(ms, latest, seen)
+	trial := trialOf(ms, latest, history, seen)
 	from := -1
 	if trial != nil {
 		from = slices.IndexFunc(history, func(v Version) bool { return v.Number == trial.From })
@@ -98,14 +101,17 @@ func Steer(
 }
 
 // trialOf returns a copy of the state of the latest version's canary rollout, or nil if that version needs no canary.
-func trialOf(ms *v1alpha1.Microservice, latest *Version, seen *Seen) *v1alpha1.MicroserviceTrial {
+func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Seen) *v1alpha1.MicroserviceTrial {
 	serving, rollout, before := Serving(seen.Deployment), ms.Spec.Rollout, ms.Status.Rollout
 	continues := before != nil && before.Version == latest.Number
+	failure := servicespec.FailureOf(ms, history, &latest.Spec)
 	switch {
 	case isWayBack(ms, latest, serving):
 		return nil
 	case continues && before.Failed != "": // The version stays rolled back, even if spec.rollout is removed.
 		return before.DeepCopy()
+	case failure != "":
+		return failedTrial(ms, latest.Number, serving, failure)
 	case rollout == nil:
 		return nil
 	case ms.Status.Version == 0 && (serving == 0 || seen.Deployment.Status.AvailableReplicas == 0):
@@ -122,6 +128,21 @@ func trialOf(ms *v1alpha1.Microservice, latest *Version, seen *Seen) *v1alpha1.M
 
 func newTrial(r *v1alpha1.MicroserviceRollout, version, from int64) *v1alpha1.MicroserviceTrial {
 	return &v1alpha1.MicroserviceTrial{Version: version, From: from, Advance: r.Advance, Retry: r.Retry}
+}
+
+// failedTrial returns the rollout state of a version whose spec has failed in an earlier rollout.
+func failedTrial(ms *v1alpha1.Microservice, version, serving int64, failure string) *v1alpha1.MicroserviceTrial {
+	const prefix = "the same spec failed before: "
+	from := cmp.Or(serving, ms.Status.Version)
+	if before := ms.Status.Rollout; before != nil {
+		from = before.From
+	}
+	trial := newTrial(cmp.Or(ms.Spec.Rollout, &v1alpha1.MicroserviceRollout{}), version, from)
+	trial.Failed = prefix + strings.TrimPrefix(failure, prefix)
+	if trial.Retry > 0 && servicespec.IsRestoredByRetry(ms, version) {
+		trial.Retry-- // The retry is still to be processed.
+	}
+	return trial
 }
 
 // isWayBack reports whether the user has asked for the latest version without canary steps, by a promotion or by a
@@ -350,15 +371,17 @@ func (t *canary) rollBack(why string) *Course {
 	return &Course{Serving: t.from, Trial: t.trial}
 }
 
-// isReady reports whether the new version has as many available pods as the current step needs.
+// isReady reports whether the new version has as many available pods as the current step needs, and none of
+// their containers has exited recently.
 func (t *canary) isReady() bool {
 	replicas := Replicas(t.ms)
 	if t.isLast() {
-		return current(t.latest, replicas, t.seen).holds
+		return current(t.ms, t.latest, replicas, t.seen).holds
 	}
 	d := t.seen.Next
 	return Serving(d) == t.latest.Number && d.Status.ObservedGeneration >= d.Generation &&
-		d.Status.UpdatedReplicas == d.Status.Replicas && d.Status.AvailableReplicas >= percentOf(replicas, t.share())
+		d.Status.UpdatedReplicas == d.Status.Replicas && d.Status.AvailableReplicas >= percentOf(replicas, t.share()) &&
+		recentExit(t.seen, t.latest.Number) == ""
 }
 
 // percentOf returns a percentage of a pod count, rounded up, and at least 1.

@@ -46,6 +46,7 @@ func newStage(t *testing.T, change func(*v1alpha1.MicroserviceSpec)) *stage {
 // step reconciles the Microservice once, updates its pods, and advances the clock by a minute.
 func (s *stage) step() *Course {
 	s.Helper()
+	s.seen.Now = s.now
 	latest, isNew := Latest(s.ms, s.history, Serving(s.seen.Deployment))
 	c, err := Steer(s.ms, latest, s.history, s.seen, s.now, func(query string) Answer {
 		s.asked = append(s.asked, query)
@@ -105,6 +106,7 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 	// A dependency became available shortly after the pod started.
 	slow := func(p *corev1.Pod) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 1, LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}}}
+		p.Status.ContainerStatuses[0].State.Running = &corev1.ContainerStateRunning{}
 	}
 	late := func(p *corev1.Pod) {
 		slow(p)
@@ -271,5 +273,42 @@ func TestAPausedRolloutAdvancesByOneStep(t *testing.T) {
 	}
 	if s.rolls("shop:2"); s.ms.Status.Version != 2 {
 		t.Errorf("after the last step: %+v", s.ms.Status)
+	}
+}
+
+// The Deployment counts the pod as available, although a container keeps exiting.
+func TestABrieflyReadyPodProvesNothing(t *testing.T) {
+	for _, container := range []string{"main", "sidecar"} {
+		for _, rollout := range []*v1alpha1.MicroserviceRollout{nil, {}} {
+			s := newStage(t, func(s *v1alpha1.MicroserviceSpec) { s.Rollout = rollout })
+			s.bad = func(p *corev1.Pod) {
+				recently := metav1.NewTime(s.now.Add(time.Minute - time.Second))
+				statuses := []corev1.ContainerStatus{{
+					Name: container, RestartCount: 1, Ready: true, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: recently}},
+					LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}},
+				}}
+				if container == "main" {
+					p.Status.ContainerStatuses = statuses
+					return
+				}
+				p.Spec.InitContainers = []corev1.Container{{Name: container, RestartPolicy: ptr.To(corev1.ContainerRestartPolicyAlways)}}
+				p.Status.InitContainerStatuses = statuses
+			}
+			got, status := s.rolls("shop:2"), &s.ms.Status
+			if rollout != nil && got != "v1+0%v2" || status.Version != 1 || status.History[1].Outcome != v1alpha1.OutcomeRollingOut ||
+				!strings.Contains(status.Message, "container "+container+" has restarted") {
+				t.Errorf("%s: got %s, with status %+v", container, got, status)
+			}
+			crashes := s.bad
+			s.bad = nil
+			s.rolls("shop:2")
+			s.bad = crashes
+			if s.rolls("shop:2"); status.Version != 2 || strings.Contains(status.Message, "restarted") {
+				t.Errorf("%s: after a restart of a version that has served: %+v", container, status)
+			}
+			if s.seen.Deployment.Spec.MinReadySeconds == 0 {
+				t.Error("a pod that is ready for a moment replaces an old pod")
+			}
+		}
 	}
 }

@@ -56,7 +56,7 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 		}
 		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(ms, c, seen))
 	} else {
-		upToDate := current(latest, wanted, seen)
+		upToDate := current(ms, latest, wanted, seen)
 		s.set(v1alpha1.MicroserviceUpToDate, upToDate)
 		if upToDate.holds {
 			s.Version = latest.Number
@@ -153,8 +153,9 @@ func available(ready, wanted int32, seen *Seen) finding {
 	return no(reason, count(ready, wanted)+" ready: "+why)
 }
 
-// current reports whether all pods run the given version.
-func current(v *Version, wanted int32, seen *Seen) finding {
+// current reports whether all pods run the given version. Until the version has served once, its containers must
+// also keep running.
+func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Seen) finding {
 	d := seen.Deployment
 	if d == nil {
 		return no("Starting", fmt.Sprintf("version %d is starting", v.Number))
@@ -163,11 +164,12 @@ func current(v *Version, wanted int32, seen *Seen) finding {
 	if d.Spec.Template.Labels[v1alpha1.MicroserviceVersionLabel] == strconv.FormatInt(v.Number, 10) &&
 		observed.ObservedGeneration >= d.Generation {
 		updated = observed.UpdatedReplicas
-		if updated >= wanted && observed.Replicas == updated && observed.AvailableReplicas >= wanted {
+		if updated >= wanted && observed.Replicas == updated && observed.AvailableReplicas >= wanted &&
+			(hasServed(ms, v.Number) || recentExit(seen, v.Number) == "") {
 			return yes("UpToDate", fmt.Sprintf("all pods have version %d", v.Number))
 		}
 	}
-	reason, why := whyNotReady(seen)
+	reason, why := whyNotProven(seen, v.Number)
 	return no(reason, fmt.Sprintf("version %d: %s created: %s", v.Number, count(min(updated, wanted), wanted), why))
 }
 
@@ -192,9 +194,9 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	case t.Since != nil:
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, evaluated by %s", t.Version, t.Weight, t.JudgedBy))
 	case c.Serving.Number == t.Version:
-		return current(c.Serving, Replicas(ms), seen)
+		return current(ms, c.Serving, Replicas(ms), seen)
 	}
-	reason, why := whyNotReady(&Seen{Deployment: seen.Next, Pods: seen.Pods, Warnings: seen.Warnings})
+	reason, why := whyNotProven(&Seen{Deployment: seen.Next, Pods: seen.Pods, Warnings: seen.Warnings, Now: seen.Now}, t.Version)
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
 }
 
