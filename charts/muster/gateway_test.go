@@ -73,6 +73,10 @@ func TestTheChartRefusesInvalidGatewayValues(t *testing.T) {
 		`loadBalancer.addresses=["192.0.2.7/28","192.0.2.15"]`:                "192.0.2.7/28 overlaps 192.0.2.15",
 		`loadBalancer={"addresses":["192.0.2.1"],"peers":["192.0.2.2"]}`:      "invalid loadBalancer.peers[0]",
 		`gateway={"enabled":true,"tls":{"issuerRef":{"name":"letsencrypt"}}}`: "gateway.tls.dnsNames is empty",
+		`gateway={"enabled":true,"readTimeout":"1d"}`:                         "invalid gateway.readTimeout",
+		`microservices.prometheus.url="prometheus:9090"`:                      "invalid microservices.prometheus.url",
+		`microservices.prometheus.onMissingData="pause"`:                      "use Pause or Continue",
+		`microservices.prometheus.checks.envoy.onMissingData="pause"`:         "checks.envoy.onMissingData",
 	} {
 		if _, err := helm(t, image, `crds.enabled=false`, set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", set, err, want)

@@ -86,6 +86,9 @@ func (o *Options) Set(spec *v1alpha1.MicroserviceSpec) error {
 	if len(o.Paths) > 0 {
 		spec.Paths = nil
 		for _, path := range o.Paths {
+			if path != "" && !strings.HasPrefix(path, "/") {
+				return fmt.Errorf("path %.80q: write a prefix that starts with a slash, such as /api", path)
+			}
 			if path = cmp.Or(strings.TrimSuffix(path, "/"), "/"); path != "/" || len(o.Paths) > 1 {
 				spec.Paths = append(spec.Paths, v1alpha1.MicroservicePath(path))
 			}

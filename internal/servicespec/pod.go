@@ -88,7 +88,10 @@ func (o *Options) setSidecars(spec *v1alpha1.MicroserviceSpec) error {
 			spec.Sidecars = slices.DeleteFunc(spec.Sidecars, func(s v1alpha1.MicroserviceSidecar) bool { return s.Name == removed })
 			continue
 		}
-		words := strings.Fields(value)
+		words, isClosed := splitWords(value)
+		if !isClosed {
+			return fmt.Errorf("sidecar %.80q: close the quotation, or escape the quote or the final backslash with a backslash", text)
+		}
 		if len(words) == 0 || len(validation.IsDNS1123Label(name)) > 0 {
 			return fmt.Errorf("sidecar %.80q: write NAME=IMAGE, such as proxy=registry.example.com/proxy:1, or NAME- to remove it", text)
 		}

@@ -34,10 +34,12 @@ func TestInvalidPodOptionsAreRefused(t *testing.T) {
 		{Options{Volumes: []string{"/etc:/host"}}, "of the node cannot be mounted"},
 		{Options{Volumes: []string{"pvc/other/data:/data"}}, "invalid name"},
 		{Options{Sidecars: []string{"proxy:1"}}, "NAME=IMAGE"},
+		{Options{Sidecars: []string{`w=busybox sh -c "sleep 1`}}, "close the quotation"},
 		{Options{PodAnnotations: []string{"muster.sh/non-preemptible=true"}}, "not allowed"},
 		{Options{PodAnnotations: []string{"scheduling.volcano.sh/queue-name=other"}}, "not allowed"},
 		{Options{PodAnnotations: []string{"container.apparmor.security.beta.kubernetes.io/main=unconfined"}}, "not allowed"},
 		{Options{PodAnnotations: []string{"a b=c"}}, "invalid key"},
+		{Options{Paths: []string{"api"}}, "starts with a slash"},
 		{Options{GracePeriod: "1d"}, "up to 1h"},
 		{Options{OnMissingData: "pause"}, "has no check"},
 		{Options{Check: "traefik", OnMissingData: "stop"}, "pause or continue"},
@@ -46,5 +48,12 @@ func TestInvalidPodOptionsAreRefused(t *testing.T) {
 		if err := tc.o.Set(&v1alpha1.MicroserviceSpec{}); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("got %v, want %q", err, tc.want)
 		}
+	}
+}
+
+func TestASidecarCommandIsSplitLikeInAShell(t *testing.T) {
+	spec, o := &v1alpha1.MicroserviceSpec{}, Options{Image: "shop:1", Sidecars: []string{`w=busybox  sh -c "sleep 9" '' a\ b '$A\' "\"\n"x`}}
+	if err := o.Set(spec); err != nil || strings.Join(spec.Sidecars[0].Args, "|") != `-c|sleep 9||a b|$A\|"\nx` {
+		t.Errorf("got %+v (%v)", spec.Sidecars, err)
 	}
 }

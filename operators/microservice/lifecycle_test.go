@@ -344,7 +344,7 @@ func (m *scenario) tick() {
 
 func (m *scenario) verify() {
 	ms, failure := m.service(), ""
-	if t := ms.Status.Rollout; t != nil && t.Failed != "" {
+	if t := ms.Status.Rollout; t != nil && t.Failed != "" && !servicespec.IsRetrying(ms, t) {
 		failure = fmt.Sprint(t.Version, "/", t.Retry)
 	}
 	if failure != "" && failure != m.failure {

@@ -22,6 +22,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- if not (regexMatch `^(\d+|(\d+(\.\d+)?(ns|us|ms|s|m|h))+)$` (toString $gateway.readTimeout)) }}
+{{- fail (printf "invalid gateway.readTimeout %q: use a duration in hours, minutes or seconds, such as 24h or 90s" (toString $gateway.readTimeout)) }}
+{{- end }}
 {{- if and $console (.Values.api.tls).secretName }}
 {{- fail "api.tls.secretName cannot be used with the chart's Gateway, which connects to muster-api over HTTP: move the certificate to gateway.tls.secretName" }}
 {{- end }}

@@ -18,6 +18,18 @@
 {{- $_ := set $fixed.microservices "gateway" $gateway }}
 {{- end -}}
 {{- with dig "prometheus" dict (.Values.microservices | default dict) }}
+{{- if and .url (not (regexMatch `^(?i)https?://[^/\s]+(/\S*)?$` (toString .url))) }}
+{{- fail "invalid microservices.prometheus.url: use an HTTP or HTTPS URL, such as http://prometheus.monitoring:9090" }}
+{{- end }}
+{{- $actions := dict "onMissingData" .onMissingData }}
+{{- range $name, $check := .checks }}
+{{- $_ := set $actions (printf "checks.%s.onMissingData" $name) ($check).onMissingData }}
+{{- end }}
+{{- range $field, $action := $actions }}
+{{- if and $action (not (has $action (list "Pause" "Continue"))) }}
+{{- fail (printf "invalid microservices.prometheus.%s %q: use Pause or Continue" $field (toString $action)) }}
+{{- end }}
+{{- end }}
 {{- $_ := set $fixed.microservices "prometheus" . }}
 {{- end -}}
 {{- /* A service at one of these hosts would receive the sign-ins of other users. */ -}}

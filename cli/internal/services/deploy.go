@@ -1,6 +1,7 @@
 package services
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -163,6 +164,9 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 		if err := (servicespec.Client{Objects: conn}).Preview(ctx, ms, &d.Options); err != nil {
 			return err
 		}
+		if err := validateOnServer(ctx, conn, ms); err != nil {
+			return err
+		}
 		return output.PrintAll(out, []client.Object{ms})
 	}
 	if err := store(ctx, ms, &d.Options); err != nil {
@@ -178,4 +182,20 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 	}
 	fmt.Fprintf(out, "service %s %s\n", name, done)
 	return d.wait.run(cmd, conn, name)
+}
+
+// validateOnServer returns an error if the API server would reject a Microservice as invalid. It ignores other errors,
+// so that a dry run needs no permission to write. After "muster login", the API server is not available for this check.
+func validateOnServer(ctx context.Context, conn *apiclient.Cluster, ms *v1alpha1.Microservice) (err error) {
+	switch {
+	case conn.Server != nil:
+	case ms.ResourceVersion == "":
+		err = conn.Create(ctx, ms.DeepCopy(), client.DryRunAll)
+	default:
+		err = conn.Update(ctx, ms.DeepCopy(), client.DryRunAll)
+	}
+	if apierrors.IsInvalid(err) {
+		return err
+	}
+	return nil
 }

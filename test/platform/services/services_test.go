@@ -55,6 +55,7 @@ func TestAServiceIsOneObject(t *testing.T) {
 	})
 	s := &fixture{t, c, ctx}
 	s.must(c.Apply(ctx, testcluster.Examples(t, guide, "Queue")...))
+	s.skipMinReadySeconds()
 	s.deploys()
 	s.keepsItsNumber()
 	s.goesBack()
@@ -63,6 +64,26 @@ func TestAServiceIsOneObject(t *testing.T) {
 	s.rollsOut()
 	s.requireOutput("service shop deleted", "service", "delete", "shop")
 	s.awaitPods("shop-", 0)
+}
+
+// skipMinReadySeconds backdates the readiness of all pods, so that rollouts do not wait for each new pod.
+func (s *fixture) skipMinReadySeconds() {
+	pods := s.Client().CoreV1().Pods(testcluster.Namespace)
+	changes, err := pods.Watch(s.ctx, metav1.ListOptions{})
+	s.must(err)
+	s.Cleanup(changes.Stop)
+	const backdate = `{"status":{"conditions":[{"type":"Ready","lastTransitionTime":"2020-01-01T00:00:00Z"}]}}`
+	isRecent := func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue && c.LastTransitionTime.Year() > 2020
+	}
+	go func() {
+		for change := range changes.ResultChan() {
+			if pod, ok := change.Object.(*corev1.Pod); ok && slices.ContainsFunc(pod.Status.Conditions, isRecent) {
+				// After an error, the rollout only takes longer.
+				_, _ = pods.Patch(s.ctx, pod.Name, types.StrategicMergePatchType, []byte(backdate), metav1.PatchOptions{}, "status")
+			}
+		}
+	}()
 }
 
 // deploys creates one service with the CLI and one from a manifest.
@@ -147,6 +168,8 @@ func (s *fixture) refuses() {
 	s.fails("the name is not a DNS label", "start with a letter", append(deploy, "7up")...)
 	s.fails("the host is a URL", "without a port", append(deploy, "a", "--host", "https://a.example:80")...)
 	s.fails("the path has a wildcard", "without wildcards", append(deploy, "a", "--host", "a.example", "--path", "/api/*")...)
+	s.fails("a dry run has a relative path", "such as /api", append(deploy, "a", "--host", "a.example", "--path", "api", "--dry-run")...)
+	s.fails("a dry run has an invalid host", "without a port", append(deploy, "a", "--host", "https://a.example:80", "--dry-run")...)
 	s.fails("a path has no host", "paths require a host", append(deploy, "a", "--path", "/api")...)
 	s.fails("the sidecar has the application's name", "reserved", append(deploy, "a", "--sidecar", "main=a")...)
 	s.fails("there is no Prometheus", "no Prometheus is configured", append(deploy, "checked", "--check", "traefik")...)
@@ -211,6 +234,9 @@ func (s *fixture) rollsOut() {
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 was rolled back, and version 2 is serving: the container exits with code 1: no such table")
 	s.awaitPods("basket-next-", 0)
 	s.requireOutput("Failed: the container exits with code 1", "service", "status", "basket")
+	s.requireOutput("is rolling back to version 2", "service", "rollback", "basket", "--wait")
+	s.fails("the failed spec is deployed again", "the same spec failed before", append(basket, "registry.example.com/basket:3", "--wait")...)
+	s.requireOutput("is rolling back to version 2", "service", "rollback", "basket", "--wait")
 	s.requireOutput("retries version 3", "service", "retry", "basket")
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 gets 5 %")
 	s.requireOutput("moves to its next step", "service", "promote", "basket", "--step")
