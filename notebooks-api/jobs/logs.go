@@ -265,7 +265,8 @@ func (o *logObserver) get(ctx context.Context) (*jobview.Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	return new(kind.Stored(object)), nil
+	job := kind.Stored(object)
+	return &job, nil
 }
 
 // trimPod removes the large parts of a pod that a log reader does not need, because a log can be followed for days.
