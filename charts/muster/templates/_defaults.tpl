@@ -8,6 +8,7 @@ this chart's values.yaml: a key is then missing only because the user has remove
 {{- define "muster.defaults" -}}
 {{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml -}}
 {{- if ne (toString .Values.valuesDigest) $defaults.valuesDigest -}}
+{{- include "muster.removeOutdatedChecks" . -}}
 {{- include "muster.addMissing" (list .Values $defaults) -}}
 {{- $_ := set .Values "valuesDigest" $defaults.valuesDigest -}}
 {{- end -}}
@@ -26,6 +27,20 @@ overwrite false, 0 and empty values. A key whose value is null is removed, as He
 {{- $_ := unset $values $key -}}
 {{- else if and (kindIs "map" $default) (kindIs "map" (get $values $key)) -}}
 {{- include "muster.addMissing" (list (get $values $key) $default) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /*
+muster.removeOutdatedChecks removes the queries of canary checks that are unchanged defaults of an earlier release, so
+that the current defaults replace them. It identifies each query by the start of its SHA-256 digest.
+*/ -}}
+{{- define "muster.removeOutdatedChecks" -}}
+{{- $checks := (((.Values.microservices).prometheus).checks) | default dict -}}
+{{- range $name, $digest := dict "traefik" "8a7635b9b89e" "envoy" "7bab0466253f" -}}
+{{- $check := get $checks $name | default dict -}}
+{{- if hasPrefix $digest (sha256sum (toString $check.query)) -}}
+{{- $_ := unset $check "query" -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
