@@ -60,8 +60,9 @@ func (p *fakePod) live(rng *rand.Rand) {
 // line is reported.
 func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 	reported := 0
-	// In these jobs, the kubelet skips a file within a line, because the client is slow.
-	all := []uint64{152, 1156}
+	// In the first two jobs, the kubelet skips a file within a line, because the client is slow. In the third job, a batch
+	// fails while the logs of stopped containers are merged.
+	all := []uint64{152, 1156, 1398}
 	for seed := range *seeds {
 		all = append(all, seed)
 	}

@@ -17,6 +17,7 @@ func (r *Reader) storeOnly() bool { return r.output != nil && r.store != nil }
 func (s *stream) readOutput(ctx context.Context, w *Workload, run *run, live bool) (done bool, err error) {
 	expired := !s.query.Until.IsZero() && time.Now().After(s.query.Until)
 	if live && !expired {
+		s.pos.ended = false // The run may not have written to the selected output yet.
 		q := s.search(w, time.Time{})
 		q.Since = later(q.Since, s.polled)
 		newest, err := s.store.Newest(ctx, q)

@@ -52,6 +52,8 @@ type Reader struct {
 	size   int
 	emit   func(*Batch) error
 	sent   time.Time
+	// failed is the first error of emit. A later batch would have a cursor that skips the lines of the failed batch.
+	failed error
 }
 
 // Pod returns the name of the first selected pod, and the number of selected pods.
@@ -144,10 +146,12 @@ func (r *Reader) add(s *stream, e *entry) error {
 }
 
 func (r *Reader) flush() error {
-	r.batch.Cursor = r.encodeCursor()
-	err := r.emit(&r.batch)
+	if r.failed == nil {
+		r.batch.Cursor = r.encodeCursor()
+		r.failed = r.emit(&r.batch)
+	}
 	r.batch, r.size, r.sent = Batch{Lines: r.batch.Lines[:0]}, 0, time.Now()
-	return err
+	return r.failed
 }
 
 // merge emits the existing lines of streams in time order. Above maxOpen streams, the order holds within each group.
