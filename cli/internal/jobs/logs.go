@@ -58,6 +58,9 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 			if q.Until, err = parseTime("until", until); err != nil {
 				return err
 			}
+			if q.Tail == 0 && cmd.Flags().Changed("tail") {
+				q.Since = time.Now()
+			}
 			out := &logPrinter{query: q, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
 			if err := printLog(cmd.Context(), c, args[0], out); err != nil {
 				return err

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/job/jobview"
 )
@@ -99,6 +100,12 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 			return nil, err
 		}
 	}
+	for i, k := range kinds {
+		if (k == jobview.BatchJob || k == jobview.Schedule) && errors.As(errs[i], &unmanagedError{}) {
+			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s or belong "+
+				"to a JobSet; use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}
+		}
+	}
 	return nil, NoJobError{fmt.Errorf("there is no job %s in namespace %s; \"muster jobs -A\" lists all jobs%s",
 		named, c.Namespace, explainHint(named, kinds))}
 }
@@ -138,11 +145,14 @@ func Get(ctx context.Context, c *apiclient.Cluster, k *jobview.Kind, name string
 		return nil, err
 	}
 	if !k.IsChosen(o) {
-		return nil, apierrors.NewNotFound(k.Resource().GroupResource(), name)
+		return nil, unmanagedError{apierrors.NewNotFound(k.Resource().GroupResource(), name)}
 	}
 	j := FromObject(k, o)
 	return &j, nil
 }
+
+// unmanagedError is the NotFound error for an object that exists, but is not a workload of Muster.
+type unmanagedError struct{ *apierrors.StatusError }
 
 // IsOptional reports whether an error in listing a kind can be ignored, so that the list of jobs omits that kind. The
 // cluster may lack the kind's CRD, or the user's RBAC role may be older than the kind.

@@ -33,11 +33,13 @@ func TestANameIsResolvedWithAdvice(t *testing.T) {
 		return c.Get(ctx, key, o)
 	}}
 	objects := fake.NewClientBuilder().WithScheme(known).WithInterceptorFuncs(withoutJobCRDs).
+		WithObjects(&batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "plain"}}).
 		WithObjects(gang, &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "api"}}, &v1alpha1.Microservice{ObjectMeta: web}).Build()
 	for name, want := range map[string]string{
 		"web":          "using job/web; for the Microservice of the same name, write service/web",
 		"job/web":      "",
 		"nosuch":       "there is no job nosuch in namespace a",
+		"plain":        "the Job plain is not a job of Muster",
 		"shop":         `run "muster explain shop"`,
 		"deployment/x": `run "muster explain deployment/x"`,
 		"spark/pi":     "install Muster's chart",

@@ -32,6 +32,8 @@ type fakeCluster struct {
 	noStore bool
 	// noCollector keeps the store empty.
 	noCollector bool
+	// storeFailures is the number of searches that fail after their first line.
+	storeFailures int
 	// breaks is the probability that a response breaks before a line. hidden makes such a response end normally, as the
 	// API server does.
 	breaks float64
@@ -312,7 +314,15 @@ func (c *fakeCluster) Lines(_ context.Context, q Search) iter.Seq2[StoredLine, e
 		}
 		for _, l := range lines {
 			selected := !l.Anchor.Before(q.Since) && l.Anchor.Before(q.Until) && (q.Output == nil || *q.Output == outputOf(&l.Line))
-			if selected && Matcher(q.Text)(l.Text) && !yield(l, nil) {
+			if !selected || !Matcher(q.Text)(l.Text) {
+				continue
+			}
+			if !yield(l, nil) {
+				return
+			}
+			if c.storeFailures > 0 {
+				c.storeFailures--
+				yield(StoredLine{}, io.ErrUnexpectedEOF)
 				return
 			}
 		}

@@ -199,6 +199,22 @@ func TestALineThatSpansARotationArrivesOnce(t *testing.T) {
 	}
 }
 
+func TestAFollowerWaitsForARestartOfTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		p := c.addPod(0).start().write("a", "b", "c", "d")
+		time.Sleep(time.Minute)
+		p.rotate()
+		p.write("e").stop()
+		c.end()
+		c.storeFailures = 2
+		var got client
+		if err := got.read(t.Context(), c.sources(), Query{Follow: true}); err != nil || texts(got.Lines, "") != "a b c d e" || len(got.Lost) > 0 {
+			t.Errorf("got %+v, %v", got.Batch, err)
+		}
+	})
+}
+
 func TestAPodThatIsNeverSeenRunningIsFollowed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(0)

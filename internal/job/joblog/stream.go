@@ -72,6 +72,8 @@ type stream struct {
 	// poll failed.
 	polled time.Time
 	outage bool
+	// storeFailed is the time since which the store has failed to fill a gap, or zero.
+	storeFailed time.Time
 
 	out       chan<- chunk
 	pending   []entry
@@ -244,6 +246,9 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 		if complete, err = s.fill(ctx, w, run, first, expected); ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if s.awaitsRestart(err, probed) {
+			return err
+		}
 	}
 	switch {
 	case complete, watched:
@@ -268,6 +273,18 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 		s.sawEmpty = probed
 	}
 	return nil
+}
+
+// awaitsRestart reports whether an attempt to fill a gap in a followed log is repeated, because the store may be
+// restarting. The attempt began at the given time, and returned err.
+func (s *stream) awaitsRestart(err error, began time.Time) bool {
+	const patience = 30 * time.Second
+	if err == nil || !s.query.Follow || s.pos.time == 0 {
+		s.storeFailed = time.Time{}
+		return false
+	}
+	s.storeFailed = earlier(s.storeFailed, began)
+	return time.Since(s.storeFailed) < patience
 }
 
 // confirm returns errStale if the run turns out not to be the run that the node serves.

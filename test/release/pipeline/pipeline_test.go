@@ -1,5 +1,5 @@
-// Package pipeline runs the commands of the guide to schedules on a real node: a PySpark job is developed, scheduled
-// with a second step, and repaired after a failure.
+// Package pipeline runs the commands of the guides to schedules and logs on a real node: a PySpark job is developed,
+// scheduled with a second step, and repaired after a failure.
 package pipeline
 
 import (
@@ -12,4 +12,9 @@ import (
 func TestGuide(t *testing.T) {
 	slowtest.Skip(t)
 	guidetest.Run(t, "../../../docs/guides/schedules.md", 7)
+}
+
+func TestLogsGuide(t *testing.T) {
+	slowtest.Skip(t)
+	guidetest.Run(t, "../../../docs/guides/logs.md", 1)
 }
