@@ -109,8 +109,15 @@ func choose(ms *v1alpha1.Microservice, history []Version, to int64) (*Version, e
 }
 
 // lastServed returns the newest version that served successfully and differs from the spec. It skips a version if an
-// identical newer version has failed, or was aborted or rolled back.
+// identical newer version has failed, or was aborted or rolled back. During an unfinished change, which may be a
+// rollback, it returns the version that served before the change.
 func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) {
+	if v := Find(history, ms.Status.Version); v != nil && !v.has(&ms.Spec.MicroserviceVersion) {
+		// An earlier release of Muster recorded RolledBack when the rollback began.
+		if outcome := recordOf(ms, v.Number).Outcome; outcome == v1alpha1.OutcomeServed || outcome == v1alpha1.OutcomeRolledBack {
+			return v, nil
+		}
+	}
 	rejected := []*Version{{Spec: ms.Spec.MicroserviceVersion}}
 	for i := range slices.Backward(history) {
 		v, outcome := &history[i], recordOf(ms, history[i].Number).Outcome

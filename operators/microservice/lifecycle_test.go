@@ -35,7 +35,8 @@ import (
 )
 
 // world runs the reconciler and the operations of the CLI with a simulated Deployment controller, Gateway, Prometheus
-// and clock. Images whose name starts with "bad" fail the check.
+// and clock. Images whose name starts with "bad" fail the check, and "bad-late" images fail it only when they get
+// all requests.
 type world struct {
 	*testing.T
 	server   client.WithWatch
@@ -121,7 +122,9 @@ func (w *world) restart() {
 			Checks: map[string]v1alpha1.MicroserviceCheck{"errors": {Query: "{{service}}", AtMost: "0"}},
 		},
 		Ask: func(_ context.Context, service string) plan.Answer {
-			if slices.ContainsFunc(w.pods[service], isBad) {
+			if slices.ContainsFunc(w.pods[service], func(image string) bool {
+				return isBad(image) && (!strings.HasPrefix(image, "bad-late") || w.weights[service] == 100)
+			}) {
 				return plan.Answer{Known: w.weights[service] > 0, Value: 1}
 			}
 			return plan.Answer{Known: w.weights[service] > 0}
@@ -186,6 +189,7 @@ func (w *world) runPods(finish bool) {
 		d := &appsv1.Deployment{}
 		if !w.get(name, d) {
 			delete(w.pods, name)
+			w.storePods(name, nil)
 			continue
 		}
 		image, n := d.Spec.Template.Spec.Containers[0].Image, *d.Spec.Replicas
@@ -195,6 +199,7 @@ func (w *world) runPods(finish bool) {
 		if !slices.Contains(w.pods[name], image) {
 			w.pods[name] = append(w.pods[name], image)
 		}
+		w.storePods(name, &d.Spec.Template)
 		all := n * int32(len(w.pods[name]))
 		status := appsv1.DeploymentStatus{ObservedGeneration: d.Generation, Replicas: all, UpdatedReplicas: n, AvailableReplicas: all}
 		if !equality.Semantic.DeepEqual(d.Status, status) {
@@ -202,6 +207,27 @@ func (w *world) runPods(finish bool) {
 			w.must(w.server.Status().Update(w.Context(), d))
 		}
 	}
+}
+
+// storePods keeps one ready Pod object for each image of a Deployment.
+func (w *world) storePods(deployment string, template *corev1.PodTemplateSpec) {
+	stored := &corev1.PodList{}
+	w.must(w.server.List(w.Context(), stored, client.MatchingLabels{"deployment": deployment}))
+	for i := range stored.Items {
+		if pod := &stored.Items[i]; !slices.Contains(w.pods[deployment], pod.Spec.Containers[0].Image) {
+			w.must(w.server.Delete(w.Context(), pod))
+		}
+	}
+	if template == nil {
+		return
+	}
+	pod := &corev1.Pod{ObjectMeta: template.ObjectMeta, Spec: template.Spec}
+	pod.Namespace, pod.Name = "team", deployment+"-"+pod.Labels[v1alpha1.MicroserviceVersionLabel]
+	pod.Labels["deployment"] = deployment
+	pod.Status.Conditions = []corev1.PodCondition{
+		{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}, {Type: corev1.PodReady, Status: corev1.ConditionTrue},
+	}
+	w.must(client.IgnoreAlreadyExists(w.server.Create(w.Context(), pod)))
 }
 
 // runGateway applies and acknowledges the route.
@@ -251,14 +277,15 @@ func (w *world) deploy(image string) {
 	w.must(w.user.Change(w.Context(), w.service(), &servicespec.Options{Image: image}))
 }
 
-// A version that failed its check never gets traffic again unless the user names it.
+// A version that failed its check never gets traffic again unless the user names it. A change of the route is enough to
+// take the traffic away, in any step.
 func TestRandomOperationsNeverReviveAFailedVersion(t *testing.T) {
 	t.Parallel()
 	const seeds, operations = 8, 30
 	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			m := &scenario{world: newWorld(t), random: rand.New(rand.NewPCG(seed, 0)), failed: map[string]bool{}}
+			m := &scenario{world: newWorld(t), random: rand.New(rand.NewPCG(seed, 0)), failed: map[string]bool{}, forced: map[string]bool{}}
 			for i := range operations {
 				m.operate(i)
 				for range m.random.IntN(10) {
@@ -282,6 +309,8 @@ type scenario struct {
 	// failed has a key for each image that failed its check and that the user has not named since. The value is true once
 	// the requests have moved away from the image.
 	failed map[string]bool
+	// forced holds the images that the user has put on the stable pods without a check.
+	forced map[string]bool
 	// failure identifies the last failure that was added to failed.
 	failure string
 }
@@ -289,13 +318,13 @@ type scenario struct {
 func (m *scenario) operate(i int) {
 	ctx, ms := m.Context(), m.service()
 	operations := []string{
-		"deploy good", "deploy bad", "deploy bad", "deploy again", "deploy again", "abort", "promote", "step", "retry", "roll back",
-		"roll back to", "scale", "restart",
+		"deploy good", "deploy bad", "deploy bad-late", "deploy bad-late", "deploy again", "deploy again", "abort", "promote", "step",
+		"retry", "roll back", "roll back to", "scale", "restart",
 	}
 	operation, namesVersion := operations[m.random.IntN(len(operations))], false
 	var err error
 	switch operation {
-	case "deploy good", "deploy bad":
+	case "deploy good", "deploy bad", "deploy bad-late":
 		m.deploy(fmt.Sprintf("%s:%d", strings.TrimPrefix(operation, "deploy "), i+1))
 	case "deploy again":
 		versions, err := m.user.Versions(ctx, ms)
@@ -327,6 +356,7 @@ func (m *scenario) operate(i int) {
 	m.must(err)
 	if namesVersion {
 		delete(m.failed, ms.Spec.Image)
+		m.forced[ms.Spec.Image] = m.forced[ms.Spec.Image] || operation != "retry"
 	}
 }
 
@@ -359,7 +389,63 @@ func (m *scenario) verify() {
 		if isDrained && slices.Contains(images, image) {
 			m.must(fmt.Errorf("%s failed its check, and gets requests again", image))
 		}
+		if slices.Contains(m.pods["shop"], image) && !m.forced[image] {
+			m.must(fmt.Errorf("%s failed its check, and runs on the stable pods, where the route cannot avoid it", image))
+		}
 		m.failed[image] = !slices.Contains(images, image)
+	}
+}
+
+// No pod starts or stops after the last step has begun.
+func TestOnlyTheRouteChangesWhenTheLastStepEnds(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		image, want, message string
+		end                  func(w *world) error
+	}{
+		{"bad-late:1", "good:0", "version 1 is serving", func(w *world) error { w.now = w.now.Add(time.Minute); return nil }},
+		{"good:1", "good:0", "", func(w *world) error { _, err := w.user.Abort(w.Context(), w.service()); return err }},
+		{"good:1", "good:1", "has passed", func(w *world) error { w.now = w.now.Add(time.Minute); return nil }},
+		{"good:1", "good:1", "has passed", func(w *world) error { return w.user.Promote(w.Context(), w.service()) }},
+	} {
+		w := newWorld(t)
+		w.deploy(tc.image)
+		for !slices.Equal(w.traffic(), []string{tc.image}) {
+			w.run(1, true)
+		}
+		w.must(tc.end(w))
+		for range 3 {
+			w.reconcile()
+			if message := w.service().Status.Message; strings.Contains(message, "is serving") && slices.Contains(w.traffic(), tc.image) {
+				t.Errorf("%s gets requests, with message %q", tc.image, message)
+			}
+			w.runGateway()
+		}
+		if message := w.service().Status.Message; !slices.Equal(w.traffic(), []string{tc.want}) || !strings.Contains(message, tc.message) {
+			t.Errorf("%v get requests, with message %q; want %s and %q", w.traffic(), message, tc.want, tc.message)
+		}
+		for range 4 {
+			if w.run(1, true); !slices.Equal(w.traffic(), []string{tc.want}) {
+				t.Errorf("later, %v get requests, want %s", w.traffic(), tc.want)
+			}
+		}
+		if w.get("shop-next", &appsv1.Deployment{}) {
+			t.Errorf("the canary %s is not removed", tc.image)
+		}
+	}
+}
+
+func TestRollbackUndoesAnUnfinishedRollback(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("good:1")
+	w.reconcile()
+	w.deploy("good:2")
+	w.run(16, true)
+	_, err := w.user.Rollback(t.Context(), w.service(), 2)
+	w.must(err)
+	w.reconcile()
+	if v, err := w.user.Rollback(t.Context(), w.service(), 0); err != nil || v.Number != 3 || v.Outcome != "Served" {
+		t.Errorf("the rollback chose %+v (%v)", v, err)
 	}
 }
 
@@ -455,6 +541,9 @@ func TestACanaryGetsNoRequestsWhileTheSpecIsRefused(t *testing.T) {
 		if w.run(step.rounds, true); !slices.Equal(w.traffic(), step.want) {
 			t.Fatalf("with the check %s, %v get requests, want %v", step.check, w.traffic(), step.want)
 		}
+		if status := fmt.Sprint(w.service().Status.Conditions); strings.Contains(status, "% of the requests") != (len(step.want) == 2) {
+			t.Errorf("%v get requests, with the conditions %s", step.want, status)
+		}
 	}
 }
 
@@ -483,7 +572,8 @@ func TestAFailedSpecGetsNoRequestsUntilItIsNamed(t *testing.T) {
 					t.Fatalf("after %s, %v get requests", between, w.traffic())
 				}
 			}
-			if s := w.service().Status; !strings.Contains(s.Message, "failed before: check errors") || s.History[1].Outcome != v1alpha1.OutcomeFailed {
+			if s := w.service().Status; !strings.Contains(s.Message, "failed before: check errors") ||
+				s.History[1].Outcome != v1alpha1.OutcomeFailed || !strings.HasPrefix(s.History[1].Message, "check errors") {
 				t.Errorf("after %s, got the status %+v", between, s)
 			}
 			w.must(request(w))

@@ -130,10 +130,7 @@ func (r *Reconciler) handleRefusal(
 				return ctrl.Result{}, err
 			}
 		}
-		if status.Rollout != nil {
-			status.Rollout = status.Rollout.DeepCopy()
-			status.Rollout.Weight = 0
-		}
+		plan.WithdrawCanary(&status)
 	}
 	if err := r.scale(ctx, ms, observed.Deployment); err != nil {
 		return ctrl.Result{}, err

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -169,6 +170,7 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 		}
 		return output.PrintAll(out, []client.Object{ms})
 	}
+	d.wait.ignoresFailure = hasFailedCanary(ms) && changesOnlyScaleOrRoutes(&d.Options)
 	if err := store(ctx, ms, &d.Options); err != nil {
 		return err
 	}
@@ -182,6 +184,12 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 	}
 	fmt.Fprintf(out, "service %s %s\n", name, done)
 	return d.wait.run(cmd, conn, name)
+}
+
+// changesOnlyScaleOrRoutes reports whether the options have settings that apply to the serving version, and no others.
+func changesOnlyScaleOrRoutes(o *servicespec.Options) bool {
+	part := &servicespec.Options{Replicas: o.Replicas, Max: o.Max, Queue: o.Queue, Hosts: o.Hosts, Paths: o.Paths, LoadBalancer: o.LoadBalancer}
+	return equality.Semantic.DeepEqual(o, part) && !equality.Semantic.DeepEqual(o, &servicespec.Options{})
 }
 
 // validateOnServer returns an error if the API server would reject a Microservice as invalid. It ignores other errors,

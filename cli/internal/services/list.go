@@ -77,7 +77,7 @@ func newStatusCommand(c *apiclient.Caller) *cobra.Command {
 				return err
 			}
 			terminal := output.TerminalOf(cmd.OutOrStdout())
-			lines := slices.Concat(terminal.Lines(&serviceDetails(ms).Table), []string{""}, terminal.Lines(versionTable(versions)))
+			lines := slices.Concat(terminal.Lines(&serviceDetails(ms).Table), []string{""}, terminal.Lines(versionTable(ms, versions)))
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 			return err
 		},
@@ -100,10 +100,11 @@ func serviceDetails(ms *v1alpha1.Microservice) *output.Details {
 }
 
 // versionTable lists the versions of a service.
-func versionTable(versions []servicespec.VersionSummary) *output.Table {
+func versionTable(ms *v1alpha1.Microservice, versions []servicespec.VersionSummary) *output.Table {
+	hasReadyPods := !strings.HasPrefix(ms.Status.Ready, "0/")
 	t := &output.Table{Headings: []string{"VERSION", output.AgeHeading, "IMAGE", "OUTCOME"}}
 	for _, v := range versions {
-		if v.Serving {
+		if v.Serving && hasReadyPods {
 			v.Image += " (serving)"
 		}
 		outcome := output.OrDash(v.Outcome)

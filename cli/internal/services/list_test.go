@@ -8,6 +8,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/servicespec"
 )
 
 func TestServiceListShowsAddressAndStatus(t *testing.T) {
@@ -22,6 +23,15 @@ func TestServiceListShowsAddressAndStatus(t *testing.T) {
 	for i, want := range []string{"https://shop.example, 192.0.2.4:7000/UDP", "http://cart.default; waiting for quota", "-"} {
 		if got := tab.Rows[i].Cells[4]; got != want {
 			t.Errorf("%s: %s, want %s", tab.Rows[i].Cells[0], got, want)
+		}
+	}
+}
+
+func TestAVersionWithoutReadyPodsIsNotServing(t *testing.T) {
+	for ready, want := range map[string]string{"0/1": "shop:1", "10/10": "shop:1 (serving)"} {
+		ms := &v1alpha1.Microservice{Status: v1alpha1.MicroserviceStatus{Ready: ready}}
+		if got := versionTable(ms, []servicespec.VersionSummary{{Image: "shop:1", Serving: true}}).Rows[0].Cells[2]; got != want {
+			t.Errorf("%s: got %s, want %s", ready, got, want)
 		}
 	}
 }

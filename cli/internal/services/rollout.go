@@ -4,8 +4,13 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/servicespec"
 )
 
 func newRollbackCommand(c *apiclient.Caller) *cobra.Command {
@@ -35,7 +40,7 @@ of pods, the queue and the hosts do not change. "muster service status" lists th
 }
 
 func newPromoteCommand(c *apiclient.Caller) *cobra.Command {
-	step := false
+	step, wait := false, &waitFlags{}
 	cmd := &cobra.Command{
 		Use: "promote NAME", Short: "Promote the canary version of a service", Args: cobra.ExactArgs(1),
 		Example: "  muster service promote shop\n  muster service promote shop --step",
@@ -58,10 +63,15 @@ rollout is paused or its check has no data.`,
 			default:
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s replaces version %d\n", canary.Version, ms.Name, canary.From)
 			}
-			return err
+			if err != nil {
+				return err
+			}
+			return wait.run(cmd, conn, args[0])
 		},
 	}
 	cmd.Flags().BoolVar(&step, "step", false, "end only the current canary step")
+	wait.add(cmd)
+	cmd.MarkFlagsMutuallyExclusive("step", "wait")
 	return cmd
 }
 
@@ -89,10 +99,12 @@ func newRetryCommand(c *apiclient.Caller) *cobra.Command {
 }
 
 func newAbortCommand(c *apiclient.Caller) *cobra.Command {
-	return &cobra.Command{
+	wait := &waitFlags{}
+	cmd := &cobra.Command{
 		Use: "abort NAME", Short: "Abort the canary rollout of a service", Args: cobra.ExactArgs(1),
 		Example: "  muster service abort shop",
-		Long:    "Send all requests to the previous version again, and restore the service to that version.",
+		Long: `Send all requests to the previous version again, and restore the service to that version. If the new version
+has already replaced pods of the previous version, it receives requests until these pods have started again.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {
@@ -102,8 +114,33 @@ func newAbortCommand(c *apiclient.Caller) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "service %s stays at version %d, %s\n", ms.Name, v.Number, v.Image)
-			return err
+			if ms, err = getObserved(cmd.Context(), conn, args[0]); err != nil {
+				return err
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), abortReport(ms, v))
+			return wait.run(cmd, conn, args[0])
 		},
 	}
+	wait.add(cmd)
+	return cmd
+}
+
+// abortReport describes how far a service has returned to the version v after an abort.
+func abortReport(ms *v1alpha1.Microservice, v servicespec.VersionSummary) string {
+	target, conditions := fmt.Sprintf("version %d, %s", v.Number, v.Image), ms.Status.Conditions
+	returning := fmt.Sprintf("service %s is returning to %s\n", ms.Name, target)
+	if ms.Status.ObservedGeneration != ms.Generation {
+		return returning + "the canary receives requests until the operator applies the change"
+	}
+	for _, kind := range []string{v1alpha1.MicroserviceAccepted, v1alpha1.MicroserviceUpToDate} {
+		if c := meta.FindStatusCondition(conditions, kind); c != nil && c.Status != metav1.ConditionTrue {
+			return returning + output.Sanitize(c.Message) + "\nTo follow the progress, run: muster service status " + ms.Name
+		}
+	}
+	report := fmt.Sprintf("service %s stays at %s", ms.Name, target)
+	if c := meta.FindStatusCondition(conditions, v1alpha1.MicroserviceReachable); c != nil &&
+		(c.Reason == "RoutePending" || c.Reason == "RouteNotAcknowledged") {
+		report += "\nthe canary may still receive requests until the Gateway applies the route"
+	}
+	return report
 }

@@ -24,6 +24,8 @@ import (
 type waitFlags struct {
 	enabled bool
 	timeout time.Duration
+	// ignoresFailure is true if the command does not concern a canary that had already failed.
+	ignoresFailure bool
 }
 
 func (w *waitFlags) add(cmd *cobra.Command) {
@@ -37,12 +39,12 @@ func (w *waitFlags) run(cmd *cobra.Command, c *apiclient.Cluster, name string) e
 	if !w.enabled {
 		return nil
 	}
-	return awaitService(cmd.Context(), c, cmd.OutOrStdout(), name, w.timeout)
+	return w.awaitService(cmd.Context(), c, cmd.OutOrStdout(), name)
 }
 
 // awaitService waits until a service matches its spec, and prints each new status message. It returns an error if the
 // rollout fails or times out.
-func awaitService(ctx context.Context, c *apiclient.Cluster, out io.Writer, name string, limit time.Duration) error {
+func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out io.Writer, name string) error {
 	const pollInterval = time.Second
 	began, lastMessage, failingSince := time.Now(), "", time.Time{}
 	for {
@@ -50,7 +52,7 @@ func awaitService(ctx context.Context, c *apiclient.Cluster, out io.Writer, name
 		if err != nil {
 			return err
 		}
-		done, why, err := isDeployed(ms)
+		done, why, err := isDeployed(ms, w.ignoresFailure)
 		switch {
 		case err != nil:
 			return err
@@ -66,7 +68,7 @@ func awaitService(ctx context.Context, c *apiclient.Cluster, out io.Writer, name
 		} else if failingSince.IsZero() {
 			failingSince = time.Now()
 		}
-		if !failingSince.IsZero() && time.Since(failingSince) > failureGrace || time.Since(began) > limit+canaryDuration(ms) {
+		if !failingSince.IsZero() && time.Since(failingSince) > failureGrace || time.Since(began) > w.timeout+canaryDuration(ms) {
 			return fmt.Errorf("the rollout of service %s did not complete: %s", name, lastMessage)
 		}
 		if err := workload.Pause(ctx, pollInterval); err != nil {
@@ -104,7 +106,7 @@ func canaryDuration(ms *v1alpha1.Microservice) time.Duration {
 
 // isDeployed reports whether a service matches its spec, and otherwise returns the reason. It returns an error if the
 // service cannot reach that state by further waiting.
-func isDeployed(ms *v1alpha1.Microservice) (done bool, why string, err error) {
+func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why string, err error) {
 	s := &ms.Status
 	if s.ObservedGeneration != ms.Generation {
 		return false, "", nil
@@ -112,19 +114,28 @@ func isDeployed(ms *v1alpha1.Microservice) (done bool, why string, err error) {
 	if err := refusalOf(ms); err != nil {
 		return false, "", err
 	}
-	if s.Rollout != nil && s.Rollout.Failed != "" && !servicespec.IsRetrying(ms, s.Rollout) {
-		return false, "", fmt.Errorf("service %s: version %d was rolled back, and version %d is serving: %s. "+
-			"To try the same version again, run: muster service retry %s", ms.Name, s.Rollout.Version, s.Rollout.From, s.Rollout.Failed, ms.Name)
+	pods := v1alpha1.MicroserviceUpToDate
+	if c := meta.FindStatusCondition(s.Conditions, pods); hasFailedCanary(ms) && c != nil && c.Reason == "TakenBack" {
+		if !ignoresFailure {
+			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s", ms.Name, c.Message, ms.Name)
+		}
+		pods = v1alpha1.MicroserviceAvailable
 	}
 	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceReachable); c != nil && c.Reason == "RouteNotAcknowledged" {
 		return false, c.Message, nil
 	}
-	for _, kind := range []string{v1alpha1.MicroserviceAccepted, v1alpha1.MicroserviceUpToDate, v1alpha1.MicroserviceReachable} {
+	for _, kind := range []string{v1alpha1.MicroserviceAccepted, pods, v1alpha1.MicroserviceReachable} {
 		if c := meta.FindStatusCondition(s.Conditions, kind); c != nil && c.Status != metav1.ConditionTrue {
 			return false, c.Message, nil
 		}
 	}
 	return meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceUpToDate) != nil, "", nil
+}
+
+// hasFailedCanary reports whether the latest version has failed as a canary, and no retry is pending.
+func hasFailedCanary(ms *v1alpha1.Microservice) bool {
+	trial := ms.Status.Rollout
+	return trial != nil && trial.Failed != "" && !servicespec.IsRetrying(ms, trial)
 }
 
 // refusalOf returns an error if the operator has rejected the current spec of a service.

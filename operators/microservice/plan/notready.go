@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -52,6 +54,16 @@ func whyNotReady(seen *Seen) (reason, why string) {
 		why += ". Create the missing object or key, or correct spec.files or spec.volumes"
 	}
 	return reason, why
+}
+
+// lacksCapacity reports whether the API server rejects the pods, for example because of a ResourceQuota, or a pod has
+// waited for a queue or a node for longer than scheduling usually takes.
+func lacksCapacity(seen *Seen) bool {
+	const schedulingTime = 30 * time.Second
+	return refusalOf(seen.Deployment) != nil || slices.ContainsFunc(seen.Pods, func(pod corev1.Pod) bool {
+		scheduled := condition(&pod, corev1.PodScheduled)
+		return (scheduled == nil || scheduled.Status != corev1.ConditionTrue) && seen.Now.Sub(pod.CreationTimestamp.Time) > schedulingTime
+	})
 }
 
 // refusalOf returns why the API server rejects the pods of a Deployment, or nil. The Deployment may be nil.

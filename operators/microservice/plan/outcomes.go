@@ -8,9 +8,8 @@ import (
 	"muster.sh/muster/internal/servicespec"
 )
 
-// outcomes returns status.history. isComplete is true if the latest version runs on all pods, and there is at least one
-// pod.
-func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isComplete bool) []v1alpha1.MicroserviceRecord {
+// outcomes returns status.history. isUpToDate is true if all pods run the latest version.
+func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate bool) []v1alpha1.MicroserviceRecord {
 	records := servicespec.Records(ms)
 	if !slices.ContainsFunc(records, func(r v1alpha1.MicroserviceRecord) bool { return r.Version == latest }) {
 		records = append(records, v1alpha1.MicroserviceRecord{Version: latest})
@@ -19,12 +18,12 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isComplete boo
 	for i := range records {
 		switch r := &records[i]; {
 		case r.Version == latest:
-			updateLatest(r, c, isComplete)
+			updateLatest(r, c, isUpToDate && Replicas(ms) > 0)
 		case r.Outcome == v1alpha1.OutcomeRollingOut && (r.Version > latest || r.Version == ms.Spec.RolledBackFrom):
 			r.Outcome = v1alpha1.OutcomeAborted
 		case r.Outcome == v1alpha1.OutcomeRollingOut:
 			r.Outcome = v1alpha1.OutcomeSuperseded
-		case r.Outcome == v1alpha1.OutcomeServed && r.Version == ms.Spec.RolledBackFrom && r.Version == ms.Status.Version:
+		case isUpToDate && r.Outcome == v1alpha1.OutcomeServed && r.Version == ms.Spec.RolledBackFrom && r.Version == ms.Status.Version:
 			r.Outcome = v1alpha1.OutcomeRolledBack
 		}
 	}
@@ -42,9 +41,12 @@ func hasServed(ms *v1alpha1.Microservice, version int64) bool {
 	})
 }
 
-// updateLatest updates the record of the latest version.
+// updateLatest updates the record of the latest version. isComplete is true if that version runs on all pods, and there
+// is at least one pod.
 func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 	switch {
+	case c.Trial != nil && r.Outcome == v1alpha1.OutcomeFailed && c.Trial.Failed == failedBefore+r.Message:
+		return
 	case c.Trial != nil && c.Trial.Failed != "":
 		r.Outcome, r.Message = v1alpha1.OutcomeFailed, c.Trial.Failed
 		return
@@ -62,11 +64,12 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 }
 
 // Decision returns the status that must be stored before the objects are changed, or nil. That is the case when a
-// canary starts or fails. If the operator stopped after it changed the objects, it would otherwise take an untested
-// version for the serving version, or send requests to a failed version again.
+// canary starts, fails or passes. If the operator stopped after it changed the objects, it would otherwise take an
+// untested version for the serving version, or send requests to a failed version again.
 func Decision(ms *v1alpha1.Microservice, c *Course) *v1alpha1.MicroserviceStatus {
 	before := ms.Status.Rollout
-	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed {
+	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed &&
+		hasPassed(before) == hasPassed(c.Trial) {
 		return nil
 	}
 	status := ms.Status.DeepCopy()

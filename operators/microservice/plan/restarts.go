@@ -12,8 +12,9 @@ import (
 
 // A container that keeps exiting is ready for a moment after each start, so readiness does not prove that a version works.
 const (
-	// minReadySeconds is how long a pod must be ready before it counts as available and replaces an old pod.
-	minReadySeconds = 5
+	// minReadySeconds is how long a pod must be ready before it counts as available and replaces an old pod. The
+	// kubelet reports an exit a few seconds late, so this period catches only the exits in about its first half.
+	minReadySeconds = 10
 	// settleTime is how long a restarted container must run before its pod counts as evidence for a new version.
 	settleTime = 30 * time.Second
 )

@@ -40,6 +40,8 @@ const (
 	// checkDelay is how long a canary runs before its check is evaluated within a step. A ratio of the first few requests
 	// would fail on a single error.
 	checkDelay = 30 * time.Second
+	// failedBefore precedes the reason of a version that fails because its spec has failed in an earlier rollout.
+	failedBefore = "the same spec failed before: "
 )
 
 // interval returns the duration of each rollout step.
@@ -106,6 +108,10 @@ func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen
 	continues := before != nil && before.Version == latest.Number
 	failure := servicespec.FailureOf(ms, history, &latest.Spec)
 	switch {
+	case continues && isPromoted(ms, latest) && before.Weight == fullWeight && weightOf(seen.Route, NextName(ms.Name)) == fullWeight:
+		passed := before.DeepCopy() // The requests must not return to the old version while its pods are replaced.
+		passed.Since, passed.Held = nil, ""
+		return passed
 	case isWayBack(ms, latest, serving):
 		return nil
 	case continues && before.Failed != "": // The version stays rolled back, even if spec.rollout is removed.
@@ -132,13 +138,12 @@ func newTrial(r *v1alpha1.MicroserviceRollout, version, from int64) *v1alpha1.Mi
 
 // failedTrial returns the rollout state of a version whose spec has failed in an earlier rollout.
 func failedTrial(ms *v1alpha1.Microservice, version, serving int64, failure string) *v1alpha1.MicroserviceTrial {
-	const prefix = "the same spec failed before: "
 	from := cmp.Or(serving, ms.Status.Version)
 	if before := ms.Status.Rollout; before != nil {
 		from = before.From
 	}
 	trial := newTrial(cmp.Or(ms.Spec.Rollout, &v1alpha1.MicroserviceRollout{}), version, from)
-	trial.Failed = prefix + strings.TrimPrefix(failure, prefix)
+	trial.Failed = failedBefore + strings.TrimPrefix(failure, failedBefore)
 	if trial.Retry > 0 && servicespec.IsRestoredByRetry(ms, version) {
 		trial.Retry-- // The retry is still to be processed.
 	}
@@ -148,9 +153,19 @@ func failedTrial(ms *v1alpha1.Microservice, version, serving int64, failure stri
 // isWayBack reports whether the user has asked for the latest version without canary steps, by a promotion or by a
 // return to the version that served before.
 func isWayBack(ms *v1alpha1.Microservice, latest *Version, serving int64) bool {
-	return ms.Spec.Rollout != nil && ms.Spec.Rollout.Promote == latest.Number ||
+	return isPromoted(ms, latest) ||
 		ms.Status.Rollout != nil && ms.Status.Rollout.From == latest.Number ||
 		ms.Status.Version == latest.Number && serving != latest.Number
+}
+
+func isPromoted(ms *v1alpha1.Microservice, v *Version) bool {
+	return ms.Spec.Rollout != nil && ms.Spec.Rollout.Promote == v.Number
+}
+
+// hasPassed reports whether a canary has passed its last step. Only the end of that step leaves the full weight without
+// a step in progress.
+func hasPassed(trial *v1alpha1.MicroserviceTrial) bool {
+	return trial.Weight == fullWeight && trial.Since == nil
 }
 
 // isAccepted reports whether the current generation of the spec has been applied before.
@@ -217,8 +232,11 @@ func (t *canary) advance() *Course {
 		// The Gateway may still send requests to the previous canary, so its pods must not be replaced in place.
 		return &Course{Serving: t.from, Trial: trial, After: canaryPollInterval}
 	}
-	if why := t.failure(); why != "" {
+	if why := t.failure(); why != "" && !isPromoted(t.ms, t.latest) {
 		return t.rollBack(why)
+	}
+	if hasPassed(trial) {
+		return t.handOver()
 	}
 	isReady := t.isReady()
 	if isReady {
@@ -277,24 +295,42 @@ func (t *canary) beginStep() {
 }
 
 func (t *canary) endStep() *Course {
-	if t.isLast() {
+	if t.isInPlace() {
 		return &Course{Serving: t.latest}
 	}
 	t.trial.Step++
 	t.trial.Since, t.trial.Held = nil, ""
+	if hasPassed(t.trial) {
+		return t.handOver()
+	}
 	return t.course(time.Second)
+}
+
+// handOver updates the stable pods to a version that has passed its last step. The canary keeps all requests until the
+// update is complete, unless the canary cannot serve them, or the new stable pods need the canary's capacity.
+func (t *canary) handOver() *Course {
+	seen := t.seen
+	canServe := t.splits && seen.Next != nil && seen.Next.Status.AvailableReplicas > 0
+	if Serving(seen.Deployment) == t.latest.Number &&
+		(!canServe || current(t.ms, t.latest, Replicas(t.ms), seen).holds || lacksCapacity(seen.only(stable, t.latest.Number))) {
+		return &Course{Serving: t.latest}
+	}
+	return &Course{Serving: t.latest, Next: t.latest, Share: fullWeight, Weight: fullWeight, Trial: t.trial, After: canaryPollInterval}
 }
 
 // left returns the remaining time of a step that has begun.
 func (t *canary) left() time.Duration { return interval(t.ms) - t.now.Sub(t.trial.Since.Time) }
 
-// isOnStablePods reports whether the new version has replaced the stable pods.
-func (t *canary) isOnStablePods() bool { return t.isLast() && t.trial.Since != nil }
+// isInPlace reports whether the current step runs on the stable pods. That is the case for the last step if traffic
+// cannot be split, or if an earlier release of Muster has already updated the stable Deployment.
+func (t *canary) isInPlace() bool {
+	return t.isLast() && (!t.splits || Serving(t.seen.Deployment) == t.latest.Number)
+}
 
 // isRouted reports whether the Gateway has applied the weight of the current step.
 func (t *canary) isRouted() bool {
 	route := t.seen.Route
-	if !t.splits || route == nil || t.isLast() {
+	if !t.splits || route == nil || t.isInPlace() {
 		return true
 	}
 	return weightOf(route, NextName(t.ms.Name)) == t.trial.Weight && !IsPending(route)
@@ -315,7 +351,11 @@ func (t *canary) evaluate(hasEnded, isSkipped bool) (verdict, string) {
 		return passed, ""
 	}
 	trial.Checked = &metav1.Time{Time: t.now}
-	answer := t.ask(t.check.queryFor(t.ms, !t.isOnStablePods(), t.window()))
+	isCanary, start := true, trial.Started
+	if t.isInPlace() && trial.Since != nil {
+		isCanary, start = false, trial.Since
+	}
+	answer := t.ask(t.check.queryFor(t.ms, isCanary, t.window(start.Time)))
 	result, why := t.check.evaluate(answer)
 	if trial.JudgedBy = byPods + ", because " + why; result == passed {
 		trial.JudgedBy = why + ", " + byPods
@@ -324,16 +364,13 @@ func (t *canary) evaluate(hasEnded, isSkipped bool) (verdict, string) {
 }
 
 // window returns the time range that the check evaluates: the current step, but at least a minute, so that Prometheus
-// has enough samples. The range never includes requests that another version got through the same Service.
-func (t *canary) window() time.Duration {
-	window, start := time.Minute, t.trial.Started
+// has enough samples. The range never begins before start, when another version may have used the same Service.
+func (t *canary) window(start time.Time) time.Duration {
+	window := time.Minute
 	if t.trial.Since != nil {
 		window = max(window, t.now.Sub(t.trial.Since.Time))
 	}
-	if t.isOnStablePods() {
-		start = t.trial.Since
-	}
-	return max(min(window, t.now.Sub(start.Time)), time.Second)
+	return max(min(window, t.now.Sub(start)), time.Second)
 }
 
 // share returns the percentage of pods that run the canary version in the current rollout step.
@@ -349,11 +386,11 @@ func (t *canary) weight() int32 {
 
 func (t *canary) isLast() bool { return t.share() == fullWeight }
 
-// course returns the Course of an unfinished rollout. At the last step, the new version replaces the stable pods, and
-// the canary pods are removed afterward.
+// course returns the Course of an unfinished rollout. The old version keeps all its pods, so that a failure only changes
+// the route. A step that runs in place is the exception: it replaces the stable pods, and then removes the canary pods.
 func (t *canary) course(after time.Duration) *Course {
 	c := &Course{Serving: t.from, Next: t.latest, Share: t.share(), Weight: t.trial.Weight, Trial: t.trial, After: after}
-	if !t.isLast() {
+	if !t.isInPlace() {
 		return c
 	}
 	c.Serving = t.latest
@@ -375,7 +412,7 @@ func (t *canary) rollBack(why string) *Course {
 // their containers has exited recently.
 func (t *canary) isReady() bool {
 	replicas := Replicas(t.ms)
-	if t.isLast() {
+	if t.isInPlace() {
 		return current(t.ms, t.latest, replicas, t.seen).holds
 	}
 	d := t.seen.Next

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -8,7 +9,9 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	k8slabels "k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -98,6 +101,9 @@ func (s *stage) rolls(image string) string {
 	return strings.Join(seen, " ")
 }
 
+// through is the course of a good version with the default steps.
+const through = "v1+0%v2 v1+5%v2 v1+25%v2 v1+100%v2 v2+100%v2 v2"
+
 func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 	restarts := func(p *corev1.Pod) {
 		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 3, LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1, Message: "no such table"}}}}
@@ -116,7 +122,6 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 		p.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}}}},
 			Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}}}
 	}
-	const through = "v1+0%v2 v1+5%v2 v1+25%v2 v2+25%v2 v2"
 	for name, tc := range map[string]struct {
 		change   func(*v1alpha1.MicroserviceSpec)
 		response Answer
@@ -134,7 +139,7 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 		"restart after ready":       {nil, Answer{}, late, "v1+0%v2 v1+5%v2 v1", "exits with code 1"},
 		"a node evicts a pod":       {nil, Answer{}, evicted, through, ""},
 		"no traffic splitting":      {func(s *v1alpha1.MicroserviceSpec) { s.Hosts = nil }, Answer{}, nil, "v1+0%v2 v2+0%v2 v2", ""},
-		"all at once":               {func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Steps = []int32{100} }, Answer{}, nil, "v2", ""},
+		"all at once":               {func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Steps = []int32{100} }, Answer{}, nil, "v1+0%v2 v1+100%v2 v2+100%v2 v2", ""},
 		"paused":                    {func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Paused = true }, Answer{}, nil, "v1+0%v2", ""},
 		"promoted":                  {func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Promote = 2 }, Answer{}, nil, "v2", ""},
 	} {
@@ -178,7 +183,7 @@ func TestRollbackIsImmediate(t *testing.T) {
 func TestCanaryBaselineIsAGoodVersion(t *testing.T) {
 	s := newStage(t, nil)
 	s.ms.Spec.Image = "shop:2"
-	for s.step().Serving.Number != 2 { // It is at its last step.
+	for s.step().Serving.Number != 2 { // Its pods are replacing the stable pods.
 	}
 	s.ms.Spec.Image = "shop:3"
 	if c := s.step(); c.Serving.Number != 1 || c.Next != nil {
@@ -245,7 +250,7 @@ func TestACheckFailsWithinAStep(t *testing.T) {
 		t.Errorf("after spec.rollout is removed: got %s", got)
 	}
 	s.ms.Spec.Rollout, s.response = &v1alpha1.MicroserviceRollout{Retry: 1}, Answer{Known: true, Value: 1}
-	if got := s.rolls("shop:2"); got != "v1+0%v2 v1+5%v2 v1+25%v2 v2+25%v2 v2" {
+	if got := s.rolls("shop:2"); got != through {
 		t.Errorf("after a retry: got %s", got)
 	}
 }
@@ -258,14 +263,14 @@ func TestACheckSeesNoRequestsOfOtherVersions(t *testing.T) {
 		s.step()
 		s.now = s.now.Add(-50 * time.Second)
 	}
-	if got := strings.Join(s.asked, " "); got != "good{shop-next}[10s] good{shop}[10s]" {
+	if got := strings.Join(s.asked, " "); got != "good{shop-next}[10s] good{shop-next}[30s]" {
 		t.Errorf("got the queries %s", got)
 	}
 }
 
 func TestAPausedRolloutAdvancesByOneStep(t *testing.T) {
 	s := newStage(t, func(s *v1alpha1.MicroserviceSpec) { s.Rollout.Paused, s.Rollout.Advance = true, 7 })
-	for _, want := range []string{"v1+0%v2", "v1+5%v2", "v1+5%v2 v1+25%v2", "v2+25%v2 v2"} {
+	for _, want := range []string{"v1+0%v2", "v1+5%v2", "v1+5%v2 v1+25%v2", "v1+25%v2 v1+100%v2"} {
 		if got := s.rolls("shop:2"); got != want || s.ms.Status.Rollout == nil {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -273,6 +278,96 @@ func TestAPausedRolloutAdvancesByOneStep(t *testing.T) {
 	}
 	if s.rolls("shop:2"); s.ms.Status.Version != 2 {
 		t.Errorf("after the last step: %+v", s.ms.Status)
+	}
+}
+
+func (s *stage) reachLastStep() {
+	s.ms.Spec.Image = "shop:2"
+	for r := s.ms.Status.Rollout; r == nil || r.Weight != fullWeight; r = s.ms.Status.Rollout {
+		s.step()
+	}
+}
+
+func (s *stage) requireUpToDateMessage(parts ...string) {
+	s.Helper()
+	message := meta.FindStatusCondition(s.ms.Status.Conditions, v1alpha1.MicroserviceUpToDate).Message
+	for _, part := range parts {
+		if !strings.Contains(message, part) || strings.Contains(message, "is serving") {
+			s.Errorf("got the message %q, want %q", message, part)
+		}
+	}
+}
+
+func TestALastStepOfAnEarlierReleaseFinishes(t *testing.T) {
+	for _, weight := range []int32{25, fullWeight} {
+		s := newStage(t, withCheck)
+		s.reachLastStep()
+		s.seen.Deployment.Spec.Template = template(s.ms, &s.history[1], stable, options)
+		if s.ms.Status.Rollout.Weight, s.asked = weight, nil; weight < fullWeight {
+			s.ms.Status.Rollout.Since = nil
+		} else {
+			s.seen.Next = nil
+		}
+		got := s.rolls("shop:2")
+		if got != "v2" || s.ms.Status.Version != 2 || !slices.Contains(s.asked, "good{shop}[60s]") {
+			t.Errorf("at %d %%: got %s, the queries %v and the status %+v", weight, got, s.asked, s.ms.Status)
+		}
+	}
+}
+
+func TestTheLastStepDoesNotWaitSilentlyForCapacity(t *testing.T) {
+	s := newStage(t, nil)
+	s.reachLastStep()
+	waits := []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "waiting for quota: 1 CPU in queue web"}}
+	s.seen.Pods[1].Status.Conditions, s.seen.Next.Status.AvailableReplicas = waits, 2
+	s.step()
+	s.requireUpToDateMessage("the last step needs", "waiting for quota", "muster service promote shop")
+	s.step()
+	s.seen.Deployment.Status.UpdatedReplicas = 1
+	if c := s.step(); c.Serving.Number != 2 || c.Weight != fullWeight {
+		t.Errorf("while the stable pods are replaced: %+v", c)
+	}
+	s.seen.Pods[0].Status.Conditions, s.seen.Deployment.Status.UpdatedReplicas = waits, 1
+	if c := s.step(); c.Serving.Number != 2 || c.Next != nil {
+		t.Errorf("the canary keeps the capacity that the stable pods need: %+v", c)
+	}
+}
+
+func TestTheAutoscalerMeasuresTheCanary(t *testing.T) {
+	s := newStage(t, nil)
+	s.reachLastStep()
+	selector, err := k8slabels.Parse(s.ms.Status.Selector)
+	for _, d := range []*appsv1.Deployment{s.seen.Deployment, s.seen.Next} {
+		if err != nil || !selector.Matches(k8slabels.Set(d.Spec.Template.Labels)) || *d.Spec.Replicas != 4 {
+			t.Errorf("%s has %d pods, and the selector is %s (%v)", d.Name, *d.Spec.Replicas, s.ms.Status.Selector, err)
+		}
+	}
+}
+
+// Without traffic splitting, the last step replaces the old pods, which then cannot start again.
+func TestTheStatusAdmitsThatAWithdrawnVersionServes(t *testing.T) {
+	for _, isAborted := range []bool{false, true} {
+		s := newStage(t, func(spec *v1alpha1.MicroserviceSpec) { withCheck(spec); spec.Hosts = nil })
+		old := s.seen.Pods[0]
+		old.Name, old.Status.Phase, old.Status.Conditions = "old", corev1.PodPending, old.Status.Conditions[:1]
+		old.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{
+			Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: `secret "db" not found`},
+		}}}
+		s.reachLastStep()
+		if s.response.Known = true; isAborted {
+			s.ms.Spec.Image = "shop:1"
+		}
+		bad := s.seen.Pods[0]
+		crashing := *bad.DeepCopy()
+		crashing.Name, crashing.Status.Conditions = "crashing", nil
+		crashing.Status.ContainerStatuses = []corev1.ContainerStatus{{State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}}}
+		s.step()
+		s.seen.Pods, s.seen.Deployment.Status.Replicas = []corev1.Pod{bad, crashing, old}, 5
+		s.step()
+		s.requireUpToDateMessage("still receives requests", `secret "db" not found`)
+		s.seen.Pods, s.seen.Deployment.Status.AvailableReplicas = []corev1.Pod{old}, 0
+		s.step()
+		s.requireUpToDateMessage(`secret "db" not found`)
 	}
 }
 
@@ -306,7 +401,7 @@ func TestABrieflyReadyPodProvesNothing(t *testing.T) {
 			if s.rolls("shop:2"); status.Version != 2 || strings.Contains(status.Message, "restarted") {
 				t.Errorf("%s: after a restart of a version that has served: %+v", container, status)
 			}
-			if s.seen.Deployment.Spec.MinReadySeconds == 0 {
+			if s.seen.Deployment.Spec.MinReadySeconds < 10 { // The kubelet reports an exit a few seconds late.
 				t.Error("a pod that is ready for a moment replaces an old pod")
 			}
 		}

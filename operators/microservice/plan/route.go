@@ -105,8 +105,11 @@ func LeadsTo(route *gatewayv1.HTTPRoute, service string) bool {
 	})
 }
 
-// weightOf returns the weight that a route gives to a Service.
+// weightOf returns the weight that a route gives to a Service. The route may be nil.
 func weightOf(route *gatewayv1.HTTPRoute, service string) int32 {
+	if route == nil {
+		return 0
+	}
 	for i := range route.Spec.Rules {
 		for _, b := range route.Spec.Rules[i].BackendRefs {
 			if string(b.Name) == service {

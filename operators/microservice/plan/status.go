@@ -3,7 +3,9 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -36,6 +38,20 @@ type Seen struct {
 	Now time.Time
 }
 
+// only returns the Deployment of a track, and its pods that run the given version.
+func (seen *Seen) only(track string, version int64) *Seen {
+	part := &Seen{Deployment: seen.Deployment, Warnings: seen.Warnings, Now: seen.Now}
+	if track == next {
+		part.Deployment = seen.Next
+	}
+	for i := range seen.Pods {
+		if pod := &seen.Pods[i]; runs(pod, version) && pod.Labels[v1alpha1.MicroserviceTrackLabel] == track {
+			part.Pods = append(part.Pods, *pod)
+		}
+	}
+	return part
+}
+
 // Status returns the status of a Microservice whose spec was accepted.
 func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o *Options) v1alpha1.MicroserviceStatus {
 	s := newStatus(ms)
@@ -54,15 +70,18 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 		if c.Next != nil {
 			s.Rollout.URL = inCluster(NextName(ms.Name), ms.Namespace, c.Next)
 		}
+		s.History = outcomes(ms, latest.Number, c, false)
 		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(ms, c, seen))
 	} else {
 		upToDate := current(ms, latest, wanted, seen)
-		s.set(v1alpha1.MicroserviceUpToDate, upToDate)
+		s.History = outcomes(ms, latest.Number, c, upToDate.holds)
 		if upToDate.holds {
 			s.Version = latest.Number
+		} else if version := s.withdrawnButServing(seen); version != 0 {
+			upToDate.message = fmt.Sprintf("version %d still receives requests until its pods are replaced; %s", version, upToDate.message)
 		}
+		s.set(v1alpha1.MicroserviceUpToDate, upToDate)
 	}
-	s.History = outcomes(ms, latest.Number, c, wanted > 0 && meta.IsStatusConditionTrue(s.Conditions, v1alpha1.MicroserviceUpToDate))
 	s.URL = inCluster(ms.Name, ms.Namespace, c.Serving)
 	s.setReachable(ms, seen, o)
 	s.setScaling(ms, seen.Autoscaler)
@@ -81,6 +100,17 @@ func Refused(ms *v1alpha1.Microservice, reason, why string) v1alpha1.Microservic
 	s.set(v1alpha1.MicroserviceAccepted, no(reason, why))
 	s.Message = why
 	return s.MicroserviceStatus
+}
+
+// WithdrawCanary updates the status of a refused Microservice whose route no longer sends requests to the canary.
+func WithdrawCanary(refused *v1alpha1.MicroserviceStatus) {
+	if t := refused.Rollout; t != nil && t.Failed == "" {
+		t.Weight, t.Held = 0, ""
+		meta.SetStatusCondition(&refused.Conditions, metav1.Condition{
+			Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionFalse, Reason: "Trying", ObservedGeneration: refused.ObservedGeneration,
+			Message: fmt.Sprintf("the canary of version %d gets no requests until the spec is corrected", t.Version),
+		})
+	}
 }
 
 // Reasons for a false Accepted condition.
@@ -114,7 +144,8 @@ type status struct {
 func newStatus(ms *v1alpha1.Microservice) *status {
 	s := &status{MicroserviceStatus: *ms.Status.DeepCopy(), generation: ms.Generation}
 	s.ObservedGeneration = ms.Generation
-	s.Selector = v1alpha1.MicroserviceLabel + "=" + ms.Name + "," + v1alpha1.MicroserviceTrackLabel + "=" + stable
+	// The autoscaler must also measure the canary. Otherwise it would remove pods as the requests move to the canary.
+	s.Selector = v1alpha1.MicroserviceLabel + "=" + ms.Name
 	return s
 }
 
@@ -169,19 +200,27 @@ func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Seen) fi
 			return yes("UpToDate", fmt.Sprintf("all pods have version %d", v.Number))
 		}
 	}
-	reason, why := whyNotProven(seen, v.Number)
+	reason, why := whyNotProven(seen.only(stable, v.Number), v.Number)
 	return no(reason, fmt.Sprintf("version %d: %s created: %s", v.Number, count(min(updated, wanted), wanted), why))
 }
 
 // canaryFinding returns the UpToDate condition for a canary version that is being tested or was rolled back.
 func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	t := c.Trial
+	pods := seen.only(next, t.Version)
+	reason, why := whyNotProven(pods, t.Version)
 	switch {
 	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
 		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
 	case t.Failed != "":
-		return no("TakenBack", fmt.Sprintf("version %d was rolled back, and version %d is serving: %s. Fix the new version, "+
-			"retry it, or promote it to serve it anyway", t.Version, t.From, t.Failed))
+		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, retry it, or promote it to serve it anyway",
+			t.Version, afterFailure(ms, t, seen), t.Failed))
+	case hasPassed(t):
+		f := current(ms, c.Serving, Replicas(ms), seen)
+		return no(f.reason, "the canary has passed, and serves while the old pods are replaced; "+f.message)
+	case c.Share == fullWeight && lacksCapacity(pods):
+		return no(reason, fmt.Sprintf("the last step needs as many pods of version %d as version %d has: %s. Add capacity, or skip the step "+
+			"with: muster service promote %s", t.Version, t.From, strings.TrimSuffix(why, "."), ms.Name))
 	case t.Held != "":
 		return no(ReasonWaiting, fmt.Sprintf("version %d stays at %d %% of the requests, because %s. The rollout continues when the check "+
 			"passes. To continue without the check, run: muster service promote %s --step", t.Version, t.Weight, t.Held, ms.Name))
@@ -196,8 +235,37 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	case c.Serving.Number == t.Version:
 		return current(ms, c.Serving, Replicas(ms), seen)
 	}
-	reason, why := whyNotProven(&Seen{Deployment: seen.Next, Pods: seen.Pods, Warnings: seen.Warnings, Now: seen.Now}, t.Version)
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
+}
+
+// afterFailure describes which version receives the requests after a canary has failed.
+func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen *Seen) string {
+	old := seen.only(stable, t.From)
+	_, why := whyNotReady(old)
+	switch {
+	case hasReadyPod(seen.only(stable, t.Version)):
+		return fmt.Sprintf("but still receives requests until pods of version %d replace its pods (%s)", t.From, why)
+	case Serving(seen.Next) == t.Version && (weightOf(seen.Route, seen.Next.Name) > 0 || IsPending(seen.Route)):
+		return "but may still receive requests until the Gateway applies the route"
+	case Replicas(ms) > 0 && !hasReadyPod(old):
+		return fmt.Sprintf("but version %d has no ready pods (%s)", t.From, why)
+	}
+	return fmt.Sprintf("and version %d is serving", t.From)
+}
+
+// withdrawnButServing returns a version that has failed or was aborted, and still has a ready stable pod. It returns
+// zero if there is none.
+func (s *status) withdrawnButServing(seen *Seen) int64 {
+	for _, r := range s.History {
+		if (r.Outcome == v1alpha1.OutcomeFailed || r.Outcome == v1alpha1.OutcomeAborted) && hasReadyPod(seen.only(stable, r.Version)) {
+			return r.Version
+		}
+	}
+	return 0
+}
+
+func hasReadyPod(seen *Seen) bool {
+	return slices.ContainsFunc(seen.Pods, func(pod corev1.Pod) bool { return isReady(&pod) })
 }
 
 // count formats a pod count with its verb, such as "1 of 3 pods is".

@@ -119,6 +119,21 @@ func TestAGatewaySplitsRequestsAndJudgesVersions(t *testing.T) {
 	if got := s.ask(100); got["hello two"] != 100 {
 		t.Errorf("responses after the rollback: %v", got)
 	}
+
+	s.awaitPods("shop-", 1)
+	old := s.Pods.List(has("shop-"))[0].UID
+	s.requireOutput("changed", append(deploy, "--env", "LEVEL=four", "--steps", "100", "--interval", "1h")...)
+	s.askUntil("hello four")
+	stop = s.keepAsking()
+	s.requireOutput("stays at version 2", "service", "abort", "shop")
+	s.awaitPods("shop-next-", 0)
+	s.askUntil("hello two")
+	got := stop()
+	delete(got, "hello four")
+	delete(got, "hello two")
+	if pods := s.Pods.List(has("shop-")); len(got) > 0 || len(pods) != 1 || pods[0].UID != old {
+		t.Errorf("an abort in the last step lost requests (%v), or replaced the old pod", got)
+	}
 }
 
 // ask sends requests for the shop to the Gateway, and counts the responses by content.

@@ -199,10 +199,7 @@ func (s *fixture) isReached() {
 	definitions := testcluster.Samples(s.T, gatewayAPI, "config/crd/standard", "CustomResourceDefinition")
 	s.must(s.Apply(s.ctx, definitions...))
 	s.awaitMessage("shop", v1alpha1.MicroserviceReachable, "waiting for Gateway infra/web")
-	response := `{"status":{"parents":[{"controllerName":"example.com/gateway","parentRef":{"namespace":"infra","name":"web"},"conditions":[` +
-		`{"type":"Accepted","status":"True","reason":"Accepted","message":"","lastTransitionTime":"2030-01-01T00:00:00Z"}]}]}}`
-	_, err := s.Dynamic.Resource(routes).Namespace(testcluster.Namespace).Patch(s.ctx, "shop", types.MergePatchType, []byte(response), metav1.PatchOptions{}, "status")
-	s.must(err)
+	s.acceptRoute("shop")
 	s.awaitMessage("shop", v1alpha1.MicroserviceReachable, "routes requests for shop.example.com to this service")
 	s.requireOutput("https://shop.example.com", "service", "list")
 	s.fails("another service owns the host", "host shop.example.com is taken by an HTTPRoute of Microservice shop",
@@ -211,17 +208,26 @@ func (s *fixture) isReached() {
 	s.awaitMessage("thief", v1alpha1.MicroserviceAccepted, "the spec is applied")
 }
 
+// acceptRoute responds to a route as a Gateway that reports no generations.
+func (s *fixture) acceptRoute(name string) {
+	response := `{"status":{"parents":[{"controllerName":"example.com/gateway","parentRef":{"namespace":"infra","name":"web"},"conditions":[` +
+		`{"type":"Accepted","status":"True","reason":"Accepted","message":"","lastTransitionTime":"2030-01-01T00:00:00Z"}]}]}}`
+	_, err := s.Dynamic.Resource(routes).Namespace(testcluster.Namespace).Patch(s.ctx, name, types.MergePatchType, []byte(response), metav1.PatchOptions{}, "status")
+	s.must(err)
+}
+
 // rollsOut runs canary rollouts of one good and one bad version.
 func (s *fixture) rollsOut() {
 	basket := []string{"service", "deploy", "basket", "--image"}
 	s.requireOutput("created", append(basket, "registry.example.com/basket:1", "--port", "80", "--host", "basket.example.com", "--replicas", "4", "--steps", "5,50,100", "--interval", "1s")...)
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 1")
+	s.acceptRoute("basket")
 	changes, err := s.Dynamic.Resource(routes).Namespace(testcluster.Namespace).Watch(s.ctx, metav1.ListOptions{FieldSelector: "metadata.name=basket"})
 	s.must(err)
 	defer changes.Stop()
 	s.requireOutput("changed", append(basket, "registry.example.com/basket:2")...)
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 2")
-	if got := weights(changes); got != "100:0 95:5 50:50 100" {
+	if got := weights(changes); got != "100:0 95:5 50:50 0:100 100" {
 		s.Errorf("unexpected traffic splits: %s", got)
 	}
 
@@ -234,6 +240,7 @@ func (s *fixture) rollsOut() {
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 was rolled back, and version 2 is serving: the container exits with code 1: no such table")
 	s.awaitPods("basket-next-", 0)
 	s.requireOutput("Failed: the container exits with code 1", "service", "status", "basket")
+	s.requireOutput("serves version 2", "service", "deploy", "basket", "--replicas", "3", "--wait")
 	s.requireOutput("is rolling back to version 2", "service", "rollback", "basket")
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 2")
 	s.fails("the failed spec is deployed again", "the same spec failed before", append(basket, "registry.example.com/basket:3", "--wait")...)
@@ -243,8 +250,8 @@ func (s *fixture) rollsOut() {
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 gets 5 %")
 	s.requireOutput("moves to its next step", "service", "promote", "basket", "--step")
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 3 gets 50 %")
-	s.requireOutput("version 3 of service basket replaces version 2", "service", "promote", "basket")
-	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "all pods have version 3")
+	s.requireOutput("version 3 of service basket replaces version 2", "service", "promote", "basket", "--wait")
+	s.requireOutput("basket:3 (serving)", "service", "status", "basket")
 
 	s.requireOutput("changed", append(basket, "registry.example.com/basket:4")...)
 	s.awaitMessage("basket", v1alpha1.MicroserviceUpToDate, "version 4 gets 5 %")

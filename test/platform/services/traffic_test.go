@@ -89,7 +89,19 @@ func (s *fixture) waitsForAMissingKey() {
 	_, err = secrets.Update(s.ctx, secret, metav1.UpdateOptions{})
 	s.must(err)
 	s.awaitMessage("late", v1alpha1.MicroserviceUpToDate, "all pods have version 1")
+	s.keepsItsPodIfASidecarExits()
 	s.requireOutput("deleted", "service", "delete", "late")
+}
+
+// keepsItsPodIfASidecarExits deploys a sidecar that exits while the new pod is ready.
+func (s *fixture) keepsItsPodIfASidecarExits() {
+	old := s.Pods.List(has("late-"))[0].Name
+	s.requireOutput("changed", "service", "deploy", "late", "--sidecar", "w="+shopImage+" /shop exit-late")
+	s.awaitMessage("late", v1alpha1.MicroserviceUpToDate, "container w exits with code 1")
+	pod, err := s.Client().CoreV1().Pods(testcluster.Namespace).Get(s.ctx, old, metav1.GetOptions{})
+	if err != nil || pod.DeletionTimestamp != nil {
+		s.Errorf("the old pod was removed (%v)", err)
+	}
 }
 
 // awaitAnswer waits until the client pod receives the given response.

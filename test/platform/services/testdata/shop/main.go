@@ -19,6 +19,10 @@ func main() {
 		writeLog()
 		return
 	}
+	if len(os.Args) == 2 && os.Args[1] == "exit-late" {
+		time.Sleep(4 * time.Second)
+		os.Exit(1)
+	}
 	if why := os.Getenv("BROKEN"); why != "" {
 		fmt.Fprintln(os.Stderr, why)
 		os.Exit(3)
