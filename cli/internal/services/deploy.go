@@ -188,7 +188,9 @@ func deploy(cmd *cobra.Command, c *apiclient.Caller, name string, d *deployment)
 
 // changesOnlyScaleOrRoutes reports whether the options have settings that apply to the serving version, and no others.
 func changesOnlyScaleOrRoutes(o *servicespec.Options) bool {
-	part := &servicespec.Options{Replicas: o.Replicas, Max: o.Max, Queue: o.Queue, Hosts: o.Hosts, Paths: o.Paths, LoadBalancer: o.LoadBalancer}
+	part := &servicespec.Options{
+		Replicas: o.Replicas, Max: o.Max, Queue: o.Queue, Hosts: o.Hosts, Paths: o.Paths, LoadBalancer: o.LoadBalancer,
+	}
 	return equality.Semantic.DeepEqual(o, part) && !equality.Semantic.DeepEqual(o, &servicespec.Options{})
 }
 

@@ -117,7 +117,8 @@ func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why 
 	pods := v1alpha1.MicroserviceUpToDate
 	if c := meta.FindStatusCondition(s.Conditions, pods); hasFailedCanary(ms) && c != nil && c.Reason == "TakenBack" {
 		if !ignoresFailure {
-			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s", ms.Name, c.Message, ms.Name)
+			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s",
+				ms.Name, c.Message, ms.Name)
 		}
 		pods = v1alpha1.MicroserviceAvailable
 	}

@@ -107,8 +107,9 @@ func WithdrawCanary(refused *v1alpha1.MicroserviceStatus) {
 	if t := refused.Rollout; t != nil && t.Failed == "" {
 		t.Weight, t.Held = 0, ""
 		meta.SetStatusCondition(&refused.Conditions, metav1.Condition{
-			Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionFalse, Reason: "Trying", ObservedGeneration: refused.ObservedGeneration,
-			Message: fmt.Sprintf("the canary of version %d gets no requests until the spec is corrected", t.Version),
+			Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionFalse, Reason: "Trying",
+			ObservedGeneration: refused.ObservedGeneration,
+			Message:            fmt.Sprintf("the canary of version %d gets no requests until the spec is corrected", t.Version),
 		})
 	}
 }
@@ -213,14 +214,14 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
 		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
 	case t.Failed != "":
-		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, retry it, or promote it to serve it anyway",
-			t.Version, afterFailure(ms, t, seen), t.Failed))
+		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, "+
+			"retry it, or promote it to serve it anyway", t.Version, afterFailure(ms, t, seen), t.Failed))
 	case hasPassed(t):
 		f := current(ms, c.Serving, Replicas(ms), seen)
 		return no(f.reason, "the canary has passed, and serves while the old pods are replaced; "+f.message)
 	case c.Share == fullWeight && lacksCapacity(pods):
-		return no(reason, fmt.Sprintf("the last step needs as many pods of version %d as version %d has: %s. Add capacity, or skip the step "+
-			"with: muster service promote %s", t.Version, t.From, strings.TrimSuffix(why, "."), ms.Name))
+		return no(reason, fmt.Sprintf("the last step needs as many pods of version %d as version %d has: %s. "+
+			"Add capacity, or skip the step with: muster service promote %s", t.Version, t.From, strings.TrimSuffix(why, "."), ms.Name))
 	case t.Held != "":
 		return no(ReasonWaiting, fmt.Sprintf("version %d stays at %d %% of the requests, because %s. The rollout continues when the check "+
 			"passes. To continue without the check, run: muster service promote %s --step", t.Version, t.Weight, t.Held, ms.Name))
