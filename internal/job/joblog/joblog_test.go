@@ -1,10 +1,12 @@
 package joblog
 
 import (
+	"context"
 	"encoding/base64"
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"reflect"
 	"slices"
@@ -197,6 +199,29 @@ func TestALineThatSpansARotationArrivesOnce(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestTheTailOfAGrowingLogHasTheRequestedLength(t *testing.T) {
+	for _, q := range []Query{{Tail: 2}, {Tail: 2, Source: "stdout"}, {Tail: 2, All: true, Text: "line"}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster(0)
+			p := c.addPod(0).start().write("line", "line", "line")
+			time.Sleep(time.Minute)
+			from := c.sources()
+			from.Node = growingNode{p}
+			var got client
+			if err := got.read(t.Context(), from, q); err != nil || len(got.Lines) != 2 || len(got.Lost) > 0 {
+				t.Errorf("%+v: got %+v, %v", q, got.Batch, err)
+			}
+		})
+	}
+}
+
+// growingNode makes a pod write a line before each request.
+type growingNode struct{ pod *fakePod }
+
+func (n growingNode) Open(ctx context.Context, namespace, name string, o *corev1.PodLogOptions) (io.ReadCloser, error) {
+	return n.pod.write("line").cluster.Open(ctx, namespace, name, o)
 }
 
 func TestAFollowerWaitsForARestartOfTheStore(t *testing.T) {

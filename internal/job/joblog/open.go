@@ -143,7 +143,10 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 			options.Stream = r.output
 		}
 		_, err := s.oneLine(ctx, options)
-		if r.query.Previous && len(r.streams) == 1 && !r.storeOnly() && errors.As(err, new(nodeError)) {
+		if r.query.Previous && len(r.streams) == 1 && errors.As(err, new(nodeError)) {
+			if r.storeOnly() {
+				return nil
+			}
 			return &Message{Code: Rotated, Fix: r.fix(),
 				Text: fmt.Sprintf("the previous run of pod %s is no longer on its node: %v", s.pod, err)}
 		}

@@ -2,6 +2,7 @@ package joblog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -66,7 +67,8 @@ func (s *stream) catchUp(ctx context.Context, w *Workload, run *run) (newest, wa
 	if newest, err = s.store.Newest(ctx, s.search(w, time.Time{})); err != nil {
 		return newest, wanted, err
 	}
-	if wanted, err = s.lastLineTime(ctx, run, newest); err != nil {
+	// The node reports an error in the response if it has removed the file of an earlier run.
+	if wanted, err = s.lastLineTime(ctx, run, newest); err != nil && (run.running || !errors.As(err, new(nodeError))) {
 		return newest, wanted, err
 	}
 	settled := time.Now().Add(storeLag)

@@ -63,9 +63,13 @@ func (r *Reader) seekTail(ctx context.Context) error {
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	if times := all.trim(); len(times) == all.limit {
+	times := all.trim()
+	if len(times) == all.limit {
 		r.cursor.since = max(r.cursor.since, times[0])
 		r.query.Since = position{time: r.cursor.since}.at()
+	}
+	if len(times) > 0 && !r.query.Follow && !w.isOver() { // Lines that are written from now on would lengthen the tail.
+		r.query.Until = earlier(r.query.Until, time.Unix(0, times[len(times)-1]+1))
 	}
 	return nil
 }

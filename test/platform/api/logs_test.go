@@ -51,7 +51,8 @@ func TestLogsOverHTTP(t *testing.T) {
 			t.Errorf("muster logs through %s: got %s, %v; want %s", how, &out, err, page.body)
 		}
 	}
-	if split := s.send(request{by: "a", path: at + "/logs?source=stderr"}); !strings.Contains(split.body, "PodLogsQuerySplitStreams") {
+	if split := s.send(request{by: "a", path: at + "/logs?source=stderr"}); split.status != http.StatusBadRequest ||
+		!strings.Contains(split.body, "logs.enabled") {
 		t.Errorf("stderr without the feature gate: got status %d: %s", split.status, split.body)
 	}
 	if before := s.send(request{by: "a", path: at + "/logs?previous=true"}); before.status != http.StatusBadRequest {
