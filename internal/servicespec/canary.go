@@ -25,7 +25,7 @@ func IsRestoredByRetry(ms *v1alpha1.Microservice, version int64) bool {
 func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
 	return c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
 		if trial == nil {
-			return errNoCanary(ms)
+			return apistatus.Conflict("service %s has no canary rollout in progress; for an aborted version, use retry or rollback --to", ms.Name)
 		}
 		ms.Spec.Rollout.Promote = trial.Version
 		return nil

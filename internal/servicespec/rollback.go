@@ -9,6 +9,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -108,11 +109,22 @@ func choose(ms *v1alpha1.Microservice, history []Version, to int64) (*Version, e
 	return nil, fmt.Errorf("version %d is not stored; the stored versions are %s", to, strings.Join(numbers, ", "))
 }
 
+// ReasonRollingBack is the reason of the UpToDate condition while pods of a failed or aborted version are replaced.
+const ReasonRollingBack = "RollingBack"
+
+// isReturning reports whether a service whose spec is that of the serving version is still undoing a later version.
+func isReturning(ms *v1alpha1.Microservice) bool {
+	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceUpToDate)
+	return c != nil && c.Reason == ReasonRollingBack || slices.ContainsFunc(Records(ms), func(r v1alpha1.MicroserviceRecord) bool {
+		return r.Version > ms.Status.Version && r.Outcome == v1alpha1.OutcomeRollingOut
+	})
+}
+
 // lastServed returns the newest version that served successfully and differs from the spec. It skips a version if an
 // identical newer version has failed, or was aborted or rolled back. During an unfinished change, which may be a
 // rollback, it returns the version that served before the change.
 func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) {
-	if v := Find(history, ms.Status.Version); v != nil && !v.has(&ms.Spec.MicroserviceVersion) {
+	if v := Find(history, ms.Status.Version); v != nil && (!v.has(&ms.Spec.MicroserviceVersion) || isReturning(ms)) {
 		// An earlier release of Muster recorded RolledBack when the rollback began.
 		if outcome := recordOf(ms, v.Number).Outcome; outcome == v1alpha1.OutcomeServed || outcome == v1alpha1.OutcomeRolledBack {
 			return v, nil

@@ -86,8 +86,8 @@ func recordOf(ms *v1alpha1.Microservice, number int64) v1alpha1.MicroserviceReco
 	return v1alpha1.MicroserviceRecord{}
 }
 
-// FailureOf returns why a spec has failed as a canary, or "". The newest version that has this spec and an outcome
-// decides, so a retry or a promotion clears the failure.
+// FailureOf returns why a spec has failed as a canary, or "". A retry or a promotion clears the failure, unless that
+// attempt is undone as well.
 func FailureOf(ms *v1alpha1.Microservice, history []Version, spec *v1alpha1.MicroserviceVersion) string {
 	for _, record := range slices.Backward(Records(ms)) {
 		if !Find(history, record.Version).has(spec) {
@@ -96,7 +96,9 @@ func FailureOf(ms *v1alpha1.Microservice, history []Version, spec *v1alpha1.Micr
 		if record.Outcome == v1alpha1.OutcomeFailed {
 			return record.Message
 		}
-		break
+		if record.Outcome == v1alpha1.OutcomeServed || record.Outcome == v1alpha1.OutcomeRollingOut {
+			break
+		}
 	}
 	return ""
 }

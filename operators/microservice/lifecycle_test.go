@@ -605,3 +605,82 @@ func TestARetryAfterARollbackAppliesOnce(t *testing.T) {
 		t.Errorf("after the second failure, %v get requests", w.traffic())
 	}
 }
+
+func TestARepeatedRollbackStaysAtTheServingVersion(t *testing.T) {
+	w := newWorld(t)
+	ms := w.service()
+	ms.Spec.Rollout = nil
+	w.must(w.user.Objects.Update(t.Context(), ms))
+	w.deploy("good:1")
+	w.run(4, true)
+	w.deploy("good:2")
+	w.reconcile()
+	w.runPods(false)
+	for i := range 4 {
+		if v, err := w.user.Rollback(t.Context(), w.service(), 0); err != nil || v.Image != "good:1" {
+			t.Fatalf("rollback %d chose %+v (%v)", i, v, err)
+		}
+		if i > 0 {
+			w.reconcile()
+			w.runPods(false)
+		}
+	}
+	w.run(4, true)
+	if v, err := w.user.Rollback(t.Context(), w.service(), 0); err != nil || v.Image != "good:0" {
+		t.Errorf("after the rollback had finished, the next one chose %+v (%v)", v, err)
+	}
+}
+
+func TestACanaryCanFailWhileTheOldPodsAreReplaced(t *testing.T) {
+	t.Parallel()
+	for want, fail := range map[string]func(w *world){
+		"check errors": func(w *world) {
+			w.operator.Ask = func(context.Context, string) plan.Answer { return plan.Answer{Known: true, Value: 1} }
+		},
+		"has exited": func(w *world) {
+			pod := &corev1.Pod{}
+			w.get("shop-next-2", pod)
+			pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "main", RestartCount: 1}}
+			w.must(w.server.Status().Update(w.Context(), pod))
+		},
+	} {
+		w := newWorld(t)
+		w.deploy("good:1")
+		for !strings.Contains(w.service().Status.Message, "has passed") {
+			w.reconcile()
+			w.runPods(false)
+			w.runGateway()
+			w.now = w.now.Add(20 * time.Second)
+		}
+		fail(w)
+		if w.run(4, true); !slices.Equal(w.traffic(), []string{"good:0"}) || !strings.Contains(w.service().Status.Message, want) {
+			t.Errorf("%v get requests, with the message %q; want %q", w.traffic(), w.service().Status.Message, want)
+		}
+	}
+}
+
+func TestUndoingAPromotionRestoresTheFailure(t *testing.T) {
+	t.Parallel()
+	for _, between := range []string{"", "good:2"} {
+		w := newWorld(t)
+		w.deploy("bad:1")
+		w.run(8, true)
+		if between != "" {
+			w.deploy(between)
+			w.run(14, true)
+			w.deploy("bad:1")
+			w.run(2, true)
+		}
+		w.must(w.user.Promote(t.Context(), w.service()))
+		w.run(4, true)
+		_, err := w.user.Rollback(t.Context(), w.service(), 0)
+		w.must(err)
+		w.run(4, true)
+		w.deploy("bad:1")
+		for range 4 {
+			if w.run(1, true); slices.Contains(w.traffic(), "bad:1") {
+				t.Fatalf("with %q in between, %v get requests", between, w.traffic())
+			}
+		}
+	}
+}

@@ -88,6 +88,7 @@ var Microservice = &Kind{
 // not values of the type Reason.
 var serviceCauses = map[string]cause.Code{
 	"Invalid": cause.InvalidSetting, "Taken": cause.InvalidSetting, "Waiting": cause.Waiting, "TakenBack": cause.RolledBack, "Trying": "",
+	"RollingBack": "",
 }
 
 func readMicroservice(ms *v1alpha1.Microservice) Job {

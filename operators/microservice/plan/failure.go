@@ -39,6 +39,21 @@ func (t *canary) failure() string {
 	return ""
 }
 
+// lateFailure returns why a canary has failed after its last step, while the old pods are replaced, or "".
+func (t *canary) lateFailure() string {
+	if isPromoted(t.ms, t.latest) {
+		return ""
+	}
+	// The last step has ended without a recent exit, so such an exit has happened since.
+	if name := recentExit(t.seen, t.latest.Number); name != "" {
+		return "container " + name + " has exited after the last step"
+	}
+	if verdict, why := t.evaluate(false, false); verdict == failed {
+		return why
+	}
+	return ""
+}
+
 // runs reports whether a pod has the given version and is not being replaced.
 func runs(pod *corev1.Pod, version int64) bool {
 	return !isOver(pod) && pod.Labels[v1alpha1.MicroserviceVersionLabel] == strconv.FormatInt(version, 10)

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/servicespec"
@@ -26,12 +27,24 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate boo
 		case isUpToDate && r.Outcome == v1alpha1.OutcomeServed && r.Version == ms.Spec.RolledBackFrom && r.Version == ms.Status.Version:
 			r.Outcome = v1alpha1.OutcomeRolledBack
 		}
+		restoreFailure(&records[i])
 	}
 	// Keep the records of the versions that pruning keeps.
 	oldest := records[len(records)-1].Version - historyLimit
 	return slices.DeleteFunc(records, func(r v1alpha1.MicroserviceRecord) bool {
 		return r.Version <= oldest && r.Version != latest && r.Version != ms.Status.Version && r.Version != c.Serving.Number
 	})
+}
+
+// promotedAfterFailure precedes the reason why a promoted version had failed.
+const promotedAfterFailure = "promoted after it failed: "
+
+// restoreFailure marks a version as failed again if it was promoted after its failure, and the promotion was undone.
+func restoreFailure(r *v1alpha1.MicroserviceRecord) {
+	isUndone := r.Outcome != v1alpha1.OutcomeServed && r.Outcome != v1alpha1.OutcomeRollingOut
+	if why, found := strings.CutPrefix(r.Message, promotedAfterFailure); found && isUndone {
+		r.Outcome, r.Message = v1alpha1.OutcomeFailed, why
+	}
 }
 
 // hasServed reports whether a version has the outcome Served.
@@ -51,7 +64,7 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 		r.Outcome, r.Message = v1alpha1.OutcomeFailed, c.Trial.Failed
 		return
 	case c.Trial == nil && r.Outcome == v1alpha1.OutcomeFailed:
-		r.Message = "promoted after it failed: " + r.Message
+		r.Message = promotedAfterFailure + r.Message
 	case r.Outcome == v1alpha1.OutcomeFailed:
 		r.Message = ""
 	}

@@ -236,6 +236,9 @@ func (t *canary) advance() *Course {
 		return t.rollBack(why)
 	}
 	if hasPassed(trial) {
+		if why := t.lateFailure(); why != "" {
+			return t.rollBack(why)
+		}
 		return t.handOver()
 	}
 	isReady := t.isReady()

@@ -263,7 +263,7 @@ func TestACheckSeesNoRequestsOfOtherVersions(t *testing.T) {
 		s.step()
 		s.now = s.now.Add(-50 * time.Second)
 	}
-	if got := strings.Join(s.asked, " "); got != "good{shop-next}[10s] good{shop-next}[30s]" {
+	if got := strings.Join(s.asked, " "); got != "good{shop-next}[10s] good{shop-next}[30s] good{shop-next}[40s]" {
 		t.Errorf("got the queries %s", got)
 	}
 }

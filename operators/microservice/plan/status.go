@@ -79,6 +79,9 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 			s.Version = latest.Number
 		} else if version := s.withdrawnButServing(seen); version != 0 {
 			upToDate.message = fmt.Sprintf("version %d still receives requests until its pods are replaced; %s", version, upToDate.message)
+			if upToDate.reason == startingReason {
+				upToDate.reason = servicespec.ReasonRollingBack
+			}
 		}
 		s.set(v1alpha1.MicroserviceUpToDate, upToDate)
 	}
@@ -235,6 +238,8 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, evaluated by %s", t.Version, t.Weight, t.JudgedBy))
 	case c.Serving.Number == t.Version:
 		return current(ms, c.Serving, Replicas(ms), seen)
+	case t.Weight > 0:
+		return no(reason, fmt.Sprintf("version %d gets %d %% of the requests while the pods for the next step start: %s", t.Version, t.Weight, why))
 	}
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
 }
