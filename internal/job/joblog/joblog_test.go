@@ -224,6 +224,32 @@ func (n growingNode) Open(ctx context.Context, namespace, name string, o *corev1
 	return n.pod.write("line").cluster.Open(ctx, namespace, name, o)
 }
 
+func TestARestartThatTheStatusDoesNotShowYetLosesNoLines(t *testing.T) {
+	for _, q := range []Query{{}, {Follow: true}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster(0)
+			c.noStore = true
+			p := c.addPod(0).start().write("a")
+			time.Sleep(3 * time.Second)
+			stale, _ := c.observe(t.Context())
+			p.stop()
+			p.start().write("b").stop()
+			c.end()
+			from, updated := c.sources(), time.Now().Add(time.Second)
+			from.Observe = func(ctx context.Context) (*Workload, error) {
+				if time.Now().Before(updated) {
+					return stale, nil
+				}
+				return c.observe(ctx)
+			}
+			var got client
+			if err := got.read(t.Context(), from, q); err != nil || texts(got.Lines, "") != "a b" || len(got.Lost) > 0 {
+				t.Errorf("%+v: got %+v, %v", q, got.Batch, err)
+			}
+		})
+	}
+}
+
 func TestAFollowerWaitsForARestartOfTheStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newFakeCluster(0)

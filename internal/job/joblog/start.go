@@ -21,7 +21,7 @@ const lateStart = 10 * time.Second
 func (s *stream) checkStart(ctx context.Context, run *run, begins time.Time, isEmpty, live bool) {
 	const precision = 2 * time.Second // The start time is truncated to seconds.
 	silence := begins.Sub(run.started)
-	if run.started.IsZero() || silence <= precision || !begins.After(s.query.Since) || s.query.Tail > 0 {
+	if run.started.IsZero() || silence <= precision || !begins.After(s.query.Since) {
 		return
 	}
 	m := &Message{Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("the node has no lines from the first %s of pod %s",
@@ -61,7 +61,7 @@ func (s *stream) fillsFile(ctx context.Context, run *run, within time.Duration) 
 
 // checkEarlierRuns reports the runs that the node discarded before the log was opened.
 func (s *stream) checkEarlierRuns(oldest *run) {
-	if oldest.number > 0 && !s.query.Previous && s.query.Tail == 0 && oldest.started.After(s.query.Since) {
+	if oldest.number > 0 && !s.query.Previous && oldest.started.After(s.query.Since) {
 		s.push(entry{lost: &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(),
 			Text: fmt.Sprintf("the node no longer has the lines that pod %s wrote before restart %d", s.pod, oldest.number)}})
 	}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 	"unicode/utf8"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 const (
@@ -150,7 +152,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 		if s.pos != before || live {
 			progressed = time.Now()
 		}
-		if !done && time.Since(progressed) > s.patience(err) {
+		if !done && time.Since(progressed) > s.patience(run, err) {
 			done = true
 			if err := s.giveUp(ctx, w, run, err); err != nil {
 				return err
@@ -175,8 +177,9 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 }
 
 // patience returns how long a run that makes no progress is tried again after an error, which may be nil.
-func (s *stream) patience(err error) time.Duration {
-	if s.query.Follow || err == nil || errors.Is(err, errStale) {
+func (s *stream) patience(run *run, err error) time.Duration {
+	isRemoved := !run.running && errors.As(err, new(nodeError))
+	if s.query.Follow && !isRemoved || err == nil || errors.Is(err, errStale) {
 		return time.Minute
 	}
 	return 3 * time.Second
@@ -232,8 +235,11 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 		begins = time.Now()
 	}
 	silence := begins.Sub(run.started)
-	if first != nil && first.Time.After(s.pos.at()) && !atStart && !watched {
-		// The container may have restarted before its status shows that. The lines are then in the previous log.
+	// The container may have restarted before its status shows that. The missing lines are then in the previous log.
+	pod := w.pod(s.pod)
+	mayBeNextRun := atStart && !run.previous && silence >= time.Second && time.Since(begins) < storeLag &&
+		pod.Spec.RestartPolicy != corev1.RestartPolicyNever && !isFinal(pod, s.container)
+	if first != nil && first.Time.After(s.pos.at()) && (mayBeNextRun || !atStart && !watched) {
 		if err := s.confirm(ctx, run); err != nil {
 			return err
 		}
