@@ -659,6 +659,42 @@ func TestACanaryCanFailWhileTheOldPodsAreReplaced(t *testing.T) {
 	}
 }
 
+func TestAnExitBetweenStepsFailsACanary(t *testing.T) {
+	t.Parallel()
+	for _, hosts := range [][]v1alpha1.MicroserviceHost{nil, {"shop.example"}} {
+		w := newWorld(t)
+		ms := w.service()
+		ms.Spec.Hosts, ms.Spec.Image = hosts, "good:1"
+		w.must(w.user.Objects.Update(t.Context(), ms))
+		for r := ms.Status.Rollout; r == nil || r.Step == 0; r = w.service().Status.Rollout {
+			w.run(1, true)
+		}
+		pod := &corev1.Pod{}
+		w.get("shop-next-2", pod)
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "main", RestartCount: 1}}
+		w.must(w.server.Status().Update(t.Context(), pod))
+		if w.run(4, true); !slices.Equal(w.pods["shop"], []string{"good:0"}) || w.service().Status.History[1].Outcome != v1alpha1.OutcomeFailed {
+			t.Errorf("with the hosts %v, got the pods %v and the status %+v", hosts, w.pods, w.service().Status)
+		}
+	}
+}
+
+func TestUndoingARetryRestoresTheFailure(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("bad:1")
+	w.run(8, true)
+	_, err := w.user.Retry(t.Context(), w.service())
+	w.must(err)
+	w.run(2, true)
+	_, err = w.user.Abort(t.Context(), w.service())
+	w.must(err)
+	w.run(4, true)
+	w.deploy("bad:1")
+	if w.run(3, true); slices.Contains(w.traffic(), "bad:1") || !strings.Contains(w.service().Status.Message, "failed before: check") {
+		t.Errorf("%v get requests, with the status %+v", w.traffic(), w.service().Status)
+	}
+}
+
 func TestUndoingAPromotionRestoresTheFailure(t *testing.T) {
 	t.Parallel()
 	for _, between := range []string{"", "good:2"} {

@@ -36,20 +36,9 @@ func (t *canary) failure() string {
 			return why
 		}
 	}
-	return ""
-}
-
-// lateFailure returns why a canary has failed after its last step, while the old pods are replaced, or "".
-func (t *canary) lateFailure() string {
-	if isPromoted(t.ms, t.latest) {
-		return ""
-	}
-	// The last step has ended without a recent exit, so such an exit has happened since.
-	if name := recentExit(t.seen, t.latest.Number); name != "" {
-		return "container " + name + " has exited after the last step"
-	}
-	if verdict, why := t.evaluate(false, false); verdict == failed {
-		return why
+	// A step ends only without a recent exit, so such an exit has happened after the step.
+	if name := recentExit(t.seen, t.latest.Number); name != "" && t.trial.Step > 0 && t.trial.Since == nil {
+		return "container " + name + " has exited"
 	}
 	return ""
 }

@@ -36,13 +36,25 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate boo
 	})
 }
 
-// promotedAfterFailure precedes the reason why a promoted version had failed.
-const promotedAfterFailure = "promoted after it failed: "
+// These prefixes precede the reason why a version had failed before the user named it.
+const (
+	promotedAfterFailure = "promoted after it failed: "
+	retriedAfterFailure  = "retried after it failed: "
+)
 
-// restoreFailure marks a version as failed again if it was promoted after its failure, and the promotion was undone.
+// earlierFailure returns why a version had failed before it was promoted or retried, or "".
+func earlierFailure(r *v1alpha1.MicroserviceRecord) string {
+	for _, prefix := range []string{promotedAfterFailure, retriedAfterFailure} {
+		if why, found := strings.CutPrefix(r.Message, prefix); found {
+			return why
+		}
+	}
+	return ""
+}
+
+// restoreFailure marks a version as failed again if the user has undone its promotion or retry.
 func restoreFailure(r *v1alpha1.MicroserviceRecord) {
-	isUndone := r.Outcome != v1alpha1.OutcomeServed && r.Outcome != v1alpha1.OutcomeRollingOut
-	if why, found := strings.CutPrefix(r.Message, promotedAfterFailure); found && isUndone {
+	if why := earlierFailure(r); why != "" && (r.Outcome == v1alpha1.OutcomeAborted || r.Outcome == v1alpha1.OutcomeRolledBack) {
 		r.Outcome, r.Message = v1alpha1.OutcomeFailed, why
 	}
 }
@@ -66,9 +78,11 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 	case c.Trial == nil && r.Outcome == v1alpha1.OutcomeFailed:
 		r.Message = promotedAfterFailure + r.Message
 	case r.Outcome == v1alpha1.OutcomeFailed:
-		r.Message = ""
+		r.Message = retriedAfterFailure + r.Message
 	}
-	r.Message = cmp.Or(c.Note, r.Message)
+	if earlierFailure(r) == "" {
+		r.Message = cmp.Or(c.Note, r.Message)
+	}
 	if isComplete {
 		r.Outcome = v1alpha1.OutcomeServed
 	} else if r.Outcome != v1alpha1.OutcomeServed {

@@ -236,7 +236,7 @@ func (t *canary) advance() *Course {
 		return t.rollBack(why)
 	}
 	if hasPassed(trial) {
-		if why := t.lateFailure(); why != "" {
+		if verdict, why := t.evaluate(false, false); verdict == failed && !isPromoted(t.ms, t.latest) {
 			return t.rollBack(why)
 		}
 		return t.handOver()
