@@ -108,7 +108,7 @@ func (m *Message) Error() string {
 	return m.Text + "; " + m.Fix
 }
 
-const enableStore = "to keep complete logs, ask an administrator to set logs.enabled in the chart, and read them through Muster's server"
+const enableStore = "to read complete logs, run \"muster login\" first; an administrator must have set logs.enabled in the chart"
 
 // Node opens the log of a container through the API server.
 type Node interface {

@@ -230,7 +230,6 @@ func TestARestartThatTheStatusDoesNotShowYetLosesNoLines(t *testing.T) {
 			c := newFakeCluster(0)
 			c.noStore = true
 			p := c.addPod(0).start().write("a")
-			time.Sleep(3 * time.Second)
 			stale, _ := c.observe(t.Context())
 			p.stop()
 			p.start().write("b").stop()

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 const (
@@ -236,15 +237,20 @@ func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line,
 	}
 	silence := begins.Sub(run.started)
 	// The container may have restarted before its status shows that. The missing lines are then in the previous log.
-	pod := w.pod(s.pod)
-	mayBeNextRun := atStart && !run.previous && silence >= time.Second && time.Since(begins) < storeLag &&
-		pod.Spec.RestartPolicy != corev1.RestartPolicyNever && !isFinal(pod, s.container)
-	if first != nil && first.Time.After(s.pos.at()) && (mayBeNextRun || !atStart && !watched) {
-		if err := s.confirm(ctx, run); err != nil {
-			return err
-		}
-	}
 	var err error
+	switch pod := w.pod(s.pod); {
+	case first == nil || !first.Time.After(s.pos.at()), !atStart && watched:
+	case !atStart:
+		err = s.confirm(ctx, run)
+	case run.previous || pod.Spec.RestartPolicy == corev1.RestartPolicyNever || isFinal(pod, s.container):
+	case run.number == 0:
+		err = s.confirmFirstRun(ctx, first)
+	case silence >= time.Second && time.Since(begins) < storeLag:
+		err = s.confirm(ctx, run)
+	}
+	if err != nil {
+		return err
+	}
 	complete := watched
 	// Even a file that was empty a moment ago can begin with the rest of a line.
 	if s.store != nil && (!watched || first != nil && !atStart) {
@@ -308,6 +314,20 @@ func (s *stream) confirm(ctx context.Context, expected *run) error {
 	return nil
 }
 
+// confirmFirstRun returns errStale if the node has a run before the one that begins with the line first. The first restart
+// has no delay, so the times of the lines cannot show it.
+func (s *stream) confirmFirstRun(ctx context.Context, first *Line) error {
+	// While a container waits to restart, its last run is also its previous run.
+	before, err := s.firstLine(ctx, true)
+	if before != nil && before.Time.Before(first.Time) || errors.As(err, new(nodeError)) {
+		return errStale
+	}
+	if apierrors.IsBadRequest(err) { // The container has not restarted.
+		return nil
+	}
+	return err
+}
+
 // drain reads the rest of a stream whose pod has been deleted.
 func (s *stream) drain(ctx context.Context, w *Workload) error {
 	s.drained = true
@@ -352,6 +372,11 @@ func (s *stream) giveUp(ctx context.Context, w *Workload, run *run, cause error)
 		if err != nil && s.storeOnly() {
 			code, cause = StoreUnavailable, errors.New("the log store is unavailable")
 		}
+	}
+	if !run.running && errors.As(cause, new(nodeError)) {
+		s.push(entry{lost: &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(),
+			Text: fmt.Sprintf("lines from run %d of pod %s may be missing, because its node no longer has that run", run.number+1, s.pod)}})
+		return nil
 	}
 	if cause == nil {
 		cause = errors.New("the connection keeps breaking")
