@@ -224,26 +224,44 @@ func (n growingNode) Open(ctx context.Context, namespace, name string, o *corev1
 	return n.pod.write("line").cluster.Open(ctx, namespace, name, o)
 }
 
-func TestARestartThatTheStatusDoesNotShowYetLosesNoLines(t *testing.T) {
-	for _, q := range []Query{{}, {Follow: true}} {
+// The status shows an earlier moment of a container that runs three times in quick succession.
+func TestAStaleStatusHidesNoLoss(t *testing.T) {
+	for i := range 2 * 3 * 6 * 2 {
+		q, runs, staleAt, duration := Query{Follow: i%2 == 1}, 1+i/2%3, i/6%6, time.Duration(i/36)*3*time.Second
+		if staleAt >= 2*runs {
+			continue
+		}
 		synctest.Test(t, func(t *testing.T) {
 			c := newFakeCluster(0)
 			c.noStore = true
-			p := c.addPod(0).start().write("a")
-			stale, _ := c.observe(t.Context())
-			p.stop()
-			p.start().write("b").stop()
+			p := c.addPod(0)
+			var states []*Workload
+			observe := func() {
+				w, _ := c.observe(t.Context())
+				states = append(states, w)
+			}
+			for n := range runs {
+				if n == 2 {
+					time.Sleep(10 * time.Second)
+				}
+				p.start().write(fmt.Sprint(n))
+				observe()
+				time.Sleep(duration)
+				p.stop()
+				observe()
+			}
 			c.end()
 			from, updated := c.sources(), time.Now().Add(time.Second)
 			from.Observe = func(ctx context.Context) (*Workload, error) {
 				if time.Now().Before(updated) {
-					return stale, nil
+					return states[staleAt], nil
 				}
 				return c.observe(ctx)
 			}
 			var got client
-			if err := got.read(t.Context(), from, q); err != nil || texts(got.Lines, "") != "a b" || len(got.Lost) > 0 {
-				t.Errorf("%+v: got %+v, %v", q, got.Batch, err)
+			err := got.read(t.Context(), from, q)
+			if want := []string{"0", "0 1", "1 2"}[runs-1]; err != nil || texts(got.Lines, "") != want || (len(got.Lost) > 0) != (runs == 3) {
+				t.Errorf("%+v, %d runs of %s, state %d: got %+v, %v", q, runs, duration, staleAt, got.Batch, err)
 			}
 		})
 	}

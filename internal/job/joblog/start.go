@@ -62,6 +62,7 @@ func (s *stream) fillsFile(ctx context.Context, run *run, within time.Duration) 
 // checkEarlierRuns reports the runs that the node discarded before the log was opened.
 func (s *stream) checkEarlierRuns(oldest *run) {
 	if oldest.number > 0 && !s.query.Previous && oldest.started.After(s.query.Since) {
+		s.checked = true
 		s.push(entry{lost: &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(),
 			Text: fmt.Sprintf("the node no longer has the lines that pod %s wrote before restart %d", s.pod, oldest.number)}})
 	}

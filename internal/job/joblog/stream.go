@@ -58,7 +58,7 @@ type stream struct {
 	pos position
 	// begun reports whether a container of the stream is known to have started.
 	begun bool
-	// checked reports whether the stream has looked for runs that the node has discarded.
+	// checked reports whether the stream has reported the runs that the node has discarded.
 	checked bool
 	// finished lists the IDs of the last runs that have been read.
 	finished []string
@@ -194,17 +194,16 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 	if s.storeOnly() {
 		return s.readOutput(ctx, w, run, live)
 	}
-	first, err := s.firstLine(ctx, run.previous)
-	if err != nil {
-		return false, err
-	}
-	if first != nil && !run.finished.IsZero() && first.Time.After(run.finished.Add(2*time.Second)) {
-		return false, errStale
-	}
 	if !s.checked && s.store == nil && s.pos == (position{}) && len(s.finished) == 0 {
 		s.checkEarlierRuns(run)
 	}
-	s.checked = true
+	first, err := s.firstLine(ctx, run.previous)
+	if err == nil && first != nil {
+		err = s.checkIdentity(ctx, w, run, first)
+	}
+	if err != nil {
+		return false, err
+	}
 	from := later(s.pos.at(), s.query.Since)
 	switch {
 	case first == nil || first.Time.After(from):
@@ -219,6 +218,17 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 		s.pos = position{time: from.UnixNano(), run: run.number}
 	}
 	return s.readFile(ctx, run, first, live)
+}
+
+// checkIdentity returns errStale if the line first belongs to a later run than the given run, which has ended.
+func (s *stream) checkIdentity(ctx context.Context, w *Workload, run *run, first *Line) error {
+	switch pod := w.pod(s.pod); {
+	case !run.finished.IsZero() && first.Time.After(run.finished.Add(2*time.Second)):
+		return errStale
+	case run.previous && !first.Time.Before(run.finished) && !isFinal(pod, s.container): // The times have only whole seconds.
+		return s.confirm(ctx, run)
+	}
+	return nil
 }
 
 // bridge handles the lines between the position and the first line of the node's file, which is nil if the file is
