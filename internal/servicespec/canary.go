@@ -103,7 +103,7 @@ func (c Client) steer(ctx context.Context, ms *v1alpha1.Microservice, change fun
 // Abort rolls back to the version that served before the canary, and returns that version.
 func (c Client) Abort(ctx context.Context, ms *v1alpha1.Microservice) (VersionSummary, error) {
 	if ms.Status.Rollout == nil {
-		return VersionSummary{}, errNoCanary(ms)
+		return VersionSummary{}, apistatus.Conflict("service %s has no canary rollout in progress; to undo another change, use rollback", ms.Name)
 	}
 	return c.Rollback(ctx, ms, ms.Status.Rollout.From)
 }

@@ -87,7 +87,7 @@ func recordOf(ms *v1alpha1.Microservice, number int64) v1alpha1.MicroserviceReco
 }
 
 // FailureOf returns why a spec has failed as a canary, or "". A retry or a promotion clears the failure, unless that
-// attempt is undone as well.
+// attempt does not last.
 func FailureOf(ms *v1alpha1.Microservice, history []Version, spec *v1alpha1.MicroserviceVersion) string {
 	for _, record := range slices.Backward(Records(ms)) {
 		if !Find(history, record.Version).has(spec) {

@@ -679,6 +679,36 @@ func TestAnExitBetweenStepsFailsACanary(t *testing.T) {
 	}
 }
 
+func TestTheStatusFollowsAPromotionThatAnotherChangeInterrupts(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("good:1")
+	w.run(3, true)
+	w.must(w.user.Promote(t.Context(), w.service()))
+	w.reconcile()
+	w.deploy("bad:2")
+	w.run(12, true)
+	if s := w.service().Status; !slices.Equal(w.traffic(), []string{"good:1"}) || s.Version != 2 || s.History[1].Outcome != v1alpha1.OutcomeServed {
+		t.Errorf("%v get requests, with the status %+v", w.traffic(), s)
+	}
+}
+
+func TestAPromotionThatNeverFinishesKeepsTheFailure(t *testing.T) {
+	w := newWorld(t)
+	w.deploy("bad:1")
+	w.run(8, true)
+	w.must(w.user.Promote(t.Context(), w.service()))
+	w.reconcile()
+	w.deploy("good:2")
+	w.reconcile()
+	w.must(w.user.Promote(t.Context(), w.service()))
+	w.reconcile()
+	w.run(4, true)
+	w.deploy("bad:1")
+	if w.run(3, true); !slices.Equal(w.traffic(), []string{"good:2"}) {
+		t.Errorf("%v get requests, with the status %+v", w.traffic(), w.service().Status)
+	}
+}
+
 func TestUndoingARetryRestoresTheFailure(t *testing.T) {
 	w := newWorld(t)
 	w.deploy("bad:1")

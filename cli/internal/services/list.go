@@ -104,6 +104,9 @@ func versionTable(ms *v1alpha1.Microservice, versions []servicespec.VersionSumma
 	hasReadyPods := !strings.HasPrefix(ms.Status.Ready, "0/")
 	t := &output.Table{Headings: []string{"VERSION", output.AgeHeading, "IMAGE", "OUTCOME"}}
 	for _, v := range versions {
+		if r := ms.Status.Rollout; r != nil { // The stable pods can have a version that has not served successfully yet.
+			v.Serving = v.Number == r.From
+		}
 		if v.Serving && hasReadyPods {
 			v.Image += " (serving)"
 		}

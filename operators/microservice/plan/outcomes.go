@@ -9,7 +9,8 @@ import (
 	"muster.sh/muster/internal/servicespec"
 )
 
-// outcomes returns status.history. isUpToDate is true if all pods run the latest version.
+// outcomes returns status.history. isUpToDate is true if all stable pods run the version c.Serving, and that version
+// is not being tested.
 func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate bool) []v1alpha1.MicroserviceRecord {
 	records := servicespec.Records(ms)
 	if !slices.ContainsFunc(records, func(r v1alpha1.MicroserviceRecord) bool { return r.Version == latest }) {
@@ -19,7 +20,12 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate boo
 	for i := range records {
 		switch r := &records[i]; {
 		case r.Version == latest:
-			updateLatest(r, c, isUpToDate && Replicas(ms) > 0)
+			updateLatest(r, c, c.Trial == nil && isUpToDate && Replicas(ms) > 0)
+		case r.Version == c.Serving.Number && r.Outcome == v1alpha1.OutcomeRollingOut:
+			// A canary has started before this version ran on all pods, and this version keeps replacing the stable pods.
+			if isUpToDate && Replicas(ms) > 0 {
+				r.Outcome = v1alpha1.OutcomeServed
+			}
 		case r.Outcome == v1alpha1.OutcomeRollingOut && (r.Version > latest || r.Version == ms.Spec.RolledBackFrom):
 			r.Outcome = v1alpha1.OutcomeAborted
 		case r.Outcome == v1alpha1.OutcomeRollingOut:
@@ -52,9 +58,9 @@ func earlierFailure(r *v1alpha1.MicroserviceRecord) string {
 	return ""
 }
 
-// restoreFailure marks a version as failed again if the user has undone its promotion or retry.
+// restoreFailure marks a version as failed again if its promotion or retry was undone, or was replaced before it finished.
 func restoreFailure(r *v1alpha1.MicroserviceRecord) {
-	if why := earlierFailure(r); why != "" && (r.Outcome == v1alpha1.OutcomeAborted || r.Outcome == v1alpha1.OutcomeRolledBack) {
+	if why := earlierFailure(r); why != "" && r.Outcome != v1alpha1.OutcomeServed && r.Outcome != v1alpha1.OutcomeRollingOut {
 		r.Outcome, r.Message = v1alpha1.OutcomeFailed, why
 	}
 }

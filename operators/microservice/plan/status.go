@@ -70,7 +70,10 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 		if c.Next != nil {
 			s.Rollout.URL = inCluster(NextName(ms.Name), ms.Namespace, c.Next)
 		}
-		s.History = outcomes(ms, latest.Number, c, false)
+		isSettled := c.Serving.Number == c.Trial.From && current(ms, c.Serving, wanted, seen.only(stable, c.Trial.From)).holds
+		if s.History = outcomes(ms, latest.Number, c, isSettled); isSettled {
+			s.Version = c.Trial.From
+		}
 		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(ms, c, seen))
 	} else {
 		upToDate := current(ms, latest, wanted, seen)
