@@ -1,12 +1,19 @@
 package services
 
 import (
+	"context"
+	"io"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/servicespec"
 )
 
@@ -23,4 +30,22 @@ func TestAbortReportsThatTheCanaryStillServes(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+}
+
+func TestWaitingFailsIfTheVersionIsReplaced(t *testing.T) {
+	images := []string{"new", "old"}
+	get := func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+		ms := o.(*v1alpha1.Microservice)
+		if ms.Spec.Image, images = images[0], images[1:]; len(images) == 0 {
+			ms.Status.Conditions = []metav1.Condition{{Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionTrue}}
+		}
+		return nil
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := &apiclient.Cluster{WithWatch: interceptor.NewClient(nil, interceptor.Funcs{Get: get})}
+		w := &waitFlags{timeout: time.Minute}
+		if err := w.awaitService(t.Context(), c, io.Discard, "shop"); err == nil || !strings.Contains(err.Error(), "was aborted") {
+			t.Errorf("got the error %v", err)
+		}
+	})
 }

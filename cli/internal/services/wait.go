@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -43,14 +45,20 @@ func (w *waitFlags) run(cmd *cobra.Command, c *apiclient.Cluster, name string) e
 }
 
 // awaitService waits until a service matches its spec, and prints each new status message. It returns an error if the
-// rollout fails or times out.
+// rollout fails, times out, or is replaced by another version.
 func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out io.Writer, name string) error {
 	const pollInterval = time.Second
 	began, lastMessage, failingSince := time.Now(), "", time.Time{}
+	var wanted *v1alpha1.Microservice
 	for {
 		ms, err := getService(ctx, c, name)
 		if err != nil {
 			return err
+		}
+		wanted = cmp.Or(wanted, ms)
+		if ms.UID != wanted.UID || !equality.Semantic.DeepEqual(&ms.Spec.MicroserviceVersion, &wanted.Spec.MicroserviceVersion) {
+			return fmt.Errorf("the rollout of service %s was aborted, rolled back or replaced by another change. "+
+				"To see the outcome, run: muster service status %s", name, name)
 		}
 		done, why, err := isDeployed(ms, w.ignoresFailure)
 		switch {
