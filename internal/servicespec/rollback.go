@@ -112,7 +112,7 @@ func choose(ms *v1alpha1.Microservice, history []Version, to int64) (*Version, e
 // ReasonRollingBack is the reason of the UpToDate condition while pods of a failed or aborted version are replaced.
 const ReasonRollingBack = "RollingBack"
 
-// isReturning reports whether a service whose spec is that of the serving version is still undoing a later version.
+// isReturning reports whether a service is still returning to its serving version from a later version.
 func isReturning(ms *v1alpha1.Microservice) bool {
 	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceUpToDate)
 	return c != nil && c.Reason == ReasonRollingBack || slices.ContainsFunc(Records(ms), func(r v1alpha1.MicroserviceRecord) bool {
