@@ -32,20 +32,26 @@ func TestAbortReportsThatTheCanaryStillServes(t *testing.T) {
 	}
 }
 
-func TestWaitingFailsIfTheVersionIsReplaced(t *testing.T) {
-	images := []string{"new", "old"}
-	get := func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
-		ms := o.(*v1alpha1.Microservice)
-		if ms.Spec.Image, images = images[0], images[1:]; len(images) == 0 {
-			ms.Status.Conditions = []metav1.Condition{{Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionTrue}}
+func TestWaitingFailsIfTheRolloutIsInterrupted(t *testing.T) {
+	for want, change := range map[string]func(*v1alpha1.Microservice){
+		"was aborted":    func(ms *v1alpha1.Microservice) { ms.Spec.Image = "old" },
+		"scaled to zero": func(ms *v1alpha1.Microservice) { ms.Spec.Replicas = new(int32) },
+	} {
+		reads := 0
+		get := func(_ context.Context, _ client.WithWatch, _ client.ObjectKey, o client.Object, _ ...client.GetOption) error {
+			if reads++; reads > 1 {
+				ms := o.(*v1alpha1.Microservice)
+				ms.Status.Conditions = []metav1.Condition{{Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionTrue}}
+				change(ms)
+			}
+			return nil
 		}
-		return nil
+		synctest.Test(t, func(t *testing.T) {
+			c := &apiclient.Cluster{WithWatch: interceptor.NewClient(nil, interceptor.Funcs{Get: get})}
+			w := &waitFlags{timeout: time.Minute}
+			if err := w.awaitService(t.Context(), c, io.Discard, "shop"); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got the error %v, want %q", err, want)
+			}
+		})
 	}
-	synctest.Test(t, func(t *testing.T) {
-		c := &apiclient.Cluster{WithWatch: interceptor.NewClient(nil, interceptor.Funcs{Get: get})}
-		w := &waitFlags{timeout: time.Minute}
-		if err := w.awaitService(t.Context(), c, io.Discard, "shop"); err == nil || !strings.Contains(err.Error(), "was aborted") {
-			t.Errorf("got the error %v", err)
-		}
-	})
 }

@@ -56,14 +56,16 @@ func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out 
 			return err
 		}
 		wanted = cmp.Or(wanted, ms)
-		if ms.UID != wanted.UID || !equality.Semantic.DeepEqual(&ms.Spec.MicroserviceVersion, &wanted.Spec.MicroserviceVersion) {
-			return fmt.Errorf("the rollout of service %s was aborted, rolled back or replaced by another change. "+
-				"To see the outcome, run: muster service status %s", name, name)
+		if why := interruption(wanted, ms); why != "" {
+			return fmt.Errorf("the rollout of service %s %s. To see the outcome, run: muster service status %s", name, why, name)
 		}
 		done, why, err := isDeployed(ms, w.ignoresFailure)
 		switch {
 		case err != nil:
 			return err
+		case done && isStopped(ms):
+			fmt.Fprintf(out, "service %s has no pods; version %d starts when you scale it up\n", name, ms.Status.Version)
+			return nil
 		case done:
 			fmt.Fprintf(out, "service %s serves version %d%s\n", name, ms.Status.Version, addressSuffix(&ms.Status))
 			return nil
@@ -83,6 +85,22 @@ func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out 
 			return err
 		}
 	}
+}
+
+// interruption describes a change since the wait began after which the wanted version cannot prove that it works. It
+// returns "" if there is no such change.
+func interruption(wanted, now *v1alpha1.Microservice) string {
+	switch {
+	case now.UID != wanted.UID || !equality.Semantic.DeepEqual(&now.Spec.MicroserviceVersion, &wanted.Spec.MicroserviceVersion):
+		return "was aborted, rolled back or replaced by another change"
+	case isStopped(now) && !isStopped(wanted):
+		return "did not complete, because the service was scaled to zero"
+	}
+	return ""
+}
+
+func isStopped(ms *v1alpha1.Microservice) bool {
+	return ms.Spec.Replicas != nil && *ms.Spec.Replicas == 0
 }
 
 // failureGrace is how long pods may keep failing before awaitService gives up. The delay gives a missing dependency of
