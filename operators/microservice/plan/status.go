@@ -242,7 +242,8 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	case c.Serving.Number == t.Version:
 		return current(ms, c.Serving, Replicas(ms), seen)
 	case t.Weight > 0:
-		return no(reason, fmt.Sprintf("version %d gets %d %% of the requests while the pods for the next step start: %s", t.Version, t.Weight, why))
+		return no(reason, fmt.Sprintf("version %d gets %d %% of the requests while the pods for the next step start: %s",
+			t.Version, t.Weight, why))
 	}
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
 }
