@@ -95,7 +95,7 @@ func TestLoginErrorsSuggestNextStep(t *testing.T) {
 func TestLoginIsSavedInPrivateFile(t *testing.T) {
 	file := clitest.Isolate(t)
 	at := clitest.NewServer(t, nil)
-	if out, err := runWithoutKubeconfig(t, "expired", "login", at, "--token-stdin"); err == nil || err.Error() != `the token has expired. Sign in with "muster login", or set another token with --token or $MUSTER_TOKEN` {
+	if out, err := runWithoutKubeconfig(t, "expired", "login", at, "--token-stdin"); err == nil || err.Error() != `the token has expired; Sign in with "muster login", or set another token with --token or $MUSTER_TOKEN` {
 		t.Errorf("rejected token: got error %v, output %s", err, out)
 	}
 	if _, err := os.Stat(file); err == nil {

@@ -44,7 +44,7 @@ func (r *Error) Error() string {
 		}
 	}
 	if r.Detail != "" {
-		text += ". " + strings.TrimSuffix(r.Detail, ".")
+		text += "; " + strings.TrimSuffix(r.Detail, ".")
 	}
 	return text
 }
