@@ -19,13 +19,14 @@ var (
 	LightVMResource        = GroupVersion.WithResource("lightvms")
 	IPPoolResource         = GroupVersion.WithResource("ippools")
 	IPReservationResource  = GroupVersion.WithResource("ipreservations")
+	AlertRuleResource      = GroupVersion.WithResource("alertrules")
 )
 
 var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error {
 	scheme.AddKnownTypes(GroupVersion, &Reservation{}, &ReservationList{}, &NetworkProfile{}, &NetworkProfileList{},
 		&NetworkState{}, &NetworkStateList{}, &Notebook{}, &NotebookList{})
 	scheme.AddKnownTypes(GroupVersion, &Microservice{}, &MicroserviceList{}, &LightVM{}, &LightVMList{})
-	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{})
+	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{}, &AlertRule{}, &AlertRuleList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 })

@@ -43,6 +43,10 @@ type OperatorsConfiguration struct {
 	LightVMs LightVMs `json:"lightVMs,omitzero"`
 	// Notifications restricts the destinations of job completion webhooks.
 	Notifications Notifications `json:"notifications,omitzero"`
+	// Metrics names the metrics store for AlertRules and canary checks.
+	Metrics Metrics `json:"metrics,omitzero"`
+	// Alerts configures the AlertRule controller.
+	Alerts Alerts `json:"alerts,omitzero"`
 }
 
 // Controller is the name of a controller.
