@@ -1,0 +1,38 @@
+// Package workloadmetrics defines the metrics and events of workloads, and builds their PromQL queries for charts and
+// alerts. The queries work with Prometheus and VictoriaMetrics.
+//
+// The series of kubelets, GPUs and the gateway name only pods and Services. muster-operators exports the series in this
+// file, which relate those names to workloads, and the queries join both.
+package workloadmetrics
+
+// The series that muster-operators exports. All but ExporterSeries have the label namespace.
+const (
+	// ExporterSeries is 1 while an operator exports the other series.
+	ExporterSeries = "muster_workload_exporter_ready"
+	// PodSeries is 1 for each running pod of a workload. Its labels are pod, role and the workload labels, which are kind,
+	// workload, uid and schedule. The label schedule is the name of the schedule that a job is a run of.
+	PodSeries = "muster_workload_pod_info"
+	// RequestSeries and LimitSeries have the labels pod and resource, which is cpu, memory or gpu.
+	RequestSeries = "muster_workload_pod_request"
+	LimitSeries   = "muster_workload_pod_limit"
+	// RestartSeries counts the restarts of a pod's containers. It has the label pod.
+	RestartSeries = "muster_workload_pod_restarts_total"
+	// VolumeSeries is 1 for each volume claim of a pod. Its labels are pod and persistentvolumeclaim.
+	VolumeSeries = "muster_workload_pod_volume_info"
+	// BackendSeries is 1 for each Service of a Microservice. It has the workload labels, and the label backend, which is
+	// the Service's name in Traefik's metrics.
+	BackendSeries = "muster_workload_backend_info"
+	// EventSeries is the Unix time since which an event applies to a workload. It has the workload labels, and the label
+	// event, which is the name of a Metric.
+	EventSeries = "muster_workload_event_time_seconds"
+	// ThresholdSeries is the threshold of an AlertRule, for each workload that the rule selects. Its labels are uid, rule,
+	// recipients, channels and condition, which is the value of Condition.Key.
+	ThresholdSeries = "muster_alert_threshold"
+)
+
+// exported returns the query for a series of the operators. While no operator exports series, for example during a
+// restart, the query returns the last values, so that alerts keep their state.
+func exported(series, matchers string) string {
+	selector := series + "{" + matchers + "}"
+	return "(" + selector + " or last_over_time(" + selector + "[5m]) unless on() " + ExporterSeries + ")"
+}
