@@ -54,7 +54,8 @@ func newRecipe(ctx context.Context, source, tool string) (*recipe, error) {
 		if HasSeccomp(ctx) {
 			r.tags = append(r.tags, "seccomp")
 		}
-	case CNI, Coscheduling, Kueue, Karpenter, GangControllers, Multus, Helm, SparkOperator, VersityGW, Skipper, VictoriaLogs, MetalLB:
+	case CNI, Coscheduling, Kueue, Karpenter, GangControllers, Multus, Helm, SparkOperator, VersityGW, Skipper, MetalLB,
+		VictoriaLogs, VictoriaMetrics, Alertmanager:
 	case CoreDNS, Monitoring, MPIOperator, Trainer:
 		r.packages = []string{"."}
 	case JobOperators:

@@ -43,7 +43,9 @@ const (
 	Skipper   = "skipper"   // skipper: an ingress controller
 	MetalLB   = "metallb"   // controller, speaker: a load balancer
 
-	VictoriaLogs = "victoria-logs" // victoria-logs: a log store
+	VictoriaLogs    = "victoria-logs"    // victoria-logs: a log store
+	VictoriaMetrics = "victoria-metrics" // victoria-metrics: a metrics store; vmalert: evaluates alerting rules
+	Alertmanager    = "alertmanager"     // alertmanager: groups, repeats and silences alerts
 )
 
 // All returns the tools that real nodes need, in build order.

@@ -1,0 +1,1 @@
+../../../internal/dev/localcluster/toolchain/modules/alertmanager.mod

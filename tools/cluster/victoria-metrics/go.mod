@@ -1,0 +1,1 @@
+../../../internal/dev/localcluster/toolchain/modules/victoria-metrics.mod
