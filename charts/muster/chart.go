@@ -59,6 +59,9 @@ var operatorsMicroserviceRules []byte
 //go:embed files/operators-lightvm-rules.yaml
 var operatorsLightVMRules []byte
 
+//go:embed files/operators-alerts-rules.yaml
+var operatorsAlertsRules []byte
+
 //go:embed files/spark-driver-rules.yaml
 var sparkDriverRules []byte
 
@@ -121,6 +124,9 @@ var microserviceCRD []byte
 
 //go:embed files/crds/muster.sh_lightvms.yaml
 var lightVMCRD []byte
+
+//go:embed files/crds/muster.sh_alertrules.yaml
+var alertRuleCRD []byte
 
 //go:embed files/crds/muster.sh_ippools.yaml
 var ipPoolCRD []byte
@@ -224,6 +230,11 @@ func OperatorsMicroserviceRules() []rbacv1.PolicyRule {
 // OperatorsLightVMRules returns the additional rules that muster-operators needs to run LightVMs.
 func OperatorsLightVMRules() []rbacv1.PolicyRule {
 	return parse[[]rbacv1.PolicyRule](operatorsLightVMRules)
+}
+
+// OperatorsAlertsRules returns the additional rules that muster-operators needs to evaluate AlertRules.
+func OperatorsAlertsRules() []rbacv1.PolicyRule {
+	return parse[[]rbacv1.PolicyRule](operatorsAlertsRules)
 }
 
 // OperatorsIngressRules returns the additional rules that muster-operators needs to create Ingresses.
@@ -332,11 +343,12 @@ func OperatorsNamespaceRules() []rbacv1.PolicyRule {
 	return parse[[]rbacv1.PolicyRule](operatorsNamespaceRules)
 }
 
-// JobDefinitions returns the CRDs of the workloads that muster-operators runs.
+// JobDefinitions returns the CRDs of the workloads that muster-operators runs, and of their AlertRules.
 func JobDefinitions() []*apiextensions.CustomResourceDefinition {
 	var definitions []*apiextensions.CustomResourceDefinition
 	for _, crd := range [][]byte{
 		tfJobCRD, sparkApplicationCRD, scheduledSparkApplicationCRD, sparkConnectCRD, notebookCRD, microserviceCRD, lightVMCRD,
+		alertRuleCRD,
 	} {
 		definition := parse[apiextensions.CustomResourceDefinition](crd)
 		definitions = append(definitions, &definition)

@@ -12,6 +12,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/operators/alerts"
 	"muster.sh/muster/operators/lifecycle"
 	"muster.sh/muster/operators/lightvm"
 	"muster.sh/muster/operators/microservice"
@@ -47,6 +48,7 @@ var controllers = map[config.Controller]func(ctrl.Manager, *config.OperatorsConf
 	config.LightVMController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return lightvm.AddToManager(mgr, &c.LightVMs, c.Namespaces)
 	},
+	config.AlertsController: alerts.AddToManager,
 }
 
 // requiredKinds lists the custom resources without which a controller cannot start.

@@ -66,11 +66,14 @@ const (
 	MicroserviceController Controller = "microservice"
 	// LightVMController runs LightVMs.
 	LightVMController Controller = "lightvm"
+	// AlertsController evaluates AlertRules, and exports the series that relate pods to workloads.
+	AlertsController Controller = "alerts"
 )
 
 // Controllers lists all controllers.
 var Controllers = []Controller{
 	SparkController, TensorFlowController, LifecycleController, NotebookController, MicroserviceController, LightVMController,
+	AlertsController,
 }
 
 // SparkApplications configures the SparkApplication controller.

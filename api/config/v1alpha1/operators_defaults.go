@@ -29,6 +29,7 @@ func (c *OperatorsConfiguration) Default() {
 	c.Notebooks.setDefaults()
 	c.Microservices.setDefaults()
 	c.LightVMs.setDefaults()
+	c.Alerts.setDefaults()
 	orString(&c.Microservices.Image, c.LightVMs.Image)
 }
 

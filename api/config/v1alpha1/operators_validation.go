@@ -43,6 +43,7 @@ func (c *OperatorsConfiguration) Validate() field.ErrorList {
 	errs = append(errs, c.Microservices.validate(field.NewPath("microservices"))...)
 	errs = append(errs, c.LightVMs.validate(field.NewPath("lightVMs"))...)
 	errs = append(errs, c.Notifications.validate(field.NewPath("notifications"))...)
+	errs = append(errs, c.validateAlerts()...)
 	return append(errs, c.TensorFlow.validate(field.NewPath("tensorFlow"))...)
 }
 
