@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -107,7 +108,7 @@ func (r *Reconciler) write(
 // storeDecision stores the start or the failure of a canary before any object changes. During a rollout, it returns
 // errStale if the cache lacks the latest status, which may contain such a decision.
 func (r *Reconciler) storeDecision(ctx context.Context, ms *v1alpha1.Microservice, course *plan.Course) error {
-	if status := plan.Decision(ms, course); status != nil {
+	if status := plan.Decision(ms, course, time.Now()); status != nil {
 		return r.setStatus(ctx, ms, *status)
 	}
 	if ms.Status.Rollout == nil {

@@ -3,7 +3,9 @@ package plan
 import (
 	"cmp"
 	"slices"
-	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/servicespec"
@@ -11,19 +13,22 @@ import (
 
 // outcomes returns status.history. isUpToDate is true if all stable pods run the version c.Serving, and that version
 // is not being tested.
-func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate bool) []v1alpha1.MicroserviceRecord {
+func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate bool, now time.Time) []v1alpha1.MicroserviceRecord {
 	records := servicespec.Records(ms)
 	if !slices.ContainsFunc(records, func(r v1alpha1.MicroserviceRecord) bool { return r.Version == latest }) {
 		records = append(records, v1alpha1.MicroserviceRecord{Version: latest})
 		slices.SortFunc(records, func(a, b v1alpha1.MicroserviceRecord) int { return cmp.Compare(a.Version, b.Version) })
 	}
+	isComplete := isUpToDate && Replicas(ms) > 0
 	for i := range records {
-		switch r := &records[i]; {
+		r := &records[i]
+		wasStopped := isStopped(r)
+		switch {
 		case r.Version == latest:
-			updateLatest(r, c, c.Trial == nil && isUpToDate && Replicas(ms) > 0)
+			updateLatest(r, c, c.Trial == nil && isComplete)
 		case r.Version == c.Serving.Number && r.Outcome == v1alpha1.OutcomeRollingOut:
 			// A canary has started before this version ran on all pods, and this version keeps replacing the stable pods.
-			if isUpToDate && Replicas(ms) > 0 {
+			if isComplete {
 				r.Outcome = v1alpha1.OutcomeServed
 			}
 		case r.Outcome == v1alpha1.OutcomeRollingOut && (r.Version > latest || r.Version == ms.Spec.RolledBackFrom):
@@ -33,7 +38,10 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate boo
 		case isUpToDate && r.Outcome == v1alpha1.OutcomeServed && r.Version == ms.Spec.RolledBackFrom && r.Version == ms.Status.Version:
 			r.Outcome = v1alpha1.OutcomeRolledBack
 		}
-		restoreFailure(&records[i])
+		restoreFailure(r)
+		if isStopped(r) && !wasStopped {
+			r.StoppedAt = &metav1.Time{Time: now.Truncate(time.Second)}
+		}
 	}
 	// Keep the records of the versions that pruning keeps.
 	oldest := records[len(records)-1].Version - historyLimit
@@ -42,26 +50,15 @@ func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate boo
 	})
 }
 
-// These prefixes precede the reason why a version had failed before the user named it.
-const (
-	promotedAfterFailure = "promoted after it failed: "
-	retriedAfterFailure  = "retried after it failed: "
-)
-
-// earlierFailure returns why a version had failed before it was promoted or retried, or "".
-func earlierFailure(r *v1alpha1.MicroserviceRecord) string {
-	for _, prefix := range []string{promotedAfterFailure, retriedAfterFailure} {
-		if why, found := strings.CutPrefix(r.Message, prefix); found {
-			return why
-		}
-	}
-	return ""
+// isStopped reports whether a version's rollout has failed or was aborted.
+func isStopped(r *v1alpha1.MicroserviceRecord) bool {
+	return r.Outcome == v1alpha1.OutcomeFailed || r.Outcome == v1alpha1.OutcomeAborted
 }
 
 // restoreFailure marks a version as failed again if its promotion or retry was undone, or was replaced before it finished.
 func restoreFailure(r *v1alpha1.MicroserviceRecord) {
-	if why := earlierFailure(r); why != "" && r.Outcome != v1alpha1.OutcomeServed && r.Outcome != v1alpha1.OutcomeRollingOut {
-		r.Outcome, r.Message = v1alpha1.OutcomeFailed, why
+	if r.EarlierFailure != "" && r.Outcome != v1alpha1.OutcomeServed && r.Outcome != v1alpha1.OutcomeRollingOut {
+		r.Outcome, r.Message, r.EarlierFailure = v1alpha1.OutcomeFailed, r.EarlierFailure, ""
 	}
 }
 
@@ -79,14 +76,14 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 	case c.Trial != nil && r.Outcome == v1alpha1.OutcomeFailed && c.Trial.Failed == failedBefore+r.Message:
 		return
 	case c.Trial != nil && c.Trial.Failed != "":
-		r.Outcome, r.Message = v1alpha1.OutcomeFailed, c.Trial.Failed
+		r.Outcome, r.Message, r.EarlierFailure = v1alpha1.OutcomeFailed, c.Trial.Failed, ""
 		return
 	case c.Trial == nil && r.Outcome == v1alpha1.OutcomeFailed:
-		r.Message = promotedAfterFailure + r.Message
+		r.EarlierFailure, r.Message = r.Message, "promoted after it failed: "+r.Message
 	case r.Outcome == v1alpha1.OutcomeFailed:
-		r.Message = retriedAfterFailure + r.Message
+		r.EarlierFailure, r.Message = r.Message, "retried after it failed: "+r.Message
 	}
-	if earlierFailure(r) == "" {
+	if r.EarlierFailure == "" {
 		r.Message = cmp.Or(c.Note, r.Message)
 	}
 	if isComplete {
@@ -99,13 +96,13 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 // Decision returns the status that must be stored before the objects are changed, or nil. That is the case when a
 // canary starts, fails or passes. If the operator stopped after it changed the objects, it would otherwise take an
 // untested version for the serving version, or send requests to a failed version again.
-func Decision(ms *v1alpha1.Microservice, c *Course) *v1alpha1.MicroserviceStatus {
+func Decision(ms *v1alpha1.Microservice, c *Course, now time.Time) *v1alpha1.MicroserviceStatus {
 	before := ms.Status.Rollout
 	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed &&
 		hasPassed(before) == hasPassed(c.Trial) {
 		return nil
 	}
 	status := ms.Status.DeepCopy()
-	status.Rollout, status.History = c.Trial.DeepCopy(), outcomes(ms, c.Trial.Version, c, false)
+	status.Rollout, status.History = c.Trial.DeepCopy(), outcomes(ms, c.Trial.Version, c, false, now)
 	return status
 }

@@ -71,13 +71,13 @@ func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o
 			s.Rollout.URL = inCluster(NextName(ms.Name), ms.Namespace, c.Next)
 		}
 		isSettled := c.Serving.Number == c.Trial.From && current(ms, c.Serving, wanted, seen.only(stable, c.Trial.From)).holds
-		if s.History = outcomes(ms, latest.Number, c, isSettled); isSettled {
+		if s.History = outcomes(ms, latest.Number, c, isSettled, seen.Now); isSettled {
 			s.Version = c.Trial.From
 		}
 		s.set(v1alpha1.MicroserviceUpToDate, canaryFinding(ms, c, seen))
 	} else {
 		upToDate := current(ms, latest, wanted, seen)
-		s.History = outcomes(ms, latest.Number, c, upToDate.holds)
+		s.History = outcomes(ms, latest.Number, c, upToDate.holds, seen.Now)
 		if upToDate.holds {
 			s.Version = latest.Number
 		} else if version := s.withdrawnButServing(seen); version != 0 {
@@ -267,7 +267,7 @@ func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen
 // zero if there is none.
 func (s *status) withdrawnButServing(seen *Seen) int64 {
 	for _, r := range s.History {
-		if (r.Outcome == v1alpha1.OutcomeFailed || r.Outcome == v1alpha1.OutcomeAborted) && hasReadyPod(seen.only(stable, r.Version)) {
+		if isStopped(&r) && hasReadyPod(seen.only(stable, r.Version)) {
 			return r.Version
 		}
 	}

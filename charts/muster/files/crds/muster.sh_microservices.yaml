@@ -2322,6 +2322,10 @@ spec:
                 items:
                   description: MicroserviceRecord is the outcome of one version.
                   properties:
+                    earlierFailure:
+                      description: EarlierFailure is the reason why the version had
+                        failed before it was promoted or retried.
+                      type: string
                     message:
                       description: Message explains why the version failed, or that
                         it passed a step without data for its check.
@@ -2329,6 +2333,11 @@ spec:
                     outcome:
                       description: Outcome is RollingOut, Served, Failed, Aborted,
                         Superseded or RolledBack.
+                      type: string
+                    stoppedAt:
+                      description: StoppedAt is the time at which the version's rollout
+                        last failed or was aborted.
+                      format: date-time
                       type: string
                     version:
                       description: Version is the number of the version.
