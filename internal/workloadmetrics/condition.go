@@ -66,7 +66,8 @@ func (c Condition) AlertQuery() string {
 	if c.Below {
 		operator = "<"
 	}
-	thresholds := "max by (namespace, uid, rule, recipients, channels) (" + exported(ThresholdSeries, "condition="+strconv.Quote(c.Key())) + ")"
+	thresholds := fmt.Sprintf("max by (namespace, uid, rule, recipients, channels) (%s)",
+		exported(ThresholdSeries, "condition="+strconv.Quote(c.Key())))
 	return fmt.Sprintf("(%s) %s on (namespace, uid) group_right (kind, workload) %s", c.Query(&Scope{}), operator, thresholds)
 }
 

@@ -37,6 +37,9 @@ const (
 // least twice in that time.
 const MinWindow = time.Minute
 
+// EventWindow is how long a momentary event is exported. An outage of the alerting components that lasts longer loses it.
+const EventWindow = time.Hour
+
 // The metrics of pods.
 var (
 	CPU = &Metric{Name: "cpu", Title: "CPU use", Unit: Cores, Resource: "cpu", perPod: func(m, window string) string {
@@ -120,10 +123,11 @@ func (m *Metric) IsEvent() bool { return m.event != 0 }
 func (m *Metric) IsMomentary() bool { return m.event == momentary }
 
 // containers sums a function of a cAdvisor series over the containers of each pod. After a restart, the series of the
-// old and the new container overlap, so only the higher one counts.
+// old and the new container overlap, so only the higher one counts. A series stops counting as soon as the store marks it
+// as stale, because the next pod can have the same name.
 func containers(function, series, matchers, window string) string {
-	return fmt.Sprintf(`sum by (namespace, pod) (max by (namespace, pod, container) (%s(%s{container!="",container!="POD",%s}[%s])))`,
-		function, series, matchers, window)
+	selector := series + `{container!="",container!="POD",` + matchers + "}"
+	return fmt.Sprintf("sum by (namespace, pod) (max by (namespace, pod, container) (%s(%s[%s]) and %[2]s))", function, selector, window)
 }
 
 func network(direction string) func(matchers, window string) string {

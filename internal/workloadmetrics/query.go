@@ -111,11 +111,16 @@ func (m *Metric) whole(s *Scope) string {
 // Traefik 3.7.6 and later prefix the label with the name of the route.
 const traefikService = `(?:httproute-.+-[0-9a-f]{20}-svc-)?(.+?)-(?:http-)?[0-9]+@kubernetesgateway`
 
+// Backend returns the name of a Service in Traefik's series, which have one dash for each run of dashes and dots.
+func Backend(namespace, service string) string {
+	return strings.Join(strings.FieldsFunc(namespace+"-"+service, func(r rune) bool { return r == '-' || r == '.' }), "-")
+}
+
 // gatewayRate sums the rates of a Traefik series for each workload. The parameter by lists additional labels to keep,
 // each preceded by a comma.
 func (s *Scope) gatewayRate(series, matchers, by, window string) string {
 	if s.Namespace != "" {
-		matchers = "service=~" + strconv.Quote(".*"+regexp.QuoteMeta(s.Namespace)+"-.*") + "," + matchers
+		matchers = "service=~" + strconv.Quote(".*"+regexp.QuoteMeta(Backend(s.Namespace, ""))+"-.*") + "," + matchers
 	}
 	rates := fmt.Sprintf(`sum by (backend%s) (label_replace(rate(%s{%s}[%s]), "backend", "$1", "service", %q))`,
 		by, series, matchers, window, traefikService)

@@ -9,8 +9,9 @@ package workloadmetrics
 const (
 	// ExporterSeries is 1 while an operator exports the other series.
 	ExporterSeries = "muster_workload_exporter_ready"
-	// PodSeries is 1 for each running pod of a workload. Its labels are pod, role and the workload labels, which are kind,
-	// workload, uid and schedule. The label schedule is the name of the schedule that a job is a run of.
+	// PodSeries is 1 for each pod of a workload that is on a node and has not ended. Its labels are pod, role and the
+	// workload labels, which are kind, workload, uid and schedule. The label role has no index, such as executor. The label
+	// schedule is the name of the schedule that a job is a run of.
 	PodSeries = "muster_workload_pod_info"
 	// RequestSeries and LimitSeries have the labels pod and resource, which is cpu, memory or gpu.
 	RequestSeries = "muster_workload_pod_request"

@@ -71,7 +71,9 @@ func round(value float64) string {
 
 // example returns a valid threshold in the unit.
 func (u Unit) example() string {
-	return map[Unit]string{Cores: "500m or 2", Bytes: "2Gi", BytesPerSecond: "10Mi", Percent: "80%", Seconds: "300ms", PerSecond: "100", Count: "3"}[u]
+	return map[Unit]string{
+		Cores: "500m or 2", Bytes: "2Gi", BytesPerSecond: "10Mi", Percent: "80%", Seconds: "300ms", PerSecond: "100", Count: "3",
+	}[u]
 }
 
 // parse returns the value of a threshold in the unit.

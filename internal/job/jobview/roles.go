@@ -34,6 +34,18 @@ func SplitRole(role string) (string, int) {
 	return role, -1
 }
 
+// RoleName returns the role of a pod without the part that distinguishes its replicas, such as executor for executor-3.
+func (k *Kind) RoleName(p *corev1.Pod) string {
+	role, found := strings.CutSuffix(k.Role(p), "-"+nameSuffix(p))
+	if !found {
+		role, _ = SplitRole(role)
+	}
+	if k == JobSet { // The role also contains the index of the Job.
+		role, _ = SplitRole(role)
+	}
+	return role
+}
+
 // LogPod returns the pod whose log is shown for a role. The role may omit its index. If role is empty, LogPod returns
 // the lead pod, such as the driver.
 func (j *Job) LogPod(pods []corev1.Pod, role string) (*corev1.Pod, error) {
