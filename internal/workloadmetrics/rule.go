@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -42,7 +43,9 @@ func Parse(ar *v1alpha1.AlertRule) (*Rule, error) {
 		return nil, field.NotSupported(path.Child("metric"), spec.Metric, names)
 	}
 	var err error
-	if r.For, err = timespan.ParseOrZero(cmp.Or(spec.For, "0")); err != nil || r.For > MaxFor {
+	r.For, err = timespan.ParseOrZero(cmp.Or(spec.For, "0"))
+	// A number without a unit could be meant as seconds or as minutes.
+	if err != nil || r.For > MaxFor || r.For > 0 && !strings.ContainsFunc(spec.For, unicode.IsLetter) {
 		return nil, field.Invalid(path.Child("for"), spec.For, "use a duration of at most 7 days, such as 90s, 5m or 2h")
 	}
 	r.For = r.For.Truncate(time.Second)
@@ -125,8 +128,13 @@ func (r *Rule) parseThreshold(spec *v1alpha1.AlertRuleSpec, path *field.Path) (e
 	if r.Threshold, err = r.Unit().parse(text); err != nil {
 		return field.Invalid(path.Child("threshold"), text, hint)
 	}
-	if r.Unit() == Percent && r.Aggregation == "sum" {
+	switch {
+	case r.Unit() == Percent && r.Aggregation == "sum":
 		return field.Invalid(path.Child("aggregation"), spec.Aggregation, "percentages cannot be summed; use avg, max or min")
+	case r.Below && r.Threshold == 0:
+		return field.Invalid(path.Child("threshold"), text, "no value is below zero; use a small positive threshold")
+	case !r.Below && r.Metric.Unit == Percent && r.Threshold >= 100:
+		return field.Invalid(path.Child("threshold"), text, "no value is above 100%; use a lower threshold")
 	}
 	return nil
 }

@@ -97,7 +97,6 @@ func (u Unit) parse(text string) (float64, error) {
 		if span, err := time.ParseDuration(text); err == nil && span >= 0 {
 			return span.Seconds(), nil
 		}
-		return parseNumber(text)
 	case Percent:
 		return parseNumber(strings.TrimSuffix(text, "%"))
 	case PerSecond:

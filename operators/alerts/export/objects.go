@@ -39,7 +39,7 @@ func metaOf(o metav1.Object) metav1.ObjectMeta {
 
 func newWorkload(kind *jobview.Kind, stored *unstructured.Unstructured) *workload {
 	w, j := &workload{ObjectMeta: metaOf(stored)}, kind.Stored(stored)
-	if !kind.IsChosen(j.Object) || jobview.IsPartOfJob(stored) {
+	if !kind.IsChosen(stored) || jobview.IsPartOfJob(stored) {
 		return w
 	}
 	w.Job, w.groups = j.Compact(), j.PodGroups()

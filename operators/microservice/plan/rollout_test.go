@@ -156,6 +156,10 @@ func TestCanaryIsPromotedOrRolledBack(t *testing.T) {
 			if tc.why == "" && failed != "" || !strings.Contains(failed, tc.why) || tc.why != "" && !strings.Contains(s.ms.Status.Message, tc.why) {
 				t.Errorf("rolled back because of %q, with message %q", failed, s.ms.Status.Message)
 			}
+			// Alerts identify the failure by its time, so the time must not change afterward.
+			if at := s.ms.Status.History[1].StoppedAt; (at != nil) != (tc.why != "") || at != nil && s.now.Sub(at.Time) < 10*time.Minute {
+				t.Errorf("the rollout stopped at %v, and it is now %v", at, s.now)
+			}
 			if tc.change != nil && len(s.asked) > 0 && s.asked[0] != "good{shop-next}[60s]" {
 				t.Errorf("got Prometheus queries %v", s.asked)
 			}
