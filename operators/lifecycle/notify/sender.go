@@ -36,14 +36,20 @@ func New(hosts []string, networks []netip.Prefix) *Sender {
 		}
 		return check(to.Addr(), networks)
 	}}
-	return &Sender{hosts: hosts, client: &http.Client{
+	// No proxy is used: a proxy would resolve the host itself and bypass the address check.
+	return &Sender{hosts: hosts, client: NewClient(dialer, nil)}
+}
+
+// NewClient returns a client for Post that follows no redirects. The proxy may be nil.
+func NewClient(dialer *net.Dialer, proxy *url.URL) *http.Client {
+	return &http.Client{
 		Timeout: timeout,
-		// Proxy environment variables are ignored: a proxy would resolve the host itself and bypass the address check.
 		Transport: &http.Transport{
-			DialContext: dialer.DialContext, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, ForceAttemptHTTP2: true,
+			DialContext: dialer.DialContext, Proxy: http.ProxyURL(proxy),
+			DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, ForceAttemptHTTP2: true,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
+	}
 }
 
 // ErrNotAllowed indicates that notifications to a URL are not allowed, so a retry cannot succeed.
@@ -81,19 +87,8 @@ func (s *Sender) Send(ctx context.Context, to, id string, body []byte) error {
 	if err := s.Check(to); err != nil {
 		return err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+	response, err := Post(ctx, s.client, to, id, body)
 	if err != nil {
-		return err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	request.Header.Set("User-Agent", "muster-operators")
-	request.Header.Set("Webhook-Id", id)
-	response, err := s.client.Do(request)
-	if err != nil {
-		var urlErr *url.Error // The text of a url.Error includes the URL, which may contain a password.
-		if errors.As(err, &urlErr) {
-			err = urlErr.Err
-		}
 		return err
 	}
 	_ = response.Body.Close() // The body is not used.
@@ -101,4 +96,21 @@ func (s *Sender) Send(ctx context.Context, to, id string, body []byte) error {
 		return fmt.Errorf("the server returned status %d", response.StatusCode)
 	}
 	return nil
+}
+
+// Post posts a JSON body with its ID to a valid URL. It does not check whether the URL is allowed.
+func Post(ctx context.Context, client *http.Client, to, id string, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("User-Agent", "muster-operators")
+	request.Header.Set("Webhook-Id", id)
+	response, err := client.Do(request)
+	var urlErr *url.Error // The text of a url.Error includes the URL, which may contain a password.
+	if errors.As(err, &urlErr) {
+		err = urlErr.Err
+	}
+	return response, err
 }
