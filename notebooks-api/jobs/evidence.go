@@ -60,7 +60,11 @@ func (x *Index) setPod(pod *corev1.Pod) {
 		if x.pods[g] == nil {
 			x.pods[g] = map[types.UID]jobview.PodStatus{}
 		}
-		x.pods[g][pod.UID], x.groupsOf[pod.UID] = g.Kind.Inspect(pod), groups
+		status := g.Kind.Inspect(pod)
+		x.pods[g][pod.UID], x.groupsOf[pod.UID] = status, groups
+		if r := x.byPods[g]; r != nil && r.job.isNewOOMKill(&status) {
+			x.recompute(r) // The pod can be deleted before the next refresh.
+		}
 	}
 	x.touchJobsOf(pod.UID)
 }

@@ -117,7 +117,7 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 		if x.byKey[known.key] == known { // Updating a schedule changes its key.
 			delete(x.byKey, known.key)
 		}
-		r.scheduleUser = known.scheduleUser
+		r.scheduleUser, r.job.OOMKilled = known.scheduleUser, known.job.OOMKilled
 	}
 	x.set(r)
 	if known == nil && kind.IsSchedule() {

@@ -6,6 +6,7 @@ package jobs
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -40,6 +41,9 @@ type Job struct {
 
 	Schedule *jobview.Timing `json:"schedule,omitempty" doc:"The times of a schedule."`
 	RunOf    *jobview.RunOf  `json:"runOf,omitempty" doc:"The schedule that the job is a run of."`
+
+	Application string   `json:"application,omitempty" doc:"The name that the job shares with its earlier runs, from the annotation muster.sh/application or from spark-submit."`
+	OOMKilled   []string `json:"oomKilled,omitempty" example:"executor-3" doc:"The roles of up to 10 pods that were killed because they ran out of memory, including pods that no longer exist."`
 
 	Cause          string            `json:"cause,omitempty" example:"ImagePullFailed" doc:"A more specific code than reason. It is also set for a running job that has a problem. Later releases can add codes."`
 	NeedsAction    bool              `json:"needsAction,omitempty" doc:"True if the job has failed, or has a problem that persists until a person fixes it."`
@@ -137,7 +141,7 @@ func newJobView(j *jobview.Job) Job {
 		ID: string(o.GetUID()), Kind: j.Kind.API, Namespace: o.GetNamespace(), Name: cmp.Or(o.GetName(), o.GetGenerateName()),
 		Queue: j.Queue, User: annotations[v1alpha1.SubmittedByAnnotation], Actions: supportedActions(j), Progress: j.Progress,
 		Pods: j.Wanted, Created: utc(o.GetCreationTimestamp().Time), Started: utc(j.Started), Finished: utc(j.Finished),
-		RetryOf: annotations[v1alpha1.RetryOfAnnotation], RunOf: j.RunOf,
+		RetryOf: annotations[v1alpha1.RetryOfAnnotation], RunOf: j.RunOf, Application: fmt.Sprintf("%.253s", j.Application()),
 	}
 	if x := j.Indexes; x != nil {
 		view.Indexes = &Indexes{x.Total, x.Succeeded, x.Failed, x.Running, x.Waiting(), x.SucceededOnes, x.FailedOnes}

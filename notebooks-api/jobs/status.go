@@ -26,11 +26,29 @@ func (j *Job) show(s *jobview.Status) {
 	}
 }
 
+// maxOOMKilled bounds Job.OOMKilled.
+const maxOOMKilled = 10
+
+// noteOOMKills remembers the pods that ran out of memory. A Spark driver deletes such a pod at once, and can still succeed.
+func (j *Job) noteOOMKills(pods []jobview.PodStatus) {
+	for i := range pods {
+		if p := &pods[i]; j.isNewOOMKill(p) {
+			j.OOMKilled = append(slices.Clip(j.OOMKilled), p.Role) // Earlier records share the slice.
+		}
+	}
+}
+
+// isNewOOMKill reports whether noteOOMKills adds a pod. A pod that is older than the job belongs to an earlier job.
+func (j *Job) isNewOOMKill(p *jobview.PodStatus) bool {
+	return p.OOMKilled && !p.Created().Before(j.Created) && len(j.OOMKilled) < maxOOMKilled && !slices.Contains(j.OOMKilled, p.Role)
+}
+
 // compute sets the status of a record from the observed cluster state. record.job gets the status for callers who may
 // not list pods: only the state, and the cause of a failure. The reason why pods are waiting is stored in record.wait.
 func (x *Index) compute(r *record) {
 	seen := x.observed(r)
 	s := r.stored.Status(seen)
+	r.job.noteOOMKills(s.Pods)
 	if r.wait = ""; s.State != jobview.Failed {
 		own := r.stored.Status(jobview.Observed{NamespaceQueue: seen.NamespaceQueue})
 		if s.Message != own.Message {
@@ -80,6 +98,9 @@ func (a *API) viewWithPods(ctx context.Context, r *record) (Job, []jobview.PodSt
 func (a *API) viewFromObject(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured) (Job, error) {
 	r := newRecord(kind, o)
 	a.index.mu.RLock()
+	if known := a.index.byID[r.job.ID]; known != nil {
+		r.job.OOMKilled = known.job.OOMKilled
+	}
 	a.index.compute(r)
 	a.index.mu.RUnlock()
 	job, pods, err := a.viewWithPods(ctx, r)

@@ -22,6 +22,7 @@ type Problem struct {
 	Title  string       `json:"title" doc:"A description of the error."`
 	Status int          `json:"status" doc:"The HTTP status code."`
 	Detail string       `json:"detail,omitempty" doc:"Advice on how to fix the error."`
+	Code   string       `json:"code,omitempty" example:"MetricsUnavailable" doc:"Identifies the error, if the status alone does not."`
 	Wrong  []FieldError `json:"errors,omitempty" doc:"The invalid parts of the request."`
 
 	retryAfter time.Duration
@@ -70,6 +71,12 @@ func Later(status int, after time.Duration, title, detail string) *Problem {
 // Because attaches a cause for the server's log, and returns p.
 func (p *Problem) Because(cause error) *Problem {
 	p.cause = cause
+	return p
+}
+
+// WithCode sets the code that programs read, and returns p.
+func (p *Problem) WithCode(code string) *Problem {
+	p.Code = code
 	return p
 }
 

@@ -7,12 +7,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"path"
 	"strconv"
-	"strings"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
@@ -190,7 +187,7 @@ func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPr
 	}
 	j, err := workload.Find(ctx, conn, named, jobview.All)
 	if err != nil {
-		if id := findDeletedJob(ctx, conn, named, err); id != "" {
+		if id := workload.FindDeleted(ctx, conn, named, err); id != "" {
 			return out.copy(ctx, remoteLog(conn.Server, apiclient.JobsPath+"/"+url.PathEscape(id)))
 		}
 		return err
@@ -227,24 +224,4 @@ func logPath(j *workload.Job) string {
 		return apiclient.ObjectPath(collection, j.Object)
 	}
 	return ""
-}
-
-// findDeletedJob returns the ID of the most recent deleted job with a name, or the argument if it is an ID. It returns
-// an empty string if there is no such job, or if the error missing does not show that no job with that name exists.
-func findDeletedJob(ctx context.Context, conn *apiclient.Cluster, named string, missing error) string {
-	if conn.Server == nil || !errors.As(missing, &workload.NoJobError{}) && !apierrors.IsForbidden(missing) {
-		return ""
-	}
-	if _, err := uuid.Parse(named); err == nil {
-		return named
-	}
-	var list struct{ Items []struct{ ID string } }
-	query := url.Values{"gone": {"true"}, "namespace": {conn.Namespace}, "name": {path.Base(named)}, "limit": {"1"}}
-	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
-		query.Set("kind", jobview.Named(prefix).API)
-	}
-	if err := conn.Server.Do(ctx, apiclient.Request{Path: apiclient.JobsPath, Query: query}, &list); err != nil || len(list.Items) == 0 {
-		return ""
-	}
-	return list.Items[0].ID
 }

@@ -62,6 +62,9 @@ type PodStatus struct {
 	requests corev1.ResourceList
 }
 
+// Created returns the creation time of the pod.
+func (s *PodStatus) Created() time.Time { return s.created }
+
 // Terminating is the phase of a pod that is being deleted.
 const Terminating corev1.PodPhase = "Terminating"
 

@@ -1,0 +1,35 @@
+package workload
+
+import (
+	"context"
+	"errors"
+	"net/url"
+	"path"
+	"strings"
+
+	"github.com/google/uuid"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/job/jobview"
+)
+
+// FindDeleted returns the ID of the most recent deleted job with a name, or the argument if it is an ID. It returns
+// an empty string if there is no such job, or if the error missing does not show that no job with that name exists.
+func FindDeleted(ctx context.Context, conn *apiclient.Cluster, named string, missing error) string {
+	if conn.Server == nil || !errors.As(missing, &NoJobError{}) && !apierrors.IsForbidden(missing) {
+		return ""
+	}
+	if _, err := uuid.Parse(named); err == nil {
+		return named
+	}
+	var list struct{ Items []struct{ ID string } }
+	query := url.Values{"gone": {"true"}, "namespace": {conn.Namespace}, "name": {path.Base(named)}, "limit": {"1"}}
+	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
+		query.Set("kind", jobview.Named(prefix).API)
+	}
+	if err := conn.Server.Do(ctx, apiclient.Request{Path: apiclient.JobsPath, Query: query}, &list); err != nil || len(list.Items) == 0 {
+		return ""
+	}
+	return list.Items[0].ID
+}
