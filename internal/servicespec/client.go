@@ -15,7 +15,12 @@ import (
 
 // Client performs the operations on Microservices that the CLI and the HTTP API offer. A method that changes a
 // Microservice also updates the Microservice argument with the object that the API server stored.
-type Client struct{ Objects client.Client }
+type Client struct {
+	Objects client.Client
+	// Precondition, if set, is called with the current Microservice before each attempt to update it. An error ends the
+	// operation.
+	Precondition func(*v1alpha1.Microservice) error
+}
 
 // Preview applies options to a Microservice without storing anything.
 func (c Client) Preview(ctx context.Context, ms *v1alpha1.Microservice, o *Options) error {
@@ -67,6 +72,11 @@ func (c Client) update(ctx context.Context, ms *v1alpha1.Microservice, change fu
 			}
 		}
 		stale = true
+		if c.Precondition != nil {
+			if err := c.Precondition(ms); err != nil {
+				return err
+			}
+		}
 		if invalid := lenient.Problem(ms); invalid != "" { // An update would drop the invalid fields.
 			return apistatus.Conflict("%s; fix it first: kubectl -n %s edit microservice.muster.sh %s", invalid, ms.Namespace, ms.Name)
 		}

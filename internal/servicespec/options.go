@@ -57,6 +57,8 @@ type Options struct {
 	Interval      string  `json:"interval,omitempty" maxLength:"64" doc:"The duration of each canary step. Defaults to 1m."`
 	Check         string  `json:"check,omitempty" maxLength:"253" doc:"The query that checks each canary step, such as traefik or envoy. The value none removes the check."`
 	OnMissingData string  `json:"onMissingData,omitempty" maxLength:"16" doc:"The action at the end of a step if the check has no data: pause or continue."`
+
+	Unset []string `json:"unset,omitempty" maxItems:"16" enum:"command,queue,cpu,memory,maxReplicas,ports,hosts,rollout" doc:"Settings to remove before the other fields apply."`
 }
 
 // Warnings returns a note for each size that is not written as a Kubernetes quantity, such as 4g.
@@ -70,6 +72,7 @@ func (o *Options) Warnings() []string {
 // Set writes the options to a spec. Set validates secret variables but does not store them; a [Client] stores them in
 // Secrets.
 func (o *Options) Set(spec *v1alpha1.MicroserviceSpec) error {
+	o.unset(spec)
 	spec.Image, spec.Queue = cmp.Or(o.Image, spec.Image), cmp.Or(o.Queue, spec.Queue)
 	if spec.Image == "" {
 		return errors.New("a new service needs an image, such as --image registry.example.com/shop:1")
@@ -107,6 +110,28 @@ func (o *Options) Set(spec *v1alpha1.MicroserviceSpec) error {
 		}
 	}
 	return Validate(&spec.MicroserviceVersion)
+}
+
+func (o *Options) unset(spec *v1alpha1.MicroserviceSpec) {
+	for _, setting := range o.Unset {
+		switch setting {
+		case "command":
+			spec.Command, spec.Args = nil, nil
+		case "queue":
+			spec.Queue = ""
+		case "cpu", "memory":
+			delete(spec.Resources.Requests, corev1.ResourceName(setting))
+			delete(spec.Resources.Limits, corev1.ResourceName(setting))
+		case "maxReplicas":
+			spec.Autoscaling = nil
+		case "ports":
+			spec.Ports = nil
+		case "hosts":
+			spec.Hosts, spec.Paths = nil, nil
+		case "rollout":
+			spec.Rollout = nil
+		}
+	}
 }
 
 func (o *Options) setReplicas(spec *v1alpha1.MicroserviceSpec) {

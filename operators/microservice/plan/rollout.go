@@ -44,29 +44,6 @@ const (
 	failedBefore = "the same spec failed before: "
 )
 
-// interval returns the duration of each rollout step.
-func interval(ms *v1alpha1.Microservice) time.Duration {
-	if configured := ms.Spec.Rollout.Interval; configured != nil {
-		return max(configured.Duration, 0)
-	}
-	return time.Minute
-}
-
-// steps returns the percentages of a rollout, in ascending order. If traffic cannot be split, there is only one canary
-// step, which gets no requests.
-func steps(r *v1alpha1.MicroserviceRollout, splits bool) []int32 {
-	all := slices.Clone(r.Steps)
-	if len(all) == 0 {
-		all = []int32{5, 25, fullWeight}
-	}
-	all = append(all, fullWeight)
-	slices.Sort(all)
-	if all = slices.Compact(all); !splits && len(all) > 1 {
-		return []int32{all[0], fullWeight}
-	}
-	return all
-}
-
 // Steer returns the versions that a Microservice should run now, and advances the rollout of the latest version. ask
 // runs a Prometheus query.
 func Steer(
@@ -96,7 +73,7 @@ func Steer(
 	if err != nil {
 		return nil, err
 	}
-	t.steps = steps(ms.Spec.Rollout, t.splits)
+	t.steps = servicespec.Steps(ms.Spec.Rollout, t.splits)
 	course := t.advance()
 	course.MarksCanary, course.Note = check != nil && check.needsMark(), t.note
 	return course, nil
@@ -322,7 +299,9 @@ func (t *canary) handOver() *Course {
 }
 
 // left returns the remaining time of a step that has begun.
-func (t *canary) left() time.Duration { return interval(t.ms) - t.now.Sub(t.trial.Since.Time) }
+func (t *canary) left() time.Duration {
+	return servicespec.Interval(t.ms.Spec.Rollout) - t.now.Sub(t.trial.Since.Time)
+}
 
 // isInPlace reports whether the current step runs on the stable pods. That is the case for the last step if traffic
 // cannot be split, or if an earlier release of Muster has already updated the stable Deployment.
