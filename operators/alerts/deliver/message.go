@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -48,17 +49,14 @@ type linkedMessage struct {
 	consoleURL string
 }
 
-// link returns the URL of the console's page for a workload, or "" if there is no such page.
+// link returns the URL of the console's page for a workload, or "" if the console's URL is unknown.
 func (m *linkedMessage) link(a *Alert) string {
-	prefix, _, _ := strings.Cut(a.Workload, "/")
-	switch kind := jobview.Named(prefix); {
-	case m.consoleURL == "" || kind == nil:
-	case kind.Class != jobview.ServerClass:
-		return m.consoleURL + "/jobs/" + url.PathEscape(string(a.UID))
-	case kind == jobview.Notebook:
-		return m.consoleURL + "/notebooks?" + url.Values{"namespace": {m.Namespace}, "whose": {"all"}}.Encode()
+	if m.consoleURL == "" || a.UID == "" {
+		return ""
 	}
-	return ""
+	kind, _, _ := strings.Cut(a.Workload, "/")
+	pages := map[string]string{jobview.Microservice.Name: "services", jobview.LightVM.Name: "vms", jobview.Notebook.Name: "notebooks"}
+	return m.consoleURL + "/" + cmp.Or(pages[kind], "jobs") + "/" + url.PathEscape(string(a.UID))
 }
 
 // subject returns one line such as "[Firing] team-a/shop-memory: service/shop".
