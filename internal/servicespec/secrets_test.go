@@ -24,7 +24,7 @@ func TestAValueIsComparedOnlyWithTheServicesOwnSecrets(t *testing.T) {
 		}
 		ms := &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "shop"}}
 		o := &Options{Image: "shop:1", EnvSecret: []string{"A=db/password"}, Secrets: map[string]string{"A": "right"}}
-		if err := (Client{fake.NewClientBuilder().WithObjects(secret).Build()}).Preview(t.Context(), ms, o); err != nil {
+		if err := (Client{Objects: fake.NewClientBuilder().WithObjects(secret).Build()}).Preview(t.Context(), ms, o); err != nil {
 			t.Fatal(err)
 		}
 		if reused := ms.Spec.Env[0].ValueFrom.SecretKeyRef.Name == "db"; reused != wantReused {
@@ -45,7 +45,7 @@ func TestASharedSecretIsOwnedByAllItsUsers(t *testing.T) {
 	service := func(name string) *v1alpha1.Microservice {
 		return &v1alpha1.Microservice{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: name, UID: types.UID(name)}}
 	}
-	c := Client{fake.NewClientBuilder().WithScheme(scheme).Build()}
+	c := Client{Objects: fake.NewClientBuilder().WithScheme(scheme).Build()}
 	checkOwners := func(name string, want ...string) {
 		t.Helper()
 		secret := &corev1.Secret{}

@@ -39,7 +39,7 @@ type Error struct {
 func (r *Error) Error() string {
 	text := r.Title
 	for _, fieldErr := range r.Wrong {
-		if !strings.HasSuffix(r.Title, fieldErr.Location+" "+fieldErr.Message) { // The title can repeat the first error.
+		if !strings.HasSuffix(r.Title, fieldErr.Location+" "+fieldErr.Message) && r.Title != fieldErr.Message { // The title can repeat it.
 			text += "; " + strings.TrimPrefix(fieldErr.Location+": "+fieldErr.Message, ": ")
 		}
 	}
