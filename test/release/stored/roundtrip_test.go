@@ -1,0 +1,61 @@
+package stored
+
+import (
+	"os"
+	"reflect"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/api/v1alpha1"
+)
+
+// The stored Microservice must set every field, and must survive a round trip unchanged.
+func TestMicroservicesOpen(t *testing.T) {
+	var ms v1alpha1.Microservice
+	requireRoundTrip(t, "testdata/microservice/v1alpha1.yaml", &ms)
+	requireEveryField(t, ms.Spec, ms.Spec.MicroserviceVersion, ms.Spec.Ports[0], *ms.Spec.Autoscaling, *ms.Spec.Gateway, *ms.Spec.LoadBalancer,
+		*ms.Spec.Rollout, *ms.Spec.Rollout.Check, ms.Status, *ms.Status.Rollout)
+}
+
+func TestAlertRulesOpen(t *testing.T) {
+	var ar v1alpha1.AlertRule
+	requireRoundTrip(t, "testdata/alertrule/v1alpha1.yaml", &ar)
+	requireEveryField(t, ar.Spec, ar.Status, ar.Status.Alerts[0], ar.Status.Notifications[0], ar.Status.Notifications[0].Deliveries[0])
+}
+
+func requireRoundTrip(t *testing.T, file string, into any) {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.UnmarshalStrict(text, into); err != nil {
+		t.Fatal(err)
+	}
+	again, err := yaml.Marshal(into)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var was, is map[string]any
+	if err := yaml.Unmarshal(text, &was); err != nil {
+		t.Fatal(err)
+	}
+	if err := yaml.Unmarshal(again, &is); err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(was, is) {
+		t.Errorf("the round trip changed the object:\n%s", again)
+	}
+}
+
+func requireEveryField(t *testing.T, parts ...any) {
+	t.Helper()
+	for _, part := range parts {
+		for field, value := range reflect.ValueOf(part).Fields() {
+			if value.IsZero() {
+				t.Errorf("the file lacks %s; add it, for later versions to read", field.Name)
+			}
+		}
+	}
+}
