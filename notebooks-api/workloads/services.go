@@ -25,6 +25,10 @@ type Service struct {
 	CanaryVersion int64    `json:"canaryVersion,omitempty" doc:"The version of the current or failed canary rollout."`
 	URL           string   `json:"url,omitempty" doc:"The service's URL at its first host. Without a host, its URL inside the cluster."`
 	Addresses     []string `json:"addresses,omitempty" doc:"The addresses and ports of the service's load balancer."`
+
+	Revision string           `json:"revision" doc:"Changes when a version is deployed, served or rolled back. Pass it to an action to guard against such changes."`
+	Canary   *ServiceCanary   `json:"canary,omitempty" doc:"The current or failed canary rollout."`
+	Settings *ServiceSettings `json:"settings,omitempty" doc:"The current values of common options. Omitted in lists."`
 }
 
 // ServiceList is the services of a namespace.
@@ -56,8 +60,19 @@ type changeServiceRequest struct {
 	Body ServiceChange
 }
 
-type rollbackRequest struct {
+// RevisionRequest selects a service in the state in which the caller saw it.
+type RevisionRequest struct {
 	ObjectRequest
+	Revision string `query:"revision" maxLength:"64" doc:"Fail with status 409 and the code ServiceChanged unless the service has this revision."`
+}
+
+type promoteStepRequest struct {
+	RevisionRequest
+	Step int32 `query:"step" minimum:"0" doc:"Fail with status 409 and the code ServiceChanged unless the canary is at this step."`
+}
+
+type rollbackRequest struct {
+	RevisionRequest
 	To int64 `query:"to" minimum:"0" doc:"The number of the version. Defaults to the last version that served successfully."`
 }
 
@@ -85,22 +100,23 @@ func (a *API) services() servicespec.Client { return servicespec.Client{Objects:
 func serviceOf(ms *v1alpha1.Microservice, seen *evidence) Service {
 	s := &ms.Status
 	view := Service{Workload: seen.describe(ms), Image: ms.Spec.Image, Ready: s.Ready, Version: s.Version, URL: s.URL, Addresses: s.Addresses}
+	view.Revision = revisionOf(ms)
 	if s.Rollout != nil {
-		view.CanaryVersion = s.Rollout.Version
+		view.CanaryVersion, view.Canary = s.Rollout.Version, canaryOf(ms)
 	}
 	return view
 }
 
 func (a *API) serviceResponse(ctx context.Context, ms *v1alpha1.Microservice, warnings ...string) *Response[Service] {
 	view := serviceOf(ms, a.observe(ctx, jobview.Microservice, ms.Namespace, ms.Name))
-	view.Warnings = warnings
+	view.Warnings, view.Settings = warnings, settingsOf(&ms.Spec)
 	return &Response[Service]{view}
 }
 
 func (a *API) createService(ctx context.Context, r *createServiceRequest) (*Created[Service], error) {
 	ms := &v1alpha1.Microservice{ObjectMeta: r.Body.metadata(ctx)}
 	if err := create(ctx, services, ms, func() error { return a.services().Create(ctx, ms, &r.Body.Options) }); err != nil {
-		return nil, err
+		return nil, locate(err, invalidServiceField(&r.Body.Options))
 	}
 	return &Created[Service]{services.path + "/" + idOf(ms), a.serviceResponse(ctx, ms, r.Body.Warnings()...).Body}, nil
 }
@@ -119,7 +135,7 @@ func (a *API) listServices(ctx context.Context, r *ListRequest) (*Response[Servi
 
 func (a *API) getService(ctx context.Context, r *ObjectRequest) (*Response[Service], error) {
 	ms := &v1alpha1.Microservice{}
-	if err := a.find(ctx, services, r.ID, ms); err != nil {
+	if err := a.find(ctx, services, r, ms); err != nil {
 		return nil, err
 	}
 	return a.serviceResponse(ctx, ms), nil
@@ -127,20 +143,20 @@ func (a *API) getService(ctx context.Context, r *ObjectRequest) (*Response[Servi
 
 func (a *API) changeService(ctx context.Context, r *changeServiceRequest) (*Response[Service], error) {
 	ms, options := &v1alpha1.Microservice{}, (*servicespec.Options)(&r.Body)
-	if err := a.change(ctx, services, r.ID, ms, func() error { return a.services().Change(ctx, ms, options) }); err != nil {
-		return nil, err
+	if err := a.change(ctx, services, &r.ObjectRequest, ms, func() error { return a.services().Change(ctx, ms, options) }); err != nil {
+		return nil, locate(err, invalidServiceField(options))
 	}
 	return a.serviceResponse(ctx, ms, options.Warnings()...), nil
 }
 
 func (a *API) deleteService(ctx context.Context, r *ObjectRequest) (*struct{}, error) {
 	ms := &v1alpha1.Microservice{}
-	return nil, a.change(ctx, services, r.ID, ms, func() error { return a.services().Delete(ctx, ms) })
+	return nil, a.change(ctx, services, r, ms, func() error { return a.services().Delete(ctx, ms) })
 }
 
 func (a *API) listVersions(ctx context.Context, r *ObjectRequest) (*Response[ServiceVersionList], error) {
 	ms := &v1alpha1.Microservice{}
-	if err := a.find(ctx, services, r.ID, ms); err != nil {
+	if err := a.find(ctx, services, r, ms); err != nil {
 		return nil, err
 	}
 	versions, err := a.services().Versions(ctx, ms)
@@ -153,10 +169,10 @@ func (a *API) listVersions(ctx context.Context, r *ObjectRequest) (*Response[Ser
 
 // toVersion runs an operation that selects a version, and returns that version.
 func (a *API) toVersion(
-	ctx context.Context, id string, operation func(context.Context, *v1alpha1.Microservice) (servicespec.VersionSummary, error),
+	ctx context.Context, r *ObjectRequest, operation func(context.Context, *v1alpha1.Microservice) (servicespec.VersionSummary, error),
 ) (*Response[ServiceVersion], error) {
 	ms, version := &v1alpha1.Microservice{}, servicespec.VersionSummary{}
-	err := a.change(ctx, services, id, ms, func() (err error) {
+	err := a.change(ctx, services, r, ms, func() (err error) {
 		version, err = operation(ctx, ms)
 		return err
 	})
@@ -164,32 +180,32 @@ func (a *API) toVersion(
 }
 
 func (a *API) rollback(ctx context.Context, r *rollbackRequest) (*Response[ServiceVersion], error) {
-	return a.toVersion(ctx, r.ID, func(ctx context.Context, ms *v1alpha1.Microservice) (servicespec.VersionSummary, error) {
-		return a.services().Rollback(ctx, ms, r.To)
+	return a.toVersion(ctx, &r.ObjectRequest, func(ctx context.Context, ms *v1alpha1.Microservice) (servicespec.VersionSummary, error) {
+		return a.servicesAt(r.Revision, 0).Rollback(ctx, ms, r.To)
 	})
 }
 
-func (a *API) abort(ctx context.Context, r *ObjectRequest) (*Response[ServiceVersion], error) {
-	return a.toVersion(ctx, r.ID, a.services().Abort)
+func (a *API) abort(ctx context.Context, r *RevisionRequest) (*Response[ServiceVersion], error) {
+	return a.toVersion(ctx, &r.ObjectRequest, a.servicesAt(r.Revision, 0).Abort)
 }
 
-func (a *API) retry(ctx context.Context, r *ObjectRequest) (*Response[ServiceVersion], error) {
-	return a.toVersion(ctx, r.ID, a.services().Retry)
+func (a *API) retry(ctx context.Context, r *RevisionRequest) (*Response[ServiceVersion], error) {
+	return a.toVersion(ctx, &r.ObjectRequest, a.servicesAt(r.Revision, 0).Retry)
 }
 
-func (a *API) promote(ctx context.Context, r *ObjectRequest) (*Response[Service], error) {
-	return a.promoteWith(ctx, r.ID, a.services().Promote)
+func (a *API) promote(ctx context.Context, r *RevisionRequest) (*Response[Service], error) {
+	return a.promoteWith(ctx, &r.ObjectRequest, a.servicesAt(r.Revision, 0).Promote)
 }
 
-func (a *API) promoteStep(ctx context.Context, r *ObjectRequest) (*Response[Service], error) {
-	return a.promoteWith(ctx, r.ID, a.services().PromoteStep)
+func (a *API) promoteStep(ctx context.Context, r *promoteStepRequest) (*Response[Service], error) {
+	return a.promoteWith(ctx, &r.ObjectRequest, a.servicesAt(r.Revision, r.Step).PromoteStep)
 }
 
 func (a *API) promoteWith(
-	ctx context.Context, id string, operation func(context.Context, *v1alpha1.Microservice) error,
+	ctx context.Context, r *ObjectRequest, operation func(context.Context, *v1alpha1.Microservice) error,
 ) (*Response[Service], error) {
 	ms := &v1alpha1.Microservice{}
-	if err := a.change(ctx, services, id, ms, func() error { return operation(ctx, ms) }); err != nil {
+	if err := a.change(ctx, services, r, ms, func() error { return operation(ctx, ms) }); err != nil {
 		return nil, err
 	}
 	return a.serviceResponse(ctx, ms), nil

@@ -18,6 +18,7 @@ import (
 // Workload holds the fields that services and VMs share. The status fields have the same meaning as for a job.
 type Workload struct {
 	ID        string    `json:"id" doc:"The workload's ID, in the form NAMESPACE.NAME, such as team.shop."`
+	UID       string    `json:"uid" doc:"The UID of the Kubernetes object."`
 	Namespace string    `json:"namespace"`
 	Name      string    `json:"name"`
 	User      string    `json:"user,omitempty" doc:"The user who created the workload through this API."`
@@ -96,7 +97,7 @@ func (e *evidence) describe(object client.Object) Workload {
 	}
 	s := job.Status(seen)
 	w := Workload{
-		ID: idOf(object), Namespace: object.GetNamespace(), Name: object.GetName(),
+		ID: idOf(object), UID: string(object.GetUID()), Namespace: object.GetNamespace(), Name: object.GetName(),
 		User: object.GetAnnotations()[v1alpha1.SubmittedByAnnotation], Created: object.GetCreationTimestamp().UTC(),
 		State: jobs.State(s.State), Reason: jobs.Reason(s.Reason), Cause: string(s.Cause), Message: s.Message,
 		NeedsAction: s.NeedsAction, EffectiveQueue: s.Queue, Requests: map[string]string{},

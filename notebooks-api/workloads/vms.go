@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -31,6 +32,11 @@ type VM struct {
 	ClaimName string    `json:"claimName,omitempty" doc:"The PersistentVolumeClaim of the VM's disk."`
 	DiskSize  string    `json:"diskSize,omitempty"`
 	Started   time.Time `json:"started,omitzero" doc:"The time at which the VM's operating system last started."`
+
+	Size      VMSize `json:"size" doc:"The size in the VM's spec. A running VM can still have its previous size."`
+	Stopped   bool   `json:"stopped,omitempty" doc:"Whether the VM was told to stop, or has failed."`
+	Ephemeral bool   `json:"ephemeral,omitempty" doc:"Whether the VM has no persistent disk, and loses its files when it stops."`
+	SSHKeys   string `json:"sshKeysSecret,omitempty" doc:"The Secret with the public keys that log in as root."`
 
 	FirstStart       VMFirstStart `json:"firstStart,omitzero" doc:"The result of the first-start script at the VM's last boot."`
 	DisruptionBudget bool         `json:"disruptionBudget,omitempty" doc:"Whether a node drain waits until the VM is stopped."`
@@ -95,11 +101,21 @@ func vmOf(vm *v1alpha1.LightVM, seen *evidence) VM {
 		Workload: seen.describe(vm), Phase: string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), Image: cmp.Or(s.Image, vm.Spec.Image),
 		Address: s.Address, Hostname: s.Hostname, Node: s.Node, ClaimName: s.ClaimName, DiskSize: s.DiskSize,
 		FirstStart: VMFirstStart{string(s.FirstStart.State), s.FirstStart.Message}, DisruptionBudget: vm.Spec.DisruptionBudget,
+		Size: sizeOf(&vm.Spec), Stopped: vm.Spec.Stopped, Ephemeral: vm.Spec.Disk.Ephemeral, SSHKeys: vm.Spec.SSHKeys,
 	}
 	if s.StartedAt != nil {
 		view.Started = s.StartedAt.UTC()
 	}
 	return view
+}
+
+func sizeOf(spec *v1alpha1.LightVMSpec) VMSize {
+	limits, requests := spec.Resources.Limits, spec.Resources.Requests
+	return VMSize{
+		CPU:    cmp.Or(amountOf(limits, corev1.ResourceCPU), amountOf(requests, corev1.ResourceCPU)),
+		Memory: cmp.Or(amountOf(limits, corev1.ResourceMemory), amountOf(requests, corev1.ResourceMemory)),
+		Disk:   spec.Disk.Size,
+	}
 }
 
 func (a *API) vmResponse(ctx context.Context, vm *v1alpha1.LightVM, warnings ...string) *Response[VM] {
@@ -111,7 +127,7 @@ func (a *API) vmResponse(ctx context.Context, vm *v1alpha1.LightVM, warnings ...
 func (a *API) createVM(ctx context.Context, r *createVMRequest) (*Created[VM], error) {
 	vm := &v1alpha1.LightVM{ObjectMeta: r.Body.metadata(ctx)}
 	if err := create(ctx, vms, vm, func() error { return a.vms(ctx).Create(ctx, vm, &r.Body.Options) }); err != nil {
-		return nil, err
+		return nil, locate(err, invalidVMField(r.Body.Size, r.Body.SSHKeys))
 	}
 	return &Created[VM]{vms.path + "/" + idOf(vm), a.vmResponse(ctx, vm, r.Body.Warnings()...).Body}, nil
 }
@@ -130,7 +146,7 @@ func (a *API) listVMs(ctx context.Context, r *ListRequest) (*Response[VMList], e
 
 func (a *API) getVM(ctx context.Context, r *ObjectRequest) (*Response[VM], error) {
 	vm := &v1alpha1.LightVM{}
-	if err := a.find(ctx, vms, r.ID, vm); err != nil {
+	if err := a.find(ctx, vms, r, vm); err != nil {
 		return nil, err
 	}
 	return a.vmResponse(ctx, vm), nil
@@ -138,7 +154,7 @@ func (a *API) getVM(ctx context.Context, r *ObjectRequest) (*Response[VM], error
 
 func (a *API) deleteVM(ctx context.Context, r *deleteVMRequest) (*Response[VMDeletion], error) {
 	vm, result := &v1alpha1.LightVM{}, vmspec.Deletion{}
-	err := a.change(ctx, vms, r.ID, vm, func() (err error) {
+	err := a.change(ctx, vms, &r.ObjectRequest, vm, func() (err error) {
 		result, err = a.vms(ctx).Delete(ctx, vm, r.Disk)
 		return err
 	})
@@ -148,7 +164,7 @@ func (a *API) deleteVM(ctx context.Context, r *deleteVMRequest) (*Response[VMDel
 func (a *API) setStopped(stopped bool) func(context.Context, *ObjectRequest) (*Response[VM], error) {
 	return func(ctx context.Context, r *ObjectRequest) (*Response[VM], error) {
 		vm := &v1alpha1.LightVM{}
-		if err := a.change(ctx, vms, r.ID, vm, func() error { return a.vms(ctx).SetStopped(ctx, vm, stopped) }); err != nil {
+		if err := a.change(ctx, vms, r, vm, func() error { return a.vms(ctx).SetStopped(ctx, vm, stopped) }); err != nil {
 			return nil, err
 		}
 		return a.vmResponse(ctx, vm), nil
@@ -160,13 +176,13 @@ func (a *API) reboot(ctx context.Context, r *ObjectRequest) (*struct{}, error) {
 		return nil, err
 	}
 	vm := &v1alpha1.LightVM{}
-	return nil, a.change(ctx, vms, r.ID, vm, func() error { return a.vms(ctx).Reboot(ctx, vm) })
+	return nil, a.change(ctx, vms, r, vm, func() error { return a.vms(ctx).Reboot(ctx, vm) })
 }
 
 func (a *API) resize(ctx context.Context, r *resizeRequest) (*Response[VM], error) {
 	vm, size := &v1alpha1.LightVM{}, vmspec.Size(r.Body)
-	if err := a.change(ctx, vms, r.ID, vm, func() error { return a.vms(ctx).Resize(ctx, vm, size) }); err != nil {
-		return nil, err
+	if err := a.change(ctx, vms, &r.ObjectRequest, vm, func() error { return a.vms(ctx).Resize(ctx, vm, size) }); err != nil {
+		return nil, locate(err, invalidVMField(size, nil))
 	}
 	return a.vmResponse(ctx, vm, size.Warnings()...), nil
 }

@@ -76,7 +76,8 @@ type collection struct{ noun, path string }
 
 // ObjectRequest selects one workload.
 type ObjectRequest struct {
-	ID string `path:"id" maxLength:"320" doc:"The workload's ID, in the form NAMESPACE.NAME, such as team.shop."`
+	ID  string `path:"id" maxLength:"320" doc:"The workload's ID, in the form NAMESPACE.NAME, such as team.shop."`
+	UID string `query:"uid" maxLength:"64" doc:"Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again."`
 }
 
 // ListRequest selects a namespace.
@@ -115,24 +116,25 @@ func (i *Identity) metadata(ctx context.Context) metav1.ObjectMeta {
 }
 
 // find reads a workload. A workload that the caller may not see gets the same response as a missing one.
-func (a *API) find(ctx context.Context, in collection, id string, into client.Object) error {
-	if namespace, name, _ := strings.Cut(id, "."); namespace != "" && name != "" {
+func (a *API) find(ctx context.Context, in collection, r *ObjectRequest, into client.Object) error {
+	if namespace, name, _ := strings.Cut(r.ID, "."); namespace != "" && name != "" {
 		err := a.objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, into)
-		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		isOther := err == nil && r.UID != "" && r.UID != string(into.GetUID())
+		if !isOther && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
 			return problem.Of(err)
 		}
 	}
-	return problem.New(http.StatusNotFound, fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", in.noun, id),
+	return problem.New(http.StatusNotFound, fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", in.noun, r.ID),
 		"Use an id from GET "+in.path+".")
 }
 
 // change reads a workload, records it as the subject of the request, and runs an operation.
-func (a *API) change(ctx context.Context, in collection, id string, into client.Object, operation func() error) error {
-	if err := a.find(ctx, in, id, into); err != nil {
+func (a *API) change(ctx context.Context, in collection, r *ObjectRequest, into client.Object, operation func() error) error {
+	if err := a.find(ctx, in, r, into); err != nil {
 		return err
 	}
-	server.Note(ctx, in.noun, id)
-	return problem.Of(operation())
+	server.Note(ctx, in.noun, r.ID)
+	return problemOf(operation())
 }
 
 // create records a new workload as the subject of the request, and runs the operation that creates it.
@@ -144,10 +146,10 @@ func create(ctx context.Context, in collection, object metav1.Object, operation 
 			fmt.Sprintf("namespace %s does not exist, or Muster's CRDs are not installed", object.GetNamespace()),
 			"Use another namespace, or ask an administrator to install Muster's chart with operators.enabled.")
 	case apierrors.IsAlreadyExists(err):
-		return problem.New(http.StatusConflict,
+		return locate(problem.New(http.StatusConflict,
 			fmt.Sprintf("%s %s already exists in namespace %s", in.noun, object.GetName(), object.GetNamespace()),
-			"Choose another name.")
+			"Choose another name."), "name")
 	default:
-		return problem.Of(err)
+		return problemOf(err)
 	}
 }
