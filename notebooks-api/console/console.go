@@ -94,7 +94,7 @@ func (c Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case found && strings.HasPrefix(name, "assets/"): // Asset names contain a hash of their content.
 		header.Set("Cache-Control", "public, max-age=31536000, immutable")
-	case !found && path.Ext(name) != "":
+	case !found && isFileName(name):
 		http.NotFound(w, r)
 		return
 	case !found:
@@ -110,4 +110,10 @@ func (c Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		content = asset.zip()
 	}
 	_, _ = w.Write(content) // The client may have disconnected.
+}
+
+// isFileName reports whether a path names a file instead of a page. The path of a page can also contain a dot, as in
+// services/team.shop.
+func isFileName(name string) bool {
+	return strings.HasPrefix(name, "assets/") || path.Dir(name) == "." && path.Ext(name) != ""
 }

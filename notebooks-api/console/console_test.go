@@ -66,6 +66,7 @@ func TestPages(t *testing.T) {
 		"/console":             {302, "text/html; charset=utf-8"},
 		"/console/":            {200, "text/html; charset=utf-8"},
 		"/console/jobs/123":    {200, "text/html; charset=utf-8"},
+		"/console/vms/a.box":   {200, "text/html; charset=utf-8"},
 		string(script[1]):      {200, "text/javascript; charset=utf-8"},
 		"/console/assets/a.js": {404, "text/plain; charset=utf-8"},
 	} {

@@ -15,6 +15,7 @@ export default defineConfig({
   outputDir: process.env.E2E_OUTPUT ?? 'test-results',
   use: {
     baseURL: process.env.MUSTER_SERVER,
+    viewport: { width: 1440, height: 900 }, // At this width, no page is in the "More" menu.
     screenshot: 'only-on-failure',
     bypassCSP: true, // Required to inject axe into the pages.
     launchOptions: {

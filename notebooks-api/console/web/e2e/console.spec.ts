@@ -1,10 +1,8 @@
-import { readFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-
 import { type Page, expect, test } from '@playwright/test'
 
-const token = process.env.MUSTER_TOKEN ?? ''
-const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+import { expectAccessible, signIn, tokenOf } from './support'
+
+const token = tokenOf()
 
 // submit creates a job with two pods that start together.
 async function submit(page: Page, name: string, cpu: string, annotations: Record<string, string> = {}): Promise<string> {
@@ -42,24 +40,6 @@ test.afterEach(async ({ page }) => {
   const { items } = (await (await page.request.get('/v1/jobs', { headers })).json()) as { items: { id: string }[] }
   for (const { id } of items) await page.request.delete(`/v1/jobs/${id}`, { headers })
 })
-
-async function signIn(page: Page, to: string) {
-  await page.goto(to)
-  await page.getByLabel(/token/i).fill(token)
-  await page.getByRole('button', { name: 'Sign in' }).click()
-}
-
-async function expectAccessible(page: Page) {
-  for (const colorScheme of ['light', 'dark'] as const) {
-    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
-    await page.evaluate(axe)
-    const found = await page.evaluate(async () => {
-      const { violations } = await (window as unknown as { axe: { run: () => Promise<{ violations: { id: string; nodes: { html: string }[] }[] }> } }).axe.run()
-      return violations.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html).join(' ')}`)
-    })
-    expect(found, `${page.url()} in ${colorScheme}`).toEqual([])
-  }
-}
 
 test('a user sees why a job is waiting and cancels it', async ({ page }) => {
   await submit(page, 'seen-small', '100m')

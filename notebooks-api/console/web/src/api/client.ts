@@ -1,5 +1,6 @@
 import createClient from 'openapi-fetch'
 
+import { detailForPeople, titleForPeople } from '../format/problem'
 import type { components, paths } from './schema'
 
 type Schemas = components['schemas']
@@ -18,12 +19,14 @@ export type Notebook = Schemas['Notebook']
 export type Profile = Schemas['NotebookProfile']
 export type Kernel = Schemas['Kernel']
 
-// Problem is an API error. Its detail explains how to fix the error.
+// Problem is an API error. Its detail explains how to fix the error, and errors lists the invalid parts of the request.
 export class Problem extends Error {
   constructor(
     title: string,
     readonly status: number,
     readonly detail: string,
+    readonly errors: Schemas['Problem']['errors'] = [],
+    readonly code = '',
   ) {
     super(title)
   }
@@ -48,7 +51,7 @@ async function parseProblem(response: Response): Promise<Problem> {
   const text = await response.text()
   try {
     const body = JSON.parse(text) as Partial<Schemas['Problem']>
-    return new Problem(body.title ?? response.statusText, response.status, body.detail ?? '')
+    return new Problem(titleForPeople(body.title ?? response.statusText), response.status, detailForPeople(body.detail ?? ''), body.errors, body.code)
   } catch {
     return new Problem(`The server returned status ${response.status}`, response.status, '')
   }

@@ -1,7 +1,11 @@
 // sentence returns the first sentence of a text, capitalized and with a final period.
 export function sentence(text: string): string {
   const first = firstSentence(text)
-  return first && first.charAt(0).toUpperCase() + first.slice(1) + '.'
+  return first && `${capitalize(first)}.`
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
 }
 
 // firstSentence returns the first sentence of a text without its period, for use in a table column.

@@ -34,7 +34,7 @@ export default function JobPage() {
       {job.data.state === 'Queued' && gang.data && explains(gang.data, job.data) && <Waiting job={job.data} gang={gang.data} />}
       {job.data.state === 'Running' && <Stages job={job.data} />}
       {job.data.state === 'Running' && gang.data && <Members gang={gang.data} />}
-      {(job.data.state === 'Running' || isFinished) && <Log key={id} id={id} live={!isFinished} roles={job.data.podStatuses?.map((pod) => pod.role ?? pod.name) ?? []} />}
+      {(job.data.state === 'Running' || isFinished) && <Log key={id} path={`/v1/jobs/${id}`} live={!isFinished} roles={job.data.podStatuses?.map((pod) => pod.role ?? pod.name) ?? []} />}
       <History job={job.data} />
       <Terminal command="muster" args={[[job.data.state === 'Queued' ? 'explain' : 'status'], ['-n', job.data.namespace], [job.data.name]]} />
     </>

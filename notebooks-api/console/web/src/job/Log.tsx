@@ -9,7 +9,7 @@ import { type Line, type LogFilter, logURL, useLog } from './lines'
 const kindOf = (pod: string) => pod.replace(/-\d+$/, '')
 
 // Log shows the merged, searchable log of all pods of a job, in time order. roles lists the job's existing pods.
-export function Log({ id, live, roles }: { id: string; live: boolean; roles: string[] }) {
+export function Log({ path, live, roles }: { path: string; live: boolean; roles: string[] }) {
   const [filter, change] = useFilter()
   // pages holds the end of each earlier page that the user has opened.
   const [pages, setPages] = useState<string[]>([])
@@ -18,7 +18,7 @@ export function Log({ id, live, roles }: { id: string; live: boolean; roles: str
     change(field, value)
   }
   const applied = useDebounced(filter)
-  const log = useLog(id, live, { ...applied, until: pages.at(-1) ?? applied.until })
+  const log = useLog(path, live, { ...applied, until: pages.at(-1) ?? applied.until })
   const [pods, setPods] = useState<string[]>([])
   const known = new Set([...pods, ...roles, ...log.lines.map((line) => line.pod)])
   if (known.size > pods.length) setPods([...known].sort((a, b) => a.localeCompare(b, 'en', { numeric: true })))
@@ -46,7 +46,7 @@ export function Log({ id, live, roles }: { id: string; live: boolean; roles: str
         <input type="search" className="short" placeholder="Main container" aria-label="Container" value={filter.container} onChange={(event) => set('container', event.target.value)} />
         <label>from <input type="datetime-local" step="1" value={toField(filter.since, 0)} onChange={(event) => set('since', fromField(event.target.value, 0))} /></label>
         <label>to <input type="datetime-local" step="1" value={toField(filter.until, second)} onChange={(event) => set('until', fromField(event.target.value, second))} /></label>
-        <a href={logURL(id, { ...applied, download: 'true' })} download>Download</a>
+        <a href={logURL(path, { ...applied, download: 'true' })} download>Download</a>
       </div>
       {[...log.lost, log.error].map((text, i) => text && <p key={i} className="stale" role="status">{text}</p>)}
       {log.note && <p className="q" role="status">{log.note}</p>}
@@ -78,7 +78,7 @@ function useFilter(): [LogFilter, (field: keyof LogFilter, value: string) => voi
   return [filter, (field, value) => {
     const changed = { ...filter, [field]: value }
     setFilter(changed)
-    setAddress(Object.entries(changed).filter(([, text]) => text !== ''), { replace: true, preventScrollReset: true })
+    setAddress(Object.entries({ tab: 'logs', ...changed }).filter(([, text]) => text !== ''), { replace: true, preventScrollReset: true })
   }]
 }
 

@@ -39,14 +39,14 @@ export interface LogFilter {
 
 const emptyLog: LogState = { lines: [], loading: true, truncated: false, lost: [] }
 
-// logURL returns the address of the merged log of a job's pods.
-export function logURL(id: string, parameters: Record<string, string>): string {
+// logURL returns the address of the merged log of a workload's pods. path is the workload's path in the API.
+export function logURL(path: string, parameters: Record<string, string>): string {
   const query = new URLSearchParams(Object.entries({ all: 'true', ...parameters }).filter(([, value]) => value !== ''))
-  return `/v1/jobs/${encodeURIComponent(id)}/logs?${query.toString()}`
+  return `${path}/logs?${query.toString()}`
 }
 
 // useLog reads the last page of a job's log, and follows the log while the job is running.
-export function useLog(id: string, live: boolean, { since, until, grep, role, container }: LogFilter): LogState {
+export function useLog(path: string, live: boolean, { since, until, grep, role, container }: LogFilter): LogState {
   const [state, set] = useState(emptyLog)
   const add = useCallback((batch: Batch) => set((current) => withBatch(current, batch)), [])
   useEffect(() => {
@@ -59,7 +59,7 @@ export function useLog(id: string, live: boolean, { since, until, grep, role, co
       let cursor: string | null = ''
       while (!stopped()) {
         try {
-          for await (const batch of batches(logURL(id, { ...parameters, cursor: cursor ?? '' }), stop.signal)) {
+          for await (const batch of batches(logURL(path, { ...parameters, cursor: cursor ?? '' }), stop.signal)) {
             if (cursor === null) set(emptyLog)
             add(batch)
             cursor = batch.cursor ?? ''
@@ -77,7 +77,7 @@ export function useLog(id: string, live: boolean, { since, until, grep, role, co
       }
     })()
     return () => stop.abort()
-  }, [id, live, since, until, grep, role, container, add])
+  }, [path, live, since, until, grep, role, container, add])
   return state
 }
 

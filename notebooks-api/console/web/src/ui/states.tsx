@@ -2,6 +2,7 @@ import type { ReactNode } from 'react'
 import { Link } from 'react-router'
 
 import { Problem } from '../api/client'
+import { capitalize } from '../format/text'
 import { formatTime } from '../format/time'
 
 export function Loading({ label }: { label: string }) {
@@ -48,12 +49,12 @@ export function Failed({ of }: { of: QueryState }) {
   if (of.dataUpdatedAt > 0) {
     return (
       <p className="stale" role="status">
-        <b>As of {formatTime(new Date(of.dataUpdatedAt), new Date())}.</b> {of.error.message}. {detail}
+        <b>As of {formatTime(new Date(of.dataUpdatedAt), new Date())}.</b> {capitalize(of.error.message)}. {detail}
       </p>
     )
   }
   return (
-    <Note title={of.error.message}>
+    <Note title={capitalize(of.error.message)}>
       <p>{detail}</p>
       <button className="btn" onClick={() => void of.refetch()}>Try again</button>
     </Note>

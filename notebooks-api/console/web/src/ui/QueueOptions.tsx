@@ -1,0 +1,14 @@
+import { usePermissions } from '../api/permissions'
+
+// QueueOptions lists the queues that a namespace may be charged to, as the children of a select element. The empty
+// value stands for the namespace's default queue.
+export function QueueOptions({ namespace }: { namespace: string }) {
+  const { queues, defaultQueue, loaded } = usePermissions(namespace)
+  const usable = !loaded || queues.includes(defaultQueue)
+  return (
+    <>
+      <option value="" disabled={!usable}>{usable ? `Namespace default${defaultQueue && ` (${defaultQueue})`}` : 'Choose a queue'}</option>
+      {queues.map((name) => <option key={name}>{name}</option>)}
+    </>
+  )
+}
