@@ -10,8 +10,10 @@ import (
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/capacity"
 	"muster.sh/muster/notebooks-api/console"
+	"muster.sh/muster/notebooks-api/details"
 	"muster.sh/muster/notebooks-api/notebooks"
 	"muster.sh/muster/notebooks-api/passthrough"
+	"muster.sh/muster/notebooks-api/permissions"
 	"muster.sh/muster/notebooks-api/server"
 	"muster.sh/muster/notebooks-api/spark/livy"
 	"muster.sh/muster/notebooks-api/spark/progress"
@@ -26,12 +28,14 @@ import (
 var parts = []func(context.Context, *platform) (server.Part, error){
 	newArtifacts,
 	newConsole,
+	newDetails,
 	newIdentity,
 	newJobs,
 	newKernels,
 	newLivy,
 	newNotebooks,
 	newObjects,
+	newPermissions,
 	newPool,
 	newProgress,
 	newSessions,
@@ -53,6 +57,10 @@ func newArtifacts(ctx context.Context, p *platform) (server.Part, error) {
 }
 
 func newConsole(context.Context, *platform) (server.Part, error) { return console.New() }
+
+func newDetails(_ context.Context, p *platform) (server.Part, error) {
+	return details.New(p.jobs, p.callerClients), nil
+}
 
 func newIdentity(_ context.Context, p *platform) (server.Part, error) {
 	return auth.NewIdentity(p.access, p.ownNames, jobview.BatchJob.Resource().GroupResource(), jobview.Spark.Resource().GroupResource(),
@@ -77,6 +85,10 @@ func newNotebooks(_ context.Context, p *platform) (server.Part, error) {
 
 func newObjects(_ context.Context, p *platform) (server.Part, error) {
 	return passthrough.New(p.callerConfig, p.callerHTTP)
+}
+
+func newPermissions(_ context.Context, p *platform) (server.Part, error) {
+	return permissions.New(p.access, &permissions.Directory{Objects: p.ownObjects, Names: p.ownNames, BindNamespaces: p.BindNamespaces}), nil
 }
 
 func newPool(_ context.Context, p *platform) (server.Part, error) {

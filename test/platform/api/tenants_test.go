@@ -23,7 +23,7 @@ var tenantIndependent = map[string]bool{
 // lists are the operations that list everything that the caller may see, in all namespaces.
 var lists = map[string]string{
 	"list-jobs": "/v1/jobs", "list-nodes": "/v1/nodes", "get-load": "/v1/load", "livy-list-batches": "/livy/batches", "livy-list-sessions": "/livy/sessions",
-	"list-kernels": "/gateway/api/kernels", "list-kernel-sessions": "/gateway/api/sessions",
+	"list-kernels": "/gateway/api/kernels", "list-kernel-sessions": "/gateway/api/sessions", "list-namespaces": "/v1/namespaces",
 }
 
 // createBodies has the request bodies that create objects other than jobs, by path. The objects fit on no node, so the
@@ -50,6 +50,8 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 	"list-jobs":    func(*testing.T) request { return request{path: "/v1/jobs?namespace=a&gone=true"} },
 	"get-usage":    func(*testing.T) request { return request{path: "/v1/usage?namespace=a"} },
 	"read-objects": func(*testing.T) request { return request{path: "/v1/kubernetes/apis/batch/v1/namespaces/a/jobs"} },
+
+	"get-permissions": func(*testing.T) request { return request{path: "/v1/permissions?namespace=a"} },
 
 	"upload-artifact":     func(*testing.T) request { return request{path: "/v1/artifacts/x?namespace=a", body: "x"} },
 	"list-artifacts":      func(*testing.T) request { return request{path: "/v1/artifacts?namespace=a"} },
