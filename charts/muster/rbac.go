@@ -44,6 +44,9 @@ func OperatorsRules(c *config.OperatorsConfiguration) []rbacv1.PolicyRule {
 	if slices.Contains(c.Controllers, config.LightVMController) {
 		rules = append(rules, OperatorsLightVMRules()...)
 	}
+	if slices.Contains(c.Controllers, config.AlertsController) {
+		rules = append(rules, OperatorsAlertsRules()...)
+	}
 	if c.Spark.Ingress.URLFormat != "" || c.Spark.Ingress.OfPorts {
 		rules = append(rules, OperatorsIngressRules()...)
 	}

@@ -9,3 +9,11 @@
 - apiGroups: ["", events.k8s.io]
   resources: [events]
   verbs: [create, patch]
+# The alerts controller records whether it has notified the administrators of an outage.
+- apiGroups: [""]
+  resources: [configmaps]
+  verbs: [create]
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [muster-operators-alerts]
+  verbs: [get, update]
