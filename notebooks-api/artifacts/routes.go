@@ -139,7 +139,8 @@ func (a *API) view(secret []byte, f *file) Artifact {
 // List is a response that contains all files of a namespace.
 type List struct {
 	Body struct {
-		Items []Artifact `json:"items"`
+		Items   []Artifact `json:"items"`
+		MaxSize int64      `json:"maxSize" doc:"The maximum size of an uploaded file in bytes."`
 	} `nameHint:"ArtifactList"`
 }
 
@@ -161,7 +162,7 @@ func (a *API) list(ctx context.Context, r *In) (*List, error) {
 		uses, _ = a.store.findUses(ctx, namespace) // The list is also useful without the uses.
 	}
 	list := &List{}
-	list.Body.Items = make([]Artifact, len(stored))
+	list.Body.Items, list.Body.MaxSize = make([]Artifact, len(stored)), a.store.MaxSize
 	for i := range stored {
 		list.Body.Items[i] = a.view(secret, &stored[i])
 		list.Body.Items[i].UsedBy = a.describeUses(ctx, namespace, uses[stored[i].key()])

@@ -97,6 +97,10 @@ type Query struct {
 	Namespace, Name, Queue, Submitter, Kind string
 	States                                  []string
 	Since, Before                           time.Time
+	// Search is a lowercase part of NAMESPACE/NAME.
+	Search string
+	// Reasons are values of the field "reason" in Job.Shown.
+	Reasons []string
 	// In restricts the query to these scopes. Nil means no restriction.
 	In []Scope
 	// After is the last job of the previous page.
@@ -104,11 +108,8 @@ type Query struct {
 	Limit int
 }
 
-// DeletedJobs returns the deleted jobs that match q, newest first.
-func (s *Store) DeletedJobs(ctx context.Context, q *Query) ([]DeletedJob, error) {
-	if q.In != nil && len(q.In) == 0 {
-		return nil, nil
-	}
+// where returns the conditions of the query, except for After.
+func (q *Query) where() *where {
 	w := &where{}
 	w.and("deleted <", int64(never))
 	w.is("namespace", q.Namespace)
@@ -125,6 +126,42 @@ func (s *Store) DeletedJobs(ctx context.Context, q *Query) ([]DeletedJob, error)
 	if !q.Before.IsZero() {
 		w.and("created <", q.Before.UnixMilli())
 	}
+	if q.Search != "" {
+		w.contains("namespace || '/' || name", q.Search)
+	}
+	if len(q.Reasons) > 0 { // Quotes inside JSON strings are escaped, so only the field can match.
+		fields := make([]string, len(q.Reasons))
+		for i, reason := range q.Reasons {
+			fields[i] = `"reason":"` + reason + `"`
+		}
+		w.contains("shown", fields...)
+	}
+	w.scopes(q.In)
+	return w
+}
+
+// StateCount is the number of jobs in a state.
+type StateCount struct {
+	State string
+	Count int
+}
+
+// CountDeletedJobs counts up to q.Limit deleted jobs that match q, by their last state. It ignores q.After.
+func (s *Store) CountDeletedJobs(ctx context.Context, q *Query) ([]StateCount, error) {
+	if q.In != nil && len(q.In) == 0 {
+		return nil, nil
+	}
+	w := q.where()
+	query := `SELECT state, COUNT(*) FROM (SELECT state FROM jobs` + w.String() + ` LIMIT ` + w.arg(q.Limit) + `) AS found GROUP BY state`
+	return rows(ctx, s, query, w.args, func(row *sql.Rows, c *StateCount) error { return row.Scan(&c.State, &c.Count) })
+}
+
+// DeletedJobs returns the deleted jobs that match q, newest first.
+func (s *Store) DeletedJobs(ctx context.Context, q *Query) ([]DeletedJob, error) {
+	if q.In != nil && len(q.In) == 0 {
+		return nil, nil
+	}
+	w := q.where()
 	if q.After != nil {
 		id, err := canonicalID(q.After.ID)
 		if err != nil {
@@ -132,7 +169,6 @@ func (s *Store) DeletedJobs(ctx context.Context, q *Query) ([]DeletedJob, error)
 		}
 		w.and("(created, id) <", q.After.Created.UnixMilli(), id)
 	}
-	w.scopes(q.In)
 	return rows(ctx, s, selectDeletedJobs+w.String()+` ORDER BY created DESC, id DESC LIMIT `+w.arg(q.Limit), w.args, scanDeletedJob)
 }
 

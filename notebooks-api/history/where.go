@@ -49,6 +49,17 @@ func (w *where) in(column string, values []string) {
 	w.conditions = append(w.conditions, column+" IN ("+strings.Join(names, ", ")+")")
 }
 
+var likeEscaper = strings.NewReplacer("!", "!!", "%", "!%", "_", "!_")
+
+// contains requires an expression to contain one of the texts.
+func (w *where) contains(expression string, texts ...string) {
+	alternatives := make([]string, len(texts))
+	for i, text := range texts {
+		alternatives[i] = expression + " LIKE " + w.arg("%"+likeEscaper.Replace(name(text))+"%") + " ESCAPE '!'"
+	}
+	w.conditions = append(w.conditions, "("+strings.Join(alternatives, " OR ")+")")
+}
+
 // scopes restricts the kinds and namespaces. It does nothing if list is nil.
 func (w *where) scopes(list []Scope) {
 	if list == nil {

@@ -54,7 +54,7 @@ func (s State) isTerminal() bool { return s == Succeeded || s == Failed || s == 
 func (a *API) requireHistory() error {
 	if a.history == nil {
 		return problem.New(http.StatusBadRequest, "deleted jobs are unavailable because this server has no database",
-			"Omit gone, or ask an administrator to set --database for muster-api.")
+			"Omit gone, or ask an administrator to set --database for muster-api.").WithCode("HistoryDisabled")
 	}
 	return nil
 }
@@ -236,28 +236,55 @@ func storedStates(shown []State) []string {
 // and the schedule filter the result after the query.
 const minBatch = 200
 
-// listDeleted returns up to limit deleted jobs that the caller may see, newest first, starting after from.
-func (a *API) listDeleted(ctx context.Context, f *Filter, selector labels.Selector, from *position, limit int) ([]Job, error) {
+// maxBatch is the maximum number of deleted jobs that one query reads.
+const maxBatch = 1000
+
+// deletedQuery returns the query for the deleted jobs that match a filter and that the caller may see. It returns nil
+// if no deleted job can match.
+func (a *API) deletedQuery(ctx context.Context, f *Filter) (*history.Query, error) {
 	if err := a.requireHistory(); err != nil {
 		return nil, err
 	}
-	a.history.Recorder.Flush(ctx, indexLag)
 	q := &history.Query{
-		Namespace: f.Namespace, Name: f.Name, Queue: f.Queue, Submitter: f.User, Kind: f.Kind, Since: f.Since.Time, Before: f.Before.Time,
-		States: storedStates(f.State), Limit: max(limit, minBatch),
+		Namespace: f.Namespace, Name: f.Name, Search: strings.ToLower(f.Search), Queue: f.Queue, Submitter: f.User, Kind: f.Kind,
+		Since: f.Since.Time, Before: f.Before.Time, States: storedStates(f.State),
 	}
 	if len(f.State) > 0 && len(q.States) == 0 {
 		return nil, nil
 	}
+	if len(f.Reason) > 0 { // A job that was deleted before it ended is shown without its reason.
+		q.States = nil
+		for _, s := range []State{Succeeded, Failed, Cancelled} {
+			if len(f.State) == 0 || slices.Contains(f.State, s) {
+				q.States = append(q.States, string(s))
+			}
+		}
+		for _, reason := range f.Reason {
+			q.Reasons = append(q.Reasons, string(reason))
+		}
+	}
+	a.history.Recorder.Flush(ctx, indexLag)
+	var err error
+	q.In, err = a.historyScopes(ctx, f.Namespace)
+	return q, err
+}
+
+// listDeleted returns up to limit deleted jobs that the caller may see, newest first, starting after from.
+func (a *API) listDeleted(ctx context.Context, f *Filter, from *position, limit int) ([]Job, error) {
+	selector, err := f.selector()
+	if err != nil {
+		return nil, err
+	}
+	q, err := a.deletedQuery(ctx, f)
+	if err != nil || q == nil {
+		return nil, err
+	}
+	q.Limit = min(max(limit, minBatch), maxBatch)
 	if from != nil {
 		if uuid.Validate(from.id) != nil {
 			return nil, invalidCursor()
 		}
 		q.After = &history.DeletedJob{ID: from.id, Created: from.created}
-	}
-	var err error
-	if q.In, err = a.historyScopes(ctx, f.Namespace); err != nil {
-		return nil, err
 	}
 	var jobs []Job
 	for {

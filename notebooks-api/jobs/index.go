@@ -59,6 +59,8 @@ type record struct {
 	// wait is the more detailed status message for callers who may list pods. It is set only if it differs from the
 	// message in the field job.
 	wait string
+	// withPods holds the detail for callers who may list pods.
+	withPods podDetail
 	// recorded is the job as last written to the history.
 	recorded *Job
 	// recordedVersion is the version number under which the field recorded was written to the history.

@@ -40,6 +40,7 @@ type Job struct {
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
 	Schedule *jobview.Timing `json:"schedule,omitempty" doc:"The times of a schedule."`
+	LastRun  *LastRun        `json:"lastRun,omitempty" doc:"The newest run of a schedule that has not been deleted. Set only in lists."`
 	RunOf    *jobview.RunOf  `json:"runOf,omitempty" doc:"The schedule that the job is a run of."`
 
 	Application string   `json:"application,omitempty" doc:"The name that the job shares with its earlier runs, from the annotation muster.sh/application or from spark-submit."`

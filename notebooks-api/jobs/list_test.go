@@ -2,7 +2,6 @@ package jobs
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -41,25 +40,23 @@ func TestPagesHaveEachJobOnce(t *testing.T) {
 			stays[r.job.ID] = true
 		}
 		seen, limit := map[string]int{}, rapid.IntRange(1, 7).Draw(t, "limit")
+		sort := rapid.SampledFrom([]string{"", "created", "name", "-name", "state", "-cpu", "duration"}).Draw(t, "sort")
 		for cursor := ""; ; {
-			list := x.all()
-			if cursor != "" {
-				from, err := parseCursor(cursor)
-				if err != nil {
-					t.Fatal(err)
-				}
-				list = before(list, from)
+			o, from, err := parseCursor(sort, cursor)
+			if err != nil {
+				t.Fatal(err)
 			}
-			slices.Reverse(list)
-			page := list[:min(limit, len(list))]
-			for _, r := range page {
-				seen[r.job.ID]++
+			var list []listed
+			for _, r := range x.all() {
+				list = append(list, listed{job: &r.job})
 			}
-			if len(page) == len(list) {
+			page, next := o.firstPage(list, from, limit)
+			for _, j := range page {
+				seen[j.job.ID]++
+			}
+			if cursor = next; cursor == "" {
 				break
 			}
-			last := page[len(page)-1].job
-			cursor = position{last.Created, last.ID}.String()
 			if rapid.Bool().Draw(t, "add a job") {
 				add()
 			}
@@ -109,9 +106,34 @@ func TestTheIndexKeepsTheLatest(t *testing.T) {
 }
 
 func TestInvalidCursorIsRejected(t *testing.T) {
-	for _, cursor := range []string{"x", "!", "MQ", "eCAx"} {
-		if _, err := parseCursor(cursor); err == nil {
+	for _, cursor := range []string{"x", "!", "MQ", "eCAx", order{sort: "name"}.cursor(position{id: "1"})} {
+		if _, _, err := parseCursor("", cursor); err == nil {
 			t.Errorf("%q is accepted", cursor)
+		}
+	}
+}
+
+func TestSortOrders(t *testing.T) {
+	job := func(name string, created int, state State, started, finished time.Time, detail podDetail) listed {
+		return listed{job: &Job{ID: name, Name: name, Created: second(created), State: state, Started: started, Finished: finished}, podDetail: detail}
+	}
+	jobs := []listed{
+		job("a", 3, Failed, second(10), second(30), podDetail{needsAction: true, requests: map[string]string{"cpu": "900m"}}),
+		job("b", 1, Running, second(5), time.Time{}, podDetail{requests: map[string]string{"cpu": "10", "nvidia.com/gpu": "1"}}),
+		job("c", 2, Queued, time.Time{}, time.Time{}, podDetail{needsAction: true, requests: map[string]string{"cpu": "2"}}),
+		job("d", 4, Queued, time.Time{}, time.Time{}, podDetail{}),
+	}
+	for sort, want := range map[string]string{
+		"-created": "dacb", "created": "bcad", "-name": "dcba", "state": "cdba", "cpu": "dacb", "-gpu": "bdac", "-started": "abdc",
+		"-duration": "badc",
+	} {
+		page, _ := order{sort, second(100)}.firstPage(jobs, nil, len(jobs))
+		got := ""
+		for _, j := range page {
+			got += j.job.Name
+		}
+		if got != want {
+			t.Errorf("sort=%s returns %s, want %s", sort, got, want)
 		}
 	}
 }

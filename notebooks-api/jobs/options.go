@@ -1,7 +1,10 @@
 package jobs
 
 import (
+	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -81,8 +84,15 @@ func noSpec(path string) error {
 
 // checkAnnotations returns a problem if an annotation has an invalid value.
 func checkAnnotations(annotations map[string]string) error {
-	if err := jobview.CheckAnnotations(annotations); err != nil {
-		return problem.New(http.StatusBadRequest, err.Error(), "Correct the value.")
+	err := jobview.CheckAnnotations(annotations)
+	if err == nil {
+		return nil
 	}
-	return nil
+	p := problem.New(http.StatusBadRequest, err.Error(), "Correct the value.")
+	for _, key := range slices.Sorted(maps.Keys(annotations)) {
+		if err := jobview.CheckAnnotations(map[string]string{key: annotations[key]}); err != nil {
+			p.Wrong = append(p.Wrong, problem.FieldError{Location: "body.metadata.annotations." + key, Message: fmt.Sprintf("%.1000s", err)})
+		}
+	}
+	return p
 }

@@ -51,7 +51,10 @@ func (a *API) Register(api huma.API) {
 	huma.Register(api, submit, a.submitJob)
 	describeBody(api, submit.Path)
 	a.registerServers(api)
-	huma.Register(api, operation("list-jobs", http.MethodGet, path, "List jobs, newest first", 400, 403), a.listJobs)
+	huma.Register(api, operation("list-jobs", http.MethodGet, path, "List, search and sort jobs", 400, 403), a.listJobs)
+	huma.Register(api, operation("count-jobs", http.MethodGet, "/v1/job-counts", "Count jobs by state and reason", 400, 403), a.countJobs)
+	huma.Register(api, operation("clone-job", http.MethodGet, pathJob+"/clone", "Get a copy of a job's manifest to edit and submit", 404, 409),
+		a.cloneJob)
 	huma.Register(api, operation("get-job", http.MethodGet, pathJob, "Get a job", 400, 404), a.getJob)
 	remove := operation("delete-job", http.MethodDelete, pathJob, "Delete a job and everything that belongs to it", 403, 404, 412)
 	remove.DefaultStatus = http.StatusNoContent
@@ -186,8 +189,9 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 // ListRequest selects a page of jobs.
 type ListRequest struct {
 	Filter
+	Sort   string `query:"sort" enum:"created,-created,name,-name,user,-user,state,-state,cpu,-cpu,gpu,-gpu,started,-started,duration,-duration" doc:"The field to sort by, with a leading - for descending order. Defaults to -created. The order of states is: jobs that need action, queued, running, suspended, scheduled, finished."`
 	Limit  int    `query:"limit" minimum:"1" maximum:"500" default:"100" doc:"The maximum number of jobs on a page."`
-	Cursor string `query:"cursor" maxLength:"256" doc:"The value of next from the previous page."`
+	Cursor string `query:"cursor" maxLength:"512" doc:"The value of next from the previous page."`
 }
 
 // List is a page of jobs.
@@ -195,14 +199,9 @@ type List struct {
 	Body struct {
 		Items []Job  `json:"items"`
 		Next  string `json:"next,omitempty" doc:"The cursor of the next page. Omitted on the last page."`
-	} `nameHint:"JobList"`
-}
 
-func (a *API) listJobs(ctx context.Context, r *ListRequest) (*List, error) {
-	list := &List{}
-	var err error
-	list.Body.Items, list.Body.Next, err = a.page(ctx, &r.Filter, r.Cursor, r.Limit)
-	return list, err
+		Incomplete bool `json:"incomplete,omitempty" doc:"True if the list omits old deleted jobs. Orders other than -created and state include only the newest 10,000 deleted jobs that match."`
+	} `nameHint:"JobList"`
 }
 
 // GetRequest is a request for one job.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -80,4 +81,42 @@ func (x *Index) adoptRuns(schedule *record) {
 			x.recompute(r)
 		}
 	}
+}
+
+// LastRun summarizes the newest run of a schedule.
+type LastRun struct {
+	ID      string    `json:"id"`
+	State   State     `json:"state"`
+	Created time.Time `json:"created"`
+}
+
+// addLastRuns sets LastRun for the schedules in a list, if the caller may list their runs.
+func (a *API) addLastRuns(ctx context.Context, jobs []Job) error {
+	schedules := map[string]*Job{}
+	for i := range jobs {
+		if jobs[i].Schedule != nil {
+			schedules[jobs[i].ID] = &jobs[i]
+		}
+	}
+	if len(schedules) == 0 {
+		return nil
+	}
+	for _, run := range slices.Backward(a.index.all()) {
+		if run.job.RunOf == nil {
+			continue
+		}
+		job, schedule := schedules[run.job.RunOf.ID], a.index.get(run.job.RunOf.ID)
+		if job == nil || schedule == nil || !run.isRunOf(schedule) {
+			continue
+		}
+		delete(schedules, job.ID)
+		allowed, err := a.access.May(ctx, "list", run.kind.Resource().GroupResource(), job.Namespace)
+		if err != nil {
+			return err
+		}
+		if allowed {
+			job.LastRun = &LastRun{run.job.ID, run.job.State, run.job.Created}
+		}
+	}
+	return nil
 }

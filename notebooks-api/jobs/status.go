@@ -49,6 +49,8 @@ func (x *Index) compute(r *record) {
 	seen := x.observed(r)
 	s := r.stored.Status(seen)
 	r.job.noteOOMKills(s.Pods)
+	r.job.show(&s)
+	r.withPods = r.job.podDetail()
 	if r.wait = ""; s.State != jobview.Failed {
 		own := r.stored.Status(jobview.Observed{NamespaceQueue: seen.NamespaceQueue})
 		if s.Message != own.Message {

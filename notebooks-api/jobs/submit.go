@@ -72,7 +72,7 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 	}
 	o.SetNamespace(cmp.Or(o.GetNamespace(), r.Namespace, auth.From(ctx).Home()))
 	if s.kind, s.object, err = request.Schedule(kind, o, r.Schedule, r.TimeZone); err != nil {
-		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the parameters schedule and timeZone.")
+		return nil, at("query.schedule", problem.New(http.StatusBadRequest, err.Error(), "Correct the parameters schedule and timeZone."))
 	}
 	return s, a.complete(s)
 }
@@ -82,9 +82,9 @@ func checkNamespace(o *unstructured.Unstructured, requested string) error {
 	if o.GetNamespace() == "" || requested == "" || o.GetNamespace() == requested {
 		return nil
 	}
-	return problem.New(http.StatusBadRequest,
+	return at("body.metadata.namespace", problem.New(http.StatusBadRequest,
 		fmt.Sprintf("the request specifies namespace %s, but the manifest specifies %s", requested, o.GetNamespace()),
-		"Omit one of them.")
+		"Omit one of them."))
 }
 
 // requestManifest returns the manifest of a request, merged with the requested template.
@@ -220,7 +220,7 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 		return nil, false, problem.New(http.StatusBadRequest, "the cluster has no CRD for "+s.kind.API,
 			"Ask an administrator to install Muster's chart with operators.enabled.")
 	}
-	return o, false, problem.Of(err)
+	return o, false, withFields(err)
 }
 
 // hasKey reports whether existing was submitted by the same user with the same idempotency key.
@@ -243,7 +243,7 @@ func (s *submission) sameAs(existing *unstructured.Unstructured, user string) er
 }
 
 func nameTaken(taken *request.TakenError) error {
-	return problem.New(http.StatusConflict, taken.Problem, taken.Fix)
+	return at("body.metadata.name", problem.New(http.StatusConflict, taken.Problem, taken.Fix))
 }
 
 // fieldManager is this server's name in managedFields.

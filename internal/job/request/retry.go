@@ -64,20 +64,26 @@ func Retry(ctx context.Context, objects Objects, k *jobview.Kind, job *unstructu
 
 // Copy returns a retry of a job that has the job's own spec.
 func Copy(k *jobview.Kind, job *unstructured.Unstructured) (*unstructured.Unstructured, error) {
-	retry := manifest.StripServerFields(job.DeepCopy())
-	retry.SetFinalizers(nil)
-	retry.SetOwnerReferences(nil)
+	retry := withoutAttempt(job)
 	if owner := after.ScheduleOf(job); owner != nil {
 		owner.BlockOwnerDeletion = nil
 		retry.SetOwnerReferences(append(retry.GetOwnerReferences(), *owner))
 	}
+	return retry, markRetry(k, retry, job)
+}
+
+// withoutAttempt returns a copy of a job without its owners and without the values that describe one submission.
+func withoutAttempt(job *unstructured.Unstructured) *unstructured.Unstructured {
+	o := manifest.StripServerFields(job.DeepCopy())
+	o.SetFinalizers(nil)
+	o.SetOwnerReferences(nil)
 	for _, key := range ofOneAttempt {
-		unstructured.RemoveNestedField(retry.Object, "metadata", "annotations", key)
+		unstructured.RemoveNestedField(o.Object, "metadata", "annotations", key)
 	}
 	for _, key := range []string{v1alpha1.LivyBatchLabel, v1alpha1.LivySessionLabel} { // A Livy ID belongs to one job.
-		unstructured.RemoveNestedField(retry.Object, "metadata", "labels", key)
+		unstructured.RemoveNestedField(o.Object, "metadata", "labels", key)
 	}
-	return retry, markRetry(k, retry, job)
+	return o
 }
 
 func markRetry(k *jobview.Kind, retry, job *unstructured.Unstructured) error {

@@ -443,6 +443,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/job-counts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Count jobs by state and reason */
+        get: operations["count-jobs"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/jobs": {
         parameters: {
             query?: never;
@@ -450,7 +467,7 @@ export interface paths {
             path?: never;
             cookie?: never;
         };
-        /** List jobs, newest first */
+        /** List, search and sort jobs */
         get: operations["list-jobs"];
         put?: never;
         /**
@@ -481,6 +498,23 @@ export interface paths {
         head?: never;
         /** Change the queue or priority of a waiting job */
         patch: operations["change-job"];
+        trace?: never;
+    };
+    "/v1/jobs/{id}/clone": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get a copy of a job's manifest to edit and submit */
+        get: operations["clone-job"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
         trace?: never;
     };
     "/v1/jobs/{id}/details": {
@@ -1581,6 +1615,11 @@ export interface components {
         };
         ArtifactList: {
             items: components["schemas"]["Artifact"][] | null;
+            /**
+             * Format: int64
+             * @description The maximum size of an uploaded file in bytes.
+             */
+            maxSize: number;
         };
         ChangeJobRequest: {
             /** @description The PriorityClass of the job's pods. It cannot be changed for a batch/v1 Job. */
@@ -1851,6 +1890,8 @@ export interface components {
              * @example SparkApplication
              */
             kind: string;
+            /** @description The newest run of a schedule that has not been deleted. Set only in lists. */
+            lastRun?: components["schemas"]["LastRun"];
             /** @description A human-readable explanation of the job's state. */
             message?: string;
             name: string;
@@ -1922,6 +1963,33 @@ export interface components {
             change: string;
             user: string;
         };
+        JobClone: {
+            /** @description True if the job is a deleted run. The manifest then comes from the current template of its schedule. */
+            fromSchedule?: boolean;
+            /** @description The job's manifest with generateName instead of name, and without the values that the cluster has added. */
+            manifest: {
+                [key: string]: unknown;
+            };
+        };
+        JobCounts: {
+            /** @description True if more than 10,000 deleted jobs match. Only 10,000 are counted. */
+            incomplete?: boolean;
+            /**
+             * Format: int64
+             * @description The number of queued and running jobs that need a person to act.
+             */
+            needsAction: number;
+            /** @description The number of jobs with each reason. Deleted jobs are not counted. */
+            reasons: {
+                [key: string]: number;
+            };
+            /** @description The number of jobs in each state. States without jobs are omitted. */
+            states: {
+                [key: string]: number;
+            };
+            /** Format: int64 */
+            total: number;
+        };
         JobIndexes: {
             /**
              * Format: int64
@@ -1948,6 +2016,8 @@ export interface components {
             waiting: number;
         };
         JobList: {
+            /** @description True if the list omits old deleted jobs. Orders other than -created and state include only the newest 10,000 deleted jobs that match. */
+            incomplete?: boolean;
             items: components["schemas"]["Job"][] | null;
             /** @description The cursor of the next page. Omitted on the last page. */
             next?: string;
@@ -2038,6 +2108,16 @@ export interface components {
             kernelspecs: {
                 [key: string]: components["schemas"]["KernelSpec"];
             };
+        };
+        LastRun: {
+            /** Format: date-time */
+            created: string;
+            id: string;
+            /**
+             * @description The lifecycle state of the job. Queued: the job is waiting, or its pods are starting; Running: the job's driver, chief or first pod is running; Suspended: the job's pods are stopped until it is resumed; Succeeded: the job has completed successfully; Failed: the job has failed, or its manifest cannot run; Cancelled: the job was cancelled through this API, was deleted before it ended, or could not start under its start conditions; Scheduled: the object creates jobs on a schedule.
+             * @enum {string}
+             */
+            state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
         };
         LivyAppInfo: {
             driverLogUrl: string | null;
@@ -2726,6 +2806,8 @@ export interface components {
         Service: {
             /** @description The addresses and ports of the service's load balancer. */
             addresses?: string[] | null;
+            /** @description The current or failed canary rollout. */
+            canary?: components["schemas"]["ServiceCanary"];
             /**
              * Format: int64
              * @description The version of the current or failed canary rollout.
@@ -2765,11 +2847,17 @@ export interface components {
             requests?: {
                 [key: string]: string;
             };
+            /** @description Changes when a version is deployed, served or rolled back. Pass it to an action to guard against such changes. */
+            revision: string;
+            /** @description The current values of common options. Omitted in lists. */
+            settings?: components["schemas"]["ServiceSettings"];
             /**
              * @description The lifecycle state of the job. Queued: the job is waiting, or its pods are starting; Running: the job's driver, chief or first pod is running; Suspended: the job's pods are stopped until it is resumed; Succeeded: the job has completed successfully; Failed: the job has failed, or its manifest cannot run; Cancelled: the job was cancelled through this API, was deleted before it ended, or could not start under its start conditions; Scheduled: the object creates jobs on a schedule.
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+            /** @description The UID of the Kubernetes object. */
+            uid: string;
             /** @description The service's URL at its first host. Without a host, its URL inside the cluster. */
             url?: string;
             /** @description The user who created the workload through this API. */
@@ -2781,6 +2869,55 @@ export interface components {
             version?: number;
             /** @description Warnings about values in the request that were corrected. */
             warnings?: string[] | null;
+        };
+        ServiceCanary: {
+            /**
+             * Format: date-time
+             * @description The time at which the check last ran.
+             */
+            checked?: string;
+            /** @description Why the new version was rolled back. */
+            failed?: string;
+            /**
+             * Format: int64
+             * @description The number of the version that serves again if the canary fails.
+             */
+            from: number;
+            /** @description Why the rollout stays at a step that has ended. */
+            held?: string;
+            /**
+             * @description What evaluates the new version, with the latest value of its check.
+             * @example check traefik (0.998), readiness and restarts of its pods
+             */
+            judgedBy?: string;
+            /** @description Whether the rollout stays at its step until it is promoted. */
+            paused?: boolean;
+            /** @description Whether a Gateway splits the requests. Otherwise, the last step replaces the old pods. */
+            splits: boolean;
+            /**
+             * Format: int32
+             * @description The current step, counted from 1. It exceeds the number of steps while the old pods are replaced.
+             */
+            step: number;
+            /**
+             * Format: date-time
+             * @description The earliest end of the current step. Absent while the new pods are starting.
+             */
+            stepEnds?: string;
+            /** @description The percentage of requests that the new version gets in each step. */
+            steps: number[] | null;
+            /** @description The URL inside the cluster that reaches only the new version. */
+            url?: string;
+            /**
+             * Format: int64
+             * @description The number of the new version.
+             */
+            version: number;
+            /**
+             * Format: int32
+             * @description The percentage of requests that the new version gets now.
+             */
+            weight: number;
         };
         ServiceChange: {
             /** @description The query that checks each canary step, such as traefik or envoy. The value none removes the check. */
@@ -2871,6 +3008,40 @@ export interface components {
             targetPort: string;
             /** @example ClusterIP */
             type: string;
+        };
+        ServiceSettings: {
+            check?: string;
+            /** @description The custom query that checks each canary step. Setting a check replaces it. */
+            checkQuery?: string;
+            command?: string[] | null;
+            cpu?: string;
+            hosts?: string[] | null;
+            /** @description The arguments for the image's own command. Setting a command replaces them. */
+            imageArgs?: string[] | null;
+            interval?: string;
+            /** Format: int32 */
+            maxReplicas?: number;
+            memory?: string;
+            onMissingData?: string;
+            ports?: string[] | null;
+            queue?: string;
+            /**
+             * Format: int32
+             * @description The number of pods, or their minimum number with autoscaling.
+             */
+            replicas: number;
+            /** @description Absent if the service has no canary rollouts. */
+            steps?: number[] | null;
+            variables?: components["schemas"]["ServiceVariable"][] | null;
+        };
+        ServiceVariable: {
+            name: string;
+            /**
+             * @description Where the value comes from, if the spec does not contain it.
+             * @enum {string}
+             */
+            source?: "Secret" | "Other";
+            value?: string;
         };
         ServiceVersion: {
             /** Format: date-time */
@@ -3097,6 +3268,8 @@ export interface components {
             disruptionBudget?: boolean;
             /** @description The queue that the workload is charged to. */
             effectiveQueue: string;
+            /** @description Whether the VM has no persistent disk, and loses its files when it stops. */
+            ephemeral?: boolean;
             /** @description The result of the first-start script at the VM's last boot. */
             firstStart?: components["schemas"]["VMFirstStart"];
             /** @description The VM's name in the cluster's DNS. */
@@ -3124,6 +3297,10 @@ export interface components {
             requests?: {
                 [key: string]: string;
             };
+            /** @description The size in the VM's spec. A running VM can still have its previous size. */
+            size: components["schemas"]["VMSize"];
+            /** @description The Secret with the public keys that log in as root. */
+            sshKeysSecret?: string;
             /**
              * Format: date-time
              * @description The time at which the VM's operating system last started.
@@ -3134,6 +3311,10 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
+            /** @description Whether the VM was told to stop, or has failed. */
+            stopped?: boolean;
+            /** @description The UID of the Kubernetes object. */
+            uid: string;
             /** @description The user who created the workload through this API. */
             user?: string;
             /** @description Warnings about values in the request that were corrected. */
@@ -5058,13 +5239,15 @@ export interface operations {
             };
         };
     };
-    "list-jobs": {
+    "count-jobs": {
         parameters: {
             query?: {
                 /** @description Return only jobs in this namespace. Defaults to all namespaces in which you may list jobs. */
                 namespace?: string;
                 /** @description Return only jobs with this name. */
                 name?: string;
+                /** @description Return only jobs whose NAMESPACE/NAME contains this text, ignoring case. */
+                search?: string;
                 /** @description Return only the runs of the schedule with this name or ID. If the server has a database, deleted runs are included. */
                 schedule?: string;
                 /** @description Return only jobs that are charged to this queue. */
@@ -5075,6 +5258,8 @@ export interface operations {
                 kind?: string;
                 /** @description Return only jobs in one of these comma-separated states. */
                 state?: ("Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled")[] | null;
+                /** @description Return only jobs with one of these comma-separated reasons. */
+                reason?: ("Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime")[] | null;
                 /** @description Return only jobs that match this label selector, in the syntax of kubectl -l. */
                 labels?: string;
                 /** @description Return only jobs that were created at or after this time. Use a timestamp, a date, or a duration before now. */
@@ -5083,6 +5268,127 @@ export interface operations {
                 before?: string;
                 /** @description Also return jobs whose objects were deleted. Their field deleted holds the time of deletion. */
                 gone?: boolean;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["JobCounts"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "list-jobs": {
+        parameters: {
+            query?: {
+                /** @description Return only jobs in this namespace. Defaults to all namespaces in which you may list jobs. */
+                namespace?: string;
+                /** @description Return only jobs with this name. */
+                name?: string;
+                /** @description Return only jobs whose NAMESPACE/NAME contains this text, ignoring case. */
+                search?: string;
+                /** @description Return only the runs of the schedule with this name or ID. If the server has a database, deleted runs are included. */
+                schedule?: string;
+                /** @description Return only jobs that are charged to this queue. */
+                queue?: string;
+                /** @description Return only jobs that this user submitted through this API. */
+                user?: string;
+                /** @description Return only jobs of this kind, such as SparkApplication. */
+                kind?: string;
+                /** @description Return only jobs in one of these comma-separated states. */
+                state?: ("Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled")[] | null;
+                /** @description Return only jobs with one of these comma-separated reasons. */
+                reason?: ("Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime")[] | null;
+                /** @description Return only jobs that match this label selector, in the syntax of kubectl -l. */
+                labels?: string;
+                /** @description Return only jobs that were created at or after this time. Use a timestamp, a date, or a duration before now. */
+                since?: string;
+                /** @description Return only jobs that were created before this time. Accepts the same formats as since. */
+                before?: string;
+                /** @description Also return jobs whose objects were deleted. Their field deleted holds the time of deletion. */
+                gone?: boolean;
+                /** @description The field to sort by, with a leading - for descending order. Defaults to -created. The order of states is: jobs that need action, queued, running, suspended, scheduled, finished. */
+                sort?: "created" | "-created" | "name" | "-name" | "user" | "-user" | "state" | "-state" | "cpu" | "-cpu" | "gpu" | "-gpu" | "started" | "-started" | "duration" | "-duration";
                 /** @description The maximum number of jobs on a page. */
                 limit?: number;
                 /** @description The value of next from the previous page. */
@@ -5699,6 +6005,110 @@ export interface operations {
             };
             /** @description Precondition Failed */
             412: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "clone-job": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of the job. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["JobClone"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -9773,7 +10183,10 @@ export interface operations {
     };
     "get-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -9868,7 +10281,10 @@ export interface operations {
     };
     "delete-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -9979,7 +10395,10 @@ export interface operations {
     };
     "change-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -10551,7 +10970,10 @@ export interface operations {
     };
     "list-service-versions": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -10655,7 +11077,12 @@ export interface operations {
     };
     "abort-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the service has this revision. */
+                revision?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -10768,7 +11195,12 @@ export interface operations {
     };
     "promote-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the service has this revision. */
+                revision?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -10881,7 +11313,14 @@ export interface operations {
     };
     "promote-service-step": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the service has this revision. */
+                revision?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the canary is at this step. */
+                step?: number;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -10994,7 +11433,12 @@ export interface operations {
     };
     "retry-service": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the service has this revision. */
+                revision?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -11108,6 +11552,10 @@ export interface operations {
     "rollback-service": {
         parameters: {
             query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+                /** @description Fail with status 409 and the code ServiceChanged unless the service has this revision. */
+                revision?: string;
                 /** @description The number of the version. Defaults to the last version that served successfully. */
                 to?: number;
             };
@@ -12349,7 +12797,10 @@ export interface operations {
     };
     "get-vm": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -12445,6 +12896,8 @@ export interface operations {
     "delete-vm": {
         parameters: {
             query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
                 /** @description Also delete the disk with all files, if Muster created it for this VM. */
                 disk?: boolean;
             };
@@ -13015,7 +13468,10 @@ export interface operations {
     };
     "reboot-vm": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -13126,7 +13582,10 @@ export interface operations {
     };
     "resize-vm": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -13243,7 +13702,10 @@ export interface operations {
     };
     "start-vm": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
@@ -13347,7 +13809,10 @@ export interface operations {
     };
     "stop-vm": {
         parameters: {
-            query?: never;
+            query?: {
+                /** @description Fail with status 404 unless the workload has this UID, which differs after it was deleted and created again. */
+                uid?: string;
+            };
             header?: never;
             path: {
                 /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
