@@ -1,0 +1,61 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/operators/alerts/deliver"
+)
+
+// podsTimeout limits the query for the pods of a message. A message without pods is better than a late message.
+const podsTimeout = 3 * time.Second
+
+func newMessage(n *v1alpha1.AlertNotification, rule, condition string, recipients []string) *deliver.Message {
+	m := &deliver.Message{ID: n.ID, Type: n.Type, Time: n.Time.Time, Rule: rule, Condition: condition, Recipients: recipients}
+	for _, a := range n.Alerts {
+		m.Alerts = append(m.Alerts, deliver.Alert{Alert: a})
+	}
+	return m
+}
+
+// message returns the content of a rule's notification. The argument untracked counts the alerts that wait for an entry
+// in the status.
+func (r *reconciler) message(ctx context.Context, e *entry, n *v1alpha1.AlertNotification, untracked int) *deliver.Message {
+	m := newMessage(n, e.Object.Name, e.Describe(), e.Object.Spec.Recipients)
+	m.Namespace, m.Description = e.Object.Namespace, e.Object.Spec.Description
+	if n.Type != v1alpha1.NotificationFiring {
+		return m
+	}
+	if untracked > 0 {
+		m.Condition += fmt.Sprintf(" (also for %d further workloads)", untracked)
+	}
+	if !e.Metric.IsPerPod() || !r.monitor.enabled() || r.now().Sub(m.Time) > time.Minute { // Later values would not match the alert's.
+		return m
+	}
+	scope := &workloadmetrics.Scope{Namespace: m.Namespace}
+	for _, a := range m.Alerts {
+		scope.UIDs = append(scope.UIDs, string(a.UID))
+	}
+	ctx, cancel := context.WithTimeout(ctx, podsTimeout)
+	defer cancel()
+	pods, _ := r.monitor.store.Instant(ctx, e.PodQuery(scope), r.now()) // The pods are optional.
+	slices.SortFunc(pods, func(a, b *model.Sample) int {
+		if e.Below {
+			a, b = b, a
+		}
+		return cmp.Compare(b.Value, a.Value)
+	})
+	for _, pod := range pods {
+		if i := slices.Index(scope.UIDs, string(uidOf(pod))); i >= 0 {
+			m.Alerts[i].Pods = append(m.Alerts[i].Pods, deliver.Pod{Name: string(pod.Metric["pod"]), Value: e.Unit().Format(float64(pod.Value))})
+		}
+	}
+	return m
+}
