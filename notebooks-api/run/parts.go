@@ -40,6 +40,7 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 	newProgress,
 	newSessions,
 	newSparkSessions,
+	newTerminal,
 	newUI,
 	newUsage,
 	newWorkloads,
