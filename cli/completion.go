@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
@@ -37,32 +38,40 @@ type completer struct{ *apiclient.Caller }
 // nameLister returns the candidates for a word that begins with prefix. It may return other names too.
 type nameLister func(ctx context.Context, prefix string) ([]string, error)
 
-// addCompletions adds shell completion of workload, queue and namespace names to the command tree.
+// addCompletions adds shell completion of workload, alert rule, queue and namespace names to the command tree.
 func (c completer) addCompletions(root *cobra.Command) {
 	cobra.CheckErr(root.RegisterFlagCompletionFunc("namespace", completeFlag(c.namespaceNames)))
 	for _, cmd := range root.Commands() {
-		c.addCompletionsBelow(cmd, completedKinds[cmd.Name()])
+		var names nameLister
+		if kinds := completedKinds[cmd.Name()]; kinds != nil {
+			names = c.workloadNames(kinds)
+		} else if cmd.Name() == "alert" {
+			names = c.alertRuleNames
+		}
+		c.addCompletionsBelow(cmd, names)
 	}
 }
 
-func (c completer) addCompletionsBelow(cmd *cobra.Command, kinds []*jobview.Kind) {
+func (c completer) addCompletionsBelow(cmd *cobra.Command, arguments nameLister) {
 	for _, child := range cmd.Commands() {
-		c.addCompletionsBelow(child, kinds)
+		c.addCompletionsBelow(child, arguments)
 	}
-	for flag, names := range map[string]nameLister{"queue": c.queueNames, "after": c.workloadNames(jobview.Jobs)} {
+	for flag, names := range map[string]nameLister{
+		"queue": c.queueNames, "after": c.workloadNames(jobview.Jobs), "target": c.workloadNames(jobview.All),
+	} {
 		if cmd.Flags().Lookup(flag) != nil {
 			cobra.CheckErr(cmd.RegisterFlagCompletionFunc(flag, completeFlag(names)))
 		}
 	}
 	usage := strings.Fields(cmd.Use)
-	if len(kinds) == 0 || len(usage) < 2 || !strings.Contains(usage[1], "NAME") || cmd.Name() == "create" {
+	if arguments == nil || len(usage) < 2 || !strings.Contains(usage[1], "NAME") || cmd.Name() == "create" {
 		return
 	}
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 && !strings.HasSuffix(usage[1], "...") {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return candidates(cmd.Context(), c.workloadNames(kinds), prefix, args), cobra.ShellCompDirectiveNoFileComp
+		return candidates(cmd.Context(), arguments, prefix, args), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
@@ -152,6 +161,26 @@ func (c completer) kindsByName(ctx context.Context, kinds []*jobview.Kind) (map[
 	}
 	lists.Wait()
 	return found, nil
+}
+
+func (c completer) alertRuleNames(ctx context.Context, _ string) ([]string, error) {
+	namespace, config, err := c.RequireCluster()
+	if err != nil {
+		return nil, err
+	}
+	objects, err := dynamic.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	list, err := objects.Resource(v1alpha1.GroupVersion.WithResource("alertrules")).Namespace(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, err
+	}
+	names := make([]string, len(list.Items))
+	for i := range list.Items {
+		names[i] = list.Items[i].GetName()
+	}
+	return names, nil
 }
 
 func (c completer) queueNames(ctx context.Context, _ string) ([]string, error) {

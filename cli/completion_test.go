@@ -15,6 +15,7 @@ func TestCompletionOfNames(t *testing.T) {
 	objects := map[string][]string{
 		"team/sparkapplications": {"pi", "both"}, "team/tfjobs": {"train", "both"}, "team/lightvms": {"t1", "t2"},
 		"other/tfjobs": {"elsewhere"}, "v1/namespaces": {"team", "other"}, "v1alpha1/queues": {"research", "default"},
+		"team/alertrules": {"hot", "slow"},
 	}
 	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		names, found := objects[path.Base(path.Dir(r.URL.Path))+"/"+path.Base(r.URL.Path)]
@@ -32,19 +33,22 @@ func TestCompletionOfNames(t *testing.T) {
 	defer remote.Close()
 	noFiles := fmt.Sprintf(":%d", cobra.ShellCompDirectiveNoFileComp)
 	for line, want := range map[string]string{
-		"status ":                 "pi spark/both t1 t2 tf/both train",
-		"status t":                "t1 t2 tf/both train",
-		"status b":                "both",
-		"status pi ":              "",
-		"logs tfjob/":             "tfjob/both tfjob/train",
-		"explain -n other ":       "elsewhere",
-		"kill pi ":                "spark/both tf/both train",
-		"kill vm/":                "",
-		"vm stop t1 ":             "t2",
-		"vm ssh ":                 "t1 t2",
-		"vm create x --queue r":   "research",
-		"submit spark --after tr": "train",
-		"jobs -n ":                "other team",
+		"status ":                    "pi spark/both t1 t2 tf/both train",
+		"status t":                   "t1 t2 tf/both train",
+		"status b":                   "both",
+		"status pi ":                 "",
+		"logs tfjob/":                "tfjob/both tfjob/train",
+		"explain -n other ":          "elsewhere",
+		"kill pi ":                   "spark/both tf/both train",
+		"kill vm/":                   "",
+		"vm stop t1 ":                "t2",
+		"vm ssh ":                    "t1 t2",
+		"vm create x --queue r":      "research",
+		"submit spark --after tr":    "train",
+		"alert delete hot ":          "slow",
+		"alert list --target tr":     "train",
+		"alert change hot --metric ": "cpu cpuThrottling memory networkReceive networkTransmit disk gpu gpuMemory restarts requestRate errorRate latency jobFailed jobWaiting vmDown rolloutAborted",
+		"jobs -n ":                   "other team",
 	} {
 		out, _, err := runWithKubeconfig(t, kubeconfigFor(remote.URL), strings.Split("__complete "+line, " ")...)
 		if got := strings.Join(strings.Fields(out), " "); err != nil || got != strings.TrimSpace(want+" "+noFiles) {

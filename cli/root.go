@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
+	"muster.sh/muster/cli/internal/alerts"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/auth"
 	"muster.sh/muster/cli/internal/cluster"
@@ -55,7 +56,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c),
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c),
 		explain.NewCommand(c), explain.NewStatusCommand(c), explain.NewWhatIfCommand(c),
-		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c),
+		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c), alerts.NewCommand(c),
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c),
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),

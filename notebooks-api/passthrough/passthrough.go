@@ -1,8 +1,8 @@
 // Package passthrough proxies read requests for jobs to the Kubernetes API: lists, watches and logs, with the caller's
 // own permissions. With it, the muster CLI shows the same output as with a kubeconfig.
 //
-// The proxy is read-only, and is limited to jobs, their pods, events and logs, and the scheduler's records. A caller
-// who may read Secrets still cannot read them through this server.
+// The proxy is read-only, and is limited to jobs, their pods, events, logs and alert rules, and the scheduler's records.
+// A caller who may read Secrets still cannot read them through this server.
 package passthrough
 
 import (
@@ -43,7 +43,7 @@ func New(config *rest.Config, client *http.Client) (*API, error) {
 		return nil, err
 	}
 	readable := map[string]bool{
-		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true,
+		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true, "muster.sh/alertrules": true,
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
 	}
 	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {

@@ -16,6 +16,7 @@ func TestOnlyJobResourcesAreProxied(t *testing.T) {
 		"/api/v1/pods": true, "/api/v1/namespaces/a/pods": true, "/api/v1/namespaces/a/pods/p": true, "/api/v1/namespaces/a/pods/p/log": true,
 		"/api/v1/namespaces/a/events": true, "/apis/batch/v1/namespaces/a/jobs/j": true, "/apis/sparkoperator.k8s.io/v1beta2/sparkapplications": true,
 		"/apis/visibility.muster.sh/v1alpha1/queues": true, "/api/v1/namespaces": true, "/api/v1/namespaces/a": true, "/apis/ray.io/v1/rayjobs": true,
+		"/apis/muster.sh/v1alpha1/namespaces/a/alertrules/r": true,
 
 		"": false, "/": false, "/healthz": false, "/version/x": false, "/metrics": false,
 		"/api/v1/namespaces/a/secrets": false, "/api/v1/secrets": false,

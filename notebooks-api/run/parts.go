@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/notebooks-api/alerts"
 	"muster.sh/muster/notebooks-api/artifacts"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
@@ -26,6 +27,7 @@ import (
 // parts lists the constructors of the API's parts, in alphabetical order. To add a part, add a line here and a function
 // in its own file.
 var parts = []func(context.Context, *platform) (server.Part, error){
+	newAlerts,
 	newArtifacts,
 	newConsole,
 	newDetails,
@@ -44,6 +46,10 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 	newUI,
 	newUsage,
 	newWorkloads,
+}
+
+func newAlerts(_ context.Context, p *platform) (server.Part, error) {
+	return alerts.New(p.callerConfig, &http.Client{Transport: budget.Transport{Next: p.callerHTTP.Transport}})
 }
 
 func newArtifacts(ctx context.Context, p *platform) (server.Part, error) {
