@@ -13,14 +13,14 @@ import (
 // Figure identifies a part of a query that returns several values for each pod.
 type Figure string
 
-// The figures of Scope.PodsQuery. The first five exist for each pod.
+// The figures of Scope.PodsQuery.
 const (
-	// FirstSeen and LastSeen are Unix times. They are missing for a pod that existed only between two steps.
-	FirstSeen Figure = "firstSeen"
-	LastSeen  Figure = "lastSeen"
-	Existed   Figure = "existed"
-	// Present exists if the pod has not ended at the time of the query.
+	// Samples is the number of scrapes that have seen a pod.
+	Samples Figure = "samples"
+	// Present exists for each pod that has not ended.
 	Present Figure = "present"
+	// PodCount is the number of pods of a role.
+	PodCount Figure = "podCount"
 	// HasGPUs and HasCPULimit exist once if they apply to any pod.
 	HasGPUs     Figure = "hasGPUs"
 	HasCPULimit Figure = "hasCPULimit"
@@ -28,7 +28,7 @@ const (
 	Exported Figure = "exported"
 )
 
-// The figures of Selection.ChartQuery and Selection.PeakQuery.
+// The figures of the queries of a Selection.
 const (
 	Value   Figure = "value"
 	Request Figure = "request"
@@ -38,6 +38,13 @@ const (
 	OOMKills  Figure = "oomKills"
 	Restarted Figure = "restarted"
 )
+
+// maxPodsPerRole limits the pods for which an instant query returns a figure. The highest values are kept.
+const maxPodsPerRole = 1000
+
+func highestPods(query string) string {
+	return fmt.Sprintf("topk by (role) (%d, %s)", maxPodsPerRole, query)
+}
 
 // FigureOf returns the figure of a series in a query's result, and its metric, which may be nil.
 func FigureOf(labels model.Metric) (Figure, *Metric) {
@@ -60,20 +67,16 @@ func (f *figures) add(figure Figure, m *Metric, query string) {
 func (f *figures) String() string { return "(" + strings.Join(*f, " or ") + ")" }
 
 // PodsQuery returns an instant query for the pods that existed during the preceding span, with the labels workload, pod
-// and role. It looks for each pod once per step, and returns at most limit pods for each figure.
-func (s *Scope) PodsQuery(span, step time.Duration, limit int) string {
+// and role.
+func (s *Scope) PodsQuery(span time.Duration) string {
 	pods, over := PodSeries+"{"+s.matchers()+"}", promDuration(span)
 	existed := fmt.Sprintf("last_over_time(%s[%s])", pods, over)
-	seen := func(aggregation string) string {
-		return fmt.Sprintf("%s_over_time(timestamp(%s)[%s:%s])", aggregation, pods, over, promDuration(step))
-	}
 	var all figures
-	for _, part := range []struct {
-		figure Figure
-		query  string
-	}{{Existed, existed}, {FirstSeen, seen("min")}, {LastSeen, seen("max")}, {Present, exported(PodSeries, s.matchers())}} {
-		all.add(part.figure, nil, fmt.Sprintf("topk(%d, max by (workload, pod, role) (%s))", limit, part.query))
-	}
+	// The count starts earlier, so that an old pod does not look new in a short span.
+	all.add(Samples, nil, highestPods(fmt.Sprintf("sum by (workload, pod, role) (count_over_time(%s[%s])) and on (pod) %s",
+		pods, promDuration(span+10*time.Minute), existed)))
+	all.add(Present, nil, highestPods("max by (workload, pod, role) ("+exported(PodSeries, s.matchers())+")"))
+	all.add(PodCount, nil, "count by (role) (max by (pod, role) ("+existed+"))")
 	has := func(series, resource string) string {
 		return fmt.Sprintf("count(last_over_time(%s{%s,resource=%q}[%s]) and on (pod) %s)", series, s.inNamespace(), resource, over, existed)
 	}
@@ -99,13 +102,14 @@ func (s *Selection) podMatchers() string {
 }
 
 // withoutNamesakes removes the values of a pod if another workload had a pod with the same name within the window,
-// because the series of kubelets do not distinguish the two pods.
+// because the series of kubelets do not distinguish the two pods. A terminating pod outlives its workload, so the window
+// is extended.
 func (s *Selection) withoutNamesakes(query string, window time.Duration) string {
 	if len(s.UIDs) != 1 {
 		return query
 	}
 	return fmt.Sprintf("(%s unless on (pod) last_over_time(%s{%s,kind=%q,uid!=%q}[%s]))",
-		query, PodSeries, s.podMatchers(), s.Kind, s.UIDs[0], promDuration(window))
+		query, PodSeries, s.podMatchers(), s.Kind, s.UIDs[0], promDuration(window+MinWindow))
 }
 
 // ChartQuery returns the range query for the figures Value, Request and Limit of a metric. The series without the label
@@ -147,39 +151,52 @@ func (s *Selection) ChartQuery(m *Metric, step time.Duration, by string, names [
 		totals.String(), lines.String(), by, PodSeries, s.matchers(), strings.Join(quoted, "|"))
 }
 
-// PeakQuery returns an instant query for the use of each pod during the preceding span. The peaks consider every sample,
-// regardless of the length of the span.
-func (s *Selection) PeakQuery(span time.Duration) string {
-	const maxSteps = 500
-	step := max(MinWindow/2, span/maxSteps)
-	m, window := s.podMatchers(), promDuration(step+MinWindow/2)
-	// overLife returns the highest result of a query among the steps in which a pod belonged to the workload.
-	overLife := func(query string) string {
-		own := fmt.Sprintf("(%s) and on (pod) last_over_time(%s{%s}[%s])", query, PodSeries, s.matchers(), window)
-		return fmt.Sprintf("max_over_time((%s)[%s:%s])", s.withoutNamesakes(own, step+MinWindow/2), promDuration(span), promDuration(step))
+// CurrentQuery returns an instant query for the figure Value of CPU, memory, GPUs and GPU memory, and for the Limit of GPU
+// memory. The result has the labels pod and role.
+func (s *Selection) CurrentQuery() string {
+	var all figures
+	for _, m := range []*Metric{CPU, Memory, GPU, GPUMemory} {
+		all.add(Value, m, highestPods(s.withoutNamesakes(s.ofPods(m.perPod(s.podMatchers(), promDuration(MinWindow))), MinWindow)))
+	}
+	all.add(Limit, GPUMemory, highestPods(GPUMemory.LimitQuery(&s.Scope)))
+	return all.String()
+}
+
+// PeakQuery returns an instant query for the peaks, requests and limits of each pod during a time range, and the time at
+// which to evaluate the query. The result has the labels pod and role.
+//
+// The query takes at most 1,000 steps, and each step takes the highest of all samples since the previous step.
+func (s *Selection) PeakQuery(since, until time.Time) (string, time.Time) {
+	const maxSteps, resolution = 1000, MinWindow / 2
+	step := max(resolution, until.Sub(since)/maxSteps).Truncate(resolution)
+	m, window := s.podMatchers(), promDuration(step+resolution)
+	// overLife aggregates a query over the steps in which a pod belonged to the workload.
+	overLife := func(aggregation, query string) string {
+		own := fmt.Sprintf("max by (pod, role) (last_over_time(%s{%s}[%s])) * on (pod) group_left () (%s)",
+			PodSeries, s.matchers(), window, query)
+		return highestPods(fmt.Sprintf("%s_over_time((%s)[%s:%s])",
+			aggregation, s.withoutNamesakes(own, step+resolution), promDuration(until.Sub(since)+step), promDuration(step)))
 	}
 	highest := func(by, series, matchers string) string {
 		return fmt.Sprintf("max by (%s) (max_over_time(%s{%s%s}[%s]))", by, series, m, matchers, window)
 	}
 	const container, perContainer, perGPU = `,container!="",container!="POD"`, "pod, container", "pod, UUID, GPU_I_ID"
 	cpu := fmt.Sprintf("max by (%s) (max_over_time(rate(container_cpu_usage_seconds_total{%s%s}[%s])[%s:%s]))",
-		perContainer, m, container, promDuration(MinWindow), promDuration(step), promDuration(min(step, MinWindow/2)))
+		perContainer, m, container, promDuration(MinWindow), promDuration(step), promDuration(resolution))
 	var all figures
-	all.add(Peak, CPU, overLife("sum by (pod) ("+cpu+")"))
-	all.add(Peak, Memory, overLife("sum by (pod) ("+highest(perContainer, "container_memory_working_set_bytes", container)+")"))
-	all.add(Peak, GPU, overLife("avg by (pod) ("+highest(perGPU, "DCGM_FI_DEV_GPU_UTIL", "")+")"))
-	all.add(Peak, GPUMemory, overLife("1048576 * sum by (pod) ("+highest(perGPU, "DCGM_FI_DEV_FB_USED", "")+")"))
-	all.add(OOMKills, nil, overLife(highest("pod", "container_oom_events_total", "")+" > 0"))
-	all.add(Restarted, nil, overLife(highest("pod", RestartSeries, "")+" > 0"))
-	// The last request counts, because a VM or a pod can be resized. A pod's own series are the last until the workload ends.
-	last := func(series, resource string) string {
-		return fmt.Sprintf("max by (pod) (last_over_time(%s{%s,resource=%q}[%s]))", series, m, resource, window)
+	all.add(Peak, CPU, overLife("max", "sum by (pod) ("+cpu+")"))
+	all.add(Peak, Memory, overLife("max", "sum by (pod) ("+highest(perContainer, "container_memory_working_set_bytes", container)+")"))
+	all.add(Peak, GPU, overLife("max", "avg by (pod) ("+highest(perGPU, "DCGM_FI_DEV_GPU_UTIL", "")+")"))
+	all.add(Peak, GPUMemory, overLife("max", "1048576 * sum by (pod) ("+highest(perGPU, "DCGM_FI_DEV_FB_USED", "")+")"))
+	all.add(OOMKills, nil, overLife("max", highest("pod", "container_oom_events_total", "")+" > 0"))
+	all.add(Restarted, nil, overLife("max", highest("pod", RestartSeries, "")+" > 0"))
+	amount := func(series string, of *Metric) string { // The last amount counts, because a pod can be resized.
+		return overLife("last", fmt.Sprintf("max by (pod) (last_over_time(%s{%s,resource=%q}[%s]))", series, m, of.Name, window))
 	}
-	for _, metric := range []*Metric{CPU, Memory, GPU} {
-		all.add(Request, metric, "last"+strings.TrimPrefix(overLife(last(RequestSeries, metric.Name)), "max"))
+	for _, of := range []*Metric{CPU, Memory} {
+		all.add(Request, of, amount(RequestSeries, of))
+		all.add(Limit, of, amount(LimitSeries, of))
 	}
-	for _, metric := range []*Metric{CPU, Memory} {
-		all.add(Limit, metric, "last"+strings.TrimPrefix(overLife(last(LimitSeries, metric.Name)), "max"))
-	}
-	return all.String()
+	all.add(Request, GPU, amount(RequestSeries, GPU))
+	return all.String(), until.Add(step) // Steps are multiples of their length, so the last one is up to a step earlier.
 }

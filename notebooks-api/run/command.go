@@ -92,8 +92,8 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 	fs.StringVar(&f.HistoryServer, "history-server", "", "the URL of the Spark history server, which serves the UI of jobs that have ended")
 	fs.StringVar(&f.LogStore, "log-store", "", "the URL of a VictoriaLogs instance that stores pod logs, for reading the logs "+
 		"of deleted pods; only this server should be able to reach it")
-	fs.StringVar(&f.Prometheus, "prometheus", "", "the URL of a Prometheus server with GPU metrics from muster-node or the DCGM exporter, "+
-		"for reporting idle GPUs in usage")
+	fs.StringVar(&f.Prometheus, "prometheus", "", "the URL of the metrics store, such as Prometheus or VictoriaMetrics, for charts, "+
+		"peak use, alert previews and idle GPUs in usage")
 	fs.StringVar((*string)(&f.Kernels.Specs), "kernels", "", "a directory of Jupyter kernel specs, each in a file NAME.yaml")
 	fs.StringVar(&f.Kernels.Image, "notebook-image", "", "an image that contains the muster-notebook binary, such as Muster's image, for "+
 		"the pods of kernels and notebooks")

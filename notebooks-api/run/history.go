@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/schedulerclient"
+	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/notebooks-api/capacity"
 	"muster.sh/muster/notebooks-api/history"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -38,7 +39,7 @@ type historyService struct {
 }
 
 // newHistoryService opens the configured database, and records everything that the watcher observes.
-func newHistoryService(o *Options, index *jobs.Index, watcher *jobs.Watcher) (*historyService, error) {
+func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.Index, watcher *jobs.Watcher) (*historyService, error) {
 	store, err := openDatabase(o)
 	if err != nil || store == nil {
 		return &historyService{}, err
@@ -58,13 +59,9 @@ func newHistoryService(o *Options, index *jobs.Index, watcher *jobs.Watcher) (*h
 			return cmp.Or(job.Kind, nonJobKind(labels))
 		})
 	}}
-	if o.Prometheus != "" {
-		idle, err := usage.NewIdle(o.Prometheus)
-		if err != nil {
-			return nil, err
-		}
+	if metrics != nil {
 		p.sampler.Idle = func(ctx context.Context) ([]history.Idle, error) {
-			idleGPUs, err := idle(ctx)
+			idleGPUs, err := usage.IdleGPUs(ctx, metrics)
 			if err != nil {
 				return nil, err
 			}

@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/notebooks-api/capacity"
 	"muster.sh/muster/notebooks-api/console"
 	"muster.sh/muster/notebooks-api/details"
+	"muster.sh/muster/notebooks-api/metrics"
 	"muster.sh/muster/notebooks-api/notebooks"
 	"muster.sh/muster/notebooks-api/passthrough"
 	"muster.sh/muster/notebooks-api/permissions"
@@ -35,6 +36,7 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 	newJobs,
 	newKernels,
 	newLivy,
+	newMetrics,
 	newNotebooks,
 	newObjects,
 	newPermissions,
@@ -78,6 +80,10 @@ func newJobs(_ context.Context, p *platform) (server.Part, error) { return p.job
 
 func newLivy(_ context.Context, p *platform) (server.Part, error) {
 	return livy.New(p.jobs, p.pods.Transport(), p.SparkConf, p.Sessions.PublicURL), nil
+}
+
+func newMetrics(_ context.Context, p *platform) (server.Part, error) {
+	return metrics.New(p.metrics, p.jobs, p.callerClients.Objects, p.access), nil
 }
 
 func newNotebooks(_ context.Context, p *platform) (server.Part, error) {

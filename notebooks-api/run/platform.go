@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/kube/schedulerclient"
+	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/jobs"
@@ -36,6 +37,8 @@ type platform struct {
 	jobs     *jobs.API
 	watcher  *jobs.Watcher
 	history  *historyService
+	// metrics is nil if no metrics store is configured.
+	metrics *workloadmetrics.Store
 	// ownObjects lists objects, and ownNames lists object metadata, with the server's own permissions.
 	ownObjects dynamic.Interface
 	ownNames   metadata.Interface
@@ -50,6 +53,12 @@ func (p *platform) addBackground(run ...func(context.Context)) {
 
 func newPlatform(config *rest.Config, o Options) (*platform, error) {
 	p := &platform{Options: o}
+	if o.Prometheus != "" {
+		var err error
+		if p.metrics, err = workloadmetrics.NewStore(o.Prometheus); err != nil {
+			return nil, flagError("--prometheus", err)
+		}
+	}
 	for _, prepare := range []func(*rest.Config) error{p.setupClients, p.setupAuth, p.setupJobs} {
 		if err := prepare(config); err != nil {
 			return nil, err
@@ -114,7 +123,7 @@ func (p *platform) setupJobs(config *rest.Config) error {
 	}
 	index := jobs.NewIndex()
 	p.watcher = jobs.NewWatcher(index, objects, cluster, p.Log)
-	if p.history, err = newHistoryService(&p.Options, index, p.watcher); err != nil {
+	if p.history, err = newHistoryService(&p.Options, p.metrics, index, p.watcher); err != nil {
 		return err
 	}
 	p.jobs, err = jobs.New(index, p.callerClients, p.access, joblog.Cluster{Cluster: p.callerClients.Cluster},

@@ -59,7 +59,7 @@ type Options struct {
 	HistoryServer string
 	// LogStore is the URL of a VictoriaLogs instance with the logs of existing and deleted pods, or empty.
 	LogStore string
-	// Prometheus is the URL of a Prometheus server with GPU metrics, or empty.
+	// Prometheus is the URL of the metrics store, or empty.
 	Prometheus string
 	// Kernels configures remote Jupyter kernels.
 	Kernels kernels.Options

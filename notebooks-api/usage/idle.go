@@ -2,13 +2,9 @@ package usage
 
 import (
 	"context"
-	"fmt"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	prometheus "github.com/prometheus/client_golang/api/prometheus/v1"
-	"github.com/prometheus/common/model"
-
+	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -23,27 +19,16 @@ const (
 	queryTimeout = 10 * time.Second
 )
 
-// NewIdle returns a function that queries the Prometheus server at url for the number of idle GPUs of each pod.
-func NewIdle(url string) (func(context.Context) (map[PodName]float64, error), error) {
-	client, err := api.NewClient(api.Config{Address: url})
-	if err != nil {
-		return nil, fmt.Errorf("--prometheus: %w", err)
+// IdleGPUs returns the number of idle GPUs of each pod.
+func IdleGPUs(ctx context.Context, store *workloadmetrics.Store) (map[PodName]float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	found, err := store.Instant(ctx, idleGPUs, time.Now())
+	idle := make(map[PodName]float64, len(found))
+	for _, sample := range found {
+		idle[PodName{string(sample.Metric["namespace"]), string(sample.Metric["pod"])}] = float64(sample.Value)
 	}
-	prom := prometheus.NewAPI(client)
-	return func(ctx context.Context) (map[PodName]float64, error) {
-		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-		defer cancel()
-		value, _, err := prom.Query(ctx, idleGPUs, time.Now())
-		if err != nil {
-			return nil, fmt.Errorf("query Prometheus for idle GPUs: %w", err)
-		}
-		found, _ := value.(model.Vector) // A count always yields a vector.
-		idle := make(map[PodName]float64, len(found))
-		for _, sample := range found {
-			idle[PodName{string(sample.Metric["namespace"]), string(sample.Metric["pod"])}] = float64(sample.Value)
-		}
-		return idle, nil
-	}, nil
+	return idle, err
 }
 
 // addIdle adds the idle GPU hours, which are stored per day.

@@ -22,6 +22,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -245,11 +246,11 @@ func TestIdleGPUsAreAttributedToPods(t *testing.T) {
 		_, _ = io.WriteString(w, response)
 	}))
 	defer server.Close()
-	ask, err := NewIdle(server.URL)
+	metrics, err := workloadmetrics.NewStore(server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	of, err := ask(t.Context())
+	of, err := IdleGPUs(t.Context(), metrics)
 	if err != nil || !strings.Contains(query, "DCGM_FI_DEV_GPU_UTIL") {
 		t.Fatalf("got the query %s: %v", query, err)
 	}
@@ -275,7 +276,7 @@ func TestIdleGPUsAreAttributedToPods(t *testing.T) {
 		t.Errorf("%+v, want %+v", idle, want)
 	}
 	server.Close()
-	if _, err := ask(t.Context()); err == nil {
+	if _, err := IdleGPUs(t.Context(), metrics); err == nil {
 		t.Error("an unreachable Prometheus returns no error")
 	}
 }
