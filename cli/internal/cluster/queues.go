@@ -9,6 +9,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/metrics"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/kube/schedulerclient"
 )
@@ -20,8 +21,8 @@ func NewQueuesCommand(c *apiclient.Caller) *cobra.Command {
 
 // NewTopCommand returns the command "muster top".
 func NewTopCommand(c *apiclient.Caller) *cobra.Command {
-	return queuesCommand(c, "top", "Show the usage, borrowed capacity and demand of each queue",
-		topTable, func([]branch) []unit { return nil })
+	return metrics.AddWorkloads(c, queuesCommand(c, "top", "Show the usage, borrowed capacity and demand of each queue",
+		topTable, func([]branch) []unit { return nil }))
 }
 
 // queuesCommand returns a command that prints a table of the queues for one resource, such as CPU. If the user omits

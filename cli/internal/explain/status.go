@@ -15,6 +15,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/metrics"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
@@ -57,6 +58,7 @@ func showStatus(
 		text = strings.ToLower(string(s.State))
 	}
 	describeJob(j, about, s)
+	metrics.AddPeaks(ctx, c, j, about)
 	if logged := failureFromLog(ctx, c, j, pods); !strings.Contains(text, logged) {
 		about.Add("Log", logged)
 	}

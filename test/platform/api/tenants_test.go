@@ -46,9 +46,12 @@ var bodies = map[string]string{
 
 // crossTenantRequests builds a request for tenant a's data, for each operation that takes no job ID.
 var crossTenantRequests = map[string]func(*testing.T) request{
-	"submit-job":   func(t *testing.T) request { return request{path: "/v1/jobs?namespace=a", body: example(t, "intruder")} },
-	"list-jobs":    func(*testing.T) request { return request{path: "/v1/jobs?namespace=a&gone=true"} },
-	"get-usage":    func(*testing.T) request { return request{path: "/v1/usage?namespace=a"} },
+	"submit-job": func(t *testing.T) request { return request{path: "/v1/jobs?namespace=a", body: example(t, "intruder")} },
+	"list-jobs":  func(*testing.T) request { return request{path: "/v1/jobs?namespace=a&gone=true"} },
+	"get-usage":  func(*testing.T) request { return request{path: "/v1/usage?namespace=a"} },
+	"preview-alert": func(*testing.T) request {
+		return request{path: "/v1/alerts:preview", body: `{"namespace": "a", "metric": "jobFailed"}`}
+	},
 	"read-objects": func(*testing.T) request { return request{path: "/v1/kubernetes/apis/batch/v1/namespaces/a/jobs"} },
 
 	"get-permissions": func(*testing.T) request { return request{path: "/v1/permissions?namespace=a"} },
