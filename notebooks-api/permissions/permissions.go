@@ -28,19 +28,14 @@ const (
 	maxConcurrentReviews = 16
 )
 
-// Authorizer reports whether the caller may perform a verb on a resource in a namespace. See [auth.Access].
-type Authorizer interface {
-	May(ctx context.Context, verb string, resource schema.GroupResource, namespace string) (bool, error)
-}
-
 // API serves the permissions of the caller.
 type API struct {
-	access    Authorizer
+	access    *auth.Access
 	directory *Directory
 }
 
 // New returns an API.
-func New(access Authorizer, directory *Directory) *API { return &API{access, directory} }
+func New(access *auth.Access, directory *Directory) *API { return &API{access, directory} }
 
 // Register adds the routes.
 func (a *API) Register(api huma.API) {
@@ -57,8 +52,10 @@ type NamespacePermissions struct {
 	Create    []string `json:"create" nullable:"false" doc:"The kinds that you may create, such as Job, LightVM or AlertRule."`
 	Change    []string `json:"change" nullable:"false" doc:"The kinds that you may change, for example to suspend, cancel, stop or scale them."`
 	Delete    []string `json:"delete" nullable:"false" doc:"The kinds that you may delete."`
-	Exec      bool     `json:"exec" doc:"Whether you may run commands in pods."`
-	Logs      bool     `json:"logs" doc:"Whether you may read the logs of pods."`
+
+	Exec        bool `json:"exec" doc:"Whether you may run commands in pods."`
+	PortForward bool `json:"portForward" doc:"Whether you may connect to the ports of pods, which you need to open a notebook."`
+	Logs        bool `json:"logs" doc:"Whether you may read the logs of pods."`
 
 	Queues       []string `json:"queues" nullable:"false" doc:"The open queues that workloads in the namespace may be charged to."`
 	DefaultQueue string   `json:"defaultQueue" doc:"The queue that is charged if a workload names none. It is missing from queues if it cannot be used."`
@@ -77,9 +74,7 @@ type permissionsRequest struct {
 type response[T any] struct{ Body T }
 
 var (
-	pods    = schema.GroupResource{Resource: "pods"}
-	podExec = schema.GroupResource{Resource: "pods/exec"}
-	podLog  = schema.GroupResource{Resource: "pods/log"}
+	pods = schema.GroupResource{Resource: "pods"}
 
 	// resources maps each kind that users manage to its resource.
 	resources = func() map[string]schema.GroupResource {
@@ -106,11 +101,13 @@ func (a *API) permissions(ctx context.Context, r *permissionsRequest) (*response
 		return nil, problem.New(http.StatusForbidden, fmt.Sprintf("you do not have access to namespace %q", p.Namespace),
 			"Choose another namespace, or ask an administrator for the role view or edit.")
 	}
-	if p.Exec, err = a.access.May(ctx, "create", podExec, p.Namespace); err != nil {
-		return nil, err
-	}
-	if p.Logs, err = a.access.May(ctx, "get", podLog, p.Namespace); err != nil {
-		return nil, err
+	for _, check := range []struct {
+		allowed        *bool
+		verb, resource string
+	}{{&p.Exec, "create", "pods/exec"}, {&p.PortForward, "create", "pods/portforward"}, {&p.Logs, "get", "pods/log"}} {
+		if *check.allowed, err = a.access.May(ctx, check.verb, schema.GroupResource{Resource: check.resource}, p.Namespace); err != nil {
+			return nil, err
+		}
 	}
 	p.Queues, p.DefaultQueue, err = a.directory.queuesOf(ctx, p.Namespace)
 	return &response[NamespacePermissions]{p}, err

@@ -146,7 +146,7 @@ test('a user moves a waiting job to another queue', async ({ page }) => {
   await page.getByRole('dialog').getByLabel('Queue').selectOption('seen')
   await expectAccessible(page)
   await page.getByRole('dialog').getByRole('button', { name: 'Change queue' }).click()
-  await expect(page.getByRole('link', { name: 'seen', exact: true })).toBeVisible()
+  await expect(page.getByRole('link', { name: 'seen', exact: true }).first()).toBeVisible()
   await expect(page.getByText('queued for')).toBeVisible()
 })
 
@@ -204,7 +204,7 @@ test('log search finds and highlights any substring', async ({ page }) => {
     return route.fulfill({ body: `${JSON.stringify(batch)}\n` })
   })
   await change(page, 'cancel', id)
-  await signIn(page, `/console/jobs/${id}`)
+  await signIn(page, `/console/jobs/${id}?tab=logs`)
   const log = page.getByRole('region', { name: 'Log lines' })
   await expect(log).toContainText('<img src=x> *')
   for (const part of ['ZX8', 'order=ZX', '71 (2', 'part-000', '/data/', '17.par', '*', 'src=']) {

@@ -10,6 +10,7 @@ export interface Permissions {
   // may takes a Kubernetes kind, such as Job, SparkApplication, Microservice, LightVM, Notebook or AlertRule.
   may: (verb: 'create' | 'change' | 'delete', kind: string) => boolean
   exec: boolean
+  portForward: boolean
   logs: boolean
   // queues lists the open leaf queues that the namespace may be charged to.
   queues: string[]
@@ -31,6 +32,7 @@ export function usePermissions(namespace: string): Permissions {
     loaded: !isPending,
     may: (verb, kind) => data?.[verb].includes(kind) ?? false,
     exec: data?.exec ?? false,
+    portForward: data?.portForward ?? false,
     logs: data?.logs ?? false,
     queues: data?.queues ?? [],
     defaultQueue: data?.defaultQueue ?? '',

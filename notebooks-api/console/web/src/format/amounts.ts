@@ -30,3 +30,12 @@ export function resourcesIn(keys: Iterable<string>): Resource[] {
   const others = [...present].filter((key) => !known.some((k) => k.key === key) && key !== 'pods').sort()
   return [...known.filter((k) => present.has(k.key)), ...others.map((key) => ({ key, name: key, show: formatNumber }))]
 }
+
+// describeAmounts lists resources in words, such as "1 GPU, 0.25 CPUs, 512 MiB of memory".
+export function describeAmounts(amounts: Record<string, string> | undefined): string {
+  return resourcesIn(Object.keys(amounts ?? {})).map(({ key, name, show }) => {
+    const n = amount(amounts?.[key])
+    if (name.startsWith('GiB') && n < 2 ** 30) return `${formatNumber(n / 2 ** 20)} ${name.replace('GiB', 'MiB')}`
+    return `${key === 'cpu' && n < 10 ? Number(n.toFixed(3)) : show(n)} ${n === 1 ? name.replace(/PUs$/, 'PU') : name}`
+  }).join(', ')
+}

@@ -9,3 +9,8 @@ const plain = /^[A-Za-z0-9_./:+-]+$/
 export function commandLine(command: string, args: Argument[]): string {
   return [command, ...args.filter((words) => words.every((word) => plain.test(String(word)))).flat()].join(' ')
 }
+
+// displayCommand shows the command of a container, and quotes the words that a shell would split or interpret.
+export function displayCommand(words: string[]): string {
+  return words.map((word) => (/^[\w./:+=,@%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ')
+}

@@ -13,6 +13,12 @@ export function firstSentence(text: string): string {
   return (/^(.*?)\.(?=\s+[A-Z0-9]|\s*$)/s.exec(text)?.[1] ?? text).trim()
 }
 
+// afterFirstSentence returns the rest of a text after its first sentence.
+export function afterFirstSentence(text: string): string {
+  const first = firstSentence(text)
+  return text.slice(text.indexOf(first) + first.length).replace(/^\.\s*/, '')
+}
+
 export function count(n: number, singular: string, plural = `${singular}s`): string {
   return `${n.toLocaleString('en').replaceAll(',', ' ')} ${n === 1 ? singular : plural}`
 }

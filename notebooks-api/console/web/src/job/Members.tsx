@@ -7,7 +7,7 @@ const maxNodes = 200
 // Members shows the pods of a running gang, grouped by node.
 export function Members({ gang }: { gang: Gang }) {
   const slots = gang.slots ?? []
-  if (slots.length === 0) return null
+  if (slots.length < 2) return null
   const nodes = Map.groupBy(slots, (slot) => slot.node)
   return (
     <section>

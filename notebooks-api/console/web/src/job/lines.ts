@@ -2,6 +2,7 @@ import { useCallback, useEffect, useState } from 'react'
 
 import { Problem, send } from '../api/client'
 import type { components } from '../api/schema'
+import { plainLine } from '../format/log'
 
 type Batch = components['schemas']['LogBatch']
 
@@ -94,7 +95,7 @@ async function* batches(url: string, signal: AbortSignal): AsyncGenerator<Batch>
 const describe = (m: { message: string; fix?: string }) => (m.fix ? `${m.message}; ${m.fix}` : m.message)
 
 function withBatch(current: LogState, batch: Batch): LogState {
-  const added = (batch.lines ?? []).map((line) => ({ time: line.time, at: Date.parse(line.time), pod: line.role, text: asShown(line.text) }))
+  const added = (batch.lines ?? []).map((line) => ({ time: line.time, at: Date.parse(line.time), pod: line.role, text: plainLine(line.text) }))
   // Lines from different pods can arrive out of order.
   const all = added.length === 0 ? current.lines : [...current.lines, ...added].sort((a, b) => a.at - b.at)
   const note = batch.notices?.map(describe).at(-1) ?? (current.lines.length === 0 && added.length > 0 ? undefined : current.note)
@@ -106,9 +107,3 @@ function withBatch(current: LogState, batch: Batch): LogState {
     ...(note && { note }),
   }
 }
-
-// escapes matches the ANSI escapes that a search on the server ignores.
-const escapes = /\x1b(\[[0-?]*[ -/]*[@-~]?|\][^\x07\x1b]*(\x07|\x1b\\)|[ -/]+[0-~])/g
-
-// asShown removes escapes from a line, and puts each state of a progress bar on a row of its own.
-const asShown = (text: string) => text.replace(escapes, '').replace(/^\r+|\r+$/g, '').replace(/\r+/g, '\n')

@@ -1,13 +1,8 @@
 import type { Gang, Job, Stages } from '../api/client'
-import { firstSentence, ordinal, sentence } from '../format/text'
+import { describeAmounts } from '../format/amounts'
+import { afterFirstSentence, count, ordinal, sentence } from '../format/text'
 import { formatTime, formatDuration, formatMessage } from '../format/time'
-
-// JobSummary is the headline of a job's page: the job's current status, and when that status is expected to change.
-export interface JobSummary {
-  sentence: string
-  detail?: string
-  time?: { at: string; caption: string; detail?: string; mark?: 'error' }
-}
+import type { Summary } from '../workload/Header'
 
 // requiresAction reports whether a gang cannot start until a person changes something.
 export function requiresAction({ needsAction }: Gang['verdict']): boolean {
@@ -20,19 +15,18 @@ export function explains({ verdict }: Gang, job: Job): boolean {
   return verdict.cause !== undefined && (job.needsAction !== true || verdict.cause === job.cause)
 }
 
-export function summarizeJob(job: Job, gang: Gang | null, stages: Stages | null, now: Date): JobSummary {
-  const afterFirstSentence = (text: string) => text.slice(text.indexOf(firstSentence(text)) + firstSentence(text).length).replace(/^\.\s*/, '')
+export function summarizeJob(job: Job, gang: Gang | null, stages: Stages | null, now: Date): Summary {
   const message = formatMessage(job.message ?? '', now)
   switch (job.state) {
     case 'Queued':
       return gang && explains(gang, job) ? summarizeWaiting(gang, now) : { sentence: sentence(message) || 'The job’s pods are starting.', detail: afterFirstSentence(message) }
     case 'Running':
       if (job.needsAction) return { sentence: sentence(message), detail: afterFirstSentence(message) }
-      return { ...(describeStage(stages) ?? { sentence: describeProgress(job) }), ...(gang?.ends && { time: timeWithCountdown(new Date(gang.ends), now, 'estimated end') }) }
+      return { ...(describeStage(stages) ?? { sentence: describeProgress(job), detail: describeRun(job, now) }), ...(gang?.ends && { time: timeWithCountdown(new Date(gang.ends), now, 'estimated end') }) }
     case 'Suspended':
-      return { sentence: 'The job is suspended until it is resumed.', detail: message }
+      return { sentence: job.schedule ? 'The schedule is suspended and starts no runs.' : 'The job is suspended until it is resumed.', detail: sentence(message) }
     case 'Scheduled':
-      return { sentence: 'This schedule creates jobs automatically.', detail: message }
+      return summarizeSchedule(job, message, now)
     case 'Succeeded':
       return { sentence: `The job succeeded${durationSuffix(job)}.` }
     default:
@@ -40,9 +34,28 @@ export function summarizeJob(job: Job, gang: Gang | null, stages: Stages | null,
   }
 }
 
-function summarizeWaiting(gang: Gang, now: Date): JobSummary {
+// describeState returns a job's state and, if it is known, how long the job has been in that state.
+export function describeState({ state, history, created, started }: Job, now: Date): string {
+  const phases = history ?? []
+  const entered = phases[phases.findLastIndex((phase) => phase.state !== state) + 1]?.since
+  const starts: Partial<Record<Job['state'], string | undefined>> = { Queued: entered ?? created, Running: entered ?? started, Suspended: entered }
+  const since = starts[state]
+  return `${state.toLowerCase()}${since ? ` for ${formatDuration(now.getTime() - Date.parse(since))}` : ''}`
+}
+
+function summarizeSchedule({ schedule, needsAction }: Job, message: string, now: Date): Summary {
+  if (needsAction || !schedule?.nextRun) return { sentence: sentence(message) || 'The schedule has no next run.', detail: afterFirstSentence(message) }
+  const next = new Date(schedule.nextRun)
+  return {
+    sentence: `The next run starts in ${formatDuration(next.getTime() - now.getTime())}.`,
+    detail: `The schedule is “${schedule.expression}”${schedule.timeZone ? ` in the time zone ${schedule.timeZone}` : ''}.`,
+    time: { at: formatTime(next, now), caption: 'next run, in your time zone' },
+  }
+}
+
+function summarizeWaiting(gang: Gang, now: Date): Summary {
   const { verdict, start } = gang
-  const summary: JobSummary = { sentence: sentence(verdict.summary ?? verdict.message), detail: [...(verdict.evidence ?? []), verdict.cure ?? ''].join(' ').trim() }
+  const summary: Summary = { sentence: sentence(verdict.summary ?? verdict.message), detail: [...(verdict.evidence ?? []), verdict.cure ?? ''].join(' ').trim() }
   if (requiresAction(verdict)) return { ...summary, time: { at: 'never', caption: 'unless the job or the cluster changes', mark: 'error' } }
   if (start?.at) return { ...summary, time: { ...timeWithCountdown(new Date(start.at), now, 'latest expected start'), ...(start.moved && { detail: `delayed: ${start.moved}` }) } }
   if (start?.supposed) return { ...summary, time: { ...timeWithCountdown(new Date(start.supposed), now, 'estimated start if earlier jobs start on time'), ...(gang.place && { detail: `${ordinal(gang.place)} in queue ${gang.queue}` }) } }
@@ -72,7 +85,30 @@ function describeProgress(job: Job): string {
   const stages = /stages (\d+)\/(\d+)/.exec(job.progress ?? '')
   const tasks = /tasks (\d+)\/(\d+)/.exec(job.progress ?? '')
   if (stages && tasks) return `${stages[1] ?? ''} of ${stages[2] ?? ''} stages and ${tasks[1] ?? ''} of ${tasks[2] ?? ''} tasks are done.`
-  return sentence(job.progress ?? '') || 'The job is running.'
+  if (job.indexes) return `${job.indexes.succeeded} of ${count(job.indexes.total, 'index', 'indexes')} are done, and ${count(job.indexes.running, 'is', 'are')} running.`
+  const pods = job.podStatuses ?? []
+  const running = pods.filter(({ phase }) => phase === 'Running')
+  if (pods.length >= maxPodStatuses || running.length === 0) return `The job is running${job.pods ? ` with ${count(job.pods, 'pod')}` : ''}.`
+  const nodes = [...new Set(running.map(({ node }) => node))]
+  const where = nodes.length === 1 ? `node ${nodes[0] ?? ''}` : count(nodes.length, 'node')
+  const wanted = Math.max(job.pods ?? 0, running.length)
+  if (running.length < wanted) return `${running.length} of ${wanted} pods ${running.length === 1 ? 'is' : 'are'} running on ${where}.`
+  return `${count(wanted, 'pod is', 'pods are')} running on ${where}.`
+}
+
+// maxPodStatuses is the number of pods after which the API cuts off the list in a job.
+const maxPodStatuses = 200
+
+// describeRun describes when a running job started, what it requests, and any problem that it has recovered from.
+function describeRun({ started, requests, podStatuses, message = '' }: Job, now: Date): string {
+  const size = describeAmounts(requests)
+  const facts = [started && `started at ${formatTime(new Date(started), now)}`, size && `requests ${size}`].filter(Boolean)
+  const restarts = (podStatuses ?? []).reduce((sum, pod) => sum + pod.restarts, 0)
+  return [
+    facts.length > 0 && `The job ${facts.join(' and ')}.`,
+    restarts > 0 && `Its containers have restarted ${count(restarts, 'time')}.`,
+    sentence(formatMessage(message, now)),
+  ].filter(Boolean).join(' ')
 }
 
 function durationSuffix({ started, finished }: Job): string {

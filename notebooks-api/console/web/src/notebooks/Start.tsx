@@ -1,12 +1,15 @@
 import { keepPreviousData, useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 
-import type { Forecast, Profile } from '../api/client'
-import { allQueues } from '../api/queries'
+import { type Forecast, Problem, type Profile } from '../api/client'
+import { usePermissions } from '../api/permissions'
 import { useDebounced } from '../ui/debounce'
+import { ActionError, Field } from '../ui/Field'
+import { QueueOptions } from '../ui/QueueOptions'
 import { Loading } from '../ui/states'
 import { ordinal, sentence } from '../format/text'
-import { servers, sizeOf } from './NotebookRow'
+import { servers } from './Actions'
+import { sizeOf } from './NotebookRow'
 import { type NotebookOptions, create, forecastStarts, profiles } from './queries'
 
 const storageKey = 'muster.notebook'
@@ -49,7 +52,9 @@ function unusedName(taken: string[]): string {
 export function Start({ namespace, taken }: { namespace: string; taken: string[] }) {
   const client = useQueryClient()
   const profileQuery = useQuery(profiles)
-  const [choice, choose] = useState(lastChoice)
+  const [stored, choose] = useState(lastChoice)
+  // The previously used queue may belong to another namespace.
+  const choice = { ...stored, queue: usePermissions(namespace).queues.includes(stored.queue) ? stored.queue : '' }
   const [typedName, setTypedName] = useState<string>()
   const all = profileQuery.data ?? []
   // The previously used profile may no longer exist.
@@ -72,6 +77,8 @@ export function Start({ namespace, taken }: { namespace: string; taken: string[]
       return client.invalidateQueries({ queryKey: ['notebooks'] })
     },
   })
+  const isTaken = starting.error instanceof Problem && starting.error.status === 409
+  const nameError = isTaken ? 'A notebook with this name already exists. Choose another name.' : undefined
   if (profileQuery.isPending) return <section className="near"><Loading label="profiles" /></section>
   const forecast = starts.data?.[effective.profile === customProfile ? all.length : all.findIndex((profile) => profile.name === effective.profile)]
   return (
@@ -88,10 +95,17 @@ export function Start({ namespace, taken }: { namespace: string; taken: string[]
         </fieldset>
         <CustomSettings open={profileQuery.isSuccess && effective.profile === customProfile} choice={choice} choose={(settings) => choose({ ...choice, profile: customProfile, settings })} />
         <div className="then">
-          <p role="status">{starting.error ? <span className="error">{starting.error.message}</span> : <StartOutcome forecast={forecast} />}</p>
+          <p role="status">{starting.error && !isTaken ? <ActionError error={starting.error} /> : <StartOutcome forecast={forecast} />}</p>
           <button className="btn go tall" disabled={starting.isPending || (effective.profile === customProfile && !choice.settings.image) || forecast?.start === 'never'}>{forecast && !forecast.starts ? 'Start when possible' : 'Start'}</button>
         </div>
-        <NameAndQueue name={name} setName={setTypedName} queue={choice.queue} setQueue={(queue) => choose({ ...choice, queue })} />
+        <div className="fields">
+          <Field label="Name" error={nameError} hint="Lowercase letters, digits and hyphens.">
+            {(control) => <input {...control} value={name} required maxLength={52} pattern="[a-z0-9]([a-z0-9\-]*[a-z0-9])?" onChange={(event) => setTypedName(event.target.value.toLowerCase())} />}
+          </Field>
+          <Field label="Queue">
+            {(control) => <select {...control} value={choice.queue} onChange={(event) => choose({ ...choice, queue: event.target.value })}><QueueOptions namespace={namespace} /></select>}
+          </Field>
+        </div>
       </form>
     </section>
   )
@@ -149,23 +163,5 @@ function CustomSettings({ open, choice: { settings }, choose }: { open: boolean;
         {number('gpus', 'GPUs', 0)}
       </div>
     </details>
-  )
-}
-
-function NameAndQueue({ name, setName, queue, setQueue }: { name: string; setName: (name: string) => void; queue: string; setQueue: (queue: string) => void }) {
-  const queues = useQuery(allQueues).data ?? []
-  return (
-    <div className="opts">
-      <label htmlFor="notebook-name">Name</label>
-      <input
-        id="notebook-name" className="field" value={name} required maxLength={52} pattern="[a-z0-9]([a-z0-9\-]*[a-z0-9])?" title="Use lowercase letters, digits and hyphens. Start and end with a letter or digit."
-        onChange={(event) => setName(event.target.value.toLowerCase())}
-      />
-      <label htmlFor="notebook-queue">Queue</label>
-      <select id="notebook-queue" className="field" value={queue} onChange={(event) => setQueue(event.target.value)}>
-        <option value="">Namespace default</option>
-        {queues.map((option) => <option key={option.name}>{option.name}</option>)}
-      </select>
-    </div>
   )
 }

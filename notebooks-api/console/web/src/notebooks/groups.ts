@@ -16,8 +16,8 @@ export function isIdle({ state, idleSince }: Notebook, now: Date): boolean {
 }
 
 // isStuck reports whether a notebook has failed or cannot start without a change.
-export function isStuck({ state, reason }: Notebook): boolean {
-  return state === 'Failed' || (['Waiting', 'Starting'].includes(state) && ['CannotStart', 'ImageUnavailable'].includes(reason ?? ''))
+export function isStuck({ state, reason, needsAction }: Notebook): boolean {
+  return state === 'Failed' || needsAction === true || (['Waiting', 'Starting'].includes(state) && ['CannotStart', 'ImageUnavailable'].includes(reason ?? ''))
 }
 
 const groups: { title: string; mark: Mark; includes: (notebook: Notebook, now: Date) => boolean }[] = [
@@ -32,4 +32,8 @@ export function grouped(notebooks: Notebook[], now: Date): Group[] {
   const found = groups.map(({ title, mark }): Group => ({ title, mark, notebooks: [] }))
   for (const notebook of notebooks) found[groups.findIndex(({ includes }) => includes(notebook, now))]?.notebooks.push(notebook)
   return found.filter((group) => group.notebooks.length > 0)
+}
+
+export function markOf(notebook: Notebook, now: Date): Mark {
+  return groups.find(({ includes }) => includes(notebook, now))?.mark ?? 'done'
 }

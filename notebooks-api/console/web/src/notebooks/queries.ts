@@ -9,6 +9,13 @@ export const notebooksIn = (namespace: string) =>
     refetchInterval: 3000,
   })
 
+export const notebookQuery = (id: string) =>
+  queryOptions({
+    queryKey: ['notebooks', 'one', id],
+    queryFn: async ({ signal }) => dataOf(await api.GET('/v1/notebooks/{id}', { params: { path: { id } }, signal })),
+    refetchInterval: 3000,
+  })
+
 export const profiles = queryOptions({
   queryKey: ['notebook-profiles'],
   queryFn: async ({ signal }) => dataOf(await api.GET('/v1/notebook-profiles', { signal })).items ?? [],

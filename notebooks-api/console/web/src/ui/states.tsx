@@ -16,10 +16,11 @@ export function Loading({ label }: { label: string }) {
   )
 }
 
-export function Note({ title, children }: { title: string; children?: ReactNode }) {
+export function Note({ title, page, children }: { title: string; page?: boolean; children?: ReactNode }) {
+  const Heading = page ? 'h1' : 'h2'
   return (
     <div className="note">
-      <h2>{title}</h2>
+      <Heading>{title}</Heading>
       {children}
     </div>
   )
@@ -27,7 +28,7 @@ export function Note({ title, children }: { title: string; children?: ReactNode 
 
 export function NotFound() {
   return (
-    <Note title="Page not found">
+    <Note title="Page not found" page>
       <p>
         <Link className="link" to="/jobs">View jobs</Link>
       </p>
@@ -42,8 +43,8 @@ interface QueryState {
 }
 
 // Failed shows why the last request failed. Data that was loaded earlier stays on the page, with the time when it was
-// loaded.
-export function Failed({ of }: { of: QueryState }) {
+// loaded. Set page if the error replaces the whole page, including its headline.
+export function Failed({ of, page = false }: { of: QueryState; page?: boolean }) {
   if (!of.error) return null
   const detail = of.error instanceof Problem ? of.error.detail : ''
   if (of.dataUpdatedAt > 0) {
@@ -54,7 +55,7 @@ export function Failed({ of }: { of: QueryState }) {
     )
   }
   return (
-    <Note title={capitalize(of.error.message)}>
+    <Note title={capitalize(of.error.message)} page={page}>
       <p>{detail}</p>
       <button className="btn" onClick={() => void of.refetch()}>Try again</button>
     </Note>

@@ -1,10 +1,11 @@
-import { type ComponentType, Suspense, lazy } from 'react'
+import { type ComponentType, type ReactNode, Suspense, lazy } from 'react'
 import { Link, useSearchParams } from 'react-router'
 
 import { type Permissions, usePermissions } from '../api/permissions'
 import { Loading } from '../ui/states'
 import DetailsTab from './DetailsTab'
 import { type TabProps, type Workload, isSchedule } from './workload'
+import './workload.css'
 
 interface Tab {
   key: string
@@ -31,8 +32,9 @@ const tabs: Tab[] = [
   },
 ]
 
-// WorkloadTabs shows the tabs that all workloads have. The URL holds the current tab and that tab's filters.
-export function WorkloadTabs({ workload }: TabProps) {
+// WorkloadTabs shows the tabs that all workloads have. The URL holds the current tab and that tab's filters. children
+// come first on the tab Details.
+export function WorkloadTabs({ workload, children }: TabProps & { children?: ReactNode }) {
   const [query] = useSearchParams()
   const permissions = usePermissions(workload.namespace)
   const offered = tabs.filter(({ applies }) => applies?.(workload, permissions) ?? true)
@@ -46,6 +48,7 @@ export function WorkloadTabs({ workload }: TabProps) {
         ))}
       </nav>
       <div className="tab">
+        {current === details && children}
         <Suspense key={`${workload.id} ${current.key}`} fallback={loading}>
           {offered.includes(current) ? <current.Content workload={workload} /> : loading}
         </Suspense>

@@ -11,6 +11,8 @@ export interface Workload {
   name: string
   // live is false if the workload has ended, is stopped or is deleted.
   live: boolean
+  // failed is true if the workload has ended with a failure.
+  failed?: boolean
 }
 
 export interface TabProps {
@@ -19,6 +21,11 @@ export interface TabProps {
 
 export function apiPath({ collection, id }: Workload): string {
   return `/v1/${collection}/${encodeURIComponent(id)}`
+}
+
+// logsLink returns the address of the tab with a pod's log, relative to the workload's page.
+export function logsLink(pod?: { role?: string }): string {
+  return `?${new URLSearchParams({ tab: 'logs', ...(pod?.role && { role: pod.role }) }).toString()}`
 }
 
 export function isSchedule({ kind }: Pick<Workload, 'kind'>): boolean {

@@ -1,0 +1,24 @@
+import { describeAmounts } from '../format/amounts'
+import { displayCommand } from '../format/command'
+import type { Container } from './queries'
+
+export function Containers({ containers }: { containers: Container[] }) {
+  if (containers.length === 0) return null
+  const hasRoles = new Set(containers.map(({ role }) => role)).size > 1
+  return (
+    <section>
+      <div className="head"><h2>{containers.length === 1 ? 'Container' : 'Containers'}</h2></div>
+      {containers.map(({ role, name, init, image, command, requests, limits }, i) => (
+        <div key={i} className="container">
+          {containers.length > 1 && <h3>{hasRoles && `${role ?? ''}: `}<span className="m">{name}</span> {init && <span className="q">init container</span>}</h3>}
+          <dl>
+            <dt>Image</dt><dd>{image ? <span className="m">{image}</span> : <span className="q">the default image</span>}</dd>
+            <dt>Command</dt><dd>{command?.length ? <code>{displayCommand(command)}</code> : <span className="q">the image’s default</span>}</dd>
+            <dt>Requests</dt><dd>{describeAmounts(requests) || <span className="q">not set</span>}</dd>
+            <dt>Limits</dt><dd>{describeAmounts(limits) || <span className="q">not set</span>}</dd>
+          </dl>
+        </div>
+      ))}
+    </section>
+  )
+}
