@@ -2291,6 +2291,8 @@ export interface components {
             /** @description Whether you may read the logs of pods. */
             logs: boolean;
             namespace: string;
+            /** @description Whether you may connect to the ports of pods, which you need to open a notebook. */
+            portForward: boolean;
             /** @description The open queues that workloads in the namespace may be charged to. */
             queues: string[];
         };
