@@ -27,3 +27,14 @@ func Audit(ctx context.Context, operation, subject, name string, status int) {
 		})
 	}
 }
+
+// DelayShutdown makes a shutdown wait until done is called, within Options.Patience. Call it before a connection is
+// hijacked, if the handler must still audit the end of its stream: net/http does not wait for hijacked connections.
+func DelayShutdown(ctx context.Context) (done func()) {
+	a, ok := ctx.Value(admissionKey{}).(*admission)
+	if !ok {
+		return func() {}
+	}
+	a.server.detached.Add(1)
+	return a.server.detached.Done
+}
