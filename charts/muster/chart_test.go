@@ -100,7 +100,7 @@ func TestSchedulerHasRequiredPermissions(t *testing.T) {
 }
 
 func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
-	rules := slices.Concat(OperatorsClusterRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsIngressRules())
+	rules := slices.Concat(OperatorsClusterRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules(), OperatorsIngressRules())
 	for _, never := range [][3]string{
 		{"", "secrets", "get"}, {"", "secrets", "list"}, {"", "secrets", "update"}, {"", "secrets", "delete"},
 		{"", "configmaps", "get"}, {"", "configmaps", "list"}, {"", "configmaps", "update"}, {"", "configmaps", "delete"},

@@ -116,6 +116,7 @@ func TestReusedValuesRenderLikeANewInstallation(t *testing.T) {
 		"logs":           "api.enabled=true,logs.enabled=true",
 		"history server": "historyServer.enabled=true,historyServer.image=spark,historyServer.logDirectory=s3a://events",
 		"metrics":        "metrics.serviceMonitor.enabled=true,metrics.rules.enabled=true,metrics.dashboard.enabled=true",
+		"alerts":         "metrics.store.enabled=true,alerts.enabled=true",
 		"queue policy":   "enforceQueues=true,config.queues.bindNamespaces=true",
 		"false, zero and empty values": "visibility.enabled=false,node.enabled=true,node.gpus=false,api.enabled=true,api.database.days=0," +
 			"notebooks.idleTimeout=,lightVMs.runtimeClass.create=false",

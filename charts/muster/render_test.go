@@ -264,7 +264,7 @@ func TestOperatorsConfigurationAndPermissions(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("the operators read\n%+v, error %v, want\n%+v", got, err, want)
 	}
-	if !reflect.DeepEqual(r.clusterRole.Rules, slices.Concat(OperatorsJobRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsGlobalRules())) {
+	if !reflect.DeepEqual(r.clusterRole.Rules, slices.Concat(OperatorsJobRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules(), OperatorsGlobalRules())) {
 		t.Errorf("unexpected cluster-wide rules: %v", r.clusterRole.Rules)
 	}
 	if !reflect.DeepEqual(r.role.Rules, OperatorsNamespaceRules()) || r.role.Namespace != "ns" {
@@ -277,7 +277,7 @@ func TestOperatorsConfigurationAndPermissions(t *testing.T) {
 
 func TestDisabledFeaturesGrantNoPermissions(t *testing.T) {
 	base, tokens, tf, life, ingresses := OperatorsJobRules(), OperatorsSecretRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsIngressRules()
-	jobs := slices.Concat(tf, life, OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules())
+	jobs := slices.Concat(tf, life, OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules())
 	for set, want := range map[string][]rbacv1.PolicyRule{
 		`operators.config={}`: slices.Concat(base, tokens, jobs),
 		`operators.config={"spark":{"restrictSparkConf":true}}`:                                   slices.Concat(base, jobs),
@@ -307,7 +307,7 @@ func TestOperatorsCanBeConfinedToNamespaces(t *testing.T) {
 			t.Errorf("%s: the operators watch %v (%v)", set, c, err)
 		}
 		namespaced, everywhere := r.roles[0], r.roles[1]
-		if !reflect.DeepEqual(namespaced.Rules, slices.Concat(OperatorsJobRules(), OperatorsSecretRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules())) {
+		if !reflect.DeepEqual(namespaced.Rules, slices.Concat(OperatorsJobRules(), OperatorsSecretRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules())) {
 			t.Errorf("%s: they may do %v there", set, namespaced.Rules)
 		}
 		if !reflect.DeepEqual(everywhere.Rules, OperatorsGlobalRules()) || r.clusterwide.RoleRef.Name != everywhere.Name || r.clusterwide.Name == namespaced.Name {

@@ -21,6 +21,8 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),
 		fmt.Sprintf(`loadBalancer={"addresses":[%q],"controllerImage":%q,"speakerImage":%q}`,
 			LoadBalancerAddresses, MetalLBControllerImage, MetalLBSpeakerImage))...)
+	requireCurrent(t, "metrics.yaml", metricsAsRendered, `component: (metrics-store|vmalert|alertmanager)\n`,
+		append(own, `metrics.store.enabled=true`, `alerts.enabled=true`)...)
 	for name, file := range map[string]string{"muster-scheduler": "scheduler.yaml", "muster-operators": "operators.yaml"} {
 		if p := Programs()[name]; len(p.Args) == 0 || !strings.HasSuffix(p.File, file) || p.Config == "" {
 			t.Errorf("%s is started as %+v", name, p)

@@ -35,7 +35,38 @@ func typed() map[string]valueSchema {
 	return map[string]valueSchema{
 		"config":           configuration(reflect.TypeFor[config.SchedulerConfiguration]()),
 		"operators.config": configuration(reflect.TypeFor[config.OperatorsConfiguration]()),
+
+		"alerts.channels":                alertChannels(),
+		"alerts.mailDomains":             listOf(matching(`^(\*\.)?` + dnsLabel + `(\.` + dnsLabel + `)*$`)),
+		"alerts.maxRules":                {"type": "integer", "minimum": 1},
+		"alerts.maxNotificationsPerHour": {"type": "integer", "minimum": 1},
 	}
+}
+
+const dnsLabel = `[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?`
+
+func matching(pattern string) valueSchema { return valueSchema{"type": "string", "pattern": pattern} }
+func listOf(item valueSchema) valueSchema { return valueSchema{"type": "array", "items": item} }
+
+// alertChannels returns the schema of config.AlertChannel, with references to Secrets in place of the files. It is
+// strict, because an invalid channel would stop the operators.
+func alertChannels() valueSchema {
+	fields := func(properties map[string]any, required ...string) valueSchema {
+		return valueSchema{"type": "object", "additionalProperties": false, "properties": properties, "required": required}
+	}
+	text, name := matching("."), matching("^"+dnsLabel+"$")
+	secret := fields(map[string]any{"name": text, "key": text}, "name", "key")
+	endpoint := fields(map[string]any{"urlSecret": secret, "proxyURL": matching(`^https?://[^/\s]+/?$`)}, "urlSecret")
+	smtp := fields(map[string]any{
+		"server": matching(`^([^:/\s]+|\[.+\]):[0-9]+$`), "from": matching(`^([^<>@,]*<[^<>@\s]+@[^<>@\s]+>|[^<>@\s]+@[^<>@\s]+)$`),
+		"tls":      valueSchema{"enum": []string{"StartTLS", "Implicit", "None"}},
+		"username": text, "passwordSecret": secret, "caSecret": secret,
+	}, "server", "from")
+	smtp["dependencies"] = map[string][]string{"username": {"passwordSecret"}, "passwordSecret": {"username"}}
+	return listOf(fields(map[string]any{
+		"name": name, "default": valueSchema{"type": "boolean"}, "namespaces": listOf(name),
+		"smtp": smtp, "wecom": endpoint, "slack": endpoint, "webhook": endpoint,
+	}, "name"))
 }
 
 // free lists the values, in any component, that may have keys that values.yaml lacks: Kubernetes fields that the API

@@ -80,11 +80,14 @@ visibility:
 
 # Annotations of the scheduler's pods.
 podAnnotations: {}
-# The node selector for the pods of the scheduler, the operators and muster-api.
+# The node selector for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
+# Alertmanager.
 nodeSelector: {}
-# The tolerations for the pods of the scheduler, the operators and muster-api.
+# The tolerations for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
+# Alertmanager.
 tolerations: []
-# The affinity rules for the pods of the scheduler, the operators and muster-api.
+# The affinity rules for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
+# Alertmanager.
 affinity: {}
 # The PriorityClass for the pods of the scheduler and the operators.
 priorityClassName: system-cluster-critical
@@ -166,8 +169,8 @@ microservices:
   gateway: {}
   # The Prometheus server and queries that check a new version of a Microservice during a canary rollout.
   prometheus:
-    # The URL of Prometheus, such as http://prometheus.monitoring:9090. If empty, Microservices with a check are
-    # rejected.
+    # The URL of Prometheus, such as http://prometheus.monitoring:9090. Defaults to the metrics store (metrics.store or
+    # metrics.url). Without a store, Microservices with a check are rejected.
     url: ""
     # The action at the end of a canary step if a check returns no data and does not set onMissingData: Pause waits for
     # data, and Continue starts the next step if the pods are healthy.
@@ -266,15 +269,48 @@ loadBalancer:
       cpu: 10m
       memory: 64Mi
 
-# Integration with Prometheus and Grafana. The alerts and the dashboard are also available as files in
-# charts/muster/files/monitoring.
+# The metrics store, which feeds the charts of workloads, sizing advice, alerts, rollout checks and idle GPU reports, and
+# the integration with Prometheus and Grafana. See docs/admin/metrics.md.
 metrics:
-  serviceMonitor:
-    # Create a ServiceMonitor, so that the Prometheus Operator scrapes Muster's metrics.
+  # The URL of an existing Prometheus to use as the metrics store, such as http://prometheus.monitoring:9090. It must
+  # scrape the kubelets and Muster; see metrics.serviceMonitor.
+  url: ""
+  store:
+    # Deploy VictoriaMetrics as the metrics store. It scrapes the kubelets, LightVMs, the chart's gateway and Muster.
     enabled: false
-    # The scrape interval. Defaults to the interval that Prometheus is configured with.
+    # The image of VictoriaMetrics.
+    image: docker.io/victoriametrics/victoria-metrics:v1.151.0
+    # How long to keep samples, in days, weeks or years, such as 30d, 8w or 1y.
+    retention: 30d
+    # The size of the metrics store's volume. The store accepts no new samples while the volume is full.
+    size: 50Gi
+    # The StorageClass of the metrics store's volume. Defaults to the cluster's default class.
+    storageClassName: ""
+    # Verify the certificates of the kubelets. The cluster's CA must have signed them, as with serverTLSBootstrap.
+    verifyKubelets: false
+    # Additional scrape configurations in Prometheus's format, for example for NVIDIA's DCGM exporter or another gateway.
+    extraScrapeConfigs: []
+    # Additional NetworkPolicy peers that may connect to the metrics store, such as Grafana. They can read and change
+    # the metrics of all tenants.
+    allowedFrom: []
+    # Additional command-line flags for VictoriaMetrics.
+    extraArgs: []
+    # The resource requests and limits of the metrics store's container. VictoriaMetrics sizes its caches by the memory
+    # limit.
+    resources:
+      requests:
+        cpu: 200m
+        memory: 512Mi
+      limits:
+        memory: 4Gi
+  serviceMonitor:
+    # Create a ServiceMonitor, so that the Prometheus Operator scrapes Muster's metrics. With metrics.url, the chart also
+    # creates a PodMonitor for LightVMs.
+    enabled: false
+    # The scrape interval. Defaults to 15s if metrics.url is set, and otherwise to the interval that Prometheus is
+    # configured with.
     interval: ""
-    # Labels that your Prometheus uses to select the ServiceMonitor, such as {release: prometheus}.
+    # Labels that your Prometheus uses to select the monitors, such as {release: prometheus}.
     labels: {}
     # The TLS configuration for scraping. If empty, Prometheus does not verify the certificates, which the replicas
     # generate themselves.
@@ -289,6 +325,64 @@ metrics:
     enabled: false
     # Labels that Grafana's sidecar uses to find the dashboard's ConfigMap. Defaults to grafana_dashboard: "1".
     labels: {}
+
+# AlertRules, with which tenants get notifications about their workloads. See docs/admin/alerts.md.
+alerts:
+  # Evaluate AlertRules, and deploy vmalert and Alertmanager. Requires metrics.store.enabled or metrics.url.
+  enabled: false
+  # The channels that AlertRules can use. Each has a name and one of smtp, wecom, slack and webhook, such as [{name: mail,
+  # default: true, smtp: {server: "smtp.example.com:587", from: muster@example.com, username: muster, passwordSecret:
+  # {name: smtp, key: password}}}, {name: chat, namespaces: [team-a], wecom: {urlSecret: {name: wecom, key: url}}}]. The
+  # Secrets are in the release's namespace.
+  channels: []
+  # The domains of the mail addresses that AlertRules can name, such as [example.com, "*.example.com"].
+  mailDomains: []
+  # The receivers of one notification when the metrics store becomes unavailable, and of one when it recovers.
+  administrators:
+    # The administrators' mail addresses and WeCom user IDs.
+    recipients: []
+    # The names of the channels for the administrators. Defaults to the default channels.
+    channels: []
+  # The maximum number of AlertRules in a namespace.
+  maxRules: 100
+  # The maximum rate of notifications for a namespace. Further notifications are delayed.
+  maxNotificationsPerHour: 120
+  # The URL of an existing Alertmanager, such as http://alertmanager.monitoring:9093. If set, the chart does not deploy
+  # Alertmanager, and you must add a route to Muster. See docs/admin/metrics.md.
+  alertmanagerURL: ""
+  prometheusRule:
+    # Write the compiled AlertRules to a PrometheusRule instead of deploying vmalert. Requires the Prometheus Operator,
+    # metrics.url and alerts.alertmanagerURL.
+    enabled: false
+    # Labels that your Prometheus uses to select the PrometheusRule of the AlertRules.
+    labels: {}
+  vmalert:
+    # The image of vmalert, which evaluates the rules.
+    image: docker.io/victoriametrics/vmalert:v1.151.0
+    # Additional command-line flags for vmalert.
+    extraArgs: []
+    # The resource requests and limits of vmalert's container.
+    resources:
+      requests:
+        cpu: 50m
+        memory: 64Mi
+  alertmanager:
+    # The image of Alertmanager, which groups, repeats and silences alerts.
+    image: quay.io/prometheus/alertmanager:v0.29.0
+    # The size of Alertmanager's volume, which holds the silences.
+    size: 1Gi
+    # The StorageClass of Alertmanager's volume. Defaults to the cluster's default class.
+    storageClassName: ""
+    # The Alertmanager receiver for Muster's own alerts, such as MusterSchedulerDown, without the field name. An example
+    # is {webhook_configs: [{url: "http://pager.example.com/hook"}]}. If empty, these alerts are not sent.
+    platformReceiver: {}
+    # Additional command-line flags for Alertmanager.
+    extraArgs: []
+    # The resource requests and limits of Alertmanager's container.
+    resources:
+      requests:
+        cpu: 20m
+        memory: 64Mi
 
 # muster-api is an HTTP API to submit, monitor and cancel jobs. Clients need a cluster token but no kubeconfig. See
 # docs/guides/http-api.md.
@@ -564,4 +658,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-c386294cc7cc
+valuesDigest: sha256-507ff4ac6dc8

@@ -1,5 +1,35 @@
 # Generated from values.yaml by "make generate". See templates/_defaults.tpl.
 affinity: {}
+alerts:
+  administrators:
+    channels: []
+    recipients: []
+  alertmanager:
+    extraArgs: []
+    image: quay.io/prometheus/alertmanager:v0.29.0
+    platformReceiver: {}
+    resources:
+      requests:
+        cpu: 20m
+        memory: 64Mi
+    size: 1Gi
+    storageClassName: ""
+  alertmanagerURL: ""
+  channels: []
+  enabled: false
+  mailDomains: []
+  maxNotificationsPerHour: 120
+  maxRules: 100
+  prometheusRule:
+    enabled: false
+    labels: {}
+  vmalert:
+    extraArgs: []
+    image: docker.io/victoriametrics/vmalert:v1.151.0
+    resources:
+      requests:
+        cpu: 50m
+        memory: 64Mi
 api:
   artifacts:
     bucket: ""
@@ -167,6 +197,23 @@ metrics:
     interval: ""
     labels: {}
     tlsConfig: {}
+  store:
+    allowedFrom: []
+    enabled: false
+    extraArgs: []
+    extraScrapeConfigs: []
+    image: docker.io/victoriametrics/victoria-metrics:v1.151.0
+    resources:
+      limits:
+        memory: 4Gi
+      requests:
+        cpu: 200m
+        memory: 512Mi
+    retention: 30d
+    size: 50Gi
+    storageClassName: ""
+    verifyKubelets: false
+  url: ""
 microservices:
   gateway: {}
   prometheus:
@@ -242,7 +289,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-c386294cc7cc
+valuesDigest: sha256-507ff4ac6dc8
 visibility:
   annotations: {}
   certificate:

@@ -13,5 +13,5 @@
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 - apiGroups: [muster.sh]
-  resources: [notebooks, lightvms, microservices, microservices/scale]
+  resources: [notebooks, lightvms, microservices, microservices/scale, alertrules]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]

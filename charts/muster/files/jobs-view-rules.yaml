@@ -12,5 +12,5 @@
   resources: [sparkapplications, scheduledsparkapplications, sparkconnects]
   verbs: [get, list, watch]
 - apiGroups: [muster.sh]
-  resources: [notebooks, lightvms, microservices]
+  resources: [notebooks, lightvms, microservices, alertrules]
   verbs: [get, list, watch]

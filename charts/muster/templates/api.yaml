@@ -247,6 +247,9 @@ spec:
             {{- if (.Values.logs | default dict).enabled }}
             - --log-store={{ include "muster.logsURL" . }}
             {{- end }}
+            {{- with include "muster.metricsURL" . }}
+            - {{ printf "--prometheus=%s" . | quote }}
+            {{- end }}
             {{- if $api.templates }}
             - --templates=/etc/muster/templates
             {{- end }}

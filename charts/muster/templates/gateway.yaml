@@ -284,7 +284,7 @@ spec:
     - port: metrics
       # Canary checks read Traefik's label "service", which Prometheus would otherwise rename.
       honorLabels: true
-      {{- with $monitor.interval }}
+      {{- with include "muster.monitorInterval" . }}
       interval: {{ . }}
       {{- end }}
 {{- end }}

@@ -2,6 +2,7 @@
 {{- $metrics := .Values.metrics | default dict }}
 {{- $monitor := $metrics.serviceMonitor | default dict }}
 {{- if $monitor.enabled }}
+{{- $interval := include "muster.monitorInterval" . }}
 {{- $serving := include "muster.visibilityPort" . | empty | ternary "https" "serving" }}
 {{- $ports := dict (include "muster.scheduler" .) (list $serving (include "muster.servingPort" .) (include "muster.labels" .)) }}
 {{- if .Values.operators.enabled }}
@@ -60,7 +61,11 @@ spec:
   endpoints:
     - port: metrics
       scheme: https
-      {{- with $monitor.interval }}
+      {{- if $metrics.url }}
+      # The series of workloads and GPUs have their own labels namespace and pod, which Prometheus would otherwise rename.
+      honorLabels: true
+      {{- end }}
+      {{- with $interval }}
       interval: {{ . }}
       {{- end }}
       # The replicas use the API server to authorize this token.
@@ -69,7 +74,7 @@ spec:
       tlsConfig: {{- $monitor.tlsConfig | default (dict "insecureSkipVerify" true) | toYaml | nindent 8 }}
     {{- if $api.enabled }}
     - port: api
-      {{- with $monitor.interval }}
+      {{- with $interval }}
       interval: {{ . }}
       {{- end }}
       bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
@@ -78,6 +83,34 @@ spec:
       tlsConfig: {{- $monitor.tlsConfig | default (dict "insecureSkipVerify" true) | toYaml | nindent 8 }}
       {{- end }}
     {{- end }}
+{{- if $metrics.url }}
+---
+# Tenants control these targets, so Prometheus sends no token, and stores at most two series for each pod.
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "muster.lightVMs" . }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- merge (include "muster.metricsLabels" . | fromYaml) ($monitor.labels | default dict) | toYaml | nindent 4 }}
+spec:
+  namespaceSelector: {any: true}
+  selector:
+    matchExpressions: [{key: muster.sh/lightvm, operator: Exists}]
+  bodySizeLimit: 1MiB
+  sampleLimit: 20
+  labelLimit: 6
+  podMetricsEndpoints:
+    - port: ssh
+      interval: {{ $interval }}
+      followRedirects: false
+      honorTimestamps: false
+      relabelings:
+        - {sourceLabels: [__address__], regex: "(.+):[0-9]+", targetLabel: __address__, replacement: "$1:9100"}
+      metricRelabelings:
+        - {action: keep, sourceLabels: [__name__], regex: node_filesystem_(size|free)_bytes}
+        - {action: keep, sourceLabels: [mountpoint], regex: /}
+        - {action: labelkeep, regex: __name__|job|instance|namespace|pod|mountpoint}
+{{- end }}
 {{- end }}
 {{- with $metrics.rules }}
 {{- if .enabled }}

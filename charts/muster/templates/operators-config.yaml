@@ -18,9 +18,7 @@
 {{- $_ := set $fixed.microservices "gateway" $gateway }}
 {{- end -}}
 {{- with dig "prometheus" dict (.Values.microservices | default dict) }}
-{{- if and .url (not (regexMatch `^(?i)https?://[^/\s]+(/\S*)?$` (toString .url))) }}
-{{- fail "invalid microservices.prometheus.url: use an HTTP or HTTPS URL, such as http://prometheus.monitoring:9090" }}
-{{- end }}
+{{- include "muster.requireURL" (list "microservices.prometheus.url" .url "http://prometheus.monitoring:9090") }}
 {{- $actions := dict "onMissingData" .onMissingData }}
 {{- range $name, $check := .checks }}
 {{- $_ := set $actions (printf "checks.%s.onMissingData" $name) ($check).onMissingData }}
@@ -31,6 +29,14 @@
 {{- end }}
 {{- end }}
 {{- $_ := set $fixed.microservices "prometheus" . }}
+{{- end -}}
+{{- with include "muster.metricsURL" . }}
+{{- $_ := set $fixed "metrics" (dict "url" .) }}
+{{- $prometheus := $fixed.microservices.prometheus | default dict }}
+{{- $_ := set $fixed.microservices "prometheus" (merge (dict "url" ($prometheus.url | default .)) $prometheus) }}
+{{- end -}}
+{{- if (.Values.alerts).enabled }}
+{{- $_ := set $fixed "alerts" (include "muster.alertsConfig" . | fromJson) }}
 {{- end -}}
 {{- /* A service at one of these hosts would receive the sign-ins of other users. */ -}}
 {{- with include "muster.apiHosts" . | fromJsonArray }}

@@ -1,5 +1,6 @@
 {{- include "muster.defaults" . -}}
 {{- if .Values.operators.enabled }}
+{{- $channelSecrets := and (.Values.alerts).enabled (include "muster.alertChannels" . | fromJson).sources }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -62,7 +63,17 @@ spec:
             - name: config
               mountPath: /etc/muster
               readOnly: true
+            {{- if $channelSecrets }}
+            - name: alert-channels
+              mountPath: /etc/muster-alerts
+              readOnly: true
+            {{- end }}
       volumes:
+        {{- with $channelSecrets }}
+        - name: alert-channels
+          projected:
+            sources: {{- toYaml . | nindent 14 }}
+        {{- end }}
         - name: config
           configMap:
             name: {{ include "muster.operators" . }}

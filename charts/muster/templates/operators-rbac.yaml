@@ -36,6 +36,9 @@ rules:
 {{- if contains "lightvm" (include "muster.controllers" .) }}
 {{ .Files.Get "files/operators-lightvm-rules.yaml" }}
 {{- end }}
+{{- if contains "alerts" (include "muster.controllers" .) }}
+{{ .Files.Get "files/operators-alerts-rules.yaml" }}
+{{- end }}
 {{- $ingress := dig "spark" "ingress" dict .Values.operators.config | default dict }}
 {{- if or $ingress.urlFormat $ingress.ofPorts }}
 {{ .Files.Get "files/operators-ingress-rules.yaml" }}
@@ -99,6 +102,12 @@ metadata:
   labels: {{- include "muster.operatorsLabels" . | nindent 4 }}
 rules:
 {{ .Files.Get "files/operators-namespace-rules.yaml" }}
+{{- if ((.Values.alerts).prometheusRule).enabled }}
+- apiGroups: [monitoring.coreos.com]
+  resources: [prometheusrules]
+  resourceNames: [{{ include "muster.componentName" (list . "alert-rules") }}]
+  verbs: [get, create, patch]
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

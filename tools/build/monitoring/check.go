@@ -17,7 +17,8 @@ import (
 var promql = parser.NewParser(parser.Options{})
 
 // chosen substitutes sample values for Grafana's variables.
-var chosen = strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h", "$queue", "default", "$resource", "cpu")
+var chosen = strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h", "$queue", "default", "$resource", "cpu",
+	"$namespace", "default")
 
 func checkQueries(rows []row) error {
 	var errs []error
@@ -57,6 +58,8 @@ func checkObject(document []byte) error {
 	switch of.Kind {
 	case monitoring.ServiceMonitorsKind:
 		return yaml.UnmarshalStrict(document, &monitoring.ServiceMonitor{})
+	case monitoring.PodMonitorsKind:
+		return yaml.UnmarshalStrict(document, &monitoring.PodMonitor{})
 	case monitoring.PrometheusRuleKind:
 		var rules monitoring.PrometheusRule
 		if err := yaml.UnmarshalStrict(document, &rules); err != nil {
