@@ -31,6 +31,9 @@ type RealSpec struct {
 	API, Logs bool
 	// Gateway runs the chart's Traefik and MetalLB. The first use downloads Traefik, so only slow tests may set it.
 	Gateway bool
+	// Metrics runs VictoriaMetrics, and with Operators also vmalert and Alertmanager. The first use builds them, so only
+	// slow tests may set it.
+	Metrics *localcluster.MetricsSpec
 	Config  string // the scheduler's configuration, without apiVersion and kind
 	// Programs are additional processes that run next to the schedulers.
 	Programs []localcluster.ProgramSpec
@@ -53,7 +56,7 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 	local := localcluster.Spec{
 		Dir: dir, Nodes: spec.Nodes, NodeCPUs: spec.CPUs, SharedFolders: spec.SharedFolders, Programs: spec.Programs,
 		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
-		Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
+		Metrics: spec.Metrics, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
 	}
 	if spec.WithoutMuster {
 		return start(ctx, t, local, Muster, volcano.PodGroupDefinition(), spec.Manifest)

@@ -74,6 +74,12 @@ func (b *blueprint) portNames() []string {
 	if b.spec.Logs {
 		names = append(names, logStore)
 	}
+	for _, server := range b.spec.monitoringServers() {
+		names = append(names, server.name)
+	}
+	if b.spec.Metrics != nil {
+		names = append(names, portAlertRules)
+	}
 	if b.spec.Gateway {
 		names = append(names, portGatewayHTTP, portGatewayHTTPS)
 	}
@@ -87,7 +93,12 @@ func (b *blueprint) portNames() []string {
 
 // url returns the URL of a named port on the cluster's internal network.
 func (b *blueprint) url(port, path string) string {
-	return "https://" + net.JoinHostPort(b.net.bind, strconv.Itoa(b.ports[port])) + path
+	return "https://" + b.bound(port) + path
+}
+
+// bound returns the address of a named port on the cluster's internal network.
+func (b *blueprint) bound(port string) string {
+	return net.JoinHostPort(b.net.bind, strconv.Itoa(b.ports[port]))
 }
 
 // outsideURL returns the API server's URL for clients outside the cluster.

@@ -164,6 +164,9 @@ func (c *Cluster) up(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.startMetrics(ctx); err != nil {
+		return err
+	}
 	if err := c.startRest(ctx, rest); err != nil {
 		return err
 	}
@@ -173,14 +176,12 @@ func (c *Cluster) up(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := c.exposeAPI(ctx); err != nil {
-		return err
-	}
-	if err := c.collectLogs(ctx); err != nil {
-		return err
-	}
-	if err := c.startGateway(ctx); err != nil {
-		return err
+	for _, start := range []func(context.Context) error{
+		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.startGateway, c.awaitScrapes,
+	} {
+		if err := start(ctx); err != nil {
+			return err
+		}
 	}
 	c.steps.redirect(c.spec.Progress) // stop redrawing progress lines
 	return c.saveState()

@@ -59,6 +59,9 @@ func (b *blueprint) api(spec *APISpec) (component, error) {
 	if b.spec.Logs {
 		c.args = append(c.args, "--log-store="+b.logStoreURL())
 	}
+	if b.spec.Metrics != nil {
+		c.args = append(c.args, "--prometheus=http://"+b.private(MetricsStoreComponent))
+	}
 	if spec.Binary == "" {
 		c.binary, c.args = b.binary, append([]string{APIComponent}, c.args...)
 	}

@@ -59,11 +59,18 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 			config = simulatedDrivers
 		}
 	}
-	overrides := []string{config}
+	var overrides []string
 	if b.spec.Gateway {
-		overrides = []string{gatewayConfig, config}
+		overrides = append(overrides, gatewayConfig)
 	}
-	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, overrides...)
+	if b.spec.Metrics != nil {
+		metrics, err := b.metricsConfig()
+		if err != nil {
+			return component{}, err
+		}
+		overrides = append(overrides, metrics)
+	}
+	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, append(overrides, config)...)
 	c.args = slices.Concat(c.args, args, []string{
 		"--leader-elect=false",
 		"--bind-address=" + b.net.bind,

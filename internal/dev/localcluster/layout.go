@@ -21,6 +21,8 @@ func (l layout) auditPolicy() string           { return l.configFile("audit-poli
 func (l layout) auditLog() string              { return filepath.Join(l.dir, "audit.log") }
 func (l layout) apiData() string               { return filepath.Join(l.dir, "muster-api") }
 func (l layout) logStore() string              { return filepath.Join(l.dir, "victoria-logs") }
+func (l layout) monitoring() string            { return filepath.Join(l.dir, "monitoring") }
+func (l layout) token(component string) string { return filepath.Join(l.pki(), component+".token") }
 func (l layout) nodes() string                 { return filepath.Join(l.dir, "nodes") }
 func (l layout) volumes() string               { return filepath.Join(l.dir, "volumes") }
 func (l layout) state() string                 { return filepath.Join(l.dir, "cluster.json") }
@@ -39,7 +41,7 @@ func (l layout) create() error {
 // remove deletes the cluster's files, and the directory if it is then empty.
 func (l layout) remove() error {
 	for _, path := range []string{
-		l.nodes(), l.volumes(), l.etcdData(), l.apiData(), l.logStore(),
+		l.nodes(), l.volumes(), l.etcdData(), l.apiData(), l.logStore(), l.monitoring(),
 		l.pki(), l.kubeconfigs(), l.config(), l.logs(), l.auditLog(), l.state(), l.lock(),
 	} {
 		if err := os.RemoveAll(path); err != nil {

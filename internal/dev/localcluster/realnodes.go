@@ -62,6 +62,9 @@ func (c *Cluster) buildNetwork(ctx context.Context) (addresses, error) {
 	if c.spec.Logs {
 		tools = append(tools, toolchain.VictoriaLogs)
 	}
+	for _, server := range c.spec.monitoringServers() {
+		tools = append(tools, server.tool)
+	}
 	if err := c.buildTools(ctx, "binaries for real nodes", tools...); err != nil {
 		return addresses{}, err
 	}

@@ -70,6 +70,9 @@ type Spec struct {
 	// Logs stores the logs of pods on real nodes, including deleted pods, in a VictoriaLogs instance that muster-api
 	// queries.
 	Logs bool `json:"logs,omitempty"`
+	// Metrics, if not nil, runs the chart's VictoriaMetrics, which scrapes the real nodes and Muster. With Operators, it
+	// also runs vmalert and Alertmanager.
+	Metrics *MetricsSpec `json:"metrics,omitempty"`
 	// Gateway deploys the chart's Traefik and MetalLB on the real nodes, and forwards two ports of 127.0.0.1 to the
 	// Gateway.
 	Gateway bool `json:"gateway,omitempty"`
@@ -197,7 +200,7 @@ func (s *Spec) setDefaults() {
 }
 
 func (s *Spec) validate() error {
-	errs := []error{s.validateKubernetes()}
+	errs := []error{s.validateKubernetes(), s.validateRealNodes()}
 	if s.Nodes < 0 || s.Nodes > maxRealNodes {
 		errs = append(errs, fmt.Errorf("nodes: %d must be from 0 to %d", s.Nodes, maxRealNodes))
 	}
@@ -210,18 +213,13 @@ func (s *Spec) validate() error {
 	if s.NodeGPUs < 0 || s.NodeGPUs > maxGPUs {
 		errs = append(errs, fmt.Errorf("GPUs: %d must be from 0 to %d", s.NodeGPUs, maxGPUs))
 	}
-	if s.Logs && s.Nodes == 0 {
-		errs = append(errs, errors.New("logs: pods on simulated nodes write no logs; add real nodes"))
-	}
-	if s.Gateway && s.Nodes == 0 {
-		errs = append(errs, errors.New("gateway: Traefik and MetalLB cannot run on simulated nodes; add real nodes"))
-	}
 	if s.NodeMemory.Sign() < 0 {
 		errs = append(errs, fmt.Errorf("node memory: %s must not be below 0", s.NodeMemory.String()))
 	}
 	taken := map[string]bool{}
 	reserved := []string{portEtcd, portEtcdPeer, portAPIServer, portControllerManager,
-		"control-plane", "coredns", "kwok", OperatorsComponent, APIComponent, logStore, nodeUser, proxyUser, ProvisionerComponent, "admin"}
+		"control-plane", "coredns", "kwok", OperatorsComponent, APIComponent, logStore, nodeUser, proxyUser, ProvisionerComponent, "admin",
+		MetricsStoreComponent, VMAlertComponent, AlertmanagerComponent}
 	claim := func(kind, name string, processes ...string) {
 		if bad := validation.IsDNS1123Label(name); len(bad) > 0 {
 			errs = append(errs, fmt.Errorf("%s name %q: %s", kind, name, strings.Join(bad, "; ")))
@@ -241,6 +239,24 @@ func (s *Spec) validate() error {
 	}
 	for _, program := range s.Programs {
 		claim("program", program.Name, program.Name)
+	}
+	return errors.Join(errs...)
+}
+
+// validateRealNodes checks that the features that need real nodes have them.
+func (s *Spec) validateRealNodes() error {
+	if s.Nodes > 0 {
+		return nil
+	}
+	var errs []error
+	if s.Logs {
+		errs = append(errs, errors.New("logs: pods on simulated nodes write no logs; add real nodes"))
+	}
+	if s.Metrics != nil {
+		errs = append(errs, errors.New("metrics: pods on simulated nodes have no metrics; add real nodes"))
+	}
+	if s.Gateway {
+		errs = append(errs, errors.New("gateway: Traefik and MetalLB cannot run on simulated nodes; add real nodes"))
 	}
 	return errors.Join(errs...)
 }

@@ -27,6 +27,8 @@ type State struct {
 	API string `json:"api,omitempty"`
 	// Gateway holds the URLs of the Gateway, or is nil if the cluster has none.
 	Gateway *GatewayURLs `json:"gateway,omitempty"`
+	// Metrics holds the URLs of the servers for metrics and alerts, or is nil if the cluster has none.
+	Metrics *MetricsURLs `json:"metrics,omitempty"`
 	// Notes lists the features that are unavailable to real nodes on this host, and how to enable each feature.
 	Notes []string `json:"notes,omitempty"`
 	// Components lists the components in start order.
@@ -81,6 +83,7 @@ func (c *Cluster) saveState() error {
 		c.state.Kubeconfig = c.Kubeconfig()
 		c.state.API = c.plan.apiURL()
 		c.state.Gateway = c.Gateway()
+		c.state.Metrics = c.Metrics()
 	}
 	c.state.Components = nil
 	for _, u := range c.units {

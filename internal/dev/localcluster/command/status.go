@@ -46,6 +46,12 @@ func printStatus(ctx context.Context, out io.Writer, state localcluster.State) e
 	if state.Gateway != nil {
 		fmt.Fprintf(out, "gateway     %s %s\n", state.Gateway.HTTP, state.Gateway.HTTPS)
 	}
+	if state.Metrics != nil {
+		fmt.Fprintf(out, "metrics     %s\n", state.Metrics.Store)
+		if state.Metrics.VMAlert != "" {
+			fmt.Fprintf(out, "alerts      %s (vmalert) %s (Alertmanager)\n", state.Metrics.VMAlert, state.Metrics.Alertmanager)
+		}
+	}
 	fmt.Fprintln(out)
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "COMPONENT\tPROCESS\tLOG")

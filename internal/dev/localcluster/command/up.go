@@ -29,6 +29,8 @@ type upFlags struct {
 	schedulerConfig  string
 	operators        bool
 	api              bool
+	metrics          bool
+	alertsConfig     string
 	spec             localcluster.Spec
 }
 
@@ -47,6 +49,7 @@ its objects, ports and certificates, and resized to match the flags.`,
   muster-local up --nodes 2                 # real nodes: needs root
   muster-local up --nodes 2 --gpus 8        # with eight mock GPUs each
   muster-local up --nodes 2 --gateway       # with Traefik and MetalLB
+  muster-local up --metrics                 # with a metrics store and alerts
   muster-local up --sim-nodes 4 --kubernetes-version 1.34
   export KUBECONFIG=$(muster-local kubeconfig)`,
 		Args: cobra.NoArgs,
@@ -87,6 +90,9 @@ its objects, ports and certificates, and resized to match the flags.`,
 		"store, which takes minutes")
 	f.BoolVar(&flags.spec.Gateway, "gateway", false, "run Traefik and MetalLB, and print the Gateway's URLs; starts one real node "+
 		"unless --nodes is set; the first run downloads Traefik")
+	f.BoolVar(&flags.metrics, "metrics", false, "run VictoriaMetrics, vmalert and Alertmanager, for charts and alerts; starts one real "+
+		"node unless --nodes is set; the first run builds them, which takes minutes")
+	f.StringVar(&flags.alertsConfig, "alerts-config", "", "YAML file with the channels and mailDomains of AlertRules; implies --metrics")
 	f.BoolVar(&flags.spec.AuditLog, "audit-log", false, "record every write request in audit.log in the state directory")
 	f.BoolVar(&flags.spec.SeparateProcesses, "separate-processes", false, "run etcd, API server and controller manager as three processes")
 	f.StringSliceVar(&flags.spec.Manifests, "manifest", nil, "YAML file or directory to apply before the schedulers start (repeatable)")
@@ -100,10 +106,13 @@ its objects, ports and certificates, and resized to match the flags.`,
 func (f *upFlags) complete() (localcluster.Spec, error) {
 	spec := f.spec
 	spec.Keep = true
-	if spec.Gateway && spec.Nodes == 0 {
+	var err error
+	if spec.Metrics, err = f.metricsSpec(); err != nil {
+		return spec, err
+	}
+	if needsRealNodes(&spec) && spec.Nodes == 0 {
 		spec.Nodes = 1
 	}
-	var err error
 	if spec.Dir, err = clusterDir(f.dir); err != nil {
 		return spec, err
 	}
@@ -146,6 +155,26 @@ func (f *upFlags) complete() (localcluster.Spec, error) {
 	return spec, nil
 }
 
+// metricsSpec returns nil if the flags do not enable metrics.
+func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
+	if f.metrics || f.alertsConfig != "" {
+		spec = &localcluster.MetricsSpec{}
+	}
+	if f.alertsConfig == "" {
+		return spec, nil
+	}
+	if !f.operators {
+		return nil, errors.New("--alerts-config needs the operators, which deliver the notifications: remove --operators=false")
+	}
+	if spec.Alerts, err = localcluster.ReadAlerts(f.alertsConfig); err != nil {
+		return nil, fmt.Errorf("--alerts-config: %w", err)
+	}
+	return spec, nil
+}
+
+// needsRealNodes reports whether the cluster has a feature that cannot be simulated.
+func needsRealNodes(spec *localcluster.Spec) bool { return spec.Gateway || spec.Metrics != nil }
+
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.
 func readSchedulerConfig(path string) (string, error) {
 	if path == "" {
@@ -163,7 +192,7 @@ func readSchedulerConfig(path string) (string, error) {
 
 // simulateInstead replaces real nodes with simulated nodes if the host cannot run real nodes, and prints the reason.
 func simulateInstead(ctx context.Context, out io.Writer, spec *localcluster.Spec) {
-	if spec.Nodes == 0 || spec.Gateway { // A gateway cannot be simulated, so Up reports the missing requirements.
+	if spec.Nodes == 0 || needsRealNodes(spec) { // Up reports the missing requirements.
 		return
 	}
 	missing := localcluster.MissingForNodes(ctx, spec.Dir)
@@ -214,7 +243,8 @@ func upForeground(spec localcluster.Spec, dirFlag string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag) + gatewayText(cluster.Gateway(), cluster.APIURL()))
+	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag) + gatewayText(cluster.Gateway(), cluster.APIURL()) +
+		metricsText(cluster.Metrics()))
 	<-ctx.Done()
 	cancel() // a second Ctrl-C terminates this process and all its children
 	return cluster.Close()
@@ -235,7 +265,7 @@ func upBackground(ctx context.Context, spec localcluster.Spec, dirFlag string) e
 	if state, err = localcluster.ReadState(spec.Dir); err != nil {
 		return err
 	}
-	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API))
+	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API) + metricsText(state.Metrics))
 	return nil
 }
 
@@ -265,4 +295,12 @@ func gatewayText(gateway *localcluster.GatewayURLs, api string) string {
 	hosts := strings.NewReplacer("localhost", "NAME.muster.localhost")
 	return text + "\nservices with --host NAME.muster.localhost: curl " + hosts.Replace(gateway.HTTP) +
 		"\n  or: curl --cacert " + gateway.CA + " " + hosts.Replace(gateway.HTTPS)
+}
+
+// metricsText returns the URL of the metrics store's web UI, with a leading newline, or "" if there is no store.
+func metricsText(metrics *localcluster.MetricsURLs) string {
+	if metrics == nil {
+		return ""
+	}
+	return "\nmetrics store: " + metrics.Store + "/vmui"
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -31,16 +32,36 @@ func (h *Hub) Forward(ctx context.Context, listen, to string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("forward to %s: %w", to, err)
 	}
-	f := &forwarder{listener: listener, dial: func() (net.Conn, error) { return h.Dial(to) }, open: map[net.Conn]bool{}}
+	return listener.Addr().String(), h.forward(listener, func() (net.Conn, error) { return h.Dial(to) })
+}
+
+// ForwardToHost forwards TCP connections from an address in the hub's namespace to the same address on the host, until
+// the hub is closed. The address must be on 127.0.0.1, which the nodes cannot reach.
+func (h *Hub) ForwardToHost(address string) error {
+	if !strings.HasPrefix(address, "127.0.0.1:") {
+		return fmt.Errorf("forward %s: the address must be 127.0.0.1", address)
+	}
+	var listener net.Listener
+	if err := h.dialer.Do(func() (err error) {
+		listener, err = net.Listen("tcp4", address)
+		return err
+	}); err != nil {
+		return fmt.Errorf("forward %s to the host: %w", address, err)
+	}
+	return h.forward(listener, func() (net.Conn, error) { return net.DialTimeout("tcp4", address, dialTimeout) })
+}
+
+func (h *Hub) forward(listener net.Listener, dial func() (net.Conn, error)) error {
+	f := &forwarder{listener: listener, dial: dial, open: map[net.Conn]bool{}}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.closed {
 		_ = listener.Close() // no connection was accepted yet
-		return "", osthread.ErrEnded
+		return osthread.ErrEnded
 	}
 	h.forwarders = append(h.forwarders, f)
 	f.running.Go(f.serve)
-	return listener.Addr().String(), nil
+	return nil
 }
 
 // Dial opens a TCP connection from within the hub's namespace.
