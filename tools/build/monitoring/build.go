@@ -18,14 +18,15 @@ var source = common.DataSourceRef{Type: cog.ToPtr("prometheus"), Uid: cog.ToPtr(
 func build(rows []row) (dashboard.Dashboard, error) {
 	board := dashboard.NewDashboardBuilder("Muster").
 		Uid("muster").
-		Description("Queues, waits, gangs and jobs of Muster.").
+		Description("Queues, waits, gangs, jobs, services, VMs and notebooks of Muster.").
 		Tags([]string{"muster", "kubernetes"}).
 		Refresh("30s").
 		Time("now-3h", "now").
 		Tooltip(dashboard.DashboardCursorSyncCrosshair).
 		WithVariable(dashboard.NewDatasourceVariableBuilder("datasource").Label("Prometheus").Type("prometheus")).
 		WithVariable(variable("queue", "Queue", "label_values(muster_scheduler_queue_share, queue)").Multi(true).IncludeAll(true).AllValue(".*").Current(everything)).
-		WithVariable(variable("resource", "Resource", "label_values(muster_scheduler_queue_used, resource)"))
+		WithVariable(variable("resource", "Resource", "label_values(muster_scheduler_queue_used, resource)")).
+		WithVariable(variable("namespace", "Namespace", "label_values(muster_workload_pod_info, namespace)"))
 	id := uint32(0)
 	for _, r := range rows {
 		id++

@@ -1,6 +1,10 @@
 package main
 
-import "github.com/grafana/grafana-foundation-sdk/go/units"
+import (
+	"strings"
+
+	"github.com/grafana/grafana-foundation-sdk/go/units"
+)
 
 // row is a headline with panels below it.
 type row struct {
@@ -111,4 +115,29 @@ var rows = []row{
 			{`60 * sum(rate(training_operator_jobs_successful_total{framework="tensorflow"}[$__rate_interval]))`, "succeeded"},
 			{`60 * sum(rate(training_operator_jobs_failed_total{framework="tensorflow"}[$__rate_interval]))`, "failed"}}},
 	}},
+	{"Services in $namespace", []panel{
+		{"Requests per second", "Requests through Traefik.", units.RequestsPerSecond, lines, workloads("service", "sum", "requestRate")},
+		{"Errors", "Percentage of the responses with a 5xx status.", units.Percent, lines, workloads("service", "max", "errorRate")},
+		{"Latency", "95th percentile of the response time.", units.Seconds, lines, workloads("service", "max", "latency")},
+		{"Restarts", "Container restarts in 10 minutes.", units.NoUnit, lines, workloads("service", "sum", "restarts")},
+		{"CPU", "Cores that all pods of a service use.", units.Short, lines, workloads("service", "sum", "cpu")},
+		{"Memory", "Working set of all pods of a service.", units.BytesIEC, lines, workloads("service", "sum", "memory")},
+	}},
+	{"VMs in $namespace", []panel{
+		{"CPU", "Cores in use.", units.Short, lines, workloads("vm", "sum", "cpu")},
+		{"Memory", "Working set.", units.BytesIEC, lines, workloads("vm", "sum", "memory")},
+		{"Disk", "Space in use.", units.BytesIEC, lines, workloads("vm", "sum", "disk")},
+		{"Sent traffic", "", units.BytesPerSecondIEC, lines, workloads("vm", "sum", "networkTransmit")},
+	}},
+	{"Notebooks in $namespace", []panel{
+		{"CPU", "Cores in use.", units.Short, lines, workloads("notebook", "sum", "cpu")},
+		{"Memory", "Working set.", units.BytesIEC, lines, workloads("notebook", "sum", "memory")},
+		{"GPU utilization", "A low value means that a notebook holds idle GPUs.", units.Percent, lines, workloads("notebook", "avg", "gpu")},
+		{"GPU memory", "", units.BytesIEC, lines, workloads("notebook", "sum", "gpuMemory")},
+	}},
+}
+
+// workloads returns a query with one series for each workload of a kind. It aggregates a metric over the workload's pods.
+func workloads(kind, aggregation, metric string) []query {
+	return []query{{aggregation + " by (workload) (" + strings.ReplaceAll(workloadQueries[metric], "$kind", kind) + ")", "{{workload}}"}}
 }
