@@ -80,9 +80,13 @@ func (p *component) controllers() []config.Controller {
 func (e *examination) checkReplicas(ctx context.Context, p *component) (*Finding, error) {
 	want, ready := ptr.Deref(p.Spec.Replicas, 1), p.Status.ReadyReplicas
 	if want == 0 {
+		replicas := 2
+		if p.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType { // Only one pod can use the volume.
+			replicas = 1
+		}
 		return &Finding{
 			Level: Fault, Problem: fmt.Sprintf("Deployment %s is scaled to 0.", p.name()),
-			Fix: fmt.Sprintf("kubectl -n %s scale deployment %s --replicas=2", p.Namespace, p.Name),
+			Fix: fmt.Sprintf("kubectl -n %s scale deployment %s --replicas=%d", p.Namespace, p.Name, replicas),
 		}, nil
 	}
 	if ready >= want && p.Status.Replicas <= ready {

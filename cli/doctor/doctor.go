@@ -5,6 +5,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -66,6 +67,8 @@ type Cluster struct {
 	Namespace string
 	// Answers sends a request to Muster's scheduler through the API server, and returns nil if the scheduler responds.
 	Answers func(context.Context) error
+	// DialPod connects to a port of a pod through the API server.
+	DialPod func(ctx context.Context, namespace, pod string, port int32) (net.Conn, error)
 	// Preflight enables the mode for checking a cluster before installation. In this mode Muster need not be installed,
 	// and the requirements of disabled components are also checked.
 	Preflight bool
@@ -76,6 +79,8 @@ type examination struct {
 	*Cluster
 	// schedulers, operators and apis return the Deployments of Muster's components.
 	schedulers, operators, apis func() ([]component, error)
+	// installations returns the configurations of the operators.
+	installations func() ([]installation, error)
 	// installed reports whether Muster's scheduler is installed.
 	installed func() (bool, error)
 	// daemonSets returns the DaemonSets of the chart, and nodes returns all nodes. Both functions query the API server
@@ -121,6 +126,11 @@ var checks = []struct {
 	{"SetupJobs", (*examination).setupJobs},
 	{"Ingress", (*examination).ingress},
 	{"Monitoring", (*examination).monitoring},
+	{"MetricsStore", deploymentsOf("metrics-store")},
+	{"Metrics", (*examination).metrics},
+	{"VMAlert", deploymentsOf("vmalert")},
+	{"Alertmanager", deploymentsOf("alertmanager")},
+	{"Alerts", (*examination).alerts},
 }
 
 // Examine runs the named checks, or all checks if no names are given.
@@ -129,6 +139,7 @@ func Examine(ctx context.Context, c *Cluster, names ...string) *Report {
 	e.schedulers = sync.OnceValues(func() ([]component, error) { return e.components(ctx, "scheduler") })
 	e.operators = sync.OnceValues(func() ([]component, error) { return e.components(ctx, "operators") })
 	e.apis = sync.OnceValues(func() ([]component, error) { return e.components(ctx, "api") })
+	e.installations = sync.OnceValues(func() ([]installation, error) { return e.findInstallations(ctx) })
 	e.installed = sync.OnceValues(func() (bool, error) { return e.isInstalled(ctx) })
 	e.daemonSets = sync.OnceValues(func() ([]appsv1.DaemonSet, error) {
 		all, err := c.Kube.AppsV1().DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})

@@ -45,6 +45,7 @@ type world struct {
 	preflight  bool
 	noGateways bool // The Gateway API is not installed.
 	webhook    func(*corev1.Pod)
+	pods       map[string]string // the loopback address of each POD:PORT
 	schedulers *appsv1.Deployment
 	operators  *appsv1.Deployment
 }
@@ -187,7 +188,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 	kinds := map[schema.GroupVersionResource]string{
 		definitionResource: "CustomResourceDefinitionList", apiServices: "APIServiceList", topologyResources[0]: "NodeResourceTopologyList", topologyResources[1]: "NumatopologyList",
 		{Group: "scheduling.volcano.sh", Version: "v1beta1", Resource: "queues"}: "QueueList",
-		gatewayResource: "GatewayList", routeResource: "HTTPRouteList",
+		alertRules: "AlertRuleList", gatewayResource: "GatewayList", routeResource: "HTTPRouteList",
 		addressPoolResource: "IPAddressPoolList", metalLBStateResource: "ConfigurationStateList", ipPoolResource: "IPPoolList",
 	}
 	for _, kind := range workloads {
@@ -216,7 +217,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 	kube.PrependReactor("list", "*", hide)
 	ping := func(context.Context) error { return errors.New("no response") }
 	var lines []string
-	cluster := &Cluster{Kube: kube, Objects: objects, Namespace: "nlp", Answers: ping, Preflight: w.preflight}
+	cluster := &Cluster{Kube: kube, Objects: objects, Namespace: "nlp", Answers: ping, Preflight: w.preflight, DialPod: w.dialPod}
 	for _, f := range Examine(t.Context(), cluster, checks...).Findings {
 		if f.Problem == "" || f.Fix == "" {
 			t.Errorf("%+v has no text", f)

@@ -4,16 +4,20 @@ package diagnostics
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/cli/doctor"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/pod/podport"
 )
 
 // exitFaults is the exit status if the cluster has faults. A failed command exits with 1.
@@ -90,7 +94,17 @@ func examine(ctx context.Context, a *apiclient.Scheduler, preflight bool, checks
 		_, err := a.QueuePage(ctx, url.Values{"limit": {"1"}})
 		return err
 	}
-	target := &doctor.Cluster{Kube: conn.Kube, Objects: objects, Namespace: conn.Namespace, Answers: ping, Preflight: preflight}
+	dialPod := func(ctx context.Context, namespace, name string, port int32) (net.Conn, error) {
+		_, config, err := a.RestConfig()
+		if err != nil {
+			return nil, err
+		}
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
+		return podport.Dial(ctx, config, podport.URL(conn.Kube.CoreV1().RESTClient(), pod), port)
+	}
+	target := &doctor.Cluster{
+		Kube: conn.Kube, Objects: objects, Namespace: conn.Namespace, Answers: ping, DialPod: dialPod, Preflight: preflight,
+	}
 	return doctor.Examine(ctx, target, checks...), nil
 }
 
