@@ -59,7 +59,7 @@ func (s *Sender) Destinations(namespace string, recipients, channels []string) (
 
 // selectChannels returns the named channels, or the default channels. It returns at least one channel, or an error.
 func (s *Sender) selectChannels(namespace string, names []string) ([]*channel, error) {
-	hint := "no channel is available in this namespace; an administrator can define one in the chart value alerts.channels"
+	hint := "no channel is available in this namespace; an administrator must set the chart values alerts.enabled and alerts.channels"
 	if usable := s.channelNames(namespace, func(*channel) bool { return true }); usable != "" {
 		hint = "the available channels are " + usable
 	}
