@@ -2,6 +2,7 @@ package alertspec
 
 import (
 	"fmt"
+	"time"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
@@ -34,6 +35,14 @@ func Condition(rule *v1alpha1.AlertRule) string {
 		return rule.Spec.Metric
 	}
 	return parsed.Describe()
+}
+
+// SilencedUntil returns the end of a rule's silence, or the zero time if the rule is not silenced.
+func SilencedUntil(rule *v1alpha1.AlertRule) time.Time {
+	if until := rule.Spec.SilencedUntil; until != nil && until.After(time.Now()) {
+		return until.Time
+	}
+	return time.Time{}
 }
 
 // AppliesTo reports whether a rule watches a workload, or the runs of a schedule. It is also true for an invalid rule

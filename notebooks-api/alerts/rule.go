@@ -64,10 +64,7 @@ func ruleOf(rule *v1alpha1.AlertRule) AlertRule {
 			For: ifSet(spec.For), Description: ifSet(spec.Description), Recipients: spec.Recipients, Channels: spec.Channels,
 		},
 		Condition: alertspec.Condition(rule), State: string(status.State), Message: status.Message, Value: status.Value,
-		Alerts: alertsOf(status.Alerts), Notifications: []AlertNotification{},
-	}
-	if until := spec.SilencedUntil; until != nil && until.After(time.Now()) {
-		view.SilencedUntil = until.UTC()
+		SilencedUntil: alertspec.SilencedUntil(rule).UTC(), Alerts: alertsOf(status.Alerts), Notifications: []AlertNotification{},
 	}
 	if spec.Threshold != nil {
 		view.Threshold = new(spec.Threshold.String())

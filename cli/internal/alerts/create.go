@@ -89,7 +89,7 @@ func store(
 		}
 		preview, err := previewOf(cmd.Context(), conn, wanted)
 		if err != nil {
-			conn.Note.Printf("no preview: %v", err)
+			conn.Note.Printf("the preview is unavailable: %v", err)
 		} else {
 			conn.Note.Printf("%s", preview.Summary)
 		}

@@ -73,7 +73,13 @@ func ruleTable(rules []v1alpha1.AlertRule) *output.Table {
 	t := &output.Table{Headings: []string{"RULE", "TARGET", "STATE", "VALUE", "CONDITION AND STATUS"}}
 	for i := range rules {
 		rule := &rules[i]
-		text, s := strings.TrimSuffix(alertspec.Condition(rule)+"; "+messageOf(rule), "; "), &rule.Status
+		text, s := alertspec.Condition(rule), &rule.Status
+		if until := alertspec.SilencedUntil(rule); !until.IsZero() {
+			text += "; silenced until " + timeText(until)
+		}
+		if message := messageOf(rule); message != "" {
+			text += "; " + message
+		}
 		t.Rows = append(t.Rows, output.Row{Tone: tones[s.State], Cells: []string{
 			rule.Name, targetText(&rule.Spec.Target), output.OrDash(string(s.State)), output.OrDash(s.Value), text,
 		}})
@@ -126,6 +132,7 @@ func ruleDetails(rule *v1alpha1.AlertRule) *output.Table {
 	f.Add("State", string(rule.Status.State))
 	f.Add("Value", rule.Status.Value)
 	f.Add("Message", messageOf(rule))
+	f.Add("Silenced until", timeText(alertspec.SilencedUntil(rule)))
 	for _, a := range rule.Status.Alerts {
 		f.Add("Firing for", a.Workload+" since "+timeText(a.Since.Time))
 	}

@@ -16,7 +16,7 @@ import (
 
 func previewOf(ctx context.Context, conn *apiclient.Cluster, rule *v1alpha1.AlertRule) (*metricsapi.AlertPreview, error) {
 	if conn.Server == nil {
-		return nil, errors.New(`a preview needs Muster's server: run "muster login URL", or set --server and --token`)
+		return nil, errors.New(`previews need Muster's server: run "muster login URL", or set --server and --token`)
 	}
 	preview := &metricsapi.AlertPreview{}
 	request := apiclient.Request{Method: http.MethodPost, Path: metricsapi.PreviewPath, Body: metricsapi.NewPreviewRequest(rule)}
