@@ -78,7 +78,7 @@ func (s *Sessions) show(w http.ResponseWriter, r *http.Request, failure error, v
 		if !errors.As(failure, &p) {
 			p = problem.New(http.StatusInternalServerError, "internal server error", "Try again.")
 		}
-		status, v.Wrong = p.Status, p.Title+". "+p.Detail
+		status, v.Wrong = p.Status, describeFailure(p)
 	}
 	if v.Next = localPath(r.FormValue("next")); s.issuer != nil {
 		v.Issuer = s.issuer.IssuerURL
@@ -94,6 +94,14 @@ func (s *Sessions) show(w http.ResponseWriter, r *http.Request, failure error, v
 	head.Set("Referrer-Policy", "same-origin")
 	w.WriteHeader(status)
 	_, _ = w.Write(page.Bytes()) // The client may have disconnected.
+}
+
+// describeFailure returns the message for the sign-in page. It replaces the advice that is meant for API clients.
+func describeFailure(p *problem.Problem) string {
+	if p.Detail == problem.Unauthorized("").Detail {
+		return p.Title + ". Sign in again with a current token. If you have none, ask an administrator."
+	}
+	return p.Title + ". " + p.Detail
 }
 
 // localPath returns next if it is a path on this server, and "/" otherwise.

@@ -22,11 +22,13 @@ type API struct {
 	scheduler *schedulerclient.Client
 	access    *auth.Access
 	store     *history.Store
+	// Pods returns the pods of workloads that run on the given nodes. If it is nil, nodes list only gangs.
+	Pods func(nodes map[string]bool) []Pod
 }
 
 // New returns an API. If store is nil, the load history is unavailable.
 func New(scheduler *schedulerclient.Client, access *auth.Access, store *history.Store) *API {
-	return &API{scheduler, access, store}
+	return &API{scheduler: scheduler, access: access, store: store}
 }
 
 // Register adds the node and load routes to api.
@@ -65,6 +67,9 @@ func (a *API) nodes(ctx context.Context, r *NodesRequest) (*Nodes, error) {
 	page, err := a.scheduler.Nodes(ctx, query)
 	if err != nil {
 		return nil, problem.Of(err)
+	}
+	if err := a.nameWorkloads(ctx, page.Items); err != nil {
+		return nil, err
 	}
 	resp := &Nodes{}
 	resp.Body.Items, resp.Body.Next = page.Items, page.Continue

@@ -31,7 +31,7 @@ type Load struct {
 	Times    []time.Time `json:"times"`
 	Total    []float64   `json:"total" doc:"The capacity that was available to all queues together."`
 	Used     []float64   `json:"used"`
-	Pending  []float64   `json:"pending" doc:"The total requests of waiting jobs."`
+	Pending  []float64   `json:"pending" doc:"The total requests of waiting jobs, without jobs that cannot start."`
 	Queues   []Line      `json:"queues" doc:"One series for each queue, sorted by name. A queue's usage includes its child queues."`
 	Kinds    []Line      `json:"kinds" doc:"One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage."`
 }

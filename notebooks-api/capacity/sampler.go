@@ -42,6 +42,15 @@ func parseAmounts(quantities explainv1.Amounts) amounts {
 	return out
 }
 
+// demandOf returns the requests of a queue's waiting jobs, without the jobs that cannot start.
+func demandOf(q *explainv1.Queue) amounts {
+	demand := parseAmounts(q.Pending)
+	for name, blocked := range parseAmounts(q.Blocked) {
+		demand[name] -= blocked
+	}
+	return demand
+}
+
 // Sampler periodically records the cluster's utilization. It queries the scheduler with the server's own permissions.
 type Sampler struct {
 	Scheduler *schedulerclient.Client
@@ -90,7 +99,7 @@ func (s *Sampler) sample(ctx context.Context) error {
 	}
 	for i := range queues {
 		q := &queues[i]
-		f.Queues[q.Name] = tally{q.Parent, parseAmounts(q.Used), parseAmounts(q.Deserved), parseAmounts(q.Pending)}
+		f.Queues[q.Name] = tally{q.Parent, parseAmounts(q.Used), parseAmounts(q.Deserved), demandOf(q)}
 	}
 	for kind, sum := range s.Kinds() {
 		f.Kinds[kind] = amounts{"cpu": float64(sum.CPU) / 1000, "memory": float64(sum.Memory), gpu: float64(sum.GPU)}

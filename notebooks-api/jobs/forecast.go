@@ -58,7 +58,7 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 		f.Nodes = len(nodes)
 		return f
 	}
-	f.Place, f.Verdict, f.Start = result.Ahead+1, result.Verdict, "unknown"
+	f.Place, f.Verdict, f.Start, f.Estimate = result.Ahead+1, result.Verdict, "unknown", result.Estimate
 	if result.Verdict != nil && result.Verdict.NeedsAction {
 		f.Place, f.Start = 0, "never"
 	}

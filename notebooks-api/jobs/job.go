@@ -84,6 +84,8 @@ type Forecast struct {
 	Start   string             `json:"start" example:"now" doc:"When the job would start: now, never (unless the job or the cluster changes), or unknown."`
 	Verdict *explainv1.Verdict `json:"verdict,omitempty" doc:"The reason why the job would wait, including the missing resources."`
 	Unknown string             `json:"unknown,omitempty" doc:"The reason why no forecast is available."`
+
+	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate."`
 }
 
 // State is the lifecycle state of a job. The set of states is fixed.

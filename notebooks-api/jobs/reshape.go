@@ -22,7 +22,7 @@ type Reshape struct {
 	Body struct {
 		Role    string            `json:"role,omitempty" doc:"For a TFJob or a PyTorchJob, the role whose pods are changed, such as worker."`
 		Count   int               `json:"count" minimum:"1" maximum:"10000" doc:"The new number of pods."`
-		Request explainv1.Amounts `json:"request" doc:"The resource requests of each pod."`
+		Request explainv1.Amounts `json:"request" doc:"The resource requests of each pod. Resources that are not listed keep their requests."`
 	} `nameHint:"ReshapeJobRequest"`
 }
 
@@ -85,6 +85,9 @@ func (r *Reshape) apply(kind *jobview.Kind, o *unstructured.Unstructured) error 
 	}
 	if err := sets[i].SetCount(o, int64(r.Body.Count)); err != nil {
 		return problem.New(http.StatusBadRequest, err.Error(), "Submit it again with another manifest.")
+	}
+	if len(r.Body.Request) == 0 {
+		return nil
 	}
 	return r.applyRequest(o, slices.Concat(sets[i].TemplatePath, []string{"spec", "containers"}))
 }

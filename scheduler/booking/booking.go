@@ -145,6 +145,9 @@ func isNearOthers(r *planner.Request) bool {
 	return len(r.Near.On) > 0
 }
 
+// Present returns a view of the ledger before any gang has ended.
+func (f *Future) Present() *ledger.WhatIf { return f.after(0) }
+
 // after returns a view of the ledger after the given number of gangs have ended.
 func (f *Future) after(ended int) *ledger.WhatIf {
 	txn := f.Book.Suppose()

@@ -147,6 +147,9 @@ func (f *Forecast) Future(o *Outlook) *Future {
 	return future
 }
 
+// KnownFuture returns the capacity that becomes free if only the gangs with a known runtime end.
+func (o *Outlook) KnownFuture() *Future { return (&Forecast{Known: true}).Future(o) }
+
 // endings returns the expected ends of gangs that the start can rely on, in chronological order. A booking with a known
 // start time relies only on gangs with a known runtime. A booking that waits for specific gangs relies only on those
 // gangs. Before a start is booked, gangs without a known runtime are expected to run as long as earlier gangs did.

@@ -2,11 +2,14 @@ package core
 
 import (
 	"slices"
+	"sort"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/numa"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // Alternative is a variant of a waiting gang in which one role has a different number or size of members, together with
@@ -18,6 +21,10 @@ type Alternative struct {
 	Count, Was    int
 	Each, WasEach resource.Vector
 	Foretold      Prediction
+	// Sooner is true if the variant is expected to start before the original gang.
+	Sooner bool
+	// Behind is the number of gangs that wait behind the original gang, and would be ahead of a resubmitted gang.
+	Behind int
 }
 
 // cut describes how a role is resized: either one member is split into "more" members, or "fewer" members are merged
@@ -26,59 +33,191 @@ type cut struct{ more, fewer int }
 
 var cuts = []cut{{2, 1}, {4, 1}, {1, 2}}
 
+// singleRoles lists the roles that must have exactly one member.
+var singleRoles = []string{"driver", "chief", "master", "launcher", "evaluator"}
+
+const (
+	// alternativeLine limits the starts that the estimate for one variant simulates: the booked gang and the variant.
+	alternativeLine = 2
+	// minGain is how much earlier a variant must start to count as sooner.
+	minGain = time.Minute
+)
+
 // Alternatives returns forecasts for variants of a waiting gang: the same resources divided among more or fewer
-// members, and only as many members as fit now. It returns nil if the gang is not waiting for capacity or quota, or if
-// the gang's MinResources exceed the requests of its required members.
+// members, only as many members as can start now, and members that share the remaining quota. It returns nil if the
+// gang is not waiting for capacity or quota, or if the gang's MinResources exceed the requests of its required members.
 func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	g := m.groups[id]
 	if g == nil || g.phase != Waiting || g.isUnplaceable() || m.exceedsMinimum(g) {
 		return nil
 	}
-	v := m.verdict(g)
-	if !slices.Contains([]gang.Code{gang.NoRoom, gang.OverQuota, gang.TooBig, gang.Behind}, v.Code) {
+	code := m.verdictCode(g)
+	if !waitsForTurn(code) && code != gang.TooBig && code != gang.NeverInQueue {
 		return nil
 	}
-	wants := m.request(g, m.need(g)).Wants
-	most := divisible(wants)
-	if most < 0 {
+	v := variants{m: m, g: g, wants: wantsByTask(m.need(g))}
+	if v.resized = m.resizable(v.wants); v.resized < 0 {
 		return nil
 	}
+	was, current, behind := v.wants[v.resized], m.expectedStart(g), m.waitingBehind(g)
 	var out []Alternative
-	try := func(count int, shape gang.Shape) {
-		variant := slices.Clone(wants)
-		variant[most].Count, variant[most].Shape = count, shape
-		if f, waits := m.WhatIfInstead(id, "", rolesOf(variant)); waits {
-			out = append(out, Alternative{
-				Role: wants[most].Role, Count: count, Was: wants[most].Count,
-				Each: shape.Request, WasEach: wants[most].Shape.Request, Foretold: f,
-			})
-		}
-	}
-	for _, c := range cuts {
-		if shape, ok := c.shape(wants[most].Shape); ok && wants[most].Count*c.more%c.fewer == 0 {
-			try(wants[most].Count*c.more/c.fewer, shape)
-		}
-	}
-	if v.Code == gang.NoRoom && v.Role == wants[most].Role && v.Placed > 0 && v.Placed < wants[most].Count {
-		try(v.Placed, wants[most].Shape)
+	for _, w := range v.candidates(code) {
+		f := m.predictInstead(g, "", v.roles(w), alternativeLine)
+		out = append(out, Alternative{
+			Role: w.Role, Count: w.Count, Was: was.Count, Each: w.Shape.Request, WasEach: was.Shape.Request,
+			Foretold: f, Sooner: isSooner(&f, code, current), Behind: behind,
+		})
 	}
 	return out
 }
 
-// divisible returns the index of the want (a group of identical members) with the most members. It returns -1 if
-// members of one role differ in shape, because the role name would then be ambiguous.
-func divisible(wants []planner.Want) int {
-	most, roles := -1, map[string]bool{}
-	for i := range wants {
-		if roles[wants[i].Role] {
-			return -1
+// expectedStart returns the booked or estimated start of a waiting gang, or the zero time if it is unknown.
+func (m *Machine) expectedStart(g *group) time.Time {
+	if m.isBooked(g) && m.booked.Known {
+		return m.booked.At
+	}
+	return m.Later(g.decl.ID).At
+}
+
+// waitingBehind returns the number of gangs that wait behind g, but would be ahead of g if it were created now.
+func (m *Machine) waitingBehind(g *group) int {
+	e := m.queueEntry(g)
+	ahead := m.queues.Ahead(e)
+	e.Created = m.now.Add(time.Second)
+	return max(m.queues.Ahead(e)-ahead-1, 0)
+}
+
+// isSooner reports whether a variant starts before the original gang, which has the given verdict and expected start.
+func isSooner(f *Prediction, code gang.Code, start time.Time) bool {
+	switch {
+	case f.Verdict.Code == gang.Reserved:
+		return true
+	case !waitsForTurn(code):
+		return waitsForTurn(f.Verdict.Code)
+	}
+	return !f.Start.At.IsZero() && (start.IsZero() || start.Sub(f.Start.At) >= minGain)
+}
+
+// wantsByTask groups the required members by the role that the user gave them. It returns nil if members of one role
+// differ in shape, because the role name would then be ambiguous.
+func wantsByTask(n need) []planner.Want {
+	var wants []planner.Want
+	index, keys := map[string]int{}, map[string]string{}
+	add := func(role, key string, s *gang.Shape, count int) bool {
+		if _, known := index[role]; !known {
+			index[role], keys[role] = len(wants), key
+			wants = append(wants, planner.Want{Role: role, Shape: *s})
 		}
-		roles[wants[i].Role] = true
-		if most < 0 || wants[i].Count > wants[most].Count {
-			most = i
+		wants[index[role]].Count += count
+		return keys[role] == key
+	}
+	for _, mem := range n.members {
+		if !add(mem.task(), mem.want(), &mem.Shape, 1) {
+			return nil
 		}
 	}
-	return most
+	for _, e := range n.expected {
+		if !add(e.role.Name, wantKey(e.role.Name, &e.role.Shape), &e.role.Shape, e.count) {
+			return nil
+		}
+	}
+	return wants
+}
+
+// resizable returns the index of the role that requests the largest share of the cluster and may have any number of
+// members, or -1 if there is no such role.
+func (m *Machine) resizable(wants []planner.Want) int {
+	largest, most := -1, -1.0
+	for i := range wants {
+		share := wants[i].Shape.Request.Scale(int64(wants[i].Count)).Share(m.Capacity())
+		if share > most && !slices.Contains(singleRoles, wants[i].Role) {
+			largest, most = i, share
+		}
+	}
+	return largest
+}
+
+// variants finds other sizes for one role of a waiting gang.
+type variants struct {
+	m     *Machine
+	g     *group
+	wants []planner.Want
+	// resized is the index of the role in wants.
+	resized int
+}
+
+// candidates returns the sizes that could help a gang with the given verdict.
+func (v *variants) candidates(code gang.Code) []planner.Want {
+	var out []planner.Want
+	was := v.wants[v.resized]
+	lacks := v.refusal(was)
+	if lacks == nil { // The same total in other pieces cannot help a gang that lacks quota.
+		for _, c := range cuts {
+			if shape, ok := c.shape(was.Shape); ok && was.Count*c.more%c.fewer == 0 {
+				out = append(out, planner.Want{Role: was.Role, Count: was.Count * c.more / c.fewer, Shape: shape})
+			}
+		}
+	} else if smaller, ok := sharingQuota(was, lacks); ok {
+		out = append(out, smaller)
+	}
+	fewer := v.most(func(w planner.Want) bool { return v.refusal(w) == nil && v.fits(w) })
+	switch {
+	case fewer.Count > 0:
+	case code == gang.NeverInQueue:
+		fewer = v.most(func(w planner.Want) bool { r := v.refusal(w); return r == nil || !r.Never })
+	case lacks != nil:
+		fewer = v.most(func(w planner.Want) bool { return v.refusal(w) == nil })
+	}
+	if fewer.Count > 0 && fewer.Count < was.Count {
+		out = append(out, fewer)
+	}
+	return out
+}
+
+// most returns the role with the largest acceptable number of members, which can be zero.
+func (v *variants) most(acceptable func(planner.Want) bool) planner.Want {
+	w := v.wants[v.resized]
+	w.Count = sort.Search(w.Count, func(n int) bool { return !acceptable(planner.Want{Role: w.Role, Shape: w.Shape, Count: n + 1}) })
+	return w
+}
+
+// roles returns the gang's roles, with w in place of the resized role.
+func (v *variants) roles(w planner.Want) []gang.Role {
+	wants := slices.Clone(v.wants)
+	wants[v.resized] = w
+	return rolesOf(wants)
+}
+
+// refusal returns the limit that a variant exceeds, or nil.
+func (v *variants) refusal(w planner.Want) *queue.Refusal {
+	variant := v.g.withRoles(v.roles(w))
+	return v.m.queues.CheckLimits(v.m.queueOf(v.g), queue.Demand{All: v.m.need(variant).sum()})
+}
+
+// fits reports whether the nodes have capacity for a variant now.
+func (v *variants) fits(w planner.Want) bool {
+	variant := v.g.withRoles(v.roles(w))
+	_, verdict := v.m.plan(variant, v.m.request(variant, v.m.need(variant)).Request)
+	return verdict.Code == ""
+}
+
+// sharingQuota returns the same number of members, with the remaining quota divided among them in whole devices or
+// CPUs. It returns false for other resources, because a program fails if it gets too little memory or storage.
+func sharingQuota(w planner.Want, lacks *queue.Refusal) (planner.Want, bool) {
+	name, unit := lacks.Resource, int64(1)
+	if name == resource.CPU {
+		unit = 1000
+	} else if !resource.IsDevice(name) {
+		return w, false
+	}
+	count := int64(w.Count)
+	left := w.Shape.Request.Get(name)*count - (lacks.Used + lacks.Asked - lacks.Limit)
+	each := left / count / unit * unit
+	if each <= 0 || w.Shape.Aligned != nil && len(w.Shape.Aligned.Containers) != 1 {
+		return w, false
+	}
+	w.Shape = resize(w.Shape, func(v resource.Vector) resource.Vector { return v.With(name, min(each, v.Get(name))) })
+	return w, true
 }
 
 func rolesOf(wants []planner.Want) []gang.Role {
@@ -107,14 +246,20 @@ func (c cut) shape(s gang.Shape) (gang.Shape, bool) {
 		})
 		return out
 	}
-	s.Request = each(s.Request)
+	s = resize(s, each)
+	return s, whole
+}
+
+// resize returns a shape in which change is applied to the request and to the aligned requests of the containers.
+func resize(s gang.Shape, change func(resource.Vector) resource.Vector) gang.Shape {
+	s.Request = change(s.Request)
 	if s.Aligned != nil {
 		aligned := *s.Aligned
 		aligned.Containers = make([]numa.Claim, len(s.Aligned.Containers))
 		for i, claim := range s.Aligned.Containers {
-			aligned.Containers[i] = numa.Claim{Role: claim.Role, Asks: each(claim.Asks)}
+			aligned.Containers[i] = numa.Claim{Role: claim.Role, Asks: change(claim.Asks)}
 		}
 		s.Aligned = &aligned
 	}
-	return s, whole
+	return s
 }

@@ -50,6 +50,8 @@ type Member struct {
 	// Deployment and Template are the name of the pod's Deployment, if it has one, and the hash of its pod template.
 	Deployment string `json:"deployment,omitempty"`
 	Template   string `json:"template,omitempty"`
+	// ReplicaType is the pod's role in a training job, such as chief or worker. Only explanations use it.
+	ReplicaType string `json:"replicaType,omitempty"`
 	// Budgets lists the disruption budgets that cover the pod. It is usually empty.
 	Budgets []string `json:"budgets,omitempty"`
 }

@@ -43,6 +43,11 @@ type Holder struct {
 // Capacity returns the total capacity that is available to gangs.
 func (m *Machine) Capacity() resource.Vector { return m.book.ForGangs() }
 
+// Unavailable returns the part of Capacity that is unused on nodes that are cordoned or not ready.
+func (m *Machine) Unavailable() resource.Vector {
+	return m.book.Unusable(func([]gang.Taint) bool { return true })
+}
+
 // Nodes returns the records of at most limit nodes whose names sort after the given name.
 func (m *Machine) Nodes(after string, limit int) []NodeRecord {
 	var out []NodeRecord

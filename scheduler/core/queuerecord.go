@@ -45,6 +45,19 @@ func (m *Machine) Pending() map[string]resource.Vector {
 	return out
 }
 
+// Blocked returns, for each queue, the part of Pending that belongs to gangs that cannot start until a person changes
+// something.
+func (m *Machine) Blocked() map[string]resource.Vector {
+	out := map[string]resource.Vector{}
+	for _, g := range m.groups {
+		if g.phase == Waiting && cannotStart(g, m.verdictCode(g)) {
+			name := m.queueOf(g)
+			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
+		}
+	}
+	return out
+}
+
 func (g *group) requestInAll() resource.Vector {
 	var v resource.Vector
 	for _, mem := range g.order {

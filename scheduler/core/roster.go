@@ -66,6 +66,10 @@ func (mem *member) want() string {
 	return mem.key
 }
 
+// task returns the role that the user gave the member. The pods of a training job can all have the same role in their
+// gang.
+func (mem *member) task() string { return cmp.Or(mem.ReplicaType, mem.Role) }
+
 // wantKey returns the key that is shared by all existing and expected members with the same role and shape.
 func wantKey(role string, s *gang.Shape) string { return role + "\x00" + s.Signature() }
 

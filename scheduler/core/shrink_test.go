@@ -139,13 +139,10 @@ func TestAlternativesOfALastWaveNeedAllOfItsQuota(t *testing.T) {
 	g.MaxNeeded = new(2)
 	s.Declare(g)
 	s.run(time.Second)
-	alternatives := s.Machine.Alternatives(w.id())
-	for _, a := range alternatives {
-		if a.Foretold.Verdict.Code != gang.OverQuota {
-			t.Errorf("%d pods of %s get the verdict %s", a.Count, a.Each, a.Foretold.Verdict.Code)
-		}
-	}
-	if len(alternatives) == 0 {
-		t.Error("no alternative was tried")
+	half := one
+	half.Request.MilliCPU /= 2
+	f, _ := s.Machine.WhatIfInstead(w.id(), "", []gang.Role{{Min: 4, Max: 4, Expected: true, Shape: half}})
+	if f.Verdict.Code != gang.OverQuota {
+		t.Errorf("4 pods of half the size get the verdict %s", f.Verdict.Code)
 	}
 }

@@ -1,11 +1,25 @@
 package core
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 )
+
+// Timeline describes how the booked gang gets its capacity.
+type Timeline struct {
+	Steps []Step
+	// Placings lists the nodes that the members get after the last step.
+	Placings []Placing
+	// Members lists each member, unless the gang has more than maxPlannedMembers.
+	Members []PlannedMember
+}
 
 // Step is a point in time before a booked start at which more of the waiting gang's members fit.
 type Step struct {
@@ -25,27 +39,53 @@ type Ended struct {
 	Owner gang.Object
 }
 
-// maxSteps limits the number of plans that Way computes.
-const maxSteps = 12
+// PlannedMember is a member of a waiting gang and the node that it will get.
+type PlannedMember struct {
+	// Pod is empty if the member's pod does not exist yet.
+	Role, Pod, Node string
+	// Step is the number of steps after which the member fits on the node. It is 0 if the member fits now.
+	Step int
+}
 
-// Way returns the timeline to a gang's booked start: the gangs that must end first, and the nodes that its members then
-// get. It returns nil if the gang has no booked start.
-func (m *Machine) Way(id gang.ID) (steps []Step, then []Placing) {
+const (
+	// maxSteps limits the number of plans that Way computes for the whole gang.
+	maxSteps = 12
+	// maxPlannedMembers limits the number of members for which Way computes separate plans.
+	maxPlannedMembers = 12
+)
+
+// Way returns the timeline to the start of the booked gang. If the booked time is unknown, but the gangs with a known
+// runtime free enough capacity, the timeline follows those gangs. The result is empty for any other gang.
+func (m *Machine) Way(id gang.ID) Timeline {
 	b := m.booked
 	if b == nil || b.group.decl.ID != id || b.group.phase != Waiting || len(b.On) == 0 {
-		return nil, nil
+		return Timeline{}
 	}
-	r, f := m.request(b.group, m.need(b.group)).Request, b.Future(m.outlook(b.group))
+	n, outlook := m.need(b.group), m.outlook(b.group)
+	r, f, after := m.request(b.group, n), b.Future(outlook), b.After
+	if !b.Known {
+		known := outlook.KnownFuture()
+		if latest, fits := known.Earliest(r.Request); fits {
+			f, after = known, latest.After
+		}
+	}
+	steps, shares := m.steps(r.Request, f, after)
+	way := Timeline{Steps: steps, Placings: placings(r.Request, shares)}
+	if slots := r.slots(b.group, n, shares); len(slots) <= maxPlannedMembers {
+		way.Members = m.plannedMembers(slots, f, steps)
+	}
+	return way
+}
+
+// steps groups the awaited gangs into steps, until the request fits. It also returns the final placement.
+func (m *Machine) steps(r planner.Request, f *booking.Future, awaited []booking.Ending) (steps []Step, shares []planner.Share) {
 	waitsFor := map[gang.ID]bool{}
-	for _, e := range b.After {
+	for _, e := range awaited {
 		waitsFor[e.Gang] = true
 	}
-	each := (len(b.After) + maxSteps - 1) / maxSteps
-	txn := m.book.Suppose()
-	txn.Evict(f.Leaving...)
-	txn.Release(f.Kept...)
-	txn.Hold(f.Promised...)
-	next, known, left := Step{}, true, len(b.After)
+	each := (len(awaited) + maxSteps - 1) / maxSteps
+	txn := f.Present()
+	next, known, left := Step{}, true, len(awaited)
 	for _, e := range f.Endings {
 		if txn.End(e.Gang); !waitsFor[e.Gang] {
 			continue
@@ -62,9 +102,43 @@ func (m *Machine) Way(id gang.ID) (steps []Step, then []Placing) {
 		next.Role, next.Placed, next.Wanted = v.Role, v.Placed, v.Wanted
 		steps = append(steps, next)
 		if v.Code == "" {
-			return steps, placings(r, shares)
+			return steps, shares
 		}
 		next, known = Step{}, true
 	}
 	return steps, nil
+}
+
+// plannedMembers returns the members of a placement, each with the step after which it fits on its node.
+func (m *Machine) plannedMembers(slots []ledger.Slot, f *booking.Future, steps []Step) []PlannedMember {
+	members := make([]PlannedMember, len(slots))
+	txn := f.Present()
+	for i, s := range slots {
+		members[i] = PlannedMember{Role: s.Role, Node: s.Node, Step: len(steps)}
+		if mem := m.members[s.Claimant]; mem != nil {
+			members[i].Role, members[i].Pod = mem.task(), mem.Name
+		}
+	}
+	for at, step := range steps {
+		for i, s := range slots {
+			if members[i].Step > at && fitsOnNode(txn, &s) {
+				members[i].Step = at
+				txn.Hold(ledger.Slot{Gang: s.Gang, Node: s.Node, Shape: s.Shape})
+			}
+		}
+		for _, e := range step.Ended {
+			txn.End(e.Gang)
+		}
+	}
+	slices.SortStableFunc(members, func(a, b PlannedMember) int { return cmp.Compare(a.Step, b.Step) })
+	return members
+}
+
+func fitsOnNode(txn *ledger.WhatIf, s *ledger.Slot) bool {
+	row, exists := txn.Row(s.Node)
+	if !exists {
+		return false
+	}
+	_, v := planner.Plan(cluster.View{Rows: []cluster.Row{row}}, planner.Request{Wants: []planner.Want{{Shape: s.Shape, Count: 1}}})
+	return v.Code == ""
 }

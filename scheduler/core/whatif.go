@@ -21,6 +21,8 @@ type Prediction struct {
 	Placings []Placing
 	// Evicted describes the pods that would be evicted for the gang. It is empty if there would be no preemption.
 	Evicted string
+	// Start is the estimated start, if the gang would wait.
+	Start Estimate
 }
 
 // Placing is the number of members of one role on one node.
@@ -41,6 +43,7 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	if f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota {
 		f.Evicted = m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota)
 	}
+	f.Start = m.estimate(g, e, f.Verdict.Code, maxLine)
 	return f
 }
 
@@ -52,14 +55,14 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role) (Pr
 	if old == nil || old.phase != Waiting {
 		return Prediction{}, false
 	}
+	return m.predictInstead(old, queue, roles, maxLine), true
+}
+
+// predictInstead implements WhatIfInstead. The estimate simulates at most line starts.
+func (m *Machine) predictInstead(old *group, queue string, roles []gang.Role, line int) Prediction {
 	defer m.setAside(old)()
-	g := newGroup(id)
-	g.decl, g.declared, g.phase, g.preempts = old.decl, true, Waiting, old.preempts
-	g.decl.Queue, g.decl.Roles = cmp.Or(queue, old.decl.Queue), roles
-	g.decl.MinMember, g.decl.MinResources, g.decl.MaxNeeded = 0, resource.Vector{}, nil
-	if first := old.topPriority(); g.decl.Priority == nil && first != nil {
-		g.decl.Priority = &first.Priority
-	}
+	g := old.withRoles(roles)
+	g.decl.Queue = cmp.Or(queue, old.decl.Queue)
 	e := m.queueEntry(g)
 	f := m.predict(g, e)
 	if f.Verdict.Code == gang.Behind && f.Ahead == 0 && old.quota.lacks != nil {
@@ -68,7 +71,19 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role) (Pr
 	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
 		f.Evicted = m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota)
 	}
-	return f, true
+	f.Start = m.estimate(g, e, f.Verdict.Code, line)
+	return f
+}
+
+// withRoles returns a hypothetical copy of a waiting gang that has the given roles and no pods.
+func (g *group) withRoles(roles []gang.Role) *group {
+	variant := newGroup(g.decl.ID)
+	variant.decl, variant.declared, variant.phase, variant.preempts = g.decl, true, Waiting, g.preempts
+	variant.decl.Roles, variant.decl.MinMember, variant.decl.MinResources, variant.decl.MaxNeeded = roles, 0, resource.Vector{}, nil
+	if first := g.topPriority(); variant.decl.Priority == nil && first != nil {
+		variant.decl.Priority = &first.Priority
+	}
+	return variant
 }
 
 // setAside stops a gang from blocking other gangs, until restore is called.

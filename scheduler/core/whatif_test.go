@@ -191,14 +191,15 @@ func TestTimelineToBookedStart(t *testing.T) {
 	}
 	waits := ofPods(w, "waits", "", 2, 4)
 	w.Pass(time.Second)
-	steps, then := w.Machine.Way(waits)
+	way := w.Machine.Way(waits)
+	steps, then := way.Steps, way.Placings
 	if len(steps) != 2 || steps[0].Ended[0].Owner.Name != "runs0" || steps[0].Placed != 1 || steps[0].At.IsZero() || steps[1].Ended[0].Owner.Name != "runs1" {
 		t.Errorf("steps = %+v", steps)
 	}
 	if start := w.Machine.Records(); len(then) != 2 || !steps[1].At.After(steps[0].At) {
 		t.Errorf("it goes to %+v: %+v", then, start)
 	}
-	if steps, then := w.Machine.Way("podgroup/default/runs0"); steps != nil || then != nil {
+	if way := w.Machine.Way("podgroup/default/runs0"); way.Steps != nil || way.Placings != nil {
 		t.Error("a running gang has a timeline")
 	}
 }
@@ -221,13 +222,10 @@ func TestStartEstimatesBehindBookedGang(t *testing.T) {
 	first, second := declare("first", 2, 4, 20*time.Minute), declare("second", 1, 4, time.Hour)
 	third, fourth, last := declare("third", 1, 4, time.Hour), declare("fourth", 1, 4, 0), declare("last", 2, 4, time.Minute)
 	for id, want := range map[gang.ID]time.Duration{second: 30 * time.Minute, third: 30 * time.Minute, fourth: 90 * time.Minute} {
-		at, known := w.Machine.Later(id)
-		if late := at.Sub(began) - want; !known || late < 0 || late > 3*time.Minute {
-			t.Errorf("%s starts after %s: %t, want %s", id, at.Sub(began), known, want)
-		}
+		wantEstimate(t, w.Machine.Later(id), began.Add(want), false)
 	}
 	for _, id := range []gang.ID{runs, first, last, "podgroup/default/none"} { // The last gang waits for a gang that never ends.
-		if at, known := w.Machine.Later(id); known {
+		if at := w.Machine.Later(id).At; !at.IsZero() {
 			t.Errorf("%s is predicted to start at %s", id, at)
 		}
 	}

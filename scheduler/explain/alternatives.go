@@ -10,8 +10,8 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
-// alternatives predicts when a gang would start if its resources were divided among more or fewer pods, or if it had
-// only the pods that fit now. It returns no predictions if queries have used up their share of the scheduler's time.
+// alternatives predicts when a gang would start with other numbers or sizes of pods. It returns no predictions if
+// queries have used up their share of the scheduler's time.
 func (a *API) alternatives(r *http.Request, id gang.ID) ([]v1.Alternative, error) {
 	var found []core.Alternative
 	if err := a.Query(r.Context(), func(m *core.Machine) {
@@ -23,7 +23,8 @@ func (a *API) alternatives(r *http.Request, id gang.ID) ([]v1.Alternative, error
 	for i := range found {
 		f := &found[i]
 		out[i] = v1.Alternative{
-			If: describeAlternative(f), Role: f.Role, Count: f.Count, Request: amountsOf(f.Each), Foretold: predictionOf(&f.Foretold),
+			If: describeAlternative(f), Role: f.Role, Count: f.Count, Request: amountsOf(f.Each), CurrentRequest: amountsOf(f.WasEach),
+			Foretold: predictionOf(&f.Foretold), Sooner: f.Sooner, Behind: f.Behind,
 		}
 	}
 	return out, nil
@@ -41,13 +42,17 @@ func describeAlternative(a *core.Alternative) string {
 	}
 	name := resource.CPU
 	for _, device := range a.WasEach.Extra {
-		name = device.Name
+		if a.Each.Get(device.Name) != device.Value {
+			name = device.Name
+		}
 	}
 	each := " each"
 	if a.Count == 1 {
 		each = ""
 	}
-	return fmt.Sprintf("%s had %s%s, instead of %d with %s",
-		gang.Count(a.Count, a.Role), resource.Describe(name, a.Each.Get(name)), each,
-		a.Was, resource.Number(name, a.WasEach.Get(name)))
+	was := resource.Number(name, a.WasEach.Get(name))
+	if a.Count != a.Was {
+		was = fmt.Sprintf("%d with %s", a.Was, was)
+	}
+	return fmt.Sprintf("%s had %s%s, instead of %s", gang.Count(a.Count, a.Role), resource.Describe(name, a.Each.Get(name)), each, was)
 }

@@ -198,11 +198,12 @@ func (a *API) Queues(r *http.Request) (*v1.QueueList, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, total, err := a.allQueues(r)
+	list, err := a.allQueues(r)
 	if err != nil {
 		return nil, err
 	}
-	list := &v1.QueueList{Items: []v1.Queue{}, Total: total}
+	all := list.Items
+	list.Items = []v1.Queue{}
 	for i := range all {
 		switch {
 		case all[i].Name <= q.after:
@@ -221,13 +222,13 @@ func (a *API) Queue(r *http.Request) (*v1.Queue, error) {
 	if _, err := readQuery(r); err != nil {
 		return nil, err
 	}
-	all, _, err := a.allQueues(r)
+	all, err := a.allQueues(r)
 	if err != nil {
 		return nil, err
 	}
 	name := r.PathValue("name")
-	if i := slices.IndexFunc(all, func(q v1.Queue) bool { return q.Name == name }); i >= 0 {
-		return &all[i], nil
+	if i := slices.IndexFunc(all.Items, func(q v1.Queue) bool { return q.Name == name }); i >= 0 {
+		return &all.Items[i], nil
 	}
 	return nil, &v1.Problem{
 		Title: "queue " + name + " not found", Status: http.StatusNotFound,
@@ -235,19 +236,23 @@ func (a *API) Queue(r *http.Request) (*v1.Queue, error) {
 	}
 }
 
-func (a *API) allQueues(r *http.Request) (out []v1.Queue, total v1.Amounts, err error) {
+func (a *API) allQueues(r *http.Request) (*v1.QueueList, error) {
 	var records []core.QueueRecord
-	var pending map[string]resource.Vector
-	var capacity resource.Vector
+	var pending, blocked map[string]resource.Vector
+	var capacity, unavailable resource.Vector
 	if err := a.Query(r.Context(), func(m *core.Machine) {
-		records, pending, capacity = m.QueueRecords(), m.Pending(), m.Capacity()
+		records, pending, blocked = m.QueueRecords(), m.Pending(), m.Blocked()
+		capacity, unavailable = m.Capacity(), m.Unavailable()
 	}); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	list := &v1.QueueList{Total: amountsOf(capacity.Positive()), Unavailable: amountsOf(unavailable)}
 	for i := range records {
 		if r := &records[i]; r.Declared || r.Name == queue.Default {
-			out = append(out, queueOf(r, pending[r.Name]))
+			q := queueOf(r, pending[r.Name])
+			q.Blocked = amountsOf(blocked[r.Name])
+			list.Items = append(list.Items, q)
 		}
 	}
-	return out, amountsOf(capacity.Positive()), nil
+	return list, nil
 }

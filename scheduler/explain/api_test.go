@@ -108,7 +108,7 @@ func TestGangIncludesPositionReasonAndSince(t *testing.T) {
 	w := tenants()
 	got := read[v1.Gang](t, caller(w, "red"), "/v1/gangs/red/fourth")
 	if got.Start != nil {
-		got.Start.Steps, got.Start.Placings = nil, nil // These fields have their own test.
+		got.Start.Steps, got.Start.Placings, got.Start.Members = nil, nil, nil // These fields have their own tests.
 	}
 	want := v1.Gang{
 		Kind: "podgroup", Namespace: "red", Name: "fourth",

@@ -34,7 +34,7 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 			return nil, err
 		}
 	}
-	return &g, a.addStartSteps(r, record, g.Start)
+	return &g, a.addOutlook(r, record.Gang, &g)
 }
 
 // find returns the record of the gang that a name refers to.

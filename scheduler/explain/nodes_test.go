@@ -57,7 +57,7 @@ func TestWhatIfReplacesWaitingGang(t *testing.T) {
 func TestWaitingGangIncludesStepsAndAlternatives(t *testing.T) {
 	w := tenants()
 	g := read[v1.Gang](t, caller(w, "red"), "/v1/gangs/red/fourth?alternatives=true")
-	if g.Start == nil || len(g.Start.Steps) != 1 || len(g.Start.Placings) == 0 {
+	if g.Start == nil || len(g.Start.Steps) != 1 || len(g.Start.Placings) == 0 || len(g.Start.Members) != 2 {
 		t.Fatalf("its start is %+v", g.Start)
 	}
 	for _, may := range []string{"", "red"} {
@@ -74,5 +74,19 @@ func TestWaitingGangIncludesStepsAndAlternatives(t *testing.T) {
 	}
 	if got := strings.Join(sooner, "; "); got != "4 pods had 0.5 CPU each, instead of 2 with 1" && got != "there was 1 pod instead of 2" {
 		t.Errorf("it would be sooner if %s", got)
+	}
+}
+
+func TestQuotaHoldersOfOtherTenantsAreAnonymous(t *testing.T) {
+	w := tenants()
+	declare(w, "red", "sixth", "batch", 1)
+	for namespace, want := range map[string]v1.QuotaHolder{
+		"red":  {Amount: "2"},
+		"blue": {Amount: "2", Namespace: "blue", Kind: "PodGroup", Name: "first"},
+	} {
+		quota := read[v1.Gang](t, caller(w, "red", namespace), "/v1/gangs/red/sixth").Quota
+		if quota == nil || quota.Limit != "2" || quota.Used != "2" || quota.Requested != "1" || len(quota.Holders) != 1 || quota.Holders[0] != want {
+			t.Errorf("a caller with access to %s got %+v, want the holder %+v", namespace, quota, want)
+		}
 	}
 }

@@ -5,48 +5,90 @@ import (
 
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 )
 
-// addStartSteps adds to the response the steps that must happen before a gang can start. If other gangs are ahead in
-// line, it adds an estimated start time instead. The steps and the estimate both require running the planner, so they
-// are omitted if queries have used up their share of the scheduler's time.
-func (a *API) addStartSteps(r *http.Request, record *core.Record, start *v1.Start) error {
-	if start == nil {
+// maxHolders is the maximum number of gangs that are listed as users of a quota.
+const maxHolders = 12
+
+// addOutlook adds to the response for a waiting gang the steps that lead to its start, an estimated start time, and the
+// users of its quota. These require running the planner, so they are omitted if queries have used up their share of the
+// scheduler's time.
+func (a *API) addOutlook(r *http.Request, id gang.ID, g *v1.Gang) error {
+	if g.Start == nil {
 		return nil
 	}
-	if start.Nodes == 0 {
-		return a.Query(r.Context(), func(m *core.Machine) {
-			a.searchAllowance.spend(a.Now, func() { start.Supposed, _ = m.Later(record.Gang) })
-		})
-	}
-	var steps []core.Step
-	var placings []core.Placing
-	if err := a.Query(r.Context(), func(m *core.Machine) {
-		a.searchAllowance.spend(a.Now, func() { steps, placings = m.Way(record.Gang) })
-	}); err != nil {
+	var way core.Timeline
+	var estimate core.Estimate
+	var quota *core.QuotaUse
+	err := a.Query(r.Context(), func(m *core.Machine) {
+		a.searchAllowance.spend(a.Now, func() { way, estimate, quota = m.Way(id), m.Later(id), m.QuotaUse(id) })
+	})
+	if err != nil {
 		return err
 	}
+	setEstimate(g.Start, estimate)
+	for _, p := range way.Placings {
+		g.Start.Placings = append(g.Start.Placings, v1.Placing(p))
+	}
+	for _, member := range way.Members {
+		g.Start.Members = append(g.Start.Members, v1.PlannedMember(member))
+	}
 	sees := a.accessChecker(r)
+	if g.Start.Steps, err = stepsOf(way.Steps, sees); err != nil || quota == nil {
+		return err
+	}
+	g.Quota, err = quotaOf(quota, sees)
+	return err
+}
+
+func setEstimate(start *v1.Start, e core.Estimate) {
+	if e.Partial {
+		start.By = e.At
+	} else {
+		start.Supposed = e.At
+	}
+}
+
+func stepsOf(steps []core.Step, sees func(namespace string) (bool, error)) ([]v1.Step, error) {
+	var out []v1.Step
 	for _, s := range steps {
 		step := v1.Step{At: s.At, Role: s.Role, Placed: s.Placed, Wanted: s.Wanted}
 		for _, e := range s.Ended {
-			_, namespace, _ := e.Gang.Split()
-			may, err := sees(namespace)
-			if err != nil {
-				return err
-			}
-			if may {
-				step.Ended = append(step.Ended, nameOf(e.Gang, e.Owner))
-			} else {
+			name := nameOf(e.Gang, e.Owner)
+			switch may, err := sees(name.Namespace); {
+			case err != nil:
+				return nil, err
+			case may:
+				step.Ended = append(step.Ended, name)
+			default:
 				step.Others++
 			}
 		}
-		start.Steps = append(start.Steps, step)
+		out = append(out, step)
 	}
-	for _, p := range placings {
-		start.Placings = append(start.Placings, v1.Placing(p))
+	return out, nil
+}
+
+func quotaOf(q *core.QuotaUse, sees func(namespace string) (bool, error)) (*v1.QuotaUse, error) {
+	format := func(amount int64) string { return formatExact(q.Resource, amount) }
+	listed := min(len(q.Holders), maxHolders)
+	out := &v1.QuotaUse{
+		Queue: q.Queue, Resource: q.Resource, Limit: format(q.Limit), Used: format(q.Used), Requested: format(q.Asked),
+		More: len(q.Holders) - listed,
 	}
-	return nil
+	for _, h := range q.Holders[:listed] {
+		holder, name := v1.QuotaHolder{Amount: format(h.Amount), Ends: h.Ends}, nameOf(h.Gang, h.Owner)
+		may, err := sees(name.Namespace)
+		if err != nil {
+			return nil, err
+		}
+		if may {
+			holder.Namespace, holder.Kind, holder.Name = name.Namespace, name.Kind, name.Name
+		}
+		out.Holders = append(out.Holders, holder)
+	}
+	return out, nil
 }
 
 // accessChecker returns a function that reports whether the caller may see a namespace, and caches the results. After

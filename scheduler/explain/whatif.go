@@ -82,6 +82,10 @@ func predictionOf(f *core.Prediction) v1.Foretold {
 		v := verdictOf(&f.Verdict)
 		out.Verdict = &v
 	}
+	if !f.Start.At.IsZero() {
+		out.Estimate = &v1.Start{}
+		setEstimate(out.Estimate, f.Start)
+	}
 	for _, p := range f.Placings {
 		out.Placings = append(out.Placings, v1.Placing(p))
 	}

@@ -12,6 +12,9 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
+// replicaTypeLabel is the label in which Kubeflow's training jobs name the role of a pod.
+const replicaTypeLabel = "training.kubeflow.org/replica-type"
+
 // podSet returns the PodSet event for a pod that has not ended. If id is empty, the pod belongs to no gang, and the
 // event only records the capacity that the pod uses.
 func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
@@ -29,6 +32,7 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 			Shape: s, Created: p.CreationTimestamp.Time, Priority: int64(ptr.Deref(p.Spec.Priority, 0)),
 			NeverPreempts: ptr.Deref(p.Spec.PreemptionPolicy, v1.PreemptLowerPriority) == v1.PreemptNever,
 			Starting:      role == RoleDriver && !ready(p),
+			ReplicaType:   p.Labels[replicaTypeLabel],
 		}
 		if by := controller(p); by != nil && kindOf(id) == kindPod {
 			e.Member.Controller = string(by.UID)

@@ -64,7 +64,7 @@ func nameOf(g *explainv1.Gang) string {
 func queuesOf(list *explainv1.QueueList) *queueList {
 	out := &queueList{
 		TypeMeta: typeOf("QueueList"), ListMeta: metav1.ListMeta{Continue: list.Continue},
-		Items: make([]v1alpha1.Queue, len(list.Items)), Total: list.Total,
+		Items: make([]v1alpha1.Queue, len(list.Items)), Total: list.Total, Unavailable: list.Unavailable,
 	}
 	for i := range list.Items {
 		out.Items[i] = v1alpha1.Queue(queueOf(&list.Items[i]))

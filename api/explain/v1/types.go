@@ -59,6 +59,8 @@ type Gang struct {
 	Extra *Extra `json:"extra,omitempty"`
 	// Start is the start estimate for a gang that waits for its turn or for capacity.
 	Start *Start `json:"start,omitempty"`
+	// Quota describes the quota that the gang waits for. It is set only in responses for a single gang.
+	Quota *QuotaUse `json:"quota,omitempty"`
 	// Ends is the time by which a started gang is expected to finish, if known.
 	Ends time.Time `json:"ends,omitzero"`
 	// Forecast is the predicted end of a started gang that does not declare its runtime.
@@ -108,8 +110,47 @@ type Alternative struct {
 	Count int `json:"count"`
 	// Request is the resource request of each of these members.
 	Request Amounts `json:"request"`
-	// Foretold is the predicted outcome.
+	// CurrentRequest is the resource request that each member of the role has now.
+	CurrentRequest Amounts `json:"currentRequest,omitempty"`
+	// Foretold is the predicted outcome, if the gang keeps its position in the queue.
 	Foretold Foretold `json:"foretold"`
+	// Sooner reports whether the change is expected to make the gang start earlier.
+	Sooner bool `json:"sooner,omitempty"`
+	// Behind is the number of gangs that wait behind this gang. They go first if the gang is submitted again.
+	Behind int `json:"behind,omitempty"`
+}
+
+// QuotaUse describes the limit that keeps a gang waiting, and the gangs that count toward that limit. Amounts are
+// Kubernetes quantities.
+type QuotaUse struct {
+	// Queue is the queue that has the limit: the gang's queue or one of its ancestors.
+	Queue string `json:"queue"`
+	// Resource is the name of the limited resource.
+	Resource string `json:"resource"`
+	// Limit is the queue's limit for the resource.
+	Limit string `json:"limit"`
+	// Used is the amount that gangs use, or that is guaranteed to other queues.
+	Used string `json:"used"`
+	// Requested is the amount that the waiting gang requests.
+	Requested string `json:"requested"`
+	// Holders lists up to 12 gangs that use the quota, starting with the gang that ends first.
+	Holders []QuotaHolder `json:"holders,omitempty"`
+	// More is the number of gangs that use the quota and are not in Holders.
+	More int `json:"more,omitempty"`
+}
+
+// QuotaHolder is a gang that uses quota. A gang that is hidden from the caller has no namespace, kind or name.
+type QuotaHolder struct {
+	// Namespace is the gang's namespace.
+	Namespace string `json:"namespace,omitempty"`
+	// Kind is the kind of the gang's owner.
+	Kind string `json:"kind,omitempty"`
+	// Name is the name of the gang's owner.
+	Name string `json:"name,omitempty"`
+	// Amount is the quota that the gang uses.
+	Amount string `json:"amount"`
+	// Ends is the time by which the gang is expected to finish, if known.
+	Ends time.Time `json:"ends,omitzero"`
 }
 
 // Extra describes the members of a started gang that are above its minimum. These members start individually.
@@ -178,15 +219,32 @@ type Start struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Moved explains why the start is later than previously estimated.
 	Moved string `json:"moved,omitempty"`
-	// Supposed is the estimated start of a gang that is not at the head of its queue. It assumes that the gangs ahead
-	// start as soon as they fit, that all gangs run for their declared runtime, and that no gang from another queue
-	// goes first. It is set only in responses for a single gang.
+	// Supposed is the estimated start of a gang that waits for quota or behind other gangs. It assumes that the gangs
+	// ahead start as soon as they fit, that all gangs run for their declared runtime, and that no gang from another
+	// queue goes first. It is set only in responses for a single gang.
 	Supposed time.Time `json:"supposed,omitzero"`
+	// By replaces Supposed if the gang also waits for gangs with an unknown runtime. It is the estimated start if those
+	// gangs keep running, so the gang can start earlier.
+	By time.Time `json:"by,omitzero"`
 	// Steps lists, in order, the steps that lead to the start. It is set only for the gang at the head of the queue,
 	// and only in responses for a single gang.
 	Steps []Step `json:"steps,omitempty"`
 	// Placings lists the nodes on which the members will be placed. It is set under the same conditions as Steps.
 	Placings []Placing `json:"placings,omitempty"`
+	// Members lists each member with its node. It is set under the same conditions as Steps, for up to 12 members.
+	Members []PlannedMember `json:"members,omitempty"`
+}
+
+// PlannedMember is a member of a waiting gang and the node that it is expected to get.
+type PlannedMember struct {
+	// Role is the member's role.
+	Role string `json:"role,omitempty"`
+	// Pod is the name of the member's pod. It is unset if the pod is not created yet.
+	Pod string `json:"pod,omitempty"`
+	// Node is the node's name.
+	Node string `json:"node"`
+	// Step is the number of steps after which the member fits on the node. It is unset if the member fits now.
+	Step int `json:"step,omitempty"`
 }
 
 // Step is a point at which other gangs finish and free capacity for more members of a waiting gang.
@@ -251,6 +309,8 @@ type QueueList struct {
 	Items []Queue `json:"items"`
 	// Total is the capacity that all queues share.
 	Total Amounts `json:"total,omitempty"`
+	// Unavailable is the part of Total that is unused on nodes that are cordoned or not ready.
+	Unavailable Amounts `json:"unavailable,omitempty"`
 	// Continue is the token for the next page. It is empty on the last page.
 	Continue string `json:"continue,omitempty"`
 }
@@ -302,6 +362,8 @@ type Queue struct {
 	MaxNonPreemptible Amounts `json:"maxNonPreemptible,omitempty"`
 	// Pending is the total request of the queue's own waiting gangs.
 	Pending Amounts `json:"pending,omitempty"`
+	// Blocked is the part of Pending that belongs to gangs that cannot start until a person changes something.
+	Blocked Amounts `json:"blocked,omitempty"`
 	// Share is the highest ratio of used to deserved capacity among all resources.
 	Share float64 `json:"share"`
 	// Waiting is the number of waiting gangs in this queue, excluding its descendants.
@@ -428,6 +490,8 @@ type Foretold struct {
 	Queue string `json:"queue"`
 	// Ahead is the number of waiting gangs that would be ahead in the queue.
 	Ahead int `json:"ahead"`
+	// Estimate is the start estimate, if the gang would wait and a time is known. Either Supposed or By is set.
+	Estimate *Start `json:"estimate,omitempty"`
 }
 
 // Placing is the number of members of one role that are placed on one node.

@@ -64,6 +64,8 @@ type QueueList struct {
 	Items []Queue `json:"items"`
 	// Total is the capacity that all queues share.
 	Total explainv1.Amounts `json:"total,omitempty"`
+	// Unavailable is the part of Total that is unused on nodes that are cordoned or not ready.
+	Unavailable explainv1.Amounts `json:"unavailable,omitempty"`
 }
 
 // Node describes the capacity of a node and the gangs that use it.

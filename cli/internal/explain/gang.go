@@ -12,6 +12,8 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/resource"
 )
 
 // showGang prints why a gang is in its current state, when it will start, and the supporting details.
@@ -56,6 +58,7 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 	f.Add("Start time", startOf(g))
 	f.Add("Fix", v.Cure)
 	f.Add("Waiting for", endingsText(g.Start))
+	f.Add("Quota used by", holdersText(g.Quota))
 	f.Add("Alternative", alternativesText(g.Alternatives))
 	f.Add("End time", endOf(g))
 	if g.Bound > 0 {
@@ -130,8 +133,9 @@ func startOf(g *explainv1.Gang) string {
 		text = fmt.Sprintf("%s at the latest, in %s, on %s",
 			clock(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
 	case !s.Supposed.IsZero():
-		text = "about " + clock(s.Supposed) + ", if the jobs ahead of it start as soon as they fit, and all jobs run for their " +
-			"declared durations"
+		text = estimateText(s) + ", if the jobs ahead of it start as soon as they fit, and all jobs run for their declared durations"
+	case !s.By.IsZero():
+		text = estimateText(s) + ", unless other jobs go first; sooner if jobs without a declared runtime end"
 	case g.Verdict.Code == "OverQuota":
 		text = "unknown: the job must first get quota"
 	case s.Nodes > 0:
@@ -175,18 +179,75 @@ func endingsText(s *explainv1.Start) string {
 // maxEndings limits the number of jobs that endingsText names.
 const maxEndings = 6
 
-// alternativesText lists the changes that would let a gang start now.
-func alternativesText(all []explainv1.Alternative) string {
-	var now []string
-	for i := range all {
-		if all[i].Foretold.Starts {
-			now = append(now, all[i].If)
-		}
+// estimateText returns an estimated start time in the words that the console also uses.
+func estimateText(s *explainv1.Start) string {
+	if !s.By.IsZero() {
+		return "by " + clock(s.By) + " at the latest"
 	}
-	if len(now) == 0 {
+	return "about " + clock(s.Supposed)
+}
+
+// holdersText lists the gangs that use the quota that a gang waits for.
+func holdersText(q *explainv1.QuotaUse) string {
+	if q == nil {
 		return ""
 	}
-	return "the job would start now if " + strings.Join(now, "; or if ")
+	var holders []string
+	for _, h := range q.Holders[:min(len(q.Holders), maxEndings)] {
+		name, amount := "another tenant", h.Amount
+		if h.Name != "" {
+			name = h.Namespace + "/" + h.Name
+		}
+		if parsed, err := quantity.Parse(h.Amount); err == nil {
+			value := parsed.Value()
+			if q.Resource == resource.CPU {
+				value = parsed.MilliValue()
+			}
+			amount = resource.Describe(q.Resource, value)
+		}
+		if !h.Ends.IsZero() {
+			amount += " until " + clock(h.Ends)
+		}
+		holders = append(holders, fmt.Sprintf("%s (%s)", name, amount))
+	}
+	if more := len(q.Holders) + q.More - len(holders); more > 0 {
+		holders = append(holders, fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(holders, ", ")
+}
+
+// alternativesText lists the changes that would let a gang start sooner.
+func alternativesText(all []explainv1.Alternative) string {
+	changes := map[string][]string{}
+	var starts []string
+	behind := 0
+	for i := range all {
+		a := &all[i]
+		start := "after queuing"
+		switch {
+		case a.Foretold.Starts: // Older scheduler versions do not set Sooner.
+			start = "now"
+		case !a.Sooner:
+			continue
+		case a.Foretold.Estimate != nil:
+			start = estimateText(a.Foretold.Estimate)
+		}
+		if changes[start] == nil {
+			starts = append(starts, start)
+		}
+		changes[start], behind = append(changes[start], a.If), a.Behind
+	}
+	if len(starts) == 0 {
+		return ""
+	}
+	for i, start := range starts {
+		starts[i] = start + " if " + strings.Join(changes[start], "; or if ")
+	}
+	text := "the job would start " + strings.Join(starts, "; or ")
+	if behind > 0 {
+		text += fmt.Sprintf(" (if you submit it again, %s will go first)", output.Count(behind, "waiting job"))
+	}
+	return text
 }
 
 // clock formats a time in the local time zone. It includes the date unless the date is today.

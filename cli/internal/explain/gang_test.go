@@ -98,3 +98,28 @@ func TestWhatIfKeepsTheCaseOfTheJobName(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitForQuotaShowsHoldersATimeAndHelpfulChanges(t *testing.T) {
+	at := time.Now().Add(time.Hour)
+	g := &explainv1.Gang{
+		Start: &explainv1.Start{By: at},
+		Quota: &explainv1.QuotaUse{Resource: "cpu", More: 2, Holders: []explainv1.QuotaHolder{
+			{Namespace: "a", Name: "sweep", Amount: "8", Ends: at}, {Amount: "4"},
+		}},
+		Alternatives: []explainv1.Alternative{
+			{If: "small", Sooner: true, Behind: 1, Foretold: explainv1.Foretold{Starts: true}},
+			{If: "useless", Behind: 1, Foretold: explainv1.Foretold{Estimate: &explainv1.Start{Supposed: at}}},
+			{If: "medium", Sooner: true, Behind: 1, Foretold: explainv1.Foretold{Estimate: &explainv1.Start{Supposed: at}}},
+		},
+	}
+	for got, want := range map[string]string{
+		startOf(g):           "by " + clock(at) + " at the latest, unless other jobs go first; sooner if jobs without a declared runtime end",
+		holdersText(g.Quota): "a/sweep (8 CPUs until " + clock(at) + "), another tenant (4 CPUs), 2 more",
+		alternativesText(g.Alternatives): "the job would start now if small; or about " + clock(at) + " if medium " +
+			"(if you submit it again, 1 waiting job will go first)",
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

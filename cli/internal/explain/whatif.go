@@ -205,6 +205,6 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	}
 	v := result.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
-	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v}
+	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v, Start: result.Estimate}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }

@@ -85,7 +85,7 @@ func (c *Client) Queues(ctx context.Context, query url.Values) (*explainv1.Queue
 	if err := send(ctx, request, &list); err != nil {
 		return nil, err
 	}
-	page := &explainv1.QueueList{Continue: list.Continue, Total: list.Total}
+	page := &explainv1.QueueList{Continue: list.Continue, Total: list.Total, Unavailable: list.Unavailable}
 	for i := range list.Items {
 		page.Items = append(page.Items, list.Items[i].Status)
 	}

@@ -1630,7 +1630,7 @@ export interface components {
         ClusterLoad: {
             /** @description One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage. */
             kinds: components["schemas"]["LoadSeries"][] | null;
-            /** @description The total requests of waiting jobs. */
+            /** @description The total requests of waiting jobs, without jobs that cannot start. */
             pending: number[] | null;
             /** @description One series for each queue, sorted by name. A queue's usage includes its child queues. */
             queues: components["schemas"]["LoadSeries"][] | null;
@@ -1815,6 +1815,7 @@ export interface components {
             /** Format: int64 */
             place?: number;
             queue: string;
+            quota?: components["schemas"]["QuotaUse"];
             slots?: components["schemas"]["GangSlot"][] | null;
             start?: components["schemas"]["StartPlan"];
             verdict: components["schemas"]["Verdict"];
@@ -1832,13 +1833,19 @@ export interface components {
         };
         GangAlternative: {
             /** Format: int64 */
+            behind?: number;
+            /** Format: int64 */
             count: number;
+            currentRequest?: {
+                [key: string]: string;
+            };
             foretold: components["schemas"]["PlacementForecast"];
             if: string;
             request: {
                 [key: string]: string;
             };
             role?: string;
+            sooner?: boolean;
         };
         GangSlot: {
             elastic?: boolean;
@@ -2619,11 +2626,19 @@ export interface components {
         PlacementForecast: {
             /** Format: int64 */
             ahead: number;
+            estimate?: components["schemas"]["StartPlan"];
             evicted?: string;
             placings?: components["schemas"]["PodPlacement"][] | null;
             queue: string;
             starts: boolean;
             verdict?: components["schemas"]["Verdict"];
+        };
+        PlannedMember: {
+            node: string;
+            pod?: string;
+            role?: string;
+            /** Format: int64 */
+            step?: number;
         };
         PodPlacement: {
             /** Format: int64 */
@@ -2688,6 +2703,9 @@ export interface components {
             total: number;
         };
         Queue: {
+            blocked?: {
+                [key: string]: string;
+            };
             borrowed?: {
                 [key: string]: string;
             };
@@ -2744,6 +2762,28 @@ export interface components {
             total?: {
                 [key: string]: string;
             };
+            /** @description The part of total that is unused on nodes that are cordoned or not ready. */
+            unavailable?: {
+                [key: string]: string;
+            };
+        };
+        QuotaHolder: {
+            amount: string;
+            /** Format: date-time */
+            ends?: string;
+            kind?: string;
+            name?: string;
+            namespace?: string;
+        };
+        QuotaUse: {
+            holders?: components["schemas"]["QuotaHolder"][] | null;
+            limit: string;
+            /** Format: int64 */
+            more?: number;
+            queue: string;
+            requested: string;
+            resource: string;
+            used: string;
         };
         ReshapeJobRequest: {
             /**
@@ -2751,7 +2791,7 @@ export interface components {
              * @description The new number of pods.
              */
             count: number;
-            /** @description The resource requests of each pod. */
+            /** @description The resource requests of each pod. Resources that are not listed keep their requests. */
             request: {
                 [key: string]: string;
             };
@@ -3133,6 +3173,8 @@ export interface components {
             slow?: components["schemas"]["SlowSparkTask"];
         };
         StartForecast: {
+            /** @description The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate. */
+            estimate?: components["schemas"]["StartPlan"];
             /**
              * Format: int64
              * @description The number of nodes on which the job would start.
@@ -3160,6 +3202,9 @@ export interface components {
         StartPlan: {
             /** Format: date-time */
             at?: string;
+            /** Format: date-time */
+            by?: string;
+            members?: components["schemas"]["PlannedMember"][] | null;
             moved?: string;
             /** Format: int64 */
             nodes?: number;

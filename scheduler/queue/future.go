@@ -1,0 +1,57 @@
+package queue
+
+import (
+	"iter"
+	"strings"
+
+	"muster.sh/muster/scheduler/gang"
+)
+
+// Future is a hypothetical state of the queues, in which some waiting gangs have started. It never changes the tree.
+type Future struct {
+	tree    *Tree
+	started map[gang.ID]account
+}
+
+// Future returns a Future that equals the current state.
+func (t *Tree) Future() *Future { return &Future{t, map[gang.ID]account{}} }
+
+// Start charges a queue for a waiting gang.
+func (f *Future) Start(id gang.ID, queue string, d Demand) { f.started[id] = account{queue, d} }
+
+// HasQuota reports whether a queue would have quota for a demand after the given gangs have ended.
+func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
+	t := f.tree
+	t.update()
+	n := t.nodes[queue]
+	if n == nil {
+		return true // The queue is not declared and has no gangs, so it has no limits.
+	}
+	var changes []account
+	for _, a := range f.started {
+		changes = append(changes, a)
+	}
+	for _, id := range ended {
+		a, started := f.started[id]
+		if !started {
+			a = t.accounts[id]
+		}
+		changes = append(changes, account{a.queue, a.charge.negative()})
+	}
+	defer t.suppose(changes)()
+	return n.refusal(more, t.total) == nil
+}
+
+// Holders returns the gangs that count toward the limit that caused a refusal, each with its amount, in unspecified
+// order.
+func (t *Tree) Holders(r *Refusal) iter.Seq2[gang.ID, int64] {
+	t.update()
+	return func(yield func(gang.ID, int64) bool) {
+		for id, a := range t.accounts {
+			amount := a.charge.of(r.Part).Get(r.Resource)
+			if amount > 0 && !strings.HasPrefix(string(id), promised) && t.IsIn(a.queue, r.Queue) && !yield(id, amount) {
+				return
+			}
+		}
+	}
+}
