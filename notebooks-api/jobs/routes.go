@@ -291,6 +291,8 @@ type Queues struct {
 	Body struct {
 		Items []explainv1.Queue `json:"items"`
 		Total explainv1.Amounts `json:"total,omitempty" doc:"The capacity that is available to all queues together."`
+
+		Unavailable explainv1.Amounts `json:"unavailable,omitempty" doc:"The part of total that is unused on nodes that are cordoned or not ready."`
 	} `nameHint:"QueueList"`
 }
 
@@ -300,7 +302,7 @@ func (a *API) listQueues(ctx context.Context, _ *struct{}) (*Queues, error) {
 	queues.Body.Items, err = schedulerclient.AllQueues(func(query url.Values) (*explainv1.QueueList, error) {
 		page, err := a.scheduler.Queues(ctx, query)
 		if err == nil {
-			queues.Body.Total = page.Total
+			queues.Body.Total, queues.Body.Unavailable = page.Total, page.Unavailable
 		}
 		return page, err
 	})

@@ -1,7 +1,6 @@
 package run
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +32,8 @@ type historyService struct {
 	follow  func(context.Context)
 	ready   func() bool
 	sampler *capacity.Sampler
+	// podsOn is nil without a database.
+	podsOn func(nodes map[string]bool) []capacity.Pod
 	// refused limits the audit rows of refused requests, by caller.
 	refused *limit.Limits
 	log     *slog.Logger
@@ -55,10 +56,11 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 	p.follow = func(ctx context.Context) { pods.Run(ctx, watcher.Client(), watcher.Ready, o.Log) }
 	p.sampler = &capacity.Sampler{Recorder: p.recorder, Log: o.Log, Kinds: func() map[string]history.Pod {
 		return pods.Sums(func(namespace string, labels map[string]string) string {
-			job, _ := index.JobOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Labels: labels}})
-			return cmp.Or(job.Kind, nonJobKind(labels))
+			kind, _ := workloadOf(index, namespace, labels)
+			return kind
 		})
 	}}
+	p.podsOn = func(nodes map[string]bool) []capacity.Pod { return workloadPods(index, pods.On(nodes)) }
 	if metrics != nil {
 		p.sampler.Idle = func(ctx context.Context) ([]history.Idle, error) {
 			idleGPUs, err := usage.IdleGPUs(ctx, metrics)
@@ -74,16 +76,30 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 	return p, nil
 }
 
-// nonJobKind returns the Muster kind of a pod that belongs to no job, or an empty string.
-func nonJobKind(labels map[string]string) string {
+// workloadOf returns the kind and name of the job, notebook, VM or service that a pod belongs to, or empty strings.
+func workloadOf(index *jobs.Index, namespace string, labels map[string]string) (kind, name string) {
+	if job, known := index.JobOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Labels: labels}}); known {
+		return job.Kind, job.Name
+	}
 	for label, kind := range map[string]string{
 		v1alpha1.NotebookLabel: "Notebook", v1alpha1.LightVMLabel: "LightVM", v1alpha1.MicroserviceLabel: "Microservice",
 	} {
 		if labels[label] != "" {
-			return kind
+			return kind, labels[label]
 		}
 	}
-	return ""
+	return "", ""
+}
+
+// workloadPods returns the pods that belong to a workload.
+func workloadPods(index *jobs.Index, pods []usage.BoundPod) []capacity.Pod {
+	var out []capacity.Pod
+	for i := range pods {
+		if kind, name := workloadOf(index, pods[i].Namespace, pods[i].Labels); kind != "" {
+			out = append(out, capacity.Pod{Pod: pods[i].Pod, Name: pods[i].Name, Node: pods[i].Node, Kind: kind, Workload: name})
+		}
+	}
+	return out
 }
 
 func openDatabase(o *Options) (*history.Store, error) {

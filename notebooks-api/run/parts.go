@@ -105,7 +105,9 @@ func newPermissions(_ context.Context, p *platform) (server.Part, error) {
 }
 
 func newPool(_ context.Context, p *platform) (server.Part, error) {
-	return capacity.New(p.callerClients.Scheduler, p.access, p.history.store), nil
+	pool := capacity.New(p.callerClients.Scheduler, p.access, p.history.store)
+	pool.Pods = p.history.podsOn
+	return pool, nil
 }
 
 func newProgress(_ context.Context, p *platform) (server.Part, error) {

@@ -43,7 +43,7 @@ type Pods struct {
 // holder is a pod that is bound to a node. Pods.mu guards it.
 type holder struct {
 	history.Pod
-	name string
+	name, node string
 	// labels and naming are captured when the pod is first seen on a node. Later changes to the pod do not affect
 	// billing.
 	labels map[string]string
@@ -118,6 +118,26 @@ func (p *Pods) Sums(groupBy func(namespace string, labels map[string]string) str
 		sums[key] = sum
 	}
 	return sums
+}
+
+// BoundPod is a pod that holds resources on a node.
+type BoundPod struct {
+	history.Pod
+	Name, Node string
+	Labels     map[string]string
+}
+
+// On returns the pods on the given nodes. Callers must not change the labels.
+func (p *Pods) On(nodes map[string]bool) []BoundPod {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	var pods []BoundPod
+	for _, h := range p.holding {
+		if nodes[h.node] {
+			pods = append(pods, BoundPod{h.Pod, h.name, h.node, h.labels})
+		}
+	}
+	return pods
 }
 
 // Idle sums the idle GPUs of pods by namespace, queue and submitter.
@@ -239,7 +259,7 @@ func (p *Pods) observe(object any, deleted bool) {
 func (p *Pods) hold(pod *corev1.Pod) *holder {
 	h := &holder{
 		Pod:  history.Pod{ID: string(pod.UID), Namespace: pod.Namespace, Started: startOf(pod)},
-		name: pod.Name, labels: pod.Labels, naming: namingOf(pod),
+		name: pod.Name, node: pod.Spec.NodeName, labels: pod.Labels, naming: namingOf(pod),
 	}
 	p.holding[h.ID] = h
 	if _, known := p.gangs[h.naming.gang]; h.naming.driver && !known {

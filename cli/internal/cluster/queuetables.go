@@ -32,7 +32,7 @@ func tree(list []explainv1.Queue) []branch {
 		for _, q := range below[parent] {
 			b := branch{Queue: q, depth: depth, waiting: q.Waiting, pending: map[string]float64{}}
 			for name := range q.Pending {
-				b.pending[name] = amountOf(q.Pending, name)
+				b.pending[name] = amountOf(q.Pending, name) - amountOf(q.Blocked, name)
 			}
 			at := len(out)
 			out = append(out, b)

@@ -57,9 +57,14 @@ func podsAtOnce(spec *batchv1.JobSpec) int {
 }
 
 func resizeJob(o *unstructured.Unstructured, count int64) error {
+	parallelism, _, _ := unstructured.NestedInt64(o.Object, "spec", "parallelism")
+	completions, _, _ := unstructured.NestedInt64(o.Object, "spec", "completions")
+	if completions <= parallelism { // Otherwise the Job works through a list of tasks, which must stay complete.
+		completions = count
+	}
 	return errors.Join(
 		unstructured.SetNestedField(o.Object, count, "spec", "parallelism"),
-		unstructured.SetNestedField(o.Object, count, "spec", "completions"),
+		unstructured.SetNestedField(o.Object, completions, "spec", "completions"),
 		unstructured.SetNestedField(o.Object, strconv.FormatInt(count, 10),
 			"spec", "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation),
 	)

@@ -85,6 +85,9 @@ func (t training) podSets(field string) []PodSet {
 				Role: strings.ToLower(string(role)), Count: int(ptr.Deref(r.Replicas, 1)), Template: r.Template,
 				TemplatePath: []string{"spec", field, string(role), "template"},
 				SetCount: func(o *unstructured.Unstructured, count int64) error {
+					// These minimums describe the old pods. Without them, all pods start together.
+					unstructured.RemoveNestedField(o.Object, "spec", "runPolicy", "schedulingPolicy", "minAvailable")
+					unstructured.RemoveNestedField(o.Object, "spec", "runPolicy", "schedulingPolicy", "minResources")
 					return unstructured.SetNestedField(o.Object, count, "spec", field, string(role), "replicas")
 				},
 			})

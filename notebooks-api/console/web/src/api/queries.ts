@@ -90,13 +90,15 @@ export const me = queryOptions({
 export interface Pool {
   items: Queue[]
   total: Record<string, string>
+  // unavailable is the part of total that is unused on nodes that are cordoned or not ready.
+  unavailable: Record<string, string>
 }
 
 export const pool = queryOptions({
   queryKey: ['queues'],
   queryFn: async ({ signal }) => {
-    const { items, total } = dataOf(await api.GET('/v1/queues', { signal }))
-    return { items: items ?? [], total: total ?? {} } satisfies Pool
+    const { items, total, unavailable } = dataOf(await api.GET('/v1/queues', { signal }))
+    return { items: items ?? [], total: total ?? {}, unavailable: unavailable ?? {} } satisfies Pool
   },
   refetchInterval: 5000,
 })
