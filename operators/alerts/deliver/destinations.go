@@ -25,7 +25,7 @@ var (
 const recipientHint = "use one plain mail address such as alice@example.com, or one WeCom user ID such as alice"
 
 // Destinations returns a pending delivery for each mail address, and for each other channel. It rejects a recipient or
-// a named channel that would have no effect. An error is a *field.Error. An empty namespace means the administrators, who
+// a named channel that would have no effect. An error is a *field.Error. An empty namespace means the administrators. They
 // can name any channel and any mail domain.
 func (s *Sender) Destinations(namespace string, recipients, channels []string) ([]v1alpha1.AlertDelivery, error) {
 	selected, err := s.selectChannels(namespace, channels)

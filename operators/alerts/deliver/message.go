@@ -96,7 +96,7 @@ func (m *linkedMessage) text(limit int, escape func(string) string) string {
 	}
 }
 
-// summary describes what has happened, for the first workloads and their first pods.
+// summary returns the condition, and the values of the first workloads and their first pods.
 func (m *linkedMessage) summary(workloads, pods int) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, m.subject())
