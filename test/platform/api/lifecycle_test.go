@@ -38,6 +38,7 @@ kind: OperatorsConfiguration
 spark: {progress: {interval: 0s}}
 notebooks: {activityInterval: 0s, profiles: %s}
 notifications: {hosts: [%q], networks: [127.0.0.0/8]}
+alerts: {channels: [{name: unset, default: true, webhook: {urlFile: /dev/null}}]}
 `, profiles, strings.TrimPrefix(b.URL, "http://"))
 }
 

@@ -34,6 +34,7 @@ var createBodies = map[string]string{
 	"/livy/sessions":     `{"driverMemory": "100g", "conf": {"spark.kubernetes.container.image": "spark:4.0.4", "spark.kubernetes.namespace": "a"}}`,
 	"/v1/notebooks":      `{"name": "NAME", "profile": "small", "memory": "100Gi"}`,
 	"/v1/services":       `{"namespace": "a", "name": "NAME", "image": "shop", "ports": ["8080"], "memory": "100Gi"}`,
+	"/v1/alerts":         `{"namespace": "a", "name": "NAME", "metric": "jobFailed"}`,
 	"/v1/vms":            `{"namespace": "a", "name": "NAME", "image": "machine", "memory": "100Gi"}`,
 }
 
@@ -41,6 +42,7 @@ var createBodies = map[string]string{
 var bodies = map[string]string{
 	"change-job": `{"queue": "default"}`, "reshape-job": `{"count": 1, "request": {"cpu": "1"}}`, "change-notebook": `{"memory": "90Gi"}`,
 	"change-kernel-session": `{"name": "x"}`, "livy-run-statement": `{"code": "1"}`,
+	"change-alert": `{"description": "x"}`, "silence-alert": `{"for": "1h"}`,
 	"change-service": `{"replicas": 2}`, "resize-vm": `{"memory": "90Gi"}`,
 }
 
@@ -76,6 +78,8 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 	"list-services":       func(*testing.T) request { return request{path: "/v1/services?namespace=a"} },
 	"list-vms":            func(*testing.T) request { return request{path: "/v1/vms?namespace=a"} },
 	"create-service":      func(*testing.T) request { return intruderAt("/v1/services") },
+	"list-alerts":         func(*testing.T) request { return request{path: "/v1/alerts?namespace=a"} },
+	"create-alert":        func(*testing.T) request { return intruderAt("/v1/alerts") },
 	"create-vm":           func(*testing.T) request { return intruderAt("/v1/vms") },
 	"submit-notebook":     func(*testing.T) request { return manifestAt("notebooks", "muster.sh/v1alpha1", "Notebook") },
 	"submit-service":      func(*testing.T) request { return manifestAt("services", "muster.sh/v1alpha1", "Microservice") },

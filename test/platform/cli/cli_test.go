@@ -35,8 +35,9 @@ type fixture struct {
 }
 
 func TestJobsByTheCommandLine(t *testing.T) {
+	config, robot := alertChannels(t)
 	ctx, c := testcluster.Start(t, testcluster.Spec{
-		Scheduler: testcluster.Muster, Nodes: 4, Shape: "cpu=4,memory=16Gi", Operators: true, API: true,
+		Scheduler: testcluster.Muster, Nodes: 4, Shape: "cpu=4,memory=16Gi", Operators: true, OperatorsConfig: config, API: true,
 	})
 	c.PlaySpark(ctx, t)
 	s := &fixture{T: t, Cluster: c, ctx: ctx}
@@ -66,6 +67,7 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s.endsConnect()
 	c.RequireNoFault(t, 0)
 	s.managesWorkloads()
+	s.managesAlertRules(robot)
 	s.loses()
 }
 
