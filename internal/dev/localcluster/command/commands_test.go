@@ -81,7 +81,7 @@ func TestUpPassesOnTheSchedulerConfiguration(t *testing.T) {
 func TestBadFlagsOfUpAreNamed(t *testing.T) {
 	for _, flag := range []string{
 		"--sim-node-shape=cpu=4", "--node-memory=much", "--feature-gates=A", "--feature-gates=A=perhaps", "--runtime-config=x",
-		"--scheduler-config=missing.yaml", "--scheduler-config=up.go",
+		"--scheduler-config=missing.yaml", "--scheduler-config=up.go", "--alerts-config=missing.yaml", "--alerts-config=up.go",
 	} {
 		name, _, _ := strings.Cut(flag, "=")
 		if _, err := specOf(t, flag); err == nil || !strings.Contains(err.Error(), name) {

@@ -121,6 +121,32 @@ func TestForwardReachesAServerInTheHubAndEndsWithIt(t *testing.T) {
 	}
 }
 
+func TestForwardToHostReachesAServerOnTheHost(t *testing.T) {
+	hub := newHub(t)
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	go func() {
+		if conn, err := server.Accept(); err == nil {
+			_, _ = io.WriteString(conn, "host")
+			_ = conn.Close()
+		}
+	}()
+	if err := hub.ForwardToHost(server.Addr().String()); err != nil {
+		t.Fatal(err)
+	}
+	conn, err := hub.Dial(server.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if got, err := io.ReadAll(conn); err != nil || string(got) != "host" {
+		t.Errorf("read %q, error %v", got, err)
+	}
+}
+
 func TestForwardClosesConnectionIfTargetRefuses(t *testing.T) {
 	hub := newHub(t)
 	outside, err := hub.Forward(t.Context(), "127.0.0.1:0", net.JoinHostPort(HubIP().String(), "7001"))
