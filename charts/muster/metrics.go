@@ -2,7 +2,6 @@ package chart
 
 import (
 	_ "embed"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
@@ -32,7 +31,10 @@ type MonitoringServer struct {
 // Monitoring returns the server with the given name.
 func Monitoring(name string) MonitoringServer {
 	var s MonitoringServer
-	for _, o := range slices.DeleteFunc(objectsOf(metricsAsRendered), func(o *unstructured.Unstructured) bool { return o.GetName() != name }) {
+	for _, o := range objectsOf(metricsAsRendered) {
+		if o.GetName() != name {
+			continue
+		}
 		switch o.GetKind() {
 		case "ConfigMap":
 			s.Files, _, _ = unstructured.NestedStringMap(o.Object, "data")

@@ -44,7 +44,8 @@ func (e *examination) alerts(ctx context.Context) ([]Finding, error) {
 			continue
 		}
 		if _, err := e.get(ctx, in.namespace, strings.TrimSuffix(address, "/")+"/-/ready"); err != nil {
-			found = append(found, requestFailed("Alertmanager", address, err, "Start Alertmanager, or correct the chart value alerts.alertmanagerURL."))
+			found = append(found, requestFailed("Alertmanager", address, err,
+				"Start Alertmanager, or correct the chart value alerts.alertmanagerURL."))
 		}
 		if len(in.Alerts.Channels) == 0 {
 			found = append(found, Finding{
@@ -80,7 +81,8 @@ func (e *examination) checkAlertRules(ctx context.Context) ([]Finding, error) {
 	const fix = "The status of each rule has the cause: kubectl -n NAMESPACE describe alertrule NAME"
 	var found []Finding
 	if len(unavailable) > 0 {
-		found = append(found, Finding{Level: Fault, Problem: fmt.Sprintf("These AlertRules are not evaluated: %s.", list(unavailable)), Fix: fix})
+		problem := fmt.Sprintf("These AlertRules are not evaluated: %s.", list(unavailable))
+		found = append(found, Finding{Level: Fault, Problem: problem, Fix: fix})
 	}
 	if len(undelivered) > 0 {
 		problem := fmt.Sprintf("The last notification of these AlertRules has not reached every receiver: %s.", list(undelivered))

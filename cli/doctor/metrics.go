@@ -108,7 +108,8 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 func (e *examination) checkStore(ctx context.Context, in installation) []Finding {
 	found, err := e.runStoreChecks(ctx, in, storeChecks)
 	if err != nil {
-		found = append(found, requestFailed("The metrics store", in.Metrics.URL, err, "Start the store, or correct the chart value metrics.url."))
+		found = append(found, requestFailed("The metrics store", in.Metrics.URL, err,
+			"Start the store, or correct the chart value metrics.url."))
 	}
 	return found
 }

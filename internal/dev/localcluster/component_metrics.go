@@ -134,7 +134,8 @@ func (c *Cluster) authorize(ctx context.Context, server monitoringServer) error 
 		return err
 	}
 	const lifetime = 365 * 24 * time.Hour
-	response, err := c.client.CoreV1().ServiceAccounts(chart.RenderedNamespace).CreateToken(ctx, server.object, &authenticationv1.TokenRequest{
+	accounts := c.client.CoreV1().ServiceAccounts(chart.RenderedNamespace)
+	response, err := accounts.CreateToken(ctx, server.object, &authenticationv1.TokenRequest{
 		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: ptr.To(int64(lifetime.Seconds()))},
 	}, metav1.CreateOptions{})
 	if err != nil {

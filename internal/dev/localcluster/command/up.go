@@ -90,8 +90,8 @@ its objects, ports and certificates, and resized to match the flags.`,
 		"store, which takes minutes")
 	f.BoolVar(&flags.spec.Gateway, "gateway", false, "run Traefik and MetalLB, and print the Gateway's URLs; starts one real node "+
 		"unless --nodes is set; the first run downloads Traefik")
-	f.BoolVar(&flags.metrics, "metrics", false, "run VictoriaMetrics, vmalert and Alertmanager, for charts and alerts; starts one real "+
-		"node unless --nodes is set; the first run builds them, which takes minutes")
+	f.BoolVar(&flags.metrics, "metrics", false, "run VictoriaMetrics, vmalert and Alertmanager, for charts and alerts; starts one "+
+		"real node unless --nodes is set; the first run builds them, which takes minutes")
 	f.StringVar(&flags.alertsConfig, "alerts-config", "", "YAML file with the channels and mailDomains of AlertRules; implies --metrics")
 	f.BoolVar(&flags.spec.AuditLog, "audit-log", false, "record every write request in audit.log in the state directory")
 	f.BoolVar(&flags.spec.SeparateProcesses, "separate-processes", false, "run etcd, API server and controller manager as three processes")
