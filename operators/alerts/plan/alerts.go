@@ -121,6 +121,9 @@ func (s *Step) resolve(o *Observation) {
 // missing value shows neither.
 func (s *Step) hasEnded(o *Observation, a v1alpha1.Alert) bool {
 	w, known := o.Workloads[a.UID]
+	if s.Rule.Metric.IsEvent() && w.HasValue && s.announced(a) {
+		return false // The event lasts. Its duration can drop, because a restarted operator estimates the start.
+	}
 	return o.Settled && !isMomentary(a) && !o.predates(a) && !w.Firing && !s.holds(w) && (w.HasValue || w.Idle || !known)
 }
 

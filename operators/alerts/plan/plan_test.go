@@ -288,6 +288,23 @@ func TestAMomentaryEventIsNotifiedOnce(t *testing.T) {
 	w.expect("Firing", "Firing etl")
 }
 
+func TestALastingEventEndsWithTheEventOrWithALongerDuration(t *testing.T) {
+	w := newWorld(t, "vmDown")
+	w.rule.Spec.For = "5m"
+	w.set("db", 60, false)
+	w.expect("Pending")
+	w.set("db", 360, true)
+	w.expect("Firing", "Firing db 6m")
+	w.set("db", 60, false)
+	w.expect("Firing")
+	w.rule.Spec.For = "10m"
+	w.expect("Pending", "Resolved db 1m")
+	w.set("db", 660, true)
+	w.expect("Firing", "Firing db 11m")
+	delete(w.workloads, "db")
+	w.expect("OK", "Resolved db")
+}
+
 func TestThousandsOfWorkloadsAreEachNotifiedOnce(t *testing.T) {
 	for _, metric := range []string{"jobFailed", "memory"} {
 		w := newWorld(t, metric)
