@@ -59,7 +59,8 @@ func (c *catalog) all(ctx context.Context) ([]*entry, error) {
 	all, namespaces := make([]*entry, 0, len(list.Items)), map[string]map[string]*entry{}
 	for namespace, rules := range byNamespace {
 		entries := c.namespaces[namespace]
-		if len(entries) != len(rules) || slices.ContainsFunc(rules, func(ar *v1alpha1.AlertRule) bool { return !entries[ar.Name].describes(ar) }) {
+		changed := func(ar *v1alpha1.AlertRule) bool { return !entries[ar.Name].describes(ar) }
+		if len(entries) != len(rules) || slices.ContainsFunc(rules, changed) {
 			entries = c.judge(rules)
 		}
 		namespaces[namespace] = entries

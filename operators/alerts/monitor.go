@@ -62,7 +62,7 @@ type snapshot struct {
 	conditions map[string]health
 }
 
-// observation returns what is known about an accepted rule, or nil.
+// observation returns the current data for an accepted rule, or nil if there is none.
 func (s *snapshot) observation(e *entry) *plan.Observation {
 	key := e.Key()
 	for _, h := range []health{s.components, s.conditions[key]} {

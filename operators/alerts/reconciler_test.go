@@ -125,6 +125,8 @@ func (g *rig) Instant(_ context.Context, query string, _ time.Time) (model.Vecto
 	} else if !strings.Contains(query, "muster_alert_threshold") {
 		return nil, nil
 	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	g.queries++
 	for _, e := range g.acceptedRules() {
 		if query == selectionQuery || strings.Contains(query, e.Key()) {

@@ -15,7 +15,7 @@ import (
 	"muster.sh/muster/internal/workloadmetrics"
 )
 
-// Observation is what the store and Alertmanager report about one AlertRule.
+// Observation holds the values and the alerts that the store and Alertmanager report for one AlertRule.
 type Observation struct {
 	Time time.Time
 	// Problem is the reason why the rule cannot be evaluated. If it is set, the other fields are ignored.

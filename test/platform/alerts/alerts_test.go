@@ -105,7 +105,7 @@ func (r *rig) receive(w http.ResponseWriter, request *http.Request) {
 	r.messages = append(r.messages, text)
 }
 
-// await polls until a condition holds. The condition also describes what it has seen.
+// await polls until a condition holds. The condition also returns its input, for the failure message.
 func (r *rig) await(what string, condition func() (seen any, done bool)) {
 	r.Helper()
 	var seen any
