@@ -224,7 +224,7 @@ func TestEveryEventIsExplained(t *testing.T) {
 	p := read("docs/guides/troubleshooting.md", string(text))
 	_, harmless, _ := strings.Cut(p.text, "\n## Events that need no action\n")
 	count := 0
-	for _, program := range []string{"scheduler", "operators/spark", "operators/tensorflow", "operators/lifecycle", "operators/notebook", "operators/microservice", "operators/lightvm"} {
+	for _, program := range []string{"scheduler", "operators/spark", "operators/tensorflow", "operators/lifecycle", "operators/notebook", "operators/microservice", "operators/lightvm", "operators/alerts"} {
 		found, err := events(root, program)
 		if err != nil {
 			t.Fatal(err)

@@ -26,7 +26,7 @@ var elsewhere = []string{"JobSet", "LeaderWorkerSet", "SparkApplication", "Sched
 func shown() []byte {
 	var documents [][]byte
 	for _, definition := range append(slices.Concat(chart.JobDefinitions(), chart.NodeDefinitions()), chart.NetworkAttachmentDefinition()) {
-		if !slices.Contains([]string{"Notebook", "LightVM", "Microservice", "NetworkProfile", "NetworkAttachmentDefinition"}, definition.Spec.Names.Kind) {
+		if !slices.Contains([]string{"Notebook", "LightVM", "Microservice", "AlertRule", "NetworkProfile", "NetworkAttachmentDefinition"}, definition.Spec.Names.Kind) {
 			continue
 		}
 		document, err := yaml.Marshal(definition)

@@ -1,0 +1,11 @@
+package alerts
+
+import (
+	"testing"
+
+	"muster.sh/muster/internal/dev/metricsdoc"
+)
+
+func TestTheReferenceHasAllMetricsOfAlertRules(t *testing.T) {
+	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of AlertRules", deliveriesTotal, rulesByState)
+}
