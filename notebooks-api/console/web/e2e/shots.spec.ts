@@ -1,54 +1,64 @@
 import { type Page, expect, test } from '@playwright/test'
 
-// These tests save a screenshot of every page in the directory SHOTS, using the server's current data.
-// hack/console-shots runs them on a dedicated cluster.
-const directory = process.env.SHOTS ?? ''
+import { headersOf, signIn } from './support'
+
+// This test saves screenshots of every page and tab in the directory SHOTS, using the server's current data. ONLY is an
+// optional regular expression for their names. hack/console-shots runs the test on a dedicated cluster.
+const { SHOTS: directory = '', ONLY: only = '' } = process.env
 test.skip(directory === '', 'SHOTS is not set')
 
-const token = process.env.MUSTER_TOKEN ?? ''
-
-const sizes = {
-  light: { colorScheme: 'light', viewport: { width: 1440, height: 900 } },
-  dark: { colorScheme: 'dark', viewport: { width: 1440, height: 900 } },
-  small: { colorScheme: 'light', viewport: { width: 1120, height: 700 } },
-  phone: { colorScheme: 'light', viewport: { width: 390, height: 844 } },
+const layouts = {
+  light: { colorScheme: 'light', width: 1440, height: 900 },
+  dark: { colorScheme: 'dark', width: 1440, height: 900 },
+  small: { colorScheme: 'light', width: 1120, height: 700 },
+  phone: { colorScheme: 'light', width: 390, height: 844 },
 } as const
 
-interface Job {
-  id: string
-  name: string
-  state: string
+// queries holds the URL parameters with which a page shows more than its default.
+const queries: Record<string, string> = {
+  'what-if': '?workers=10&gpus=2&cpus=8&memory=32', nodes: '?job=default%2Fdetector-sweep', notebooks: '?whose=all',
 }
 
-async function jobs(page: Page): Promise<Job[]> {
-  const response = await page.request.get('/v1/jobs?limit=500', { headers: { Authorization: `Bearer ${token}` } })
-  return ((await response.json()) as { items: Job[] }).items
-}
+const wanted = (name: string) => new RegExp(only).test(name)
 
-for (const [name, { colorScheme, viewport }] of Object.entries(sizes)) {
-  test(name, async ({ page }) => {
-    test.setTimeout(600_000)
-    await page.setViewportSize(viewport)
+async function capture(page: Page, name: string) {
+  await expect(page.locator('[aria-busy=true]')).toHaveCount(0)
+  await page.waitForLoadState('networkidle', { timeout: 2000 }).catch(() => undefined) // A streaming log keeps the network busy.
+  for (const [layout, { colorScheme, width, height }] of Object.entries(layouts)) {
+    await page.setViewportSize({ width, height })
     await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' })
-    await page.goto('/console/')
-    await page.screenshot({ path: `${directory}/signin-${name}.png` })
-    await page.getByLabel(/token/i).fill(token)
-    await page.getByRole('button', { name: 'Sign in' }).click()
-    const pages: Record<string, string> = {
-      overview: '', jobs: 'jobs', 'what-if': 'what-if?workers=10&gpus=2&cpus=8&memory=32', queues: 'queues', nodes: 'nodes?job=default%2Fdetector-sweep', usage: 'usage', notebooks: 'notebooks?whose=all',
-    }
-    const all = await jobs(page)
-    const running = all.find(({ state }) => state === 'Running')
-    if (running) pages['job-running'] = `jobs/${running.id}`
-    for (const job of all) {
-      const wanted = /^show-(.+)$/.exec(job.name)?.[1]
-      if (wanted) pages[`job-${wanted}`] = `jobs/${job.id}`
-    }
-    for (const [pageName, path] of Object.entries(pages)) {
-      await page.goto(`/console/${path}`)
-      await expect(page.getByRole('heading', { level: 1 })).toBeVisible()
-      await page.waitForLoadState('networkidle', { timeout: 3000 }).catch(() => undefined) // A streaming log keeps the network busy.
-      await page.screenshot({ path: `${directory}/${pageName}-${name}.png`, fullPage: name !== 'small' && pageName !== 'nodes' })
-    }
-  })
+    await page.screenshot({ path: `${directory}/${name}-${layout}.png`, fullPage: layout !== 'small' && name !== 'nodes' })
+    expect.soft(await page.evaluate(() => document.documentElement.scrollWidth), `the width of ${name}-${layout}`).toBeLessThanOrEqual(width)
+  }
+  await page.setViewportSize(layouts.light)
 }
+
+async function visit(page: Page, name: string, path: string) {
+  if (!wanted(name)) return
+  await page.goto(path)
+  await expect(page.getByRole('heading', { level: 1 })).toBeVisible()
+  await capture(page, name)
+}
+
+const linksIn = (page: Page, navigation: string) =>
+  page.getByRole('navigation', { name: navigation }).getByRole('link').evaluateAll((links) => links.map((link) => (link as HTMLAnchorElement).href))
+
+test('every page and tab', async ({ page }) => {
+  test.setTimeout(1_800_000)
+  await page.goto('/console/')
+  if (wanted('signin')) await capture(page, 'signin')
+  await signIn(page, '/console/')
+  for (const path of [...(await linksIn(page, 'Pages')), '/console/submit']) {
+    const name = /\/console\/(.+)/.exec(path)?.[1] ?? 'overview'
+    await visit(page, name, path + (queries[name] ?? ''))
+  }
+  // A workload with a name such as show-failed gets screenshots with names such as job-failed-events.
+  for (const noun of ['job', 'service', 'vm', 'notebook']) {
+    const { items } = (await (await page.request.get(`/v1/${noun}s`, { headers: headersOf() })).json()) as { items: { id: string; name: string }[] | null }
+    for (const { id, name } of (items ?? []).filter((item) => /^show-[a-z]+$/.test(item.name))) {
+      await page.goto(`/console/${noun}s/${id}`)
+      await expect(page.getByRole('heading', { name: 'Manifest' })).toBeVisible()
+      for (const path of await linksIn(page, 'Tabs')) await visit(page, `${name.replace('show', noun)}-${new URL(path).searchParams.get('tab') ?? ''}`, path)
+    }
+  }
+})
