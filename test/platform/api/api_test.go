@@ -100,6 +100,8 @@ func TestJobsOverHTTP(t *testing.T) {
 	t.Run("schedules are created, updated, run and awaited", s.schedules)
 	t.Run("notebooks wait, start, stop and restart", s.runsNotebooks)
 	t.Run("Livy clients run batches", s.servesLivy)
+	t.Run("callers learn their permissions and namespaces", s.reportsPermissions)
+	t.Run("a job has details, ports and a timeline", s.describesWorkloads)
 	t.Run("no route exposes another tenant's jobs", s.separates)
 	t.Run("responses match the OpenAPI description", s.answersAsDescribed)
 	t.Run("a cancelled run that blocks its CronJob ends", s.endsCancelledRuns)
