@@ -24,14 +24,14 @@ export function Fragments({ gang }: { gang: Gang }) {
     <section>
       <div className="head">
         <h2>Free {needsGPUs ? 'GPUs' : 'CPUs'} by node</h2>
-        <span className="q">{reservedPods.size > 0 ? `the job will start on ${count(reservedPods.size, 'reserved node')}` : 'not enough to start all pods at once'}</span>
+        <span className="q">{reservedPods.size > 0 ? `the job is expected to start on ${count(reservedPods.size, 'node')}` : 'not enough to start all pods at once'}</span>
       </div>
       <ul className="zones pieces">
         {shown.slice(0, maxNodes).map((machine) => (
           <li key={machine.name} className={reservedPods.has(machine.name) ? 'reserved' : ''}>
             <Link className="nd" to={`/nodes?node=${encodeURIComponent(machine.name)}`}>
               <span className="nm">{machine.name}</span>
-              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', machine.gpus - machine.freeGPUs], ['free', machine.freeGPUs]]} /> : <span>{Math.floor(free(machine))} of {needsGPUs ? machine.gpus : machine.cpus} free</span>}
+              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', machine.usedGPUs], ['free', machine.freeGPUs]]} /> : <span>{Math.floor(free(machine))} of {needsGPUs ? machine.gpus : machine.cpus} free</span>}
               {reservedPods.has(machine.name) && <span className="has">will run {count(reservedPods.get(machine.name) ?? 0, 'pod')}</span>}
             </Link>
           </li>

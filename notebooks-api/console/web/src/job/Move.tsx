@@ -1,8 +1,8 @@
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useState } from 'react'
 
 import { type Job, Problem, api, dataOf } from '../api/client'
-import { allQueues } from '../api/queries'
+import { usePermissions } from '../api/permissions'
 import { ConfirmButton } from '../ui/ConfirmButton'
 
 // isMovable reports whether a job can still be moved to another queue.
@@ -32,12 +32,13 @@ async function move({ id = '', state, kind }: Job, queue: string): Promise<Job> 
   }
 }
 
-// Move is a button that moves a waiting job to another queue.
+// Move is a button that moves a waiting job to another queue that its namespace may use.
 export function Move({ job }: { job: Job }) {
   const client = useQueryClient()
-  const queues = (useQuery(allQueues).data ?? []).filter(({ name, state }, _, all) => state === 'Open' && name !== job.effectiveQueue && !all.some(({ parent }) => parent === name))
+  const permissions = usePermissions(job.namespace)
+  const queues = permissions.may('change', job.kind) ? permissions.queues.filter((name) => name !== job.effectiveQueue) : []
   const [selected, choose] = useState('')
-  const queue = selected || queues[0]?.name
+  const queue = queues.includes(selected) ? selected : queues[0]
   const moving = useMutation({ mutationFn: (to: string) => move(job, to), onSettled: () => client.invalidateQueries() })
   if (!queue) return null
   return (
@@ -47,7 +48,7 @@ export function Move({ job }: { job: Job }) {
         label="Change queue" question={<>Move <span className="m">{job.name}</span> to another queue?</>} disabled={moving.isPending} onConfirm={() => moving.mutate(queue)}
         consequence="The job will start over at the back of the new queue."
       >
-        <p><label>Queue <select className="field" value={queue} onChange={(event) => choose(event.target.value)}>{queues.map(({ name }) => <option key={name}>{name}</option>)}</select></label></p>
+        <p><label>Queue <select className="field" value={queue} onChange={(event) => choose(event.target.value)}>{queues.map((name) => <option key={name}>{name}</option>)}</select></label></p>
       </ConfirmButton>
     </>
   )

@@ -1,50 +1,44 @@
 import type { Gang, Job } from '../api/client'
-import { Cells } from '../ui/Cell'
 import { count } from '../format/text'
-import { requiresAction } from './summary'
+import { Cells } from '../ui/Cell'
+import { Alternatives } from './Alternatives'
 import { Fragments } from './Fragments'
 import { Lanes } from './Lanes'
-import { Quota } from './Quota'
-import { Alternatives } from './Alternatives'
+import { nounOf } from './lanes'
+import { QuotaChart, QuotaHolders } from './Quota'
+import './waiting.css'
 
 const maxCells = 200
 
-// Waiting explains why a gang is waiting: how many members have capacity, which constraints rule out nodes, and the
-// scheduler's message.
+// Waiting explains why a job is waiting: a picture of the wait, the changes that would shorten it, and the evidence.
 export function Waiting({ job, gang }: { job: Job; gang: Gang }) {
-  const { verdict } = gang
-  const wanted = verdict.wanted ?? 0
-  const placed = verdict.placed ?? 0
-  const never = requiresAction(verdict)
+  const { verdict, quota } = gang
+  const ruledOut = verdict.ruledOut ?? []
   return (
     <>
-      {wanted > 0 && (
-        <section>
-          <div className="head">
-            <h2>{placed} of {count(wanted, roleOf(verdict))} {never ? 'would fit on empty nodes' : `${placed === 1 ? 'has' : 'have'} capacity now`}</h2>
-            <span className="q">all pods must start together</span>
-          </div>
-          {wanted <= maxCells && <p className="mass"><Cells of={[['has', placed], ['wants', wanted - placed]]} /></p>}
-          {!never && <Lanes job={job} gang={gang} />}
-        </section>
-      )}
-      {verdict.code === 'OverQuota' && <Quota gang={gang} />}
-      <Alternatives job={job} gang={gang} />
-      {verdict.code === 'NoRoom' && <Fragments gang={gang} />}
+      {quota && <QuotaChart job={job} gang={gang} quota={quota} />}
+      {verdict.wanted ? (verdict.needsAction ? <EmptyClusterFit verdict={verdict} /> : <Lanes job={job} gang={gang} />) : null}
       <div className="two">
-        <section>
-          <div className="head"><h2>Scheduler message</h2></div>
-          <p className="m words">{verdict.message}</p>
-        </section>
-        {verdict.ruledOut && verdict.ruledOut.length > 0 && <RuledOut nodes={verdict.nodes ?? 0} by={verdict.ruledOut} />}
+        <div>
+          <Alternatives job={job} gang={gang} />
+          {verdict.code === 'NoRoom' && <Fragments gang={gang} />}
+        </div>
+        <div>
+          {quota && <QuotaHolders quota={quota} />}
+          {ruledOut.length > 0 && <RuledOut nodes={verdict.nodes ?? 0} by={ruledOut} />}
+        </div>
       </div>
     </>
   )
 }
 
-// The scheduler uses the role "default" for members that have no role.
-function roleOf({ role }: Gang['verdict']): string {
-  return role === undefined || role === '' || role === 'default' ? 'pod' : role
+function EmptyClusterFit({ verdict: { placed = 0, wanted = 0, role } }: { verdict: Gang['verdict'] }) {
+  return (
+    <section>
+      <div className="head"><h2>{placed} of {count(wanted, nounOf(role))} would fit on empty nodes</h2><span className="q">all pods must start together</span></div>
+      {wanted <= maxCells && <p className="mass"><Cells of={[['has', placed], ['wants', wanted - placed]]} /></p>}
+    </section>
+  )
 }
 
 function RuledOut({ nodes, by }: { nodes: number; by: NonNullable<Gang['verdict']['ruledOut']> }) {

@@ -1,45 +1,59 @@
 import type { Gang } from '../api/client'
+import { count } from '../format/text'
 import { formatTime } from '../format/time'
-
-// Lane is one row of the timeline. It represents one or more members of a gang.
-export interface Lane {
-  size: number
-  // placed is true if these members have capacity now. Other members get capacity when another job ends, at the time in
-  // until, if known.
-  placed: boolean
-  until?: number
-  waitingFor?: string
-}
 
 type Step = NonNullable<NonNullable<Gang['start']>['steps']>[number]
 
-const maxLanes = 12
-
-// lanesOf returns one lane per member. For a large gang, members that wait for the same event share a lane.
-export function lanesOf(gang: Gang): Lane[] {
-  const { placed = 0, wanted = 0, role } = gang.verdict
-  const groups: Lane[] = placed > 0 ? [{ size: placed, placed: true }] : []
-  const steps = gang.start?.steps ?? []
-  let covered = placed
-  steps.forEach((step, i) => {
-    const last = i === steps.length - 1
-    const placedAfter = last ? wanted : step.role === role ? Math.min(step.placed ?? covered, wanted) : covered
-    if (placedAfter <= covered) return
-    groups.push({ size: placedAfter - covered, placed: false, waitingFor: describeBlockers(step), ...(step.at && { until: new Date(step.at).getTime() }) })
-    covered = placedAfter
-  })
-  if (covered < wanted) groups.push({ size: wanted - covered, placed: false, ...(gang.start?.at && { until: new Date(gang.start.at).getTime() }) })
-  if (wanted > maxLanes) return groups
-  return groups.flatMap((group) => Array.from({ length: group.size }, () => ({ ...group, size: 1 })))
+// Lane is one row of the timeline. It represents one or more pods of a job.
+export interface Lane {
+  name: string
+  node?: string
+  size: number
+  // placed is true if these pods have capacity now. Other pods get capacity after the jobs in step have ended, if those
+  // jobs are known.
+  placed: boolean
+  step?: Step | undefined
 }
 
-// describeBlockers names the jobs that must end before the members get capacity.
-export function describeBlockers({ ended, others = 0, at }: Step): string {
+// The scheduler uses the role "default" for members that have no role.
+export function nounOf(role: string | undefined): string {
+  return role === undefined || role === '' || role === 'default' ? 'pod' : role
+}
+
+// lanesOf returns one lane per pod if the scheduler has planned each pod. Otherwise pods that wait for the same jobs
+// share a lane.
+export function lanesOf(gang: Gang, jobName: string): Lane[] {
+  const members = gang.start?.members ?? []
+  if (members.length === 0) return groupedLanes(gang)
+  return members.map(({ pod, role, node, step = 0 }) => ({
+    name: pod?.replace(`${jobName}-`, /-(\d+-)?[a-z0-9]{5}$/.test(pod) ? 'pod ' : '') ?? nounOf(role),
+    node, size: 1, placed: step === 0, step: gang.start?.steps?.[step - 1],
+  }))
+}
+
+function groupedLanes({ verdict, start }: Gang): Lane[] {
+  const { placed = 0, wanted = 0, role } = verdict
+  const lane = (size: number, isPlaced: boolean, step?: Step): Lane => ({ name: count(size, nounOf(role)), size, placed: isPlaced, step })
+  const lanes = placed > 0 ? [lane(placed, true)] : []
+  const steps = start?.steps ?? []
+  let covered = placed
+  steps.forEach((step, i) => {
+    const placedAfter = i === steps.length - 1 ? wanted : step.role === role ? Math.min(step.placed ?? covered, wanted) : covered
+    if (placedAfter <= covered) return
+    lanes.push(lane(placedAfter - covered, false, step))
+    covered = placedAfter
+  })
+  return covered < wanted ? [...lanes, lane(wanted - covered, false)] : lanes
+}
+
+// describeLane says whether the pods of a lane have capacity, or which jobs must end first.
+export function describeLane({ placed, step }: Lane, now: Date): string {
+  if (!step) return placed ? 'has capacity' : 'no capacity yet'
+  const { ended, others = 0, at } = step
   const names = (ended ?? []).map(({ name }) => name)
   const first = names.slice(0, 2)
   const more = names.length - first.length + others
-  if (names.length === 0) first.push(others === 1 ? 'another tenant’s job' : `${others} jobs from other tenants`)
+  if (names.length === 0) first.push(others === 1 ? 'another tenant’s job' : `${others} jobs of other tenants`)
   else if (more > 0) first.push(`${more} more`)
-  const several = names.length + others > 1
-  return `until ${first.join(', ')} ${several ? 'end' : 'ends'}${at ? `, ${formatTime(new Date(at), new Date())}` : ''}`
+  return `until ${first.join(', ')} ${names.length + others > 1 ? 'end' : 'ends'}, ${at ? formatTime(new Date(at), now) : 'time unknown'}`
 }

@@ -72,7 +72,7 @@ const Tile = memo(function Tile({ machine, holder, selected, choose }: { machine
   const { name, state, cpus } = machine
   const stateClass = { Cordoned: 'off', NotReady: 'not-ready' }[state] ?? ''
   const selectedUsage = machine.held.find(({ id }) => id !== '' && id === holder)?.cpus ?? 0
-  const others = cpus - machine.freeCPUs - selectedUsage
+  const others = machine.usedCPUs - selectedUsage
   return (
     <button className={`nd ${stateClass}`} aria-pressed={selected} title={`${name}${stateLabels[state] ? `: ${stateLabels[state]}` : ''}`} onClick={() => choose(name)}>
       <span className="nm">{name}</span>
@@ -83,9 +83,9 @@ const Tile = memo(function Tile({ machine, holder, selected, choose }: { machine
   )
 })
 
-// cellsOf returns one mark per GPU of a node, in this order: used by the selected job, used by others, free, unhealthy.
-export function cellsOf({ gpus, freeGPUs, unhealthyGPUs, held }: Machine, holder: string): Mark[] {
+// cellsOf returns one mark per GPU of a node, in this order: used by the selected workload, used by others, free, unusable.
+export function cellsOf({ gpus, freeGPUs, usedGPUs, unhealthyGPUs, held }: Machine, holder: string): Mark[] {
   const selectedUsage = held.find(({ id }) => id !== '' && id === holder)?.gpus ?? 0
-  const marks: [Mark, number][] = [['has', selectedUsage], ['by', gpus - freeGPUs - selectedUsage], ['free', freeGPUs], ['error', unhealthyGPUs]]
+  const marks: [Mark, number][] = [['has', selectedUsage], ['by', usedGPUs - selectedUsage], ['free', freeGPUs], ['error', unhealthyGPUs + gpus - usedGPUs - freeGPUs]]
   return marks.flatMap(([mark, n]) => Array.from({ length: Math.max(0, Math.round(n)) }, () => mark))
 }

@@ -12,8 +12,8 @@ import { type Held, type Machine, allNodes, holdersOf } from './nodes'
 
 const maxHolders = 14
 
-// NodesPage shows each node's resources, the jobs that use them, and unhealthy devices. The user can highlight one job
-// at a time.
+// NodesPage shows each node's resources, the workloads that use them, and unhealthy devices. The user can highlight one
+// workload at a time.
 export default function NodesPage() {
   const nodes = useQuery(allNodes)
   const machines = useMemo(() => nodes.data?.machines ?? [], [nodes.data])
@@ -37,7 +37,7 @@ export default function NodesPage() {
           <section>
             <p className="key">
               {holder && <span><Cell mark="has" /> <span className="m">{holder}</span></span>}
-              <span><Cell mark="by" /> {holder ? 'others' : 'in use'}</span><span><Cell mark="free" /> free</span><span><Cell mark="error" /> unhealthy</span>
+              <span><Cell mark="by" /> {holder ? 'others' : 'in use'}</span><span><Cell mark="free" /> free</span><span><Cell mark="error" /> unusable</span>
             </p>
             <NodeMap machines={machines} holder={holder} selected={selected.name} choose={choose} />
           </section>
@@ -48,7 +48,8 @@ export default function NodesPage() {
           </section>
         </div>
       )}
-      <Terminal command="muster nodes" />
+      {/* "muster nodes" needs access to Kubernetes nodes, which tenants do not have. */}
+      <Terminal command="muster top">Totals in a terminal</Terminal>
     </>
   )
 }
@@ -82,7 +83,7 @@ function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder:
       {machine.gpus > 0 && <p className="gpus"><span className="roll">{cellsOf(machine, holder).map((mark, i) => <Cell key={i} mark={mark} />)}</span></p>}
       <Holders holders={machine.held} holder={holder} highlight={highlight} />
       <ul className="held">
-        {resources.map(({ key, name, show }) => <li key={key} className="q">free<span>{show(amount(node.free?.[key]))} of {show(amount(node.allocatable[key]))} {name}</span></li>)}
+        {resources.map(({ key, name, show }) => <li key={key} className="q">{machine.state === 'Ready' ? 'free' : 'unused'}<span>{show(amount(node.free?.[key]))} of {show(amount(node.allocatable[key]))} {name}</span></li>)}
         {(node.zones ?? []).map((zone) => (
           <li key={zone.id} className="q">
             zone {zone.id}
@@ -96,15 +97,16 @@ function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder:
 
 function Holders({ holders, holder, highlight }: { holders: Held[]; holder: string; highlight: (held: Held) => void }) {
   const amounts = ({ gpus, cpus, otherResources }: Held) => [gpus > 0 && count(gpus, 'GPU'), `${Math.round(cpus * 10) / 10} CPUs`, otherResources].filter(Boolean).join(', ')
+  const selected = holders.find(({ id }) => id !== '' && id === holder)
   return (
     <ul className="held">
       {holders.map((held) => (
-        <li key={held.id || held.name}>
+        <li key={held.path ?? held.name}>
           {held.id ? <button className="m" aria-pressed={held.id === holder} onClick={() => highlight(held)}>{held.name}</button> : <span className="q">{held.name}</span>}
           <span>{amounts(held)}</span>
         </li>
       ))}
-      {holder && holders.some(({ id }) => id === holder) && <li><Link className="link" to={`/jobs?text=${encodeURIComponent(holder)}`}>View {holder}</Link></li>}
+      {selected?.path && <li><Link className="link" to={selected.path}>View {selected.name}</Link></li>}
     </ul>
   )
 }

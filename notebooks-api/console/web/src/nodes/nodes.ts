@@ -11,11 +11,14 @@ export interface Machine {
   state: string
   model: string
   gpus: number
+  // freeGPUs and freeCPUs are zero on a node that accepts no pods.
   freeGPUs: number
+  usedGPUs: number
   unhealthyGPUs: number
   cpus: number
   freeCPUs: number
-  // held lists the GPUs and CPUs that each job uses. An entry without an ID represents other tenants or system pods.
+  usedCPUs: number
+  // held lists the GPUs and CPUs that each workload uses. An entry without an ID represents other tenants or other pods.
   held: Held[]
   node: Node
 }
@@ -23,6 +26,8 @@ export interface Machine {
 export interface Held {
   id: string
   name: string
+  // path is the page of the workload.
+  path?: string
   gpus: number
   cpus: number
   // otherResources describes any additional resources, such as SR-IOV virtual functions.
@@ -36,15 +41,39 @@ function heldBy(id: string, name: string, amounts: Record<string, string>, gpu: 
   return { id, name, gpus: gpu ? amount(amounts[gpu]) : 0, cpus: amount(amounts.cpu), otherResources: otherResources.map(({ key, name: unit, show }) => `${show(amount(amounts[key]))} ${unit}`).join(', ') }
 }
 
+const pages: Record<string, string> = { Microservice: 'services', LightVM: 'vms', Notebook: 'notebooks' }
+
+// workloadPath returns the page of a workload that the scheduler names. The scheduler does not report the ID of a job,
+// so the page of a job is a search. The scheduler names a Spark application after its driver pod.
+export function workloadPath({ kind, namespace, name }: { kind: string; namespace: string; name: string }): string {
+  const page = pages[kind]
+  if (page) return `/${page}/${encodeURIComponent(`${namespace}.${name}`)}`
+  return `/jobs?search=${encodeURIComponent(`${namespace}/${kind === 'Pod' ? name.replace(/-driver$/, '') : name}`)}`
+}
+
+// sumByHolder adds up the entries of each workload.
+function sumByHolder(all: Held[]): Held[] {
+  const sums = new Map<string, Held>()
+  for (const held of all) {
+    const sum = sums.get(held.path ?? held.name)
+    sums.set(held.path ?? held.name, sum ? { ...sum, otherResources: '', gpus: sum.gpus + held.gpus, cpus: sum.cpus + held.cpus } : held)
+  }
+  return [...sums.values()]
+}
+
 function machineOf(node: Node): Machine {
   const key = gpuKey(node.allocatable)
   const gpusOf = (amounts: Record<string, string> | undefined) => (key ? amount(amounts?.[key]) : 0)
-  const held = (node.holders ?? []).map((h) => heldBy(`${h.namespace}/${h.name}`, h.name, h.request, key))
+  const held = sumByHolder((node.holders ?? []).map((h) => ({ ...heldBy(`${h.namespace}/${h.name}`, h.name, h.request, key), path: workloadPath(h) })))
   if (node.others) held.push(heldBy('', 'another tenant', node.others.request, key))
-  if (node.system) held.push(heldBy('', 'non-job pods', node.system, key))
+  const rest = heldBy('', 'system and other pods', node.system ?? {}, key)
+  if (rest.cpus > 0 || rest.gpus > 0) held.push(rest)
+  const [gpus, cpus] = [gpusOf(node.allocatable), amount(node.allocatable.cpu)]
+  const free = node.state === 'Ready' ? node.free : undefined
   return {
-    name: node.name, state: node.state, model: node.gpu ?? '', gpus: gpusOf(node.allocatable), freeGPUs: gpusOf(node.free),
-    unhealthyGPUs: (node.zones ?? []).reduce((sum, zone) => sum + gpusOf(zone.ill), 0), cpus: amount(node.allocatable.cpu), freeCPUs: amount(node.free?.cpu), held, node,
+    name: node.name, state: node.state, model: node.gpu ?? '', held, node,
+    gpus, freeGPUs: gpusOf(free), usedGPUs: gpus - gpusOf(node.free), unhealthyGPUs: (node.zones ?? []).reduce((sum, zone) => sum + gpusOf(zone.ill), 0),
+    cpus, freeCPUs: amount(free?.cpu), usedCPUs: cpus - amount(node.free?.cpu),
   }
 }
 
@@ -83,15 +112,7 @@ export function poolsOf(machines: Machine[]): Pool[] {
   return [...pools].map(([name, members]) => ({ name, machines: members })).sort((a, b) => Number(a.name === '') - Number(b.name === '') || a.name.localeCompare(b.name))
 }
 
-// holdersOf returns each job's total usage across nodes, largest first.
+// holdersOf returns each workload's total usage across nodes, largest first.
 export function holdersOf(machines: Machine[]): Held[] {
-  const sums = new Map<string, Held>()
-  for (const { held } of machines) {
-    for (const usage of held) {
-      const key = usage.id || usage.name
-      const sum = sums.get(key) ?? { ...usage, gpus: 0, cpus: 0 }
-      sums.set(key, { ...sum, otherResources: '', gpus: sum.gpus + usage.gpus, cpus: sum.cpus + usage.cpus })
-    }
-  }
-  return [...sums.values()].sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus)
+  return sumByHolder(machines.flatMap(({ held }) => held)).sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus)
 }

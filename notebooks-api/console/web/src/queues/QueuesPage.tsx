@@ -23,7 +23,7 @@ export default function QueuesPage() {
       <h1 className="headline">{queues.data && resource ? summary(rows, resource) : 'Queues'}</h1>
       <Failed of={queues} />
       {queues.isPending && <Loading label="queues" />}
-      {queues.data && !resource && <Note title="No queue has any usage or quota"><p>Queues are cluster-scoped objects. List them with <code>kubectl get queues</code>.</p></Note>}
+      {queues.data && !resource && <Note title="No queue has any usage or quota"><p>A queue’s usage appears here as soon as one of its workloads starts. Administrators create queues and set their quotas.</p></Note>}
       {resource && (
         <section>
           <div className="head">

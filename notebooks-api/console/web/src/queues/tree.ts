@@ -13,6 +13,11 @@ export interface Row {
   pending: number
 }
 
+// demandOf returns the requests of a queue's waiting workloads, without the workloads that cannot start.
+export function demandOf({ pending, blocked }: Queue, resource: string): number {
+  return amount(pending?.[resource]) - amount(blocked?.[resource])
+}
+
 export function rowsOf(queues: Queue[], resource: string): Row[] {
   const children = Map.groupBy(queues, (queue) => queue.parent ?? '')
   const of = (amounts: Record<string, string> | undefined) => amount(amounts?.[resource])
@@ -20,7 +25,7 @@ export function rowsOf(queues: Queue[], resource: string): Row[] {
     (children.get(parent) ?? []).flatMap((queue) => [
       {
         queue, level, used: of(queue.used), deserved: of(queue.deserved), borrowed: of(queue.borrowed),
-        guaranteed: of(queue.guaranteed), capability: of(queue.capability), pending: of(queue.pending),
+        guaranteed: of(queue.guaranteed), capability: of(queue.capability), pending: demandOf(queue, resource),
       },
       ...visit(queue.name, level + 1),
     ])

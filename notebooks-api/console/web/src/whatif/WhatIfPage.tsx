@@ -2,34 +2,55 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query'
 import { useSearchParams } from 'react-router'
 
 import type { Forecast } from '../api/client'
-import { allQueues, me } from '../api/queries'
-import { useDebounced } from '../ui/debounce'
-import { Failed } from '../ui/states'
-import { Terminal } from '../ui/Terminal'
+import { usePermissions } from '../api/permissions'
+import { me } from '../api/queries'
 import type { Argument } from '../format/command'
-import { count, ordinal, sentence } from '../format/text'
+import { count } from '../format/text'
+import { useNow } from '../format/time'
+import { useDebounced } from '../ui/debounce'
+import { Failed, Loading, Note } from '../ui/states'
+import { Terminal } from '../ui/Terminal'
+import { shortTime, startTimeOf, summarizeForecast } from './forecast'
 import { type Question, fetchForecast, shapes } from './question'
 
 const defaultQuestion: Question = { workers: 10, gpus: 0, cpus: 4, memory: 16, queue: '', namespace: '' }
 
 // WhatIfPage estimates when a hypothetical job would start. The inputs are stored in the URL.
 export default function WhatIfPage() {
-  const [question, change] = useQuestion()
-  const debounced = useDebounced(question)
-  const forecast = useQuery({ queryKey: ['what-if', debounced], queryFn: ({ signal }) => fetchForecast(debounced, signal), placeholderData: keepPreviousData, staleTime: 5000 })
-  const summary = forecast.data ? summarizeForecast(forecast.data) : undefined
+  const caller = useQuery(me)
+  const namespaces = caller.data?.namespaces ?? []
   return (
     <>
       <title>What if · Muster</title>
+      {caller.data && namespaces.length > 0 ? <Estimate namespaces={namespaces} home={caller.data.namespace} /> : (
+        <>
+          <h1 className="headline">When would a job start?</h1>
+          <Failed of={caller} />
+          {caller.isPending && <Loading label="your namespaces" />}
+          {caller.data && <Note title="Estimates are for users who may submit jobs"><p>You cannot submit jobs in any namespace. Ask an administrator for the role edit.</p></Note>}
+        </>
+      )}
+    </>
+  )
+}
+
+function Estimate({ namespaces, home }: { namespaces: string[]; home: string }) {
+  const [question, change] = useQuestion(namespaces, home)
+  const debounced = useDebounced(question)
+  const forecast = useQuery({ queryKey: ['what-if', debounced], queryFn: ({ signal }) => fetchForecast(debounced, signal), placeholderData: keepPreviousData, refetchInterval: 15_000 })
+  const now = useNow()
+  const summary = forecast.data ? summarizeForecast(forecast.data, now) : undefined
+  return (
+    <>
       <div className="hero">
         <div role="status" aria-busy={forecast.isFetching}>
-          <h1 className="headline">{summary?.sentence ?? 'When would the job start?'}</h1>
+          <h1 className="headline">{summary?.sentence ?? 'When would a job start?'}</h1>
           {summary && <p className="subhead">{summary.detail}</p>}
         </div>
-        {summary && <p className="when"><b className={summary.mark}>{summary.at}</b><span>{summary.caption}</span></p>}
+        {summary && <p className="when"><b className={summary.mark}>{summary.time.at}</b><span>{summary.time.caption}</span><span className="q">{summary.time.detail}</span></p>}
       </div>
       <Failed of={forecast} />
-      <QuestionForm question={question} change={change} />
+      <QuestionForm question={question} namespaces={namespaces} change={change} />
       {forecast.data && !forecast.data.starts && <OtherSizes question={debounced} choose={change} />}
       <p className="q asks">This is only an estimate. Nothing is submitted or changed.</p>
       <Terminal command="muster whatif" args={argumentsOf(question)} />
@@ -42,32 +63,25 @@ function argumentsOf({ workers, gpus, cpus, memory, queue, namespace }: Question
   return [[workers], ['--gpus', gpus || ''], ['--cpus', cpus], ['--memory', `${memory}Gi`], ['--queue', queue], ['--namespace', namespace]]
 }
 
-function summarizeForecast(f: Forecast) {
-  if (f.starts) return { sentence: `The job would start now, on ${count(f.nodes ?? 1, 'node')}.`, detail: '', at: 'now', caption: `charged to ${f.queue ?? 'default'}`, mark: 'has' }
-  const detail = [...(f.verdict?.evidence ?? []), f.verdict?.cure ?? ''].join(' ')
-  const reason = sentence(f.verdict?.summary ?? f.unknown ?? 'The start time is unknown')
-  if (f.start === 'never') return { sentence: reason, detail, at: 'never', caption: 'unless the request or the cluster changes', mark: 'error' }
-  return { sentence: reason, detail, at: f.place ? ordinal(f.place) : '?', caption: f.place ? `in queue ${f.queue ?? 'default'}` : 'start time unknown', mark: 'wants' }
-}
-
-function useQuestion(): [Question, (question: Question) => void] {
+// useQuestion reads the question from the URL. It ignores a namespace or queue that the user may not use.
+function useQuestion(namespaces: string[], home: string): [Question, (question: Question) => void] {
   const [query, set] = useSearchParams()
   const number = (key: keyof Question) => {
     const n = Number(query.get(key) ?? defaultQuestion[key])
     return Number.isFinite(n) && n >= 0 ? n : Number(defaultQuestion[key])
   }
+  const namespace = [query.get('namespace') ?? '', home].find((name) => namespaces.includes(name)) ?? namespaces[0] ?? ''
+  const { loaded, queues } = usePermissions(namespace)
+  const queue = query.get('queue') ?? ''
   const question: Question = {
     workers: Math.max(1, Math.round(number('workers'))), gpus: Math.round(number('gpus')), cpus: number('cpus'), memory: number('memory'),
-    queue: query.get('queue') ?? '', namespace: query.get('namespace') ?? defaultQuestion.namespace,
+    queue: !loaded || queues.includes(queue) ? queue : '', namespace,
   }
   return [question, (next) => set(Object.entries(next).map(([key, value]) => [key, String(value)] as [string, string]), { replace: true })]
 }
 
-function QuestionForm({ question, change }: { question: Question; change: (question: Question) => void }) {
-  const queues = useQuery(allQueues).data ?? []
-  const caller = useQuery(me).data
-  const namespace = question.namespace || (caller?.namespace ?? '')
-  const namespaces = new Set([namespace, ...(caller?.namespaces ?? [])])
+function QuestionForm({ question, namespaces, change }: { question: Question; namespaces: string[]; change: (question: Question) => void }) {
+  const { queues, defaultQueue } = usePermissions(question.namespace)
   const number = (key: 'workers' | 'gpus' | 'cpus' | 'memory', label: string, min: number) => (
     <input type="number" aria-label={label} min={min} max={10000} step={key === 'workers' || key === 'gpus' ? 1 : 'any'} value={question[key]} onChange={(event) => change({ ...question, [key]: event.target.valueAsNumber || 0 })} />
   )
@@ -75,16 +89,22 @@ function QuestionForm({ question, change }: { question: Question; change: (quest
     <form className="ask" aria-label="Job to estimate" onSubmit={(event) => event.preventDefault()}>
       When would {number('workers', 'Number of workers', 1)} workers start, each with {number('gpus', 'GPUs per worker', 0)} GPUs, {number('cpus', 'CPUs per worker', 0)} CPUs
       and {number('memory', 'GiB of memory per worker', 0)} GiB, in namespace{' '}
-      <select aria-label="Namespace" value={namespace} onChange={(event) => change({ ...question, namespace: event.target.value })}>
-        {[...namespaces].map((name) => <option key={name}>{name}</option>)}
+      <select aria-label="Namespace" value={question.namespace} onChange={(event) => change({ ...question, namespace: event.target.value })}>
+        {namespaces.map((name) => <option key={name}>{name}</option>)}
       </select>{' '}
       and{' '}
       <select aria-label="Queue" value={question.queue} onChange={(event) => change({ ...question, queue: event.target.value })}>
-        <option value="">the namespace’s queue</option>
-        {queues.map(({ name }) => <option key={name} value={name}>queue {name}</option>)}
+        <option value="">{defaultQueue ? `queue ${defaultQueue}` : 'the namespace’s queue'}</option>
+        {queues.filter((name) => name !== defaultQueue).map((name) => <option key={name} value={name}>queue {name}</option>)}
       </select>
     </form>
   )
+}
+
+function whenOf({ starts, start, estimate }: Forecast): string {
+  const time = startTimeOf(estimate)
+  if (time) return shortTime(time, new Date())
+  return starts ? 'now' : start === 'never' ? 'never' : 'later'
 }
 
 function OtherSizes({ question, choose }: { question: Question; choose: (question: Question) => void }) {
@@ -108,7 +128,7 @@ function OtherSizes({ question, choose }: { question: Question; choose: (questio
             const f = forecasts.data?.[i]
             return (
               <tr key={JSON.stringify(other)} className={f && !f.starts ? 'no' : ''}>
-                <td className={f?.starts ? 'has' : ''}>{!f ? '…' : f.starts ? 'now' : f.start === 'never' ? 'never' : 'later'}</td>
+                <td className={f?.starts ? 'has' : ''}>{f ? whenOf(f) : '…'}</td>
                 <td className="wide">
                   <button className="link as" onClick={() => choose(other)}>
                     {count(other.workers, 'worker')} with {other.gpus > 0 && `${count(other.gpus, 'GPU')}, `}{count(other.cpus, 'CPU')} and {other.memory} GiB each

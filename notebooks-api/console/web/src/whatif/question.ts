@@ -7,7 +7,6 @@ export interface Question {
   cpus: number
   memory: number
   queue: string
-  // namespace defaults to the caller's namespace if it is empty.
   namespace: string
 }
 
@@ -17,7 +16,7 @@ export async function fetchForecast(q: Question, signal: AbortSignal): Promise<F
   const job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
-    metadata: { generateName: 'what-if-', ...(q.namespace && { namespace: q.namespace }) },
+    metadata: { generateName: 'what-if-', namespace: q.namespace },
     spec: {
       parallelism: q.workers,
       completions: q.workers,

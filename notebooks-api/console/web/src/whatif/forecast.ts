@@ -1,0 +1,54 @@
+import type { Forecast, Gang } from '../api/client'
+import { count, ordinal, sentence } from '../format/text'
+import { formatDuration, formatTime } from '../format/time'
+
+type Start = NonNullable<Gang['start']>
+
+// StartTime is a start time and how certain it is: reserved by the scheduler, estimated, or estimated from only the
+// runtimes that are known.
+export interface StartTime {
+  at: Date
+  basis: 'reserved' | 'estimated' | 'partial'
+}
+
+export function startTimeOf(start: Start | undefined): StartTime | undefined {
+  if (start?.at) return { at: new Date(start.at), basis: 'reserved' }
+  if (start?.supposed) return { at: new Date(start.supposed), basis: 'estimated' }
+  return start?.by ? { at: new Date(start.by), basis: 'partial' } : undefined
+}
+
+// shortTime returns a start time for a table or a chart, such as "by 14:30".
+export function shortTime({ at, basis }: StartTime, now: Date): string {
+  return `${basis === 'estimated' ? 'about' : 'by'} ${formatTime(at, now)}`
+}
+
+const conditions = {
+  reserved: '',
+  estimated: 'if other jobs start and end on time',
+  partial: 'unless other jobs go first; sooner if jobs without a declared runtime end',
+}
+
+// describeStart returns the large time beside a headline, with its caption and its condition.
+export function describeStart({ at, basis }: StartTime, now: Date) {
+  const left = at.getTime() - now.getTime()
+  const caption = basis === 'estimated' ? 'estimated start' : 'start at the latest'
+  return {
+    at: `${basis === 'partial' ? 'by ' : ''}${formatTime(at, now)}`,
+    caption: left > 0 ? `${caption}, in ${formatDuration(left)}` : caption,
+    detail: conditions[basis],
+  }
+}
+
+// summarizeForecast puts the forecast for a job that is not submitted yet into words.
+export function summarizeForecast(f: Forecast, now: Date) {
+  const queue = f.queue ?? 'default'
+  if (f.starts) {
+    return { sentence: `The job would start now, on ${count(f.nodes ?? 1, 'node')}.`, detail: '', time: { at: 'now', caption: `charged to ${queue}`, detail: '' }, mark: 'has' }
+  }
+  const reason = { sentence: sentence(f.verdict?.summary ?? f.unknown ?? 'The start time is unknown'), detail: [...(f.verdict?.evidence ?? []), f.verdict?.cure ?? ''].join(' ') }
+  if (f.start === 'never') return { ...reason, time: { at: 'never', caption: 'unless the request or the cluster changes', detail: '' }, mark: 'error' }
+  const start = startTimeOf(f.estimate)
+  if (start) return { ...reason, time: describeStart(start, now), mark: 'wants' }
+  const time = f.place ? { at: ordinal(f.place), caption: `in queue ${queue}`, detail: 'the declared runtimes of other jobs allow no estimate' } : { at: '?', caption: 'start time unknown', detail: '' }
+  return { ...reason, time, mark: 'wants' }
+}
