@@ -7,7 +7,7 @@ import { formatTime, useNow } from '../format/time'
 import { Cells } from '../ui/Cell'
 import { startTimeOf } from '../whatif/forecast'
 import { axisOf } from './axis'
-import { type QuotaUse, sharesOf } from './quota'
+import { type QuotaUse, sharesOf } from './shares'
 import { Timeline } from './Timeline'
 
 const [chartHeight, labelHeight, maxCells] = [180, 16, 64]
