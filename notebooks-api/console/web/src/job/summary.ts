@@ -1,8 +1,9 @@
 import type { Gang, Job, Stages } from '../api/client'
 import { describeAmounts } from '../format/amounts'
-import { afterFirstSentence, count, ordinal, sentence } from '../format/text'
+import { afterFirstSentence, count, sentence } from '../format/text'
 import { formatTime, formatDuration, formatMessage } from '../format/time'
 import type { Summary } from '../workload/Header'
+import { describeWait } from './start'
 
 // requiresAction reports whether a gang cannot start until a person changes something.
 export function requiresAction({ needsAction }: Gang['verdict']): boolean {
@@ -54,13 +55,11 @@ function summarizeSchedule({ schedule, needsAction }: Job, message: string, now:
 }
 
 function summarizeWaiting(gang: Gang, now: Date): Summary {
-  const { verdict, start } = gang
+  const { verdict } = gang
   const summary: Summary = { sentence: sentence(verdict.summary ?? verdict.message), detail: [...(verdict.evidence ?? []), verdict.cure ?? ''].join(' ').trim() }
   if (requiresAction(verdict)) return { ...summary, time: { at: 'never', caption: 'unless the job or the cluster changes', mark: 'error' } }
-  if (start?.at) return { ...summary, time: { ...timeWithCountdown(new Date(start.at), now, 'latest expected start'), ...(start.moved && { detail: `delayed: ${start.moved}` }) } }
-  if (start?.supposed) return { ...summary, time: { ...timeWithCountdown(new Date(start.supposed), now, 'estimated start if earlier jobs start on time'), ...(gang.place && { detail: `${ordinal(gang.place)} in queue ${gang.queue}` }) } }
-  if (gang.place) return { ...summary, time: { at: ordinal(gang.place), caption: `in queue ${gang.queue}`, ...(start?.unknown && { detail: start.unknown }) } }
-  return summary
+  const time = describeWait(gang, now)
+  return time ? { ...summary, time } : summary
 }
 
 function timeWithCountdown(at: Date, now: Date, caption: string) {
