@@ -33,7 +33,7 @@ export function resourcesIn(keys: Iterable<string>): Resource[] {
 
 // describeAmounts lists resources in words, such as "1 GPU, 0.25 CPUs, 512 MiB of memory".
 export function describeAmounts(amounts: Record<string, string> | undefined): string {
-  return resourcesIn(Object.keys(amounts ?? {})).map(({ key, name, show }) => {
+  return resourcesIn(Object.keys(amounts ?? {})).filter(({ key }) => amount(amounts?.[key]) > 0).map(({ key, name, show }) => {
     const n = amount(amounts?.[key])
     if (name.startsWith('GiB') && n < 2 ** 30) return `${formatNumber(n / 2 ** 20)} ${name.replace('GiB', 'MiB')}`
     return `${key === 'cpu' && n < 10 ? Number(n.toFixed(3)) : show(n)} ${n === 1 ? name.replace(/PUs$/, 'PU') : name}`

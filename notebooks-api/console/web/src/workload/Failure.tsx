@@ -35,7 +35,8 @@ export function Failure({ workload, pod }: { workload: Workload; pod: Pod | unde
         <h2>Last log lines{pod && <> of <span className="m">{pod.name}</span></>}</h2>
         {lines.data && <Link className="link" to={logsLink(pod)}>Open the full log</Link>}
       </div>
-      {pod?.message && <p className="error cause">{capitalize(pod.message)}</p>}
+      {/* The headline of a failed workload already has the cause. */}
+      {!workload.failed && pod?.message && <p className="error cause">{capitalize(pod.message)}</p>}
       {lines.data ? <pre className="excerpt" tabIndex={0} role="region" aria-label="Last log lines">{lines.data}</pre> : <p className="q">{remark}</p>}
     </section>
   )

@@ -64,7 +64,7 @@ function Table({ pods }: { pods: Pod[] }) {
 }
 
 function stateOf({ phase, ready, oomKilled, cause, node }: Pod): string {
-  if (oomKilled && !ready) return 'Out of memory'
+  if (oomKilled && (phase === 'Failed' || !ready)) return 'Out of memory'
   if (cause === 'CrashLoop') return 'Crashing'
   if (phase === 'Pending' && node) return cause ? 'Cannot start' : 'Starting'
   return phase === 'Running' && !ready ? 'Not ready' : phase
