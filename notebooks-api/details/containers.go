@@ -41,7 +41,7 @@ func (s *podSamples) add(role string, spec *corev1.PodSpec) {
 	}
 }
 
-// specsOf returns the pod spec of each role. The workload's own spec comes first, because it is what the user wrote.
+// specsOf returns the pod spec of each role. The workload's own spec comes first, because the user wrote it.
 // The pods are used for kinds whose operator builds them, and the image in the spec while such a kind has no pods.
 func specsOf(w *workload, observed podSamples) []roleSpec {
 	if w.stored == nil {

@@ -16,7 +16,7 @@ import (
 	"muster.sh/muster/notebooks-api/jobs"
 )
 
-// WorkloadTimeline lists what happened to a workload and its pods.
+// WorkloadTimeline lists the events of a workload and its pods.
 type WorkloadTimeline struct {
 	Items   []TimelineEntry `json:"items" nullable:"false" doc:"The entries, newest first."`
 	Omitted int             `json:"omitted,omitempty" doc:"The number of Kubernetes events that are left out. Warnings and the events of the workload itself are left out last."`

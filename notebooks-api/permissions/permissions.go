@@ -1,4 +1,4 @@
-// Package permissions tells callers which namespaces they can see, and which actions and queues they may use there, so
+// Package permissions reports the namespaces that callers can see, and the actions and queues that they may use there, so
 // that a client can offer only those. The responses are advice: Kubernetes and the scheduler still check each request.
 package permissions
 

@@ -4,7 +4,7 @@ import { api, dataOf } from './client'
 
 const staleTime = 30_000
 
-// Permissions says what the user may do in one namespace. Nothing is allowed while the permissions are loading.
+// Permissions lists the actions that the user may use in one namespace. Nothing is allowed while the permissions are loading.
 export interface Permissions {
   loaded: boolean
   // may takes a Kubernetes kind, such as Job, SparkApplication, Microservice, LightVM, Notebook or AlertRule.

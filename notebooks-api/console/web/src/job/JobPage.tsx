@@ -53,7 +53,7 @@ function LoadedJob({ id, job }: { id: string; job: Job }) {
   )
 }
 
-// Evidence supports the headline: why a job waits, how far it has progressed, or what a schedule has run.
+// Evidence supports the headline: the reason why a job waits, its progress, or the runs of a schedule.
 function Evidence({ job, gang }: { job: Job; gang: Gang | null }) {
   if (isSchedule(job)) return <Runs schedule={job} />
   if (job.state === 'Queued') return gang && explains(gang, job) && <Waiting job={job} gang={gang} />

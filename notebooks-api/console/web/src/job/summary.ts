@@ -98,7 +98,7 @@ function describeProgress(job: Job): string {
 // maxPodStatuses is the number of pods after which the API cuts off the list in a job.
 const maxPodStatuses = 200
 
-// describeRun describes when a running job started, what it requests, and any problem that it has recovered from.
+// describeRun describes a running job's start time, its requests, and any problem that it has recovered from.
 function describeRun({ started, requests, podStatuses, message = '' }: Job, now: Date): string {
   const size = describeAmounts(requests)
   const facts = [started && `started at ${formatTime(new Date(started), now)}`, size && `requests ${size}`].filter(Boolean)
