@@ -29,7 +29,8 @@ func manifestOf(w *workload) (string, error) {
 	labels, annotations := o.GetLabels(), o.GetAnnotations()
 	delete(labels, bookkeeping.RerunLabel)
 	for _, key := range []string{
-		v1alpha1.RetryOfAnnotation, bookkeeping.Lineage, bookkeeping.ExposedGeneration, bookkeeping.ConnectGeneration, bookkeeping.ReservedAddress,
+		v1alpha1.RetryOfAnnotation, bookkeeping.Lineage, bookkeeping.ExposedGeneration, bookkeeping.ConnectGeneration,
+		bookkeeping.ReservedAddress,
 	} {
 		delete(annotations, key)
 	}

@@ -67,7 +67,8 @@ func (d *Directory) queuesOf(ctx context.Context, name string) (usable []string,
 		namespace = &metav1.ObjectMeta{Name: name}
 	}
 	usable, fallback = usage.UsableQueues(s.queues, namespace, d.BindNamespaces)
-	return slices.DeleteFunc(append([]string{}, usable...), func(queue string) bool { return slices.Contains(s.invalid, queue) }), fallback, nil
+	usable = slices.DeleteFunc(append([]string{}, usable...), func(queue string) bool { return slices.Contains(s.invalid, queue) })
+	return usable, fallback, nil
 }
 
 func (d *Directory) current(ctx context.Context) (*snapshot, error) {
