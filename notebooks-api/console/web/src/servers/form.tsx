@@ -1,0 +1,94 @@
+import { type InputHTMLAttributes, type ReactNode, useEffect, useRef, useState } from 'react'
+
+import { usePermissions } from '../api/permissions'
+import { ActionError, Field, fieldError } from '../ui/Field'
+import { QueueOptions } from '../ui/QueueOptions'
+import './servers.css'
+
+// Form holds the input of a form whose fields are named like the fields of the request.
+export interface Form<T> {
+  values: T
+  set: <K extends keyof T>(name: K, value: T[K]) => void
+  error: Error | null
+  // errorAt returns the server's message about a field, until the user edits that field.
+  errorAt: (name: keyof T & string) => string | undefined
+}
+
+export function useForm<T extends object>(initial: T, request: { error: Error | null; variables: T | undefined }): Form<T> {
+  const [values, setValues] = useState(initial)
+  const { error, variables: submitted } = request
+  return {
+    values, error,
+    set: (name, value) => setValues((old) => ({ ...old, [name]: value })),
+    errorAt: (name) => (submitted?.[name] === values[name] ? withoutName(fieldError(error, `body.${name}`), name) : undefined),
+  }
+}
+
+// withoutName removes a prefix such as "sshKeys[0]: ", because the message is shown below the field's label.
+const withoutName = (message: string | undefined, name: string) => message?.replace(new RegExp(`^${name}(\\[\\d+\\])?: `), '')
+
+type TextForm<K extends string> = Pick<Form<Record<K, string>>, 'values' | 'errorAt'> & { set: (name: K, value: string) => void }
+
+interface TextProps<K extends string> extends Omit<InputHTMLAttributes<HTMLElement>, 'form'> {
+  form: TextForm<NoInfer<K>>
+  name: K
+  label: string
+  hint?: ReactNode
+  full?: boolean
+  // rows makes the field a text area.
+  rows?: number
+}
+
+export function TextField<K extends string>({ form, name, label, hint, full = false, rows, ...attributes }: TextProps<K>) {
+  const Control = rows ? 'textarea' : 'input'
+  return (
+    <Field label={label} hint={hint} full={full} error={form.errorAt(name)}>
+      {(control) => (
+        <Control
+          {...control} {...attributes} rows={rows} value={form.values[name]} onChange={(event) => form.set(name, event.target.value)}
+          autoComplete="off" autoCapitalize="off" spellCheck={false}
+        />
+      )}
+    </Field>
+  )
+}
+
+export function NameField({ form }: { form: TextForm<'name'> }) {
+  return (
+    <TextField
+      form={form} name="name" label="Name" required pattern="[a-z]([a-z0-9\-]*[a-z0-9])?"
+      title="Use lowercase letters, digits and hyphens. Start with a letter, and end with a letter or digit."
+    />
+  )
+}
+
+export function QueueField({ form, namespace }: { form: TextForm<'queue'>; namespace: string }) {
+  const { queues } = usePermissions(namespace)
+  const { queue } = form.values
+  return (
+    <Field label="Queue" error={form.errorAt('queue')}>
+      {(control) => (
+        <select {...control} value={queue} onChange={(event) => form.set('queue', event.target.value)}>
+          <QueueOptions namespace={namespace} />
+          {queue && !queues.includes(queue) && <option value={queue}>{queue} (not available)</option>}
+        </select>
+      )}
+    </Field>
+  )
+}
+
+export function Checkbox({ checked, onChange, children }: { checked: boolean; onChange: (checked: boolean) => void; children: ReactNode }) {
+  return <label className="check"><input type="checkbox" checked={checked} onChange={(event) => onChange(event.target.checked)} /> <span>{children}</span></label>
+}
+
+// FormError shows an error that belongs to no field. For other errors, it moves the focus to the invalid field.
+export function FormError({ form: { values, error } }: { form: { values: object; error: Error | null } }) {
+  const message = useRef<HTMLParagraphElement>(null)
+  useEffect(() => {
+    const invalid = message.current?.closest('form')?.querySelector<HTMLElement>('[aria-invalid="true"]')
+    if (invalid) invalid.focus()
+    else if (error) message.current?.scrollIntoView({ block: 'nearest' })
+  }, [error])
+  const atField = Object.keys(values).some((name) => fieldError(error, `body.${name}`))
+  return <p ref={message} hidden={!error || atField}>{!atField && <ActionError error={error} />}</p>
+}
