@@ -135,6 +135,7 @@ func (a *API) serve(w http.ResponseWriter, request *http.Request, c collection, 
 		server.Audit(ctx, "open-terminal", r.ID, r.Pod, statusOf(err))
 		return err
 	}
+	defer server.DelayShutdown(ctx)()
 	socket, err := websocket.Accept(w, request, &websocket.AcceptOptions{InsecureSkipVerify: true}) // admit has checked the origin.
 	if err != nil {
 		return nil //nolint:nilerr // Accept has sent the error response.
