@@ -58,7 +58,8 @@ func TestAnOwnerRunsServicesAndVMsInABrowser(t *testing.T) {
 		s.must(c.LoadImage(ctx, image))
 	}
 	token := func(account string) string {
-		issued, err := c.Client().CoreV1().ServiceAccounts("ann").CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+		accounts := c.Client().CoreV1().ServiceAccounts("ann")
+		issued, err := accounts.CreateToken(ctx, account, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
 		s.must(err)
 		return issued.Status.Token
 	}

@@ -24,8 +24,10 @@ export function useForm<T extends object>(initial: T, request: { error: Error | 
   }
 }
 
-// withoutName removes a prefix such as "sshKeys[0]: ", because the message is shown below the field's label.
-const withoutName = (message: string | undefined, name: string) => message?.replace(new RegExp(`^${name}(\\[\\d+\\])?: `), '')
+// withoutName removes the names of the object and the field from a message that is shown below the field's label.
+function withoutName(message: string | undefined, name: string): string | undefined {
+  return message?.replace(/^\S+ "[^"]*" is invalid: (spec\S*: )?/, '').replace(new RegExp(`^${name}(\\[\\d+\\])?: `), '')
+}
 
 type TextForm<K extends string> = Pick<Form<Record<K, string>>, 'values' | 'errorAt'> & { set: (name: K, value: string) => void }
 

@@ -1,7 +1,10 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 
 import type { components } from '../api/schema'
+import { capitalize } from '../format/text'
+import { formatMessage } from '../format/time'
 import type { Mark } from '../ui/Cell'
+import type { Summary } from '../workload/Header'
 
 // A server is a service or a VM: a workload that runs until it is stopped.
 export type Server = components['schemas']['Service' | 'VM']
@@ -31,4 +34,9 @@ export function markOf({ state, needsAction }: Server): Mark {
   if (needsAction || state === 'Failed') return 'error'
   if (state === 'Running') return 'has'
   return state === 'Suspended' ? 'free' : 'wants'
+}
+
+// summaryOf returns a headline, with a status message as its detail.
+export function summaryOf(sentence: string, message: string | undefined, now: Date): Summary {
+  return message ? { sentence, detail: capitalize(formatMessage(message, now)).replace(/\.?$/, '.') } : { sentence }
 }

@@ -1,5 +1,4 @@
-import { capitalize } from '../format/text'
-import { formatMessage } from '../format/time'
+import { summaryOf } from '../servers/server'
 import type { Summary } from '../workload/Header'
 import type { Canary, Service, Version } from './queries'
 
@@ -9,9 +8,13 @@ export const readyPods = ({ ready }: Service) => ready?.replace('/', ' of ')
 export const isReplacingPods = ({ step, steps }: Canary) => step > (steps?.length ?? 0)
 
 export function summarize(service: Service, versions: Version[], now: Date): Summary {
-  const { canary, message } = service
-  const detail = canary?.failed ? `${canary.failed}. Edit the service to fix the problem, or retry the version` : message
-  return { sentence: sentenceOf(service, versions[0]), ...(detail && { detail: `${capitalize(formatMessage(detail, now)).replace(/\.$/, '')}.` }) }
+  return summaryOf(sentenceOf(service, versions[0]), detailOf(service), now)
+}
+
+function detailOf({ canary, cause, message }: Service): string | undefined {
+  if (canary?.failed) return `${canary.failed}. Edit the service to fix the problem, or retry the version`
+  // During a healthy step, the message repeats the headline.
+  return canary?.stepEnds && !canary.held && !cause ? undefined : message
 }
 
 function sentenceOf(service: Service, newest: Version | undefined): string {

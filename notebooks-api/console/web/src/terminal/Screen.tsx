@@ -4,7 +4,7 @@ import '@xterm/xterm/css/xterm.css'
 import { useEffect, useRef } from 'react'
 
 import { type Notice, connect } from './connection'
-import { adaptStyles } from './styles'
+import { openWithStyleSheets } from './styles'
 
 interface Props {
   url: string
@@ -20,25 +20,26 @@ export default function Screen({ url, open, screenReader, onNotice }: Props) {
   const current = useRef<Terminal>(null)
 
   useEffect(() => {
-    if (!host.current) return
-    const styles = adaptStyles()
+    const parent = host.current
+    if (!parent) return
     const terminal = new Terminal({
-      documentOverride: styles.document, fontFamily: getComputedStyle(host.current).fontFamily, fontSize: 13, scrollback: 10_000,
+      fontFamily: getComputedStyle(parent).fontFamily, fontSize: 13, scrollback: 10_000,
       minimumContrastRatio: 4.5, theme: { background: '#0f1415', foreground: '#e7eeee' },
     })
     const fit = new FitAddon()
     terminal.loadAddon(fit)
     terminal.attachCustomKeyEventHandler(keyFilter(terminal))
-    terminal.open(host.current)
+    const removeStyles = openWithStyleSheets(() => terminal.open(parent))
     fit.fit()
     terminal.focus()
+    parent.scrollIntoView({ block: 'nearest' })
     const observer = new ResizeObserver(() => fit.fit())
-    observer.observe(host.current)
+    observer.observe(parent)
     current.current = terminal
     return () => {
       observer.disconnect()
       terminal.dispose()
-      styles.dispose()
+      removeStyles()
     }
   }, [])
 

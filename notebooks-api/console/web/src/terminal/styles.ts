@@ -1,39 +1,33 @@
 // The Content-Security-Policy forbids style elements and style attributes, and xterm.js uses both. The policy allows the
-// same styles through the CSS object model, so xterm.js gets a document that converts them.
+// same styles through the CSS object model, so this file converts them. The option documentOverride of xterm.js is not
+// enough, because the scrollbar and the rows ignore it.
 
-export interface StyleAdapter {
-  document: Document
-  dispose: () => void
-}
-
-export function adaptStyles(): StyleAdapter {
+// openWithStyleSheets calls open, and replaces each style element that it creates with a constructed style sheet. The
+// result removes these style sheets.
+export function openWithStyleSheets(open: () => void): () => void {
   const sheets: CSSStyleSheet[] = []
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- Only the overload for obsolete tags is deprecated.
+  const create: (name: string) => HTMLElement = document.createElement.bind(document)
   const createElement = (name: string) => {
-    if (name !== 'style') return withStyleProperty(document.createElement(name))
+    if (name !== 'style') return create(name)
     const sheet = new CSSStyleSheet()
     sheets.push(sheet)
     document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet]
-    return Object.defineProperty(document.createElement('template'), 'textContent', { set: (css: string) => sheet.replaceSync(css) })
+    return Object.defineProperty(create('template'), 'textContent', { set: (css: string) => sheet.replaceSync(css) })
   }
-  return {
-    document: new Proxy(document, {
-      get: (target, key): unknown => {
-        const value: unknown = key === 'createElement' ? createElement : Reflect.get(target, key)
-        return typeof value === 'function' ? value.bind(target) : value
-      },
-    }),
-    dispose: () => {
-      document.adoptedStyleSheets = document.adoptedStyleSheets.filter((sheet) => !sheets.includes(sheet))
-    },
+  Object.assign(document, { createElement })
+  try {
+    open()
+  } finally {
+    Reflect.deleteProperty(document, 'createElement')
+  }
+  return () => {
+    document.adoptedStyleSheets = document.adoptedStyleSheets.filter((sheet) => !sheets.includes(sheet))
   }
 }
 
-function withStyleProperty(element: HTMLElement): HTMLElement {
-  element.setAttribute = setAttribute
-  return element
-}
-
-function setAttribute(this: HTMLElement, name: string, value: string) {
+// xterm.js sets 24-bit colors as the style attribute of a span, whenever it draws a row.
+HTMLSpanElement.prototype.setAttribute = function (name, value) {
   if (name === 'style') this.style.cssText = value
   else Element.prototype.setAttribute.call(this, name, value)
 }

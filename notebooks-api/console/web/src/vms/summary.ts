@@ -1,5 +1,5 @@
-import { capitalize } from '../format/text'
-import { formatDuration, formatMessage } from '../format/time'
+import { formatTime } from '../format/time'
+import { summaryOf } from '../servers/server'
 import type { Summary } from '../workload/Header'
 import type { VM } from './queries'
 
@@ -19,14 +19,13 @@ export function diskOf({ ephemeral, diskSize, size }: VM): string | undefined {
 }
 
 export function summarize(vm: VM, now: Date): Summary {
-  const detail = detailOf(vm)
-  return { sentence: sentenceOf(vm, now), ...(detail && { detail: `${capitalize(formatMessage(detail, now)).replace(/\.$/, '')}.` }) }
+  return summaryOf(sentenceOf(vm, now), detailOf(vm), now)
 }
 
 function sentenceOf(vm: VM, now: Date): string {
   switch (phaseOf(vm)) {
     case 'Running':
-      return vm.started ? `The VM has been running for ${formatDuration(now.getTime() - new Date(vm.started).getTime())}.` : 'The VM is running.'
+      return vm.started ? `The VM has been running since ${formatTime(new Date(vm.started), now)}.` : 'The VM is running.'
     case 'Stopping':
       return 'The VM is shutting down.'
     case 'Stopped':
