@@ -14,7 +14,7 @@ interface Props<T> {
   title: string
   noun: string
   query: UseQueryResult<T[]>
-  // empty explains the kind of workload to a user who has none.
+  // empty explains the kind of workload when the list is empty.
   empty: string
   // columns are hidden on phones.
   columns: Record<string, (server: T) => ReactNode>
