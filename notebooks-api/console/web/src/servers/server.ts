@@ -14,7 +14,7 @@ export type Collection = 'services' | 'vms'
 export const pollInterval = 3000
 
 // paramsOf addresses the server that the user sees. The UID excludes a newer server with the same name.
-export function paramsOf<Query extends object>({ id, uid }: Server, query?: Query) {
+export function paramsOf({ id, uid }: Server, query?: Record<string, string | number | boolean>) {
   return { params: { path: { id }, query: { uid, ...query } } }
 }
 

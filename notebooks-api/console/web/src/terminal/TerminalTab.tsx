@@ -29,6 +29,7 @@ export default function TerminalTab({ workload }: TabProps) {
   if (!details.data) return details.error ? <Failed of={details} /> : <Loading label="pods" />
 
   const open = notice?.code === 'Connecting' || notice?.code === 'Connected'
+  const active = open ? session : undefined
   const running = details.data.pods.filter(({ phase }) => phase === 'Running')
   const pod = running.find(({ name }) => name === query.get('pod')) ?? running.find(({ ready }) => ready) ?? running[0]
   const container = pod?.containers.find((name) => name === query.get('container')) ?? pod?.containers[0]
@@ -46,8 +47,8 @@ export default function TerminalTab({ workload }: TabProps) {
   return (
     <div className="shell">
       <div className="bar">
-        <Choice label="Pod" value={pod?.name} options={running.map(({ name }) => name)} fixed={open && session?.pod} onChange={(name) => choose('pod', name)} />
-        <Choice label="Container" value={container} options={pod?.containers ?? []} fixed={open && session?.container} onChange={(name) => choose('container', name)} />
+        <Choice label="Pod" value={pod?.name} options={running.map(({ name }) => name)} fixed={active?.pod} onChange={(name) => choose('pod', name)} />
+        <Choice label="Container" value={container} options={pod?.containers ?? []} fixed={active?.container} onChange={(name) => choose('container', name)} />
         {/* The buttons ignore the second click of a double click, which would undo the first. */}
         {open
           ? <button className="btn" onClick={({ detail }) => detail < 2 && setNotice(closedByUser)}>Disconnect</button>
@@ -81,14 +82,14 @@ interface ChoiceProps {
   value: string | undefined
   options: string[]
   // fixed is the value of an open session, which cannot change.
-  fixed: string | false | undefined
+  fixed: string | undefined
   onChange: (value: string) => void
 }
 
 function Choice({ label, value, options, fixed, onChange }: ChoiceProps) {
   const shown = fixed ? [fixed] : options
   return (
-    <select aria-label={label} value={fixed ? fixed : value} disabled={Boolean(fixed) || options.length === 0} onChange={(event) => onChange(event.target.value)}>
+    <select aria-label={label} value={fixed ?? value} disabled={Boolean(fixed) || options.length === 0} onChange={(event) => onChange(event.target.value)}>
       {shown.map((name) => <option key={name}>{name}</option>)}
       {shown.length === 0 && <option>No {label.toLowerCase()} is running</option>}
     </select>

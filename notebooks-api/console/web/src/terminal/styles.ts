@@ -6,7 +6,6 @@
 // result removes these style sheets.
 export function openWithStyleSheets(open: () => void): () => void {
   const sheets: CSSStyleSheet[] = []
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- Only the overload for obsolete tags is deprecated.
   const create: (name: string) => HTMLElement = document.createElement.bind(document)
   const createElement = (name: string) => {
     if (name !== 'style') return create(name)
