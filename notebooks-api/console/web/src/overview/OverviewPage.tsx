@@ -1,45 +1,54 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { Link, useSearchParams } from 'react-router'
+import { useQuery } from '@tanstack/react-query'
+import { useSearchParams } from 'react-router'
 
 import { Problem } from '../api/client'
-import { type Pool, openJobs, pool } from '../api/queries'
+import { type Pool, pool } from '../api/queries'
 import { isStuck } from '../jobs/groups'
-import { keysOf } from '../queues/tree'
+import { firstJobs, jobCounts } from './jobs'
+import { demandOf, keysOf } from '../queues/tree'
 import { Segments } from '../ui/Segments'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
 import { type Resource, amount, resourcesIn } from '../format/amounts'
-import { count } from '../format/text'
+import { count, list } from '../format/text'
 import { formatTime, useNow } from '../format/time'
 import { type By, loadQuery, sumOf } from './load'
 import { Trace } from './Trace'
-import { Stuck, Waits } from './Waits'
+import { Stuck, Waits, Workloads, maxStuck } from './Waits'
+import { type Inventory, type Status, useInventory } from './workloads'
+import './overview.css'
 
 const groupings: { value: By; label: string }[] = [{ value: 'queue', label: 'by queue' }, { value: 'kind', label: 'by kind' }]
 
-// OverviewPage shows cluster utilization, waiting jobs, and jobs that need the user's action.
+// OverviewPage shows cluster utilization, the user's workloads of all kinds, and the workloads that need the user's action.
 export default function OverviewPage() {
   const [query, set] = useSearchParams()
-  const jobs = useQuery(openJobs(useQueryClient()))
+  const jobs = useQuery(jobCounts())
+  const waits = useQuery(jobCounts({ state: ['Queued'] }))
+  const firstInLine = useQuery({ ...firstJobs({ state: ['Queued', 'Running'], sort: 'state' }, maxStuck), enabled: Boolean(jobs.data?.needsAction) })
+  const { query: inventory, omitted } = useInventory()
   const queues = useQuery(pool)
   const resources = resourcesIn(keysOf(queues.data?.items ?? [])).filter(({ key }) => key !== 'ephemeral-storage' && amount(queues.data?.total[key]) > 0)
   const resource = resources.find(({ key }) => key === query.get('resource')) ?? resources[0]
   const by = groupings.find(({ value }) => value === query.get('by'))?.value ?? 'queue'
   const now = useNow()
   const change = (name: string, value: string) => set((old) => (old.set(name, value), old), { replace: true })
-  const all = jobs.data?.jobs ?? []
-  const stuck = all.filter(isStuck).length
-  const waiting = all.filter((job) => job.state === 'Queued').length
+  const stuckJobs = jobs.data?.needsAction ? (firstInLine.data ?? []).filter(isStuck).map((job): Status => ({ ...job, path: `/jobs/${job.id ?? ''}` })) : []
+  const stuckOthers = (inventory.data ?? []).flatMap(({ items }) => items.filter(({ needsAction }) => needsAction))
+  const stuck = (jobs.data?.needsAction ?? 0) + stuckOthers.length
+  const queued = jobs.data?.states.Queued ?? 0
   return (
     <>
       <title>Overview · Muster</title>
       <h1 className="headline">
         {resource && queues.data ? describeUtilization(queues.data, resource) : 'Overview'}{' '}
-        {jobs.data?.complete && (waiting === 0 ? 'No jobs are waiting.' : <>{count(waiting, 'job is waiting', 'jobs are waiting')}{stuck > 0 ? <>; <Link to="/jobs">{count(stuck, 'job needs your action', 'jobs need your action')}</Link></> : ''}.</>)}
+        {jobs.data && describeWaiting(queued, inventory.data ?? [])}{' '}
+        {stuck > 0 && <a href="#action-needed">{count(stuck, 'workload needs your action', 'workloads need your action')}.</a>}
       </h1>
       {resource && queues.data && <p className="subhead">{describeFreeCapacity(queues.data, resource)}</p>}
       <Failed of={queues} />
       <Failed of={jobs} />
+      <Failed of={inventory} />
       <div className="two">
         <section>
           {resource ? (
@@ -50,8 +59,9 @@ export default function OverviewPage() {
           ) : queues.isPending && <Loading label="cluster capacity" />}
         </section>
         <div>
-          <Stuck jobs={all} now={now} />
-          <Waits jobs={all} />
+          {jobs.data && (stuck > 0 || inventory.data) && <Stuck workloads={[...stuckOthers, ...stuckJobs]} total={stuck} now={now} />}
+          {waits.data && <Waits counts={waits.data.reasons} />}
+          {jobs.data && <Workloads jobs={jobs.data.states} inventory={inventory.data ?? []} omitted={omitted} />}
         </div>
       </div>
       <Terminal command="muster top" />
@@ -63,11 +73,19 @@ function describeUtilization({ items, total }: Pool, { key, name }: Resource): s
   return `${Math.round((100 * sumOf(items, key)) / amount(total[key]))}% of the ${name} are in use.`
 }
 
-function describeFreeCapacity({ items, total }: Pool, { key, name, show }: Resource): string {
-  const left = Math.max(0, amount(total[key]) - sumOf(items, key))
-  const requested = items.reduce((sum, { pending }) => sum + amount(pending?.[key]), 0)
-  if (requested === 0) return `${show(left)} ${name} are free, and there are no pending requests.`
-  return `${show(left)} ${name} are free, and waiting jobs request ${show(requested)}.`
+function describeWaiting(jobs: number, inventory: Inventory): string {
+  const others = inventory.map(({ noun, items }) => ({ noun, waiting: items.filter(({ state }) => state === 'Queued' || state === 'Waiting').length }))
+  const kinds = [{ noun: 'job', waiting: jobs }, ...others].filter(({ waiting }) => waiting > 0)
+  if (kinds.length === 0) return 'None of your workloads is waiting.'
+  return `${list(kinds.map(({ noun, waiting }) => count(waiting, noun)))} ${kinds.length === 1 && kinds[0]?.waiting === 1 ? 'is' : 'are'} waiting.`
+}
+
+function describeFreeCapacity({ items, total, unavailable }: Pool, { key, name, show }: Resource): string {
+  const closed = amount(unavailable[key])
+  const left = Math.max(0, amount(total[key]) - closed - sumOf(items, key))
+  const requested = items.reduce((sum, queue) => sum + demandOf(queue, key), 0)
+  const demand = requested > 0 ? `, and the waiting workloads of all tenants request ${show(requested)}` : ''
+  return `${show(left)} ${name} are free${demand}.${closed > 0 ? ` Another ${show(closed)} are on nodes that are cordoned or not ready.` : ''}`
 }
 
 // UsageHistory shows the usage chart once history data is available.

@@ -6,6 +6,7 @@ import type { Resource } from '../format/amounts'
 import { kindName } from '../format/text'
 import { formatTime } from '../format/time'
 import { type By, type Series, seriesOf } from './load'
+import { collections } from './workloads'
 
 const [width, chartHeight, rowHeight] = [1000, 190, 38]
 
@@ -78,8 +79,9 @@ function Row({ row, by, maxValue, axis, times, at, hovering, show }: { row: Seri
 
 // pageOf returns the path of the page that lists a row's workloads, if there is one.
 function pageOf(name: string, by: By): string | undefined {
-  if (by === 'kind' && name === 'Notebook') return '/notebooks'
-  return name === '' || (by === 'kind' && ['LightVM', 'Microservice'].includes(name)) ? undefined : `/jobs?${by}=${encodeURIComponent(name)}`
+  if (name === '') return undefined
+  const collection = collections.find(({ kind }) => by === 'kind' && kind === name)
+  return collection?.path ?? `/jobs?${by}=${encodeURIComponent(name)}`
 }
 
 function TotalChart({ load, axis, times, at, label, unit }: { load: Load; axis: Axis; times: number[]; at: number | undefined; label: string; unit: string }) {

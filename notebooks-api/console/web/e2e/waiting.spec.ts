@@ -1,0 +1,147 @@
+import { type Page, expect, test } from '@playwright/test'
+
+import { type Role, create, expectAccessible, expectFits, headersOf, signIn } from './support'
+
+// The cluster has five nodes with 4 GPUs each, and one of the nodes is cordoned. The queues vision and speech share the
+// quota of their parent, which is 12 GPUs. Only the other tenant may use the queue foreign.
+
+interface Options {
+  pods?: number
+  gpus?: number
+  queue?: string
+  runtime?: string
+  role?: Role
+}
+
+const resourcesWith = (gpus: number) => ({ requests: { cpu: '1' }, limits: gpus > 0 ? { 'nvidia.com/gpu': String(gpus) } : {} })
+
+async function submit(page: Page, name: string, { pods = 1, gpus = 4, queue, runtime, role }: Options = {}): Promise<string> {
+  const template = {
+    metadata: { labels: queue ? { 'muster.sh/queue': queue } : {}, annotations: runtime ? { 'muster.sh/runtime': runtime } : {} },
+    spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'none', resources: resourcesWith(gpus) }] },
+  }
+  return create(page, '/v1/jobs', { apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: { parallelism: pods, completions: pods, template } }, role)
+}
+
+async function read<T>(page: Page, path: string, role?: Role): Promise<T> {
+  return (await (await page.request.get(path, { headers: headersOf(role) })).json()) as T
+}
+
+async function expectRunning(page: Page, id: string, role?: Role) {
+  await expect.poll(async () => (await read<{ state: string }>(page, `/v1/jobs/${id}`, role)).state).toBe('Running')
+}
+
+async function run(page: Page, name: string, options: Options = {}) {
+  await expectRunning(page, await submit(page, name, options), options.role)
+}
+
+// useQuota leaves 4 of the 12 GPUs of the quota.
+async function useQuota(page: Page) {
+  await run(page, 'sweep', { queue: 'vision', runtime: '1h' })
+  await run(page, 'confidential', { queue: 'speech', runtime: '3h', role: 'other' })
+}
+
+// resubmit applies a proposal, and waits until the new job runs.
+async function resubmit(page: Page, id: string, proposal: RegExp) {
+  await page.getByRole('row', { name: proposal }).getByRole('button', { name: 'Resubmit' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Resubmit' }).click()
+  await expect(page).toHaveURL(new RegExp(`/jobs/(?!${id})`))
+  await expectRunning(page, new URL(page.url()).pathname.split('/').at(-1) ?? '')
+}
+
+test.afterEach(async ({ page }) => {
+  for (const role of ['user', 'other'] as const) {
+    const { items } = await read<{ items: { id: string }[] }>(page, '/v1/jobs', role)
+    for (const { id } of items) await page.request.delete(`/v1/jobs/${id}`, { headers: headersOf(role) })
+  }
+  await expect.poll(async () => (await read<{ items: { used?: object }[] }>(page, '/v1/queues')).items.filter(({ used }) => used)).toEqual([])
+})
+
+test('a user sees who uses the quota, and asks for the quota that is left', async ({ page }) => {
+  await useQuota(page)
+  const id = await submit(page, 'distill', { pods: 4, gpus: 2, queue: 'vision' })
+  await signIn(page, `/console/jobs/${id}`)
+  await expect(page.getByRole('img', { name: 'Queue team uses 8 of 12 GPUs. distill requests 8: 4 more than the quota leaves.' })).toBeVisible()
+  await expect(page.locator('.quota-holders li')).toHaveText([/^sweep4ends about/, /^another tenant4ends about/, /^left4this job requests 8/])
+  await expect(page.getByRole('main')).not.toContainText('confidential')
+  await expect(page.locator('.when')).toContainText(/estimated start, in (1 h 0\d|5\d min|60 min)/)
+  await expect(page.locator('table.compact tbody tr')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^about .*you changed nothing/])
+  await expectAccessible(page)
+  await expectFits(page)
+
+  await page.getByRole('button', { name: 'Change queue' }).click()
+  await expect(page.getByRole('dialog').getByRole('option')).toHaveText(['default', 'speech'])
+  await page.getByRole('dialog').getByRole('button', { name: 'Go back' }).click()
+  await resubmit(page, id, /4 pods had 1 GPU each/)
+})
+
+test('a proposal for a training job changes only its workers', async ({ page }) => {
+  await useQuota(page)
+  const replicas = (count: number, gpus: number) => ({ replicas: count, template: { spec: { containers: [{ name: 'tensorflow', image: 'none', resources: resourcesWith(gpus) }] } } })
+  const id = await create(page, '/v1/jobs', {
+    apiVersion: 'kubeflow.org/v1', kind: 'TFJob', metadata: { name: 'train' },
+    spec: { runPolicy: { schedulingPolicy: { queue: 'vision', minAvailable: 5 } }, tfReplicaSpecs: { Chief: replicas(1, 0), Worker: replicas(4, 2) } },
+  })
+  await signIn(page, `/console/jobs/${id}`)
+  await resubmit(page, id, /there were 2 workers instead of 4/)
+  await expect(page.getByText('3 pods', { exact: true }).first()).toBeVisible()
+})
+
+test('a job gets a start time although one running job declares no runtime', async ({ page }) => {
+  await run(page, 'open-ended')
+  await run(page, 'short', { runtime: '2h' })
+  await run(page, 'confidential', { runtime: '3h', role: 'other' })
+  const id = await submit(page, 'pretrain', { pods: 3, runtime: '1h' })
+  await signIn(page, `/console/jobs/${id}`)
+  await expect(page.locator('.when')).toContainText(/^by .*\d\d:\d\dstart at the latest, in (3 h 0\d|2 h 5\d).*without a declared runtime/)
+  await expect(page.getByRole('heading', { name: '1 of 3 pods has capacity now' })).toBeVisible()
+  await expect(page.getByRole('list', { name: 'Pods' }).getByRole('listitem')).toHaveText([
+    /^pod \w+ sim-\d+has capacity$/, /^pod \w+ sim-\d+until short ends, .*\d\d:\d\d$/, /^pod \w+ sim-\d+until another tenant’s job ends, .*\d\d:\d\d$/,
+  ])
+  await expectAccessible(page)
+  await expectFits(page)
+
+  await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
+  await expect(page.locator('.when')).toContainText(/^by .*start at the latest, in (4 h 0\d|3 h 5\d)/)
+  await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
+  await expectAccessible(page)
+})
+
+test('a viewer sees the explanation, but no actions', async ({ page }) => {
+  await useQuota(page)
+  const id = await submit(page, 'watched', { pods: 2, queue: 'vision' })
+  await signIn(page, `/console/jobs/${id}`, 'viewer')
+  await expect(page.getByText('there was 1 pod instead of 2')).toBeVisible()
+  await expect(page.getByRole('button', { name: /Resubmit|Change queue/ })).toHaveCount(0)
+  await page.goto('/console/what-if')
+  await expect(page.getByText('You cannot submit jobs in any namespace')).toBeVisible()
+  await expectAccessible(page)
+})
+
+test('the overview and the nodes include services, and only capacity and demand that count', async ({ page }) => {
+  await run(page, 'confidential', { pods: 3, role: 'other' })
+  await submit(page, 'waits', { pods: 2, role: 'other' })
+  await submit(page, 'impossible', { pods: 20, role: 'other' })
+  await create(page, '/v1/services', { name: 'shop', image: 'none', cpu: '2' })
+  await create(page, '/v1/vms', { name: 'huge', cpu: '200' })
+  await signIn(page, '/console/')
+  await expect(page.getByText('4 GPUs are free, and the waiting workloads of all tenants request 8. Another 4 are on nodes that are cordoned')).toBeVisible()
+  await expect(page.getByRole('region', { name: 'Action needed' }).getByRole('link', { name: 'huge' })).toHaveAttribute('href', '/console/vms/a.huge')
+  await expect(page.getByRole('region', { name: 'Your workloads' }).getByRole('listitem').filter({ hasText: 'Services' })).toHaveText('1Services1 running')
+  await expectAccessible(page)
+  await expectFits(page)
+
+  await page.goto('/console/nodes')
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('4 of 20 GPUs are free, and 1 node has all GPUs free.')
+  await page.getByRole('button', { name: 'shop' }).first().click()
+  await expect(page.getByRole('link', { name: 'View shop' }).first()).toHaveAttribute('href', '/console/services/a.shop')
+  await expectAccessible(page)
+  for (const path of ['/v1/services/a.shop', '/v1/vms/a.huge']) await page.request.delete(path, { headers: headersOf() })
+})
+
+test('the sign-in page gives advice for people', async ({ page }) => {
+  await page.goto('/console/')
+  await page.getByLabel(/token/i).fill('wrong')
+  await page.getByRole('button', { name: 'Sign in' }).click()
+  await expect(page.getByRole('alert')).toContainText('Sign in again with a current token')
+})
