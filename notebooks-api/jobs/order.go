@@ -71,7 +71,9 @@ func (o order) position(j listed) position {
 	case "gpu":
 		p.number = thousandths(j.requests["nvidia.com/gpu"])
 	case "started":
-		p.number = j.job.Started.Unix()
+		if j.job.State != Queued && !j.job.Started.IsZero() { // A Kubernetes Job has a start time while its pods wait.
+			p.number = j.job.Started.Unix()
+		}
 	case "duration":
 		p.number = int64(j.job.duration(o.now))
 	}

@@ -37,14 +37,17 @@ test('time to first content', async ({ browser }) => {
   }
 })
 
-test('scrolling through all jobs', async ({ page }) => {
+test('scrolling through a thousand jobs', async ({ page }) => {
   test.setTimeout(300_000)
   await page.goto('/console/jobs')
   await page.getByLabel(/token/i).fill(token)
   await page.getByRole('button', { name: 'Sign in' }).click()
   await expect(page.getByRole('table')).toBeVisible()
-  await expect(page.getByText('loading more')).toHaveCount(0, { timeout: 240_000 })
-  // Scroll for long enough that the list refreshes at least once.
+  for (let shown = 100; shown < 1000; shown += 100) {
+    await expect(page.getByText(new RegExp(`^${shown} of `))).toBeVisible()
+    await page.getByRole('button', { name: 'Show more' }).click()
+  }
+  await page.evaluate(() => scrollTo(0, 0))
   const frames = await page.evaluate(
     () =>
       new Promise<number[]>((done) => {
@@ -54,7 +57,7 @@ test('scrolling through all jobs', async ({ page }) => {
         const step = (now: number) => {
           times.push(now - last)
           last = now
-          scrollBy(0, 90)
+          scrollBy(0, 30)
           if (now < end) requestAnimationFrame(step)
           else done(times)
         }

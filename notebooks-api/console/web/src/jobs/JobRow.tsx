@@ -2,9 +2,11 @@ import { Link } from 'react-router'
 
 import type { Job } from '../api/client'
 import { Cell, type Mark } from '../ui/Cell'
+import { amount } from '../format/amounts'
 import { firstSentence, kindName } from '../format/text'
-import { formatTime, formatDuration, formatMessage } from '../format/time'
+import { formatDuration, formatMessage, formatTime, shortUserName } from '../format/time'
 import { isStuck } from './groups'
+import type { Selection } from './selection'
 
 export function markOf(job: Job): Mark {
   if (isStuck(job) || job.state === 'Failed') return 'error'
@@ -16,24 +18,39 @@ export function markOf(job: Job): Mark {
 interface Props {
   job: Job
   now: Date
-  selected: boolean
+  // current marks the row that the keys j and k have moved to.
+  current: boolean
+  selection: Selection
   index: number
   measure: (row: HTMLTableRowElement | null) => void
 }
 
-export function JobRow({ job, now, selected, index, measure }: Props) {
+export function JobRow({ job, now, current, selection, index, measure }: Props) {
+  const status = statusText(job, now)
   return (
-    <tr className={selected ? 'sel' : ''} aria-selected={selected} data-index={index} ref={measure}>
+    <tr className={current ? 'sel' : ''} data-index={index} ref={measure}>
       <td><Cell mark={markOf(job)} label={job.state} /></td>
-      <td><Link className="m" to={`/jobs/${job.id ?? ''}`}>{job.name}</Link></td>
+      <td className="name"><Link className="m" to={`/jobs/${job.id ?? ''}`} title={job.name}>{job.name}</Link></td>
       <td className="x">{job.namespace}</td>
-      <td className="x">{job.effectiveQueue ?? job.queue}</td>
-      <td className="x q">{kindName(job.kind)}</td>
-      <td className="n x">{job.pods}</td>
-      <td className="wide">{statusText(job, now)}</td>
-      <td className="n x q">{timeText(job, now)}</td>
+      <td className="x y">{job.effectiveQueue ?? job.queue}</td>
+      <td className="x y q">{kindName(job.kind)}</td>
+      <td className="x y user" title={job.user}>{shortUserName(job.user ?? '')}</td>
+      <td className="n x">{requested(job, 'cpu')}</td>
+      <td className="n x">{requested(job, 'nvidia.com/gpu')}</td>
+      <td className="wide" {...(typeof status === 'string' && { title: status })}>{status}</td>
+      <td className="n x y q">{job.created && formatTime(new Date(job.created), now)}</td>
+      <td className="n x q">{job.started && job.state !== 'Queued' && formatTime(new Date(job.started), now)}</td>
+      <td className="n x q">{durationText(job, now)}</td>
+      <td className="pick">
+        {selection.accepts(job) && <input type="checkbox" aria-label={`Select ${job.name}`} checked={selection.has(job)} onChange={(event) => selection.set([job], event.target.checked)} />}
+      </td>
     </tr>
   )
+}
+
+function requested(job: Job, resource: string): string {
+  const n = amount(job.requests?.[resource])
+  return n ? n.toLocaleString('en', { maximumFractionDigits: 2, useGrouping: false }) : ''
 }
 
 function statusText(job: Job, now: Date) {
@@ -47,12 +64,10 @@ function statusText(job: Job, now: Date) {
       </>
     )
   }
-  return formatMessage(firstSentence(job.message ?? job.progress ?? ''), now)
+  return formatMessage(firstSentence(job.message ?? job.progress ?? job.state), now)
 }
 
-function timeText(job: Job, now: Date): string {
-  const since = (at: string | undefined) => (at ? formatDuration(now.getTime() - new Date(at).getTime()) : '')
-  if (job.finished) return formatTime(new Date(job.finished), now)
-  if (job.state === 'Running') return `for ${since(job.started ?? job.created)}`
-  return `${since(job.created)} ago`
+function durationText(job: Job, now: Date): string {
+  const end = job.finished ?? job.deleted ?? (job.state === 'Running' ? now : undefined)
+  return job.started && end ? formatDuration(new Date(end).getTime() - new Date(job.started).getTime()) : ''
 }

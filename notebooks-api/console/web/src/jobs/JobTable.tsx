@@ -5,15 +5,27 @@ import { useNavigate } from 'react-router'
 import type { Job } from '../api/client'
 import { isTyping } from '../ui/Find'
 import { useNow } from '../format/time'
+import type { Sort } from './filter'
 import type { Group } from './groups'
 import { JobRow } from './JobRow'
+import type { Selection } from './selection'
+import { TableHead, columnCount } from './TableHead'
 
 type Row = { group: Group; job?: undefined } | { group: Group; job: Job }
 
+interface Props {
+  // A group without a title has no heading row.
+  groups: Group[]
+  sort: Sort
+  selection: Selection
+  onSort: (sort: Sort) => void
+  onHold: (held: boolean) => void
+}
+
 // JobTable renders only the visible rows, so that scrolling stays fast with thousands of jobs.
-export function JobTable({ groups, onHold }: { groups: Group[]; onHold: (held: boolean) => void }) {
+export function JobTable({ groups, sort, selection, onSort, onHold }: Props) {
   const now = useNow()
-  const rows = useMemo(() => groups.flatMap((group): Row[] => [{ group }, ...group.jobs.map((job) => ({ group, job }))]), [groups])
+  const rows = useMemo(() => groups.flatMap((group): Row[] => [...(group.title ? [{ group }] : []), ...group.jobs.map((job) => ({ group, job }))]), [groups])
   const table = useRef<HTMLTableElement>(null)
   const [top, setTop] = useState(0)
   useLayoutEffect(() => setTop((table.current?.offsetTop ?? 0) + 32), [])
@@ -23,20 +35,15 @@ export function JobTable({ groups, onHold }: { groups: Group[]; onHold: (held: b
   const above = (visibleRows[0]?.start ?? top) - top
   const below = virtualizer.getTotalSize() - ((visibleRows.at(-1)?.end ?? top) - top)
   return (
-    <table ref={table} className="rows" aria-rowcount={rows.length} onPointerEnter={() => onHold(true)} onPointerLeave={() => onHold(false)}>
-      <thead>
-        <tr>
-          <th><span className="sr">State</span></th><th>Job</th><th className="x">Namespace</th><th className="x">Queue</th><th className="x">Kind</th>
-          <th className="n x">Pods</th><th>Status</th><th className="n x">Time</th>
-        </tr>
-      </thead>
-      <tbody>
+    <table ref={table} className="rows jobs" aria-label="Jobs" aria-rowcount={rows.length + 1}>
+      <TableHead sort={sort} onSort={onSort} selection={selection} />
+      <tbody onPointerEnter={() => onHold(true)} onPointerLeave={() => onHold(false)}>
         {above > 0 && <tr className="gap" style={{ height: above }} aria-hidden="true"><td /></tr>}
         {visibleRows.map(({ index }) => {
           const row = rows[index]
           if (!row) return null
-          if (!row.job) return <tr key={row.group.title} className="grp" data-index={index} ref={virtualizer.measureElement}><td colSpan={8}>{row.group.title} <span className="q">{row.group.jobs.length}</span></td></tr>
-          return <JobRow key={row.job.id} job={row.job} now={now} selected={row.job.id === selected} index={index} measure={virtualizer.measureElement} />
+          if (!row.job) return <tr key={row.group.title} className="grp" data-index={index} ref={virtualizer.measureElement}><td colSpan={columnCount}>{row.group.title}</td></tr>
+          return <JobRow key={row.job.id} job={row.job} now={now} current={row.job.id === selected} selection={selection} index={index} measure={virtualizer.measureElement} />
         })}
         {below > 0 && <tr className="gap" style={{ height: below }} aria-hidden="true"><td /></tr>}
       </tbody>

@@ -1,41 +1,38 @@
 import { useSearchParams } from 'react-router'
 
-import type { Job } from '../api/client'
+import type { JobQuery } from './queries'
+
+const fields = ['text', 'namespace', 'queue', 'user', 'kind', 'state', 'reason', 'since', 'schedule'] as const
 
 // Filter is the job filter. It is stored in the URL, so that users can share a view.
-export interface Filter {
-  text: string
-  queue: string
-  kind: string
-  namespace: string
-  reason: string
+export type Filter = Record<(typeof fields)[number], string>
+
+export type Sort = NonNullable<JobQuery['sort']>
+
+// In the default order, the table groups jobs by state.
+export const defaultSort: Sort = 'state'
+
+export const noFilter = Object.fromEntries(fields.map((field) => [field, ''])) as Filter
+
+export function useFilter() {
+  const [params, set] = useSearchParams()
+  const filter = Object.fromEntries(fields.map((field) => [field, params.get(field) ?? ''])) as Filter
+  const change = (values: Partial<Filter & { sort: string }>) => {
+    const next = new URLSearchParams(location.search) // params can lag behind a change that was made just before.
+    for (const [field, value] of Object.entries(values)) {
+      if (value) next.set(field, value)
+      else next.delete(field)
+    }
+    set(next, { replace: true })
+  }
+  return { filter, sort: (params.get('sort') ?? defaultSort) as Sort, change }
 }
 
-const fields: (keyof Filter)[] = ['text', 'queue', 'kind', 'namespace', 'reason']
-
-export function useFilter(): [Filter, (field: keyof Filter, value: string) => void] {
-  const [query, set] = useSearchParams()
-  const filter = Object.fromEntries(fields.map((field) => [field, query.get(field) ?? ''])) as unknown as Filter
-  const change = (field: keyof Filter, value: string) =>
-    set(
-      (params) => {
-        if (value) params.set(field, value)
-        else params.delete(field)
-        return params
-      },
-      { replace: true },
-    )
-  return [filter, change]
+export function isFiltered(filter: Filter): boolean {
+  return fields.some((field) => filter[field] !== '')
 }
 
-export function matches(job: Job, { text, queue, kind, namespace, reason }: Filter): boolean {
-  const accepts = (wanted: string, actual: string | undefined) => wanted === '' || wanted === actual
-  return (
-    accepts(queue, job.effectiveQueue ?? job.queue) && accepts(kind, job.kind) && accepts(namespace, job.namespace) && accepts(reason, job.reason) &&
-    (text === '' || `${job.namespace}/${job.name} ${job.message ?? ''} ${job.user ?? ''}`.toLowerCase().includes(text.toLowerCase()))
-  )
-}
-
-export function valuesOf(jobs: Job[], field: 'queue' | 'kind' | 'namespace' | 'reason'): string[] {
-  return [...new Set(jobs.map((job) => job[field] ?? ''))].filter((value) => value !== '').sort()
+// queryOf returns the request parameters of a filter. The server validates the values.
+export function queryOf({ text, ...filter }: Filter): JobQuery {
+  return Object.fromEntries(Object.entries({ ...filter, search: text.trim() }).filter(([, value]) => value !== ''))
 }

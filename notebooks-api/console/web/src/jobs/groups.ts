@@ -1,5 +1,4 @@
 import type { Job } from '../api/client'
-import { type Filter, matches } from './filter'
 
 // Group is a section of the job list, such as the jobs that need the user's action.
 export interface Group {
@@ -27,6 +26,7 @@ export function grouped(jobs: Job[]): Group[] {
   return found.filter((group) => group.jobs.length > 0)
 }
 
-export function filtered(all: Group[], filter: Filter): Group[] {
-  return all.map(({ title, jobs }) => ({ title, jobs: jobs.filter((job) => matches(job, filter)) })).filter((group) => group.jobs.length > 0)
+// isCancellable reports whether a job can be cancelled. Schedules are paused or deleted instead.
+export function isCancellable(job: Job): boolean {
+  return !job.schedule && ['Queued', 'Running', 'Suspended'].includes(job.state)
 }

@@ -9,6 +9,17 @@ export const reasons: { key: string; name: string; description: string }[] = [
   { key: 'CannotStart', name: 'Configuration change', description: 'the job, its queue or the cluster must change' },
 ]
 
+// endReasons lists the reasons why a job can fail or be cancelled.
+export const endReasons: { key: string; name: string }[] = [
+  { key: 'ProgramFailed', name: 'Program error' },
+  { key: 'OutOfMemory', name: 'Out of memory' },
+  { key: 'DeadlineExceeded', name: 'Time limit reached' },
+  { key: 'EndedByCluster', name: 'Evicted, or node lost' },
+  { key: 'Refused', name: 'Invalid manifest' },
+  { key: 'DependencyFailed', name: 'Dependency failed' },
+  { key: 'NotStartedInTime', name: 'Waited too long' },
+]
+
 export function reasonName(key: string): string {
-  return reasons.find((reason) => reason.key === key)?.name ?? key
+  return [...reasons, ...endReasons].find((reason) => reason.key === key)?.name ?? key
 }

@@ -1,0 +1,102 @@
+import { type FormField, checks, fileName, splitLines, textField } from './fields'
+import { type Manifest, type Path, listAt, set, textAt } from './manifest'
+
+// Container locates a container: pod is the path of the pod's spec.
+export interface Container {
+  pod: Path
+  index: number
+}
+
+const pathOf = ({ pod, index }: Container, ...rest: Path): Path => [...pod, 'containers', index, ...rest]
+
+export function imageField(c: Container): FormField {
+  return textField('Image', pathOf(c, 'image'), { input: 'wide', hint: 'Such as python:3.13', check: checks.image, standIn: 'none' })
+}
+
+const quote = (word: string) => (/^[\w./:=@,+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)
+
+export function commandField(c: Container): FormField {
+  const [command, args] = [pathOf(c, 'command'), pathOf(c, 'args')]
+  return {
+    label: 'Command', hint: 'Runs in a shell. Leave empty to run the image’s own command.', input: 'lines', paths: [command, args],
+    read: (m) => {
+      const words = [...listAt<string>(m, command), ...listAt<string>(m, args)]
+      if (listAt(m, command).length === 0 && words.length > 0) return undefined // The arguments belong to the image's entrypoint.
+      return words.length === 3 && words[0] === 'sh' && words[1] === '-c' ? words[2] : words.map(quote).join(' ')
+    },
+    write: (m, text) => {
+      set(m, command, text && ['sh', '-c', text])
+      set(m, args, undefined)
+    },
+  }
+}
+
+interface Variable {
+  name: string
+  value?: string
+  valueFrom?: unknown
+}
+
+const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && !value.includes('\n')
+
+export function environmentField(c: Container): FormField {
+  const path = pathOf(c, 'env')
+  const parse = (line: string): Variable => ({ name: line.slice(0, line.indexOf('=')).trim(), value: line.slice(line.indexOf('=') + 1) })
+  return {
+    label: 'Environment variables', hint: 'One NAME=value on each line', input: 'lines', paths: [path],
+    read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${value}`).join('\n'),
+    // The other variables come first, because a value can refer only to earlier variables.
+    write: (m, text) => set(m, path, [...listAt<Variable>(m, path).filter((v) => !fitsOnALine(v)), ...splitLines(text).map(parse)]),
+    check: (text) => {
+      const invalid = splitLines(text).find((line) => !/^\s*[\w.-]+\s*=/.test(line))
+      return invalid && `Write “${invalid.slice(0, 40)}” as NAME=value.`
+    },
+  }
+}
+
+// resourceField edits a request. A limit that equals the request changes with it.
+function resourceField(c: Container, label: string, resource: string, check: (text: string) => string | undefined): FormField {
+  const [request, limit] = [pathOf(c, 'resources', 'requests', resource), pathOf(c, 'resources', 'limits', resource)]
+  const read = (m: Manifest) => textAt(m, request) || textAt(m, limit)
+  const write = (m: Manifest, text: string) => {
+    const amount = text === '0' ? '' : text
+    if (textAt(m, limit) === read(m)) set(m, limit, amount)
+    set(m, request, amount)
+  }
+  return { label, paths: [request, limit], read, write, check }
+}
+
+export function resourceFields(c: Container, unit: string): FormField[] {
+  return [
+    resourceField(c, `CPUs per ${unit}`, 'cpu', checks.cpu),
+    resourceField(c, `Memory per ${unit}`, 'memory', checks.memory),
+    resourceField(c, `GPUs per ${unit}`, 'nvidia.com/gpu', checks.countOrZero),
+  ]
+}
+
+interface Named {
+  name?: string
+  command?: string[]
+}
+
+const [volume, directory, downloader] = ['uploaded-files', '/files', 'download-file-']
+const mount = { name: volume, mountPath: directory }
+const downloadResources = { cpu: '100m', memory: '32Mi' }
+const isDownloader = ({ name = '' }: Named) => name.startsWith(downloader)
+
+// filesField adds an init container for each file, which downloads the file into a volume.
+export function filesField(c: Container): FormField {
+  const [initContainers, volumes, mounts] = [[...c.pod, 'initContainers'], [...c.pod, 'volumes'], pathOf(c, 'volumeMounts')]
+  const write = (m: Manifest, text: string) => {
+    const downloaders = splitLines(text).map((url, i) => ({
+      name: `${downloader}${i}`, image: 'busybox:1.37', command: ['wget', '-O', `${directory}/${fileName(url)}`, url], volumeMounts: [{ ...mount }],
+      resources: { requests: downloadResources, limits: downloadResources },
+    }))
+    const others = (path: Path) => listAt<Named>(m, path).filter((item) => item.name !== volume && !isDownloader(item))
+    set(m, initContainers, [...downloaders, ...others(initContainers)])
+    set(m, volumes, [...others(volumes), ...(text ? [{ name: volume, emptyDir: {} }] : [])])
+    set(m, mounts, [...others(mounts), ...(text ? [{ ...mount }] : [])])
+  }
+  const read = (m: Manifest) => listAt<Named>(m, initContainers).filter(isDownloader).map(({ command }) => command?.at(-1)).join('\n')
+  return { label: 'Files', hint: `Each pod finds these files in ${directory}.`, input: 'files', paths: [initContainers, volumes, mounts], read, write }
+}

@@ -1,0 +1,39 @@
+import { useIsMutating, useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useState } from 'react'
+import { useNavigate } from 'react-router'
+
+import { Problem } from '../api/client'
+import { useDebounced } from '../ui/debounce'
+import { type Submission, dryRunQuery, newKey, submit } from './request'
+import { uploadKey } from './artifacts'
+
+// useSubmission runs a dry run of the preview while the user types, and submits the job. preview is null while the
+// input is too incomplete for a dry run.
+export function useSubmission(submission: Submission, preview: Submission | null) {
+  const client = useQueryClient()
+  const navigate = useNavigate()
+  // The key changes only after the server has rejected a request. If a response is lost, a second attempt with the same
+  // key cannot create a second job.
+  const [key, setKey] = useState(newKey)
+  const mutation = useMutation({
+    mutationFn: (request: Submission) => submit(request, key),
+    onSuccess: async (job) => {
+      void client.invalidateQueries({ queryKey: ['jobs'] })
+      await navigate(`/jobs/${job.id ?? ''}`)
+    },
+    onError: (error) => {
+      if (error instanceof Problem && error.status >= 400 && error.status < 500) setKey(newKey())
+    },
+  })
+  const isSending = mutation.isPending || mutation.isSuccess
+  const isUploading = useIsMutating({ mutationKey: uploadKey }) > 0
+  const debounced = useDebounced(preview)
+  const dryRun = useQuery({ ...dryRunQuery(debounced ?? submission), enabled: debounced !== null && !isSending })
+  const failure = JSON.stringify(mutation.variables) === JSON.stringify(submission) && mutation.error instanceof Problem ? mutation.error : undefined
+  return {
+    dryRun,
+    problem: failure ?? (preview ? dryRun.data?.rejection : undefined),
+    busy: isSending || isUploading,
+    send: (onError: () => void) => mutation.mutate(submission, { onError }),
+  }
+}
