@@ -51,6 +51,8 @@ type fixture struct {
 	bell     *webhookServer
 	// sparkConf are the replicas' settings for Livy's clients.
 	sparkConf map[string]string
+	// templates is the directory of job templates.
+	templates string
 }
 
 func TestMain(m *testing.M) {
@@ -69,7 +71,7 @@ func newFixture(t *testing.T) *fixture {
 		Scheduler: testcluster.Muster, Nodes: 4, Shape: "cpu=4,memory=16Gi", Operators: true, OperatorsConfig: webhook.config(),
 	})
 	c.PlaySpark(ctx, t)
-	s := &fixture{T: t, Cluster: c, ctx: ctx, tokens: map[string]string{}, bell: webhook, database: filepath.Join(t.TempDir(), "history.db"), files: t.TempDir(), profiles: profilesFile(t)}
+	s := &fixture{T: t, Cluster: c, ctx: ctx, tokens: map[string]string{}, bell: webhook, database: filepath.Join(t.TempDir(), "history.db"), files: t.TempDir(), profiles: profilesFile(t), templates: t.TempDir()}
 	if postgrestest.IsInstalled() {
 		s.database = postgrestest.Shared(t).Database(t)
 	}
@@ -95,6 +97,7 @@ func TestJobsOverHTTP(t *testing.T) {
 	t.Run("jobs of all kinds are listed with pagination", s.lists)
 	t.Run("an OIDC user gets the permissions of their group", s.servesOutsiders)
 	t.Run("deleted jobs and their usage stay in the history", s.remembers)
+	t.Run("existing and deleted jobs are searched, sorted and counted", s.searches)
 	t.Run("a tenant cannot bill another user or queue", s.billsTheRightParty)
 	t.Run("a change is stored before it is acknowledged", s.auditsBeforeResponding)
 	t.Run("schedules are created, updated, run and awaited", s.schedules)
@@ -159,6 +162,7 @@ func (s *fixture) run(on net.Listener) (stop func()) {
 			OIDC:      oidc, SchedulerName: testcluster.Muster, Requests: 1000, Burst: 1000, Streams: 100, Database: s.database, Patience: 5 * time.Second,
 			Artifacts: artifacts.Options{Bucket: s.files, Address: "http://" + on.Addr().String(), MaxSize: 1 << 20, Quota: 1 << 20, Life: time.Hour},
 			Notebooks: notebooks.Options{Profiles: s.profiles},
+			Templates: s.templates,
 			Log:       slog.New(slog.NewTextHandler(s.Output(), nil)),
 		})
 	}()

@@ -22,7 +22,7 @@ var tenantIndependent = map[string]bool{
 
 // lists are the operations that list everything that the caller may see, in all namespaces.
 var lists = map[string]string{
-	"list-jobs": "/v1/jobs", "list-nodes": "/v1/nodes", "get-load": "/v1/load", "livy-list-batches": "/livy/batches", "livy-list-sessions": "/livy/sessions",
+	"list-jobs": "/v1/jobs", "count-jobs": "/v1/job-counts", "list-nodes": "/v1/nodes", "get-load": "/v1/load", "livy-list-batches": "/livy/batches", "livy-list-sessions": "/livy/sessions",
 	"list-kernels": "/gateway/api/kernels", "list-kernel-sessions": "/gateway/api/sessions", "list-namespaces": "/v1/namespaces",
 }
 
