@@ -65,7 +65,7 @@ func flat(value float64) func(float64) float64 { return func(float64) float64 { 
 
 func uid(n int) string { return fmt.Sprintf("00000000-0000-4000-8000-%012d", n) }
 
-func (s *scene) object(t *testing.T, kind *jobview.Kind, namespace, name string, id int, created float64, metadata, rest string) {
+func (s *scene) object(t testing.TB, kind *jobview.Kind, namespace, name string, id int, created float64, metadata, rest string) {
 	t.Helper()
 	o := fields{}
 	if err := yaml.Unmarshal(fmt.Appendf(nil, `{apiVersion: %s, kind: %s, metadata: {namespace: %s, name: %s, uid: %s, resourceVersion: "1", creationTimestamp: %q, %s}, %s}`,
@@ -77,7 +77,7 @@ func (s *scene) object(t *testing.T, kind *jobview.Kind, namespace, name string,
 
 const jobSpec = `spec: {template: {metadata: {annotations: {muster.sh/gang-members: "1"}}, spec: {containers: [{name: main, image: x}]}}}`
 
-func (s *scene) finishedJob(t *testing.T, name string, id int, from, to float64, metadata string) {
+func (s *scene) finishedJob(t testing.TB, name string, id int, from, to float64, metadata string) {
 	t.Helper()
 	s.object(t, jobview.BatchJob, "a", name, id, from, metadata, fmt.Sprintf(
 		`%s, status: {startTime: %q, completionTime: %[3]q, conditions: [{type: Complete, status: "True", lastTransitionTime: %[3]q}]}`, jobSpec, s.stamp(from), s.stamp(to)))
@@ -95,7 +95,7 @@ func (s *scene) pod(namespace, name, workload string, id int, from, to float64, 
 	s.record(`container_memory_working_set_bytes{`+of+`}`, from, to, func(minute float64) float64 { return memory(minute) * mi })
 }
 
-func newScene(t *testing.T) *scene {
+func newScene(t testing.TB) *scene {
 	t.Helper()
 	const future = 10 // Running pods stay present while the test runs.
 	s := &scene{now: time.Now().Truncate(time.Minute), objects: map[string]fields{}}
@@ -145,11 +145,10 @@ func newScene(t *testing.T) *scene {
 	s.object(t, jobview.Notebook, "a", "lab", 21, -60, "", "spec: {}")
 	s.object(t, jobview.Notebook, "a", "fresh", 22, -1, "", "spec: {}")
 	s.record(wm.PodSeries+`{namespace="a",kind="notebook",workload="fresh",pod="fresh",role="server",uid="`+uid(22)+`"}`, 0, future, flat(1))
-	slices.SortStableFunc(s.samples, func(a, b sample) int { return a.at.Compare(b.at) })
 	return s
 }
 
-func listenOnLoopback(t *testing.T) net.Listener {
+func listenOnLoopback(t testing.TB) net.Listener {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -159,7 +158,7 @@ func listenOnLoopback(t *testing.T) net.Listener {
 }
 
 // awaitBody waits for a successful response that contains a text.
-func awaitBody(t *testing.T, url, text string) {
+func awaitBody(t testing.TB, url, text string) {
 	t.Helper()
 	if err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
 		status, body, err := send(t, http.MethodGet, url, "")
@@ -170,7 +169,7 @@ func awaitBody(t *testing.T, url, text string) {
 }
 
 // startPrometheus starts Debian's Prometheus with the samples of a scene.
-func startPrometheus(t *testing.T, s *scene) (url string, stop func()) {
+func startPrometheus(t testing.TB, s *scene) (url string, stop func()) {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -180,6 +179,7 @@ func startPrometheus(t *testing.T, s *scene) (url string, stop func()) {
 	if output, err := exec.CommandContext(t.Context(), "../../hack/fetch-prometheus", tools).CombinedOutput(); err != nil {
 		t.Skipf("Prometheus is unavailable: %v: %s", err, output)
 	}
+	slices.SortStableFunc(s.samples, func(a, b sample) int { return a.at.Compare(b.at) })
 	var text []byte
 	for _, x := range s.samples {
 		text = fmt.Appendf(text, "%s %g %d\n", x.series, x.value, x.at.Unix())
@@ -212,7 +212,7 @@ func startPrometheus(t *testing.T, s *scene) (url string, stop func()) {
 // tenant sends requests as a user who has no permissions for the pods of the namespace b.
 type tenant struct{ url string }
 
-func serveScene(t *testing.T, s *scene, store string) tenant {
+func serveScene(t testing.TB, s *scene, store string) tenant {
 	t.Helper()
 	objects := &memory{objects: s.objects, version: 1}
 	cluster := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -251,7 +251,7 @@ func serveScene(t *testing.T, s *scene, store string) tenant {
 	return tenant{url}
 }
 
-func send(t *testing.T, method, url, body string) (int, []byte, error) {
+func send(t testing.TB, method, url, body string) (int, []byte, error) {
 	request, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	if err != nil {
 		return 0, nil, err
@@ -267,7 +267,7 @@ func send(t *testing.T, method, url, body string) (int, []byte, error) {
 }
 
 // call sends a request such as "GET /path", and decodes the response.
-func call[T any](t *testing.T, c tenant, line, body string, status int) *T {
+func call[T any](t testing.TB, c tenant, line, body string, status int) *T {
 	t.Helper()
 	method, path, _ := strings.Cut(line, " ")
 	got, text, err := send(t, method, c.url+path, body)
@@ -309,30 +309,57 @@ func expect[T comparable](t *testing.T, what string, got, want T) {
 	}
 }
 
-func TestWorkloadMetricsInPrometheus(t *testing.T) {
-	s := newScene(t)
-	url, stop := startPrometheus(t, s)
-	testWorkloadMetrics(t, s, url, stop)
-}
-
-func TestWorkloadMetricsInVictoriaMetrics(t *testing.T) {
-	slowtest.Skip(t)
+func startVictoriaMetrics(t testing.TB, s *scene) (url string, stop func()) {
+	t.Helper()
 	store, err := metricstore.StartStore(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer store.Stop()
-	s, text := newScene(t), &bytes.Buffer{}
+	t.Cleanup(store.Stop)
+	var text bytes.Buffer
 	for _, x := range s.samples {
-		fmt.Fprintf(text, "%s %g %d\n", x.series, x.value, x.at.UnixMilli())
+		fmt.Fprintf(&text, "%s %g %d\n", x.series, x.value, x.at.UnixMilli())
 	}
-	if err := store.Insert(t.Context(), text); err != nil {
+	if err := store.Insert(t.Context(), &text); err != nil {
 		t.Fatal(err)
 	}
-	testWorkloadMetrics(t, s, store.URL, store.Stop)
+	return store.URL, store.Stop
 }
 
-func testWorkloadMetrics(t *testing.T, s *scene, store string, stopStore func()) {
+type storeStarter func(testing.TB, *scene) (url string, stop func())
+
+// BenchmarkWorkloadMetrics queries a service with 20 pods, in a namespace with 200 other pods.
+func BenchmarkWorkloadMetrics(b *testing.B) {
+	for name, start := range map[string]storeStarter{"Prometheus": startPrometheus, "VictoriaMetrics": startVictoriaMetrics} {
+		b.Run(name, func(b *testing.B) {
+			s := newScene(b)
+			s.object(b, jobview.Microservice, "a", "app0", 100, -60, "", "spec: {image: x}")
+			for i := range 220 {
+				s.pod("a", fmt.Sprintf("app%d-%d", i/20, i), fmt.Sprintf(`kind="service",workload="app%d"`, i/20), 100+i/20, -60, 10, flat(100))
+			}
+			store, _ := start(b, s)
+			c := serveScene(b, s, store)
+			for name, route := range map[string]string{"one chart": "metrics?metric=memory", "all charts": "metrics", "top": "top"} {
+				b.Run(name, func(b *testing.B) {
+					for b.Loop() {
+						call[struct{}](b, c, "GET /v1/services/a.app0/"+route, "", http.StatusOK)
+					}
+				})
+			}
+		})
+	}
+}
+
+func TestWorkloadMetricsInPrometheus(t *testing.T) { testWorkloadMetrics(t, startPrometheus) }
+
+func TestWorkloadMetricsInVictoriaMetrics(t *testing.T) {
+	slowtest.Skip(t)
+	testWorkloadMetrics(t, startVictoriaMetrics)
+}
+
+func testWorkloadMetrics(t *testing.T, start storeStarter) {
+	s := newScene(t)
+	store, stopStore := start(t, s)
 	c := serveScene(t, s, store)
 	t.Run("charts", c.testCharts)
 	t.Run("missing data", c.testMissingData)
