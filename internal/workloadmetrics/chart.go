@@ -129,7 +129,17 @@ func (s *Selection) ChartQuery(m *Metric, step time.Duration, by string, names [
 	}
 	window := max(step, MinWindow)
 	values := s.withoutNamesakes(s.ofPods(m.perPod(matchers, promDuration(window))), window)
-	for i, query := range []string{values, m.RequestQuery(&s.Scope), m.LimitQuery(&s.Scope)} {
+	var request, limit string
+	switch {
+	case m.Resource != "":
+		amounts := func(series string) string {
+			return s.ofPods("max by (namespace, pod) (" + exported(series, matchers+",resource="+strconv.Quote(m.Resource)) + ")")
+		}
+		request, limit = amounts(RequestSeries), amounts(LimitSeries)
+	case m.capacity != nil:
+		limit = s.ofPods(m.capacity(matchers))
+	}
+	for i, query := range []string{values, request, limit} {
 		if query == "" {
 			continue
 		}
@@ -158,7 +168,7 @@ func (s *Selection) CurrentQuery() string {
 	for _, m := range []*Metric{CPU, Memory, GPU, GPUMemory} {
 		all.add(Value, m, highestPods(s.withoutNamesakes(s.ofPods(m.perPod(s.podMatchers(), promDuration(MinWindow))), MinWindow)))
 	}
-	all.add(Limit, GPUMemory, highestPods(GPUMemory.LimitQuery(&s.Scope)))
+	all.add(Limit, GPUMemory, highestPods(s.ofPods(GPUMemory.capacity(s.podMatchers()))))
 	return all.String()
 }
 
