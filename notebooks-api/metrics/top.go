@@ -20,7 +20,7 @@ const (
 	// maxListedPods limits the pods in a response.
 	maxListedPods = 500
 	// minSamples is the number of scrapes that a pod needs for its peaks to count.
-	minSamples = 4
+	minSamples = 5
 	// maxRuns is the number of runs on which advice is based.
 	maxRuns = 12
 )
