@@ -128,7 +128,9 @@ func (e *evidence) noteRisk(run *measurement, role *metricsapi.RoleUse, peak, li
 }
 
 func (e *evidence) advice() metricsapi.SizingAdvice {
-	a := metricsapi.SizingAdvice{Role: e.role, Resource: e.metric.Name, Action: metricsapi.Keep, Runs: e.runs, Peak: e.peak, Request: e.request}
+	a := metricsapi.SizingAdvice{
+		Role: e.role, Resource: e.metric.Name, Action: metricsapi.Keep, Runs: e.runs, Peak: e.peak, Request: e.request,
+	}
 	parts, wanted := []string{e.describe()}, e.roundUp(e.peak*headroom)
 	exceeded := e.peak > e.request
 	if e.metric == wm.CPU { // A pod can exceed its CPU request without harm.

@@ -209,7 +209,7 @@ func startPrometheus(t testing.TB, s *scene) (url string, stop func()) {
 	return url, stop
 }
 
-// tenant sends requests as a user who has no permissions for the pods of the namespace b.
+// tenant sends requests without permissions for the pods of the namespace b.
 type tenant struct{ url string }
 
 func serveScene(t testing.TB, s *scene, store string) tenant {
