@@ -72,26 +72,6 @@ func (m *Metric) Query(s *Scope, window time.Duration) string {
 	return since
 }
 
-// RequestQuery is like Query, for the requests of the pods. It returns "" if the metric has no requests.
-func (m *Metric) RequestQuery(s *Scope) string {
-	if m.Resource == "" {
-		return ""
-	}
-	return s.ofPods(m.amounts(RequestSeries, s))
-}
-
-// LimitQuery is like Query, for the limits of the pods, or the size of their disks or GPU memory. It returns "" if the
-// metric has no limits.
-func (m *Metric) LimitQuery(s *Scope) string {
-	switch {
-	case m.Resource != "":
-		return s.ofPods(m.amounts(LimitSeries, s))
-	case m.capacity != nil:
-		return s.ofPods(m.capacity(s.inNamespace()))
-	}
-	return ""
-}
-
 func (m *Metric) amounts(series string, s *Scope) string {
 	return "max by (namespace, pod) (" + exported(series, s.inNamespace()+",resource="+strconv.Quote(m.Resource)) + ")"
 }

@@ -113,8 +113,6 @@ func expectedResults() map[string]map[string]float64 {
 	relative := func(m *wm.Metric) string { return wm.Measure{Metric: m, Relative: true}.PodQuery(all) }
 	return map[string]map[string]float64{
 		wm.Memory.Query(shop, 0):          {one: 600, two: 100},
-		wm.Memory.RequestQuery(shop):      {one: 100, two: 500},
-		wm.Memory.LimitQuery(shop):        {one: 1000},
 		relative(wm.Memory):               {one: 60, two: 20},
 		relativeMemory.Query(shop):        {shopLabels: 40},
 		wm.CPU.Query(shop, 0):             {one: 0.5},
