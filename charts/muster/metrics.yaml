@@ -297,7 +297,7 @@ data:
       max_scrape_size: 64MiB
       honor_timestamps: true
       metric_relabel_configs:
-      - {action: keep, source_labels: [__name__, namespace, container], regex: "container_(cpu_usage_seconds_total|cpu_cfs_(throttled_)?periods_total|memory_working_set_bytes|fs_usage_bytes);.+;.+|container_network_(receive|transmit)_bytes_total;.+;.*"}
+      - {action: keep, source_labels: [__name__, namespace, container], regex: "container_(cpu_usage_seconds_total|cpu_cfs_(throttled_)?periods_total|memory_working_set_bytes|oom_events_total|fs_usage_bytes);.+;.+|container_network_(receive|transmit)_bytes_total;.+;.*"}
       - {action: labeldrop, regex: image|name}
     - job_name: muster-alertmanager
       kubernetes_sd_configs:

@@ -7,7 +7,7 @@ global:
   scrape_timeout: 9s
 scrape_configs:
 {{- $kubelet := dict
-  "kubelet-cadvisor" (list "/metrics/cadvisor" "container_(cpu_usage_seconds_total|cpu_cfs_(throttled_)?periods_total|memory_working_set_bytes|fs_usage_bytes);.+;.+|container_network_(receive|transmit)_bytes_total;.+;.*")
+  "kubelet-cadvisor" (list "/metrics/cadvisor" "container_(cpu_usage_seconds_total|cpu_cfs_(throttled_)?periods_total|memory_working_set_bytes|oom_events_total|fs_usage_bytes);.+;.+|container_network_(receive|transmit)_bytes_total;.+;.*")
   "kubelet" (list "/metrics" "kubelet_volume_stats_(used|capacity)_bytes;.+;.*") }}
 {{- range $job, $endpoint := $kubelet }}
 - job_name: {{ $job }}
