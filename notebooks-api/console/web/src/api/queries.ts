@@ -1,62 +1,7 @@
-import { type QueryClient, infiniteQueryOptions, queryOptions } from '@tanstack/react-query'
+import { queryOptions } from '@tanstack/react-query'
 
-import { type Job, Problem, type Queue, type Report, api, dataOf } from './client'
-
-const pageSize = 500
-export const openStates = ['Queued', 'Running', 'Suspended', 'Scheduled'] as const
-export const endedStates = ['Succeeded', 'Failed', 'Cancelled'] as const
-
-// openJobs queries all unfinished jobs. During the first load, it publishes each page as it arrives.
-export const openJobs = (client: QueryClient) =>
-  queryOptions({
-    queryKey: ['jobs', 'open'],
-    queryFn: async ({ signal, queryKey }) => {
-      const startTime = performance.now()
-      const jobs: Job[] = []
-      let cursor: string | undefined
-      do {
-        const query = { state: [...openStates], limit: jobs.length === 0 ? 100 : pageSize, ...(cursor && { cursor }) }
-        const page = dataOf(await api.GET('/v1/jobs', { params: { query }, signal }))
-        jobs.push(...(page.items ?? []))
-        cursor = page.next
-        if (cursor && !client.getQueryData<OpenJobs>(queryKey)?.complete) client.setQueryData<OpenJobs>(queryKey, { jobs: [...jobs], complete: false, elapsed: 0 })
-      } while (cursor)
-      return { jobs, complete: true, elapsed: performance.now() - startTime } satisfies OpenJobs as OpenJobs
-    },
-    // Spend at most 5% of the time polling, regardless of the number of jobs.
-    refetchInterval: (query) => Math.max(5000, 20 * (query.state.data?.elapsed ?? 0)),
-  })
-
-export interface OpenJobs {
-  jobs: Job[]
-  complete: boolean
-  elapsed: number
-}
-
-// withDeleted runs a request that includes deleted jobs. A server without a database rejects that request, so
-// withDeleted then repeats it without deleted jobs.
-async function withDeleted<T>(request: (gone: { gone?: boolean }) => Promise<T>): Promise<T> {
-  if (serverHasHistory) {
-    try {
-      return await request({ gone: true })
-    } catch (error) {
-      if (!(error instanceof Problem) || ![400, 503].includes(error.status)) throw error
-      serverHasHistory = error.status !== 400
-    }
-  }
-  return request({})
-}
-let serverHasHistory = true
-
-// endedJobs queries finished jobs, newest first. It loads one page at a time, because the history can span a year.
-export const endedJobs = infiniteQueryOptions({
-  queryKey: ['jobs', 'ended'],
-  initialPageParam: '',
-  queryFn: ({ signal, pageParam }) =>
-    withDeleted(async (gone) => dataOf(await api.GET('/v1/jobs', { params: { query: { state: [...endedStates], limit: 100, ...gone, ...(pageParam && { cursor: pageParam }) } }, signal }))),
-  getNextPageParam: ({ next }) => next,
-  refetchInterval: 10_000,
-})
+import { withDeleted } from '../jobs/queries'
+import { Problem, type Queue, type Report, api, dataOf } from './client'
 
 export const jobQuery = (id: string) =>
   queryOptions({

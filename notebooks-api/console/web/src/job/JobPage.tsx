@@ -44,7 +44,8 @@ function LoadedJob({ id, job }: { id: string; job: Job }) {
       <Header workload={workload} mark={markOf(job)} state={describeState(job, now)} queue={job.effectiveQueue ?? job.queue} user={job.user}>
         {runOf && <span>run of <Link className="link" to={`/jobs/${runOf.id}`}>{runOf.name}</Link></span>}
         {retryOf && <span>retry of <Link className="link" to={`/jobs/${encodeURIComponent(retryOf)}`}>an earlier job</Link></span>}
-        {job.deleted ? <span className="end">deleted {formatTime(new Date(job.deleted), now)}</span> : <Actions job={job} />}
+        {job.deleted && <span>deleted {formatTime(new Date(job.deleted), now)}</span>}
+        <Actions job={job} />
       </Header>
       <Headline summary={summarizeJob(job, gang, stages, now)} />
       <WorkloadTabs workload={workload}><Evidence job={job} gang={gang} /></WorkloadTabs>

@@ -1,8 +1,8 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query'
+import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
 import { NavLink } from 'react-router'
 
-import { openJobs } from '../api/queries'
+import { jobCounts } from '../jobs/queries'
 
 interface Page {
   to: string
@@ -45,7 +45,6 @@ export function Navigation() {
 }
 
 function WaitingCount() {
-  const { data } = useQuery(openJobs(useQueryClient()))
-  const waiting = data?.complete && data.jobs.filter((job) => job.state === 'Queued').length
+  const waiting = useQuery(jobCounts()).data?.states.Queued
   return waiting ? <b className="wants" title={`${waiting} waiting`}>{waiting}</b> : null
 }
