@@ -348,7 +348,7 @@ alerts:
   # The maximum rate of notifications for a namespace. Further notifications are delayed.
   maxNotificationsPerHour: 120
   # The URL of an existing Alertmanager, such as http://alertmanager.monitoring:9093. If set, the chart does not deploy
-  # Alertmanager, and you must add a route to Muster. See docs/admin/metrics.md.
+  # Alertmanager, and you must add a route to Muster. See docs/admin/alerts.md.
   alertmanagerURL: ""
   prometheusRule:
     # Write the compiled AlertRules to a PrometheusRule instead of deploying vmalert. Requires the Prometheus Operator,

@@ -24,10 +24,12 @@ const (
 )
 
 // compile returns the content of a Prometheus rule file. Each condition has its own group, which depends on nothing else,
-// so the evaluator keeps the state of a condition while other conditions change.
-func compile(rules []*entry) map[string]any {
+// so the evaluator keeps the state of a condition while other conditions change. The settings are added to each group.
+func compile(rules []*entry, settings map[string]any) map[string]any {
 	group := func(name string, rule map[string]any) any {
-		return map[string]any{"name": name, "interval": "10s", "rules": []any{rule}}
+		fields := map[string]any{"name": name, "interval": "10s", "rules": []any{rule}}
+		maps.Copy(fields, settings)
+		return fields
 	}
 	groups := []any{group("muster-evaluator", map[string]any{
 		"alert": watchdogAlert, "expr": "vector(1)", "labels": map[string]any{"severity": "none"},
@@ -49,7 +51,8 @@ func (c *catalog) serveRules(w http.ResponseWriter, request *http.Request) {
 	rules, err := c.accepted(ctx)
 	var text []byte
 	if err == nil {
-		text, err = yaml.Marshal(compile(rules))
+		// vmalert would otherwise round the time of each evaluation down, which delays an alert by up to one interval.
+		text, err = yaml.Marshal(compile(rules, map[string]any{"eval_alignment": false}))
 	}
 	if err != nil {
 		http.Error(w, "the AlertRules are not loaded yet", http.StatusServiceUnavailable)
@@ -62,7 +65,7 @@ func (c *catalog) serveRules(w http.ResponseWriter, request *http.Request) {
 // applyPrometheusRule writes the compiled rules to a PrometheusRule.
 func applyPrometheusRule(ctx context.Context, c client.Client, target *config.AlertPrometheusRule, rules []*entry) error {
 	object := &unstructured.Unstructured{Object: map[string]any{
-		"apiVersion": "monitoring.coreos.com/v1", "kind": "PrometheusRule", "spec": compile(rules),
+		"apiVersion": "monitoring.coreos.com/v1", "kind": "PrometheusRule", "spec": compile(rules, nil),
 	}}
 	object.SetNamespace(target.Namespace)
 	object.SetName(target.Name)

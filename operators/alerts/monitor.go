@@ -18,8 +18,9 @@ import (
 const (
 	// pollInterval is the interval at which the leader reads the store and Alertmanager.
 	pollInterval = 15 * time.Second
-	// outageAfter is how long a failure must last to be reported, so that a restart of a component goes unnoticed.
-	outageAfter = 55 * time.Second
+	// outageAfter is how long a failure must last to be reported, so that a restart of a component goes unnoticed. After
+	// Alertmanager restarts, Prometheus takes up to 70 seconds to send the watchdog alert again.
+	outageAfter = 85 * time.Second
 	// settleAfter is how long the components must work before an outage ends, and before an alert can be resolved. The
 	// store needs that time to scrape all its targets twice.
 	settleAfter = 25 * time.Second
