@@ -1,7 +1,6 @@
 package deliver
 
 import (
-	"cmp"
 	"fmt"
 	"net/url"
 	"strings"
@@ -54,9 +53,12 @@ func (m *linkedMessage) link(a *Alert) string {
 	if m.consoleURL == "" || a.UID == "" {
 		return ""
 	}
-	kind, _, _ := strings.Cut(a.Workload, "/")
+	kind, name, _ := strings.Cut(a.Workload, "/")
 	pages := map[string]string{jobview.Microservice.Name: "services", jobview.LightVM.Name: "vms", jobview.Notebook.Name: "notebooks"}
-	return m.consoleURL + "/" + cmp.Or(pages[kind], "jobs") + "/" + url.PathEscape(string(a.UID))
+	if page := pages[kind]; page != "" {
+		return m.consoleURL + "/" + page + "/" + url.PathEscape(m.Namespace+"."+name)
+	}
+	return m.consoleURL + "/jobs/" + url.PathEscape(string(a.UID))
 }
 
 // subject returns one line such as "[Firing] team-a/shop-memory: service/shop".

@@ -166,7 +166,7 @@ func (a *alerting) awaitMessages(types ...string) {
 	for i, kind := range types {
 		subject, id := "["+kind+"] a/memory: service/shop", messageID.FindString(mails[i].Text)
 		if mails[i].Subject != subject || mails[i].To[0].Address != "ann@example.com" || id == "" || slices.Contains(ids, id) ||
-			!strings.Contains(mails[i].Text, a.APIURL()+"/console/services/") {
+			!strings.Contains(mails[i].Text, a.APIURL()+"/console/services/a.shop") {
 			a.Errorf("want %s with a link and a new ID, got %+v", subject, mails[i])
 		}
 		if !strings.HasPrefix(posts[i].Content, subject) || messageID.FindString(posts[i].Content) != id ||
