@@ -38,6 +38,7 @@ type LogFilter struct {
 	Since     When   `query:"since" doc:"Return only lines from this time on. Use a timestamp, or a duration before now such as 2h."`
 	Until     When   `query:"until" doc:"Return only lines before this time."`
 	Grep      string `query:"grep" maxLength:"1000" example:"errno=2" doc:"Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression."`
+	Level     string `query:"level" enum:"warning,error" doc:"Return only lines whose text names this level or a more severe level."`
 	Format    string `query:"format" enum:"text,json" default:"text" doc:"The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log."`
 	Cursor    string `query:"cursor" maxLength:"6000" doc:"Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail."`
 	Download  bool   `query:"download" doc:"Ask a browser to save the log as a file. In the text format, a line marks each place where lines are lost."`
@@ -85,7 +86,7 @@ type LogBatch joblog.Batch
 func (f *LogFilter) query(kind *jobview.Kind, tail int64) *joblog.Query {
 	q := &joblog.Query{
 		Role: f.Role, All: f.All, Container: f.Container, Source: f.Source, Follow: f.Follow, Previous: f.Previous,
-		Since: f.Since.Time, Until: f.Until.Time, Text: f.Grep, Tail: tail, Cursor: f.Cursor,
+		Since: f.Since.Time, Until: f.Until.Time, Text: f.Grep, Level: joblog.Level(f.Level), Tail: tail, Cursor: f.Cursor,
 	}
 	if f.Index != "" && q.Role == "" && kind == jobview.BatchJob {
 		q.Role = "pod"

@@ -31,6 +31,9 @@ func (s *Store) Lines(ctx context.Context, q joblog.Search) iter.Seq2[joblog.Sto
 		}
 		var err error
 		p.filter, err = s.textFilter(ctx, &q)
+		if q.Level != "" {
+			p.filter += levelFilter
+		}
 		if q.Output != nil {
 			p.filter = fmt.Sprintf(" | filter %q:=%q", logrow.OutputField, strings.ToLower(*q.Output)) + p.filter
 		}
@@ -137,6 +140,11 @@ func (p *pager) decode(row map[string]string, at time.Time) (line joblog.StoredL
 	}
 	return line, !tied || line.Text != p.last.Text
 }
+
+// levelFilter holds the LogsQL pipes that omit most lines without a level. It keeps binary lines, and the rows of earlier
+// releases, whose level can be in any field.
+var levelFilter = fmt.Sprintf(` | format "<lc:_msg>" as %[1]q | filter %[1]q:~%[2]q or _msg:~%[3]q or %[4]q:* or %[5]q:""`,
+	logrow.RunPrefix+"lower", joblog.LevelHint, joblog.KlogHint, logrow.BytesField, logrow.IndexField)
 
 // maxFields is the number of fields up to which a search runs in the store. The length of a query is limited.
 const maxFields = 60

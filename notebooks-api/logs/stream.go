@@ -113,5 +113,5 @@ func Problem(err error) error {
 	if m.Fix != "" {
 		fix = strings.ToUpper(m.Fix[:1]) + m.Fix[1:] + "."
 	}
-	return problem.New(status, m.Text, fix)
+	return problem.New(status, m.Text, fix).WithCode(string(m.Code))
 }

@@ -40,6 +40,8 @@ type Query struct {
 	Since, Until time.Time
 	// Text selects the lines that contain it. See Matcher.
 	Text string
+	// Level selects the lines with that level or a more severe level.
+	Level Level
 	// Tail, if not zero, selects the last lines among the lines that the other fields select.
 	Tail int64
 	// Cursor continues an earlier request with the same query. It replaces Since and Tail.
@@ -61,6 +63,7 @@ type Line struct {
 	Pod     string    `json:"pod"`
 	Role    string    `json:"role"`
 	Text    string    `json:"text" doc:"The line, without its line end."`
+	Level   Level     `json:"level,omitempty" enum:"warning,error" doc:"The level that the text names, if it is one of these."`
 	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
 	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
 }
@@ -119,10 +122,10 @@ type Node interface {
 type Store interface {
 	// Runs returns the container runs in a namespace whose pods have a label, and that have lines after a time.
 	Runs(ctx context.Context, namespace, label, value string, since time.Time) ([]StoredRun, error)
-	// Newest returns the anchor of the last line that q selects, or zero. It ignores q.Text and q.Output.
+	// Newest returns the anchor of the last line that q selects, or zero. It ignores q.Text, q.Level and q.Output.
 	Newest(ctx context.Context, q Search) (time.Time, error)
 	// Lines yields each line that q selects once, sorted by anchor and index. It may also yield lines that do not contain
-	// q.Text.
+	// q.Text, or do not have q.Level.
 	Lines(ctx context.Context, q Search) iter.Seq2[StoredLine, error]
 }
 
@@ -158,6 +161,7 @@ type Search struct {
 	// Since and Until bound the anchors of the lines. Both are required, and Until is exclusive.
 	Since, Until time.Time
 	Text         string
+	Level        Level
 	// Output is corev1.LogStreamStdout or corev1.LogStreamStderr. Run is the restart count of a run. Both may be nil.
 	Output      *string
 	Run         *int64

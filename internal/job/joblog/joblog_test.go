@@ -163,6 +163,7 @@ func TestTheSameQueryWorksWhereverTheLinesAre(t *testing.T) {
 				"b c Error-disk d": {All: true, Tail: 4}, colored + " Error-disk": {Text: "error-D", Tail: 2},
 				"c Error-disk": {Since: middle}, "d": {All: true, Role: "pod-1", Tail: 1}, colored + " b": {All: true, Until: middle, Tail: 2},
 				"b": {All: true, Source: "stderr"}, "Error-disk d": {All: true, Source: "stdout", Tail: 2},
+				colored: {All: true, Level: Warning, Tail: 1},
 			} {
 				var got client
 				if err := got.read(t.Context(), c.sources(), q); err != nil || texts(got.Lines, "") != want || len(got.Lost) > 0 {

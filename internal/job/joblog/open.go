@@ -31,7 +31,7 @@ type Sources struct {
 func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	r := &Reader{
 		query: q, node: from.Node, store: from.Store, reserve: from.Reserve, observer: &observer{observe: from.Observe},
-		matches: Matcher(q.Text), container: q.Container, byKey: map[key]*stream{}, reported: map[Code]bool{}, opened: time.Now(),
+		matches: q.matcher(), container: q.Container, byKey: map[key]*stream{}, reported: map[Code]bool{}, opened: time.Now(),
 	}
 	if r.reserve == nil {
 		r.reserve = func(int64) error { return nil }

@@ -20,7 +20,7 @@ func pageBytes(streams int) int { return max(4<<20/streams, 64<<10) }
 func (s *stream) search(w *Workload, until time.Time) Search {
 	q := Search{
 		Namespace: s.namespace, Pod: s.pod, Container: s.container, Text: s.query.Text, Output: s.output, PageBytes: s.pageBytes,
-		Since: w.Object.GetCreationTimestamp().Time, Until: time.Now().AddDate(0, 0, 1),
+		Since: w.Object.GetCreationTimestamp().Time, Until: time.Now().AddDate(0, 0, 1), Level: s.query.Level,
 	}
 	// Workloads with the same name can have pods with the same name, but never at the same time.
 	if s.summary != nil {
@@ -123,7 +123,7 @@ func (s *stream) restParts(ctx context.Context, w *Workload, first time.Time) (p
 	if !q.Since.Before(first) {
 		return 0, nil
 	}
-	q.Since, q.Text, q.Output = first, "", nil
+	q.Since, q.Text, q.Level, q.Output = first, "", "", nil
 	for l, err := range s.store.Lines(ctx, q) {
 		if err != nil || !l.Placeholder {
 			return parts, err

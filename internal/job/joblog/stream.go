@@ -404,13 +404,13 @@ func (s *stream) deliver(ctx context.Context, l *Line) error {
 	return s.offer(ctx, l)
 }
 
-// offer passes a line on if it contains the text of the query.
+// offer passes a line on if it has the text and the level of the query.
 func (s *stream) offer(ctx context.Context, l *Line) error {
 	if !s.matches(l.Text) {
 		return nil
 	}
 	e := entry{isLine: true, line: *l}
-	e.line.Pod, e.line.Role = s.pod, s.role
+	e.line.Pod, e.line.Role, e.line.Level = s.pod, s.role, levelOf(l.Text)
 	if !utf8.ValidString(l.Text) {
 		e.line.Bytes = []byte(l.Text)
 	}

@@ -136,7 +136,7 @@ func (s *stream) beginsWithRest(ctx context.Context, w *Workload, first time.Tim
 // also returns the time of the first line that it has seen.
 func (s *stream) tailOfFile(ctx context.Context, run *run, count int) (times []int64, first time.Time, err error) {
 	options := &corev1.PodLogOptions{Container: s.container, Timestamps: true, Previous: run.previous, Stream: s.output}
-	if s.query.Text == "" && s.query.Until.IsZero() && s.output == nil {
+	if s.query.Text == "" && s.query.Level == "" && s.query.Until.IsZero() && s.output == nil {
 		// The kubelet counts the parts of long lines, so its first line may be incomplete, and it may return too few lines.
 		options.TailLines = ptr.To(int64(count) + 1)
 		if times, _, err = s.scanTimes(ctx, options, count+1); err != nil || len(times) > count {

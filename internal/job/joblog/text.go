@@ -23,6 +23,15 @@ func Matcher(text string) func(line string) bool {
 	return func(line string) bool { return text == "" || strings.Contains(Fold(line), text) }
 }
 
+// matcher returns a function that reports whether a line has the text and the level of q.
+func (q *Query) matcher() func(line string) bool {
+	contains, level := Matcher(q.Text), q.Level
+	if level == "" {
+		return contains
+	}
+	return func(line string) bool { return contains(line) && level.includes(levelOf(line)) }
+}
+
 // AppendText appends lines in the plain text format. If q selects all pods, each line begins with its time and role.
 func (q *Query) AppendText(to []byte, lines []Line) []byte {
 	for i := range lines {
@@ -35,7 +44,7 @@ func (q *Query) AppendText(to []byte, lines []Line) []byte {
 		} else {
 			to = append(to, l.Text...)
 		}
-		if !l.Partial || q.All || q.Text != "" {
+		if !l.Partial || q.All || q.Text != "" || q.Level != "" {
 			to = append(to, '\n')
 		}
 	}
