@@ -24,7 +24,7 @@ import (
 	"muster.sh/muster/notebooks-api/logs"
 )
 
-// page is the number of lines that the console requests at once.
+// page is the number of lines that a client requests at once.
 const page = 2000
 
 // NewCommand returns the command that runs the benchmark.
