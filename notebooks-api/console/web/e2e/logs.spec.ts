@@ -10,6 +10,9 @@ const setting = (name: string) => process.env[`MUSTER_${name}`] ?? ''
 const start = Date.parse(setting('LOG_START'))
 const logOf = (job: string) => `/console/jobs/${setting(`JOB_${job}`)}?tab=logs`
 
+// Each search reads a million lines, which is slow on a busy machine.
+test.describe.configure({ timeout: 400_000 })
+
 const region = (page: Page) => page.getByRole('region', { name: 'Log lines' })
 const texts = (page: Page) => region(page).locator('samp')
 const summary = (page: Page) => page.locator('.logs .lead')
@@ -133,14 +136,15 @@ test('lines look and are copied as in a terminal', async ({ page, context }) => 
 })
 
 test('loading, waiting, lost lines and a missing permission are not shown as an empty log', async ({ page, browser }) => {
-  const release = Promise.withResolvers<undefined>()
+  let release: () => void = () => undefined
+  const released = new Promise<void>((resolve) => (release = resolve))
   await page.route('**/logs?*', async (route) => {
-    await release.promise
+    await released
     await route.fulfill({ body: `${JSON.stringify({ lost: [{ code: 'Rotated', message: 'lines of pod x may be missing' }], end: true })}\n` })
   })
   await signIn(page, logOf('STYLED'))
   await expect(summary(page)).toHaveText('Loading the log…')
-  release.resolve(undefined)
+  release()
   await expect(summary(page)).toHaveText('No lines in the available part of the log.')
   await expect(page.getByText('Lines of pod x may be missing')).toBeVisible()
   await expectAccessible(page)

@@ -405,6 +405,114 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/alerts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** List alert rules */
+        get: operations["list-alerts"];
+        put?: never;
+        /** Create an alert rule */
+        post: operations["create-alert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/alerts/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get an alert rule with its notifications */
+        get: operations["get-alert"];
+        put?: never;
+        post?: never;
+        /** Delete an alert rule */
+        delete: operations["delete-alert"];
+        options?: never;
+        head?: never;
+        /** Change an alert rule */
+        patch: operations["change-alert"];
+        trace?: never;
+    };
+    "/v1/alerts/{id}:silence": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Silence an alert rule */
+        post: operations["silence-alert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/alerts/{id}:test": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Send a test notification
+         * @description Waits for the first attempt at each delivery. The status is 200 even if a delivery fails, so check each result.
+         */
+        post: operations["test-alert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/alerts/{id}:unsilence": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** End a silence */
+        post: operations["unsilence-alert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/alerts:preview": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Count how often an alert rule would have fired in the last day */
+        post: operations["preview-alert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/artifacts": {
         parameters: {
             query?: never;
@@ -588,6 +696,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/jobs/{id}/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the time series of a job or schedule */
+        get: operations["get-job-metrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/jobs/{id}/ports": {
         parameters: {
             query?: never;
@@ -639,6 +764,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/jobs/{id}/terminal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Open a shell in a pod of a job
+         * @description Upgrades to a WebSocket. A request without an upgrade only checks that a terminal can be opened, because browsers do not reveal why a WebSocket was refused. The header Muster-Renewal of that response extends an open session.
+         */
+        get: operations["open-job-terminal"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/jobs/{id}/timeline": {
         parameters: {
             query?: never;
@@ -648,6 +793,23 @@ export interface paths {
         };
         /** Get the Kubernetes events and the history of a job */
         get: operations["get-job-timeline"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/jobs/{id}/top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the current and peak use of a job or schedule */
+        get: operations["get-job-top"];
         put?: never;
         post?: never;
         delete?: never;
@@ -960,6 +1122,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/notebooks/{id}/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the time series of a Notebook */
+        get: operations["get-notebook-metrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/notebooks/{id}/ports": {
         parameters: {
             query?: never;
@@ -977,6 +1156,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/notebooks/{id}/terminal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Open a shell in a pod of a notebook
+         * @description Upgrades to a WebSocket. A request without an upgrade only checks that a terminal can be opened, because browsers do not reveal why a WebSocket was refused. The header Muster-Renewal of that response extends an open session.
+         */
+        get: operations["open-notebook-terminal"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/notebooks/{id}/timeline": {
         parameters: {
             query?: never;
@@ -986,6 +1185,23 @@ export interface paths {
         };
         /** Get the Kubernetes events and the history of a notebook */
         get: operations["get-notebook-timeline"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/notebooks/{id}/top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the current and peak use of a Notebook */
+        get: operations["get-notebook-top"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1150,6 +1366,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/services/{id}/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the time series of a Microservice */
+        get: operations["get-service-metrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/services/{id}/ports": {
         parameters: {
             query?: never;
@@ -1167,6 +1400,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/services/{id}/terminal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Open a shell in a pod of a service
+         * @description Upgrades to a WebSocket. A request without an upgrade only checks that a terminal can be opened, because browsers do not reveal why a WebSocket was refused. The header Muster-Renewal of that response extends an open session.
+         */
+        get: operations["open-service-terminal"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/services/{id}/timeline": {
         parameters: {
             query?: never;
@@ -1176,6 +1429,23 @@ export interface paths {
         };
         /** Get the Kubernetes events and the history of a service */
         get: operations["get-service-timeline"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/services/{id}/top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the current and peak use of a Microservice */
+        get: operations["get-service-top"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1342,6 +1612,40 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/sparkconnects/{id}/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the time series of a SparkConnect */
+        get: operations["get-sparkconnect-metrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/sparkconnects/{id}/top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the current and peak use of a SparkConnect */
+        get: operations["get-sparkconnect-top"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/sparkconnects:submit": {
         parameters: {
             query?: never;
@@ -1466,6 +1770,23 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/vms/{id}/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the time series of a LightVM */
+        get: operations["get-vm-metrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/vms/{id}/ports": {
         parameters: {
             query?: never;
@@ -1483,6 +1804,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/vms/{id}/terminal": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Open a shell in a pod of a vm
+         * @description Upgrades to a WebSocket. A request without an upgrade only checks that a terminal can be opened, because browsers do not reveal why a WebSocket was refused. The header Muster-Renewal of that response extends an open session.
+         */
+        get: operations["open-vm-terminal"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/vms/{id}/timeline": {
         parameters: {
             query?: never;
@@ -1492,6 +1833,23 @@ export interface paths {
         };
         /** Get the Kubernetes events and the history of a vm */
         get: operations["get-vm-timeline"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/vms/{id}/top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /** Get the current and peak use of a LightVM */
+        get: operations["get-vm-top"];
         put?: never;
         post?: never;
         delete?: never;
@@ -1589,6 +1947,214 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        AlertDelivery: {
+            /** Format: int32 */
+            attempts: number;
+            channel: string;
+            /** @description The error of the last attempt. */
+            message?: string;
+            /** @description The mail address, if the channel sends mail. */
+            recipient?: string;
+            /**
+             * @description A pending delivery is attempted again. A failed delivery is not.
+             * @enum {string}
+             */
+            result: "Pending" | "Sent" | "Failed";
+        };
+        AlertNotification: {
+            alerts: components["schemas"]["FiringAlert"][] | null;
+            /** @description One entry for each mail address, and for each other channel. */
+            deliveries: components["schemas"]["AlertDelivery"][] | null;
+            /** @description The ID that the message shows. A repeated message has the same ID. */
+            id: string;
+            /** Format: date-time */
+            time: string;
+            /** @enum {string} */
+            type: "Firing" | "Resolved" | "Test";
+        };
+        AlertPreview: {
+            /** @description The latest 100 alerts, newest first. */
+            alerts: components["schemas"]["PreviewedAlert"][] | null;
+            /**
+             * Format: int64
+             * @description How often the rule would have started to fire. Each workload counts separately.
+             */
+            count: number;
+            /**
+             * Format: double
+             * @description The fraction of the day for which the rule's target has data, from 0 to 1.
+             */
+            coverage: number;
+            /** @description True if the target has too many workloads to check, so that count can be too low. */
+            partial?: boolean;
+            /** Format: date-time */
+            since: string;
+            /** @description The result as a sentence. */
+            summary: string;
+            /** Format: date-time */
+            until: string;
+        };
+        AlertPreviewRequest: {
+            /**
+             * @description Combines the values of a workload's pods. Defaults to avg.
+             * @enum {string}
+             */
+            aggregation?: "avg" | "max" | "min" | "sum";
+            /**
+             * @description Defaults to Above.
+             * @enum {string}
+             */
+            comparison?: "Above" | "Below";
+            /**
+             * @description How long the condition must hold.
+             * @example 5m
+             */
+            for?: string;
+            /**
+             * @description The metric or the event.
+             * @example memory
+             */
+            metric: string;
+            /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+            namespace?: string;
+            /** @description Defaults to all workloads in the namespace. */
+            target?: components["schemas"]["AlertPreviewTarget"];
+            /**
+             * @description A value in the metric's unit, or a percentage.
+             * @example 50%
+             */
+            threshold?: string;
+        };
+        AlertPreviewTarget: {
+            /** @example service */
+            kind?: string;
+            /** @example shop */
+            name?: string;
+            /** @description A label selector for the workloads' objects, instead of a name. */
+            selector?: string;
+        };
+        AlertRule: {
+            /**
+             * @description Combines the values of a workload's pods: avg, max, min or sum. Defaults to avg.
+             * @example avg
+             */
+            aggregation?: string;
+            /** @description The workloads for which the rule is firing. */
+            alerts: components["schemas"]["FiringAlert"][] | null;
+            /** @description Channels that the administrator has defined. Defaults to the default channels. */
+            channels?: string[] | null;
+            /**
+             * @description Above or Below. Defaults to Above.
+             * @example Above
+             */
+            comparison?: string;
+            /**
+             * @description The condition as a phrase.
+             * @example average memory use above 50% for 5m
+             */
+            condition: string;
+            /** Format: date-time */
+            created: string;
+            /** @description Plain text for each notification. */
+            description?: string;
+            /**
+             * @description How long the condition must hold before the alert fires.
+             * @example 5m
+             */
+            for?: string;
+            /**
+             * @description The rule's ID, in the form NAMESPACE.NAME.
+             * @example team.shop-memory
+             */
+            id: string;
+            /** @description Explains the state, and reports failed deliveries. */
+            message?: string;
+            /**
+             * @description The metric or the event. Changing it resets the threshold, the comparison and the aggregation.
+             * @example memory
+             */
+            metric?: string;
+            name: string;
+            namespace: string;
+            /** @description The latest notifications, newest first. */
+            notifications: components["schemas"]["AlertNotification"][] | null;
+            /** @description Mail addresses, and the user IDs to mention in WeCom. */
+            recipients?: string[] | null;
+            /**
+             * Format: date-time
+             * @description The end of the rule's silence. Omitted if the rule is not silenced.
+             */
+            silencedUntil?: string;
+            /**
+             * @description Omitted until the controller has checked the rule.
+             * @enum {string}
+             */
+            state?: "OK" | "Pending" | "Firing" | "NoData" | "Unavailable" | "Invalid";
+            /** @description The workloads: a kind with an optional name, or a label selector. Defaults to all workloads in the namespace. */
+            target?: components["schemas"]["AlertTarget"];
+            /**
+             * @description A value in the metric's unit, such as 2Gi, or a percentage. An event has no threshold.
+             * @example 50%
+             */
+            threshold?: string;
+            /**
+             * @description The current value with its unit. For several workloads, the most extreme value.
+             * @example 62%
+             */
+            value?: string;
+            /** @description Reasons why the rule may have no effect. */
+            warnings?: string[] | null;
+        };
+        AlertRuleChange: {
+            /**
+             * @description Combines the values of a workload's pods: avg, max, min or sum. Defaults to avg.
+             * @example avg
+             */
+            aggregation?: string;
+            /** @description Channels that the administrator has defined. Defaults to the default channels. */
+            channels?: string[] | null;
+            /**
+             * @description Above or Below. Defaults to Above.
+             * @example Above
+             */
+            comparison?: string;
+            /** @description Plain text for each notification. */
+            description?: string;
+            /**
+             * @description How long the condition must hold before the alert fires.
+             * @example 5m
+             */
+            for?: string;
+            /**
+             * @description The metric or the event. Changing it resets the threshold, the comparison and the aggregation.
+             * @example memory
+             */
+            metric?: string;
+            /** @description Mail addresses, and the user IDs to mention in WeCom. */
+            recipients?: string[] | null;
+            /** @description The workloads: a kind with an optional name, or a label selector. Defaults to all workloads in the namespace. */
+            target?: components["schemas"]["AlertTarget"];
+            /**
+             * @description A value in the metric's unit, such as 2Gi, or a percentage. An event has no threshold.
+             * @example 50%
+             */
+            threshold?: string;
+        };
+        AlertRuleList: {
+            items: components["schemas"]["AlertRule"][] | null;
+        };
+        AlertSilence: {
+            /**
+             * @description The duration of the silence, from now.
+             * @example 2h
+             */
+            for: string;
+        };
+        AlertTarget: {
+            kind?: string;
+            name?: string;
+            selector?: string;
+        };
         Artifact: {
             /**
              * Format: date-time
@@ -1793,6 +2359,16 @@ export interface components {
             location?: string;
             /** @description A description of the error at this location. */
             message: string;
+        };
+        FiringAlert: {
+            /** Format: date-time */
+            since: string;
+            /** @description The UID of the workload's object. */
+            uid: string;
+            /** @description The workload's value with its unit, at the time of the notification. */
+            value?: string;
+            /** @example service/shop */
+            workload: string;
         };
         Gang: {
             alternatives?: components["schemas"]["GangAlternative"][] | null;
@@ -2250,6 +2826,11 @@ export interface components {
         LogLine: {
             /** @description The exact line, if it is not valid UTF-8. */
             bytes?: string;
+            /**
+             * @description The level that the text names, if it is one of these.
+             * @enum {string}
+             */
+            level?: "warning" | "error";
             /** @description True if no line end follows. Lines of more than 64 KiB can arrive in parts. */
             partial?: boolean;
             pod: string;
@@ -2265,6 +2846,39 @@ export interface components {
             fix?: string;
             message: string;
             pod?: string;
+        };
+        MetricChart: {
+            /** @description Set if the metric has no values. */
+            missing?: components["schemas"]["MissingData"];
+            /** @example memory */
+            name: string;
+            /** @description The series of each pod, or of each run of a schedule. */
+            series?: components["schemas"]["MetricSeries"][] | null;
+            /** @example memory use */
+            title: string;
+            /** @description The sum of all pods, or their average if the unit is percent. */
+            total?: components["schemas"]["MetricSeries"];
+            /** @enum {string} */
+            unit: "cores" | "bytes" | "bytesPerSecond" | "percent" | "seconds" | "perSecond" | "count";
+        };
+        MetricSeries: {
+            /** @description The limit, or the size of the disks or of the GPU memory. */
+            limit?: (number | null)[] | null;
+            /** @description The name of the pod or the run. */
+            name?: string;
+            request?: (number | null)[] | null;
+            /** @example executor */
+            role?: string;
+            /** @description A value is null if there is no data for its time. */
+            values: (number | null)[] | null;
+        };
+        MissingData: {
+            /**
+             * @description NoPods, JustStarted, TooShort, NoGPUs, NoCPULimit, NotBehindGateway, NoRequests or NotCollected. Later releases can add codes.
+             * @example NoGPUs
+             */
+            code: string;
+            message: string;
         };
         NUMAZone: {
             allocatable: {
@@ -2302,6 +2916,45 @@ export interface components {
             portForward: boolean;
             /** @description The open queues that workloads in the namespace may be charged to. */
             queues: string[];
+        };
+        NewAlertRule: {
+            /**
+             * @description Combines the values of a workload's pods: avg, max, min or sum. Defaults to avg.
+             * @example avg
+             */
+            aggregation?: string;
+            /** @description Channels that the administrator has defined. Defaults to the default channels. */
+            channels?: string[] | null;
+            /**
+             * @description Above or Below. Defaults to Above.
+             * @example Above
+             */
+            comparison?: string;
+            /** @description Plain text for each notification. */
+            description?: string;
+            /**
+             * @description How long the condition must hold before the alert fires.
+             * @example 5m
+             */
+            for?: string;
+            /**
+             * @description The metric or the event. Changing it resets the threshold, the comparison and the aggregation.
+             * @example memory
+             */
+            metric?: string;
+            /** @description The rule's name. Use lowercase letters, digits and dashes. */
+            name: string;
+            /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+            namespace?: string;
+            /** @description Mail addresses, and the user IDs to mention in WeCom. */
+            recipients?: string[] | null;
+            /** @description The workloads: a kind with an optional name, or a label selector. Defaults to all workloads in the namespace. */
+            target?: components["schemas"]["AlertTarget"];
+            /**
+             * @description A value in the metric's unit, such as 2Gi, or a percentage. An event has no threshold.
+             * @example 50%
+             */
+            threshold?: string;
         };
         NewService: {
             /** @description The query that checks each canary step, such as traefik or envoy. The value none removes the check. */
@@ -2676,6 +3329,31 @@ export interface components {
             /** @example worker-1 */
             role?: string;
         };
+        PodUse: {
+            /** @description In cores. The values are averages over one minute. */
+            cpu?: components["schemas"]["ResourceUse"];
+            /** @description The average utilization of the pod's GPUs in percent. The request is the number of GPUs. */
+            gpu?: components["schemas"]["ResourceUse"];
+            /** @description In bytes. */
+            gpuMemory?: components["schemas"]["ResourceUse"];
+            /** @description The working set in bytes. */
+            memory?: components["schemas"]["ResourceUse"];
+            name: string;
+            /** @example executor */
+            role: string;
+            running: boolean;
+        };
+        PreviewedAlert: {
+            /** Format: date-time */
+            since: string;
+            /**
+             * Format: date-time
+             * @description Omitted if the alert would still fire, and for events that do not end.
+             */
+            until?: string;
+            /** @example service/shop */
+            workload: string;
+        };
         Problem: {
             /**
              * @description Identifies the error, if the status alone does not.
@@ -2805,6 +3483,34 @@ export interface components {
             gpuHours: number;
             /** Format: double */
             memoryGiBHours: number;
+        };
+        ResourceUse: {
+            /** Format: double */
+            current?: number;
+            /** Format: double */
+            limit?: number;
+            /** Format: double */
+            peak?: number;
+            /** Format: double */
+            request?: number;
+        };
+        RoleUse: {
+            /** @description In cores. The values are averages over one minute. */
+            cpu?: components["schemas"]["ResourceUse"];
+            /** @description The average utilization of the pod's GPUs in percent. The request is the number of GPUs. */
+            gpu?: components["schemas"]["ResourceUse"];
+            /** @description In bytes. */
+            gpuMemory?: components["schemas"]["ResourceUse"];
+            /** @description The working set in bytes. */
+            memory?: components["schemas"]["ResourceUse"];
+            /** @description True if a process of the role was killed because it ran out of memory. */
+            oomKilled?: boolean;
+            /** Format: int64 */
+            pods: number;
+            /** @example executor */
+            role: string;
+            /** @description True if no pod was measured for a minute, so that the peaks can be far too low. */
+            tooShort?: boolean;
         };
         RunOf: {
             /** @description The ID of the schedule. */
@@ -3109,6 +3815,43 @@ export interface components {
             id?: string;
             /** @description The name of the kernel spec. */
             name?: string;
+        };
+        SizingAdvice: {
+            /** @enum {string} */
+            action: "Decrease" | "Increase" | "Keep" | "Unknown";
+            message: string;
+            /**
+             * Format: double
+             * @description The highest use of a pod in those runs, in bytes or cores.
+             */
+            peak?: number;
+            /**
+             * Format: double
+             * @description The recommended request, if the action is Decrease or Increase.
+             */
+            recommended?: number;
+            /**
+             * Format: double
+             * @description The request of a pod in the latest run.
+             */
+            request?: number;
+            /** @enum {string} */
+            resource: "memory" | "cpu";
+            /**
+             * @description Omitted if no run was measured.
+             * @example executor
+             */
+            role?: string;
+            /**
+             * Format: int64
+             * @description The number of runs that were measured.
+             */
+            runs: number;
+            /**
+             * @description The setting to change, for Spark.
+             * @example spec.executor.memory
+             */
+            setting?: string;
         };
         SlowSparkTask: {
             executor: string;
@@ -3485,6 +4228,21 @@ export interface components {
             /** @description The user who created the workload through this API. */
             user?: string;
         };
+        WorkloadMetrics: {
+            metrics: components["schemas"]["MetricChart"][] | null;
+            /**
+             * Format: int64
+             * @description The number of pods or runs that count in the totals, but have no series of their own.
+             */
+            omitted?: number;
+            /**
+             * Format: int64
+             * @description The number of seconds between two times.
+             */
+            step: number;
+            /** @description The Unix times of the values, in seconds. */
+            times: number[] | null;
+        };
         WorkloadPod: {
             /** @description A code for why the pod is not running. The codes are the same as for the cause of a job. */
             cause?: string;
@@ -3557,6 +4315,33 @@ export interface components {
              * @description The number of Kubernetes events that are left out. Warnings and the events of the workload itself are left out last.
              */
             omitted?: number;
+        };
+        WorkloadTop: {
+            /** @description Recommendations from the last runs of a recurring job. They are never applied automatically. */
+            advice?: components["schemas"]["SizingAdvice"][] | null;
+            /** @description True if that workload has finished or was deleted. */
+            finished?: boolean;
+            /** @description Set if no pod has values. */
+            missing?: components["schemas"]["MissingData"];
+            /**
+             * Format: int64
+             * @description The number of pods that are not listed. They count in roles.
+             */
+            omitted?: number;
+            /** @description Up to 500 pods, running pods first. A running server lists only its current pods. */
+            pods: components["schemas"]["PodUse"][] | null;
+            /** @description The highest values among the pods of each role. */
+            roles: components["schemas"]["RoleUse"][] | null;
+            /**
+             * Format: date-time
+             * @description The start of the time that the peaks cover.
+             */
+            since: string;
+            /**
+             * @description The workload that the pods belong to. For a schedule, it is the latest run.
+             * @example spark/etl
+             */
+            workload: string;
         };
     };
     responses: never;
@@ -4920,6 +5705,998 @@ export interface operations {
                         /** @description A description of the error and how to fix it. */
                         msg: string;
                     };
+                };
+            };
+        };
+    };
+    "list-alerts": {
+        parameters: {
+            query?: {
+                /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+                namespace?: string;
+                /** @description List only the rules that watch this workload, given as KIND/NAME, such as service/shop. */
+                workload?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRuleList"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "create-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewAlertRule"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRule"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRule"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "delete-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "change-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["AlertRuleChange"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRule"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "silence-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["AlertSilence"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRule"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "test-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertNotification"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "unsilence-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The rule's ID, in the form NAMESPACE.NAME, such as team.shop-memory. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertRule"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "preview-alert": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["AlertPreviewRequest"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertPreview"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
                 };
             };
         };
@@ -6551,6 +8328,8 @@ export interface operations {
                 until?: string;
                 /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
                 grep?: string;
+                /** @description Return only lines whose text names this level or a more severe level. */
+                level?: "warning" | "error";
                 /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
                 format?: "text" | "json";
                 /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
@@ -6577,6 +8356,132 @@ export interface operations {
                 content: {
                     "application/x-ndjson": components["schemas"]["LogBatch"];
                     "text/plain": string;
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-job-metrics": {
+        parameters: {
+            query?: {
+                /** @description The comma-separated metrics. Defaults to all metrics that apply to the kind. */
+                metric?: ("cpu" | "cpuThrottling" | "memory" | "networkReceive" | "networkTransmit" | "disk" | "gpu" | "gpuMemory" | "restarts" | "requestRate" | "errorRate" | "latency")[] | null;
+                /** @description The start of the time range: a timestamp, or a duration before now such as 6h. Defaults to the start of a finished job, to a day before until for a schedule, and otherwise to an hour before until. The range is at most 31 days long, and is clipped to the workload's life. */
+                since?: string;
+                /** @description The end of the time range. Defaults to now, or to the end of a finished job. */
+                until?: string;
+                /** @description The time between two values, at least 15s. A series has at most 1,000 values. The default yields about 240 values, or 1,000 for a schedule. */
+                step?: string;
+                /** @description The maximum number of pods, or of a schedule's runs, that get their own series. Running pods and the newest runs come first. */
+                pods?: number;
+                /** @description Return series only for the pods with this role, or for the pod or run with this name. The totals still cover all pods. */
+                role?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadMetrics"];
                 };
             };
             /** @description Bad Request */
@@ -6983,6 +8888,122 @@ export interface operations {
             };
         };
     };
+    "open-job-terminal": {
+        parameters: {
+            query?: {
+                /** @description The name of one of the workload's pods. */
+                pod?: string;
+                /** @description Defaults to the pod's main container. */
+                container?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, or NAMESPACE.NAME for other workloads. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "get-job-timeline": {
         parameters: {
             query?: never;
@@ -7033,6 +9054,119 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-job-top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadTop"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -9134,6 +11268,8 @@ export interface operations {
                 until?: string;
                 /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
                 grep?: string;
+                /** @description Return only lines whose text names this level or a more severe level. */
+                level?: "warning" | "error";
                 /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
                 format?: "text" | "json";
                 /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
@@ -9160,6 +11296,132 @@ export interface operations {
                 content: {
                     "application/x-ndjson": components["schemas"]["LogBatch"];
                     "text/plain": string;
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-notebook-metrics": {
+        parameters: {
+            query?: {
+                /** @description The comma-separated metrics. Defaults to all metrics that apply to the kind. */
+                metric?: ("cpu" | "cpuThrottling" | "memory" | "networkReceive" | "networkTransmit" | "disk" | "gpu" | "gpuMemory" | "restarts" | "requestRate" | "errorRate" | "latency")[] | null;
+                /** @description The start of the time range: a timestamp, or a duration before now such as 6h. Defaults to the start of a finished job, to a day before until for a schedule, and otherwise to an hour before until. The range is at most 31 days long, and is clipped to the workload's life. */
+                since?: string;
+                /** @description The end of the time range. Defaults to now, or to the end of a finished job. */
+                until?: string;
+                /** @description The time between two values, at least 15s. A series has at most 1,000 values. The default yields about 240 values, or 1,000 for a schedule. */
+                step?: string;
+                /** @description The maximum number of pods, or of a schedule's runs, that get their own series. Running pods and the newest runs come first. */
+                pods?: number;
+                /** @description Return series only for the pods with this role, or for the pod or run with this name. The totals still cover all pods. */
+                role?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadMetrics"];
                 };
             };
             /** @description Bad Request */
@@ -9358,6 +11620,122 @@ export interface operations {
             };
         };
     };
+    "open-notebook-terminal": {
+        parameters: {
+            query?: {
+                /** @description The name of one of the workload's pods. */
+                pod?: string;
+                /** @description Defaults to the pod's main container. */
+                container?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, or NAMESPACE.NAME for other workloads. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "get-notebook-timeline": {
         parameters: {
             query?: never;
@@ -9408,6 +11786,119 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-notebook-top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadTop"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -10687,6 +13178,8 @@ export interface operations {
                 until?: string;
                 /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
                 grep?: string;
+                /** @description Return only lines whose text names this level or a more severe level. */
+                level?: "warning" | "error";
                 /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
                 format?: "text" | "json";
                 /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
@@ -10713,6 +13206,132 @@ export interface operations {
                 content: {
                     "application/x-ndjson": components["schemas"]["LogBatch"];
                     "text/plain": string;
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-service-metrics": {
+        parameters: {
+            query?: {
+                /** @description The comma-separated metrics. Defaults to all metrics that apply to the kind. */
+                metric?: ("cpu" | "cpuThrottling" | "memory" | "networkReceive" | "networkTransmit" | "disk" | "gpu" | "gpuMemory" | "restarts" | "requestRate" | "errorRate" | "latency")[] | null;
+                /** @description The start of the time range: a timestamp, or a duration before now such as 6h. Defaults to the start of a finished job, to a day before until for a schedule, and otherwise to an hour before until. The range is at most 31 days long, and is clipped to the workload's life. */
+                since?: string;
+                /** @description The end of the time range. Defaults to now, or to the end of a finished job. */
+                until?: string;
+                /** @description The time between two values, at least 15s. A series has at most 1,000 values. The default yields about 240 values, or 1,000 for a schedule. */
+                step?: string;
+                /** @description The maximum number of pods, or of a schedule's runs, that get their own series. Running pods and the newest runs come first. */
+                pods?: number;
+                /** @description Return series only for the pods with this role, or for the pod or run with this name. The totals still cover all pods. */
+                role?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadMetrics"];
                 };
             };
             /** @description Bad Request */
@@ -10911,6 +13530,122 @@ export interface operations {
             };
         };
     };
+    "open-service-terminal": {
+        parameters: {
+            query?: {
+                /** @description The name of one of the workload's pods. */
+                pod?: string;
+                /** @description Defaults to the pod's main container. */
+                container?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, or NAMESPACE.NAME for other workloads. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "get-service-timeline": {
         parameters: {
             query?: never;
@@ -10961,6 +13696,119 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-service-top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadTop"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -12277,6 +15125,245 @@ export interface operations {
             };
         };
     };
+    "get-sparkconnect-metrics": {
+        parameters: {
+            query?: {
+                /** @description The comma-separated metrics. Defaults to all metrics that apply to the kind. */
+                metric?: ("cpu" | "cpuThrottling" | "memory" | "networkReceive" | "networkTransmit" | "disk" | "gpu" | "gpuMemory" | "restarts" | "requestRate" | "errorRate" | "latency")[] | null;
+                /** @description The start of the time range: a timestamp, or a duration before now such as 6h. Defaults to the start of a finished job, to a day before until for a schedule, and otherwise to an hour before until. The range is at most 31 days long, and is clipped to the workload's life. */
+                since?: string;
+                /** @description The end of the time range. Defaults to now, or to the end of a finished job. */
+                until?: string;
+                /** @description The time between two values, at least 15s. A series has at most 1,000 values. The default yields about 240 values, or 1,000 for a schedule. */
+                step?: string;
+                /** @description The maximum number of pods, or of a schedule's runs, that get their own series. Running pods and the newest runs come first. */
+                pods?: number;
+                /** @description Return series only for the pods with this role, or for the pod or run with this name. The totals still cover all pods. */
+                role?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadMetrics"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-sparkconnect-top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadTop"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "submit-sparkconnect": {
         parameters: {
             query?: {
@@ -13185,6 +16272,8 @@ export interface operations {
                 until?: string;
                 /** @description Return only lines that contain this text, ignoring case and ANSI escapes. The text is not a regular expression. */
                 grep?: string;
+                /** @description Return only lines whose text names this level or a more severe level. */
+                level?: "warning" | "error";
                 /** @description The format json sends one batch of lines per line of the response, with a cursor, and reports lost lines and the end of the log. */
                 format?: "text" | "json";
                 /** @description Continue after the batch that had this cursor. Repeat the other parameters of the request. The cursor replaces since and tail. */
@@ -13211,6 +16300,132 @@ export interface operations {
                 content: {
                     "application/x-ndjson": components["schemas"]["LogBatch"];
                     "text/plain": string;
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-vm-metrics": {
+        parameters: {
+            query?: {
+                /** @description The comma-separated metrics. Defaults to all metrics that apply to the kind. */
+                metric?: ("cpu" | "cpuThrottling" | "memory" | "networkReceive" | "networkTransmit" | "disk" | "gpu" | "gpuMemory" | "restarts" | "requestRate" | "errorRate" | "latency")[] | null;
+                /** @description The start of the time range: a timestamp, or a duration before now such as 6h. Defaults to the start of a finished job, to a day before until for a schedule, and otherwise to an hour before until. The range is at most 31 days long, and is clipped to the workload's life. */
+                since?: string;
+                /** @description The end of the time range. Defaults to now, or to the end of a finished job. */
+                until?: string;
+                /** @description The time between two values, at least 15s. A series has at most 1,000 values. The default yields about 240 values, or 1,000 for a schedule. */
+                step?: string;
+                /** @description The maximum number of pods, or of a schedule's runs, that get their own series. Running pods and the newest runs come first. */
+                pods?: number;
+                /** @description Return series only for the pods with this role, or for the pod or run with this name. The totals still cover all pods. */
+                role?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadMetrics"];
                 };
             };
             /** @description Bad Request */
@@ -13409,6 +16624,122 @@ export interface operations {
             };
         };
     };
+    "open-vm-terminal": {
+        parameters: {
+            query?: {
+                /** @description The name of one of the workload's pods. */
+                pod?: string;
+                /** @description Defaults to the pod's main container. */
+                container?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The ID of a job, or NAMESPACE.NAME for other workloads. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "get-vm-timeline": {
         parameters: {
             query?: never;
@@ -13459,6 +16790,119 @@ export interface operations {
             };
             /** @description Not Found */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "get-vm-top": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The ID of a job, which can be deleted. For other workloads, the namespace and the name, separated by a dot. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["WorkloadTop"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
