@@ -74,7 +74,9 @@ func TestPeopleReadLogsInABrowser(t *testing.T) {
 		id := s.submitCounter(t, name, shared, true)
 		s.send(request{by: "a", method: post, path: "/v1/jobs/" + id + ":cancel"}).job(t, http.StatusOK)
 		rows, writer := io.Pipe()
-		go func() { _ = writer.CloseWithError(writeRows(writer, podEncoders(name, id, pods, start), start, lines, text)) }()
+		go func() {
+			_ = writer.CloseWithError(writeRows(writer, podEncoders(name, id, pods, start), start, lines, text))
+		}()
 		if err := store.Insert(ctx, rows); err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +87,8 @@ func TestPeopleReadLogsInABrowser(t *testing.T) {
 		"MUSTER_JOB_LONG="+stored("long", 2, 1_000_000, numberedLine),
 		"MUSTER_JOB_WIDE="+stored("wide", 60, 6000, numberedLine),
 		"MUSTER_JOB_STYLED="+stored("styled", 1, len(styledLines), func(i int) string { return styledLines[i] }),
-		"MUSTER_JOB_LIVE="+s.submitCounter(t, "live", shared, false), "MUSTER_SERVER_WITHOUT_STORE="+s.replicas[0], counterVariable+"="+shared)
+		"MUSTER_JOB_LIVE="+s.submitCounter(t, "live", shared, false),
+		"MUSTER_SERVER_WITHOUT_STORE="+s.replicas[0], counterVariable+"="+shared)
 }
 
 var styledLines = []string{

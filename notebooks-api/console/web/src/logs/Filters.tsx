@@ -35,14 +35,16 @@ export function Filters({ workload, lines, filter, zone, onChange }: Props) {
       <Choice label="Pod" value={filter.role} onChange={(role) => onChange({ role })}
         options={[['', 'All pods'], ...groups.map((group): Option => [group, `All ${group} pods`]), ...named(roles)]} />
       <Choice label="Container" value={filter.container} onChange={setContainer} options={[['', 'Main container'], ...named(containers)]} />
-      <Choice label="Source" value={filter.source} onChange={setSource} options={[['', 'stdout and stderr'], ...named([...outputs, ...sources])]} />
+      <Choice label="Source" value={filter.source} onChange={setSource}
+        options={[['', 'stdout and stderr'], ...named([...outputs, ...sources])]} />
       <Choice label="Level" value={filter.level} onChange={(level) => onChange({ level })}
         options={[['', 'All levels'], ['warning', 'Warnings and errors'], ['error', 'Errors']]} />
       <TimeField label="From" value={filter.since} zone={zone} offset={0} onChange={(since) => onChange({ since })} />
       <TimeField label="To" value={filter.until} zone={zone} offset={second} onChange={(until) => onChange({ until })} />
       {(filter.previous || pods.some(({ restarts }) => restarts > 0)) && (
         <label>
-          <input type="checkbox" checked={filter.previous !== ''} onChange={(event) => onChange({ previous: event.target.checked ? 'true' : '' })} />
+          <input type="checkbox" checked={filter.previous !== ''}
+            onChange={(event) => onChange({ previous: event.target.checked ? 'true' : '' })} />
           Previous run only
         </label>
       )}

@@ -46,7 +46,9 @@ function Log({ workload }: TabProps) {
               {following ? 'Pause' : 'Follow'}
             </button>
           )}
-          {view.lines.length > 0 && <a className="btn" href={logURL(apiPath(workload), { ...filter, download: 'true' })} download>Download</a>}
+          {view.lines.length > 0 && (
+            <a className="btn" href={logURL(apiPath(workload), { ...filter, download: 'true' })} download>Download</a>
+          )}
         </div>
       </div>
       <Filters workload={workload} lines={view.lines} filter={edited} zone={zone} onChange={change} />
@@ -77,7 +79,8 @@ function ZoneSwitch({ zone, onChange }: { zone: Zone; onChange: (zone: Zone) => 
     <>
       <span className="q">Times in{local === 'UTC' && ' UTC'}</span>
       {local !== 'UTC' && (
-        <Segments label="Time zone" value={zone} onChange={onChange} options={[{ value: '', label: local }, { value: 'UTC', label: 'UTC' }]} />
+        <Segments label="Time zone" value={zone} onChange={onChange}
+          options={[{ value: '', label: local }, { value: 'UTC', label: 'UTC' }]} />
       )}
     </>
   )

@@ -8,7 +8,7 @@ const advice: Record<string, string> = { Rotated: keptByStore, PodDeleted: keptB
 
 const describe = ({ code, message, fix }: Message) => `${capitalize(message)}. ${advice[code] ?? (fix ? `${capitalize(fix)}.` : '')}`
 
-// Messages shows what is missing from the log, and why.
+// Messages shows errors, lost lines and notices.
 export function Messages({ view: { failure, interruption, lost, notices }, onRetry }: { view: View; onRetry: () => void }) {
   return (
     <div className="log-messages" role="status">

@@ -19,7 +19,7 @@ const controls = /\x1b\[([0-?]*)[ -/]*([@-~]?)|\x1b[\]PX^_][^\x07\x1b]*(?:\x07|\
 // maxColumn limits how far the cursor moves beyond the text.
 const maxColumn = 500
 
-// interpret returns what a terminal shows after it has printed a line. Each line begins with the default style, because a
+// interpret returns a line as a terminal would show it. Each line begins with the default style, because a
 // filter or a page can omit the previous line.
 export function interpret(line: string): Styled {
   const row = new Row()
@@ -47,7 +47,9 @@ class Row {
 
   apply(command: string, parameters: string) {
     const n = parseInt(parameters) || 0
-    const columns: Record<string, number> = { '\r': 0, '\b': this.column - 1, C: this.column + (n || 1), D: this.column - (n || 1), G: n - 1 }
+    const columns: Record<string, number> = {
+      '\r': 0, '\b': this.column - 1, C: this.column + (n || 1), D: this.column - (n || 1), G: n - 1,
+    }
     const column = columns[command]
     if (column !== undefined) this.move(column)
     else if (command === 'K') this.erase(n)

@@ -1,9 +1,11 @@
 import { count } from '../format/text'
 import type { View } from './feed'
 
-const loading = { start: 'Loading the log…', end: 'Loading the log…', earlier: 'Loading earlier lines…', later: 'Loading later lines…' }
+const loading = {
+  start: 'Loading the log…', end: 'Loading the log…', earlier: 'Loading earlier lines…', later: 'Loading later lines…',
+}
 
-// summarize returns the sentence that says what the log shows.
+// summarize returns the sentence that describes the state of the log.
 export function summarize({ task, lines, before, after, growing, lost, failure, interruption }: View, filtered: boolean): string {
   if (interruption?.code === 'NotStarted') return 'The log has not started yet.'
   if (failure || interruption) return lines.length > 0 ? 'The rest of the log is unavailable.' : 'The log is unavailable.'
