@@ -1,0 +1,75 @@
+// The kinds and metrics that a rule can watch. They mirror the Go packages jobview and workloadmetrics.
+
+export interface Kind {
+  // name is the kind's name in a rule, and api is its Kubernetes kind.
+  name: string
+  api: string
+  title: string
+  type: 'job' | 'schedule' | 'server'
+  // page is the console's page for a server.
+  page?: string
+}
+
+export const kinds: Kind[] = [
+  { name: 'service', api: 'Microservice', title: 'service', type: 'server', page: 'services' },
+  { name: 'vm', api: 'LightVM', title: 'VM', type: 'server', page: 'vms' },
+  { name: 'notebook', api: 'Notebook', title: 'notebook', type: 'server', page: 'notebooks' },
+  { name: 'job', api: 'Job', title: 'Kubernetes Job', type: 'job' },
+  { name: 'jobset', api: 'JobSet', title: 'JobSet', type: 'job' },
+  { name: 'spark', api: 'SparkApplication', title: 'Spark application', type: 'job' },
+  { name: 'pod', api: 'Pod', title: 'spark-submit job', type: 'job' },
+  { name: 'pytorch', api: 'PyTorchJob', title: 'PyTorch job', type: 'job' },
+  { name: 'tf', api: 'TFJob', title: 'TensorFlow job', type: 'job' },
+  { name: 'ray', api: 'RayJob', title: 'Ray job', type: 'job' },
+  { name: 'cronjob', api: 'CronJob', title: 'CronJob', type: 'schedule' },
+  { name: 'sparkschedule', api: 'ScheduledSparkApplication', title: 'Spark schedule', type: 'schedule' },
+  { name: 'sparkconnect', api: 'SparkConnect', title: 'Spark Connect server', type: 'server' },
+]
+
+// kindNamed returns the kind with a short name or a Kubernetes name. A manifest can also have an alias, such as svc.
+// An alias becomes a kind of its own, so that editing the rule keeps its target.
+export function kindNamed(text = ''): Kind | undefined {
+  if (!text) return undefined
+  return kinds.find(({ name, api }) => text === name || text === api) ?? { name: text, api: text, title: text, type: 'server' }
+}
+
+export interface Metric {
+  name: string
+  title: string
+  // A metric has a value for each pod or for each service. An event either lasts or is momentary.
+  type: 'pod' | 'service' | 'lasting' | 'momentary'
+  // examples are thresholds, or durations for a lasting event.
+  examples?: string
+  appliesTo?: (kind: Kind) => boolean
+}
+
+const isService = ({ name }: Kind) => name === 'service'
+const runsJobs = ({ type }: Kind) => type !== 'server'
+
+export const memory: Metric = { name: 'memory', title: 'memory use', type: 'pod', examples: '80% or 2Gi' }
+
+const metrics: Metric[] = [
+  memory,
+  { name: 'cpu', title: 'CPU use', type: 'pod', examples: '80% or 500m' },
+  { name: 'cpuThrottling', title: 'CPU throttling', type: 'pod', examples: '25%' },
+  { name: 'networkReceive', title: 'received bytes per second', type: 'pod', examples: '10Mi' },
+  { name: 'networkTransmit', title: 'sent bytes per second', type: 'pod', examples: '10Mi' },
+  { name: 'disk', title: 'disk use', type: 'pod', examples: '90% or 20Gi' },
+  { name: 'gpu', title: 'GPU utilization', type: 'pod', examples: '5%' },
+  { name: 'gpuMemory', title: 'GPU memory use', type: 'pod', examples: '90% or 30Gi' },
+  { name: 'restarts', title: 'restarts in 10 minutes', type: 'pod', examples: '3' },
+  { name: 'requestRate', title: 'requests per second', type: 'service', examples: '100', appliesTo: isService },
+  { name: 'errorRate', title: 'error rate', type: 'service', examples: '1%', appliesTo: isService },
+  { name: 'latency', title: 'latency (95th percentile)', type: 'service', examples: '300ms', appliesTo: isService },
+  { name: 'jobFailed', title: 'a failure', type: 'momentary', appliesTo: runsJobs },
+  { name: 'jobWaiting', title: 'the waiting time', type: 'lasting', examples: '30m', appliesTo: runsJobs },
+  { name: 'vmDown', title: 'the downtime', type: 'lasting', examples: '5m', appliesTo: ({ name }) => name === 'vm' },
+  { name: 'rolloutAborted', title: 'a failed or aborted rollout', type: 'momentary', appliesTo: isService },
+]
+
+// metricsOf returns the metrics that apply to a kind. Without a kind, all metrics apply.
+export const metricsOf = (kind: Kind | undefined) => metrics.filter(({ appliesTo }) => !kind || (appliesTo?.(kind) ?? true))
+
+export const metricNamed = (text = '') => metrics.find(({ name }) => name === text) ?? memory
+
+export const hasThreshold = ({ type }: Metric) => type === 'pod' || type === 'service'
