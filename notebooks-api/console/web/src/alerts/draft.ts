@@ -6,7 +6,7 @@ export interface Draft {
   // name is undefined until the user replaces the suggested name.
   name: string | undefined
   kind: Kind | undefined
-  // match says whether subject is a name or a label selector. It is empty if the rule watches all workloads.
+  // match determines whether subject is a name or a label selector. It is empty if the rule watches all workloads.
   match: '' | 'name' | 'selector'
   subject: string
   metric: Metric

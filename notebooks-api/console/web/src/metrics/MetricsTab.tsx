@@ -60,7 +60,7 @@ function summarize({ metrics }: Metrics): string | undefined {
     const request = total.request?.[total.values.indexOf(peak)]
     return `${formatValue(peak, unit)}${name === 'memory' ? ' of memory' : ''}${request ? ` (${Math.round((100 * peak) / request)}% of the request)` : ''}`
   })
-  return parts.length > 0 ? `In this time range, the pods used up to ${parts.join(' and ')}.` : undefined
+  return parts.length > 0 ? `The highest use in the charts is ${parts.join(' and ')}.` : undefined
 }
 
 function RoleSelect({ top, value, onChange }: { top: Top | undefined; value: string; onChange: (name: string) => void }) {
