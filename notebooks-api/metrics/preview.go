@@ -3,6 +3,7 @@ package metrics
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
@@ -55,7 +57,7 @@ func (a *API) Preview(ctx context.Context, ar *v1alpha1.AlertRule) (*metricsapi.
 	}
 	rule, err := wm.Parse(ar)
 	if err != nil {
-		return nil, problem.New(http.StatusUnprocessableEntity, "invalid rule: "+strings.TrimPrefix(err.Error(), "spec."), "")
+		return nil, invalidRule(err)
 	}
 	now := time.Now().UTC().Truncate(time.Second)
 	p := &metricsapi.AlertPreview{Since: now.Add(-day), Until: now, Alerts: []metricsapi.PreviewedAlert{}}
@@ -80,6 +82,15 @@ func (a *API) Preview(ctx context.Context, ar *v1alpha1.AlertRule) (*metricsapi.
 	p.Coverage = float64(len(countByTime(found, p.Since))) / float64(newGrid(p.Since, now, g.step).points)
 	p.Summarize()
 	return p, nil
+}
+
+// invalidRule returns the problem for a rule that cannot be parsed, with the location of the invalid field.
+func invalidRule(err error) error {
+	p := problem.New(http.StatusUnprocessableEntity, "invalid rule: "+strings.TrimPrefix(err.Error(), "spec."), "")
+	if wrong := (*field.Error)(nil); errors.As(err, &wrong) {
+		p.Wrong = []problem.FieldError{{Location: "body." + strings.TrimPrefix(wrong.Field, "spec."), Message: wrong.ErrorBody()}}
+	}
+	return p
 }
 
 // workloadSeries returns the values of each workload that a rule selects. It sets p.Partial if some may be missing.
