@@ -22,7 +22,7 @@ const details: Tab = { key: 'details', name: 'Details', Content: DetailsTab }
 const tabs: Tab[] = [
   details,
   { key: 'ports', name: 'Ports', Content: lazy(() => import('./PortsTab')) },
-  { key: 'metrics', name: 'Metrics', Content: lazy(() => import('../metrics/MetricsTab')), applies: hasPods },
+  { key: 'metrics', name: 'Metrics', Content: lazy(() => import('../metrics/MetricsTab')) },
   { key: 'events', name: 'Events', Content: lazy(() => import('./EventsTab')) },
   { key: 'logs', name: 'Logs', Content: lazy(() => import('../logs/LogsTab')), applies: hasPods },
   { key: 'alerts', name: 'Alerts', Content: lazy(() => import('../alerts/AlertsTab')) },
