@@ -66,7 +66,7 @@ func newSession(a *API, t *target, socket *websocket.Conn, caller *auth.Caller) 
 }
 
 // run serves the session until the shell exits, the client disconnects or the caller loses access. It calls ended
-// before it tells the client.
+// before it notifies the client.
 func (s *session) run(ctx context.Context, ended func(reason *problem.Problem)) {
 	// A session makes any number of short requests, which must not add up in its memory lease.
 	ctx, stop := context.WithCancelCause(budget.With(ctx, nil))
@@ -84,7 +84,7 @@ func (s *session) run(ctx context.Context, ended func(reason *problem.Problem)) 
 	running.Wait()
 }
 
-// close tells the client why the session has ended, and closes the socket.
+// close sends the client the reason why the session has ended, and closes the socket.
 func (s *session) close(reason error) {
 	var p *problem.Problem
 	if errors.As(reason, &p) {
@@ -188,7 +188,7 @@ func (s *session) watch(ctx context.Context) error {
 }
 
 func (s *session) check(ctx context.Context) error {
-	// Canceling a ping would close the socket before the client is told why the session has ended.
+	// Canceling a ping would close the socket before the client has the reason for the end.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), ioTimeout)
 	defer cancel()
 	if s.socket.Ping(ctx) != nil {

@@ -79,7 +79,7 @@ func (a *API) servicesAt(revision string, step int32) servicespec.Client {
 	}}
 }
 
-// isAtStep reports whether a canary is at a step, and nobody has asked to end that step yet.
+// isAtStep reports whether a canary is at a step, and the end of that step has not been requested.
 func isAtStep(ms *v1alpha1.Microservice, step int32) bool {
 	trial, rollout := ms.Status.Rollout, ms.Spec.Rollout
 	return trial != nil && rollout != nil && trial.Step+1 == step && rollout.Advance <= trial.Advance

@@ -34,7 +34,7 @@ type VM struct {
 	Started   time.Time `json:"started,omitzero" doc:"The time at which the VM's operating system last started."`
 
 	Size      VMSize `json:"size" doc:"The size in the VM's spec. A running VM can still have its previous size."`
-	Stopped   bool   `json:"stopped,omitempty" doc:"Whether the VM was told to stop, or has failed."`
+	Stopped   bool   `json:"stopped,omitempty" doc:"Whether a user has stopped the VM, or the VM has failed."`
 	Ephemeral bool   `json:"ephemeral,omitempty" doc:"Whether the VM has no persistent disk, and loses its files when it stops."`
 	SSHKeys   string `json:"sshKeysSecret,omitempty" doc:"The Secret with the public keys that log in as root."`
 
