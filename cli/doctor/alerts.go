@@ -8,10 +8,10 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/klog/v2"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/lenient"
 )
 
 var alertRules = v1alpha1.GroupVersion.WithResource("alertrules")
@@ -64,17 +64,20 @@ func (e *examination) checkAlertRules(ctx context.Context) ([]Finding, error) {
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
-	rules := &v1alpha1.AlertRuleList{}
-	if err == nil {
-		err = runtime.DefaultUnstructuredConverter.FromUnstructured(objects.UnstructuredContent(), rules)
+	if err != nil {
+		return nil, err
 	}
 	var unavailable, undelivered []string
-	for i := range rules.Items {
-		rule := &rules.Items[i]
+	for i := range objects.Items {
+		rule := &v1alpha1.AlertRule{}
+		lenient.Decode(&objects.Items[i], rule)
 		if rule.Status.State == v1alpha1.AlertUnavailable {
 			unavailable = append(unavailable, klog.KObj(rule).String())
 		}
-		if all := rule.Status.Notifications; len(all) > 0 && slices.ContainsFunc(all[0].Deliveries, hasFailed) {
+		all := slices.DeleteFunc(rule.Status.Notifications, func(n v1alpha1.AlertNotification) bool {
+			return n.Type == v1alpha1.NotificationTest // The sender of a test sees its result.
+		})
+		if len(all) > 0 && slices.ContainsFunc(all[0].Deliveries, hasFailed) {
 			undelivered = append(undelivered, klog.KObj(rule).String())
 		}
 	}
@@ -88,7 +91,7 @@ func (e *examination) checkAlertRules(ctx context.Context) ([]Finding, error) {
 		problem := fmt.Sprintf("The last notification of these AlertRules has not reached every receiver: %s.", list(undelivered))
 		found = append(found, Finding{Level: Warning, Problem: problem, Fix: fix})
 	}
-	return found, err
+	return found, nil
 }
 
 func hasFailed(d v1alpha1.AlertDelivery) bool {

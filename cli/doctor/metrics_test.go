@@ -54,7 +54,9 @@ func TestMetricsAndAlerts(t *testing.T) {
 	const store = "metrics: {url: 'http://user:secret@store.muster.svc'}\n"
 	const alerts = "alerts: {alertmanagerURL: 'http://store', channels: [{name: a, slack: {urlFile: /a}}]}\n"
 	rule := func(w *world, status string) {
-		w.objects = append(w.objects, parse(`{apiVersion: muster.sh/v1alpha1, kind: AlertRule, metadata: {namespace: a, name: r}, status: `+status+`}`))
+		// The threshold does not fit the Go type, which must not hide the status.
+		w.objects = append(w.objects, parse(`{apiVersion: muster.sh/v1alpha1, kind: AlertRule, metadata: {namespace: a, name: r},
+			spec: {threshold: 9000000000}, status: `+status+`}`))
 	}
 	for name, c := range (scenarios{
 		"no store": {func(*world) {}, nil},

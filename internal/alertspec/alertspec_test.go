@@ -3,14 +3,26 @@ package alertspec
 import (
 	"encoding/json"
 	"errors"
+	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/lenient"
 )
+
+func TestARuleThatCannotBeDecodedIsNotOverwritten(t *testing.T) {
+	rule := &v1alpha1.AlertRule{}
+	lenient.Decode(&unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"silencedUntil": "2030-01-02t15:04:05z"}}}, rule)
+	if err := (Client{}).Silence(t.Context(), rule, 0); !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "spec.silencedUntil") {
+		t.Errorf("got %v, want a conflict that names the field", err)
+	}
+}
 
 func TestApply(t *testing.T) {
 	for change, want := range map[string]string{

@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/apistatus"
+	"muster.sh/muster/internal/kube/lenient"
 )
 
 const (
@@ -126,6 +127,9 @@ func (c Client) update(ctx context.Context, rule *v1alpha1.AlertRule, change fun
 			}
 		}
 		stale = true
+		if problem := lenient.Problem(rule); problem != "" {
+			return apistatus.Conflict("cannot change alert rule %s: %s; correct the rule with kubectl edit, or delete it", rule.Name, problem)
+		}
 		if err := change(); err != nil {
 			return err
 		}

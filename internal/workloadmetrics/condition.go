@@ -72,9 +72,13 @@ func (c Condition) AlertQuery() string {
 }
 
 // ValuesQuery returns the query for the values of the workloads that AlertRules with the condition select. It has the
-// labels of AlertQuery, except for recipients and channels. An empty namespace selects all namespaces.
+// labels of AlertQuery, except for recipients and channels. An empty namespace selects all namespaces. Unlike AlertQuery,
+// it covers only the workloads in the latest scrape of the operators, and only if that scrape is recent.
 func (c Condition) ValuesQuery(namespace string) string {
 	s := &Scope{Namespace: namespace}
-	selected := "group by (namespace, uid, rule) (" + exported(ThresholdSeries, s.inNamespace()+",condition="+strconv.Quote(c.Key())) + ")"
+	// A store that was down when a series ended keeps returning that series for minutes, so compare the times of the samples.
+	lastScrape := fmt.Sprintf("scalar(max(timestamp(%s)) > time() - %.0f)", ExporterSeries, MinWindow.Seconds())
+	selected := fmt.Sprintf("group by (namespace, uid, rule) (timestamp(%s{%s,condition=%q}) >= %s)",
+		ThresholdSeries, s.inNamespace(), c.Key(), lastScrape)
 	return fmt.Sprintf("%s * on (namespace, uid) group_left (kind, workload) (%s)", selected, c.Query(s))
 }

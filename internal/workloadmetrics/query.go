@@ -65,7 +65,7 @@ func (m *Metric) Query(s *Scope, window time.Duration) string {
 	case m.perService != nil:
 		return m.perService(func(series, matchers, by string) string { return s.gatewayRate(series, matchers, by, span) })
 	}
-	since := fmt.Sprintf("max by (%s) (%s)", workloadLabels, exported(EventSeries, s.matchers()+",event="+strconv.Quote(m.Name)))
+	since := fmt.Sprintf("max by (%s) (%s{%s,event=%q})", workloadLabels, EventSeries, s.matchers(), m.Name)
 	if m.event == lasting {
 		return "time() - " + since
 	}

@@ -32,7 +32,8 @@ const (
 )
 
 // exported returns the query for a series of the operators. While no operator exports series, for example during a
-// restart, the query returns the last values, so that alerts keep their state.
+// restart, the query returns the last values, so that the evaluator does not restart the durations of alerts. Those values
+// include series that had already ended, so they must never start a notification; see Condition.ValuesQuery.
 func exported(series, matchers string) string {
 	selector := series + "{" + matchers + "}"
 	return "(" + selector + " or last_over_time(" + selector + "[5m]) unless on() " + ExporterSeries + ")"

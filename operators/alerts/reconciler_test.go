@@ -428,7 +428,8 @@ func TestCompiledRulesAreStableAndHaveNoTenantText(t *testing.T) {
 		if err := g.server.Get(g.Context(), client.ObjectKey{Namespace: target.Namespace, Name: target.Name}, object); err != nil {
 			g.Fatal(err)
 		}
-		if spec, _ := yaml.Marshal(object.Object["spec"]); string(spec) != after || object.GetLabels()["release"] != "p" {
+		want := strings.ReplaceAll(after, "- eval_alignment: false\n ", "-") // Only vmalert knows this field.
+		if spec, _ := yaml.Marshal(object.Object["spec"]); string(spec) != want || want == after || object.GetLabels()["release"] != "p" {
 			g.Errorf("the PrometheusRule is %v", object)
 		}
 

@@ -274,7 +274,9 @@ func TestErrorsNameTheCauseButNotTheURL(t *testing.T) {
 }
 
 func TestEachKindLinksToItsPage(t *testing.T) {
-	for workload, want := range map[string]string{"service/a": "/services/u", "vm/a": "/vms/u", "notebook/a": "/notebooks/u", "job/a": "/jobs/u"} {
+	for workload, want := range map[string]string{
+		"service/a": "/services/team.a", "vm/a": "/vms/team.a", "notebook/a": "/notebooks/team.a", "job/a": "/jobs/u",
+	} {
 		m := &linkedMessage{&Message{Namespace: "team", Alerts: []Alert{{Alert: v1alpha1.Alert{Workload: workload, UID: "u"}}}}, "/console"}
 		if got := m.text(mailLimit, unescaped); !strings.Contains(got, "\n/console"+want+"\n") {
 			t.Errorf("want %s in:\n%s", want, got)

@@ -191,6 +191,18 @@ func TestMessagesStateTheCurrentCondition(t *testing.T) {
 	w.expect("OK", "Resolved shop 60%") // The other alert was never sent.
 }
 
+func TestALongerDurationStartsAgain(t *testing.T) {
+	w := firingWorld(t)
+	w.rule.Spec.For = "1h"
+	w.set("shop", 60, false)
+	w.expect("Pending")
+	w.set("shop", 60, true)
+	w.expect("Firing", "Firing shop 60%")
+	w.rule.Spec.For = "2h"
+	w.set("shop", 40, false)
+	w.expect("OK", "Resolved shop 40%")
+}
+
 func TestARepeatedMessageHasTheSameID(t *testing.T) {
 	w := firingWorld(t)
 	started, id := w.now, w.rule.Status.Notifications[0].ID

@@ -38,7 +38,7 @@ func (s *Step) describe(o *Observation, delay string) {
 
 func (s *Step) state(o *Observation) (v1alpha1.AlertState, string) {
 	// An alert that has ended stays in the status while its notification cannot be added.
-	if slices.ContainsFunc(s.Status.Alerts, func(a v1alpha1.Alert) bool { return !s.hasEnded(o, a) }) {
+	if slices.ContainsFunc(s.Status.Alerts, func(a v1alpha1.Alert) bool { return !s.hasEnded(o, a) && !s.superseded(o, a) }) {
 		return v1alpha1.AlertFiring, s.firingMessage(o)
 	}
 	var pending []string
@@ -59,6 +59,12 @@ func (s *Step) state(o *Observation) (v1alpha1.AlertState, string) {
 		return v1alpha1.AlertOK, ""
 	}
 	return v1alpha1.AlertNoData, s.noDataReason(o)
+}
+
+// superseded reports whether an alert has fired under an earlier condition, and not yet under the current one. The alert
+// stays in the status, so that its recipients are notified when it ends.
+func (s *Step) superseded(o *Observation, a v1alpha1.Alert) bool {
+	return s.firingNotification(a) != nil && !s.announced(a) && !s.confirmed(o, o.Workloads[a.UID])
 }
 
 func (s *Step) firingMessage(o *Observation) string {

@@ -70,6 +70,8 @@ var exportedSeries = []linear{
 	constant(wm.VolumeSeries+`{`+firstPod+`,persistentvolumeclaim="data"}`, 1),
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop"}`, 1),
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop-next"}`, 1),
+	constant(wm.EventSeries+`{`+shopLabels+`,event="rolloutAborted"}`, 77),
+	{threshold("ended", memoryAbove, 0).name, 95, 0, lastSample - 1},
 	threshold("low", memoryAbove, 30), threshold("high", memoryAbove, 90), threshold("idle", memoryBelow, 50),
 }
 
@@ -105,13 +107,13 @@ var measuredSeries = []linear{
 	rising(`traefik_service_request_duration_seconds_bucket{`+stable+`,le="+Inf"}`, 8),
 }
 
-// expectedResults maps each query to its result, by labels.
-func expectedResults() map[string]map[string]float64 {
+// expectedResults maps each query to its result in a situation, by labels.
+func expectedResults(situation string) map[string]map[string]float64 {
 	shop, all := &wm.Scope{Namespace: "a", Kind: "service", Name: "shop"}, &wm.Scope{Namespace: "a"}
 	one, two := shopLabels+`,pod="shop-1",role="pod"`, shopLabels+`,pod="shop-2",role="pod"`
 	box := boxLabels + `,pod="box",role="machine"`
 	relative := func(m *wm.Metric) string { return wm.Measure{Metric: m, Relative: true}.PodQuery(all) }
-	return map[string]map[string]float64{
+	results := map[string]map[string]float64{
 		wm.Memory.Query(shop, 0):          {one: 600, two: 100},
 		relative(wm.Memory):               {one: 60, two: 20},
 		relativeMemory.Query(shop):        {shopLabels: 40},
@@ -136,11 +138,17 @@ func expectedResults() map[string]map[string]float64 {
 		wm.Memory.Query(&wm.Scope{Namespace: "a", Name: `x"} or up{x="`}, 0):       {},
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{".*", "3"}}, 0):   {},
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{"1", "gone"}}, 0): {one: 600, two: 100},
+
+		wm.RolloutAborted.Query(all, 0): {shopLabels: 77},
 	}
+	if situation == "stopped" { // Outdated series must not start a notification.
+		results[memoryAbove.ValuesQuery("")] = nil
+		delete(results, wm.RolloutAborted.Query(all, 0))
+	}
+	return results
 }
 
-// situations returns the series while the operators run, and two minutes after the operators have stopped. The queries
-// must have the same results in both situations.
+// situations returns the series while the operators run, and two minutes after the operators have stopped.
 func situations() map[string][]linear {
 	stopped := slices.Clone(exportedSeries)
 	for i := range stopped {
@@ -150,19 +158,19 @@ func situations() map[string][]linear {
 }
 
 func TestWorkloadQueriesInPrometheus(t *testing.T) {
-	var tests, queries []any
-	for query, want := range expectedResults() {
-		samples := []any{}
-		for labels, value := range want {
-			samples = append(samples, map[string]any{"labels": "{" + labels + "}", "value": value})
-		}
-		queries = append(queries, map[string]any{"expr": query, "eval_time": "10m", "exp_samples": samples})
-	}
+	var tests []any
 	for name, all := range situations() {
-		var input []any
+		var input, queries []any
+		for query, want := range expectedResults(name) {
+			samples := []any{}
+			for labels, value := range want {
+				samples = append(samples, map[string]any{"labels": "{" + labels + "}", "value": value})
+			}
+			queries = append(queries, map[string]any{"expr": query, "eval_time": "10m", "exp_samples": samples})
+		}
 		for _, s := range all {
 			values := fmt.Sprintf("%g+%gx%d", s.start, s.step, s.until)
-			if s.until < lastSample && strings.HasPrefix(s.name, "muster_") { // Prometheus never marks the series of kubelets as stale.
+			if s.name == wm.ExporterSeries && s.until < lastSample { // The other series end as they do while the store is down.
 				values += " stale"
 			}
 			input = append(input, map[string]any{"series": s.name, "values": values})
@@ -206,7 +214,7 @@ func TestWorkloadQueriesInVictoriaMetrics(t *testing.T) {
 		if err := server.Insert(t.Context(), strings.NewReader(text.String())); err != nil {
 			t.Fatal(err)
 		}
-		for query, want := range expectedResults() {
+		for query, want := range expectedResults(name) {
 			result, err := store.Instant(t.Context(), query, end)
 			got := map[string]float64{}
 			for _, sample := range result {
