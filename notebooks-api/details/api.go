@@ -4,9 +4,7 @@ package details
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
 	corev1 "k8s.io/api/core/v1"
@@ -83,17 +81,11 @@ func (a *API) find(ctx context.Context, c collection, id string) (*workload, err
 	if c.kind == nil {
 		return a.findJob(ctx, id)
 	}
-	if namespace, name, _ := strings.Cut(id, "."); namespace != "" && name != "" && !strings.ContainsAny(id, "/%") {
-		o, err := a.objects.Resource(c.kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
-		if err == nil {
-			return &workload{Job: c.kind.Stored(o), stored: o}, nil
-		}
-		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
-			return nil, problem.Of(err)
-		}
+	o, err := jobs.FindServer(ctx, a.objects, c.kind, c.noun, id)
+	if err != nil {
+		return nil, err
 	}
-	return nil, problem.New(http.StatusNotFound,
-		fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", c.noun, id), "")
+	return &workload{Job: c.kind.Stored(o), stored: o}, nil
 }
 
 func (a *API) findJob(ctx context.Context, id string) (*workload, error) {

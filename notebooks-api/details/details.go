@@ -11,6 +11,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/notebooks-api/jobs"
 )
 
 // WorkloadDetails holds the facts of a workload of any kind.
@@ -65,6 +66,9 @@ func (a *API) details(ctx context.Context, w *workload) (*WorkloadDetails, error
 	if job := w.view; job != nil {
 		d.User, d.Queue, d.Requests = job.User, job.EffectiveQueue, job.Requests
 		d.Started, d.Finished, d.Deleted = job.Started, job.Finished, job.Deleted
+		if job.State == jobs.Queued { // A Kubernetes Job has a start time while its pods wait.
+			d.Started = time.Time{}
+		}
 	} else {
 		status := a.serverStatus(ctx, w, d.Pods)
 		d.Queue, d.Requests = status.Queue, amounts(status.Requests)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -14,6 +13,7 @@ import (
 
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/vm/vmpod"
+	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -40,18 +40,11 @@ func (a *API) find(ctx context.Context, c collection, id string) (*jobview.Job, 
 	if c.kind == nil {
 		return a.Jobs.Open(ctx, id)
 	}
-	if namespace, name, _ := strings.Cut(id, "."); namespace != "" && name != "" {
-		o, err := a.Objects.Resource(c.kind.Resource()).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
-		if err == nil {
-			workload := c.kind.Stored(o)
-			return &workload, nil
-		}
-		if !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
-			return nil, problem.Of(err)
-		}
+	o, err := jobs.FindServer(ctx, a.Objects, c.kind, c.noun, id)
+	if err != nil {
+		return nil, err
 	}
-	return nil, problem.New(http.StatusNotFound,
-		fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", c.noun, id), "")
+	return new(c.kind.Stored(o)), nil
 }
 
 // selectContainer returns the container that a request names, if it runs in a pod of the workload.
