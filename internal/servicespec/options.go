@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
@@ -32,8 +33,8 @@ type Options struct {
 	CPU     string   `json:"cpu,omitempty" maxLength:"64" doc:"The CPU request of each pod, such as 2 or 500m."`
 	Memory  string   `json:"memory,omitempty" maxLength:"64" doc:"The memory request and limit of each pod, such as 512Mi."`
 
-	Replicas int32 `json:"replicas,omitempty" minimum:"1" doc:"The number of pods, or their minimum number with autoscaling."`
-	Max      int32 `json:"maxReplicas,omitempty" minimum:"1" doc:"Turns autoscaling on, up to this number of pods."`
+	Replicas *int32 `json:"replicas,omitempty" minimum:"0" doc:"The number of pods, or their minimum number with autoscaling. 0 stops all pods, also with autoscaling."`
+	Max      int32  `json:"maxReplicas,omitempty" minimum:"1" doc:"Turns autoscaling on, up to this number of pods."`
 
 	Ports        []string `json:"ports,omitempty" maxItems:"100" doc:"All ports, such as 8080 for HTTP, 9000/grpc or 7000/udp."`
 	Hosts        []string `json:"hosts,omitempty" maxItems:"100" doc:"All external host names, such as shop.example.com."`
@@ -135,18 +136,20 @@ func (o *Options) unset(spec *v1alpha1.MicroserviceSpec) {
 }
 
 func (o *Options) setReplicas(spec *v1alpha1.MicroserviceSpec) {
-	switch {
-	case o.Max > 0:
-		if spec.Autoscaling == nil {
-			spec.Autoscaling = &v1alpha1.MicroserviceAutoscaling{}
-		}
+	if o.Max > 0 {
+		spec.Autoscaling = cmp.Or(spec.Autoscaling, &v1alpha1.MicroserviceAutoscaling{})
 		spec.Autoscaling.Max = o.Max
-		spec.Autoscaling.Min = cmp.Or(o.Replicas, spec.Autoscaling.Min)
-	case o.Replicas > 0 && spec.Autoscaling != nil:
-		spec.Autoscaling.Min = o.Replicas
-		spec.Autoscaling.Max = max(spec.Autoscaling.Max, o.Replicas)
-	case o.Replicas > 0:
-		spec.Replicas = &o.Replicas
+	}
+	if o.Replicas == nil {
+		return
+	}
+	replicas := *o.Replicas
+	// The autoscaler owns spec.replicas, except that the value 0 pauses the autoscaler.
+	if spec.Autoscaling == nil || replicas == 0 || ptr.Deref(spec.Replicas, 1) == 0 {
+		spec.Replicas = &replicas
+	}
+	if spec.Autoscaling != nil && replicas > 0 {
+		spec.Autoscaling.Min, spec.Autoscaling.Max = replicas, cmp.Or(o.Max, max(spec.Autoscaling.Max, replicas))
 	}
 }
 

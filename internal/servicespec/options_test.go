@@ -10,6 +10,16 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
+func TestAnAutoscaledServiceScalesToZeroAndBack(t *testing.T) {
+	spec := v1alpha1.MicroserviceSpec{Replicas: ptr.To[int32](4), Autoscaling: &v1alpha1.MicroserviceAutoscaling{Min: 2, Max: 5}}
+	for _, step := range []struct{ requested, replicas, minimum int32 }{{3, 4, 3}, {0, 0, 3}, {2, 2, 2}} {
+		(&Options{Replicas: &step.requested}).setReplicas(&spec)
+		if *spec.Replicas != step.replicas || spec.Autoscaling.Min != step.minimum || spec.Autoscaling.Max != 5 {
+			t.Errorf("got %d replicas and %+v, want %+v", *spec.Replicas, spec.Autoscaling, step)
+		}
+	}
+}
+
 func TestOptionsChangeOnlyTheFieldsThatTheySet(t *testing.T) {
 	spec := v1alpha1.MicroserviceSpec{Replicas: ptr.To[int32](3)}
 	spec.Image, spec.Ports = "shop:1", []v1alpha1.MicroservicePort{{Name: "web", Port: 8080}}

@@ -49,7 +49,10 @@ func settingsOf(spec *v1alpha1.MicroserviceSpec) *ServiceSettings {
 		s.Command, s.ImageArgs = slices.Concat(spec.Command, spec.Args), nil
 	}
 	if a := spec.Autoscaling; a != nil {
-		s.Replicas, s.MaxReplicas = max(a.Min, 1), a.Max
+		s.MaxReplicas = a.Max
+		if s.Replicas > 0 {
+			s.Replicas = max(a.Min, 1)
+		}
 	}
 	for _, p := range spec.Ports {
 		s.Ports = append(s.Ports, portText(p))

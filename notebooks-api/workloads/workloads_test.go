@@ -64,7 +64,7 @@ func TestActionsApplyOnlyToTheStateThatWasSeen(t *testing.T) {
 
 func TestScalingKeepsTheRevision(t *testing.T) {
 	a, seen := withCanary(t)
-	scaled, err := a.changeService(t.Context(), &changeServiceRequest{shop, ServiceChange{Replicas: 3}})
+	scaled, err := a.changeService(t.Context(), &changeServiceRequest{shop, ServiceChange{Replicas: new(int32(3))}})
 	if err != nil || scaled.Body.Settings.Replicas != 3 || scaled.Body.Revision != revisionOf(seen) {
 		t.Errorf("got %+v and error %v", scaled, err)
 	}

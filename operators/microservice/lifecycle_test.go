@@ -345,7 +345,7 @@ func (m *scenario) operate(i int) {
 		_, err = m.user.Rollback(ctx, ms, 1+m.random.Int64N(int64(len(ms.Status.History))))
 		namesVersion = true
 	case "scale":
-		err = m.user.Change(ctx, ms, &servicespec.Options{Replicas: 1 + m.random.Int32N(8)})
+		err = m.user.Change(ctx, ms, &servicespec.Options{Replicas: new(1 + m.random.Int32N(8))})
 	case "restart":
 		m.writesLeft = m.random.IntN(3)
 	}

@@ -26,6 +26,7 @@ import (
 // deployment holds the flags of "muster service deploy".
 type deployment struct {
 	servicespec.Options
+	replicas int32
 	envFiles []string
 	interval time.Duration
 	files    []string
@@ -50,8 +51,11 @@ Changing the image, command, environment variables or files creates a new versio
 			if len(args) != 1 {
 				return errors.New(`specify exactly one service; put the command for its containers after " -- "`)
 			}
-			if cmd.Flags().Changed("replicas") && d.Replicas < 1 {
+			if cmd.Flags().Changed("replicas") && d.replicas < 1 {
 				return fmt.Errorf("--replicas must be at least 1; to scale to zero, run: kubectl scale microservice %s --replicas=0", args[0])
+			}
+			if d.replicas > 0 {
+				d.Replicas = &d.replicas
 			}
 			return deploy(cmd, c, args[0], d)
 		},
@@ -63,7 +67,7 @@ Changing the image, command, environment variables or files creates a new versio
 	fs.StringArrayVar(&d.Paths, "path", nil, "path prefix to route at the hosts, such as /api; / routes all paths (repeatable)")
 	fs.BoolVar(&d.LoadBalancer, "load-balancer", false, "expose the TCP and UDP ports through a load balancer")
 	fs.StringVar(&d.Queue, "queue", "", "queue that the service is charged to")
-	fs.Int32Var(&d.Replicas, "replicas", 0, "number of pods; with --max, the minimum number")
+	fs.Int32Var(&d.replicas, "replicas", 0, "number of pods; with --max, the minimum number")
 	fs.Int32Var(&d.Max, "max", 0, "maximum number of pods for autoscaling")
 	fs.StringVar(&d.CPU, "cpu", "", "CPU request of each pod, such as 2 or 500m")
 	fs.StringVar(&d.Memory, "memory", "", "memory request and limit of each pod, such as 512Mi")

@@ -80,6 +80,9 @@ test('the owner deploys a service, corrects mistakes and scales it', async ({ pa
   expect(await details.text()).toContain('example.com/kept')
 
   await click(page, 'Scale')
+  await submit(page, 'Scale', { Pods: '0' })
+  await slowly(headline(page)).toContainText('scaled to zero')
+  await click(page, 'Scale')
   await submit(page, 'Scale', { Pods: '2' })
   await slowly(headline(page)).toContainText('2 of 2 pods ready')
   await expectUsable(page)

@@ -52,7 +52,8 @@ export function ScaleDialog({ service, onClose }: Props) {
   const { replicas, maxReplicas } = form.values
   return (
     <FormDialog title={`Scale ${service.name}`} action="Scale" onSubmit={save} onClose={onClose}>
-      <div className="fields"><ReplicaFields form={form} settings={service.settings} /></div>
+      <div className="fields"><ReplicaFields form={form} /></div>
+      {replicas === '0' && <p role="status">The service stops serving requests until you scale it up again.</p>}
       <FormError form={{ values: { replicas, maxReplicas }, error: form.error }} />
     </FormDialog>
   )

@@ -28,7 +28,7 @@ export function ServiceFields({ form, namespace, settings }: Props & { namespace
       <fieldset>
         <legend>Size</legend>
         <div className="fields">
-          <ReplicaFields form={form} settings={settings} />
+          <ReplicaFields form={form} />
           <TextField form={form} name="cpu" label="CPU per pod" hint="Such as 2 or 500m." />
           <TextField form={form} name="memory" label="Memory per pod" hint="Such as 512Mi or 2Gi." />
           <QueueField form={form} namespace={namespace} />
@@ -40,10 +40,10 @@ export function ServiceFields({ form, namespace, settings }: Props & { namespace
   )
 }
 
-export function ReplicaFields({ form, settings }: Props) {
+export function ReplicaFields({ form }: Props) {
   return (
     <>
-      <TextField form={form} name="replicas" label="Pods" type="number" required min={settings?.replicas === 0 ? 0 : 1} max={10_000} hint="With autoscaling, the minimum." />
+      <TextField form={form} name="replicas" label="Pods" type="number" required min={0} max={10_000} hint="With autoscaling, the minimum. 0 stops all pods." />
       <TextField form={form} name="maxReplicas" label="Autoscale up to" type="number" min={1} max={10_000} hint="Optional. Needs a CPU request." />
     </>
   )

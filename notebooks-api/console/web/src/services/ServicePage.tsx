@@ -50,7 +50,7 @@ function Page({ service, versions }: { service: Service; versions: Version[] }) 
       <Headline summary={summarize(service, versions, useNow())} />
       <Facts of={{
         Address: (service.url ?? service.addresses) && <Address service={service} />,
-        Autoscaling: settings?.maxReplicas && `${settings.replicas} to ${settings.maxReplicas} pods`,
+        Autoscaling: settings?.maxReplicas && (settings.replicas > 0 ? `${settings.replicas} to ${settings.maxReplicas} pods` : 'paused'),
       }} />
       {canary && <Rollout service={service} canary={canary} onAction={onAction} />}
       <Versions service={service} versions={versions} onAction={onAction} />

@@ -54,7 +54,7 @@ export function changeOf(before: Values, after: Values): ServiceChange {
   update('queue', String)
   update('maxReplicas', Number)
   if (after.image !== before.image) change.image = after.image.trim() || reject('image', 'enter an image')
-  if (after.replicas !== before.replicas || after.maxReplicas !== before.maxReplicas) change.replicas = Math.max(1, Number(after.replicas))
+  if (after.replicas !== before.replicas || after.maxReplicas !== before.maxReplicas) change.replicas = Number(after.replicas)
   if (after.maxReplicas && Number(after.maxReplicas) < Number(after.replicas)) reject('maxReplicas', `use at least the number of pods, ${after.replicas}`)
   if (after.hosts.trim() && !after.ports.trim()) reject('ports', 'a host needs an HTTP or gRPC port, such as 8080')
   return { ...change, unset }
