@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -138,6 +139,22 @@ func defaultGangSize(spec map[string]any) int64 {
 		return 1
 	}
 	return max(1, parallelism)
+}
+
+// RemoveDefaultGangSize removes the gang size of a Job or CronJob if it equals the default. A submission sets the default
+// again, so the gang size follows a changed number of pods.
+func (k *Kind) RemoveDefaultGangSize(o *unstructured.Unstructured) {
+	path := []string{"spec"}
+	if k.Runs == BatchJob {
+		path = []string{"spec", "jobTemplate", "spec"}
+	} else if k != BatchJob {
+		return
+	}
+	spec, _, _ := unstructured.NestedMap(o.Object, path...)
+	field := slices.Concat(path, []string{"template", "metadata", "annotations", v1alpha1.GangMembersAnnotation})
+	if stringAt(o, field...) == strconv.FormatInt(defaultGangSize(spec), 10) {
+		unstructured.RemoveNestedField(o.Object, field...)
+	}
 }
 
 // declaresGang reports whether the annotations of a pod template define a gang. path is the field path of those

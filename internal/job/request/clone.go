@@ -30,5 +30,6 @@ func Clone(k *jobview.Kind, job *unstructured.Unstructured) *unstructured.Unstru
 		unstructured.RemoveNestedField(clone.Object, "metadata", "labels", key)
 	}
 	k.Unsuspend(clone)
+	k.RemoveDefaultGangSize(clone)
 	return clone
 }

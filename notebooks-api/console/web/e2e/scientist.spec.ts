@@ -1,6 +1,7 @@
 import { type Page, expect, test } from '@playwright/test'
 
 import { confirm, create, expectAccessible, expectFits, headersOf, openPage, signIn } from './support'
+import { job } from './workloads'
 
 function jobOf(name: string, cpu: string, more: object = {}) {
   const containers = [{ name: 'main', image: 'none', resources: { requests: { cpu } } }]
@@ -124,6 +125,17 @@ test('a clone keeps the fields that the form does not show', async ({ page }) =>
     want.spec.template.spec.containers[0].image = image
     expect((await submit(page)).manifest.spec).toEqual(want.spec)
   }
+})
+
+test('the gang size of a clone follows its number of pods', async ({ page }) => {
+  const original = await create(page, '/v1/jobs', job('gang', { pods: 3 }))
+  await signIn(page, `/console/jobs/${original}`)
+  await page.getByRole('link', { name: 'Clone and edit' }).click()
+  await page.getByRole('button', { name: 'Edit as YAML' }).click()
+  const text = page.getByRole('textbox', { name: 'Manifest' })
+  await text.fill((await text.inputValue()).replace(/(parallelism|completions): 3/g, '$1: 2'))
+  await submit(page)
+  await expect(page.getByRole('region', { name: 'Manifest' })).toContainText('muster.sh/gang-members: "2"')
 })
 
 test('jobs are found, sorted and cancelled together', async ({ page }) => {

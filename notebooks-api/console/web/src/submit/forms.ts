@@ -18,14 +18,14 @@ const name = textField('Name', ['metadata', 'name'], {
 
 const timeLimit = textField('Time limit', ['metadata', 'annotations', 'muster.sh/time-limit'], { hint: 'Such as 90m or 1d' })
 
-// podCount also changes the completions and the gang size, if they equal the number of pods.
+// podCount also changes the completions and the gang size, if they equal the number of pods. It lowers a gang size that is too large.
 function podCount(spec: Path): FormField {
   const parallelism = [...spec, 'parallelism']
   const [completions, gangSize] = [[...spec, 'completions'], [...spec, 'template', 'metadata', 'annotations', 'muster.sh/gang-members']]
   const read = (m: Manifest) => textAt(m, parallelism) || '1'
   const write = (m: Manifest, text: string) => {
     if (textAt(m, completions) === read(m)) set(m, completions, Number(text))
-    if (textAt(m, gangSize) === read(m)) set(m, gangSize, text)
+    if (textAt(m, gangSize) === read(m) || Number(textAt(m, gangSize)) > Number(text)) set(m, gangSize, text)
     set(m, parallelism, Number(text))
   }
   return countField('Pods', parallelism, { paths: [parallelism, completions], read, write, standIn: '1' })
