@@ -19,6 +19,9 @@ const queries: Record<string, string> = {
   'what-if': '?workers=10&gpus=2&cpus=8&memory=32', nodes: '?job=default%2Fdetector-sweep', notebooks: '?whose=all',
 }
 
+// forms holds the button with which a page opens a form.
+const forms: Record<string, string> = { services: 'Deploy a service', vms: 'Create a VM' }
+
 const wanted = (name: string) => new RegExp(only).test(name)
 
 async function capture(page: Page, name: string) {
@@ -51,6 +54,9 @@ test('every page and tab', async ({ page }) => {
   for (const path of [...(await linksIn(page, 'Pages')), '/console/submit']) {
     const name = /\/console\/(.+)/.exec(path)?.[1] ?? 'overview'
     await visit(page, name, path + (queries[name] ?? ''))
+    if (!forms[name] || !wanted(name)) continue
+    await page.getByRole('button', { name: forms[name] }).click()
+    await capture(page, `${name}-form`)
   }
   // A workload with a name such as show-failed gets screenshots with names such as job-failed-events.
   for (const noun of ['job', 'service', 'vm', 'notebook']) {
