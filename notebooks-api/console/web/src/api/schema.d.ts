@@ -3010,7 +3010,7 @@ export interface components {
             queue?: string;
             /**
              * Format: int32
-             * @description The number of pods, or their minimum number with autoscaling.
+             * @description The number of pods, or their minimum number with autoscaling. 0 stops all pods, also with autoscaling.
              */
             replicas?: number;
             /** @description Secret values by variable name. Each new value is stored in a new Secret, and is never returned. */
@@ -3717,7 +3717,7 @@ export interface components {
             queue?: string;
             /**
              * Format: int32
-             * @description The number of pods, or their minimum number with autoscaling.
+             * @description The number of pods, or their minimum number with autoscaling. 0 stops all pods, also with autoscaling.
              */
             replicas?: number;
             /** @description Secret values by variable name. Each new value is stored in a new Secret, and is never returned. */
