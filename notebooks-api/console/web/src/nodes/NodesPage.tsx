@@ -43,7 +43,7 @@ export default function NodesPage() {
           </section>
           <section className="stick">
             <NodeDetails machine={selected} holder={holder} highlight={highlight} />
-            <div className="head"><h2>Top consumers</h2></div>
+            {holders.length > 0 && <div className="head"><h2>Top consumers</h2></div>}
             <Holders holders={holders.slice(0, maxHolders)} holder={holder} highlight={highlight} />
           </section>
         </div>
