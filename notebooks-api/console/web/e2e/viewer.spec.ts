@@ -68,7 +68,7 @@ test('a viewer learns why a job failed', async ({ page }) => {
   await page.getByRole('button', { name: 'Warnings' }).click()
   await expect(page).toHaveURL(/show=warnings/)
   await page.reload()
-  await expect(page.getByRole('table', { name: 'Events' })).toContainText('BackoffLimitExceeded')
+  await expect(page.getByRole('table', { name: 'Events' })).toContainText('PodFailurePolicy')
   await expect(page.getByRole('table', { name: 'Events' })).not.toContainText('SuccessfulCreate')
   await expectAccessible(page)
   await expectFits(page)
