@@ -19,8 +19,8 @@ import (
 func TestARuleThatCannotBeDecodedIsNotOverwritten(t *testing.T) {
 	rule := &v1alpha1.AlertRule{}
 	lenient.Decode(&unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"silencedUntil": "2030-01-02t15:04:05z"}}}, rule)
-	if err := (Client{}).Silence(t.Context(), rule, 0); !apierrors.IsConflict(err) || !strings.Contains(err.Error(), "spec.silencedUntil") {
-		t.Errorf("got %v, want a conflict that names the field", err)
+	if err := (Client{}).Silence(t.Context(), rule, 0); !apierrors.IsInvalid(err) || !strings.Contains(err.Error(), "spec.silencedUntil") {
+		t.Errorf("got %v, want a refusal that names the field", err)
 	}
 }
 
