@@ -4101,7 +4101,7 @@ export interface components {
              * @enum {string}
              */
             state: "Queued" | "Running" | "Suspended" | "Succeeded" | "Failed" | "Cancelled" | "Scheduled";
-            /** @description Whether the VM was told to stop, or has failed. */
+            /** @description Whether a user has stopped the VM, or the VM has failed. */
             stopped?: boolean;
             /** @description The UID of the Kubernetes object. */
             uid: string;

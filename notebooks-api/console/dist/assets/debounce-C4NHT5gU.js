@@ -1,1 +1,0 @@
-import{X as e,Y as t}from"./index-si1IPCvJ.js";var n=e(t(),1),r=300;function i(e){let t=JSON.stringify(e),[i,a]=(0,n.useState)(t);return(0,n.useEffect)(()=>{let e=setTimeout(()=>a(t),r);return()=>clearTimeout(e)},[t]),JSON.parse(i)}export{i as t};
