@@ -79,7 +79,7 @@ func (b *bench) awaitRules(ctx context.Context) error {
 // components are the processes whose work depends on the rules.
 var components = []string{
 	localcluster.OperatorsComponent, localcluster.MetricsStoreComponent, localcluster.VMAlertComponent, localcluster.AlertmanagerComponent,
-	"kube-apiserver", "etcd",
+	"control-plane",
 }
 
 // cpuUse returns the use of each component and then their sum, in percent of a core.

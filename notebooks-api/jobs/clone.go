@@ -44,13 +44,15 @@ func (a *API) cloneJob(ctx context.Context, r *One) (*CloneResponse, error) {
 // cloneDeleted copies a deleted run from its schedule. The history does not store manifests, which can contain secrets.
 func (a *API) cloneDeleted(ctx context.Context, job *Job) (*CloneResponse, error) {
 	if job.RunOf == nil || a.index.get(job.RunOf.ID) == nil {
-		return nil, problem.New(http.StatusConflict, "the job's manifest was deleted with the job", "Submit the job again from its original file.")
+		return nil, problem.New(http.StatusConflict, "the job's manifest was deleted with the job",
+			"Submit the job again from its original file.")
 	}
 	rec, o, err := a.find(ctx, job.RunOf.ID)
 	if err != nil {
 		return nil, err
 	}
-	run, err := request.Run(new(rec.kind.Stored(o)), nil)
+	schedule := rec.kind.Stored(o)
+	run, err := request.Run(&schedule, nil)
 	if err != nil {
 		return nil, problem.New(http.StatusConflict, err.Error(), "")
 	}

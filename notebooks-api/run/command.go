@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/klog/v2"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 
 	"muster.sh/muster/internal/gctuning"
 	"muster.sh/muster/internal/input/configflags"
@@ -146,6 +147,7 @@ func (f *flags) logger() (*slog.Logger, error) {
 		return nil, err
 	}
 	klog.SetLogger(logr.FromSlogHandler(handler))
+	ctrllog.SetLogger(logr.FromSlogHandler(handler))
 	return slog.New(handler), nil
 }
 

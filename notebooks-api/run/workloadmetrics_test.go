@@ -504,9 +504,9 @@ func (c tenant) testRefusals(t *testing.T) {
 		"a.shop/metrics?since=1h&until=2h": http.StatusBadRequest, "a.shop/metrics?until=30d": http.StatusBadRequest,
 		"a.shop/metrics?role=driver": http.StatusBadRequest,
 	} {
-		call[problem.Problem](t, c, "GET /v1/services/"+path, "", status)
+		_ = call[problem.Problem](t, c, "GET /v1/services/"+path, "", status)
 	}
-	call[problem.Problem](t, c, "POST "+metricsapi.PreviewPath, `{"namespace": "b", "metric": "jobFailed"}`, http.StatusForbidden)
+	_ = call[problem.Problem](t, c, "POST "+metricsapi.PreviewPath, `{"namespace": "b", "metric": "jobFailed"}`, http.StatusForbidden)
 	invalid := call[problem.Problem](t, c, "POST "+metricsapi.PreviewPath, `{"metric": "memory", "threshold": "lots"}`, http.StatusUnprocessableEntity)
 	if !strings.Contains(invalid.Title, "threshold") {
 		t.Errorf("%q does not name the field", invalid.Title)

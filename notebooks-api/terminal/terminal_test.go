@@ -145,7 +145,7 @@ func (s fakeShell) StreamWithContext(ctx context.Context, o remotecommand.Stream
 func (f *fixture) dial(credential, origin, query string) (*websocket.Conn, int) {
 	f.Helper()
 	header := http.Header{"Authorization": {credential}, "Origin": {origin}}
-	socket, response, err := websocket.Dial(f.Context(), f.url+"/v1/services/team.shop/terminal?"+query,
+	socket, response, err := websocket.Dial(f.Context(), f.url+"/v1/services/team.shop/terminal?"+query, //nolint:bodyclose // Dial closes it
 		&websocket.DialOptions{HTTPHeader: header})
 	if response == nil {
 		f.Fatal(err)

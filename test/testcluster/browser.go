@@ -4,7 +4,9 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // Browse runs one file of the console's tests in Chromium. The calling test must be in test/GROUP/PACKAGE, and is
@@ -22,6 +24,10 @@ func Browse(ctx context.Context, t *testing.T, file, server, token string, setti
 	for _, step := range [][]string{{"npm", "install", "--no-save", "--no-audit", "--no-fund"}, {"npm", "run", "e2e", "--", file}} {
 		run := exec.CommandContext(ctx, step[0], step[1:]...)
 		run.Dir, run.Env = "../../../notebooks-api/console/web", append(os.Environ(), settings...)
+		// npm does not pass a signal on to Playwright, so signal the whole process group.
+		run.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		run.Cancel = func() error { return syscall.Kill(-run.Process.Pid, syscall.SIGINT) }
+		run.WaitDelay = 10 * time.Second
 		if text, err := run.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v\n%s", step, err, text)
 		}

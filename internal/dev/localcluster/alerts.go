@@ -71,7 +71,7 @@ func filesOf(c *config.AlertChannel) []*string {
 func (b *blueprint) metricsConfig() (string, error) {
 	alerts := b.spec.Metrics.Alerts
 	alerts.AlertmanagerURL = "http://" + b.private(AlertmanagerComponent)
-	alerts.RulesPort = int32(b.ports[portAlertRules]) //nolint:gosec // a port number
+	alerts.RulesPort = int32(b.ports[portAlertRules])
 	alerts.ConsoleURL = cmp.Or(alerts.ConsoleURL, b.apiURL())
 	store := map[string]any{"url": "http://" + b.private(MetricsStoreComponent)}
 	data, err := yaml.Marshal(map[string]any{"metrics": store, "alerts": alerts, "microservices": map[string]any{"prometheus": store}})
