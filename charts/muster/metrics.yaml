@@ -739,7 +739,7 @@ spec:
         app.kubernetes.io/component: metrics-store
         app.kubernetes.io/instance: muster
       annotations:
-        checksum/config: eecd8b3ff68a0600939fe637c72f3c520651638620e77287072f1859b433496d
+        checksum/config: fec29f75cc5d6be6b85c3f40c301c7ad75d2a96f9bf16f49c317e51ba2421f30
     spec:
       serviceAccountName: muster-metrics-store
       affinity: {}
