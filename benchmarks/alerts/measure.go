@@ -47,14 +47,15 @@ func (b *bench) awaitMeasuredPods(ctx context.Context, pods int) error {
 const rule = `{apiVersion: muster.sh/v1alpha1, kind: AlertRule, metadata: {namespace: %s, name: rule-%d},
   spec: {target: {kind: job, name: work}, metric: %s, aggregation: %s, threshold: "%d%s", for: %s}}`
 
-// createRules creates rules that do not fire, with 48 combinations of a metric, an aggregation and a duration.
+// createRules creates rules that do not fire, with 48 combinations of a metric, an aggregation and a duration. Each namespace
+// uses half of the combinations, to stay within its limit.
 func (b *bench) createRules(ctx context.Context, count int) error {
 	metrics := [][2]string{{"cpu", "%"}, {"cpu", ""}, {"memory", "%"}, {"memory", "Gi"}, {"networkReceive", "Mi"}, {"restarts", ""}}
 	aggregations, durations := []string{"avg", "max"}, []string{"1m", "5m", "15m", "1h"}
 	manifests := make([]string, count)
 	for i := range manifests {
-		m := metrics[i%6]
-		manifests[i] = fmt.Sprintf(rule, namespace(i/rulesPerNamespace), i, m[0], aggregations[i/6%2], 50+i%50, m[1], durations[i/12%4])
+		m, team := metrics[i%6], i/rulesPerNamespace
+		manifests[i] = fmt.Sprintf(rule, namespace(team), i, m[0], aggregations[i/6%2], 50+i%50, m[1], durations[team%2*2+i/12%2])
 	}
 	if err := b.apply(ctx, manifests...); err != nil {
 		return err
