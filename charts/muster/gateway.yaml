@@ -629,6 +629,7 @@ spec:
             - --entryPoints.health.address=:8081
             - --entryPoints.metrics.address=:9100
             - --metrics.prometheus.entryPoint=metrics
+            - --metrics.prometheus.buckets=0.005,0.025,0.1,0.3,0.6,1.2,2.5,5.0,10.0,30.0
             - --ping.manualRouting=true
             - --ping.entryPoint=health
           ports:

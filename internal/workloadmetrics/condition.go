@@ -76,9 +76,6 @@ func (c Condition) AlertQuery() string {
 // it covers only the workloads in the latest scrape of the operators, and only if that scrape is recent.
 func (c Condition) ValuesQuery(namespace string) string {
 	s := &Scope{Namespace: namespace}
-	// A store that was down when a series ended keeps returning that series for minutes, so compare the times of the samples.
-	lastScrape := fmt.Sprintf("scalar(max(timestamp(%s)) > time() - %.0f)", ExporterSeries, MinWindow.Seconds())
-	selected := fmt.Sprintf("group by (namespace, uid, rule) (timestamp(%s{%s,condition=%q}) >= %s)",
-		ThresholdSeries, s.inNamespace(), c.Key(), lastScrape)
+	selected := "group by (namespace, uid, rule) " + Current(fmt.Sprintf("%s{%s,condition=%q}", ThresholdSeries, s.inNamespace(), c.Key()))
 	return fmt.Sprintf("%s * on (namespace, uid) group_left (kind, workload) (%s)", selected, c.Query(s))
 }

@@ -5,6 +5,8 @@
 // file, which relate those names to workloads, and the queries join both.
 package workloadmetrics
 
+import "fmt"
+
 // The series that muster-operators exports. All but ExporterSeries have the label namespace.
 const (
 	// ExporterSeries is 1 while an operator exports the other series.
@@ -37,4 +39,11 @@ const (
 func exported(series, matchers string) string {
 	selector := series + "{" + matchers + "}"
 	return "(" + selector + " or last_over_time(" + selector + "[5m]) unless on() " + ExporterSeries + ")"
+}
+
+// Current returns a query for the selected series of the operators that are in the latest scrape, provided that this
+// scrape is recent. The values are the time of the scrape. A plain selector is not enough, because a store that was down
+// when a series ended keeps returning the series for minutes.
+func Current(selector string) string {
+	return fmt.Sprintf("(timestamp(%s) >= scalar(max(timestamp(%s)) > time() - %.0f))", selector, ExporterSeries, MinWindow.Seconds())
 }

@@ -24,5 +24,6 @@ func FindServer(ctx context.Context, objects dynamic.Interface, kind *jobview.Ki
 			return o, problem.Of(err)
 		}
 	}
-	return nil, problem.New(http.StatusNotFound, fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", noun, id), "")
+	return nil, problem.New(http.StatusNotFound,
+		fmt.Sprintf("%s %.100q does not exist, or you do not have permission to see it", noun, id), "")
 }

@@ -66,17 +66,16 @@ type evidence struct {
 	exhausted bool
 }
 
-func useOf(role *metricsapi.RoleUse, m *wm.Metric) (peak, request, limit float64) {
-	use := role.Memory
+func useOf(role *metricsapi.RoleUse, m *wm.Metric) metricsapi.ResourceUse {
 	if m == wm.CPU {
-		use = role.CPU
+		return role.CPU
 	}
-	return ptr.Deref(use.Peak, 0), ptr.Deref(use.Request, 0), ptr.Deref(use.Limit, 0)
+	return role.Memory
 }
 
 func collect(runs []*measurement, latest *metricsapi.RoleUse, m *wm.Metric) *evidence {
 	e := &evidence{kind: runs[0].kind, role: latest.Role, metric: m, several: latest.Pods > 1}
-	_, e.request, e.limit = useOf(latest, m)
+	e.request, e.limit = ptr.Deref(useOf(latest, m).Request, 0), ptr.Deref(useOf(latest, m).Limit, 0)
 	for _, run := range runs {
 		role := &metricsapi.RoleUse{
 			Role: e.role, OOMKilled: run.wasOOMKilled(e.role), TooShort: run.Missing != nil && run.Missing.Code == metricsapi.TooShort,
@@ -84,11 +83,12 @@ func collect(runs []*measurement, latest *metricsapi.RoleUse, m *wm.Metric) *evi
 		if i := slices.IndexFunc(run.Roles, func(r metricsapi.RoleUse) bool { return r.Role == e.role }); i >= 0 {
 			role = &run.Roles[i]
 		}
-		peak, _, limit := useOf(role, m)
+		use := useOf(role, m)
+		peak, limit := ptr.Deref(use.Peak, 0), ptr.Deref(use.Limit, 0)
 		switch e.peak = max(e.peak, peak); {
 		case role.TooShort:
 			e.tooShort++
-		case peak == 0:
+		case use.Peak == nil:
 			e.withoutData++
 		default:
 			if e.runs++; run.job.State == jobs.Succeeded {
@@ -213,7 +213,7 @@ func (e *evidence) roundUp(amount float64) float64 {
 	unit := float64(gibibyte)
 	switch {
 	case e.metric == wm.CPU && amount <= 1:
-		return math.Ceil(amount*10) / 10
+		return max(1, math.Ceil(amount*10)) / 10
 	case e.metric == wm.CPU:
 		unit = 0.5
 	case amount <= 512*mebibyte:

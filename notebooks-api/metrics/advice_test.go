@@ -57,3 +57,10 @@ func TestMemoryAdvice(t *testing.T) {
 		}
 	}
 }
+
+func TestAnIdleRunCountsAsMeasured(t *testing.T) {
+	idle := func(m *measurement) { m.Roles[0].CPU = metricsapi.ResourceUse{Peak: new(0.0), Request: new(2.0)} }
+	if a := advise([]*measurement{run(1, 8, idle), run(1, 8, idle)})[1]; a.Runs != 2 || a.Recommended != 0.1 {
+		t.Errorf("got %+v, want the smallest request from two runs", a)
+	}
+}

@@ -67,13 +67,16 @@ func (a *API) Preview(ctx context.Context, ar *v1alpha1.AlertRule) (*metricsapi.
 	if err != nil {
 		return nil, err
 	}
+	exporter, err := a.store.series(ctx, ar.Namespace, "max("+wm.ExporterSeries+")", g)
+	if err != nil {
+		return nil, err
+	}
+	outages := outagesOf(exporter, g)
 	for _, s := range found {
-		p.Alerts = append(p.Alerts, replay(rule, s, g, p.Since)...)
+		p.Alerts = append(p.Alerts, replay(rule, s, g, p.Since, outages)...)
 	}
 	if rule.Metric.IsEvent() { // The absence of an event is also data.
-		if found, err = a.store.series(ctx, ar.Namespace, "max("+wm.ExporterSeries+")", g); err != nil {
-			return nil, err
-		}
+		found = exporter
 	}
 	slices.SortFunc(p.Alerts, func(a, b metricsapi.PreviewedAlert) int {
 		return cmp.Or(b.Since.Compare(a.Since), strings.Compare(a.Workload, b.Workload))
@@ -165,9 +168,23 @@ func countByTime(all model.Matrix, since time.Time) map[model.Time]int {
 	return counts
 }
 
-// replay returns the alerts that a rule would have raised for one workload. As in an alerting rule, a gap in the values
-// ends an alert and restarts the rule's duration.
-func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time) []metricsapi.PreviewedAlert {
+// outagesOf reports for each time whether the store or the operators were down, then or one step earlier. Rates need that
+// step to have a value again.
+func outagesOf(exporter model.Matrix, g grid) []bool {
+	outages := make([]bool, g.points+1)
+	for _, s := range exporter {
+		for i, value := range g.values(s.Values) {
+			if value == nil {
+				outages[i], outages[i+1] = true, true
+			}
+		}
+	}
+	return outages
+}
+
+// replay returns the alerts that a rule would have raised for one workload. A gap in the values ends an alert and restarts
+// the rule's duration, unless an outage has caused the gap.
+func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time, outages []bool) []metricsapi.PreviewedAlert {
 	var alerts []metricsapi.PreviewedAlert
 	name := string(s.Metric["kind"] + "/" + s.Metric["workload"])
 	if rule.Metric.IsMomentary() {
@@ -181,6 +198,9 @@ func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time) []met
 	var holdsSince time.Time
 	firing := false
 	for i, value := range g.values(s.Values) {
+		if value == nil && outages[i] {
+			continue
+		}
 		now := g.time(i).UTC()
 		if value == nil || !rule.Holds(*value, rule.Threshold) {
 			if firing {

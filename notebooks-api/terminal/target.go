@@ -44,7 +44,8 @@ func (a *API) find(ctx context.Context, c collection, id string) (*jobview.Job, 
 	if err != nil {
 		return nil, err
 	}
-	return new(c.kind.Stored(o)), nil
+	workload := c.kind.Stored(o)
+	return &workload, nil
 }
 
 // selectContainer returns the container that a request names, if it runs in a pod of the workload.

@@ -42,8 +42,8 @@ const (
 // selectionQuery returns ExporterSeries, and a sample for each pair of a rule and a workload. The sample is 1 if the
 // workload has pods, and 0 otherwise.
 var selectionQuery = fmt.Sprintf("(%[1]s and on (namespace, uid) %[2]s) or 0 * %[1]s or group(%[3]s)",
-	"group by (namespace, rule, uid, condition) ("+workloadmetrics.ThresholdSeries+")",
-	workloadmetrics.PodSeries, workloadmetrics.ExporterSeries)
+	"group by (namespace, rule, uid, condition) "+workloadmetrics.Current(workloadmetrics.ThresholdSeries),
+	workloadmetrics.Current(workloadmetrics.PodSeries), workloadmetrics.Current(workloadmetrics.ExporterSeries))
 
 // idleServicesQuery returns the services that receive no requests.
 var idleServicesQuery = "(" + workloadmetrics.RequestRate.Query(&workloadmetrics.Scope{}, 0) + ") == 0"

@@ -139,10 +139,11 @@ func expectedResults(situation string) map[string]map[string]float64 {
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{".*", "3"}}, 0):   {},
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{"1", "gone"}}, 0): {one: 600, two: 100},
 
-		wm.RolloutAborted.Query(all, 0): {shopLabels: 77},
+		"group by (rule) " + wm.Current(wm.ThresholdSeries): {`rule="low"`: 1, `rule="high"`: 1, `rule="idle"`: 1},
+		wm.RolloutAborted.Query(all, 0):                     {shopLabels: 77},
 	}
 	if situation == "stopped" { // Outdated series must not start a notification.
-		results[memoryAbove.ValuesQuery("")] = nil
+		results[memoryAbove.ValuesQuery("")], results["group by (rule) "+wm.Current(wm.ThresholdSeries)] = nil, nil
 		delete(results, wm.RolloutAborted.Query(all, 0))
 	}
 	return results
