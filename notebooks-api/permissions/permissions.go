@@ -135,7 +135,7 @@ func (a *API) namespaces(ctx context.Context, _ *struct{}) (*response[NamespaceL
 	}
 	names, err := a.directory.namespaceNames(ctx)
 	if err != nil || everywhere {
-		return &response[NamespaceList]{NamespaceList{Items: names}}, err
+		return &response[NamespaceList]{NamespaceList{Items: append([]string{}, names...)}}, err
 	}
 	list := NamespaceList{More: len(names) > maxNamespaces}
 	list.Items, err = filter(ctx, names[:min(len(names), maxNamespaces)], a.maySee)
