@@ -168,15 +168,12 @@ func countByTime(all model.Matrix, since time.Time) map[model.Time]int {
 	return counts
 }
 
-// outagesOf reports for each time whether the store or the operators were down, then or one step earlier. Rates need that
-// step to have a value again.
+// outagesOf reports for each time whether the store or the operators were down.
 func outagesOf(exporter model.Matrix, g grid) []bool {
-	outages := make([]bool, g.points+1)
+	outages := make([]bool, g.points)
 	for _, s := range exporter {
 		for i, value := range g.values(s.Values) {
-			if value == nil {
-				outages[i], outages[i+1] = true, true
-			}
+			outages[i] = value == nil
 		}
 	}
 	return outages
@@ -198,7 +195,8 @@ func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time, outag
 	var holdsSince time.Time
 	firing := false
 	for i, value := range g.values(s.Values) {
-		if value == nil && outages[i] {
+		// During an outage, a value can belong to a deleted pod. Next to an outage, the series end and resume at different times.
+		if outages[i] || value == nil && slices.Contains(outages[max(i-1, 0):min(i+2, len(outages))], true) {
 			continue
 		}
 		now := g.time(i).UTC()

@@ -21,10 +21,17 @@ func TestAnOutageDoesNotSplitAPreviewedAlert(t *testing.T) {
 		return s
 	}
 	rule := &wm.Rule{Condition: wm.Condition{Measure: wm.Measure{Metric: wm.CPU}}}
-	for exporter, want := range map[string]int{"xxxxxxxx": 2, "xx..xxxx": 1} {
-		alerts := replay(rule, series("xx...xx."), g, g.start, outagesOf(model.Matrix{series(exporter)}, g))
-		if len(alerts) != want || !alerts[want-1].Until.Equal(g.time(7)) {
-			t.Errorf("with the exporter's samples %s, got %+v, want %d alerts", exporter, alerts, want)
+	for _, tc := range []struct {
+		values, exporter string
+		alerts, end      int
+	}{
+		{"xx...xx.", "xxxxxxxx", 2, 7},
+		{"xx...xx.", "xxx.xxxx", 1, 7},
+		{"x...xx..", "xxxx..xx", 1, 1},
+	} {
+		alerts := replay(rule, series(tc.values), g, g.start, outagesOf(model.Matrix{series(tc.exporter)}, g))
+		if len(alerts) != tc.alerts || !alerts[tc.alerts-1].Until.Equal(g.time(tc.end)) {
+			t.Errorf("%+v: got %+v", tc, alerts)
 		}
 	}
 }

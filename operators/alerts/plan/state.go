@@ -156,7 +156,7 @@ func (s *Step) failures() string {
 // list returns the first names in sorted order, and the number of other names.
 func list(names []string) string {
 	const shown = 3
-	slices.Sort(names)
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	if len(names) <= shown {
 		return strings.Join(names, ", ")
 	}
