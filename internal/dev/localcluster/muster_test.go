@@ -38,7 +38,8 @@ func TestSchedulerPermissionsMatchChart(t *testing.T) {
 func TestOperatorsLackPermissionsForDisabledFeatures(t *testing.T) {
 	const header = "apiVersion: config.muster.sh/v1alpha1\nkind: OperatorsConfiguration\n"
 	jobs, global := slices.Concat(chart.OperatorsJobRules(), chart.OperatorsSecretRules()), chart.OperatorsGlobalRules()
-	all := slices.Concat(jobs, chart.OperatorsTensorFlowRules(), chart.OperatorsLifecycleRules(), chart.OperatorsNotebookRules(), chart.OperatorsMicroserviceRules(), chart.OperatorsLightVMRules(), global)
+	all := slices.Concat(jobs, chart.OperatorsTensorFlowRules(), chart.OperatorsLifecycleRules(), chart.OperatorsNotebookRules(), chart.OperatorsMicroserviceRules(), chart.OperatorsLightVMRules(),
+		chart.OperatorsAlertsRules(), global)
 	for configuration, want := range map[string]any{
 		"":                                all,
 		simulatedDrivers:                  all,
