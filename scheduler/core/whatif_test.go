@@ -98,6 +98,35 @@ func TestWhatIfMatchesActualOutcome(t *testing.T) {
 	})
 }
 
+// The booked gang of queue b goes first, although queue a has a lower share.
+func TestWhatIfKeepsBookedGangFirst(t *testing.T) {
+	for name, c := range map[string]struct {
+		earlier int // members of an earlier gang in queue a
+		cores   int64
+	}{
+		"both queues would borrow":                  {earlier: 1, cores: 3},
+		"an earlier gang of the queue would borrow": {earlier: 5, cores: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := coretest.Cluster(2, 4)
+			w.SetQueue(queue.Spec{Name: "a"})
+			w.SetQueue(queue.Spec{Name: "b"})
+			inQueue(w, "runs", "b", 4, 4)
+			inQueue(w, "booked", "b", 5, 5)
+			inQueue(w, "earlier", "a", c.earlier, c.earlier)
+			w.Pass(time.Second)
+			g := supposed(w, "a", 1, c.cores)
+			predicted := w.Machine.WhatIf(g, 0).Verdict.Code
+			w.Declare(g)
+			w.Pod(g.ID, "worker", "supposed-0", g.Roles[0].Shape)
+			w.Pass(time.Second)
+			if became := code(w, g.ID); predicted != gang.Behind || became != gang.Behind {
+				t.Errorf("the prediction was %s and the verdict is %s, want Behind for both", predicted, became)
+			}
+		})
+	}
+}
+
 func TestWhatIfNamesVictims(t *testing.T) {
 	s := newShared(reclaims)
 	for i := range 4 {

@@ -47,5 +47,11 @@ func (t *Turn) yields(n *node, e Entry, to *candidate) bool {
 		return true
 	}
 	own, other := t.candidate(n.below(to.leaf), n, e), t.candidate(to.leaf.below(n), to.leaf, to.next)
-	return other.child.Priority > own.child.Priority || compareRights(other, own) < 0
+	return other.overridesPin(own)
+}
+
+// overridesPin reports whether a candidate may go before the candidate of the pinned gang. The queues of the two
+// candidates must be siblings.
+func (c *candidate) overridesPin(pinned *candidate) bool {
+	return c.child.Priority > pinned.child.Priority || compareRights(c, pinned) < 0
 }

@@ -32,16 +32,27 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 }
 
 // GoesBefore reports whether a gang e that has not been submitted, and requests more, is certain to be considered before
-// a waiting gang of another queue.
+// a waiting gang of another queue. The gangs ahead of e in its queue must go before the waiting gang too. A pinned gang
+// lets fewer gangs go first: see Pin.
 func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 	mine, theirs := t.tree.nodes[e.Queue], t.tree.nodes[waiting.Queue]
 	if mine == nil || theirs == nil || mine.isAbove(theirs) || theirs.isAbove(mine) {
 		return false
 	}
-	branch := mine.below(theirs)
+	branch, other := mine.below(theirs), t.candidate(theirs.below(mine), theirs, waiting)
+	goesFirst := func(c *candidate) bool {
+		return before(c, other) < 0 && (waiting.Gang != t.tree.pinned || c.overridesPin(other))
+	}
+	for ahead := range mine.admissible.All() {
+		if !ahead.Before(e) {
+			break
+		}
+		if ahead.Gang != e.Gang && !goesFirst(t.candidate(branch, mine, ahead)) {
+			return false
+		}
+	}
 	entitled := branch.isEntitledTo(more) // The fair share would change with the new demand, so only the static share counts.
-	c := &candidate{child: branch, leaf: mine, next: e, entitled: entitled, fair: entitled}
-	return before(c, t.candidate(theirs.below(mine), theirs, waiting)) < 0
+	return goesFirst(&candidate{child: branch, leaf: mine, next: e, entitled: entitled, fair: entitled})
 }
 
 // ranking returns a heap with the candidate of each child of a queue. The candidate that goes next is at the top.
