@@ -88,6 +88,7 @@ func (m *Machine) backfill(first *group) bool {
 	}
 	m.backfilledAt, m.backfillPause = m.now, m.pauseAfter(1)
 	m.bookStart(first)
+	m.recheckLimitsBehind(first)
 	if m.opts.Backfill == 0 || m.preemptions.Exclusive() != nil {
 		return false
 	}
@@ -109,10 +110,10 @@ func (m *Machine) backfill(first *group) bool {
 			continue
 		}
 		lacks := m.requestQuota(g, e)
-		if lacks == nil || lacks.OfPart() {
-			m.noteQuota(g, lacks) // later gangs of the queue may overtake g, so record the reason
+		if m.noteQuota(g, lacks); m.skipIfInadmissible(g) {
+			continue
 		}
-		if lacks == nil && (r.tryStart(g, e) || m.checkFitsCluster(g)) || !headSeen[e.Queue] && m.preemptOutOfTurn(g, first, lacks) ||
+		if lacks == nil && (r.tryStart(g, e) || m.checkFitsCluster(g)) || !headSeen[e.Queue] && m.preemptOutOfTurn(g, first) ||
 			g.isUnplaceable() {
 			if m.preemptions.Exclusive() != nil {
 				return false
@@ -127,10 +128,21 @@ func (m *Machine) backfill(first *group) bool {
 	return true
 }
 
+// recheckLimitsBehind records whether the next gang of each queue lacks quota while the gang first waits for capacity.
+// A backfill round does not reach all queues if its depth is too low.
+func (m *Machine) recheckLimitsBehind(first *group) {
+	for _, e := range m.queues.NextGangs() {
+		if g := m.groups[e.Gang]; g != first && g.preempts == nil && !m.mayNotStart(g) {
+			m.recheckLimits(g)
+			m.skipIfInadmissible(g)
+		}
+	}
+}
+
 // preemptOutOfTurn starts a preemption for the first gang of a queue, even though a gang of another queue is next to
 // start. A queue thus gets the capacity that it is entitled to immediately. preemptOutOfTurn reports whether a
 // preemption began.
-func (m *Machine) preemptOutOfTurn(g, first *group, lacks *queue.Refusal) bool {
+func (m *Machine) preemptOutOfTurn(g, first *group) bool {
 	if g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
 		return false
 	}
@@ -139,12 +151,10 @@ func (m *Machine) preemptOutOfTurn(g, first *group, lacks *queue.Refusal) bool {
 	if !g.minResources().Fits(m.need(g).sum()) && (first.phase != Waiting || !m.queues.WouldBorrow(m.queueEntry(first))) {
 		return false
 	}
-	before := g.quota.lacks
-	if g.quota.lacks = lacks; lacks != nil && m.preemptForQuota(g) || lacks == nil && m.tryPreempt(g, preemption.Reclaim) {
-		return true
+	if g.quota.lacks != nil {
+		return m.preemptForQuota(g)
 	}
-	g.quota.lacks = before
-	return false
+	return m.tryPreempt(g, preemption.Reclaim)
 }
 
 // backfillRound is one pass over the gangs that wait behind the first gang.

@@ -37,17 +37,29 @@ func (p *backfillRound) next(headSeen map[string]bool) (queue.Entry, bool) {
 // of capacity and expected runtime. This order shortens the wait of many small gangs. A large gang waits only slightly
 // longer, because its start is eventually reserved (shortest-job backfilling: Tsafrir, Etsion, Feitelson, IEEE TPDS
 // 2007).
+//
+// A gang that lacks quota keeps its position. The turn can skip such a gang, so the gang would otherwise use up the
+// position of a gang that can start.
 func (p *backfillRound) cheapest(e queue.Entry) queue.Entry {
+	if p.isOverQuota(e) {
+		return e
+	}
 	key := equals{e.Queue, e.Priority}
 	rest, sorted := p.rest[key]
 	if !sorted {
-		rest = p.sortByCost(p.m.queues.Equals(e, p.m.opts.Backfill))
+		rest = p.sortByCost(slices.DeleteFunc(p.m.queues.Equals(e, p.m.opts.Backfill), p.isOverQuota))
 	}
 	if len(rest) == 0 {
 		return e
 	}
 	p.rest[key] = rest[1:]
 	return rest[0]
+}
+
+// isOverQuota reports whether a gang would exceed a limit of its queue if it started now.
+func (p *backfillRound) isOverQuota(e queue.Entry) bool {
+	g := p.m.groups[e.Gang]
+	return p.m.queues.CheckLimits(e.Queue, p.m.demand(g, p.m.need(g))) != nil
 }
 
 func (p *backfillRound) sortByCost(gangs []queue.Entry) []queue.Entry {

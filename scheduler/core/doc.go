@@ -85,6 +85,6 @@
 //   - Preemption: the eviction of other pods for a waiting gang. Reclaim takes capacity that the gang is
 //     entitled to, and consolidation moves pods that fit elsewhere.
 //   - Unplaceable: a waiting gang that kube-scheduler's filters would reject even after all other gangs end.
-//   - Inadmissible: a waiting gang that cannot start until the cluster gets another node. The scheduler
-//     skips such a gang.
+//   - Inadmissible: a waiting gang that cannot start until the cluster gets another node or the limit of
+//     its queue is raised. The scheduler skips such a gang.
 package core

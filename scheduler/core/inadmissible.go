@@ -5,7 +5,9 @@ import (
 
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // exceedsCluster reports whether a gang was found to be too big for the cluster and no node has changed since then.
@@ -15,12 +17,27 @@ func (m *Machine) exceedsCluster(g *group) bool {
 	return g.attempt.failed && g.quota.lacks == nil && g.isTooBig() && m.book.Changes().Nodes == g.attempt.changes.Nodes
 }
 
+// exceedsLimit reports whether a gang was found to need more than its queue can ever provide.
+func (g *group) exceedsLimit() bool { return g.quota.lacks != nil && g.quota.lacks.Never }
+
+// skipIfInadmissible excludes a gang from the passes over the waiting gangs if the gang is too big for the cluster or
+// for its queue, and reports whether it did. Such a gang must not affect the rank of its queue or block later gangs.
+func (m *Machine) skipIfInadmissible(g *group) bool {
+	if g.phase != Waiting || g.preempts != nil || !m.exceedsCluster(g) && !g.exceedsLimit() {
+		return false
+	}
+	m.inadmissible[g.decl.ID] = g
+	m.queues.MarkInadmissible(g.decl.ID)
+	return true
+}
+
 // checkFitsCluster checks whether a gang would fit the empty cluster, before the gang reaches the front of its queue.
 // It returns true if the gang is too big. The gang is then reported as too big immediately, and does not block its
 // queue.
 func (m *Machine) checkFitsCluster(g *group) bool {
 	nodes := m.book.Changes().Nodes
-	if g.attempt.failed || g.awaitsReturns() || !g.retryAt.IsZero() || g.checks.fits && g.checks.fitsIn == nodes {
+	checked := g.attempt.failed && g.attempt.changes.Nodes == nodes || g.checks.fits && g.checks.fitsIn == nodes
+	if checked || g.awaitsReturns() || !g.retryAt.IsZero() {
 		return false
 	}
 	r := m.request(g, m.need(g)).Request
@@ -31,17 +48,44 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 	}
 	g.attempt.fail(m.book.Changes(), v)
 	m.reviewed[g.decl.ID] = true
-	return true
+	return m.skipIfInadmissible(g)
 }
 
-// requeueAdmissible requeues the gangs that were too big for the cluster, if a node change might let them fit.
+// clusterVersion identifies the nodes and the most that queues can get from them.
+type clusterVersion struct {
+	nodes  uint64
+	limits queue.LimitsVersion
+}
+
+// requeueAdmissible checks the inadmissible gangs again if the cluster has changed, and requeues the gangs that might
+// fit now. enqueue handles the changes of gangs and queues.
 func (m *Machine) requeueAdmissible() {
-	for id, g := range m.inadmissible {
-		if !m.exceedsCluster(g) {
-			delete(m.inadmissible, id)
+	now := clusterVersion{m.book.Changes().Nodes, m.queues.LimitsVersion()}
+	if now == m.inadmissibleIn {
+		return
+	}
+	m.inadmissibleIn = now
+	for _, id := range ordered.Keys(m.inadmissible) {
+		if !m.recheckInadmissible(m.inadmissible[id]) {
 			m.queues.Requeue(id)
 		}
 	}
+}
+
+// recheckInadmissible updates the reason why a gang is too big for the cluster or for its queue, and reports whether
+// the gang is inadmissible. The update cannot wait for the gang's turn, because a pass might never reach the gang.
+func (m *Machine) recheckInadmissible(g *group) bool {
+	delete(m.inadmissible, g.decl.ID)
+	if g.phase != Waiting {
+		return false
+	}
+	if g.quota.lacks != nil {
+		m.recheckLimits(g)
+	}
+	if g.attempt.failed && g.isTooBig() && m.book.Changes().Nodes != g.attempt.changes.Nodes {
+		m.recheckTooBig(g)
+	}
+	return m.skipIfInadmissible(g)
 }
 
 // isTooBig reports whether a gang was found to be too big for the cluster, and the planner is certain of that result.
@@ -49,13 +93,15 @@ func (g *group) isTooBig() bool {
 	return g.attempt.verdict.Code == gang.TooBig && !g.attempt.verdict.Unsure
 }
 
-// stillTooBig reports whether a gang that was too big is also too big for the current nodes.
-func (m *Machine) stillTooBig(g *group) bool {
-	v, still := m.exceedsEmptyCluster(m.request(g, m.need(g)).Request)
-	if still {
-		g.attempt.verdict, g.attempt.changes = v, m.book.Changes()
+// recheckTooBig updates the verdict of a gang that was too big for earlier nodes. If the gang might fit the current
+// nodes, it is planned again on its next turn.
+func (m *Machine) recheckTooBig(g *group) {
+	if v, still := m.exceedsEmptyCluster(m.request(g, m.need(g)).Request); still && !v.Unsure {
+		g.attempt.fail(m.book.Changes(), v)
+	} else {
+		g.attempt.invalidate()
 	}
-	return still && !v.Unsure
+	m.reviewed[g.decl.ID] = true
 }
 
 // exceedsEmptyCluster reports whether a request would not fit even the empty cluster, and returns the verdict for that

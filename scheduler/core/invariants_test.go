@@ -126,6 +126,7 @@ var Invariants = []Invariant{
 	{"a booking is feasible, and moves only for a reason", bookingsHold},
 	{"no elastic member gets capacity while a gang waits for capacity", elasticComesLast},
 	{"no gang waits while there is capacity for it", noGangWaitsNeedlessly},
+	{"a gang is skipped only while it can never start", skippedGangsCannotStart},
 	{"a started gang holds its minimum or is known to be short", minimumIsKept},
 	{"a gang's slots do not block its own members", slotsDoNotBlockOwnMembers},
 	{"no capacity is given above a maximum", maximumIsKept},

@@ -201,6 +201,30 @@ func noGangWaitsNeedlessly(s Seen) error {
 	return nil
 }
 
+// skippedGangsCannotStart checks, ignoring cached results, that each gang that turns skip is still too big for the
+// cluster or for its queue, and that the gang reports the current limit.
+func skippedGangsCannotStart(s Seen) error {
+	m := s.Machine
+	if !m.synced || m.unfinished {
+		return nil
+	}
+	for e := range m.queues.All() {
+		g := m.groups[e.Gang]
+		if m.queues.Admits(e) || g.preempts != nil {
+			continue
+		}
+		n := m.need(g)
+		if g.exceedsLimit() {
+			if now := m.queues.CheckLimits(e.Queue, m.demand(g, n)); now == nil || now.Words().Summary != g.quota.lacks.Words().Summary {
+				return fmt.Errorf("%s is skipped with the reason %q, and the current reason is %v", e.Gang, g.quota.lacks, now)
+			}
+		} else if _, big := m.exceedsEmptyCluster(m.request(g, n).Request); !big || !m.exceedsCluster(g) {
+			return fmt.Errorf("%s is skipped, and is not known to be too big for the cluster", e.Gang)
+		}
+	}
+	return nil
+}
+
 // noGangCouldBeBackfilled checks the first gang of each queue behind the gang that waits for capacity.
 func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 	m, seen := s.Machine, map[string]bool{}

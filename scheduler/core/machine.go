@@ -108,8 +108,10 @@ type Machine struct {
 	cycles map[string]cycle
 	// turn is the most recent pass that offered capacity to the queued gangs.
 	turn *queue.Turn
-	// inadmissible holds the gangs that are too big for the cluster, and are therefore skipped: see exceedsCluster.
-	inadmissible map[gang.ID]*group
+	// inadmissible holds the gangs that are too big for the cluster or for their queue, and are therefore skipped: see
+	// skipIfInadmissible. inadmissibleIn is the version of the cluster for which these gangs were last checked.
+	inadmissible   map[gang.ID]*group
+	inadmissibleIn clusterVersion
 
 	nodes        map[string]uint64 // number of changes to each node's own state
 	changedNodes map[string]bool   // nodes whose change is not on the Board yet

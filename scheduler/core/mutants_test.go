@@ -43,7 +43,7 @@ var mutants = []mutant{
 	{"a gang that changes its queue is charged to the old one", "members.go",
 		"	m.charge(decl.ID)\n", ""},
 	{"an inadmissible gang is never requeued", "inadmissible.go",
-		"for id, g := range m.inadmissible {\n\t\tif !m.exceedsCluster(g) {", "for id, g := range m.inadmissible {\n\t\tif false && !m.exceedsCluster(g) {"},
+		"if !m.recheckInadmissible(m.inadmissible[id]) {", "if !m.recheckInadmissible(m.inadmissible[id]) && false {"},
 	{"a namespace uses a queue that it may not use", "queues.go",
 		"return !m.backedOffUntil(g).IsZero() || m.deniedReason(g) != \"\"", "return !m.backedOffUntil(g).IsZero()"},
 	{"a tenant whose members never came doesn't back off", "queues.go",

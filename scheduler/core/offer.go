@@ -95,14 +95,13 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 		return nextGang
 	case !g.retryAt.IsZero():
 		return stopTurn
-	case m.exceedsCluster(g):
-		m.inadmissible[e.Gang] = g
-		m.queues.MarkInadmissible(e.Gang)
-		return nextGang
 	}
 	// 2. Does its queue have quota?
 	if m.lacksQuota(g, e) {
-		m.quotaAwaited = m.quotaAwaited || !g.quota.lacks.Never && !g.isUnplaceable()
+		if m.skipIfInadmissible(g) {
+			return nextGang
+		}
+		m.quotaAwaited = m.quotaAwaited || !g.isUnplaceable()
 		if !refused[e.Queue] && !g.quota.lacks.OfPart() {
 			refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable()
 		}
@@ -120,6 +119,9 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 			return stopTurn
 		}
 		m.tryStart(g)
+	}
+	if m.skipIfInadmissible(g) {
+		return nextGang
 	}
 	if g.phase != Waiting || !g.attempt.blocksOthers {
 		m.preemptBlockers(g)
@@ -140,7 +142,7 @@ func (m *Machine) wouldFailAgain(g *group) bool {
 	case !g.attempt.failed:
 		return false
 	case g.isTooBig():
-		return now.Nodes == g.attempt.changes.Nodes || m.stillTooBig(g)
+		return now.Nodes == g.attempt.changes.Nodes
 	case now.Freed != g.attempt.changes.Freed:
 		return false
 	}

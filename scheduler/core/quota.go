@@ -49,6 +49,18 @@ func (m *Machine) noteQuota(g *group, lacks *queue.Refusal) {
 	g.quota = quotaResult{lacks, m.queues.Version(), true}
 }
 
+// recheckLimits updates the reason why a gang lacks quota, outside the gang's turn. It withholds no quota from other
+// gangs. Only a pass over the waiting gangs can find out whether an earlier gang still waits for the same quota.
+func (m *Machine) recheckLimits(g *group) {
+	old, lacks := g.quota.lacks, m.queues.CheckLimits(m.queueOf(g), m.demand(g, m.need(g)))
+	if sameRefusal(old, lacks) || old != nil && old.Behind && (lacks == nil || !lacks.Never) {
+		return
+	}
+	g.quota = quotaResult{lacks: lacks}
+	m.queues.Changed(g.decl.ID)
+	m.reviewed[g.decl.ID] = true
+}
+
 // isRefusedAsBefore reports whether an unchanged gang would get the same result as for its last quota request.
 func (m *Machine) isRefusedAsBefore(g *group, e queue.Entry) bool {
 	if g.quota.lacks != nil {
@@ -57,12 +69,17 @@ func (m *Machine) isRefusedAsBefore(g *group, e queue.Entry) bool {
 	return g.quota.version == m.queues.Version() && m.turn.NoGangAwaitsQuota()
 }
 
-// sameRefusal reports whether two refusals are equal apart from their amounts.
+// sameRefusal reports whether two refusals have the same summary. The current usage of a queue is not part of the
+// summary.
 func sameRefusal(a, b *queue.Refusal) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	return quotaCode(a) == quotaCode(b) && a.Queue == b.Queue && a.Resource == b.Resource && a.Behind == b.Behind && a.Reserved == b.Reserved
+	if a.Never != b.Never || a.Never && a.Limit-a.Used != b.Limit-b.Used {
+		return false
+	}
+	return a.Queue == b.Queue && a.Part == b.Part && a.Resource == b.Resource && a.Asked == b.Asked &&
+		a.Behind == b.Behind && a.Reserved == b.Reserved
 }
 
 func quotaCode(r *queue.Refusal) gang.Code {

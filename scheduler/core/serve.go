@@ -97,6 +97,7 @@ func (m *Machine) enqueue(g *group) {
 	g.classes = nil // the gang might have changed
 	m.queues.Add(m.queueEntry(g))
 	m.queues.SetRequest(g.decl.ID, g.withMinResources(m.need(g).sum()))
+	m.recheckInadmissible(g)
 	m.skipInTurns(g)
 	if until := m.backedOffUntil(g); !until.IsZero() {
 		m.alarmAt(g, until)

@@ -44,7 +44,7 @@ func (m *Machine) expected(g *group) []expectation {
 // Such a gang adds no demand, so it does not reduce the shares of other queues.
 func (m *Machine) cannotStart(g *group) bool {
 	return g.phase == Waiting &&
-		(m.mayNotStart(g) || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.quota.lacks != nil && g.quota.lacks.Never)
+		(m.mayNotStart(g) || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.exceedsLimit())
 }
 
 // isBeyondShare reports whether a waiting gang needs more than the fair share of its queue.

@@ -248,6 +248,19 @@ func (t *Tree) Version() uint64 {
 	return t.version
 }
 
+// LimitsVersion identifies the state on which Refusal.Never depends, apart from the demand and the specs of the queues.
+type LimitsVersion struct {
+	total uint64
+	// promised is true while a preemption has promised capacity: see guaranteeMayFallIdle.
+	promised bool
+}
+
+// LimitsVersion returns the current LimitsVersion.
+func (t *Tree) LimitsVersion() LimitsVersion {
+	t.update()
+	return LimitsVersion{t.totals, len(t.promises) > 0}
+}
+
 // HasWaiting reports whether any gang waits in a queue to start.
 func (t *Tree) HasWaiting(queue string) bool {
 	n := t.nodes[queue]
