@@ -263,6 +263,16 @@ type LightVMStatus struct {
 	//
 	// +optional
 	Image string `json:"image,omitempty"`
+	// CPU is the number of CPUs that the running VM has: its limit, or its request if it has no limit. It differs from
+	// spec.resources until the node has applied a resize.
+	//
+	// +optional
+	CPU string `json:"cpu,omitempty"`
+	// Memory is the amount of memory that the running VM has: its limit, or its request if it has no limit. It differs
+	// from spec.resources until the node has applied a resize.
+	//
+	// +optional
+	Memory string `json:"memory,omitempty"`
 	// ClaimName is the name of the PersistentVolumeClaim for the VM's disk.
 	//
 	// +optional

@@ -10,6 +10,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/vm/vmspec"
 )
 
 // WorkloadContainer is a container that all pods of one role have.
@@ -57,7 +58,7 @@ func specsOf(w *workload, observed podSamples) []roleSpec {
 		}
 		return only(&c)
 	case *v1alpha1.LightVM: // The pod's containers are Muster's own.
-		return only(&corev1.Container{Image: cmp.Or(o.Status.Image, o.Spec.Image), Resources: o.Spec.Resources})
+		return only(&corev1.Container{Image: cmp.Or(o.Status.Image, o.Spec.Image), Resources: vmspec.CurrentResources(o)})
 	}
 	var declared []roleSpec
 	for sets, i := w.PodSets(), 0; i < len(sets); i++ {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -33,7 +32,10 @@ type VM struct {
 	DiskSize  string    `json:"diskSize,omitempty"`
 	Started   time.Time `json:"started,omitzero" doc:"The time at which the VM's operating system last started."`
 
-	Size      VMSize `json:"size" doc:"The size in the VM's spec. A running VM can still have its previous size."`
+	Size        VMSize `json:"size" doc:"The requested size, from the VM's spec. See currentSize for the size that the VM has."`
+	CurrentSize VMSize `json:"currentSize" doc:"The size that the VM has. A VM that is not running has the CPUs and memory of its next start."`
+	PendingSize VMSize `json:"pendingSize,omitzero" doc:"The requested values that are not applied yet. For a running VM, message has the reason."`
+
 	Stopped   bool   `json:"stopped,omitempty" doc:"Whether a user has stopped the VM, or the VM has failed."`
 	Ephemeral bool   `json:"ephemeral,omitempty" doc:"Whether the VM has no persistent disk, and loses its files when it stops."`
 	SSHKeys   string `json:"sshKeysSecret,omitempty" doc:"The Secret with the public keys that log in as root."`
@@ -59,7 +61,7 @@ type NewVM struct {
 	vmspec.Options
 }
 
-// VMSize is the body of a request that resizes a VM.
+// VMSize is the size of a VM, and the body of a request that resizes a VM.
 type VMSize vmspec.Size
 
 // VMDeletion reports whether the disk and the SSH keys of a deleted VM were deleted or kept.
@@ -101,21 +103,13 @@ func vmOf(vm *v1alpha1.LightVM, seen *evidence) VM {
 		Workload: seen.describe(vm), Phase: string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), Image: cmp.Or(s.Image, vm.Spec.Image),
 		Address: s.Address, Hostname: s.Hostname, Node: s.Node, ClaimName: s.ClaimName, DiskSize: s.DiskSize,
 		FirstStart: VMFirstStart{string(s.FirstStart.State), s.FirstStart.Message}, DisruptionBudget: vm.Spec.DisruptionBudget,
-		Size: sizeOf(&vm.Spec), Stopped: vm.Spec.Stopped, Ephemeral: vm.Spec.Disk.Ephemeral, SSHKeys: vm.Spec.SSHKeys,
+		Size: VMSize(vmspec.RequestedSize(vm)), CurrentSize: VMSize(vmspec.CurrentSize(vm)), PendingSize: VMSize(vmspec.PendingSize(vm)),
+		Stopped: vm.Spec.Stopped, Ephemeral: vm.Spec.Disk.Ephemeral, SSHKeys: vm.Spec.SSHKeys,
 	}
 	if s.StartedAt != nil {
 		view.Started = s.StartedAt.UTC()
 	}
 	return view
-}
-
-func sizeOf(spec *v1alpha1.LightVMSpec) VMSize {
-	limits, requests := spec.Resources.Limits, spec.Resources.Requests
-	return VMSize{
-		CPU:    cmp.Or(amountOf(limits, corev1.ResourceCPU), amountOf(requests, corev1.ResourceCPU)),
-		Memory: cmp.Or(amountOf(limits, corev1.ResourceMemory), amountOf(requests, corev1.ResourceMemory)),
-		Disk:   spec.Disk.Size,
-	}
 }
 
 func (a *API) vmResponse(ctx context.Context, vm *v1alpha1.LightVM, warnings ...string) *Response[VM] {

@@ -102,8 +102,8 @@ func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev
 		return onepod.Hindrance(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; increase "+
 			"or remove spec.disk.size", disk.Name, size.String()))
 	case apierrors.IsForbidden(err), apierrors.IsInvalid(err):
-		return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, run: muster vm resize %s --disk %s",
-			size.String(), err, vm.Name, cmp.Or(vm.Status.DiskSize, "CURRENT_SIZE")))
+		return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, run: muster vm resize %s --disk %s -n %s",
+			size.String(), err, vm.Name, cmp.Or(vm.Status.DiskSize, "CURRENT_SIZE"), vm.Namespace))
 	}
 	return err
 }

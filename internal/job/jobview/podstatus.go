@@ -176,7 +176,7 @@ func describeClaims(pod *corev1.Pod) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "See kubectl describe pvc " + Excerpt(strings.Join(names, " "))
+	return "See kubectl describe pvc " + Excerpt(strings.Join(names, " ")) + " -n " + pod.Namespace
 }
 
 // waitingCauses maps the kubelet's reasons for a container that cannot start to causes.

@@ -103,8 +103,8 @@ func (c Client) Resize(ctx context.Context, vm *v1alpha1.LightVM, size Size) err
 	case disk != "" && vm.Spec.Disk.Ephemeral:
 		return apistatus.Conflict("light VM %s has no persistent disk to resize", vm.Name)
 	case disk != "" && vm.Spec.Disk.ClaimName != "":
-		return apistatus.Conflict("Muster did not create the disk of light VM %s; resize it with: kubectl edit pvc %s",
-			vm.Name, vm.Spec.Disk.ClaimName)
+		return apistatus.Conflict("Muster did not create the disk of light VM %s; resize it with: kubectl edit pvc %s -n %s",
+			vm.Name, vm.Spec.Disk.ClaimName, vm.Namespace)
 	}
 	spec := map[string]any{}
 	if len(limits) > 0 {

@@ -80,7 +80,8 @@ func (s *Step) ReadFirstStart(vm *v1alpha1.LightVM, console string, readErr erro
 		}
 	case state == vmpod.ScriptFailed:
 		*status = v1alpha1.LightVMFirstStart{State: v1alpha1.FirstStartFailed, Message: fmt.Sprintf(
-			"the first-start script failed (%s); correct spec.firstStart, and run: muster vm reboot %s", printable(detail), vm.Name)}
+			"the first-start script failed (%s); correct spec.firstStart, and run: muster vm reboot %s -n %s",
+			printable(detail), vm.Name, vm.Namespace)}
 		s.Event = &Event{corev1.EventTypeWarning, "LightVMFirstStartFailed", status.Message}
 	// A script's output can push the report out of the lines that were read.
 	case state == vmpod.ScriptRunning, status.State == v1alpha1.FirstStartRunning, strings.Count(console, "\n") >= ConsoleLines/2:

@@ -177,6 +177,7 @@ func alive(step Step, pod *corev1.Pod, now time.Time) Step {
 	}
 	if !step.Delete {
 		step.Status.Address, step.Status.Node = pod.Status.PodIP, pod.Spec.NodeName
+		step.Status.CPU, step.Status.Memory = grantedAmount(pod, corev1.ResourceCPU), grantedAmount(pod, corev1.ResourceMemory)
 		if actual, reserved := pod.Status.PodIP, step.Status.ReservedAddress; actual != "" && reserved != "" && actual != reserved {
 			step.Status.Message = cmp.Or(step.Status.Message, fmt.Sprintf(
 				"the VM has the address %s instead of its reserved address %s: the network of node %s does not assign fixed addresses; ask an "+
@@ -237,8 +238,8 @@ func sandboxHint(pod *corev1.Pod) string {
 	if !hasDataVolume(pod) {
 		needs += ", user namespaces (without them, an administrator sets lightVMs.dataVolumes)"
 	}
-	return fmt.Sprintf("the node cannot start the pod yet; one of these is missing: %s; for details, run: kubectl describe pod %s",
-		needs, pod.Name)
+	return fmt.Sprintf("the node cannot start the pod yet; one of these is missing: %s; for details, run: kubectl describe pod %s -n %s",
+		needs, pod.Name, pod.Namespace)
 }
 
 // ended returns the step for a VM whose pod has terminated: the VM was powered off, has failed, or is rebooting on a

@@ -163,3 +163,26 @@ func TestAnEvictionIsReported(t *testing.T) {
 		t.Errorf("got event %+v", event)
 	}
 }
+
+func TestStatusHasTheGrantedSize(t *testing.T) {
+	for want, condition := range map[string]corev1.PodCondition{
+		"waiting for the resize: why":            {Type: corev1.PodResizePending, Reason: corev1.PodReasonDeferred},
+		"the node cannot provide this size: why": {Type: corev1.PodResizePending, Reason: corev1.PodReasonInfeasible},
+		"the node cannot apply this size: why":   {Type: corev1.PodResizeInProgress, Reason: corev1.PodReasonError},
+	} {
+		vm := machineOf("debian")
+		vm.Spec.Resources.Limits = amounts("4", "1G")
+		pod := podOf(vm, time.Hour, runs(time.Hour, true))
+		pod.Status.ContainerStatuses[0].Resources = &corev1.ResourceRequirements{Limits: amounts("1", "1000000000")}
+		condition.Status, condition.Message = corev1.ConditionTrue, "why"
+		pod.Status.Conditions = append(pod.Status.Conditions, condition)
+		vm.Status = Next(vm, pod, Options{}, now).Status
+		if s := vm.Status; s.CPU != "1" || s.Memory != "1G" || !strings.HasPrefix(s.Message, want) {
+			t.Errorf("got the status %+v, want the message %q", s, want)
+		}
+		vm.Spec.Stopped = true
+		if s := Next(vm, nil, Options{}, now).Status; s.CPU != "" || s.Memory != "" {
+			t.Errorf("a stopped VM has the status %+v", s)
+		}
+	}
+}

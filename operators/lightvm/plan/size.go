@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/vm/vmpod"
+	"muster.sh/muster/internal/vm/vmspec"
 )
 
 // resizable lists the resources that can be resized while a VM runs.
@@ -86,6 +88,24 @@ func WithGrantedSize(pod *corev1.Pod) *corev1.Pod {
 	return annotated
 }
 
+// grantedAmount returns the amount of a resource that the kubelet has applied to a running pod, or "" if there is none.
+func grantedAmount(pod *corev1.Pod, name corev1.ResourceName) string {
+	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == vmpod.Container })
+	if i < 0 || pod.Status.Phase != corev1.PodRunning {
+		return ""
+	}
+	// A kubelet that cannot resize pods reports no resources.
+	specified := &pod.Spec.Containers[i].Resources
+	granted, wanted := vmspec.Amount(cmp.Or(containerOf(pod).Resources, specified), name), vmspec.Amount(specified, name)
+	switch {
+	case granted.IsZero():
+		return ""
+	case granted.Equal(wanted): // The kubelet reports 1G as 1000000000.
+		return wanted.String()
+	}
+	return granted.String()
+}
+
 // grantedAnnotation returns the key of the pod annotation that holds one limit that the kubelet has applied. The
 // downward API copies the annotation to the given file. The key avoids the prefix muster.sh/, because the scheduler
 // warns about unknown annotations with that prefix.
@@ -144,6 +164,11 @@ func ResizeWaits(pod *corev1.Pod) string {
 			return fmt.Sprintf("the node cannot provide this size: %s; stop and start the VM to move it to another node", c.Message)
 		}
 		return fmt.Sprintf("waiting for the resize: %s", c.Message)
+	}
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodResizeInProgress && c.Status == corev1.ConditionTrue && c.Reason == corev1.PodReasonError {
+			return fmt.Sprintf("the node cannot apply this size: %s; choose another size, or stop and start the VM", c.Message)
+		}
 	}
 	i := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return c.Name == vmpod.Container })
 	granted := containerOf(pod).Resources

@@ -381,6 +381,11 @@ spec:
                 description: ClaimName is the name of the PersistentVolumeClaim for
                   the VM's disk.
                 type: string
+              cpu:
+                description: |-
+                  CPU is the number of CPUs that the running VM has: its limit, or its request if it has no limit. It differs from
+                  spec.resources until the node has applied a resize.
+                type: string
               dataVolume:
                 description: |-
                   DataVolume lists the directories that are stored on the disk of a running VM. It is empty if the disk stores the
@@ -408,6 +413,11 @@ spec:
                 type: string
               image:
                 description: Image is the image that the VM last started with.
+                type: string
+              memory:
+                description: |-
+                  Memory is the amount of memory that the running VM has: its limit, or its request if it has no limit. It differs
+                  from spec.resources until the node has applied a resize.
                 type: string
               message:
                 description: Message is a human-readable explanation of why the VM
