@@ -32,7 +32,11 @@ func Events(before, now *v1alpha1.MicroserviceStatus) []Event {
 		events = append(events, Event{corev1.EventTypeWarning, "MicroserviceHindered", c.Message})
 	}
 	if now.Version != before.Version {
-		events = append(events, Event{corev1.EventTypeNormal, "MicroserviceUpdated", fmt.Sprintf("version %d is serving", now.Version)})
+		state := "is serving"
+		if c := meta.FindStatusCondition(now.Conditions, v1alpha1.MicroserviceAvailable); c != nil && c.Reason == scaledToZeroReason {
+			state = "starts when you scale the service up"
+		}
+		events = append(events, Event{corev1.EventTypeNormal, "MicroserviceUpdated", fmt.Sprintf("version %d %s", now.Version, state)})
 	}
 	return events
 }

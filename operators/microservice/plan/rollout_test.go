@@ -325,7 +325,7 @@ func TestTheLastStepDoesNotWaitSilentlyForCapacity(t *testing.T) {
 	waits := []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Message: "waiting for quota: 1 CPU in queue web"}}
 	s.seen.Pods[1].Status.Conditions, s.seen.Next.Status.AvailableReplicas = waits, 2
 	s.step()
-	s.requireUpToDateMessage("the last step needs", "waiting for quota", "muster service promote shop")
+	s.requireUpToDateMessage("the last step needs", "waiting for quota", "muster service promote shop -n "+s.ms.Namespace)
 	s.step()
 	s.seen.Deployment.Status.UpdatedReplicas = 1
 	if c := s.step(); c.Serving.Number != 2 || c.Weight != fullWeight {
@@ -409,5 +409,25 @@ func TestABrieflyReadyPodProvesNothing(t *testing.T) {
 				t.Error("a pod that is ready for a moment replaces an old pod")
 			}
 		}
+	}
+}
+
+func TestNothingServesAtZeroReplicas(t *testing.T) {
+	s := newStage(t, nil)
+	s.bad = func(p *corev1.Pod) {
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: maxRestarts}}
+	}
+	s.rolls("shop:2")
+	s.ms.Spec.Replicas = new(int32)
+	s.step()
+	if got := s.ms.Status.Message; !strings.Contains(got, "version 2 was rolled back, and the service is scaled to zero") || strings.Contains(got, "serving") {
+		t.Errorf("got the message %q", got)
+	}
+
+	before := s.ms.Status.DeepCopy()
+	s.ms.Spec.Rollout = nil
+	s.rolls("shop:3")
+	if events := Events(before, &s.ms.Status); len(events) != 1 || events[0].Message != "version 3 starts when you scale the service up" {
+		t.Errorf("got the events %v", events)
 	}
 }

@@ -180,10 +180,15 @@ func (s *status) firstProblem() string {
 	return ""
 }
 
+// scaledToZeroReason is the reason of the Available condition of a service that should have no pods.
+const scaledToZeroReason = "ScaledToZero"
+
 func available(ready, wanted int32, seen *Seen) finding {
 	switch {
+	case wanted == 0 && seen.Next != nil:
+		return yes(scaledToZeroReason, "spec.replicas is 0, but the canary keeps one pod until its rollout ends")
 	case wanted == 0:
-		return yes("ScaledToZero", "no pods are running, because spec.replicas is 0")
+		return yes(scaledToZeroReason, "no pods are running, because spec.replicas is 0")
 	case ready >= wanted:
 		return yes("Ready", count(ready, wanted)+" ready")
 	}
@@ -219,18 +224,26 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 	switch {
 	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
 		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
+	case t.Failed != "" && Replicas(ms) == 0:
+		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Version %d starts when you scale the service up",
+			t.Version, afterFailure(ms, t, seen), t.Failed, t.From))
 	case t.Failed != "":
 		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, "+
 			"retry it, or promote it to serve it anyway", t.Version, afterFailure(ms, t, seen), t.Failed))
 	case hasPassed(t):
 		f := current(ms, c.Serving, Replicas(ms), seen)
+		if !hasReadyPod(pods) {
+			return no(f.reason, "the canary has passed, but has no ready pods while the old pods are replaced; "+f.message)
+		}
 		return no(f.reason, "the canary has passed, and serves while the old pods are replaced; "+f.message)
 	case c.Share == fullWeight && lacksCapacity(pods):
 		return no(reason, fmt.Sprintf("the last step needs as many pods of version %d as version %d has: %s. "+
-			"Add capacity, or skip the step with: muster service promote %s", t.Version, t.From, strings.TrimSuffix(why, "."), ms.Name))
+			"Add capacity, or skip the step with: muster service promote %s -n %s",
+			t.Version, t.From, strings.TrimSuffix(why, "."), ms.Name, ms.Namespace))
 	case t.Held != "":
 		return no(ReasonWaiting, fmt.Sprintf("version %d stays at %d %% of the requests, because %s. The rollout continues when the check "+
-			"passes. To continue without the check, run: muster service promote %s --step", t.Version, t.Weight, t.Held, ms.Name))
+			"passes. To continue without the check, run: muster service promote %s --step -n %s",
+			t.Version, t.Weight, t.Held, ms.Name, ms.Namespace))
 	case t.Since != nil && ms.Spec.Rollout.Paused && t.Weight > 0:
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, and the rollout is paused. It is evaluated by %s",
 			t.Version, t.Weight, t.JudgedBy))
@@ -245,6 +258,9 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 		return no(reason, fmt.Sprintf("version %d gets %d %% of the requests while the pods for the next step start: %s",
 			t.Version, t.Weight, why))
 	}
+	if Replicas(ms) == 0 {
+		return no(reason, fmt.Sprintf("version %d is starting as a canary, and version %d is scaled to zero: %s", t.Version, t.From, why))
+	}
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
 }
 
@@ -257,7 +273,9 @@ func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen
 		return fmt.Sprintf("but still receives requests until pods of version %d replace its pods (%s)", t.From, why)
 	case Serving(seen.Next) == t.Version && (weightOf(seen.Route, seen.Next.Name) > 0 || IsPending(seen.Route)):
 		return "but may still receive requests until the Gateway applies the route"
-	case Replicas(ms) > 0 && !hasReadyPod(old):
+	case Replicas(ms) == 0:
+		return "and the service is scaled to zero"
+	case !hasReadyPod(old):
 		return fmt.Sprintf("but version %d has no ready pods (%s)", t.From, why)
 	}
 	return fmt.Sprintf("and version %d is serving", t.From)
