@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -22,8 +24,9 @@ type VersionSummary struct {
 	Number  int64     `json:"number"`
 	Image   string    `json:"image"`
 	Created time.Time `json:"created"`
-	Serving bool      `json:"serving" doc:"Whether this is the latest version that all pods have run."`
+	Serving bool      `json:"serving" doc:"Whether this is the latest version that all pods have run. It is also true if the service has no ready pods now."`
 	Outcome string    `json:"outcome,omitempty" doc:"RollingOut, Served, Failed, Aborted, Superseded or RolledBack. Absent for versions from before Muster recorded outcomes."`
+	Changed []string  `json:"changed,omitempty" doc:"The fields of the spec that differ from the previous stored version, such as image or env. Only in the list of versions."`
 	Message string    `json:"message,omitempty" doc:"Why the version failed, or that a step ended without a result of its check."`
 }
 
@@ -32,9 +35,25 @@ func (c Client) Versions(ctx context.Context, ms *v1alpha1.Microservice) ([]Vers
 	history, err := c.history(ctx, ms)
 	summaries := make([]VersionSummary, 0, len(history))
 	for i := range slices.Backward(history) {
-		summaries = append(summaries, summarize(ms, &history[i]))
+		summary := summarize(ms, &history[i])
+		if i > 0 {
+			summary.Changed = changedFields(&history[i-1].Spec, &history[i].Spec)
+		}
+		summaries = append(summaries, summary)
 	}
 	return summaries, err
+}
+
+// changedFields returns the JSON names of the fields in which two versions differ.
+func changedFields(before, after *v1alpha1.MicroserviceVersion) (names []string) {
+	a, b := reflect.ValueOf(*before), reflect.ValueOf(*after)
+	for i := range a.NumField() {
+		if !equality.Semantic.DeepEqual(a.Field(i).Interface(), b.Field(i).Interface()) {
+			name, _, _ := strings.Cut(a.Type().Field(i).Tag.Get("json"), ",")
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func summarize(ms *v1alpha1.Microservice, v *Version) VersionSummary {

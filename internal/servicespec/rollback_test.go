@@ -74,3 +74,11 @@ func TestRollbackChoosesTheLastVersionThatServed(t *testing.T) {
 		}
 	}
 }
+
+func TestChangedFieldsAreNamed(t *testing.T) {
+	before := &v1alpha1.MicroserviceVersion{Image: "shop:1", Args: []string{}}
+	after := &v1alpha1.MicroserviceVersion{Image: "shop:1", Command: []string{"serve"}}
+	if got := changedFields(before, after); len(got) != 1 || got[0] != "command" {
+		t.Errorf("got %q", got)
+	}
+}
