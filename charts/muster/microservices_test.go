@@ -14,8 +14,36 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
+// checkCase is a change of a service's check, with the decision of the admission policy.
+type checkCase struct {
+	isUpdate      bool
+	before, after string
+	want          validating.PolicyDecisionEvaluation
+}
+
 func TestANewCheckIsRejectedWithoutPrometheus(t *testing.T) {
-	out, err := runHelm(t, "template", "r", ".", "--kube-version", "1.34.0", "--set-json", image, "--show-only", "templates/microservices-admission.yaml")
+	testCheckPolicy(t, `metrics.url=""`, []checkCase{
+		{false, "", "", validating.EvalAdmit}, {false, "", "traefik", validating.EvalDeny}, {true, "", "traefik", validating.EvalDeny},
+		{true, "traefik", "traefik", validating.EvalAdmit}, {true, "traefik", "", validating.EvalAdmit},
+	})
+}
+
+func TestAnUnknownCheckIsRejected(t *testing.T) {
+	cases := []checkCase{
+		{false, "", "", validating.EvalAdmit}, {false, "", "traefik", validating.EvalAdmit}, {false, "", "trafik", validating.EvalDeny},
+		{true, "envoy", "trafik", validating.EvalDeny}, {true, "removed", "removed", validating.EvalAdmit},
+	}
+	for _, set := range []string{`microservices.prometheus.url="http://p"`, `metrics.url="http://p"`, `metrics.store.enabled=true`} {
+		t.Run(set, func(t *testing.T) { testCheckPolicy(t, set, cases) })
+	}
+	testCheckPolicy(t, `operators.config={"microservices":{"prometheus":{"url":"http://p","checks":{"own":{"query":"up","atLeast":"1"}}}}}`,
+		append(cases, checkCase{false, "", "own", validating.EvalAdmit}))
+}
+
+func testCheckPolicy(t *testing.T, set string, cases []checkCase) {
+	t.Helper()
+	out, err := runHelm(t, "template", "r", ".", "--kube-version", "1.34.0", "--set-json", image, "--set-json", set,
+		"--show-only", "templates/microservices-admission.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,14 +59,7 @@ func TestANewCheckIsRejectedWithoutPrometheus(t *testing.T) {
 		}
 		return &unstructured.Unstructured{Object: map[string]any{"spec": spec}}
 	}
-	for _, tc := range []struct {
-		isUpdate      bool
-		before, after string
-		want          validating.PolicyDecisionEvaluation
-	}{
-		{false, "", "", validating.EvalAdmit}, {false, "", "traefik", validating.EvalDeny}, {true, "", "traefik", validating.EvalDeny},
-		{true, "traefik", "traefik", validating.EvalAdmit}, {true, "traefik", "", validating.EvalAdmit},
-	} {
+	for _, tc := range cases {
 		object := withCheck(tc.after)
 		request := &admission.VersionedAttributes{
 			Attributes:      admission.NewAttributesRecord(object, nil, kind, "team", "shop", v1alpha1.MicroserviceResource, "", admission.Create, nil, false, nil),

@@ -353,8 +353,8 @@ func TestAdmissionPoliciesAreOnByDefault(t *testing.T) {
 	const checks = "r.microservice-checks.muster.sh"
 	for set, want := range map[string][]string{
 		`operators.refuseAtAdmission=true`:                                                   slices.Concat([]string{checks, checks}, all),
-		`microservices.prometheus.url="http://prometheus:9090"`:                              all,
-		`operators.config={"microservices":{"prometheus":{"url":"http://prometheus:9090"}}}`: all,
+		`microservices.prometheus.url="http://prometheus:9090"`:                              slices.Concat([]string{checks, checks}, all),
+		`operators.config={"microservices":{"prometheus":{"url":"http://prometheus:9090"}}}`: slices.Concat([]string{checks, checks}, all),
 		`operators.config={"controllers":["spark"]}`:                                         all,
 		`operators.refuseAtAdmission=false`:                                                  nil,
 		`operators.enabled=false`:                                                            nil,

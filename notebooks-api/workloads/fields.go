@@ -1,6 +1,7 @@
 package workloads
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"strings"
@@ -37,11 +38,19 @@ var bodyFields = [][2]string{
 	{"spec.rollout.steps", "steps"}, {"spec.rollout.interval", "interval"}, {"spec.rollout.check", "check"}, {"spec.disk.size", "disk"},
 }
 
+// checksPolicy ends the name of the chart's ValidatingAdmissionPolicy for canary checks.
+const checksPolicy = ".microservice-checks.muster.sh'"
+
 // problemOf is like problem.Of, but also locates the first field that the API server has rejected.
 func problemOf(err error) error {
 	var status apierrors.APIStatus
 	if errors.As(err, &status) && status.Status().Details != nil {
 		for _, c := range status.Status().Details.Causes {
+			// An admission policy cannot name a field. Its cause has the form "ValidatingAdmissionPolicy 'NAME' ...: MESSAGE".
+			if _, rest, found := strings.Cut(c.Message, checksPolicy); found {
+				_, why, _ := strings.Cut(rest, "spec.rollout.check: ")
+				return locate(problem.New(http.StatusUnprocessableEntity, cmp.Or(why, c.Message), ""), "check")
+			}
 			for _, field := range bodyFields {
 				if strings.HasPrefix(c.Field, field[0]) {
 					return locate(problem.Of(err), field[1])

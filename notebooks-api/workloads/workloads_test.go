@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -99,5 +102,35 @@ func TestProblemsNameTheirField(t *testing.T) {
 		if p := problemIn(t, err); len(p.Wrong) != 1 || p.Wrong[0].Location != "body."+field {
 			t.Errorf("%s: got %+v", field, p)
 		}
+	}
+}
+
+func TestResizeDoesNotChangeTheCurrentSize(t *testing.T) {
+	a, _ := withCanary(t)
+	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "box"}}
+	vm.Spec.Resources.Limits = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4")}
+	vm.Status = v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMRunning, CPU: "1", Reason: "WaitingForQuota", Message: "waiting for quota"}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "box-vm", Labels: map[string]string{v1alpha1.LightVMLabel: "box"}}}
+	pod.Spec.NodeName, pod.Status.Phase = "node", corev1.PodRunning
+	if err := errors.Join(a.objects.Create(t.Context(), vm), a.objects.Create(t.Context(), pod)); err != nil {
+		t.Fatal(err)
+	}
+	got, err := a.getVM(t.Context(), &ObjectRequest{ID: "team.box"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v := got.Body; v.Size.CPU != "4" || v.CurrentSize.CPU != "1" || v.PendingSize != (VMSize{CPU: "4"}) || v.Message != vm.Status.Message {
+		t.Errorf("got %+v", v)
+	}
+}
+
+func TestRefusedCheckNamesItsField(t *testing.T) {
+	const why, policy = "unknown check; use one of envoy, traefik", "'r.microservice-checks.muster.sh'"
+	err := apierrors.NewInvalid(schema.GroupKind{Kind: "Microservice"}, "shop", nil)
+	err.ErrStatus.Details.Causes = []metav1.StatusCause{{
+		Message: "ValidatingAdmissionPolicy " + policy + " with binding " + policy + " denied request: spec.rollout.check: " + why,
+	}}
+	if p := problemIn(t, problemOf(err)); len(p.Wrong) != 1 || p.Wrong[0].Location != "body.check" || p.Wrong[0].Message != why {
+		t.Errorf("got %+v", p)
 	}
 }

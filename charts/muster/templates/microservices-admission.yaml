@@ -1,8 +1,12 @@
 {{- include "muster.defaults" . -}}
 {{- $url := dig "microservices" "prometheus" "url" "" .Values.operators.config
-      | default (dig "prometheus" "url" "" (.Values.microservices | default dict)) }}
-{{- if and .Values.operators.enabled .Values.operators.refuseAtAdmission (contains "microservice" (include "muster.controllers" .)) (not $url) }}
-# Without Prometheus, a canary check can never run.
+      | default (dig "prometheus" "url" "" (.Values.microservices | default dict))
+      | default (include "muster.metricsURL" .) }}
+{{- $checks := concat
+      (keys (dig "prometheus" "checks" dict (.Values.microservices | default dict) | default dict))
+      (keys (dig "microservices" "prometheus" "checks" dict .Values.operators.config | default dict)) | uniq | sortAlpha }}
+{{- if and .Values.operators.enabled .Values.operators.refuseAtAdmission (contains "microservice" (include "muster.controllers" .)) }}
+# Rejects a canary check that can never run. muster-api recognizes this policy by its name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -22,9 +26,16 @@ spec:
   # A stored service that has a check must still accept other changes, such as a rollback.
   - expression: >-
       !object.spec.?rollout.?check.hasValue() || oldObject != null && object.spec.?rollout.?check == oldObject.spec.?rollout.?check
+    {{- if $url }}
+      || object.spec.rollout.check.?name.orValue("") in {{ prepend $checks "" | toJson }}
+    message: >-
+      spec.rollout.check: unknown check; use one of
+      {{ join ", " $checks | default "the checks that an administrator adds to microservices.prometheus.checks in Muster's chart" }}
+    {{- else }}
     message: >-
       spec.rollout.check: the check cannot run, because no Prometheus is configured; remove the check, or ask an administrator to set
       microservices.prometheus.url in Muster's chart
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
