@@ -1,14 +1,14 @@
 import { useQuery } from '@tanstack/react-query'
-import { Suspense, lazy, useState } from 'react'
+import { useState } from 'react'
 import { useSearchParams } from 'react-router'
 
 import { capitalize } from '../format/text'
 import { Failed, Loading, Note } from '../ui/states'
 import { type TabProps, apiPath, detailsQuery } from '../workload/workload'
+// Screen is not loaded lazily, because it must take the focus at once, before the user types.
+import Screen from './Screen'
 import type { Notice } from './connection'
 import './terminal.css'
-
-const Screen = lazy(() => import('./Screen'))
 
 interface Session {
   number: number
@@ -57,12 +57,10 @@ export default function TerminalTab({ workload }: TabProps) {
       </div>
       <p role="status"><Status notice={notice} open={open} /></p>
       {session && (
-        <Suspense fallback={<Loading label="the terminal" />}>
-          <Screen
-            key={session.number} open={open} screenReader={screenReader} onNotice={setNotice}
-            url={`${location.origin}${apiPath(workload)}/terminal?${new URLSearchParams({ pod: session.pod, container: session.container }).toString()}`}
-          />
-        </Suspense>
+        <Screen
+          key={session.number} open={open} screenReader={screenReader} onNotice={setNotice}
+          url={`${location.origin}${apiPath(workload)}/terminal?${new URLSearchParams({ pod: session.pod, container: session.container }).toString()}`}
+        />
       )}
     </div>
   )

@@ -22,6 +22,12 @@ const refused: Notice = { code: 'Refused', title: 'cannot open a WebSocket', det
 
 // connect attaches a terminal to the shell at a URL, until the shell ends or the signal aborts.
 export async function connect(terminal: Terminal, url: string, signal: AbortSignal, report: (notice: Notice) => void) {
+  // Input is kept until the shell is ready.
+  const typedAhead: string[] = []
+  let type = (text: string) => void typedAhead.push(text)
+  const input = terminal.onData((text) => type(text))
+  signal.addEventListener('abort', () => input.dispose())
+
   // A browser does not reveal why a WebSocket was refused, so a plain request checks first. It also renews the sign-in.
   const check = async () => (await send(new Request(url, { signal }))).headers.get('Muster-Renewal') ?? ''
   try {
@@ -46,10 +52,10 @@ export async function connect(terminal: Terminal, url: string, signal: AbortSign
 
   let ending = refused
   terminal.onResize(resize)
-  terminal.onData((text) => {
+  const sendInput = (text: string): undefined => {
     const bytes = new TextEncoder().encode(text)
     for (let at = 0; at < bytes.length; at += maxMessage) transmit(bytes.subarray(at, at + maxMessage))
-  })
+  }
   socket.onopen = () => {
     ending = lost
     resize()
@@ -60,8 +66,13 @@ export async function connect(terminal: Terminal, url: string, signal: AbortSign
       return
     }
     const notice = JSON.parse(data) as Notice
-    if (notice.code === 'Connected') report(notice)
-    else ending = notice
+    if (notice.code !== 'Connected') {
+      ending = notice
+      return
+    }
+    type = sendInput
+    type(typedAhead.splice(0).join(''))
+    report(notice)
   }
   socket.onclose = () => {
     clearInterval(renewing)
