@@ -64,4 +64,5 @@ func TestAnOwnerRunsServicesAndVMsInABrowser(t *testing.T) {
 		return issued.Status.Token
 	}
 	testcluster.Browse(ctx, t, "owner.spec.ts", c.APIURL(), token("owner"), "MUSTER_TOKEN_VIEWER="+token("viewer"))
+	testcluster.Browse(ctx, t, "servers.spec.ts", c.APIURL(), token("owner"))
 }

@@ -24,7 +24,7 @@ export function Sentence({ draft, onChange, errorAt, knownChannels }: Props) {
   const bound = (key: 'subject' | 'aggregation' | 'comparison' | 'threshold' | 'for' | 'recipients' | 'channels') => ({
     value: draft[key], onChange: (event: { target: { value: string } }) => onChange({ ...draft, [key]: event.target.value }),
   })
-  const line = (fields: string[], content: ReactNode, hint?: string | false) => (
+  const line = (fields: string[], content: ReactNode, hint?: string) => (
     <div>
       {content}
       {fields.map((field) => errorAt(field) && <small key={field} id={id + field} className="error" role="alert">{capitalize(errorAt(field) ?? '')}</small>)}
@@ -59,7 +59,7 @@ export function Sentence({ draft, onChange, errorAt, knownChannels }: Props) {
           is <select {...control('comparison', 'Comparison')} {...bound('comparison')}><Options of={[['Above', 'above'], ['Below', 'below']]} /></select>{' '}
           <input {...control('threshold', 'Threshold')} {...bound('threshold')} {...verbatim} maxLength={32} placeholder={metric.examples} /> for {duration}
         </>},
-      </>, ['cpu', 'memory'].includes(metric.name) && 'A percentage refers to a pod’s limit, or to its request if the pod has no limit.')}
+      </>, metric.hint)}
       {line(['recipients'], <>notify <input {...control('recipients', 'Recipients')} {...bound('recipients')} {...verbatim} placeholder="mail addresses and WeCom user IDs" /></>)}
       {line(
         ['channels'], <>through <input {...control('channels', 'Channels')} {...bound('channels')} {...verbatim} placeholder="the default channels" />.</>,

@@ -1,4 +1,5 @@
 // The kinds and metrics that a rule can watch. They mirror the Go packages jobview and workloadmetrics.
+// The Go test TestAlertFormMatchesTheServer reads this file, and needs one line for each kind and metric.
 
 export interface Kind {
   // name is the kind's name in a rule, and api is its Kubernetes kind.
@@ -40,30 +41,36 @@ export interface Metric {
   type: 'pod' | 'service' | 'lasting' | 'momentary'
   // examples are thresholds, or durations for a lasting event.
   examples?: string
+  // hint explains how a threshold is read.
+  hint?: string
   appliesTo?: (kind: Kind) => boolean
 }
 
 const isService = ({ name }: Kind) => name === 'service'
+const isVM = ({ name }: Kind) => name === 'vm'
 const runsJobs = ({ type }: Kind) => type !== 'server'
 
-export const memory: Metric = { name: 'memory', title: 'memory use', type: 'pod', examples: '80% or 2Gi' }
+const ofLimit = 'A percentage refers to a pod’s limit, or to its request if the pod has no limit.'
+const inPercent = 'The threshold is a percentage: 5 means 5%, and 0.05 means 0.05%.'
+
+export const memory: Metric = { name: 'memory', title: 'memory use', type: 'pod', examples: '80% or 2Gi', hint: ofLimit }
 
 const metrics: Metric[] = [
   memory,
-  { name: 'cpu', title: 'CPU use', type: 'pod', examples: '80% or 500m' },
-  { name: 'cpuThrottling', title: 'CPU throttling', type: 'pod', examples: '25%' },
+  { name: 'cpu', title: 'CPU use', type: 'pod', examples: '80% or 500m', hint: ofLimit },
+  { name: 'cpuThrottling', title: 'CPU throttling', type: 'pod', examples: '25%', hint: inPercent },
   { name: 'networkReceive', title: 'received bytes per second', type: 'pod', examples: '10Mi' },
   { name: 'networkTransmit', title: 'sent bytes per second', type: 'pod', examples: '10Mi' },
   { name: 'disk', title: 'disk use', type: 'pod', examples: '90% or 20Gi' },
-  { name: 'gpu', title: 'GPU utilization', type: 'pod', examples: '5%' },
+  { name: 'gpu', title: 'GPU utilization', type: 'pod', examples: '5%', hint: inPercent },
   { name: 'gpuMemory', title: 'GPU memory use', type: 'pod', examples: '90% or 30Gi' },
   { name: 'restarts', title: 'restarts in 10 minutes', type: 'pod', examples: '3' },
   { name: 'requestRate', title: 'requests per second', type: 'service', examples: '100', appliesTo: isService },
-  { name: 'errorRate', title: 'error rate', type: 'service', examples: '1%', appliesTo: isService },
-  { name: 'latency', title: 'latency (95th percentile)', type: 'service', examples: '300ms', appliesTo: isService },
+  { name: 'errorRate', title: 'error rate', type: 'service', examples: '1%', hint: inPercent, appliesTo: isService },
+  { name: 'latency', title: 'latency (95th percentile)', type: 'service', examples: '300ms', hint: 'The threshold needs a unit, such as 300ms or 2s.', appliesTo: isService },
   { name: 'jobFailed', title: 'a failure', type: 'momentary', appliesTo: runsJobs },
   { name: 'jobWaiting', title: 'the waiting time', type: 'lasting', examples: '30m', appliesTo: runsJobs },
-  { name: 'vmDown', title: 'the downtime', type: 'lasting', examples: '5m', appliesTo: ({ name }) => name === 'vm' },
+  { name: 'vmDown', title: 'the downtime', type: 'lasting', examples: '5m', appliesTo: isVM },
   { name: 'rolloutAborted', title: 'a failed or aborted rollout', type: 'momentary', appliesTo: isService },
 ]
 

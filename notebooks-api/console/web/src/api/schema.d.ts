@@ -3792,6 +3792,8 @@ export interface components {
             value?: string;
         };
         ServiceVersion: {
+            /** @description The fields of the spec that differ from the previous stored version, such as image or env. Only in the list of versions. */
+            changed?: string[] | null;
             /** Format: date-time */
             created: string;
             image: string;
@@ -3801,7 +3803,7 @@ export interface components {
             number: number;
             /** @description RollingOut, Served, Failed, Aborted, Superseded or RolledBack. Absent for versions from before Muster recorded outcomes. */
             outcome?: string;
-            /** @description Whether this is the latest version that all pods have run. */
+            /** @description Whether this is the latest version that all pods have run. It is also true if the service has no ready pods now. */
             serving: boolean;
         };
         ServiceVersionList: {
@@ -4053,6 +4055,8 @@ export interface components {
             claimName?: string;
             /** Format: date-time */
             created?: string;
+            /** @description The size that the VM has. A VM that is not running has the CPUs and memory of its next start. */
+            currentSize: components["schemas"]["VMSize"];
             diskSize?: string;
             /** @description Whether a node drain waits until the VM is stopped. */
             disruptionBudget?: boolean;
@@ -4074,6 +4078,8 @@ export interface components {
             /** @description True if the workload has a problem that persists until a person fixes it. */
             needsAction?: boolean;
             node?: string;
+            /** @description The requested values that are not applied yet. For a running VM, message has the reason. */
+            pendingSize?: components["schemas"]["VMSize"];
             /** @description The phase of the LightVM: Waiting, Starting, Running, Stopping, Stopped or Failed. */
             phase: string;
             /** @description The statuses of up to 200 of the workload's pods. Pods with a problem come first. Omitted in lists. */
@@ -4087,7 +4093,7 @@ export interface components {
             requests?: {
                 [key: string]: string;
             };
-            /** @description The size in the VM's spec. A running VM can still have its previous size. */
+            /** @description The requested size, from the VM's spec. See currentSize for the size that the VM has. */
             size: components["schemas"]["VMSize"];
             /** @description The Secret with the public keys that log in as root. */
             sshKeysSecret?: string;

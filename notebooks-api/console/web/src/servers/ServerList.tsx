@@ -5,8 +5,8 @@ import { Link, useLocation } from 'react-router'
 import { count } from '../format/text'
 import { formatDuration, useNow } from '../format/time'
 import { Cell } from '../ui/Cell'
-import { NamespaceSelect } from '../ui/Namespace'
 import { Failed, Loading } from '../ui/states'
+import type { Scope } from './scope'
 import { type Server, markOf } from './server'
 import './servers.css'
 
@@ -14,6 +14,7 @@ interface Props<T> {
   title: string
   noun: string
   query: UseQueryResult<T[]>
+  scope: Scope
   // empty explains the kind of workload when the list is empty.
   empty: string
   // columns are hidden on phones.
@@ -23,8 +24,8 @@ interface Props<T> {
   children: ReactNode
 }
 
-// ServerList is the page that lists the services or VMs of a namespace. Servers that need attention come first.
-export function ServerList<T extends Server>({ title, noun, query, empty, columns, status, children }: Props<T>) {
+// ServerList is the page that lists the services or VMs in a scope. Servers that need attention come first.
+export function ServerList<T extends Server>({ title, noun, query, scope, empty, columns, status, children }: Props<T>) {
   const now = useNow()
   // A page that has deleted a server leaves a notice in the history entry.
   const notice = (useLocation().state as { notice?: string } | null)?.notice
@@ -32,18 +33,24 @@ export function ServerList<T extends Server>({ title, noun, query, empty, column
   return (
     <>
       <title>{`${title} · Muster`}</title>
-      <h1 className="headline">{servers ? summarize(servers, noun) : title}</h1>
+      <h1 className="headline">{servers ? summarize(servers, noun, scope) : title}</h1>
       {notice && <p className="subhead" role="status">{notice}</p>}
       {servers?.length === 0 && <p className="subhead">{empty}</p>}
       <section className="near">
-        <div className="bar"><NamespaceSelect />{children}</div>
+        <div className="bar">
+          <select aria-label="Namespace" value={scope.all ? '' : scope.namespace} onChange={(event) => scope.choose(event.target.value)}>
+            {scope.offersAll && <option value="">All namespaces</option>}
+            {scope.choices.map((name) => <option key={name}>{name}</option>)}
+          </select>
+          {children}
+        </div>
         <Failed of={query} />
         {query.isPending && <Loading label={`${noun}s`} />}
         {servers && servers.length > 0 && (
           <table className="rows multiline">
             <thead>
               <tr>
-                <th><span className="sr">State</span></th><th>Name</th><th>Status</th>
+                <th><span className="sr">State</span></th><th>Name</th>{scope.all && <th className="x">Namespace</th>}<th>Status</th>
                 {Object.keys(columns).map((name) => <th key={name} className="x">{name}</th>)}
                 <th className="x">Queue</th><th className="n x">Age</th>
               </tr>
@@ -53,6 +60,7 @@ export function ServerList<T extends Server>({ title, noun, query, empty, column
                 <tr key={server.id}>
                   <td><Cell mark={markOf(server)} label={needsAttention(server) ? 'Needs attention' : server.state} /></td>
                   <td><Link className="m" to={encodeURIComponent(server.id)}>{server.name}</Link></td>
+                  {scope.all && <td className="x q">{server.namespace}</td>}
                   <td className="wide" title={server.message}>{status(server)}</td>
                   {Object.entries(columns).map(([name, cell]) => <td key={name} className="x clipped">{cell(server)}</td>)}
                   <td className="x q">{server.effectiveQueue}</td>
@@ -69,8 +77,8 @@ export function ServerList<T extends Server>({ title, noun, query, empty, column
 
 const needsAttention = (server: Server) => markOf(server) === 'error'
 
-function summarize(servers: Server[], noun: string): string {
-  if (servers.length === 0) return `This namespace has no ${noun}s.`
+function summarize(servers: Server[], noun: string, { all }: Scope): string {
+  if (servers.length === 0) return `${all ? 'Your namespaces have' : 'This namespace has'} no ${noun}s.`
   const running = servers.filter(({ state }) => state === 'Running').length
   const [first, ...others] = servers.filter(needsAttention)
   const total = count(servers.length, noun)

@@ -4,7 +4,7 @@ import { Facts } from '../servers/Facts'
 import { Cell, type Mark } from '../ui/Cell'
 import { abort, promote, promoteStep, retry } from './actions'
 import type { Canary, Service } from './queries'
-import { isReplacingPods } from './summary'
+import { isReplacingPods, isScaledToZero } from './summary'
 
 // Rollout shows the traffic split, the steps and the check of a canary.
 export function Rollout({ service, canary, onAction }: { service: Service; canary: Canary; onAction: OnAction }) {
@@ -22,7 +22,7 @@ export function Rollout({ service, canary, onAction }: { service: Service; canar
           <ActionButton action={abort(service, canary)} onAction={onAction} />
         </span>
       </div>
-      {(splits || canary.weight === 0) && !isReplacingPods(canary) && <Split canary={canary} />}
+      {(splits || canary.weight === 0) && !isReplacingPods(canary) && !isScaledToZero(service) && <Split canary={canary} />}
       <ol className="canary-steps">
         {canary.steps?.map((weight, i) => (
           <li key={weight} aria-current={i + 1 === canary.step ? 'step' : undefined}>

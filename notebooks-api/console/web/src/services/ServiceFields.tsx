@@ -51,7 +51,7 @@ export function ReplicaFields({ form }: Props) {
 
 function RolloutFields({ form, settings }: Props) {
   const { canary, check, onMissingData } = form.values
-  const checkHint = settings?.checkQuery ? 'The service has a custom query. A name here replaces it.' : 'Optional, such as traefik or envoy.'
+  const checkHint = settings?.checkQuery ? 'The service has a custom query. A name here replaces it.' : 'Optional. The name of a check that the administrator has defined with its limit, such as traefik or envoy.'
   return (
     <fieldset>
       <legend>Rollout</legend>

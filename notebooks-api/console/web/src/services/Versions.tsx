@@ -5,6 +5,7 @@ import { ActionButton, type OnAction } from '../servers/ActionButton'
 import { Cell, type Mark } from '../ui/Cell'
 import { retry, rollBack } from './actions'
 import type { Service, Version } from './queries'
+import { hasReadyPods, isScaledToZero } from './summary'
 
 const recent = 3
 
@@ -16,6 +17,16 @@ const outcomes: Record<string, [Mark, string]> = {
   Superseded: ['free', 'superseded'],
   RolledBack: ['free', 'rolled back'],
 }
+
+function currentOutcome(service: Service): [Mark, string] {
+  if (hasReadyPods(service)) return ['has', 'serving']
+  return isScaledToZero(service) ? ['free', 'current, scaled to zero'] : ['wants', 'current, no ready pod']
+}
+
+// fieldNames has the console's names for fields of the spec.
+const fieldNames: Record<string, string> = { args: 'arguments', env: 'variables', resources: 'CPU or memory' }
+
+const changesOf = ({ changed }: Version) => changed?.map((field) => fieldNames[field] ?? field).join(', ')
 
 interface Props {
   service: Service
@@ -37,16 +48,17 @@ export function Versions({ service, versions, onAction }: Props) {
       </div>
       <table className="rows multiline versions">
         <thead>
-          <tr><th><span className="sr">State</span></th><th>Version</th><th>Image</th><th>Outcome</th><th className="n x">Created</th><th><span className="sr">Actions</span></th></tr>
+          <tr><th><span className="sr">State</span></th><th>Version</th><th>Image</th><th className="x">Changed</th><th>Outcome</th><th className="n x">Created</th><th><span className="sr">Actions</span></th></tr>
         </thead>
         <tbody>
           {shown.map((version) => {
-            const [mark, outcome] = version.serving ? ['has' as const, 'serving'] : (outcomes[version.outcome ?? ''] ?? ['free', 'not recorded'])
+            const [mark, outcome] = version.serving ? currentOutcome(service) : (outcomes[version.outcome ?? ''] ?? ['free', 'not recorded'])
             return (
               <tr key={version.number}>
                 <td><Cell mark={mark} /></td>
                 <td>Version {version.number}</td>
                 <td className="m clipped" title={version.image}>{version.image}</td>
+                <td className="x clipped" title={changesOf(version)}>{changesOf(version)}</td>
                 <td className="wide" title={version.message}>{outcome}{version.message && `: ${version.message}`}</td>
                 <td className="n x q">{formatTime(new Date(version.created), now)}</td>
                 <td className="n acts"><Actions service={service} versions={versions} version={version} onAction={onAction} /></td>

@@ -2,6 +2,7 @@ import { queryOptions } from '@tanstack/react-query'
 
 import { api, dataOf } from '../api/client'
 import type { components } from '../api/schema'
+import { type Scope, listOptions } from '../servers/scope'
 import { pollInterval } from '../servers/server'
 
 type Schemas = components['schemas']
@@ -12,12 +13,10 @@ export type ServiceChange = Schemas['ServiceChange']
 
 export const kind = 'Microservice'
 
-export const servicesIn = (namespace: string) =>
+export const servicesIn = (scope: Scope) =>
   queryOptions({
-    queryKey: ['services', 'list', namespace],
-    queryFn: async ({ signal }) => dataOf(await api.GET('/v1/services', { params: { query: { namespace } }, signal })).items ?? [],
-    enabled: namespace !== '',
-    refetchInterval: pollInterval,
+    queryKey: ['services', 'list', scope.listed],
+    ...listOptions(scope, async (namespace, signal) => dataOf(await api.GET('/v1/services', { params: { query: { namespace } }, signal })).items ?? []),
   })
 
 // serviceQuery queries a service and its versions. The versions are read last, so that they are never older than the

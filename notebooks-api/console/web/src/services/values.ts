@@ -67,6 +67,7 @@ function rolloutChange(before: Values, after: Values): ServiceChange {
     reject('steps', 'use percentages from 1 to 100, such as 5, 25, 100')
   }
   const check = after.check.trim()
+  if (check !== before.check && /^[\d.,]+\s*(%|m?s)?$/.test(check)) reject('check', 'use the name of a check, such as traefik or envoy, instead of a limit')
   return {
     ...((!before.canary || after.steps !== before.steps) && { steps }),
     ...(after.interval !== before.interval && { interval: after.interval.trim() || '1m' }),

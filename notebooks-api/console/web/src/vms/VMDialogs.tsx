@@ -7,6 +7,7 @@ import { Checkbox, FormError, NameField, QueueField, TextField, useForm } from '
 import { paramsOf, useChange } from '../servers/server'
 import { FormDialog } from '../ui/FormDialog'
 import type { VM } from './queries'
+import { sizeOf } from './summary'
 
 const newVM = { name: '', queue: '', image: '', cpu: '1', memory: '1Gi', disk: '10Gi', storageClass: '', ephemeral: false, sshKeys: '', firstStart: '' }
 
@@ -68,6 +69,7 @@ export function ResizeDialog({ vm, onClose }: Props) {
   return (
     <FormDialog title={`Resize ${vm.name}`} action="Resize" onSubmit={() => request.mutateAsync(form.values)} onClose={onClose}>
       <p>A running VM is resized without a reboot. More CPUs or memory need quota in its queue and capacity on its node.</p>
+      {vm.pendingSize && <p>The fields show the requested size, which is not applied yet. The VM has {sizeOf(vm) || 'no limits'}.</p>}
       <div className="fields">
         <TextField form={form} name="cpu" label="CPUs" hint="Such as 2 or 500m." />
         <TextField form={form} name="memory" label="Memory" hint="Such as 4Gi." />

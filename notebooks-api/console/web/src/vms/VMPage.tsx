@@ -14,7 +14,7 @@ import { WorkloadTabs } from '../workload/WorkloadTabs'
 import type { Workload } from '../workload/workload'
 import { VMActions } from './VMActions'
 import { type VM, kind, vmQuery } from './queries'
-import { diskOf, phaseOf, sizeOf, summarize } from './summary'
+import { diskOf, pendingResizeOf, phaseOf, sizeOf, summarize } from './summary'
 import './vms.css'
 
 export default function VMPage() {
@@ -39,6 +39,7 @@ function Page({ vm }: { vm: VM }) {
         Size: sizeOf(vm), Disk: diskOf(vm), 'Address in the cluster': vm.address, 'Host name': vm.hostname, Node: vm.node,
         'First-start script': vm.firstStart?.state.toLowerCase(),
       }} />
+      {vm.pendingSize && <Facts of={{ 'Requested size': pendingResizeOf(vm) }} />}
       {phase === 'Running' && <HowToConnect vm={vm} />}
       <WorkloadTabs workload={workload} />
       {dialog}

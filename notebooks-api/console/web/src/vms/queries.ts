@@ -2,18 +2,17 @@ import { queryOptions } from '@tanstack/react-query'
 
 import { api, dataOf } from '../api/client'
 import type { components } from '../api/schema'
+import { type Scope, listOptions } from '../servers/scope'
 import { pollInterval } from '../servers/server'
 
 export type VM = components['schemas']['VM']
 
 export const kind = 'LightVM'
 
-export const vmsIn = (namespace: string) =>
+export const vmsIn = (scope: Scope) =>
   queryOptions({
-    queryKey: ['vms', 'list', namespace],
-    queryFn: async ({ signal }) => dataOf(await api.GET('/v1/vms', { params: { query: { namespace } }, signal })).items ?? [],
-    enabled: namespace !== '',
-    refetchInterval: pollInterval,
+    queryKey: ['vms', 'list', scope.listed],
+    ...listOptions(scope, async (namespace, signal) => dataOf(await api.GET('/v1/vms', { params: { query: { namespace } }, signal })).items ?? []),
   })
 
 export const vmQuery = (id: string) =>

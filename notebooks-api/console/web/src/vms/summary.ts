@@ -10,12 +10,21 @@ export function phaseOf({ phase, stopped }: VM): string {
   return phase === 'Stopped' ? 'Starting' : phase
 }
 
-export function sizeOf({ size: { cpu, memory } }: VM): string {
-  return [cpu && `${cpu} ${cpu === '1' ? 'CPU' : 'CPUs'}`, memory && `${memory} of memory`].filter(Boolean).join(', ')
+function describeSize({ cpu, memory, disk }: VM['size']): string {
+  return [cpu && `${cpu} ${cpu === '1' ? 'CPU' : 'CPUs'}`, memory && `${memory} of memory`, disk && `${disk} of disk`].filter(Boolean).join(', ')
 }
 
-export function diskOf({ ephemeral, diskSize, size }: VM): string | undefined {
-  return ephemeral ? 'not persistent' : (diskSize ?? size.disk)
+// sizeOf returns the CPUs and memory that a VM has, which can differ from the requested size.
+export const sizeOf = ({ currentSize }: VM) => describeSize({ ...currentSize, disk: '' })
+
+export const diskOf = ({ ephemeral, currentSize }: VM) => (ephemeral ? 'not persistent' : currentSize.disk)
+
+// pendingResizeOf returns the requested values that a VM does not have yet, with the reason. It returns undefined if there are none.
+export function pendingResizeOf(vm: VM): string | undefined {
+  if (!vm.pendingSize) return undefined
+  const size = describeSize(vm.pendingSize)
+  if (vm.stopped) return `${size}, applied at the next start`
+  return `${size}, not applied yet${vm.message && phaseOf(vm) === 'Running' ? `: ${vm.message}` : ''}`
 }
 
 export function summarize(vm: VM, now: Date): Summary {
@@ -41,5 +50,6 @@ function sentenceOf(vm: VM, now: Date): string {
 
 function detailOf(vm: VM): string | undefined {
   if (phaseOf(vm) === 'Stopped') return `it uses no CPU or memory${vm.ephemeral ? '' : ', and its disk is kept'}`
+  if (phaseOf(vm) === 'Running' && vm.pendingSize) return 'a resize is not applied yet' // The message is beside the requested size.
   return vm.message ?? (vm.firstStart?.state === 'Failed' ? vm.firstStart.message : undefined)
 }
