@@ -130,6 +130,9 @@ type SubmitRequest struct {
 }
 
 func (a *API) submitJob(ctx context.Context, r *SubmitRequest) (*JobResponse, error) {
+	if r.DryRun != "" {
+		server.DryRun(ctx)
+	}
 	if err := a.screen(ctx, r); err != nil {
 		return nil, err
 	}

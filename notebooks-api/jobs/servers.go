@@ -59,6 +59,9 @@ func (a *API) registerServers(api huma.API) {
 }
 
 func (a *API) submitServer(ctx context.Context, kind *jobview.Kind, r *ManifestRequest) (*manifestResponse, error) {
+	if r.DryRun != "" {
+		server.DryRun(ctx)
+	}
 	if err := a.screen(ctx, &SubmitRequest{RawBody: r.RawBody}); err != nil {
 		return nil, err
 	}

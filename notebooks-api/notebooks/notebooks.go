@@ -176,6 +176,9 @@ type CreateRequest struct {
 const fieldManager = "muster-api"
 
 func (a *API) create(ctx context.Context, r *CreateRequest) (*Created, error) {
+	if r.DryRun != "" {
+		server.DryRun(ctx)
+	}
 	caller := auth.From(ctx)
 	nb, notes, err := r.Body.Notebook(cmp.Or(r.Body.Namespace, caller.Home()), r.Body.Name)
 	if err != nil {

@@ -14,7 +14,7 @@ type Change struct {
 	// ID is the request ID, which also appears in the log.
 	ID string
 	At time.Time
-	// Caller is the user name, and Operation is the OpenAPI operation ID.
+	// Caller is the user name, and Operation is the OpenAPI operation ID. For a dry run, Operation ends with -dry-run.
 	Caller, Operation string
 	// Quota is the name under which the caller's requests are limited.
 	Quota string
@@ -22,6 +22,8 @@ type Change struct {
 	Subject, Name string
 	Status        int
 }
+
+const dryRunSuffix = "-dry-run"
 
 // maxNoted is the size limit in bytes for caller-supplied values that are stored after the request ends. The limit is
 // large enough for a kind, a namespace and a name.
@@ -40,6 +42,9 @@ func (s *Server) reportChange(r *http.Request, resp *recorder, caller *auth.Call
 	}
 	change := &Change{ID: info.id, At: started, Caller: caller.Name, Quota: caller.Quota(), Operation: info.operation.OperationID,
 		Subject: info.subject, Status: resp.status}
+	if info.dryRun {
+		change.Operation += dryRunSuffix
+	}
 	if location := resp.Header().Get("Location"); location != "" {
 		change.Subject = path.Base(location)
 	}

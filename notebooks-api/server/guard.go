@@ -134,6 +134,9 @@ func (s *Server) logRequest(r *http.Request, resp *recorder, caller *auth.Caller
 	if caller != nil {
 		values = append(values, "user", caller.Name)
 	}
+	if requestNotes(r.Context()).dryRun {
+		values = append(values, "dryRun", true)
+	}
 	s.options.Log.Log(r.Context(), level, message, append(values, requestNotes(r.Context()).all()...)...)
 }
 

@@ -16,6 +16,8 @@ type notes struct {
 	subject   string
 	// repeated is true if the request replays an earlier request with the same idempotency key.
 	repeated bool
+	// dryRun is true if the request only validates a change.
+	dryRun bool
 
 	mu     sync.Mutex
 	values []any
@@ -44,6 +46,9 @@ func Note(ctx context.Context, name, value string) {
 // Repeated excludes a request from the audit trail, because it replays an earlier request with the same idempotency
 // key.
 func Repeated(ctx context.Context) { requestNotes(ctx).repeated = true }
+
+// DryRun marks a request as a dry run in the log and the audit trail.
+func DryRun(ctx context.Context) { requestNotes(ctx).dryRun = true }
 
 func (n *notes) all() []any {
 	n.mu.Lock()
