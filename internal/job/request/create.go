@@ -57,6 +57,9 @@ func (e *TakenError) Error() string { return e.Problem + ". " + e.Fix }
 func Create(ctx context.Context, objects Objects, r *Submission) (Result, error) {
 	var result Result
 	o := r.Object
+	if err := checkUploads(r.Kind, o); err != nil {
+		return result, err
+	}
 	namesake, err := r.namesake(ctx, objects)
 	if err != nil {
 		return result, err
