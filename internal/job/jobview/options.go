@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -36,5 +37,8 @@ func (o *Options) Annotate(job metav1.Object) {
 		}
 		annotations[key] = value
 		job.SetAnnotations(annotations)
+		if o, ok := job.(*unstructured.Unstructured); ok { // The value in a CronJob's template would take precedence.
+			unstructured.RemoveNestedField(o.Object, runAnnotationPath(key)...)
+		}
 	}
 }

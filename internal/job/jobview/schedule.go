@@ -83,7 +83,7 @@ func (k *Kind) Schedule() *Kind {
 // passOnAnnotations copies the annotations that apply to each run from a CronJob to its Job template.
 func passOnAnnotations(o *unstructured.Unstructured) error {
 	for _, key := range v1alpha1.OfRuns {
-		path := []string{"spec", "jobTemplate", "metadata", "annotations", key}
+		path := runAnnotationPath(key)
 		value, set := o.GetAnnotations()[key]
 		if _, overridden, _ := unstructured.NestedString(o.Object, path...); !set || overridden {
 			continue
@@ -93,6 +93,25 @@ func passOnAnnotations(o *unstructured.Unstructured) error {
 		}
 	}
 	return nil
+}
+
+// LiftRunAnnotations moves the annotations that apply to each run from the Job template of a CronJob to the CronJob. A
+// submission copies them to the template again, so each setting has only one place to edit.
+func (k *Kind) LiftRunAnnotations(o *unstructured.Unstructured) {
+	if k != Schedule {
+		return
+	}
+	for _, key := range v1alpha1.OfRuns {
+		if value, set, _ := unstructured.NestedString(o.Object, runAnnotationPath(key)...); set {
+			unstructured.RemoveNestedField(o.Object, runAnnotationPath(key)...)
+			_ = unstructured.SetNestedField(o.Object, value, "metadata", "annotations", key) // A stored object has valid metadata.
+		}
+	}
+}
+
+// runAnnotationPath returns the field path of an annotation in the Job template of a CronJob.
+func runAnnotationPath(key string) []string {
+	return []string{"spec", "jobTemplate", "metadata", "annotations", key}
 }
 
 func readSchedule(s *batchv1.CronJob) Job {

@@ -31,5 +31,6 @@ func Clone(k *jobview.Kind, job *unstructured.Unstructured) *unstructured.Unstru
 	}
 	k.Unsuspend(clone)
 	k.RemoveDefaultGangSize(clone)
+	k.LiftRunAnnotations(clone)
 	return clone
 }

@@ -36,3 +36,35 @@ spec: {template: {spec: {nodeSelector: {disk: ssd}}}}`: &want} {
 		t.Error(diff)
 	}
 }
+
+func TestTheRunsOfACronJobGetAChangedTimeLimit(t *testing.T) {
+	const key = "muster.sh/time-limit"
+	for name, c := range map[string]struct {
+		change func(*unstructured.Unstructured) *unstructured.Unstructured
+		want   string
+	}{
+		"clone": {func(o *unstructured.Unstructured) *unstructured.Unstructured { return Clone(jobview.Schedule, o) }, "2h"},
+		"edited clone": {func(o *unstructured.Unstructured) *unstructured.Unstructured {
+			clone := Clone(jobview.Schedule, o)
+			clone.SetAnnotations(map[string]string{key: "3h"})
+			return clone
+		}, "3h"},
+		"option": {func(o *unstructured.Unstructured) *unstructured.Unstructured {
+			(&jobview.Options{TimeLimit: "4h"}).Annotate(o)
+			return o
+		}, "4h"},
+	} {
+		var schedule unstructured.Unstructured
+		if err := yaml.Unmarshal([]byte(`{apiVersion: batch/v1, kind: CronJob, metadata: {name: a, annotations: {muster.sh/time-limit: 1h}},
+spec: {jobTemplate: {metadata: {annotations: {muster.sh/time-limit: 2h}}, spec: {}}}}`), &schedule); err != nil {
+			t.Fatal(err)
+		}
+		o := c.change(&schedule)
+		if err := jobview.Schedule.Complete(o, "muster"); err != nil {
+			t.Fatal(err)
+		}
+		if got, _, _ := unstructured.NestedString(o.Object, "spec", "jobTemplate", "metadata", "annotations", key); got != c.want {
+			t.Errorf("%s: runs have the time limit %q, want %q", name, got, c.want)
+		}
+	}
+}
