@@ -66,7 +66,7 @@ func (a *API) details(ctx context.Context, w *workload) (*WorkloadDetails, error
 	if job := w.view; job != nil {
 		d.User, d.Queue, d.Requests = job.User, job.EffectiveQueue, job.Requests
 		d.Started, d.Finished, d.Deleted = job.Started, job.Finished, job.Deleted
-		if job.State == jobs.Queued { // A Kubernetes Job has a start time while its pods wait.
+		if job.State == jobs.Queued { // A job that has lost its pods can be queued again.
 			d.Started = time.Time{}
 		}
 	} else {

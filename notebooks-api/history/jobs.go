@@ -89,6 +89,25 @@ func (s *Store) DeletedJob(ctx context.Context, id string) (*DeletedJob, error) 
 	return &found[0], nil
 }
 
+// JobStarts maps the IDs of the existing jobs in the given states to the field "started" of Job.Shown. It omits jobs
+// without that field.
+func (s *Store) JobStarts(ctx context.Context, states []string) (map[string]time.Time, error) {
+	w := &where{}
+	w.and("deleted =", int64(never))
+	w.in("state", states)
+	found, err := rows(ctx, s, selectDeletedJobs+w.String(), w.args, scanDeletedJob)
+	starts := map[string]time.Time{}
+	for i := range found {
+		var shown struct {
+			Started time.Time `json:"started"`
+		}
+		if json.Unmarshal(found[i].Shown, &shown) == nil && !shown.Started.IsZero() {
+			starts[found[i].ID] = shown.Started
+		}
+	}
+	return starts, err
+}
+
 // Scope is a job kind in a namespace, the unit in which access to jobs is granted.
 type Scope struct{ Kind, Namespace string }
 

@@ -62,7 +62,7 @@ func (x *Index) setPod(pod *corev1.Pod) {
 		}
 		status := g.Kind.Inspect(pod)
 		x.pods[g][pod.UID], x.groupsOf[pod.UID] = status, groups
-		if r := x.byPods[g]; r != nil && r.job.isNewOOMKill(&status) {
+		if r := x.byPods[g]; r != nil && (r.job.isNewOOMKill(&status) || r.job.Started.IsZero() && r.job.isEarlierStart(&status)) {
 			x.recompute(r) // The pod can be deleted before the next refresh.
 		}
 	}

@@ -31,6 +31,8 @@ type Index struct {
 	evidence
 	// recordedWaits maps job IDs to the last wait message that was written to the history.
 	recordedWaits map[string]string
+	// restoredStarts maps the IDs of jobs that are not yet in the index to their start times from the history.
+	restoredStarts map[string]time.Time
 	// followers maps job IDs to the channels that are notified when the job changes.
 	followers map[string]map[chan struct{}]bool
 	// recentlyDeleted holds the IDs of recently deleted jobs.
@@ -119,7 +121,10 @@ func (x *Index) put(kind *jobview.Kind, o *unstructured.Unstructured) {
 		if x.byKey[known.key] == known { // Updating a schedule changes its key.
 			delete(x.byKey, known.key)
 		}
-		r.scheduleUser, r.job.OOMKilled = known.scheduleUser, known.job.OOMKilled
+		r.scheduleUser = known.scheduleUser
+		r.job.inherit(&known.job)
+	} else {
+		x.restoreStart(&r.job)
 	}
 	x.set(r)
 	if known == nil && kind.IsSchedule() {

@@ -34,8 +34,8 @@ type Job struct {
 	Pods      int       `json:"pods,omitempty" doc:"The number of pods that the job has when all of them are running."`
 	Indexes   *Indexes  `json:"indexes,omitempty" doc:"The status of the indexes of an array job."`
 	Created   time.Time `json:"created,omitzero"`
-	Started   time.Time `json:"started,omitzero" doc:"The time at which the job started, if its object reports it."`
-	Finished  time.Time `json:"finished,omitzero" doc:"The time at which the job ended, if its object reports it."`
+	Started   time.Time `json:"started,omitzero" doc:"The time at which the job's first pod started to run, after any wait in the queue. Omitted if no pod is known to have run. It is reset when the job is resumed."`
+	Finished  time.Time `json:"finished,omitzero" doc:"The time at which the job succeeded, failed or was cancelled, if known."`
 	Deleted   time.Time `json:"deleted,omitzero" doc:"The time at which the job's object was deleted. Deleted jobs are returned only with gone=true."`
 	RetryOf   string    `json:"retryOf,omitempty" doc:"The ID of the job that this job retries."`
 
@@ -143,7 +143,7 @@ func newJobView(j *jobview.Job) Job {
 	view := Job{
 		ID: string(o.GetUID()), Kind: j.Kind.API, Namespace: o.GetNamespace(), Name: cmp.Or(o.GetName(), o.GetGenerateName()),
 		Queue: j.Queue, User: annotations[v1alpha1.SubmittedByAnnotation], Actions: supportedActions(j), Progress: j.Progress,
-		Pods: j.Wanted, Created: utc(o.GetCreationTimestamp().Time), Started: utc(j.Started), Finished: utc(j.Finished),
+		Pods: j.Wanted, Created: utc(o.GetCreationTimestamp().Time), Finished: utc(j.EndTime()),
 		RetryOf: annotations[v1alpha1.RetryOfAnnotation], RunOf: j.RunOf, Application: fmt.Sprintf("%.253s", j.Application()),
 	}
 	if x := j.Indexes; x != nil {

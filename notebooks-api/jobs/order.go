@@ -71,7 +71,7 @@ func (o order) position(j listed) position {
 	case "gpu":
 		p.number = thousandths(j.requests["nvidia.com/gpu"])
 	case "started":
-		if j.job.State != Queued && !j.job.Started.IsZero() { // A Kubernetes Job has a start time while its pods wait.
+		if j.job.State != Queued && !j.job.Started.IsZero() { // A job that has lost its pods can be queued again.
 			p.number = j.job.Started.Unix()
 		}
 	case "duration":
@@ -94,7 +94,7 @@ func (j *Job) duration(now time.Time) time.Duration {
 	if end.IsZero() || end.After(now) {
 		end = now
 	}
-	return end.Sub(j.Started)
+	return max(0, end.Sub(j.Started))
 }
 
 // compare returns a negative number if a comes before b. Of two jobs with equal values, the newer job comes first.

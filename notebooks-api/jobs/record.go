@@ -29,14 +29,15 @@ func (x *Index) Inventory() []history.TrackedObject {
 	return objects
 }
 
-// needsRecording reports whether the job's state, reason, message, user or end time has changed since the job was last
+// needsRecording reports whether the job's state, reason, message, user or times have changed since the job was last
 // recorded. A job's progress changes constantly, so progress is written only together with another change.
 func (r *record) needsRecording() bool {
 	if r.recorded == nil {
 		return true
 	}
 	a, b := r.recorded, &r.job
-	return a.State != b.State || a.Reason != b.Reason || a.Message != b.Message || a.User != b.User || !a.Finished.Equal(b.Finished)
+	return a.State != b.State || a.Reason != b.Reason || a.Message != b.Message || a.User != b.User ||
+		!a.Started.Equal(b.Started) || !a.Finished.Equal(b.Finished)
 }
 
 // liveNote returns the history event for an existing job.

@@ -49,6 +49,7 @@ func (x *Index) compute(r *record) {
 	seen := x.observed(r)
 	s := r.stored.Status(seen)
 	r.job.noteOOMKills(s.Pods)
+	r.job.noteStart(s.Pods)
 	r.job.show(&s)
 	r.withPods = r.job.podDetail()
 	if r.wait = ""; s.State != jobview.Failed {
@@ -101,7 +102,7 @@ func (a *API) viewFromObject(ctx context.Context, kind *jobview.Kind, o *unstruc
 	r := newRecord(kind, o)
 	a.index.mu.RLock()
 	if known := a.index.byID[r.job.ID]; known != nil {
-		r.job.OOMKilled = known.job.OOMKilled
+		r.job.inherit(&known.job)
 	}
 	a.index.compute(r)
 	a.index.mu.RUnlock()

@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/notebooks-api/history"
 )
 
 // kinds are the kinds that /v1/jobs serves.
@@ -31,6 +32,8 @@ type Watcher struct {
 	log     *slog.Logger
 	// pods is an optional second store that also receives all pods.
 	pods cache.ReflectorStore
+	// past is nil if there is no database.
+	past *history.Store
 	// pending is the number of watches that have not completed their initial list.
 	pending atomic.Int32
 }
@@ -51,6 +54,13 @@ const kindRetryInterval = 30 * time.Second
 
 // Run keeps the index in sync until ctx is done.
 func (w *Watcher) Run(ctx context.Context) {
+	if w.past != nil {
+		limited, cancel := context.WithTimeout(ctx, restoreTimeout)
+		err := w.index.restoreStarts(limited, w.past)
+		if cancel(); err != nil {
+			w.log.Warn("cannot read the history; jobs whose pods were deleted have no start time", "error", err)
+		}
+	}
 	var running sync.WaitGroup
 	for _, kind := range kinds {
 		running.Go(func() { w.follow(ctx, kind) })

@@ -72,6 +72,7 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 	}
 	index.Record(p.recorder)
 	watcher.AlsoFill(pods)
+	watcher.RestoreFrom(store)
 	p.recorder.Follow(index.Inventory, pods.Inventory)
 	return p, nil
 }

@@ -31,7 +31,9 @@ type Job struct {
 	// Progress describes the workload's progress, if it is known.
 	Progress string
 	// Ended reports whether the state is final, and Failed whether the workload has failed.
-	Ended, Failed     bool
+	Ended, Failed bool
+	// Started is the start time that the object reports. For most kinds it precedes the wait in the queue. See
+	// PodStatus.Started.
 	Started, Finished time.Time
 	// Paused reports whether the spec suspends the workload. The controller may not have acted on the spec yet.
 	Paused bool

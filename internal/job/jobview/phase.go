@@ -1,7 +1,9 @@
 package jobview
 
 import (
+	"regexp"
 	"strings"
+	"time"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -50,4 +52,22 @@ func (j *Job) Phase() Phase {
 // Cancellation returns a message with the user that cancelled the job and the time.
 func (j *Job) Cancellation() string {
 	return "cancelled by " + j.Object.GetAnnotations()[v1alpha1.CancelledByAnnotation]
+}
+
+// cancellationTime matches the time in the annotation muster.sh/cancelled-by, which has the form "USER at TIME" or
+// "USER at TIME: REASON".
+var cancellationTime = regexp.MustCompile(` at (\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)`)
+
+// EndTime returns when the job succeeded, failed or was cancelled, or the zero time if that is unknown. The object of a
+// cancelled job is usually only suspended, and then reports no end time.
+func (j *Job) EndTime() time.Time {
+	if j.Phase() != Cancelled {
+		return j.Finished
+	}
+	if match := cancellationTime.FindStringSubmatch(j.Cancellation()); match != nil {
+		if at, err := time.Parse(time.RFC3339, match[1]); err == nil {
+			return at
+		}
+	}
+	return j.Finished
 }

@@ -36,6 +36,10 @@ type PodStatus struct {
 
 	uid     types.UID
 	created time.Time
+	// started is when the first container of the pod started, or zero. Init containers do not count.
+	started time.Time
+	// namespace is for the commands in messages.
+	namespace string
 	// since is when the pod's problem began, if that time is known.
 	since time.Time
 	// failed is when the container that ExitCode refers to last failed, or zero.
@@ -65,6 +69,34 @@ type PodStatus struct {
 // Created returns the creation time of the pod.
 func (s *PodStatus) Created() time.Time { return s.created }
 
+// Started returns when the first container of the pod started, or the zero time. Init containers do not count.
+func (s *PodStatus) Started() time.Time { return s.started }
+
+// startOf returns the value of PodStatus.Started for a pod.
+func startOf(pod *corev1.Pod) (first time.Time) {
+	note := func(t time.Time) {
+		// A container that could not start reports the Unix epoch.
+		if t.Unix() > 0 && (first.IsZero() || t.Before(first)) {
+			first = t
+		}
+	}
+	for i := range pod.Status.ContainerStatuses {
+		c := &pod.Status.ContainerStatuses[i]
+		if c.State.Running != nil {
+			note(c.State.Running.StartedAt.Time)
+		}
+		for _, end := range []*corev1.ContainerStateTerminated{c.State.Terminated, c.LastTerminationState.Terminated} {
+			if end != nil {
+				note(end.StartedAt.Time)
+			}
+		}
+		if c.RestartCount > 1 && !first.IsZero() { // The status no longer contains the first run.
+			note(timeOf(pod.Status.StartTime))
+		}
+	}
+	return first
+}
+
 // Terminating is the phase of a pod that is being deleted.
 const Terminating corev1.PodPhase = "Terminating"
 
@@ -73,6 +105,7 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	s := PodStatus{
 		Name: pod.Name, Role: k.Role(pod), Node: pod.Spec.NodeName, Phase: cmp.Or(pod.Status.Phase, corev1.PodPending),
 		uid: pod.UID, created: pod.CreationTimestamp.Time, queue: PodQueue(pod), coscheduled: pod.Labels[coschedulingGroup] != "",
+		started: startOf(pod), namespace: pod.Namespace,
 	}
 	if k.podSets == nil && !s.hasEnded() {
 		s.requests = sparkconf.PodRequests(&pod.Spec)

@@ -2455,7 +2455,7 @@ export interface components {
             effectiveQueue?: string;
             /**
              * Format: date-time
-             * @description The time at which the job ended, if its object reports it.
+             * @description The time at which the job succeeded, failed or was cancelled, if known.
              */
             finished?: string;
             /** @description The scheduler's start forecast at the time of the submission or dry run. */
@@ -2521,7 +2521,7 @@ export interface components {
             schedule?: components["schemas"]["ScheduleTiming"];
             /**
              * Format: date-time
-             * @description The time at which the job started, if its object reports it.
+             * @description The time at which the job's first pod started to run, after any wait in the queue. Omitted if no pod is known to have run. It is reset when the job is resumed.
              */
             started?: string;
             /**

@@ -1,0 +1,63 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/notebooks-api/history"
+)
+
+// The start time in a job's object precedes the wait in the queue, so Job.Started comes from the job's pods. Pods can be
+// deleted before their job. The index therefore remembers the time, and restores it from the history after a restart.
+
+// isEarlierStart reports whether noteStart takes the start time of a pod. A pod that is older than the job belongs to an
+// earlier job, and a terminating pod can be left over from before the job was resumed.
+func (j *Job) isEarlierStart(p *jobview.PodStatus) bool {
+	return !p.Started().IsZero() && !p.Created().Before(j.Created) && (p.Phase != jobview.Terminating || j.State.isStopped()) &&
+		(j.Started.IsZero() || p.Started().Before(j.Started))
+}
+
+// noteStart remembers when the first pod started.
+func (j *Job) noteStart(pods []jobview.PodStatus) {
+	for i := range pods {
+		if p := &pods[i]; j.isEarlierStart(p) {
+			j.Started = p.Started().UTC()
+		}
+	}
+}
+
+// isStopped reports whether a job in this state neither runs nor waits to run.
+func (s State) isStopped() bool { return s == Suspended || s.isTerminal() }
+
+// inherit copies the facts about deleted pods from an earlier version of the job. A resumed job waits in its queue again,
+// so it gets a new start time.
+func (j *Job) inherit(earlier *Job) {
+	j.OOMKilled = earlier.OOMKilled
+	if resumed := earlier.State.isStopped() && !j.State.isStopped(); !resumed {
+		j.Started = earlier.Started
+	}
+}
+
+// restoreTimeout limits how long the history can delay the start of the watches.
+const restoreTimeout = 2 * time.Second
+
+// RestoreFrom makes Run read the start times of stopped jobs from the history.
+func (w *Watcher) RestoreFrom(past *history.Store) { w.past = past }
+
+// restoreStarts loads the start times of stopped jobs, whose pods may no longer exist.
+func (x *Index) restoreStarts(ctx context.Context, past *history.Store) error {
+	starts, err := past.JobStarts(ctx, []string{string(Suspended), string(Succeeded), string(Failed), string(Cancelled)})
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.restoredStarts = starts
+	return err
+}
+
+// restoreStart sets the start time of a job that is new to the index.
+func (x *Index) restoreStart(j *Job) {
+	if j.State.isStopped() {
+		j.Started = x.restoredStarts[j.ID]
+	}
+	delete(x.restoredStarts, j.ID)
+}

@@ -1,0 +1,98 @@
+package jobs
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/notebooks-api/history"
+)
+
+const startedJobID = "00000000-0000-0000-0000-000000000001"
+
+func hour(n int) time.Time { return time.Date(2030, 1, 1, n, 0, 0, 0, time.UTC) }
+
+// putJob stores a version of a Job that was created at hour 0. If cancelled is set, the Job was cancelled at hour 5.
+func putJob(t *testing.T, x *Index, version int, cancelled bool) *Job {
+	t.Helper()
+	annotations, conditions := "", ""
+	if cancelled {
+		annotations, conditions = `muster.sh/cancelled-by: "ann at 2030-01-01T05:00:00Z"`, `{type: Suspended, status: "True"}`
+	}
+	x.put(jobview.BatchJob, parseObject(t, fmt.Sprintf(`{apiVersion: batch/v1, kind: Job,
+metadata: {namespace: a, name: train, uid: %s, resourceVersion: "%d", creationTimestamp: "2030-01-01T00:00:00Z", annotations: {%s}},
+spec: {suspend: %t, template: {metadata: {annotations: {muster.sh/gang-members: "1"}}}},
+status: {startTime: "2030-01-01T00:00:00Z", conditions: [%s]}}`, startedJobID, version, annotations, cancelled, conditions)))
+	return &x.get(startedJobID).job
+}
+
+// runPod adds a pod of the Job and deletes the pod again.
+func runPod(x *Index, created time.Time, state corev1.ContainerState) {
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: "a", Name: "train-0", UID: types.UID("pod"), CreationTimestamp: metav1.NewTime(created),
+			Labels: map[string]string{jobview.BatchJob.Label: "train"},
+		},
+		Spec:   corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}}},
+		Status: corev1.PodStatus{StartTime: new(metav1.NewTime(created)), ContainerStatuses: []corev1.ContainerStatus{{Name: "main", State: state}}},
+	}
+	x.setPod(pod)
+	x.dropPod(pod)
+}
+
+func runningSince(n int) corev1.ContainerState {
+	return corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(hour(n))}}
+}
+
+func TestAJobRunsFromItsFirstPodUntilItIsCancelled(t *testing.T) {
+	x := NewIndex()
+	putJob(t, x, 1, false)
+	runPod(x, hour(0), runningSince(2))
+	runPod(x, hour(0), runningSince(3))
+	job := putJob(t, x, 2, true)
+	job.Deleted = hour(8)
+	if !job.Started.Equal(hour(2)) || job.duration(hour(9)) != 3*time.Hour {
+		t.Errorf("started at %v and ran for %v, want hour 2 and 3h", job.Started, job.duration(hour(9)))
+	}
+	if job = putJob(t, x, 3, false); !job.Started.IsZero() || !job.Finished.IsZero() {
+		t.Errorf("the resumed job has the times %v and %v", job.Started, job.Finished)
+	}
+}
+
+func TestAJobThatNeverRanHasNoStartTime(t *testing.T) {
+	x := NewIndex()
+	putJob(t, x, 1, false)
+	runPod(x, hour(-2), runningSince(-1)) // The pod of an earlier job with the same name.
+	runPod(x, hour(0), corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull"}})
+	runPod(x, hour(0), corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "StartError", StartedAt: metav1.Unix(0, 0)}})
+	if job := putJob(t, x, 2, true); !job.Started.IsZero() || job.duration(hour(9)) >= 0 {
+		t.Errorf("started at %v and ran for %v", job.Started, job.duration(hour(9)))
+	}
+}
+
+func TestTheStartTimeSurvivesARestartOfTheServer(t *testing.T) {
+	past, err := history.Open(filepath.Join(t.TempDir(), "history.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer past.Close()
+	before, after := NewIndex(), NewIndex()
+	putJob(t, before, 1, false)
+	runPod(before, hour(0), runningSince(2))
+	putJob(t, before, 2, true)
+	if err := past.Write(t.Context(), before.get(startedJobID).entry(time.Time{})); err != nil {
+		t.Fatal(err)
+	}
+	if err := after.restoreStarts(t.Context(), past); err != nil {
+		t.Fatal(err)
+	}
+	if job := putJob(t, after, 2, true); !job.Started.Equal(hour(2)) {
+		t.Errorf("started at %v, want hour 2", job.Started)
+	}
+}
