@@ -77,7 +77,7 @@ func Obstacle(ctx context.Context, live client.Reader, kind *jobview.Kind, pod *
 	reports := slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
 		return e.Action == "Scheduling" || e.Action == "Binding" || e.Reason == "Scheduled" || e.Reason == "FailedScheduling"
 	})
-	unexplained := pending + ", which reported no cause. See kubectl events --for pod/" + pod.Name
+	unexplained := pending + ", which reported no cause. See kubectl events --for pod/" + pod.Name + " -n " + pod.Namespace
 	if len(reports) == 0 {
 		return unexplained
 	}

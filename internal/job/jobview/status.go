@@ -188,10 +188,10 @@ func (j *Job) slowStart(seen *Observed) string {
 	case pod == nil: // The caller may lack the permission to list pods.
 		return "no pod is running yet. See the events of the " + j.Kind.API
 	case pod.Node == "":
-		return fmt.Sprintf("waiting for a node for pod %s. See kubectl describe pod %[1]s", pod.Name)
+		return fmt.Sprintf("waiting for a node for pod %s. See kubectl describe pod %[1]s -n %[2]s", pod.Name, pod.namespace)
 	}
-	return fmt.Sprintf("waiting for node %s to pull the images and run the init containers of pod %s. See kubectl describe pod %[2]s",
-		pod.Node, pod.Name)
+	return fmt.Sprintf("waiting for node %s to pull the images and run the init containers of pod %s. See kubectl describe pod %[2]s -n %[3]s",
+		pod.Node, pod.Name, pod.namespace)
 }
 
 // operatorGracePeriod is how long another project's operator may take to create the first pod.

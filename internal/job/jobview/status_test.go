@@ -335,8 +335,8 @@ func TestMessagesNameTheCause(t *testing.T) {
 	for _, c := range []struct{ job, pods, want string }{
 		{deadline, "", "time limit of 95s"},
 		{"metadata: {annotations: {muster.sh/time-limit: 1m, " + v1alpha1.TimeLimitStateAnnotation + ": '{}'}}, " + deadline, "", "time limit of 1m"},
-		{"spec: {}", "{spec: {volumes: [{persistentVolumeClaim: {claimName: lab-home}}]}, status: {conditions: [{type: " +
-			string(v1alpha1.VerdictPodCondition) + ", reason: VolumeUnavailable}]}}", "pvc lab-home"},
+		{"spec: {}", "{metadata: {namespace: a}, spec: {volumes: [{persistentVolumeClaim: {claimName: lab-home}}]}, status: {conditions: [{type: " +
+			string(v1alpha1.VerdictPodCondition) + ", reason: VolumeUnavailable}]}}", "pvc lab-home -n a"},
 		{"spec: {}", "{metadata: {uid: p}, spec: {nodeName: node}}", "no addresses left"},
 		{"spec: {}", `{spec: {schedulingGates: [{name: example.com/gate}]},
   status: {conditions: [{type: PodScheduled, status: "False", reason: SchedulingGated, message: blocked}]}}`, "example.com/gate"},

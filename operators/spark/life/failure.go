@@ -73,7 +73,7 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 		fix = "Use an image that contains the Spark Connect server, or add the server's JAR with spark.jars or spark.jars.packages"
 	}
 	if fix == "" {
-		fix = "See muster logs " + l.App.Name
+		fix = "See muster logs " + l.App.Name + " -n " + l.App.Namespace
 	}
 	return fmt.Sprintf("driver exited with code %d%s. %s", exit.ExitCode, why, fix)
 }

@@ -115,6 +115,6 @@ func (l *life) limitStart(driver *corev1.Pod) {
 		why = l.StartObstacle()
 	}
 	l.fail(cause.StartTimeout, fmt.Sprintf("driver didn't start on its node within %s: %s", duration.HumanDuration(limit),
-		cmp.Or(why, "kubectl describe pod "+driver.Name+" may show the reason")))
+		cmp.Or(why, "kubectl describe pod "+driver.Name+" -n "+driver.Namespace+" may show the reason")))
 	l.step.Delete = append(l.step.Delete, driver) // Otherwise the driver could still start while the application waits for its next run.
 }

@@ -42,7 +42,7 @@ func TestADriverThatCannotStartIsGivenUp(t *testing.T) {
 		"image pull fails until the timeout": {
 			pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, time.Hour)}, ContainerStatuses: noImage}, state: "FAILING", why: "within 60m: container main: ImagePullBackOff: no such image"},
 		"a volume cannot be mounted, which the status does not show": {
-			limit: "90s", pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 2*time.Minute)}}, state: "FAILING", why: "within 90s: kubectl describe pod pi-driver"},
+			limit: "90s", pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 2*time.Minute)}}, state: "FAILING", why: "within 90s: kubectl describe pod pi-driver -n a"},
 		"timeout disabled": {
 			limit: "0", pod: corev1.PodStatus{Conditions: []corev1.PodCondition{since(corev1.PodScheduled, 72*time.Hour)}, ContainerStatuses: noImage}, state: "SUBMITTED", why: "no such image"},
 		"its queue has a default": {

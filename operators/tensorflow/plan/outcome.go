@@ -62,7 +62,7 @@ func (p *planner) whyFailed() (code cause.Code, why, fix string) {
 		if n := len(final); n > 0 && !p.canDoWithout(r, n) {
 			pod, failure := firstFailure(final)
 			if p.cleanPodPolicy() != kubeflow.CleanPodPolicyAll {
-				fix = fmt.Sprintf("See muster logs tf/%s --role %s", p.job.Name, strings.TrimPrefix(pod.Name, p.job.Name+"-"))
+				fix = fmt.Sprintf("See muster logs tf/%s --role %s -n %s", p.job.Name, strings.TrimPrefix(pod.Name, p.job.Name+"-"), p.job.Namespace)
 			}
 			if n > 1 {
 				failure.Message = fmt.Sprintf("%s failed. First, %s", countOfKind(n, r.kind), failure.Message)
