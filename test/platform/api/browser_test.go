@@ -25,6 +25,8 @@ func TestPeopleSeeTheirJobsInABrowser(t *testing.T) {
 		testcluster.Browse(s.ctx, t, file, s.replicas[0], s.tokens["a"],
 			"MUSTER_TOKEN_VIEWER="+s.tokens["viewer"], "MUSTER_TOKEN_ADMIN="+s.tokens["admin"])
 	}
+	t.Run("forms", func(t *testing.T) { browse(t, "forms.spec.ts") })
+	t.Run("session", func(t *testing.T) { browse(t, "session.spec.ts") })
 	t.Run("user", func(t *testing.T) { browse(t, "console.spec.ts") })
 	t.Run("administrator", func(t *testing.T) { browse(t, "admin.spec.ts") })
 	t.Run("viewer", func(t *testing.T) {

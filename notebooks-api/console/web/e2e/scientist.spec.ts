@@ -1,6 +1,6 @@
 import { type Page, expect, test } from '@playwright/test'
 
-import { confirm, create, expectAccessible, expectFits, headersOf, openPage, signIn } from './support'
+import { confirm, create, expectAccessible, expectFits, headersOf, openPage, openTab, signIn } from './support'
 import { job } from './workloads'
 
 function jobOf(name: string, cpu: string, more: object = {}) {
@@ -209,7 +209,11 @@ test('a schedule is created, run, cloned, paused and deleted', async ({ page }) 
   await page.getByRole('button', { name: 'Resume nightly' }).click()
   await expect(row).not.toContainText('Paused')
 
-  await row.getByRole('link', { name: /Running/ }).click()
+  await row.getByRole('link', { name: 'nightly', exact: true }).click()
+  await openTab(page, 'Logs')
+  await expect(field(page, 'Run')).toContainText('nightly-run-')
+  await page.getByRole('link', { name: 'Open this run' }).click()
+  await expect(page.getByText('run of nightly')).toBeVisible()
   await page.getByRole('link', { name: 'Clone and edit' }).click()
   const clone = await submit(page)
   await openPage(page, 'Schedules')

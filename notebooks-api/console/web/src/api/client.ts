@@ -2,6 +2,7 @@ import createClient from 'openapi-fetch'
 
 import { detailForPeople, titleForPeople } from '../format/problem'
 import type { components, paths } from './schema'
+import { confirmSession, endSession } from './session'
 
 type Schemas = components['schemas']
 export type Job = Schemas['Job']
@@ -32,8 +33,14 @@ export class Problem extends Error {
   }
 }
 
-// send wraps fetch and throws a Problem if the request fails. On a 401 response, it redirects to the sign-in page,
-// which returns to the current page.
+// sessionEnded asks the user to sign in again, and returns the problem for a change that was refused with status 401.
+export function sessionEnded(): Problem {
+  void endSession()
+  return new Problem('your session had ended, so nothing was changed', 401, 'Try again.')
+}
+
+// send wraps fetch and throws a Problem if the request fails. If the session has ended, a read waits until the user has
+// signed in again, so that no error replaces a form. A change fails, because the user may sign in much later.
 export async function send(request: Request): Promise<Response> {
   let response: Response
   try {
@@ -42,8 +49,13 @@ export async function send(request: Request): Promise<Response> {
     if (request.signal.aborted) throw error
     throw new Problem('Cannot reach the server', 0, 'Your jobs keep running. This page retries automatically.')
   }
-  if (response.status === 401) location.assign(`/login?next=${encodeURIComponent(location.pathname + location.search)}`)
+  if (response.status === 401) {
+    if (request.method !== 'GET') throw sessionEnded()
+    await endSession()
+    return send(request)
+  }
   if (!response.ok) throw await parseProblem(response)
+  confirmSession()
   return response
 }
 

@@ -31,6 +31,11 @@ export function resourcesIn(keys: Iterable<string>): Resource[] {
   return [...known.filter((k) => present.has(k.key)), ...others.map((key) => ({ key, name: key, show: formatNumber }))]
 }
 
+// withUnit returns an amount with its unit, such as "1 CPU" or "0.5 CPUs".
+export function withUnit({ name, show }: Omit<Resource, 'key'>, n: number): string {
+  return `${show(n)} ${show(n) === '1' ? name.replace(/PUs$/, 'PU') : name}`
+}
+
 // describeAmounts lists resources in words, such as "1 GPU, 0.25 CPUs, 512 MiB of memory".
 export function describeAmounts(amounts: Record<string, string> | undefined): string {
   return resourcesIn(Object.keys(amounts ?? {})).filter(({ key }) => amount(amounts?.[key]) > 0).map(({ key, name, show }) => {

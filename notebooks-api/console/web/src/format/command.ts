@@ -14,3 +14,15 @@ export function commandLine(command: string, args: Argument[]): string {
 export function displayCommand(words: string[]): string {
   return words.map((word) => (/^[\w./:+=,@%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ')
 }
+
+// Kubernetes expands the words of a container's command: $(NAME) becomes the value of a variable, and $$ becomes $.
+
+// escapeDollars returns the word that Kubernetes expands to the given text.
+export function escapeDollars(text: string): string {
+  return text.replace(/\$(?=[$(])/g, () => '$$')
+}
+
+// unescapeDollars reverses escapeDollars.
+export function unescapeDollars(word: string): string {
+  return word.replaceAll('$$', () => '$')
+}

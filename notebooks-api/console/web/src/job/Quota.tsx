@@ -2,7 +2,7 @@ import type { CSSProperties } from 'react'
 import { Link } from 'react-router'
 
 import type { Gang, Job } from '../api/client'
-import { type Resource, amount, resourcesIn } from '../format/amounts'
+import { type Resource, amount, resourcesIn, withUnit } from '../format/amounts'
 import { formatTime, useNow } from '../format/time'
 import { Cells } from '../ui/Cell'
 import { startTimeOf } from '../whatif/forecast'
@@ -34,7 +34,7 @@ export function QuotaChart({ job, gang, quota }: { job: Job; gang: Gang; quota: 
   const request = `${job.name} requests ${show(requested)}${excess > 0 ? `: ${show(excess)} more than the quota leaves` : ''}`
   return (
     <section>
-      <div role="img" aria-label={`Queue ${quota.queue} uses ${show(used)} of ${show(limit)} ${name}. ${request}.`}>
+      <div role="img" aria-label={`Queue ${quota.queue} uses ${show(used)} of ${withUnit({ name, show }, limit)}. ${request}.`}>
         <Timeline axis={axis} start={start}>
           <div className="quota-chart" style={{ height: chartHeight }}>
             {shares.map((share, i) => (
@@ -44,7 +44,7 @@ export function QuotaChart({ job, gang, quota }: { job: Job; gang: Gang; quota: 
             ))}
             <span className="block want" style={block(used, requested, submitted, start?.at.getTime() ?? axis.end)}>{label(requested, request)}</span>
             {start && <span className="block runs" style={block(Math.min(usedAtStart, limit - requested), requested, start.at.getTime(), axis.end)} />}
-            <span className="limit" style={{ bottom: limit * scale }}><span>quota: {show(limit)} {name}</span></span>
+            <span className="limit" style={{ bottom: limit * scale }}><span>quota: {withUnit({ name, show }, limit)}</span></span>
           </div>
         </Timeline>
       </div>

@@ -1,11 +1,13 @@
 import { useQuery } from '@tanstack/react-query'
-import { type CSSProperties, useEffect, useMemo, useSyncExternalStore } from 'react'
+import { type CSSProperties, useEffect, useMemo, useState, useSyncExternalStore } from 'react'
+import { Link } from 'react-router'
 
 import { permissionsQuery } from '../api/permissions'
 import { useDebounced } from '../ui/debounce'
 import { Segments } from '../ui/Segments'
-import { Note } from '../ui/states'
-import { type TabProps, type Workload, apiPath } from '../workload/workload'
+import { Failed, Loading, Note } from '../ui/states'
+import { runsQuery } from '../workload/Runs'
+import { type TabProps, type Workload, apiPath, isSchedule, logsLink } from '../workload/workload'
 import { Feed, type View } from './feed'
 import { type Filter, canGrow, isFiltered, useSettings } from './filter'
 import { Filters } from './Filters'
@@ -19,11 +21,33 @@ import { type Zone, localZoneName } from './zone'
 import './logs.css'
 
 export default function LogsTab({ workload }: TabProps) {
-  if (useQuery(permissionsQuery(workload.namespace)).data?.logs !== false) return <Log workload={workload} />
+  if (useQuery(permissionsQuery(workload.namespace)).data?.logs !== false) return isSchedule(workload) ? <RunLog workload={workload} /> : <Log workload={workload} />
   return (
     <Note title="You do not have permission to read logs">
       <p>Ask an administrator of the namespace {workload.namespace} for the permission to get pods/log.</p>
     </Note>
+  )
+}
+
+// RunLog shows the log of one run of a schedule. The default is the latest run.
+function RunLog({ workload }: TabProps) {
+  const query = useQuery(runsQuery(workload.id, workload.namespace))
+  const [chosen, choose] = useState('')
+  if (!query.data) return query.error ? <Failed of={query} /> : <Loading label="runs" />
+  const runs = query.data.items ?? []
+  const run = runs.find(({ id }) => id === chosen) ?? runs[0]
+  if (!run) return <Note title="No runs yet"><p>A schedule has no log of its own. The log of each run appears here.</p></Note>
+  const { id = '', kind, namespace, name, state } = run
+  return (
+    <>
+      <div className="head">
+        <select aria-label="Run" value={id} onChange={(event) => choose(event.target.value)}>
+          {runs.map((option) => <option key={option.id} value={option.id}>{option.name} ({option.state.toLowerCase()})</option>)}
+        </select>
+        <Link className="link" to={`/jobs/${id}${logsLink()}`}>Open this run</Link>
+      </div>
+      <Log key={id} workload={{ collection: 'jobs', id, kind, namespace, name, live: state === 'Queued' || state === 'Running' }} />
+    </>
   )
 }
 

@@ -9,7 +9,7 @@ import { demandOf, keysOf } from '../queues/tree'
 import { Segments } from '../ui/Segments'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
-import { type Resource, amount, resourcesIn } from '../format/amounts'
+import { type Resource, amount, resourcesIn, withUnit } from '../format/amounts'
 import { count, list } from '../format/text'
 import { formatTime, useNow } from '../format/time'
 import { type By, loadQuery, sumOf } from './load'
@@ -85,7 +85,7 @@ function describeFreeCapacity({ items, total, unavailable }: Pool, { key, name, 
   const left = Math.max(0, amount(total[key]) - closed - sumOf(items, key))
   const requested = items.reduce((sum, queue) => sum + demandOf(queue, key), 0)
   const demand = requested > 0 ? `, and the waiting workloads of all tenants request ${show(requested)}` : ''
-  return `${show(left)} ${name} are free${demand}.${closed > 0 ? ` Another ${show(closed)} are on nodes that are cordoned or not ready.` : ''}`
+  return `${withUnit({ name, show }, left)} ${show(left) === '1' ? 'is' : 'are'} free${demand}.${closed > 0 ? ` Another ${show(closed)} are on nodes that are cordoned or not ready.` : ''}`
 }
 
 // UsageHistory shows the usage chart once history data is available.

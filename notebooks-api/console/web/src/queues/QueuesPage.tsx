@@ -5,7 +5,7 @@ import { allQueues } from '../api/queries'
 import { Failed, Loading, Note } from '../ui/states'
 import { Segments } from '../ui/Segments'
 import { Terminal } from '../ui/Terminal'
-import { type Resource, resourcesIn } from '../format/amounts'
+import { type Resource, resourcesIn, withUnit } from '../format/amounts'
 import { list } from '../format/text'
 import { QueueBar } from './QueueBar'
 import { type Claim, claimsOf } from './reclaim'
@@ -72,10 +72,10 @@ function summary(rows: Row[], { name, show }: Resource): string {
   if (borrowers.length > 0) {
     const sum = borrowers.reduce((all, row) => all + row.borrowed, 0)
     const names = borrowers.length > 3 ? `${borrowers.length} queues` : list(borrowers.map((row) => row.queue.name))
-    return `${names} ${borrowers.length === 1 ? 'has' : 'have'} borrowed ${show(sum)} ${name}.`
+    return `${names} ${borrowers.length === 1 ? 'has' : 'have'} borrowed ${withUnit({ name, show }, sum)}.`
   }
   const used = leaves.reduce((all, row) => all + row.used, 0)
-  return `Queues are using ${show(used)} ${name}, and none has borrowed any.`
+  return `Queues are using ${withUnit({ name, show }, used)}, and none has borrowed any.`
 }
 
 function Table({ rows, resource: { show, name } }: { rows: Row[]; resource: Resource }) {

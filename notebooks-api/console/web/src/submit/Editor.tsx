@@ -49,7 +49,8 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
       namespace={namespace} onChange={(value) => onChange({ ...draft, edits: { ...draft.edits, [field.label]: value } })}
     />
   )
-  const hasErrors = problem !== undefined || Object.keys(invalid).length > 0
+  const isRejected = problem !== undefined && problem.status !== 401
+  const hasErrors = isRejected || Object.keys(invalid).length > 0
   const placeholder = hasErrors ? 'Correct the error to get an estimate.' : (dryRun.error?.message ?? 'The estimate appears while you type.')
   return (
     <div className="two slim submit">
@@ -74,7 +75,7 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
         {form && <ModeButton text={text} formText={() => toYAML(manifestWith(draft.edits))} onChange={(value) => onChange({ ...draft, text: value })} />}
       </div>
       <div className="outcome">
-        <Estimate job={isPreviewable && !problem ? dryRun.data?.job : undefined} placeholder={placeholder} busy={dryRun.isFetching} />
+        <Estimate job={isPreviewable && !isRejected ? dryRun.data?.job : undefined} placeholder={placeholder} busy={dryRun.isFetching} />
         <p className="error" role="alert">{text === undefined && other}</p>
         <button form="job" className="btn go tall" disabled={busy}>{timing || hasOwnTiming ? 'Create the schedule' : 'Submit the job'}</button>
       </div>

@@ -1,7 +1,7 @@
 import { usePermissions } from '../api/permissions'
 import { type ControlProps, Field } from '../ui/Field'
 import { QueueOptions } from '../ui/QueueOptions'
-import { type FormField, fileName, splitLines } from './fields'
+import { type FormField, addFiles, fileName, splitLines, uploadedName } from './fields'
 import { Upload } from './Upload'
 
 interface Props {
@@ -61,17 +61,16 @@ function QueueSelect({ control, value, disabled, namespace, onChange }: InputPro
 
 function FileList({ value, disabled, namespace, onChange }: InputProps) {
   const urls = splitLines(value)
-  // A new file replaces a file with the same name.
-  const add = (added: string[]) => onChange([...urls.filter((url) => !added.map(fileName).includes(fileName(url))), ...added].join('\n'))
   return (
     <>
       {urls.map((url) => (
         <div key={url} className="bar">
-          <span className="m">{fileName(url)}</span>
-          <button type="button" className="link as" aria-label={`Remove ${fileName(url)}`} disabled={disabled} onClick={() => onChange(urls.filter((other) => other !== url).join('\n'))}>Remove</button>
+          <span className="m">{uploadedName(url)}</span>
+          {uploadedName(url) !== fileName(url) && <span className="q">named <span className="m">{fileName(url)}</span> in the pod</span>}
+          <button type="button" className="link as" aria-label={`Remove ${uploadedName(url)}`} disabled={disabled} onClick={() => onChange(urls.filter((other) => other !== url).join('\n'))}>Remove</button>
         </div>
       ))}
-      {!disabled && <Upload label="Upload files" namespace={namespace} multiple onUploaded={add} />}
+      {!disabled && <Upload label="Upload files" namespace={namespace} multiple onUploaded={(added) => onChange(addFiles(value, added))} />}
     </>
   )
 }

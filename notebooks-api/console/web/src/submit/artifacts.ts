@@ -1,6 +1,6 @@
 import { queryOptions } from '@tanstack/react-query'
 
-import { Problem, api, dataOf } from '../api/client'
+import { Problem, api, dataOf, sessionEnded } from '../api/client'
 
 export const uploadKey = ['upload']
 
@@ -25,6 +25,7 @@ export function upload(file: File, namespace: string, onProgress: (fraction: num
     request.onloadend = () => {
       const { url, title } = (request.response ?? {}) as { url?: string; title?: string }
       if (url) resolve(url)
+      else if (request.status === 401) reject(sessionEnded())
       else reject(new Problem(title ?? 'the connection was interrupted, or the namespace has no space left for files', request.status, ''))
     }
     signal.addEventListener('abort', () => request.abort())

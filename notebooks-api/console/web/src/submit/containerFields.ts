@@ -1,4 +1,5 @@
-import { type FormField, checks, fileName, splitLines, textField } from './fields'
+import { escapeDollars, unescapeDollars } from '../format/command'
+import { type FormField, checkFileNames, checks, fileName, splitLines, textField } from './fields'
 import { type Manifest, type Path, listAt, set, textAt } from './manifest'
 
 // Container locates a container: pod is the path of the pod's spec.
@@ -15,6 +16,12 @@ export function imageField(c: Container): FormField {
 
 const quote = (word: string) => (/^[\w./:=@,+-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`)
 
+// usesVariable reports whether Kubernetes may replace a $(NAME) in a word. Names in uppercase count even if they are not
+// in env, because Kubernetes and envFrom also set variables.
+function usesVariable(word: string, env: Variable[]): boolean {
+  return [...word.matchAll(/\$\$|\$\(([^)]*)\)/g)].some(([, name]) => name !== undefined && (/^[A-Z_][A-Z\d_]*$/.test(name) || env.some((v) => v.name === name)))
+}
+
 export function commandField(c: Container): FormField {
   const [command, args] = [pathOf(c, 'command'), pathOf(c, 'args')]
   return {
@@ -22,10 +29,12 @@ export function commandField(c: Container): FormField {
     read: (m) => {
       const words = [...listAt<string>(m, command), ...listAt<string>(m, args)]
       if (listAt(m, command).length === 0 && words.length > 0) return undefined // The arguments belong to the image's entrypoint.
-      return words.length === 3 && words[0] === 'sh' && words[1] === '-c' ? words[2] : words.map(quote).join(' ')
+      if (words.some((word) => usesVariable(word, listAt(m, pathOf(c, 'env'))))) return undefined // A shell would run $(NAME) as a command.
+      const texts = words.map(unescapeDollars)
+      return texts.length === 3 && texts[0] === 'sh' && texts[1] === '-c' ? texts[2] : texts.map(quote).join(' ')
     },
     write: (m, text) => {
-      set(m, command, text && ['sh', '-c', text])
+      set(m, command, text && ['sh', '-c', escapeDollars(text)])
       set(m, args, undefined)
     },
   }
@@ -89,7 +98,7 @@ export function filesField(c: Container): FormField {
   const [initContainers, volumes, mounts] = [[...c.pod, 'initContainers'], [...c.pod, 'volumes'], pathOf(c, 'volumeMounts')]
   const write = (m: Manifest, text: string) => {
     const downloaders = splitLines(text).map((url, i) => ({
-      name: `${downloader}${i}`, image: 'busybox:1.37', command: ['wget', '-O', `${directory}/${fileName(url)}`, url], volumeMounts: [{ ...mount }],
+      name: `${downloader}${i}`, image: 'busybox:1.37', command: ['wget', '-O', escapeDollars(`${directory}/${fileName(url)}`), url], volumeMounts: [{ ...mount }],
       resources: { requests: downloadResources, limits: downloadResources },
     }))
     const others = (path: Path) => listAt<Named>(m, path).filter((item) => item.name !== volume && !isDownloader(item))
@@ -98,5 +107,5 @@ export function filesField(c: Container): FormField {
     set(m, mounts, [...others(mounts), ...(text ? [{ ...mount }] : [])])
   }
   const read = (m: Manifest) => listAt<Named>(m, initContainers).filter(isDownloader).map(({ command }) => command?.at(-1)).join('\n')
-  return { label: 'Files', hint: `Each pod finds these files in ${directory}.`, input: 'files', paths: [initContainers, volumes, mounts], read, write }
+  return { label: 'Files', hint: `Each pod finds these files in ${directory}.`, input: 'files', paths: [initContainers, volumes, mounts], read, write, check: checkFileNames }
 }

@@ -37,7 +37,7 @@ export function inspect(source: Manifest, fields: FormField[], edits: Draft['edi
   const standIns: Draft['edits'] = {}
   for (const { label, read, check, standIn } of fields) {
     const text = (edits[label] ?? read(source))?.trim()
-    const problem = text && label in edits ? check?.(text) : undefined
+    const problem = text && label in edits ? check?.(text, source) : undefined
     if (problem) invalid[label] = problem
     if (text === '' && standIn) standIns[label] = standIn
   }

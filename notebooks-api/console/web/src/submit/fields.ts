@@ -12,8 +12,8 @@ export interface FormField {
   // read returns undefined if the input cannot represent the manifest's value.
   read: (manifest: Manifest) => string | undefined
   write: (manifest: Manifest, text: string) => void
-  // check returns the problem with a text that is not empty.
-  check?: (text: string) => string | undefined
+  // check returns the problem with a text that is not empty. manifest does not contain the user's changes.
+  check?: (text: string, manifest: Manifest) => string | undefined
   // standIn makes the field required. The start estimate uses this value while the field is empty.
   standIn?: string
 }
@@ -42,6 +42,35 @@ export function fileName(url: string): string {
   }
 }
 
+// uploadedName returns the name that a file had when it was uploaded. A job sees "_" for each comma and each character
+// that is not ASCII.
+export function uploadedName(url: string): string {
+  const encoded = /\/artifacts\/[^/]+\/[0-9a-f]{64}\/[^/]+\/([\w-]+)\/[^/]+$/.exec(url)?.[1]
+  if (!encoded) return fileName(url)
+  try {
+    return new TextDecoder().decode(Uint8Array.from(atob(encoded.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0)))
+  } catch {
+    return fileName(url)
+  }
+}
+
+// addFiles adds URLs to the text of a list of files. A new file replaces a file that was uploaded under the same name.
+export function addFiles(text: string, added: string[]): string {
+  return [...splitLines(text).filter((url) => !added.map(uploadedName).includes(uploadedName(url))), ...added].join('\n')
+}
+
+// checkFileNames returns the problem with a list of files in which one file would replace another file in the pod.
+export function checkFileNames(text: string): string | undefined {
+  const taken = new Map<string, string>()
+  for (const second of new Set(splitLines(text))) {
+    const name = fileName(second)
+    const first = taken.get(name)
+    taken.set(name, second)
+    if (first) return `“${uploadedName(first)}” and “${uploadedName(second)}” would both be named “${name}” in the pod. Remove one file, and upload it under another name.`
+  }
+  return undefined
+}
+
 export function textField(label: string, path: Path, more?: Partial<FormField>): FormField {
   return { label, paths: [path], read: (m) => textAt(m, path), write: (m, text) => set(m, path, text), ...more }
 }
@@ -60,11 +89,26 @@ export function linesField(label: string, path: Path, hint: string): FormField {
 }
 
 // queueField reads the first of several places that can name a queue. It writes the first place and clears the others.
-export function queueField(...paths: Path[]): FormField {
+// A template's lock on one of the rare places does not lock the field.
+export function queueField(paths: Path[], rare: Path[]): FormField {
+  const places = [...paths, ...rare]
   return {
     label: 'Queue', input: 'queue', paths,
-    read: (m) => paths.map((path) => textAt(m, path)).find(Boolean) ?? '',
-    write: (m, text) => paths.forEach((path, i) => set(m, path, i === 0 ? text : '')),
+    read: (m) => places.map((path) => textAt(m, path)).find(Boolean) ?? '',
+    write: (m, text) => places.forEach((path, i) => set(m, path, i === 0 ? text : '')),
+  }
+}
+
+// replacing makes a field replace other places for the same setting, which could otherwise take precedence. The
+// field shows the first of those places that is set.
+export function replacing(field: FormField, ...places: Path[]): FormField {
+  return {
+    ...field,
+    read: (m) => places.map((path) => textAt(m, path)).find(Boolean) ?? field.read(m),
+    write: (m, text) => {
+      for (const path of places) set(m, path, undefined)
+      field.write(m, text)
+    },
   }
 }
 

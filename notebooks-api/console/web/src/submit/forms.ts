@@ -1,5 +1,6 @@
+import { amount } from '../format/amounts'
 import { type Container, commandField, environmentField, filesField, imageField, resourceFields } from './containerFields'
-import { type FormField, checks, countField, linesField, matching, queueField, shared, splitLines, textField } from './fields'
+import { type FormField, checks, countField, linesField, matching, queueField, replacing, shared, splitLines, textField } from './fields'
 import { type Manifest, type Path, get, listAt, set, textAt } from './manifest'
 
 // Form lists the fields for one kind of job, by section.
@@ -11,24 +12,38 @@ export interface Form {
 
 const queueLabel: Path = ['metadata', 'labels', 'muster.sh/queue']
 
+const volcanoQueue = 'scheduling.volcano.sh/queue-name'
+
+// queueFieldOf edits the queue in the given fields, and in the metadata of the given objects or templates.
+const queueFieldOf = (fields: Path[], objects: Path[]) =>
+  queueField([...fields, ...objects.map((object) => [...object, ...queueLabel])], objects.map((object) => [...object, 'metadata', 'annotations', volcanoQueue]))
+
 const name = textField('Name', ['metadata', 'name'], {
   hint: 'Leave empty to generate a name.',
   check: matching(/^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/, 'Use up to 63 lowercase letters, digits and dashes, such as train-1.'),
 })
 
-const timeLimit = textField('Time limit', ['metadata', 'annotations', 'muster.sh/time-limit'], { hint: 'Such as 90m or 1d' })
+const timeLimitAnnotation: Path = ['metadata', 'annotations', 'muster.sh/time-limit']
+
+// timeLimit replaces the given places. A deadline in seconds is also a valid time limit.
+const timeLimit = (...places: Path[]) => replacing(textField('Time limit', timeLimitAnnotation, { hint: 'Such as 90m or 1d' }), ...places)
 
 // podCount also changes the completions and the gang size, if they equal the number of pods. It lowers a gang size that is too large.
+// A Job with more completions than pods works through a list of tasks, and runs at most one pod for each task.
 function podCount(spec: Path): FormField {
   const parallelism = [...spec, 'parallelism']
   const [completions, gangSize] = [[...spec, 'completions'], [...spec, 'template', 'metadata', 'annotations', 'muster.sh/gang-members']]
-  const read = (m: Manifest) => textAt(m, parallelism) || '1'
+  const tasks = (m: Manifest) => Number(textAt(m, completions) || Infinity)
+  const read = (m: Manifest) => String(Math.min(Number(textAt(m, parallelism) || 1), tasks(m)))
+  const check = (text: string, m: Manifest) =>
+    checks.count(text) ?? (tasks(m) > Number(read(m)) && tasks(m) < Number(text) ? `Enter at most ${tasks(m)}, or raise completions in the YAML.` : undefined)
   const write = (m: Manifest, text: string) => {
-    if (textAt(m, completions) === read(m)) set(m, completions, Number(text))
-    if (textAt(m, gangSize) === read(m) || Number(textAt(m, gangSize)) > Number(text)) set(m, gangSize, text)
+    const before = read(m)
+    if (textAt(m, completions) === before) set(m, completions, Number(text))
+    if (textAt(m, gangSize) === before || Number(textAt(m, gangSize)) > Number(text)) set(m, gangSize, text)
     set(m, parallelism, Number(text))
   }
-  return countField('Pods', parallelism, { paths: [parallelism, completions], read, write, standIn: '1' })
+  return countField('Pods', parallelism, { paths: [parallelism, completions], read, write, check, standIn: '1' })
 }
 
 const programFields = [imageField, commandField, filesField, environmentField]
@@ -36,11 +51,25 @@ const programFields = [imageField, commandField, filesField, environmentField]
 function containerForm(job: Path): Form {
   const spec = [...job, 'spec']
   const container = { pod: [...spec, 'template', 'spec'], index: 0 }
+  const deadline = [...spec, 'activeDeadlineSeconds']
   return {
-    job: [name, queueField([...spec, 'template', ...queueLabel], [...job, ...queueLabel], queueLabel)],
+    job: [name, queueFieldOf([], [[...spec, 'template'], job, []])],
     program: programFields.map((field) => field(container)),
-    resources: [podCount(spec), ...resourceFields(container, 'pod'), timeLimit],
+    resources: [podCount(spec), ...resourceFields(container, 'pod'), timeLimit(deadline, [...job, ...timeLimitAnnotation])],
   }
+}
+
+// workerCount also changes the gang size of a TFJob, if it equals the number of all replicas or would exceed that number.
+function workerCount(roles: Path, allRoles: string[]): FormField {
+  const field = countField('Workers', [...roles, 'Worker', 'replicas'])
+  const gangSize = ['spec', 'runPolicy', 'schedulingPolicy', 'minAvailable']
+  const replicas = (m: Manifest) => allRoles.reduce((sum, role) => sum + Number(textAt(m, [...roles, role, 'replicas']) || 1), 0)
+  const write = (m: Manifest, text: string) => {
+    const [size, before] = [Number(textAt(m, gangSize)), replicas(m)]
+    field.write(m, text)
+    if (size > 0 && (size === before || size > replicas(m))) set(m, gangSize, replicas(m))
+  }
+  return { ...field, write }
 }
 
 function tensorFlowForm(m: Manifest): Form | undefined {
@@ -53,11 +82,11 @@ function tensorFlowForm(m: Manifest): Form | undefined {
   if (worker.index < 0) return undefined
   const allRoles = Object.keys(get(m, roles) as Manifest)
   const others = allRoles.filter((role) => role !== 'Worker').map(containerOf).filter(({ index }) => index >= 0)
-  const queueLabels = allRoles.map((role) => [...roles, role, 'template', ...queueLabel])
+  const templates = allRoles.map((role) => [...roles, role, 'template'])
   return {
-    job: [name, queueField(['spec', 'runPolicy', 'schedulingPolicy', 'queue'], queueLabel, ...queueLabels)],
+    job: [name, queueFieldOf([['spec', 'runPolicy', 'schedulingPolicy', 'queue']], [[], ...templates])],
     program: programFields.map((field) => shared(field(worker), others.map(field))),
-    resources: [countField('Workers', [...roles, 'Worker', 'replicas']), ...resourceFields(worker, 'worker'), timeLimit],
+    resources: [workerCount(roles, allRoles), ...resourceFields(worker, 'worker'), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds'])],
   }
 }
 
@@ -88,22 +117,58 @@ function sparkDependencies(spec: Path): FormField {
   return { label: 'Other files', hint: 'Python modules, JARs and data files', input: 'files', paths: lists.map(pathOf), read, write }
 }
 
+// sparkImage shows the driver's image. It changes each image field of the application that has the same value.
+function sparkImage(spec: Path): FormField {
+  const [common, driver, executor] = [[...spec, 'image'], [...spec, 'driver', 'image'], [...spec, 'executor', 'image']]
+  const read = (m: Manifest) => textAt(m, driver) || textAt(m, common)
+  const write = (m: Manifest, text: string) => {
+    const shown = read(m)
+    for (const path of shown ? [common, driver, executor].filter((other) => textAt(m, other) === shown) : [common]) set(m, path, text)
+  }
+  return textField('Image', common, { input: 'wide', check: checks.image, paths: [common, driver], read, write })
+}
+
+// sparkCores removes a separate CPU request, which would take precedence, and raises a limit that is too low.
+function sparkCores(spec: Path, role: string): FormField {
+  const [request, limit] = [[...spec, role, 'coreRequest'], [...spec, role, 'coreLimit']]
+  const field = countField(`CPUs per ${role}`, [...spec, role, 'cores'])
+  const requests = [request, [...spec, 'sparkConf', `spark.kubernetes.${role}.request.cores`]]
+  const replaced = replacing(field, ...requests)
+  const write = (m: Manifest, text: string) => {
+    if (textAt(m, limit) && amount(textAt(m, limit)) < Number(text)) set(m, limit, text)
+    replaced.write(m, text)
+  }
+  return { ...replaced, write }
+}
+
+// sparkExecutors is read-only with dynamic allocation, where several settings determine the number of executors.
+function sparkExecutors(spec: Path): FormField {
+  const field = countField('Executors', [...spec, 'executor', 'instances'])
+  const isDynamic = (m: Manifest) => get(m, [...spec, 'dynamicAllocation', 'enabled']) === true || textAt(m, [...spec, 'sparkConf', 'spark.dynamicAllocation.enabled']) === 'true'
+  return { ...field, read: (m) => (isDynamic(m) ? undefined : field.read(m)) }
+}
+
 function sparkForm(spec: Path): Form {
   const role = (key: string) => [
-    countField(`CPUs per ${key}`, [...spec, key, 'cores']),
+    sparkCores(spec, key),
     textField(`Memory per ${key}`, [...spec, key, 'memory'], { check: checks.memory }),
   ]
+  const [driver, conf] = [[...spec, 'driver'], [...spec, 'sparkConf']]
+  const queue = queueField([[...spec, 'batchSchedulerOptions', 'queue'], [...driver, 'labels', 'muster.sh/queue'], queueLabel], [
+    [...conf, 'spark.kubernetes.driver.label.muster.sh/queue'], [...driver, 'template', ...queueLabel], [...driver, 'annotations', volcanoQueue],
+    [...conf, `spark.kubernetes.driver.annotation.${volcanoQueue}`], [...driver, 'template', 'metadata', 'annotations', volcanoQueue],
+  ])
   return {
-    job: [name, queueField([...spec, 'batchSchedulerOptions', 'queue'], [...spec, 'driver', 'labels', 'muster.sh/queue'], queueLabel)],
+    job: [name, queue],
     program: [
-      textField('Image', [...spec, 'image'], { input: 'wide', check: checks.image }),
+      sparkImage(spec),
       textField('Spark version', [...spec, 'sparkVersion'], { hint: 'The version in the image' }),
       sparkFile(spec),
       textField('Main class', [...spec, 'mainClass'], { input: 'wide', hint: 'Only for a JAR' }),
       linesField('Arguments', [...spec, 'arguments'], 'One argument on each line'),
       sparkDependencies(spec),
     ],
-    resources: [countField('Executors', [...spec, 'executor', 'instances']), ...role('executor'), ...role('driver'), timeLimit],
+    resources: [sparkExecutors(spec), ...role('executor'), ...role('driver'), timeLimit([...driver, 'template', 'spec', 'activeDeadlineSeconds'])],
   }
 }
 

@@ -6,6 +6,7 @@ import { me } from '../api/queries'
 import { shortUserName } from '../format/time'
 import { Find } from './Find'
 import { Navigation } from './Navigation'
+import { SignInAgain } from './SignInAgain'
 import { useTheme } from './theme'
 
 // Shell is the layout that all pages share.
@@ -24,6 +25,7 @@ export function Shell({ children }: { children: ReactNode }) {
         </span>
       </header>
       <main id="main" tabIndex={-1}>{children}</main>
+      <SignInAgain />
     </>
   )
 }

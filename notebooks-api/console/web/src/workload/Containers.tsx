@@ -1,5 +1,5 @@
 import { describeAmounts } from '../format/amounts'
-import { displayCommand } from '../format/command'
+import { displayCommand, unescapeDollars } from '../format/command'
 import type { Container } from './queries'
 
 export function Containers({ containers }: { containers: Container[] }) {
@@ -13,7 +13,7 @@ export function Containers({ containers }: { containers: Container[] }) {
           {containers.length > 1 && <h3>{hasRoles && `${role ?? ''}: `}<span className="m">{name}</span> {init && <span className="q">init container</span>}</h3>}
           <dl>
             <dt>Image</dt><dd>{image ? <span className="m">{image}</span> : <span className="q">the default image</span>}</dd>
-            <dt>Command</dt><dd>{command?.length ? <code>{displayCommand(command)}</code> : <span className="q">the image’s default</span>}</dd>
+            <dt>Command</dt><dd>{command?.length ? <code>{displayCommand(command.map(unescapeDollars))}</code> : <span className="q">the image’s default</span>}</dd>
             <dt>Requests</dt><dd>{describeAmounts(requests) || <span className="q">not set</span>}</dd>
             <dt>Limits</dt><dd>{describeAmounts(limits) || <span className="q">not set</span>}</dd>
           </dl>

@@ -1,4 +1,4 @@
-import { useQuery } from '@tanstack/react-query'
+import { queryOptions, useQuery } from '@tanstack/react-query'
 import { Link } from 'react-router'
 
 import { type Job, api, dataOf } from '../api/client'
@@ -11,13 +11,17 @@ import { Time } from '../ui/Time'
 
 const limit = 20
 
-// Runs lists the latest runs of a schedule.
-export function Runs({ schedule: { id = '', namespace } }: { schedule: Job }) {
-  const query = useQuery({
+// runsQuery queries the latest runs of a schedule, newest first.
+export const runsQuery = (id: string, namespace: string) =>
+  queryOptions({
     queryKey: ['jobs', 'runs-of', id],
     queryFn: async ({ signal }) => dataOf(await api.GET('/v1/jobs', { params: { query: { namespace, schedule: id, limit } }, signal })),
     refetchInterval: 5000,
   })
+
+// Runs lists the latest runs of a schedule.
+export function Runs({ schedule: { id = '', namespace } }: { schedule: Job }) {
+  const query = useQuery(runsQuery(id, namespace))
   const now = useNow()
   if (!query.data) return query.error ? <Failed of={query} /> : <Loading label="runs" />
   const runs = query.data.items ?? []

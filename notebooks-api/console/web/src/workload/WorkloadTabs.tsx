@@ -24,7 +24,7 @@ const tabs: Tab[] = [
   { key: 'ports', name: 'Ports', Content: lazy(() => import('./PortsTab')) },
   { key: 'metrics', name: 'Metrics', Content: lazy(() => import('../metrics/MetricsTab')) },
   { key: 'events', name: 'Events', Content: lazy(() => import('./EventsTab')) },
-  { key: 'logs', name: 'Logs', Content: lazy(() => import('../logs/LogsTab')), applies: hasPods },
+  { key: 'logs', name: 'Logs', Content: lazy(() => import('../logs/LogsTab')) },
   { key: 'alerts', name: 'Alerts', Content: lazy(() => import('../alerts/AlertsTab')) },
   {
     key: 'terminal', name: 'Terminal', Content: lazy(() => import('../terminal/TerminalTab')),

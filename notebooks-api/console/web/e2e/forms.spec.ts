@@ -1,0 +1,80 @@
+// These tests check how the form changes a manifest. They need neither a browser nor a server.
+
+import { expect, test } from '@playwright/test'
+
+import { describeAmounts, withUnit } from '../src/format/amounts'
+import { blank } from '../src/submit/blank'
+import { applyEdits, inspect } from '../src/submit/draft'
+import { addFiles } from '../src/submit/fields'
+import { fieldsOf, formOf } from '../src/submit/forms'
+import { type Manifest, get, set } from '../src/submit/manifest'
+
+const pathOf = (text: string) => text.split(' ').map((step) => (/^\d+$/.test(step) ? Number(step) : step))
+
+// manifestOf returns a copy of a manifest with more fields. The steps of a path are separated by spaces.
+function manifestOf(base: Manifest, fields: Record<string, unknown> = {}): Manifest {
+  const manifest = structuredClone(base)
+  for (const [path, value] of Object.entries(fields)) set(manifest, pathOf(path), value)
+  return manifest
+}
+
+const edit = (m: Manifest, edits: Record<string, string>) => applyEdits(m, fieldsOf(formOf(m)), edits)
+const shown = (m: Manifest, label: string) => fieldsOf(formOf(m)).find((field) => field.label === label)?.read(m)
+const problems = (m: Manifest, edits: Record<string, string>) => inspect(m, fieldsOf(formOf(m)), edits).invalid
+
+const { container, spark, tensorflow } = blank
+const cronJob = { kind: 'CronJob', spec: { jobTemplate: { spec: container.spec } } }
+const sparkSchedule = { kind: 'ScheduledSparkApplication', spec: { template: spark.spec } }
+
+const overrides: [Manifest, string, string, unknown, string][] = [
+  [cronJob, 'Time limit', 'spec jobTemplate metadata annotations muster.sh/time-limit', '1h', '2h'],
+  [cronJob, 'Time limit', 'spec jobTemplate spec activeDeadlineSeconds', 60, '2h'],
+  [container, 'Time limit', 'spec activeDeadlineSeconds', 60, '2h'],
+  [tensorflow, 'Time limit', 'spec runPolicy activeDeadlineSeconds', 60, '2h'],
+  [spark, 'Time limit', 'spec driver template spec activeDeadlineSeconds', 60, '2h'],
+  [container, 'Queue', 'spec template metadata annotations scheduling.volcano.sh/queue-name', 'old', ''],
+  [spark, 'Queue', 'spec sparkConf spark.kubernetes.driver.label.muster.sh/queue', 'old', ''],
+  [spark, 'Image', 'spec driver image', 'old', 'new'],
+  [sparkSchedule, 'CPUs per executor', 'spec template executor coreRequest', '500m', '4'],
+]
+
+for (const [base, label, path, old, typed] of overrides) {
+  test(`${label} of a ${String(base.kind)} replaces ${path}`, () => {
+    const original = manifestOf(base, { [path]: old })
+    expect(shown(original, label)).toBe(String(old))
+    const edited = edit(original, { [label]: typed })
+    expect(shown(edited, label)).toBe(typed)
+    expect(get(edited, pathOf(path))).not.toBe(old)
+    expect(edit(original, {})).toEqual(original)
+  })
+}
+
+test('the settings that depend on a count follow it', () => {
+  expect(edit(manifestOf(container, { 'spec parallelism': 4, 'spec completions': 2 }), { Pods: '8' }).spec).toMatchObject({ parallelism: 8, completions: 8 })
+  expect(problems(manifestOf(container, { 'spec completions': 5 }), { Pods: '8' }).Pods).toContain('at most 5')
+  const gangSize = 'spec runPolicy schedulingPolicy minAvailable'
+  expect(get(edit(manifestOf(tensorflow, { [gangSize]: 2 }), { Workers: '4' }), pathOf(gangSize))).toBe(4)
+  expect(shown(manifestOf(spark, { 'spec dynamicAllocation enabled': true }), 'Executors')).toBeUndefined()
+})
+
+test('the shell gets a command as it was typed', () => {
+  const command = 'spec template spec containers 0 command'
+  const typed = 'echo $$ $(HOME) $$(date) $HOME $'
+  const edited = edit(container, { Command: typed })
+  expect(get(edited, pathOf(command))).toEqual(['sh', '-c', 'echo $$$ $$(HOME) $$$$(date) $HOME $'])
+  expect(shown(edited, 'Command')).toBe(typed)
+  expect(shown(manifestOf(container, { [command]: ['sh', '-c', 'echo $(date)'] }), 'Command')).toBe('echo $(date)')
+  expect(shown(manifestOf(container, { [command]: ['train', '$(RANK)'] }), 'Command')).toBeUndefined()
+})
+
+test('files with the same name in the pod are refused', () => {
+  const urlOf = (name: string, digit: string) => `http://api/artifacts/a/${digit.repeat(64)}/signature/${Buffer.from(name).toString('base64url')}/__.py`
+  const [first, second, newer] = [urlOf('训练.py', '0'), urlOf('模型.py', '1'), urlOf('训练.py', '2')]
+  expect(problems(container, { Files: addFiles(first, [second]) }).Files).toContain('“训练.py” and “模型.py”')
+  expect(addFiles(first, [newer])).toBe(newer)
+})
+
+test('amounts of CPUs are decimal numbers', () => {
+  expect(['500m', '1', '1000m', '2'].map((cpu) => describeAmounts({ cpu }))).toEqual(['0.5 CPUs', '1 CPU', '1 CPU', '2 CPUs'])
+  expect([1, 2].map((n) => withUnit({ name: 'CPUs', show: String }, n))).toEqual(['1 CPU', '2 CPUs'])
+})
