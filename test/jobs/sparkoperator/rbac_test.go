@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	config "muster.sh/muster/api/config/v1alpha1"
 	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/test/testcluster"
@@ -41,9 +42,9 @@ func (s *fixture) confine(ctx context.Context, t *testing.T) {
 	}
 	before, err := rights.ClusterRoleBindings().List(ctx, metav1.ListOptions{})
 	must(err)
-	for name, rules := range map[string][]rbacv1.PolicyRule{
-		"jobs": slices.Concat(chart.OperatorsJobRules(), chart.OperatorsSecretRules(), chart.OperatorsTensorFlowRules(), chart.OperatorsLifecycleRules(), chart.OperatorsNotebookRules(), chart.OperatorsMicroserviceRules(), chart.OperatorsLightVMRules(), chart.OperatorsIngressRules()), "global": chart.OperatorsGlobalRules(),
-	} {
+	configured, err := config.ParseOperators([]byte(operatorsConfig))
+	must(err)
+	for name, rules := range map[string][]rbacv1.PolicyRule{"jobs": chart.OperatorsRules(configured), "global": chart.OperatorsGlobalRules()} {
 		_, err := rights.ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: rules}, metav1.CreateOptions{})
 		must(err)
 	}
