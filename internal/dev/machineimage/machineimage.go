@@ -43,6 +43,9 @@ var hooks = []string{
 	`: > "$1"/etc/machine-id; mkdir -p "$1"/var/log/journal`,
 	`chroot "$1" systemctl --quiet set-default multi-user.target`,
 	`chroot "$1" systemctl --quiet mask apt-daily.timer apt-daily-upgrade.timer`,
+	// By default the node exporter skips overlay file systems, such as the machine's root.
+	`echo 'ARGS="--collector.filesystem.fs-types-exclude=^(cgroup|devpts|fuse|mqueue|proc|sysfs|tmpfs)"' ` +
+		`> "$1"/etc/default/prometheus-node-exporter`,
 }
 
 // Config is the container configuration of a machine image. The stop signal makes systemd shut down cleanly.

@@ -231,6 +231,10 @@ func (s *fixture) work(t *testing.T) {
 	if got := run(t, on, "hostname; systemctl is-system-running --wait; systemctl is-active prometheus-node-exporter"); got != "t1\nrunning\nactive" {
 		t.Errorf("got %s; failed units: %s", got, run(t, on, "systemctl --failed --no-legend"))
 	}
+	const scrape = `bash -c 'exec 3<>/dev/tcp/127.0.0.1/9100; printf "GET /metrics HTTP/1.0\r\n\r\n" >&3; grep ^node_filesystem_size <&3'`
+	if got := run(t, on, scrape); !strings.Contains(got, `mountpoint="/"`) {
+		t.Errorf("the monitoring agent does not report the root file system: %s", got)
+	}
 	if got := run(t, on, "getent hosts t1.default.svc"); !strings.HasPrefix(got, up.Status.Address+" ") {
 		t.Errorf("the VM's name resolves to %s, want %s", got, up.Status.Address)
 	}
