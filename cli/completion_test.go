@@ -47,7 +47,7 @@ func TestCompletionOfNames(t *testing.T) {
 		"submit spark --after tr":    "train",
 		"alert delete hot ":          "slow",
 		"alert list --target tr":     "train",
-		"alert change hot --metric ": "cpu cpuThrottling memory networkReceive networkTransmit disk gpu gpuMemory restarts requestRate errorRate latency jobFailed jobWaiting vmDown rolloutAborted",
+		"alert change hot --metric ": "cpu cpuThrottling memory networkReceive networkTransmit disk gpu gpuMemory restarts requestRate errorRate latency jobFailed jobWaiting vmDown serviceDown rolloutAborted",
 		"jobs -n ":                   "other team",
 	} {
 		out, _, err := runWithKubeconfig(t, kubeconfigFor(remote.URL), strings.Split("__complete "+line, " ")...)

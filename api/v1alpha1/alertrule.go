@@ -32,8 +32,8 @@ type AlertRule struct {
 
 // AlertRuleSpec describes when an alert fires, and who is notified.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.threshold) || self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'rolloutAborted']",fieldPath=".threshold",message="this metric requires a threshold, such as 80% or 2Gi"
-// +kubebuilder:validation:XValidation:rule="!has(self.threshold) || !(self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'rolloutAborted'])",fieldPath=".threshold",message="an event has no threshold; to limit a waiting time, set the field for"
+// +kubebuilder:validation:XValidation:rule="has(self.threshold) || self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'serviceDown', 'rolloutAborted']",fieldPath=".threshold",message="this metric requires a threshold, such as 80% or 2Gi"
+// +kubebuilder:validation:XValidation:rule="!has(self.threshold) || !(self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'serviceDown', 'rolloutAborted'])",fieldPath=".threshold",message="an event has no threshold; to limit a waiting time, set the field for"
 type AlertRuleSpec struct {
 	// Target selects the workloads. The rule fires for each workload separately. Defaults to all workloads in the
 	// namespace.
@@ -42,7 +42,7 @@ type AlertRuleSpec struct {
 	Target AlertTarget `json:"target,omitzero"`
 	// Metric is the metric or the event to watch.
 	//
-	// +kubebuilder:validation:Enum=cpu;cpuThrottling;memory;networkReceive;networkTransmit;disk;gpu;gpuMemory;restarts;requestRate;errorRate;latency;jobFailed;jobWaiting;vmDown;rolloutAborted
+	// +kubebuilder:validation:Enum=cpu;cpuThrottling;memory;networkReceive;networkTransmit;disk;gpu;gpuMemory;restarts;requestRate;errorRate;latency;jobFailed;jobWaiting;vmDown;serviceDown;rolloutAborted
 	Metric string `json:"metric"`
 	// Aggregation combines the values of a workload's pods: avg, max, min or sum. Defaults to avg.
 	//

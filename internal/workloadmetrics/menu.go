@@ -46,8 +46,9 @@ var (
 		return containers("rate", "container_cpu_usage_seconds_total", m, window)
 	}}
 	CPUThrottling = &Metric{Name: "cpuThrottling", Title: "CPU throttling", Unit: Percent, perPod: func(m, window string) string {
+		// No periods elapse in an idle pod, whose value must be 0 so that its alert ends.
 		return "100 * " + containers("rate", "container_cpu_cfs_throttled_periods_total", m, window) +
-			" / (" + containers("rate", "container_cpu_cfs_periods_total", m, window) + " > 0)"
+			" / clamp_min(" + containers("rate", "container_cpu_cfs_periods_total", m, window) + ", 0.001)"
 	}}
 	Memory = &Metric{Name: "memory", Title: "memory use", Unit: Bytes, Resource: "memory", perPod: func(m, _ string) string {
 		return containers("last_over_time", "container_memory_working_set_bytes", m, promDuration(MinWindow))
@@ -94,6 +95,7 @@ var (
 	JobFailed      = &Metric{Name: "jobFailed", Title: "the job has failed", event: momentary}
 	JobWaiting     = &Metric{Name: "jobWaiting", Title: "the job is waiting", Unit: Seconds, event: lasting}
 	VMDown         = &Metric{Name: "vmDown", Title: "the VM is down", Unit: Seconds, event: lasting}
+	ServiceDown    = &Metric{Name: "serviceDown", Title: "the service has no ready pod", Unit: Seconds, event: lasting}
 	RolloutAborted = &Metric{Name: "rolloutAborted", Title: "the rollout has failed or was aborted", event: momentary}
 )
 
@@ -103,7 +105,7 @@ var Menu = []*Metric{
 }
 
 // All lists the metrics and events that an AlertRule can watch.
-var All = slices.Concat(Menu, []*Metric{JobFailed, JobWaiting, VMDown, RolloutAborted})
+var All = slices.Concat(Menu, []*Metric{JobFailed, JobWaiting, VMDown, ServiceDown, RolloutAborted})
 
 // Named returns the metric or event with a name, or nil.
 func Named(name string) *Metric {

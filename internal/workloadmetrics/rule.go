@@ -81,7 +81,7 @@ func (r *Rule) parseTarget(namespace string, t *v1alpha1.AlertTarget, path *fiel
 	switch m := r.Metric; {
 	case kind == nil:
 		return field.Invalid(path.Child("kind"), t.Kind, "use one of "+jobview.Names(jobview.All))
-	case (m.perService != nil || m == RolloutAborted) && kind != jobview.Microservice:
+	case (m.perService != nil || m == ServiceDown || m == RolloutAborted) && kind != jobview.Microservice:
 		return field.Invalid(path.Child("kind"), t.Kind, m.Name+" applies only to services")
 	case m == VMDown && kind != jobview.LightVM:
 		return field.Invalid(path.Child("kind"), t.Kind, m.Name+" applies only to VMs")

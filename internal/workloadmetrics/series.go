@@ -7,10 +7,13 @@ package workloadmetrics
 
 import "fmt"
 
-// The series that muster-operators exports. All but ExporterSeries have the label namespace.
+// The series that muster-operators exports. All but ExporterSeries and CheckpointSeries have the label namespace.
 const (
 	// ExporterSeries is 1 while an operator exports the other series.
 	ExporterSeries = "muster_workload_exporter_ready"
+	// CheckpointSeries is the resource version up to which the operator has read the workloads of a kind. It has the label
+	// kind. After a restart, the operator replays the changes since that version.
+	CheckpointSeries = "muster_workload_exporter_resource_version"
 	// PodSeries is 1 for each pod of a workload that is on a node and has not ended. Its labels are pod, role and the
 	// workload labels, which are kind, workload, uid and schedule. The label role has no index, such as executor. The label
 	// schedule is the name of the schedule that a job is a run of.
@@ -44,6 +47,10 @@ func exported(series, matchers string) string {
 // Current returns a query for the selected series of the operators that are in the latest scrape, provided that this
 // scrape is recent. The values are the time of the scrape. A plain selector is not enough, because a store that was down
 // when a series ended keeps returning the series for minutes.
+//
+// The result is also empty after a failed scrape, when the queries use the last values. In VictoriaMetrics, the function
+// timestamp ignores that a series is stale, so the query also requires the plain series.
 func Current(selector string) string {
-	return fmt.Sprintf("(timestamp(%s) >= scalar(max(timestamp(%s)) > time() - %.0f))", selector, ExporterSeries, MinWindow.Seconds())
+	return fmt.Sprintf("(timestamp(%s) >= scalar(max(timestamp(%s) and on () %[2]s) > time() - %.0f))",
+		selector, ExporterSeries, MinWindow.Seconds())
 }

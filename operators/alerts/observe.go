@@ -45,8 +45,10 @@ var selectionQuery = fmt.Sprintf("(%[1]s and on (namespace, uid) %[2]s) or 0 * %
 	"group by (namespace, rule, uid, condition) "+workloadmetrics.Current(workloadmetrics.ThresholdSeries),
 	workloadmetrics.Current(workloadmetrics.PodSeries), workloadmetrics.Current(workloadmetrics.ExporterSeries))
 
-// idleServicesQuery returns the services that receive no requests.
-var idleServicesQuery = "(" + workloadmetrics.RequestRate.Query(&workloadmetrics.Scope{}, 0) + ") == 0"
+// idleServicesQuery returns the services that receive no requests. The gateway counts no requests for a service without a
+// ready pod, although all its requests fail, so such a service is not idle.
+var idleServicesQuery = fmt.Sprintf("(%s) == 0 unless on (namespace, uid) (%s)",
+	workloadmetrics.RequestRate.Query(&workloadmetrics.Scope{}, 0), workloadmetrics.ServiceDown.Query(&workloadmetrics.Scope{}, 0))
 
 // survey holds the workloads of all accepted rules at one time.
 type survey struct {

@@ -53,7 +53,11 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	if c.Metrics.URL == "" {
 		return nil
 	}
-	return export.AddToManager(mgr, c.Namespaces, rules)
+	metrics, err := workloadmetrics.NewStore(c.Metrics.URL)
+	if err != nil {
+		return err
+	}
+	return export.AddToManager(mgr, c.Namespaces, rules, metrics)
 }
 
 func addController(mgr ctrl.Manager, c *config.OperatorsConfiguration) (*reconciler, error) {

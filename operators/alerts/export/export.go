@@ -29,7 +29,7 @@ type Rule struct {
 
 // AddToManager makes the leader export the series for the given namespaces, or for all namespaces if the list is empty.
 // The function rules is called for each scrape.
-func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule) error {
+func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule, store Store) error {
 	objects, err := dynamic.NewForConfig(mgr.GetConfig())
 	if err != nil {
 		return err
@@ -45,6 +45,7 @@ func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule) er
 			return nil
 		}
 		c.list = w.list
+		go w.replay(ctx, store)
 		// The registry cannot unregister a collector that describes no series, so the collector ends with the context.
 		c.done = ctx.Done()
 		return metrics.Registry.Register(c)
@@ -53,7 +54,7 @@ func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule) er
 
 // collector computes the series at each scrape.
 type collector struct {
-	list  func() ([]*workload, []*pod)
+	list  func() view
 	rules func() []Rule
 	done  <-chan struct{}
 
@@ -71,6 +72,7 @@ func withWorkload(labels ...string) []string {
 
 var (
 	readyDesc   = describe(workloadmetrics.ExporterSeries, "1 while this operator exports the series of workloads.")
+	versionDesc = describe(workloadmetrics.CheckpointSeries, "Resource version up to which workloads were read.", "kind")
 	podDesc     = describe(workloadmetrics.PodSeries, "1 for each pod of a workload that is on a node.", withWorkload("pod", "role")...)
 	requestDesc = describe(workloadmetrics.RequestSeries, "Request of a pod, in cores, bytes or GPUs.", "namespace", "pod", "resource")
 	limitDesc   = describe(workloadmetrics.LimitSeries, "Limit of a pod, in cores, bytes or GPUs.", "namespace", "pod", "resource")
@@ -111,8 +113,8 @@ func (s sink) gauge(desc *prometheus.Desc, value float64, labels ...string) {
 func (c *collector) collect(out sink, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	workloads, pods := c.list()
-	podsOf := assign(workloads, pods)
+	cached := c.list()
+	workloads, podsOf := cached.workloads, assign(cached.workloads, cached.pods)
 	var measured []*workload
 	exported := map[*pod]bool{}
 	for _, w := range workloads {
@@ -129,11 +131,14 @@ func (c *collector) collect(out sink, now time.Time) {
 		}
 	}
 	out.backends(workloads)
-	current := c.events.update(workloads, podsOf, now)
+	current := c.events.update(workloads, podsOf, cached.stale, now)
 	for _, e := range current {
 		out.gauge(eventDesc, float64(e.since.Unix()), e.of.labels(e.metric.Name)...)
 	}
 	out.thresholds(c.rules(), measured, current)
+	for kind, version := range cached.checkpoints {
+		out.gauge(versionDesc, float64(version), kind.Name)
+	}
 	out.gauge(readyDesc, 1)
 }
 

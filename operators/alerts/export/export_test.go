@@ -26,11 +26,12 @@ type scene struct {
 	workloads []*workload
 	pods      []*pod
 	rules     []Rule
+	stale     bool
 }
 
 func newScene(t *testing.T) *scene {
 	s := &scene{t: t}
-	s.collector.list = func() ([]*workload, []*pod) { return s.workloads, s.pods }
+	s.collector.list = func() view { return view{workloads: s.workloads, pods: s.pods, stale: s.stale} }
 	s.collector.rules = func() []Rule { return s.rules }
 	return s
 }
@@ -160,7 +161,7 @@ func TestFailuresOutliveTheirWorkload(t *testing.T) {
 	s := newScene(t)
 	s.collector.events.noteMomentary(s.set(jobview.BatchJob, "a/deleted", "", failed), noon.Add(5*time.Minute))
 	s.workloads = nil
-	s.set(jobview.Microservice, "a/shop", "", "status: {history: [{version: 2, outcome: Aborted, stoppedAt: '2026-01-01T12:30:00Z'}]}")
+	s.set(jobview.Microservice, "a/shop", "", "spec: {replicas: 0}, status: {history: [{version: 2, outcome: Aborted, stoppedAt: '2026-01-01T12:30:00Z'}]}")
 	s.require(60, workloadmetrics.EventSeries, "event workload", "jobFailed deleted 5", "rolloutAborted shop 30")
 	s.require(70, workloadmetrics.EventSeries, "event workload", "rolloutAborted shop 30")
 }
@@ -185,4 +186,34 @@ func TestAVMIsDownUnlessItWasStopped(t *testing.T) {
 	s.require(2, workloadmetrics.EventSeries, "event", "vmDown 2")
 	s.set(jobview.LightVM, "a/box", "", "spec: {stopped: true}, status: {phase: Stopping}")
 	s.require(3, workloadmetrics.EventSeries, "event")
+}
+
+func TestAWaitDoesNotGrowWhileTheCachesAreStale(t *testing.T) {
+	s := newScene(t)
+	s.set(jobview.BatchJob, "a/train", "", gangJob)
+	s.require(1, workloadmetrics.EventSeries, "event", "jobWaiting 0")
+	s.stale = true
+	s.require(10, workloadmetrics.EventSeries, "event", "jobWaiting 9")
+	s.stale = false
+	s.require(11, workloadmetrics.EventSeries, "event", "jobWaiting 0")
+}
+
+func TestAServiceIsDownWithoutAReadyPod(t *testing.T) {
+	s := newScene(t)
+	s.set(jobview.Microservice, "a/shop", "", "spec: {}")
+	s.addPod("a/shop-x", v1alpha1.MicroserviceLabel+": shop", onNode)
+	s.require(1, workloadmetrics.EventSeries, "event")
+	s.pods[0].ready = false
+	s.require(2, workloadmetrics.EventSeries, "event", "serviceDown 2")
+	s.set(jobview.Microservice, "a/shop", "", "spec: {replicas: 0}")
+	s.require(3, workloadmetrics.EventSeries, "event")
+}
+
+func TestARestartedOperatorDoesNotCountADowntimeFromTheCreation(t *testing.T) {
+	s := newScene(t)
+	s.set(jobview.LightVM, "a/podless", "", "status: {phase: Pending}").written = noon.Add(50 * time.Minute)
+	s.set(jobview.LightVM, "a/box", "", "status: {phase: Starting}")
+	s.addPod("a/box", v1alpha1.LightVMLabel+": box",
+		"status: {phase: Pending, conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-01-01T12:55:00Z'}]}")
+	s.require(60, workloadmetrics.EventSeries, "workload", "box 55", "podless 50")
 }

@@ -26,6 +26,8 @@ type workload struct {
 	groups   []jobview.PodGroup
 	backends []string
 	queued   bool
+	// written is the time of the object's last change.
+	written time.Time
 	// failedAt is the time at which the job has failed, or at which the service's last rollout was stopped. It may be zero.
 	failedAt time.Time
 }
@@ -42,12 +44,12 @@ func newWorkload(kind *jobview.Kind, stored *unstructured.Unstructured) *workloa
 	if !kind.IsChosen(stored) || jobview.IsPartOfJob(stored) {
 		return w
 	}
-	w.Job, w.groups = j.Compact(), j.PodGroups()
+	w.Job, w.groups, w.written = j.Compact(), j.PodGroups(), lastWrite(stored)
 	w.Object.SetLabels(stored.GetLabels())
 	if kind.Class == jobview.JobClass {
 		w.queued = j.Phase() == jobview.Queued
 		if j.Status(jobview.Observed{}).NeedsAction && j.IsFinished() { // This includes jobs that were cancelled at their time limit.
-			w.failedAt = cmp.Or(j.Finished, lastWrite(stored))
+			w.failedAt = cmp.Or(j.Finished, w.written) // Some jobs report no time.
 		}
 	}
 	if ms, isService := j.Object.(*v1alpha1.Microservice); isService {
@@ -61,7 +63,7 @@ func newWorkload(kind *jobview.Kind, stored *unstructured.Unstructured) *workloa
 	return w
 }
 
-// lastWrite returns the time of the last change of an object. It stands in for the end of a job that reports no time.
+// lastWrite returns the time of the last change of an object.
 func lastWrite(o metav1.Object) time.Time {
 	last := o.GetCreationTimestamp().Time
 	for _, fields := range o.GetManagedFields() {
@@ -88,7 +90,7 @@ type pod struct {
 	groups                 []jobview.PodGroup
 	roles                  map[*jobview.Kind]string
 	onNode, running, ready bool
-	// changed is the time at which a running pod's readiness last changed, or else the pod's creation time.
+	// changed is the time at which the pod's readiness last changed, or else the pod's creation time.
 	changed          time.Time
 	requests, limits map[corev1.ResourceName]float64
 	restarts         int32
@@ -106,8 +108,8 @@ func newPod(full *corev1.Pod) *pod {
 	}
 	p.onNode, p.running = full.Spec.NodeName != "", full.Status.Phase == corev1.PodRunning
 	for _, c := range full.Status.Conditions {
-		if c.Type == corev1.PodReady && p.running {
-			p.ready, p.changed = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+		if c.Type == corev1.PodReady {
+			p.ready, p.changed = p.running && c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
 		}
 	}
 	for _, status := range slices.Concat(full.Status.InitContainerStatuses, full.Status.ContainerStatuses) {

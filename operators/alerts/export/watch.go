@@ -2,6 +2,8 @@ package export
 
 import (
 	"context"
+	"slices"
+	"strconv"
 	"sync/atomic"
 
 	"github.com/go-logr/logr"
@@ -9,9 +11,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/dynamic/dynamicinformer"
-	coreinformers "k8s.io/client-go/informers/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 
@@ -24,8 +26,57 @@ type watcher struct {
 	// deleted is called with the last state of each deleted workload.
 	deleted func(*workload)
 
-	stores []cache.Store
-	synced []cache.InformerSynced
+	sources []*source
+}
+
+// source caches one kind of workloads, or the pods if kind is nil, in one namespace or in all namespaces.
+type source struct {
+	kind     *jobview.Kind
+	watch    cache.WatchFuncWithContext
+	informer cache.SharedIndexInformer
+	// absent reports whether the kind is not installed or not permitted, and connected whether the informer has a watch.
+	absent, connected atomic.Bool
+}
+
+// lister is the part of a client that an informer uses.
+type lister[L runtime.Object] interface {
+	List(ctx context.Context, options metav1.ListOptions) (L, error)
+	Watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error)
+}
+
+// newSource returns a source for the objects that match the label selector and the field selector.
+func newSource[L runtime.Object](kind *jobview.Kind, client lister[L], example runtime.Object, labels, fields string) *source {
+	s := &source{kind: kind, watch: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+		o.LabelSelector, o.FieldSelector = labels, fields
+		return client.Watch(ctx, o)
+	}}
+	s.informer = cache.NewSharedIndexInformer(&cache.ListWatch{
+		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
+			o.LabelSelector, o.FieldSelector = labels, fields
+			return client.List(ctx, o)
+		},
+		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+			changes, err := s.watch(ctx, o)
+			if err != nil {
+				return nil, err
+			}
+			s.absent.Store(false)
+			s.connected.Store(true)
+			return connection{changes, s}, nil
+		},
+	}, example, 0, nil)
+	return s
+}
+
+// connection is the watch of a source's informer. The informer stops a watch that has ended.
+type connection struct {
+	watch.Interface
+	source *source
+}
+
+func (c connection) Stop() {
+	c.source.connected.Store(false)
+	c.Interface.Stop()
 }
 
 // start starts the informers, and waits until they have listed their objects. It returns false if the context ends first.
@@ -33,64 +84,79 @@ func (w *watcher) start(ctx context.Context, core kubernetes.Interface, objects 
 	if len(namespaces) == 0 {
 		namespaces = []string{metav1.NamespaceAll}
 	}
+	const notEnded = "status.phase!=Succeeded,status.phase!=Failed"
 	for _, namespace := range namespaces {
-		w.run(ctx, nil, coreinformers.NewFilteredPodInformer(core, namespace, 0, nil, func(o *metav1.ListOptions) {
-			o.FieldSelector = "status.phase!=Succeeded,status.phase!=Failed"
-		}))
+		w.run(ctx, newSource(nil, core.CoreV1().Pods(namespace), &corev1.Pod{}, "", notEnded))
 		for _, kind := range jobview.All {
 			if !kind.IsSchedule() {
-				w.run(ctx, kind, dynamicinformer.NewFilteredDynamicInformer(objects, kind.Resource(), namespace, 0, nil,
-					func(o *metav1.ListOptions) { o.LabelSelector = kind.Selector().String() }).Informer())
+				client := objects.Resource(kind.Resource()).Namespace(namespace)
+				w.run(ctx, newSource(kind, client, &unstructured.Unstructured{}, kind.Selector().String(), ""))
 			}
 		}
 	}
-	return cache.WaitForCacheSync(ctx.Done(), w.synced...)
+	return cache.WaitForCacheSync(ctx.Done(), func() bool {
+		return !slices.ContainsFunc(w.sources, func(s *source) bool { return !s.informer.HasSynced() && !s.absent.Load() })
+	})
 }
 
-// run starts the informer for a kind of workloads, or for pods if the kind is nil. A kind that is not installed or not
-// permitted counts as empty, and its informer keeps trying.
-func (w *watcher) run(ctx context.Context, kind *jobview.Kind, informer cache.SharedIndexInformer) {
-	var absent atomic.Bool
+// run starts the informer of a source. An absent kind counts as empty, and its informer keeps trying.
+func (w *watcher) run(ctx context.Context, s *source) {
 	// The following calls fail only after the informer has started.
-	_ = informer.SetTransform(func(o any) (any, error) {
+	_ = s.informer.SetTransform(func(o any) (any, error) {
 		switch o := o.(type) {
 		case *corev1.Pod:
 			return newPod(o), nil
 		case *unstructured.Unstructured:
-			return newWorkload(kind, o), nil
+			return newWorkload(s.kind, o), nil
 		}
 		return o, nil
 	})
-	_ = informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
-		if kind == nil || !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+	_ = s.informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
+		if s.kind == nil || !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
 			cache.DefaultWatchErrorHandler(ctx, r, err)
-		} else if !absent.Swap(true) && apierrors.IsForbidden(err) {
-			w.log.Error(err, "workloads of this kind have no metrics until they can be listed", "kind", kind.API)
+		} else if !s.absent.Swap(true) && apierrors.IsForbidden(err) {
+			w.log.Error(err, "workloads of this kind have no metrics until they can be listed", "kind", s.kind.API)
 		}
 	})
-	_, _ = informer.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(o any) {
+	_, _ = s.informer.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(o any) {
 		if last, ok := o.(*workload); ok {
 			w.deleted(last)
 		}
 	}})
-	w.stores = append(w.stores, informer.GetStore())
-	w.synced = append(w.synced, func() bool { return informer.HasSynced() || absent.Load() })
-	go informer.RunWithContext(ctx)
+	w.sources = append(w.sources, s)
+	go s.informer.RunWithContext(ctx)
 }
 
-// list returns the workloads and the pods.
-func (w *watcher) list() (workloads []*workload, pods []*pod) {
-	for _, store := range w.stores {
-		for _, o := range store.List() {
+// view is the content of the caches.
+type view struct {
+	workloads []*workload
+	pods      []*pod
+	// stale reports whether an informer has lost its connection to the API server.
+	stale bool
+	// checkpoints holds the resource version up to which the workloads of each kind were read.
+	checkpoints map[*jobview.Kind]uint64
+}
+
+// list returns the content of the caches.
+func (w *watcher) list() view {
+	v := view{checkpoints: map[*jobview.Kind]uint64{}}
+	for _, s := range w.sources {
+		v.stale = v.stale || !s.connected.Load() && !s.absent.Load()
+		if version, err := strconv.ParseUint(s.informer.LastSyncResourceVersion(), 10, 64); err == nil && s.kind != nil {
+			if other, found := v.checkpoints[s.kind]; !found || version < other {
+				v.checkpoints[s.kind] = version
+			}
+		}
+		for _, o := range s.informer.GetStore().List() {
 			switch o := o.(type) {
 			case *workload:
 				if o.Kind != nil {
-					workloads = append(workloads, o)
+					v.workloads = append(v.workloads, o)
 				}
 			case *pod:
-				pods = append(pods, o)
+				v.pods = append(v.pods, o)
 			}
 		}
 	}
-	return workloads, pods
+	return v
 }

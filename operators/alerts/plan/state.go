@@ -102,11 +102,11 @@ func (s *Step) noDataReason(o *Observation) string {
 	case len(o.Workloads) == 0:
 		return "no service matches the target"
 	case !m.IsPerPod():
-		return "the gateway reports no requests"
+		return "the gateway reports no requests; to detect a service without a ready pod, use the event serviceDown"
 	case s.Rule.Relative && m.Resource != "":
 		return fmt.Sprintf("no value for the %s; a percentage requires pods with a %s limit or request", m.Title, m.Resource)
 	case m == workloadmetrics.CPUThrottling:
-		return "no value for the CPU throttling, which requires busy pods with a CPU limit"
+		return "no value for the CPU throttling, which requires pods with a CPU limit"
 	case m == workloadmetrics.GPU || m == workloadmetrics.GPUMemory:
 		return "no value for the " + m.Title + ", which requires pods with a GPU, and the DCGM exporter"
 	default:

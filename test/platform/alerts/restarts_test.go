@@ -13,7 +13,10 @@ import (
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -186,4 +189,27 @@ func TestRestartsNeitherLoseNorInventAlerts(t *testing.T) {
 	s.awaitMessages("Resolved half: service/shop, 0 pods")
 	s.awaitStatus("half", v1alpha1.AlertNoData, "service/shop does not exist")
 	s.awaitStatus("errors", v1alpha1.AlertNoData, "no service matches")
+}
+
+func TestAJobThatFailsAndIsDeletedDuringAnOutageIsReported(t *testing.T) {
+	slowtest.Skip(t)
+	s := startStack(t)
+	s.createRule("failures", "{metric: jobFailed}")
+	s.awaitStatus("failures", v1alpha1.AlertOK, "")
+	s.must(s.Kill(localcluster.OperatorsComponent))
+
+	job, jobs := &batchv1.Job{}, s.Client().BatchV1().Jobs(testcluster.Namespace)
+	s.must(yaml.UnmarshalStrict([]byte(`{metadata: {name: train}, spec: {managedBy: example.com/test, template: {
+		metadata: {annotations: {`+v1alpha1.GangMembersAnnotation+`: '1'}},
+		spec: {restartPolicy: Never, containers: [{name: main, image: train}]}}}}`), job))
+	_, err := jobs.Create(s.ctx, job, metav1.CreateOptions{})
+	s.must(err)
+	failed := fmt.Sprintf(`{"status": {"startTime": %q, "conditions": [{"type": "FailureTarget", "status": "True"},
+		{"type": "Failed", "status": "True", "lastTransitionTime": %[1]q}]}}`, time.Now().Format(time.RFC3339))
+	_, err = jobs.Patch(s.ctx, job.Name, types.MergePatchType, []byte(failed), metav1.PatchOptions{}, "status")
+	s.must(err)
+	s.must(jobs.Delete(s.ctx, job.Name, metav1.DeleteOptions{PropagationPolicy: ptr.To(metav1.DeletePropagationBackground)}))
+
+	s.must(s.Start(s.ctx, localcluster.OperatorsComponent))
+	s.awaitMessages("Firing failures: job/train, 0 pods")
 }

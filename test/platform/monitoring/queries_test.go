@@ -87,6 +87,8 @@ var measuredSeries = []linear{
 	rising(`container_cpu_usage_seconds_total{`+firstPod+`,container="app"}`, 0.5),
 	rising(`container_cpu_cfs_periods_total{`+firstPod+`,container="app"}`, 10),
 	rising(`container_cpu_cfs_throttled_periods_total{`+firstPod+`,container="app"}`, 2.5),
+	constant(`container_cpu_cfs_periods_total{`+secondPod+`,container="app"}`, 40), // The pod is idle.
+	constant(`container_cpu_cfs_throttled_periods_total{`+secondPod+`,container="app"}`, 30),
 	rising(`container_network_receive_bytes_total{`+firstPod+`,interface="eth0"}`, 100),
 	rising(`container_network_receive_bytes_total{`+firstPod+`,interface="net1"}`, 50),
 	rising(`container_network_transmit_bytes_total{`+firstPod+`,interface="eth0"}`, 8),
@@ -118,7 +120,7 @@ func expectedResults(situation string) map[string]map[string]float64 {
 		relative(wm.Memory):               {one: 60, two: 20},
 		relativeMemory.Query(shop):        {shopLabels: 40},
 		wm.CPU.Query(shop, 0):             {one: 0.5},
-		wm.CPUThrottling.Query(shop, 0):   {one: 25},
+		wm.CPUThrottling.Query(shop, 0):   {one: 25, two: 0},
 		wm.NetworkReceive.Query(shop, 0):  {one: 150},
 		wm.NetworkTransmit.Query(shop, 0): {one: 8},
 		wm.Disk.Query(all, 0):             {one: 250, two: 12, box: 80},

@@ -111,6 +111,7 @@ spec:
                 - jobFailed
                 - jobWaiting
                 - vmDown
+                - serviceDown
                 - rolloutAborted
                 type: string
               recipients:
@@ -177,12 +178,12 @@ spec:
             - fieldPath: .threshold
               message: this metric requires a threshold, such as 80% or 2Gi
               rule: has(self.threshold) || self.metric in ['jobFailed', 'jobWaiting',
-                'vmDown', 'rolloutAborted']
+                'vmDown', 'serviceDown', 'rolloutAborted']
             - fieldPath: .threshold
               message: an event has no threshold; to limit a waiting time, set the
                 field for
               rule: '!has(self.threshold) || !(self.metric in [''jobFailed'', ''jobWaiting'',
-                ''vmDown'', ''rolloutAborted''])'
+                ''vmDown'', ''serviceDown'', ''rolloutAborted''])'
           status:
             description: Status is the observed state of the AlertRule.
             properties:

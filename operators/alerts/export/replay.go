@@ -1,0 +1,82 @@
+package export
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/common/model"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/apimachinery/pkg/watch"
+	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/workloadmetrics"
+)
+
+const (
+	// checkpointStep is the time between the checkpoints from which a replay can start.
+	checkpointStep = 30 * time.Second
+	// replaySeconds is the duration of the watch that replays past changes.
+	replaySeconds = 30
+)
+
+// Store is the part of a workloadmetrics.Store that holds the checkpoints.
+type Store interface {
+	Range(ctx context.Context, query string, start, end time.Time, step time.Duration) (model.Matrix, error)
+}
+
+// replay finds the jobs that failed and were deleted while no operator ran. It reads the resource versions that earlier
+// operators have exported, and watches each kind from the oldest version that the API server still accepts.
+func (w *watcher) replay(ctx context.Context, store Store) {
+	var checkpoints model.Matrix
+	query, end := "min by (kind) ("+workloadmetrics.CheckpointSeries+")", time.Now()
+	if wait.PollUntilContextTimeout(ctx, checkpointStep, workloadmetrics.EventWindow, true, func(ctx context.Context) (bool, error) {
+		var err error
+		checkpoints, err = store.Range(ctx, query, end.Add(-workloadmetrics.EventWindow), end, checkpointStep)
+		return err == nil, nil // The controller reports an unavailable store.
+	}) != nil {
+		return
+	}
+	for _, series := range checkpoints {
+		var versions []string
+		for _, sample := range series.Values {
+			versions = append(versions, strconv.FormatFloat(float64(sample.Value), 'f', 0, 64))
+		}
+		versions = slices.Compact(versions)
+		for _, s := range w.sources {
+			if s.kind != nil && s.kind.Name == string(series.Metric["kind"]) {
+				go s.replay(ctx, versions, w.deleted)
+			}
+		}
+	}
+}
+
+// replay passes each past state of the source's workloads to note, starting at the first usable resource version.
+func (s *source) replay(ctx context.Context, versions []string, note func(*workload)) {
+	for _, version := range versions {
+		if s.replayFrom(ctx, version, note) {
+			return
+		}
+	}
+}
+
+// replayFrom reports whether the API server has accepted the resource version.
+func (s *source) replayFrom(ctx context.Context, version string, note func(*workload)) bool {
+	changes, err := s.watch(ctx, metav1.ListOptions{ResourceVersion: version, TimeoutSeconds: ptr.To[int64](replaySeconds)})
+	if err != nil {
+		return false
+	}
+	defer changes.Stop()
+	for change := range changes.ResultChan() {
+		if change.Type == watch.Error {
+			return false
+		}
+		if stored, ok := change.Object.(*unstructured.Unstructured); ok {
+			note(newWorkload(s.kind, stored))
+		}
+	}
+	return true
+}
