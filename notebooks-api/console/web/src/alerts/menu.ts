@@ -71,6 +71,7 @@ const metrics: Metric[] = [
   { name: 'jobFailed', title: 'a failure', type: 'momentary', appliesTo: runsJobs },
   { name: 'jobWaiting', title: 'the waiting time', type: 'lasting', examples: '30m', appliesTo: runsJobs },
   { name: 'vmDown', title: 'the downtime', type: 'lasting', examples: '5m', appliesTo: isVM },
+  { name: 'serviceDown', title: 'the time without a ready pod', type: 'lasting', examples: '5m', appliesTo: isService },
   { name: 'rolloutAborted', title: 'a failed or aborted rollout', type: 'momentary', appliesTo: isService },
 ]
 
