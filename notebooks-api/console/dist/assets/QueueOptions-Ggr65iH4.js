@@ -1,1 +1,0 @@
-import{l as e,lt as t}from"./index-d0bzrRmX.js";var n=t();function r({namespace:t}){let{queues:r,defaultQueue:i,loaded:a}=e(t),o=!a||r.includes(i);return(0,n.jsxs)(n.Fragment,{children:[(0,n.jsx)(`option`,{value:``,disabled:!o,children:o?`Namespace default${i&&` (${i})`}`:`Choose a queue`}),r.map(e=>(0,n.jsx)(`option`,{children:e},e))]})}export{r as t};
