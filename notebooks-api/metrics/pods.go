@@ -109,7 +109,7 @@ func (in *inventory) whyMissing(w *workload, m *wm.Metric, step time.Duration) *
 			"store's retention, or the store did not scrape muster-operators")
 	case !m.IsPerPod():
 		return missing(metricsapi.NoRequests, "the gateway has reported no requests for this time")
-	case samples == 0 && w.isFinished() && !w.started.IsZero() && w.end().Sub(w.started) < wm.MinWindow:
+	case samples == 0 && w.isFinished() && w.end().Sub(cmp.Or(w.started, w.created)) < wm.MinWindow:
 		return missing(metricsapi.TooShort, "the job ended before it was measured")
 	case samples == 0 && isNew:
 		return missing(metricsapi.JustStarted, "the workload is new; values appear about a minute after its pods start")

@@ -40,6 +40,8 @@ spec:
   disruptionBudget: true
   stopped: true
 status:
+  cpu: "2"
+  memory: 4Gi
   phase: Running
   reason: Starting
   message: words
