@@ -74,6 +74,7 @@ type connection struct {
 	source *source
 }
 
+// Stop stops the watch and marks the source as disconnected.
 func (c connection) Stop() {
 	c.source.connected.Store(false)
 	c.Interface.Stop()
