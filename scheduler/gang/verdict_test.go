@@ -19,8 +19,8 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 	cores, gpus := resource.Vector{MilliCPU: 4000}, resource.Of(map[string]int64{gpu: 12})
 	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for want, v := range map[string]gang.Verdict{
-		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Set parallelism to at least 4. For other causes, run kubectl describe job train": {
-			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Name: "train"})},
+		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Set parallelism to at least 4. For other causes, run kubectl describe job train -n team": {
+			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Namespace: "team", Name: "train"})},
 		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or correct the group name in the pod template.": {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},
 		"can't start: spark.executor.memory=much is not a quantity. Write it like 4g.": {
@@ -45,7 +45,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.NoRoom, Missing: cores, MinFree: resource.Vector{MilliCPU: 6000}},
 		"can't start yet: services hold the capacity. None of them fits now. Scale one down, or add nodes.": {
 			Code: gang.NoRoom, Wanted: 2, HeldBy: gang.Services},
-		`can't start yet: persistentvolumeclaim "missing" not found. Check volumes, pod affinity and claims: kubectl describe pod train-0`: {
+		`can't start yet: persistentvolumeclaim "missing" not found. Check the volumes, pod affinity and claims of pod train-0.`: {
 			Code: gang.Vetoed, Wanted: 1, Veto: gang.Veto{Check: "VolumeBinding", Pod: "train-0", Reason: `persistentvolumeclaim "missing" not found`}},
 		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. If it is short, declare muster.sh/runtime, such as 20m: it may be backfilled.": {
 			Code: gang.Behind, Queue: "nlp", Position: 2, WaitingFor: gang.Object{Kind: "PodGroup", Name: "moe-12"}},

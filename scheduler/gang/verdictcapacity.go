@@ -90,9 +90,9 @@ func (v Verdict) noRoom() Words {
 // vetoed explains a rejection by a kube-scheduler plugin whose rules the gang planner does not model. The plugin's own
 // message comes first, because that message names the missing volume or claim.
 func (v Verdict) vetoed() Words {
-	w := Words{Fix: "Check volumes, pod affinity and claims"}
+	w := Words{Fix: "Check volumes, pod affinity and claims."}
 	if v.Veto.Pod != "" {
-		w.Fix += ": kubectl describe pod " + v.Veto.Pod
+		w.Fix = "Check the volumes, pod affinity and claims of pod " + v.Veto.Pod + "."
 	}
 	reason := strings.TrimSuffix(v.Veto.Reason, ".")
 	w.Summary = "can't start yet: " + cmp.Or(reason, "kube-scheduler's own checks refuse the nodes")

@@ -27,7 +27,7 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 		Summary:  fmt.Sprintf("waiting for pods to be created: %d start together", minimum),
 		Evidence: []string{fmt.Sprintf("%s, %s.", Plural(existing, "exists", "exist"), Plural(missing, "is missing", "are missing"))},
 	}
-	command := fmt.Sprintf("kubectl describe %s %s", strings.ToLower(owner.Kind), owner.Name)
+	command := fmt.Sprintf("kubectl describe %s %s -n %s", strings.ToLower(owner.Kind), owner.Name, owner.Namespace)
 	switch owner.Kind {
 	case "PodGroup":
 		w.Fix = "Check the controller that creates the pods, such as a Job."
@@ -70,7 +70,7 @@ func NeverCame(namespace string, times int, until time.Time, driver Object) Word
 		w.Evidence = append([]string{fmt.Sprintf("%d times in a row.", times)}, w.Evidence...)
 	}
 	if driver.Kind == "Pod" {
-		w.Fix = "See why the driver got no executors: kubectl logs " + driver.Name
+		w.Fix = "See why the driver got no executors: kubectl logs " + driver.Name + " -n " + namespace
 	}
 	return w
 }
