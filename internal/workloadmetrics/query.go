@@ -72,6 +72,12 @@ func (m *Metric) Query(s *Scope, window time.Duration) string {
 	return since
 }
 
+// IdleServices returns the query for the services that receive no requests. The gateway counts no requests for a service
+// without a ready pod, although all its requests fail, so such a service is not idle.
+func IdleServices() string {
+	return fmt.Sprintf("(%s) == 0 unless on (namespace, uid) (%s)", RequestRate.Query(&Scope{}, 0), ServiceDown.Query(&Scope{}, 0))
+}
+
 func (m *Metric) amounts(series string, s *Scope) string {
 	return "max by (namespace, pod) (" + exported(series, s.inNamespace()+",resource="+strconv.Quote(m.Resource)) + ")"
 }

@@ -29,6 +29,7 @@ func TestValidRulesAreDescribed(t *testing.T) {
 		`metric: memory, threshold: 2GiB, aggregation: max`:        "highest memory use above 2 GiB",
 		`metric: cpu, threshold: 500m, comparison: Below, for: 1d`: "average CPU use below 0.5 CPUs for 24h",
 		`metric: memory, threshold: 512m`:                          "average memory use above 512 MiB",
+		`metric: cpu, threshold: 1000m`:                            "average CPU use above 1 CPU",
 		`metric: cpu, threshold: 2`:                                "average CPU use above 2 CPUs",
 		`metric: gpu, threshold: 5, comparison: Below`:             "average GPU utilization below 5%",
 		`metric: networkReceive, threshold: 10Mi/s`:                "average received traffic above 10 MiB/s",

@@ -30,6 +30,9 @@ const (
 func (u Unit) Format(value float64) string {
 	switch u {
 	case Cores:
+		if round(value) == "1" {
+			return "1 CPU"
+		}
 		return round(value) + " CPUs"
 	case Bytes:
 		return formatBytes(value)

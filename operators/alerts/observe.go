@@ -45,11 +45,6 @@ var selectionQuery = fmt.Sprintf("(%[1]s and on (namespace, uid) %[2]s) or 0 * %
 	"group by (namespace, rule, uid, condition) "+workloadmetrics.Current(workloadmetrics.ThresholdSeries),
 	workloadmetrics.Current(workloadmetrics.PodSeries), workloadmetrics.Current(workloadmetrics.ExporterSeries))
 
-// idleServicesQuery returns the services that receive no requests. The gateway counts no requests for a service without a
-// ready pod, although all its requests fail, so such a service is not idle.
-var idleServicesQuery = fmt.Sprintf("(%s) == 0 unless on (namespace, uid) (%s)",
-	workloadmetrics.RequestRate.Query(&workloadmetrics.Scope{}, 0), workloadmetrics.ServiceDown.Query(&workloadmetrics.Scope{}, 0))
-
 // survey holds the workloads of all accepted rules at one time.
 type survey struct {
 	time  time.Time
@@ -119,7 +114,7 @@ func needsRequests(e *entry) bool {
 func idleServices(ctx context.Context, metrics store, rules []*entry, now time.Time) map[types.UID]bool {
 	idle := map[types.UID]bool{}
 	if slices.ContainsFunc(rules, needsRequests) {
-		samples, _ := metrics.Instant(ctx, idleServicesQuery, now) // The queries of these rules read the same series.
+		samples, _ := metrics.Instant(ctx, workloadmetrics.IdleServices(), now) // The rules' queries read the same series.
 		for _, sample := range samples {
 			idle[uidOf(sample)] = true
 		}

@@ -40,9 +40,18 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	if err != nil {
 		return err
 	}
+	var metrics interface {
+		store
+		export.Store
+	}
+	if c.Metrics.URL != "" {
+		if metrics, err = workloadmetrics.NewStore(c.Metrics.URL); err != nil {
+			return err
+		}
+	}
 	rules := func() []export.Rule { return nil }
 	if known {
-		r, err := addController(mgr, c)
+		r, err := addController(mgr, c, metrics)
 		if err != nil {
 			return err
 		}
@@ -50,17 +59,13 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 			rules = r.exportedRules
 		}
 	}
-	if c.Metrics.URL == "" {
+	if metrics == nil {
 		return nil
-	}
-	metrics, err := workloadmetrics.NewStore(c.Metrics.URL)
-	if err != nil {
-		return err
 	}
 	return export.AddToManager(mgr, c.Namespaces, rules, metrics)
 }
 
-func addController(mgr ctrl.Manager, c *config.OperatorsConfiguration) (*reconciler, error) {
+func addController(mgr ctrl.Manager, c *config.OperatorsConfiguration, metrics store) (*reconciler, error) {
 	if err := v1alpha1.AddToScheme(mgr.GetScheme()); err != nil {
 		return nil, err
 	}
@@ -77,12 +82,6 @@ func addController(mgr ctrl.Manager, c *config.OperatorsConfiguration) (*reconci
 	})
 	if err != nil {
 		return nil, err
-	}
-	var metrics store
-	if c.Metrics.URL != "" {
-		if metrics, err = workloadmetrics.NewStore(c.Metrics.URL); err != nil {
-			return nil, err
-		}
 	}
 	r, err := newReconciler(c, own.GetCache(), lenient.Client{Client: live}, metrics, mgr.GetEventRecorder(jobview.Operator), time.Now)
 	if err != nil {

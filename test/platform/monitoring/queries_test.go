@@ -39,6 +39,8 @@ func rising(name string, perSecond float64) linear {
 const (
 	shopLabels = `namespace="a",kind="service",workload="shop",uid="1"`
 	boxLabels  = `namespace="a",kind="vm",workload="box",uid="2"`
+	idleLabels = `namespace="c",kind="service",workload="idle",uid="4"`
+	downLabels = `namespace="c",kind="service",workload="down",uid="5"`
 	firstPod   = `namespace="a",pod="shop-1"`
 	secondPod  = `namespace="a",pod="shop-2"`
 	boxPod     = `namespace="a",pod="box"`
@@ -71,6 +73,9 @@ var exportedSeries = []linear{
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop"}`, 1),
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop-next"}`, 1),
 	constant(wm.EventSeries+`{`+shopLabels+`,event="rolloutAborted"}`, 77),
+	constant(wm.BackendSeries+`{`+idleLabels+`,backend="c-idle"}`, 1),
+	constant(wm.BackendSeries+`{`+downLabels+`,backend="c-down"}`, 1),
+	constant(wm.EventSeries+`{`+downLabels+`,event="serviceDown"}`, 1),
 	{threshold("ended", memoryAbove, 0).name, 95, 0, lastSample - 1},
 	threshold("low", memoryAbove, 30), threshold("high", memoryAbove, 90), threshold("idle", memoryBelow, 50),
 }
@@ -104,6 +109,8 @@ var measuredSeries = []linear{
 	rising(`traefik_service_requests_total{`+stable+`,code="200"}`, 6),
 	rising(`traefik_service_requests_total{`+canary+`,code="503"}`, 2),
 	rising(`traefik_service_requests_total{service="b-a-shop-http-80@kubernetesgateway",code="200"}`, 1000),
+	constant(`traefik_service_requests_total{service="c-idle-http-80@kubernetesgateway",code="200"}`, 9),
+	constant(`traefik_service_requests_total{service="c-down-http-80@kubernetesgateway",code="200"}`, 9),
 	rising(`traefik_service_request_duration_seconds_bucket{`+stable+`,le="0.5"}`, 4),
 	rising(`traefik_service_request_duration_seconds_bucket{`+stable+`,le="1"}`, 8),
 	rising(`traefik_service_request_duration_seconds_bucket{`+stable+`,le="+Inf"}`, 8),
@@ -143,22 +150,31 @@ func expectedResults(situation string) map[string]map[string]float64 {
 
 		"group by (rule) " + wm.Current(wm.ThresholdSeries): {`rule="low"`: 1, `rule="high"`: 1, `rule="idle"`: 1},
 		wm.RolloutAborted.Query(all, 0):                     {shopLabels: 77},
+		wm.IdleServices():                                   {idleLabels: 0},
 	}
-	if situation == "stopped" { // Outdated series must not start a notification.
+	if situation != "running" { // Outdated series must not start a notification.
 		results[memoryAbove.ValuesQuery("")], results["group by (rule) "+wm.Current(wm.ThresholdSeries)] = nil, nil
 		delete(results, wm.RolloutAborted.Query(all, 0))
+		delete(results, wm.IdleServices())
 	}
 	return results
 }
 
-// situations returns the series while the operators run, and two minutes after the operators have stopped.
+// situations returns the series while the operators run, after two failed scrapes, and two minutes after the operators have
+// stopped.
 func situations() map[string][]linear {
-	stopped := slices.Clone(exportedSeries)
-	for i := range stopped {
-		stopped[i].until -= 12
+	all := map[string][]linear{}
+	for name, missed := range map[string]int{"running": 0, "paused": 2, "stopped": 12} {
+		all[name] = slices.Concat(exportedSeries, measuredSeries)
+		for i := range exportedSeries {
+			all[name][i].until -= missed
+		}
 	}
-	return map[string][]linear{"running": slices.Concat(exportedSeries, measuredSeries), "stopped": slices.Concat(stopped, measuredSeries)}
+	return all
 }
+
+// isMarkedStale reports whether a series ends with a staleness marker. The other series end as they do while the store is down.
+func (s linear) isMarkedStale() bool { return s.name == wm.ExporterSeries && s.until < lastSample }
 
 func TestWorkloadQueriesInPrometheus(t *testing.T) {
 	var tests []any
@@ -173,7 +189,7 @@ func TestWorkloadQueriesInPrometheus(t *testing.T) {
 		}
 		for _, s := range all {
 			values := fmt.Sprintf("%g+%gx%d", s.start, s.step, s.until)
-			if s.name == wm.ExporterSeries && s.until < lastSample { // The other series end as they do while the store is down.
+			if s.isMarkedStale() {
 				values += " stale"
 			}
 			input = append(input, map[string]any{"series": s.name, "values": values})
@@ -212,6 +228,11 @@ func TestWorkloadQueriesInVictoriaMetrics(t *testing.T) {
 		for _, s := range all {
 			for i := range s.until + 1 {
 				fmt.Fprintf(&text, "%s %g %d\n", s.name, s.start+float64(i)*s.step, end.UnixMilli()-int64(lastSample-i)*10_000)
+			}
+			if s.isMarkedStale() {
+				if err := server.MarkStale(t.Context(), s.name, end.Add(-time.Duration(lastSample-s.until-1)*10*time.Second)); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
 		if err := server.Insert(t.Context(), strings.NewReader(text.String())); err != nil {

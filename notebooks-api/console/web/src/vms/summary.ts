@@ -1,3 +1,4 @@
+import { describeAmounts } from '../format/amounts'
 import { formatTime } from '../format/time'
 import { summaryOf } from '../servers/server'
 import type { Summary } from '../workload/Header'
@@ -11,7 +12,7 @@ export function phaseOf({ phase, stopped }: VM): string {
 }
 
 function describeSize({ cpu, memory, disk }: VM['size']): string {
-  return [cpu && `${cpu} ${cpu === '1' ? 'CPU' : 'CPUs'}`, memory && `${memory} of memory`, disk && `${disk} of disk`].filter(Boolean).join(', ')
+  return [cpu && describeAmounts({ cpu }), memory && `${memory} of memory`, disk && `${disk} of disk`].filter(Boolean).join(', ')
 }
 
 // sizeOf returns the CPUs and memory that a VM has, which can differ from the requested size.
