@@ -129,6 +129,9 @@ func (r *Rule) parseThreshold(spec *v1alpha1.AlertRuleSpec, path *field.Path) (e
 		return field.Invalid(path.Child("threshold"), text, hint)
 	}
 	switch {
+	case r.Unit() == Percent && r.Threshold > 0 && r.Threshold < 1 && !strings.HasSuffix(text, "%"):
+		return field.Invalid(path.Child("threshold"), text,
+			fmt.Sprintf("a fraction is ambiguous; write %s or %s%%", Percent.Format(100*r.Threshold), text))
 	case r.Unit() == Percent && r.Aggregation == "sum":
 		return field.Invalid(path.Child("aggregation"), spec.Aggregation, "percentages cannot be summed; use avg, max or min")
 	case r.Below && r.Threshold == 0:
