@@ -2,6 +2,7 @@ package export
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -32,7 +33,9 @@ type Store interface {
 // operators have exported, and watches each kind from the oldest version that the API server still accepts.
 func (w *watcher) replay(ctx context.Context, store Store) {
 	var checkpoints model.Matrix
-	query, end := "min by (kind) ("+workloadmetrics.CheckpointSeries+")", time.Now()
+	// A plain selector would miss the checkpoints between the last step and the first failed scrape.
+	query := fmt.Sprintf("min by (kind) (min_over_time(%s[%s]))", workloadmetrics.CheckpointSeries, model.Duration(checkpointStep))
+	end := time.Now()
 	if wait.PollUntilContextTimeout(ctx, checkpointStep, workloadmetrics.EventWindow, true, func(ctx context.Context) (bool, error) {
 		var err error
 		checkpoints, err = store.Range(ctx, query, end.Add(-workloadmetrics.EventWindow), end, checkpointStep)
