@@ -50,7 +50,7 @@ func invalid(path, problem string) *InvalidError {
 // error is an *InvalidError.
 func (o *Options) Apply(rule *v1alpha1.AlertRule) error {
 	if len(rule.Name) > validation.DNS1123LabelMaxLength || len(validation.IsDNS1123Subdomain(rule.Name)) > 0 {
-		return &InvalidError{"name", "use at most 63 lowercase letters, digits and dashes, such as shop-memory"}
+		return &InvalidError{"name", "use at most 63 lowercase letters, digits, dashes and dots, such as shop-memory"}
 	}
 	s := &rule.Spec
 	o.set(s)

@@ -20,6 +20,9 @@ import (
 // MaxFor is the longest duration of an AlertRule.
 const MaxFor = 7 * 24 * time.Hour
 
+// maxLatency is the highest bound of the gateway's histogram.
+const maxLatency = 30 * time.Second
+
 // Rule is a valid AlertRule.
 type Rule struct {
 	Condition
@@ -136,6 +139,8 @@ func (r *Rule) parseThreshold(spec *v1alpha1.AlertRuleSpec, path *field.Path) (e
 		return field.Invalid(path.Child("aggregation"), spec.Aggregation, "percentages cannot be summed; use avg, max or min")
 	case r.Below && r.Threshold == 0:
 		return field.Invalid(path.Child("threshold"), text, "no value is below zero; use a small positive threshold")
+	case r.Metric == Latency && r.Threshold >= maxLatency.Seconds():
+		return field.Invalid(path.Child("threshold"), text, fmt.Sprintf("the gateway measures at most %s; use a lower threshold", maxLatency))
 	case !r.Below && r.Metric.Unit == Percent && r.Threshold >= 100:
 		return field.Invalid(path.Child("threshold"), text, "no value is above 100%; use a lower threshold")
 	}

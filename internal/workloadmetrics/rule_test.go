@@ -57,6 +57,7 @@ func TestInvalidRulesNameTheField(t *testing.T) {
 		`metric: latency, threshold: 300`:                               "spec.threshold",
 		`metric: restarts, threshold: NaN`:                              "spec.threshold",
 		`metric: errorRate, threshold: "0.05"`:                          "spec.threshold",
+		`metric: latency, threshold: 1m`:                                "spec.threshold",
 		`metric: errorRate, threshold: 100%`:                            "spec.threshold",
 		`metric: restarts, threshold: 0, comparison: Below`:             "spec.threshold",
 		`metric: memory, threshold: 50%, for: "5"`:                      "spec.for",

@@ -68,8 +68,10 @@ func fetch(ctx context.Context, c *apiclient.Caller, named string) (*metricsapi.
 		return top, server.Get(ctx, topPath(j), top)
 	}
 	if id := workload.FindDeleted(ctx, conn, named, err); id != "" {
-		c.Note.Printf("%s does not exist; showing the deleted job %s", named, id)
-		return top, server.Get(ctx, jobTopPath(id), top)
+		if err = server.Get(ctx, jobTopPath(id), top); err == nil && id != named {
+			c.Note.Printf("%s does not exist; showing the deleted job %s", named, id)
+		}
+		return top, err
 	}
 	return nil, err
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ func newWorld(t *testing.T, metric string) *world {
 	}
 	if !workloadmetrics.Named(metric).IsEvent() {
 		w.rule.Spec.For = "5m"
-		w.setThreshold("50%")
+		w.setThreshold(cmp.Or(map[string]string{"requestRate": "50"}[metric], "50%"))
 	}
 	return w
 }
@@ -373,6 +374,7 @@ func TestNoDataNamesTheReason(t *testing.T) {
 		{"memory", Observation{Workloads: one(Workload{Idle: true})}, "service/shop has no running pods"},
 		{"memory", Observation{Workloads: one(Workload{})}, "a percentage requires pods with a memory limit or request"},
 		{"memory", Observation{Workloads: one(Workload{Outdated: true})}, startupMessage},
+		{"requestRate", Observation{Workloads: one(Workload{})}, "after the service's first request"},
 		{"errorRate", Observation{Workloads: one(Workload{Idle: true})}, "no requests"},
 	} {
 		w := newWorld(t, c.metric)

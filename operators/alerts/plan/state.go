@@ -75,7 +75,8 @@ func (s *Step) firingMessage(o *Observation) string {
 			unmeasured = append(unmeasured, a.Workload)
 		}
 	}
-	text := "firing for " + list(names)
+	slices.Reverse(names) // The newest alerts come first.
+	text := "firing for " + abbreviate(names)
 	if len(names) >= MaxAlerts {
 		if waiting := len(s.Untracked(o)); waiting > 0 {
 			text += fmt.Sprintf("; %d further alerts wait, because a rule tracks at most %d", waiting, MaxAlerts)
@@ -101,6 +102,8 @@ func (s *Step) noDataReason(o *Observation) string {
 		return "no workload with running pods matches the target"
 	case len(o.Workloads) == 0:
 		return "no service matches the target"
+	case m == workloadmetrics.RequestRate:
+		return "the gateway reports a rate only after the service's first request; check the service's hosts"
 	case !m.IsPerPod():
 		return "the gateway reports no requests; to detect a service without a ready pod, use the event serviceDown"
 	case s.Rule.Relative && m.Resource != "":
@@ -154,9 +157,12 @@ func (s *Step) failures() string {
 }
 
 // list returns the first names in sorted order, and the number of other names.
-func list(names []string) string {
+func list(names []string) string { return abbreviate(slices.Sorted(slices.Values(names))) }
+
+// abbreviate returns the first names, and the number of other names.
+func abbreviate(names []string) string {
 	const shown = 3
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	names = slices.Compact(names)
 	if len(names) <= shown {
 		return strings.Join(names, ", ")
 	}
