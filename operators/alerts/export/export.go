@@ -176,8 +176,9 @@ func (s sink) pod(p *pod) {
 	}
 }
 
-// backends sends the names that services have in the gateway's series. It omits a name that two services share, such as
-// a-b-c for the service b-c in the namespace a, so that no tenant sees the traffic of another.
+// backends sends the names that services have in the gateway's series. Services can share a name, such as a-b-c for the
+// service b-c in the namespace a. The name then belongs to the service with a route. If several have a route, the name is
+// omitted, so that no tenant sees the traffic of another.
 func (s sink) backends(workloads []*workload) {
 	owners := map[string][]*workload{}
 	for _, w := range workloads {
@@ -186,6 +187,9 @@ func (s sink) backends(workloads []*workload) {
 		}
 	}
 	for backend, of := range owners {
+		if len(of) > 1 {
+			of = slices.DeleteFunc(of, func(w *workload) bool { return !w.routed })
+		}
 		if len(of) == 1 {
 			s.gauge(backendDesc, 1, of[0].labels(backend)...)
 		}

@@ -142,6 +142,12 @@ func TestAmbiguousBackendsAreOmitted(t *testing.T) {
 		s.set(jobview.Microservice, name, "", "spec: {}")
 	}
 	s.require(0, workloadmetrics.BackendSeries, "backend", "a-shop 1", "a-shop-next 1")
+
+	const routed = "spec: {hosts: [c.example]}, status: {conditions: [{type: Reachable, status: 'True'}]}"
+	s.set(jobview.Microservice, "a-b/c", "", routed)
+	s.require(0, workloadmetrics.BackendSeries, "backend workload", "a-b-c c 1", "a-b-c-next c 1", "a-shop shop 1", "a-shop-next shop 1")
+	s.set(jobview.Microservice, "a/b--c", "", routed)
+	s.require(0, workloadmetrics.BackendSeries, "backend", "a-shop 1", "a-shop-next 1")
 }
 
 func TestThresholdsStayInTheirNamespace(t *testing.T) {

@@ -26,6 +26,8 @@ type workload struct {
 	groups   []jobview.PodGroup
 	backends []string
 	queued   bool
+	// routed reports whether a Gateway has accepted the route of a service.
+	routed bool
 	// written is the time of the object's last change.
 	written time.Time
 	// failedAt is the time at which the job has failed, or at which the service's last rollout was stopped. It may be zero.
@@ -54,6 +56,7 @@ func newWorkload(kind *jobview.Kind, stored *unstructured.Unstructured) *workloa
 	}
 	if ms, isService := j.Object.(*v1alpha1.Microservice); isService {
 		w.backends = []string{workloadmetrics.Backend(ms.Namespace, ms.Name), workloadmetrics.Backend(ms.Namespace, plan.NextName(ms.Name))}
+		w.routed = plan.IsRouted(ms)
 		for _, r := range ms.Status.History {
 			if r.StoppedAt != nil && r.StoppedAt.After(w.failedAt) {
 				w.failedAt = r.StoppedAt.Time

@@ -201,6 +201,26 @@ func TestHostBelongsToOneRoute(t *testing.T) {
 	}
 }
 
+func TestANewRouteNeedsFreeNamesForItsBackends(t *testing.T) {
+	routeOf := func(key string) *gatewayv1.HTTPRoute {
+		ms := shop(func(s *v1alpha1.MicroserviceSpec) {
+			s.Hosts = []v1alpha1.MicroserviceHost{v1alpha1.MicroserviceHost(strings.ReplaceAll(key, "/", "."))}
+		})
+		ms.Namespace, ms.Name, _ = strings.Cut(key, "/")
+		return Route(ms, &Course{Serving: first(ms)}, options)
+	}
+	others := []gatewayv1.HTTPRoute{*routeOf("a-b/c")}
+	for key, taken := range map[string]bool{"a/b-c": true, "a/b--c": true, "a-b-c/next": true, "a/b-c-next": true, "a-b/c": false, "a/bc": false} {
+		route := routeOf(key)
+		if why := Taken(route, nil, others); (why != "") != taken {
+			t.Errorf("%s: %q", key, why)
+		}
+		if why := Taken(route, route, others); why != "" {
+			t.Errorf("%s loses its stored route: %q", key, why)
+		}
+	}
+}
+
 func TestWildcardsOfOthersAreRespected(t *testing.T) {
 	routeFor := func(host string) *gatewayv1.HTTPRoute {
 		ms := shop(func(s *v1alpha1.MicroserviceSpec) {

@@ -77,6 +77,12 @@ const (
 	acknowledgeTimeout = time.Minute
 )
 
+// IsRouted reports whether a Gateway has accepted the route of a Microservice, according to its status.
+func IsRouted(ms *v1alpha1.Microservice) bool {
+	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceReachable)
+	return len(ms.Spec.Hosts) > 0 && c != nil && (c.Status == metav1.ConditionTrue || c.Reason == pendingReason || c.Reason == overdueReason)
+}
+
 // overdue returns the Reachable condition for a Gateway that does not acknowledge a change of the route.
 func overdue(ms *v1alpha1.Microservice, gateway *v1alpha1.MicroserviceGateway, seen *Seen) finding {
 	message := fmt.Sprintf("Gateway %s/%s has not acknowledged the latest change of the route, and may still use the previous route. "+

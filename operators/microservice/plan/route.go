@@ -147,7 +147,7 @@ func sharedPath(a, b *gatewayv1.HTTPRoute) string {
 
 // Taken returns a message, with a fix, if another route already uses one of the host names of route. Otherwise it
 // returns "". A stored route keeps the host names that it already uses. If two routes use the same host name, the older
-// route wins, as in the Gateway API.
+// route wins, as in the Gateway API. A new route also needs free names for its backends.
 func Taken(route *gatewayv1.HTTPRoute, stored *gatewayv1.HTTPRoute, others []gatewayv1.HTTPRoute) string {
 	for i := range others {
 		other := &others[i]
@@ -179,6 +179,9 @@ func Taken(route *gatewayv1.HTTPRoute, stored *gatewayv1.HTTPRoute, others []gat
 					"choose another in spec.hosts", host)
 			}
 		}
+	}
+	if stored == nil {
+		return backendTaken(route, others)
 	}
 	return ""
 }
