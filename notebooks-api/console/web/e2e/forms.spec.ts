@@ -3,6 +3,8 @@
 import { expect, test } from '@playwright/test'
 
 import { describeAmounts, withUnit } from '../src/format/amounts'
+import type { Service } from '../src/services/queries'
+import { changeOf, valuesOf } from '../src/services/values'
 import { blank } from '../src/submit/blank'
 import { applyEdits, inspect } from '../src/submit/draft'
 import { addFiles } from '../src/submit/fields'
@@ -65,6 +67,22 @@ test('the shell gets a command as it was typed', () => {
   expect(shown(edited, 'Command')).toBe(typed)
   expect(shown(manifestOf(container, { [command]: ['sh', '-c', 'echo $(date)'] }), 'Command')).toBe('echo $(date)')
   expect(shown(manifestOf(container, { [command]: ['train', '$(RANK)'] }), 'Command')).toBeUndefined()
+})
+
+test('variables and arguments arrive as they were typed, and stored references remain', () => {
+  const [stored, typed, escaped] = ['$(HOST):80', '$(HOST):81 pa$$word $(PORT)', '$(HOST):81 pa$$$word $$(PORT)']
+  const env = 'spec template spec containers 0 env'
+  const job = edit(manifestOf(container, { [env]: [{ name: 'URL', value: stored }] }), { 'Environment variables': `URL=${typed}` })
+  expect(get(job, pathOf(env))).toEqual([{ name: 'URL', value: escaped }])
+  expect(shown(job, 'Environment variables')).toBe(`URL=${typed}`)
+
+  const application = edit(manifestOf(spark, { 'spec arguments': [stored] }), { Arguments: typed })
+  expect(get(application, pathOf('spec arguments'))).toEqual([escaped])
+  expect(shown(application, 'Arguments')).toBe(typed)
+
+  const valuesWith = (word: string) => valuesOf({ settings: { command: ['serve', word] } } as Service)
+  expect(changeOf(valuesWith(stored), { ...valuesWith(stored), command: `serve '${typed}'` }).command).toEqual(['serve', escaped])
+  expect(valuesWith(escaped).command).toBe(`serve '${typed}'`)
 })
 
 test('files with the same name in the pod are refused', () => {

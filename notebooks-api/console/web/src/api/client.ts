@@ -1,6 +1,7 @@
 import createClient from 'openapi-fetch'
 
 import { detailForPeople, titleForPeople } from '../format/problem'
+import { Problem } from './problem'
 import type { components, paths } from './schema'
 import { confirmSession, endSession } from './session'
 
@@ -20,18 +21,7 @@ export type Notebook = Schemas['Notebook']
 export type Profile = Schemas['NotebookProfile']
 export type Kernel = Schemas['Kernel']
 
-// Problem is an API error. Its detail explains how to fix the error, and errors lists the invalid parts of the request.
-export class Problem extends Error {
-  constructor(
-    title: string,
-    readonly status: number,
-    readonly detail: string,
-    readonly errors: Schemas['Problem']['errors'] = [],
-    readonly code = '',
-  ) {
-    super(title)
-  }
-}
+export { Problem }
 
 // sessionEnded asks the user to sign in again, and returns the problem for a change that was refused with status 401.
 export function sessionEnded(): Problem {

@@ -15,11 +15,13 @@ export function displayCommand(words: string[]): string {
   return words.map((word) => (/^[\w./:+=,@%-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ')
 }
 
-// Kubernetes expands the words of a container's command: $(NAME) becomes the value of a variable, and $$ becomes $.
+// Kubernetes expands a container's command and variables: $(NAME) becomes the value of a variable, and $$ becomes $.
 
-// escapeDollars returns the word that Kubernetes expands to the given text.
-export function escapeDollars(text: string): string {
-  return text.replace(/\$(?=[$(])/g, () => '$$')
+// escapeDollars returns the word that Kubernetes expands to the given text. If the text is an edit of stored words, their
+// references to variables remain references.
+export function escapeDollars(text: string, stored: string[] = []): string {
+  const references = stored.flatMap((word) => word.match(/\$\$|\$\([^$)]*\)/g) ?? [])
+  return text.replace(/\$\([^$)]*\)|\$(?=[$(])/g, (match) => (references.includes(match) ? match : `$${match}`))
 }
 
 // unescapeDollars reverses escapeDollars.

@@ -1,4 +1,5 @@
-import { Problem } from '../api/client'
+import { Problem } from '../api/problem'
+import { escapeDollars, unescapeDollars } from '../format/command'
 import type { Service, ServiceChange } from './queries'
 import { joinWords, splitWords } from './words'
 
@@ -19,7 +20,8 @@ export function valuesOf(service?: Service) {
   return {
     name: service?.name ?? '',
     image: service?.image ?? '',
-    command: joinWords(s?.command ?? []),
+    command: joinWords(s?.command?.map(unescapeDollars) ?? []),
+    storedCommand: s?.command ?? [],
     ports: s?.ports?.join(', ') ?? '',
     hosts: s?.hosts?.join(', ') ?? '',
     replicas: String(s?.replicas ?? 1),
@@ -46,7 +48,7 @@ export function changeOf(before: Values, after: Values): ServiceChange {
     if (after[name].trim()) change[name] = parse(after[name].trim())
     else unset.push(name)
   }
-  update('command', (text) => splitWords(text) ?? reject('command', 'a quote is not closed'))
+  update('command', (text) => splitWords(text)?.map((word) => escapeDollars(word, before.storedCommand)) ?? reject('command', 'a quote is not closed'))
   update('ports', items)
   update('hosts', items)
   update('cpu', String)

@@ -50,12 +50,18 @@ const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && !valu
 
 export function environmentField(c: Container): FormField {
   const path = pathOf(c, 'env')
-  const parse = (line: string): Variable => ({ name: line.slice(0, line.indexOf('=')).trim(), value: line.slice(line.indexOf('=') + 1) })
+  const parse = (line: string, stored: Variable[]): Variable => {
+    const name = line.slice(0, line.indexOf('=')).trim()
+    return { name, value: escapeDollars(line.slice(line.indexOf('=') + 1), [stored.find((v) => v.name === name)?.value ?? '']) }
+  }
   return {
     label: 'Environment variables', hint: 'One NAME=value on each line', input: 'lines', paths: [path],
-    read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${value}`).join('\n'),
+    read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n'),
     // The other variables come first, because a value can refer only to earlier variables.
-    write: (m, text) => set(m, path, [...listAt<Variable>(m, path).filter((v) => !fitsOnALine(v)), ...splitLines(text).map(parse)]),
+    write: (m, text) => {
+      const stored = listAt<Variable>(m, path)
+      set(m, path, [...stored.filter((v) => !fitsOnALine(v)), ...splitLines(text).map((line) => parse(line, stored))])
+    },
     check: (text) => {
       const invalid = splitLines(text).find((line) => !/^\s*[\w.-]+\s*=/.test(line))
       return invalid && `Write “${invalid.slice(0, 40)}” as NAME=value.`

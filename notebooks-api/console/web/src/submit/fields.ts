@@ -1,3 +1,4 @@
+import { escapeDollars, unescapeDollars } from '../format/command'
 import { type Manifest, type Path, listAt, set, textAt } from './manifest'
 
 // FormField is an input of the form, and its relation to the manifest.
@@ -79,13 +80,14 @@ export function countField(label: string, path: Path, more?: Partial<FormField>)
   return textField(label, path, { check: checks.count, write: (m, text) => set(m, path, text === '' ? undefined : Number(text)), ...more })
 }
 
-// linesField edits a list of strings with one item on each line.
-export function linesField(label: string, path: Path, hint: string): FormField {
+// argumentsField edits a container's arguments, with one argument on each line.
+export function argumentsField(path: Path): FormField {
   const read = (m: Manifest) => {
     const items = listAt<string>(m, path)
-    return items.some((item) => item.includes('\n') || item.trim() === '') ? undefined : items.join('\n')
+    return items.some((item) => item.includes('\n') || item.trim() === '') ? undefined : items.map(unescapeDollars).join('\n')
   }
-  return { label, hint, input: 'lines', paths: [path], read, write: (m, text) => set(m, path, splitLines(text)) }
+  const write = (m: Manifest, text: string) => set(m, path, splitLines(text).map((line) => escapeDollars(line, listAt(m, path))))
+  return { label: 'Arguments', hint: 'One argument on each line', input: 'lines', paths: [path], read, write }
 }
 
 // queueField reads the first of several places that can name a queue. It writes the first place and clears the others.

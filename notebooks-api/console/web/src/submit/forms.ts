@@ -1,6 +1,6 @@
 import { amount } from '../format/amounts'
 import { type Container, commandField, environmentField, filesField, imageField, resourceFields } from './containerFields'
-import { type FormField, checks, countField, linesField, matching, queueField, replacing, shared, splitLines, textField } from './fields'
+import { type FormField, argumentsField, checks, countField, matching, queueField, replacing, shared, splitLines, textField } from './fields'
 import { type Manifest, type Path, get, listAt, set, textAt } from './manifest'
 
 // Form lists the fields for one kind of job, by section.
@@ -165,7 +165,7 @@ function sparkForm(spec: Path): Form {
       textField('Spark version', [...spec, 'sparkVersion'], { hint: 'The version in the image' }),
       sparkFile(spec),
       textField('Main class', [...spec, 'mainClass'], { input: 'wide', hint: 'Only for a JAR' }),
-      linesField('Arguments', [...spec, 'arguments'], 'One argument on each line'),
+      argumentsField([...spec, 'arguments']),
       sparkDependencies(spec),
     ],
     resources: [sparkExecutors(spec), ...role('executor'), ...role('driver'), timeLimit([...driver, 'template', 'spec', 'activeDeadlineSeconds'])],
