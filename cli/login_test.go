@@ -95,7 +95,7 @@ func TestLoginErrorsSuggestNextStep(t *testing.T) {
 func TestLoginIsSavedInPrivateFile(t *testing.T) {
 	file := clitest.Isolate(t)
 	at := clitest.NewServer(t, nil)
-	if out, err := runWithoutKubeconfig(t, "expired", "login", at, "--token-stdin"); err == nil || err.Error() != `the token has expired; Sign in with "muster login", or set another token with --token or $MUSTER_TOKEN` {
+	if out, err := runWithoutKubeconfig(t, "expired", "login", at, "--token-stdin"); err == nil || err.Error() != `the token has expired. Sign in with "muster login", or set another token with --token or $MUSTER_TOKEN` {
 		t.Errorf("rejected token: got error %v, output %s", err, out)
 	}
 	if _, err := os.Stat(file); err == nil {
@@ -150,7 +150,7 @@ func TestServerErrorsIncludeTheFix(t *testing.T) {
 		t.Fatal(err)
 	}
 	for path, want := range map[string]string{
-		"/v1/none":   "there is no such path; GET /docs lists those that there are",
+		"/v1/none":   "there is no such path. GET /docs lists those that there are",
 		"/v1/queues": "use the URL " + elsewhere.URL,
 		"/v1/proxy":  "the server returned 502 Bad Gateway: <h1>Bad gateway</h1>; check that the URL is",
 	} {
@@ -162,7 +162,7 @@ func TestServerErrorsIncludeTheFix(t *testing.T) {
 	if err := s.Get(t.Context(), "/v1/busy", &late); err != nil || late.Name != "late" {
 		t.Errorf("after Retry-After: got %+v, %v", late, err)
 	}
-	if _, err := runWithoutKubeconfig(t, "", "jobs", "--server", at, "--token", "old"); err == nil || !strings.HasPrefix(err.Error(), "the token has expired; ") {
+	if _, err := runWithoutKubeconfig(t, "", "jobs", "--server", at, "--token", "old"); err == nil || !strings.HasPrefix(err.Error(), "the token has expired. ") {
 		t.Errorf("Kubernetes client: got %v", err)
 	}
 	if _, err := newTestCaller().RequireServer(); err == nil || !strings.Contains(err.Error(), "muster login") {

@@ -147,9 +147,9 @@ func TestErrorsSuggestAFix(t *testing.T) {
 		"an empty file":           {[]string{"submit", "tf", "-f", "-"}, "no TFJob found in -"},
 		"an unknown field": {[]string{"submit", "tf", "-f", file("apiVersion: kubeflow.org/v1\nkind: TFJob\nspec: {workers: 2}\n")},
 			`unknown field "spec.workers"`},
-		"another kind":            {[]string{"submit", "tf", "-f", file("apiVersion: batch/v1\nkind: Job\n")}, "found a Job, but \"muster submit tf\" submits TFJobs"},
+		"another kind":            {[]string{"submit", "tf", "-f", file("apiVersion: batch/v1\nkind: Job\n")}, "the kind is Job, but \"muster submit tf\" submits TFJobs"},
 		"a pod named in two ways": {[]string{"logs", "a", "--role", "driver", "--executor", "1"}, "role executor"},
-		"an unknown kind":         {[]string{"submit", "tf", "-f", file("apiVersion: a/v1\nkind: B\n")}, "found a B, but \"muster submit tf\" submits TFJobs"},
+		"an unknown kind":         {[]string{"submit", "tf", "-f", file("apiVersion: a/v1\nkind: B\n")}, "the kind is B, but \"muster submit tf\" submits TFJobs"},
 		"no cluster": {[]string{"jobs", "--kubeconfig", os.DevNull, "--server", "http://127.0.0.1:1"}, "refused; check that the " +
 			"cluster is running, or select another with --context or --kubeconfig"},
 		"missing job name": {[]string{"status"}, "missing argument NAME"},

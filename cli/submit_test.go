@@ -128,7 +128,7 @@ func TestInvalidFileIsRejectedBeforeSubmission(t *testing.T) {
 		"a duplicate key":             {strings.Replace(clitest.TFJobManifest, "spec:", "spec: {}\nspec:", 1), `"spec" already set`},
 		"a duplicate key in JSON":     {strings.Replace(clitest.ToJSON(t, clitest.TFJobManifest), "{", `{"kind": "TFJob", `, 1), `duplicate field "kind"`},
 		"a Windows code page":         {strings.Replace(clitest.ToJSON(t, clitest.TFJobManifest), "train", "tr\xe4in", 1), "save the file as UTF-8"},
-		"another kind":                {"apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n", `found a Job, but "muster submit tf" submits TFJobs`},
+		"another kind":                {"apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n", `the kind is Job, but "muster submit tf" submits TFJobs`},
 		"another version":             {strings.Replace(clitest.TFJobManifest, "/v1", "/v2", 1), "use apiVersion: kubeflow.org/v1"},
 		"not a manifest":              {"replicas: 2\n", "check that the file is a manifest"},
 		"text":                        {"train this\n", "a manifest has apiVersion, kind and metadata"},

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"muster.sh/muster/internal/demo"
 	"muster.sh/muster/internal/dev/localcluster"
@@ -96,7 +97,13 @@ func (g *realSpark) install(ctx context.Context, cluster *localcluster.Cluster, 
 	group, both := errgroup.WithContext(ctx)
 	group.Go(func() error { return cluster.LoadImage(both, dist.ImageTar) })
 	if scheduler == musterScheduler {
-		group.Go(func() error { return cluster.InstallMuster(both) })
+		group.Go(func() error {
+			milliCPU, _, err := smallestNode(both, g.client)
+			if err != nil {
+				return err
+			}
+			return cluster.InstallMuster(both, *resource.NewMilliQuantity(milliCPU/4, resource.DecimalSI))
+		})
 	}
 	if err := group.Wait(); err != nil {
 		return err

@@ -43,7 +43,7 @@ var rules = map[string]rule{
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "ordered resource gang queue core api/explain/v1"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/lenient internal/input/quantity internal/input/timespan", objects: true},
+	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/lenient", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},

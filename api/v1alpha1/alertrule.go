@@ -33,7 +33,7 @@ type AlertRule struct {
 // AlertRuleSpec describes when an alert fires, and who is notified.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.threshold) || self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'serviceDown', 'rolloutAborted']",fieldPath=".threshold",message="this metric requires a threshold, such as 80% or 2Gi"
-// +kubebuilder:validation:XValidation:rule="!has(self.threshold) || !(self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'serviceDown', 'rolloutAborted'])",fieldPath=".threshold",message="an event has no threshold; to limit a waiting time, set the field for"
+// +kubebuilder:validation:XValidation:rule="!has(self.threshold) || !(self.metric in ['jobFailed', 'jobWaiting', 'vmDown', 'serviceDown', 'rolloutAborted'])",fieldPath=".threshold",message="an event has no threshold; to limit a waiting time, set spec.for"
 type AlertRuleSpec struct {
 	// Target selects the workloads. The rule fires for each workload separately. Defaults to all workloads in the
 	// namespace.
@@ -55,7 +55,8 @@ type AlertRuleSpec struct {
 	// +optional
 	Comparison AlertComparison `json:"comparison,omitempty"`
 	// Threshold is a value in the metric's unit, such as 2Gi, 500m or 300ms, or a percentage, such as 50%. For CPU and
-	// memory, a percentage refers to a pod's limit, or to its request if the pod has no limit.
+	// memory, a percentage refers to a pod's limit, or to its request if the pod has no limit. Put a decimal number
+	// in quotes, such as "0.5".
 	//
 	// +kubebuilder:validation:XIntOrString
 	// +kubebuilder:validation:MaxLength=32

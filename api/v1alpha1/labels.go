@@ -352,6 +352,11 @@ const (
 	// Set by Muster on: ProvisioningRequest and CapacityBuffer.
 	GangLabel = "muster.sh/gang"
 
+	// PrePullLabel marks a pod that only pulls the images of a gang that has not started yet. The value is "true".
+	//
+	// Set by Muster on: pre-pull pods.
+	PrePullLabel = "muster.sh/pre-pull"
+
 	// ManagedByLabel marks the objects that Muster manages. The value is "muster".
 	//
 	// Set by Muster on: objects that Muster creates.

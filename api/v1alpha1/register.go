@@ -20,6 +20,7 @@ var (
 	IPPoolResource         = GroupVersion.WithResource("ippools")
 	IPReservationResource  = GroupVersion.WithResource("ipreservations")
 	AlertRuleResource      = GroupVersion.WithResource("alertrules")
+	ImagePullResource      = GroupVersion.WithResource("imagepulls")
 )
 
 var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error {
@@ -27,6 +28,7 @@ var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error 
 		&NetworkState{}, &NetworkStateList{}, &Notebook{}, &NotebookList{})
 	scheme.AddKnownTypes(GroupVersion, &Microservice{}, &MicroserviceList{}, &LightVM{}, &LightVMList{})
 	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{}, &AlertRule{}, &AlertRuleList{})
+	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 })

@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/benchmarks/loop"
 	"muster.sh/muster/benchmarks/loop/process"
 	"muster.sh/muster/benchmarks/losses"
+	"muster.sh/muster/benchmarks/mirror"
 	"muster.sh/muster/benchmarks/operator"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/waits"
@@ -37,7 +38,7 @@ the API server's audit log and the CPU time of every process.`,
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
-		alerts.NewCommand())
+		alerts.NewCommand(), mirror.NewCommand())
 	return root
 }
 

@@ -62,6 +62,12 @@ var operatorsLightVMRules []byte
 //go:embed files/operators-alerts-rules.yaml
 var operatorsAlertsRules []byte
 
+//go:embed files/operators-pre-pull-rules.yaml
+var operatorsPrePullRules []byte
+
+//go:embed files/scheduler-pre-pull-rules.yaml
+var schedulerPrePullRules []byte
+
 //go:embed files/spark-driver-rules.yaml
 var sparkDriverRules []byte
 
@@ -127,6 +133,9 @@ var lightVMCRD []byte
 
 //go:embed files/crds/muster.sh_alertrules.yaml
 var alertRuleCRD []byte
+
+//go:embed files/crds/muster.sh_imagepulls.yaml
+var imagePullCRD []byte
 
 //go:embed files/crds/muster.sh_ippools.yaml
 var ipPoolCRD []byte
@@ -356,10 +365,10 @@ func JobDefinitions() []*apiextensions.CustomResourceDefinition {
 	return definitions
 }
 
-// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations and Volcano's Queues.
+// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations, ImagePulls and Volcano's Queues.
 func CustomResourceDefinitions() []*apiextensions.CustomResourceDefinition {
 	var definitions []*apiextensions.CustomResourceDefinition
-	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD} {
+	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD, imagePullCRD} {
 		definition := parse[apiextensions.CustomResourceDefinition](crd)
 		definitions = append(definitions, &definition)
 	}

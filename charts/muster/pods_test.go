@@ -10,7 +10,7 @@ import (
 // allComponents enables every component that has pods.
 var allComponents = append([]string{
 	`crds.enabled=false`, `api.enabled=true`, `logs.enabled=true`, `node={"enabled":true,"network":"observe","addresses":true}`,
-	`gateway={"enabled":true,"tls":{"secretName":"tls"}}`, `loadBalancer.addresses=["192.0.2.1"]`, ownStore, withAlerts,
+	`gateway={"enabled":true,"tls":{"secretName":"tls"}}`, `loadBalancer.addresses=["192.0.2.1"]`, ownStore, withAlerts, `mirror.enabled=true`,
 }, historyServer...)
 
 func TestEveryPodGetsTheImagePullSecrets(t *testing.T) {
@@ -27,7 +27,7 @@ func TestEveryPodGetsTheImagePullSecrets(t *testing.T) {
 			}
 		}
 	}
-	if len(workloads) < 17 {
+	if len(workloads) < 19 {
 		t.Errorf("only these workloads were rendered: %v", workloads)
 	}
 }

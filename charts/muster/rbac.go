@@ -17,6 +17,9 @@ func SchedulerRules(c *config.SchedulerConfiguration) []rbacv1.PolicyRule {
 	if c.Autoscaling.Request != config.NoRequest {
 		rules = append(rules, SchedulerAutoscalingRules()...)
 	}
+	if c.PrePull.Enabled {
+		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerPrePullRules)...)
+	}
 	if c.ReplacesVolcano() {
 		rules = append(rules, SchedulerVolcanoRules()...)
 	}
@@ -50,7 +53,11 @@ func OperatorsRules(c *config.OperatorsConfiguration) []rbacv1.PolicyRule {
 	if c.Spark.Ingress.URLFormat != "" || c.Spark.Ingress.OfPorts {
 		rules = append(rules, OperatorsIngressRules()...)
 	}
-	return append(rules, OperatorsGlobalRules()...)
+	rules = append(rules, OperatorsGlobalRules()...)
+	if c.PrePull.Enabled {
+		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsPrePullRules)...)
+	}
+	return rules
 }
 
 // APIRules returns the RBAC rules that muster-api needs, including the rules to impersonate the given groups.

@@ -31,6 +31,15 @@ var collectorAsRendered string
 // collectorStore is the placeholder for the log store's URL in collector.yaml.
 const collectorStore = "http://store.muster.local"
 
+//go:embed mirror.yaml
+var mirrorAsRendered string
+
+// MirrorName is the name of the image mirror's DaemonSet, and of the Secret that the objects of Mirror need.
+const MirrorName = "muster-mirror"
+
+// Mirror returns the objects that Helm creates for the image mirror, with the zones of the nodes as their racks.
+func Mirror() []*unstructured.Unstructured { return objectsOf(mirrorAsRendered) }
+
 // Rendered returns the objects that Helm creates for the scheduler and the operators.
 func Rendered() []*unstructured.Unstructured { return objectsOf(asRendered) }
 

@@ -16,6 +16,9 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 	requireCurrent(t, "rendered.yaml", asRendered, "", own...)
 	requireCurrent(t, "collector.yaml", collectorAsRendered, "component: log-collector",
 		append(own, `api.enabled=true`, fmt.Sprintf(`logs={"enabled":true,"url":%q}`, collectorStore))...)
+	// The disks of development machines are often nearly full.
+	requireCurrent(t, "mirror.yaml", mirrorAsRendered, "component: mirror",
+		append(own, fmt.Sprintf(`mirror={"enabled":true,"secretName":%q,"cacheSize":"5Gi","minFreePercent":1}`, MirrorName))...)
 	requireCurrent(t, "gateway.yaml", gatewayAsRendered, `templates/(gateway|load-balancer)\.yaml`, append(own,
 		fmt.Sprintf(`gateway={"enabled":true,"replicas":1,"image":%q,"tls":{"secretName":%q}}`, TraefikImage, GatewaySecret),
 		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),

@@ -10,6 +10,13 @@ replaceVolcano: false
 # with the label muster.sh/queue, and requires config.queues.bindNamespaces. See docs/admin/security.md.
 enforceQueues: false
 
+# Pull the images of a waiting gang on its planned nodes before the gang starts. Requires the operators. See
+# docs/admin/image-pre-pull.md.
+prePull:
+  enabled: false
+  # The maximum number of pulls that the gangs of one queue run at the same time.
+  maxPullsPerQueue: 16
+
 # The CustomResourceDefinitions (CRDs) for Muster's own kinds, Volcano's Queues and Kubeflow's jobs. The chart does not
 # change CRDs that were installed by other software.
 crds:
@@ -554,6 +561,47 @@ logs:
       cpu: 50m
       memory: 128Mi
 
+# Peer-to-peer distribution of images. A mirror on every node serves layers to containerd, and shares them with other
+# nodes. The mirror sees the pull credentials of all pods on its node. See docs/admin/image-mirror.md.
+mirror:
+  # Deploy the mirror and its tracker.
+  enabled: false
+  # The node label that names a node's rack. Nodes prefer to download from nodes with the same value. If it is empty,
+  # all nodes are in one rack.
+  rackLabel: topology.kubernetes.io/zone
+  # The directory in containerd's setting config_path.
+  registryConfig: /etc/containerd/certs.d
+  # The directory on each node in which the mirror caches layers.
+  cacheDir: /var/lib/muster-mirror
+  # The maximum size of each node's cache. Larger layers come from the registry.
+  cacheSize: 50Gi
+  # The share of the cache's file system that the mirror keeps free. By default, the kubelet deletes images and evicts
+  # pods below 15 percent.
+  minFreePercent: 20
+  # The port for containerd, on each node's 127.0.0.1.
+  port: 10271
+  # The port on which nodes download from each other. Firewalls must allow it between the nodes.
+  peerPort: 10272
+  # The name of a Secret whose entry "key" has at least 32 random characters, with which the nodes authenticate each
+  # other. By default, the chart creates one. Set it if you render the chart without access to the cluster.
+  secretName: ""
+  # Further environment variables of the mirror, such as HTTPS_PROXY and NO_PROXY.
+  env: []
+  # The node selector of the mirror. Other nodes pull from the registry.
+  nodeSelector: {}
+  # The tolerations of the mirror.
+  tolerations: [{operator: Exists}]
+  # The resource requests and limits of the mirror's container.
+  resources:
+    requests:
+      cpu: 50m
+      memory: 100Mi
+  # The resource requests and limits of the tracker's container.
+  trackerResources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
+
 # muster-node is a daemon that runs on every node. It reports the free resources of each NUMA zone to the scheduler, and
 # replaces the topology updater of node-feature-discovery. See docs/concepts/numa.md.
 node:
@@ -658,4 +706,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-507ff4ac6dc8
+valuesDigest: sha256-0a838e8d6bcf

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/pod/imageerror"
 )
 
 // component is a Deployment that Muster's chart installs, with its configuration.
@@ -117,7 +118,7 @@ func whyNotReady(pods []corev1.Pod) string {
 	for i := range pods {
 		for _, c := range pods[i].Status.ContainerStatuses {
 			switch {
-			case c.State.Waiting != nil && (c.State.Waiting.Reason == "ImagePullBackOff" || c.State.Waiting.Reason == "ErrImagePull"):
+			case c.State.Waiting != nil && imageerror.Is(c.State.Waiting.Reason):
 				return fmt.Sprintf(": %s. Check the name and tag of the image %q in the chart's values", c.State.Waiting.Reason, c.Image)
 			case c.State.Waiting != nil && c.State.Waiting.Reason != "":
 				return ": " + c.State.Waiting.Reason

@@ -87,3 +87,16 @@ func TestAppliesTo(t *testing.T) {
 		}
 	}
 }
+
+func TestAThresholdThatProbablyLacksItsUnitGetsAWarning(t *testing.T) {
+	for condition, want := range map[string]string{
+		"cpu 80": "80%", "cpu 80%": "", "cpu 2": "", "cpu 500m": "", "memory 512": "512Mi", "memory 512Ki": "", "memory 536870912": "",
+	} {
+		metric, text, _ := strings.Cut(condition, " ")
+		threshold := intstr.FromString(text)
+		rule := &v1alpha1.AlertRule{Spec: v1alpha1.AlertRuleSpec{Metric: metric, Threshold: &threshold}}
+		if _, got, _ := strings.Cut(Warning(rule), "write "); got != want {
+			t.Errorf("%s has the warning %q", condition, Warning(rule))
+		}
+	}
+}

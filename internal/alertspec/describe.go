@@ -2,6 +2,7 @@ package alertspec
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -24,6 +25,14 @@ func Warning(rule *v1alpha1.AlertRule) string {
 		return notReviewed
 	case state == v1alpha1.AlertUnavailable || state == v1alpha1.AlertInvalid:
 		return fmt.Sprintf("the rule is %s: %s", state, rule.Status.Message)
+	}
+	switch r, err := workloadmetrics.Parse(rule); {
+	case err != nil:
+	case r.Unit() == workloadmetrics.Cores && r.Aggregation != "sum" && r.Threshold >= 20 && r.Threshold <= 100: // Few pods use 20 CPUs.
+		return fmt.Sprintf("the threshold is %[1]g CPUs for each pod; for a percentage of the limit, write %[1]g%%", r.Threshold)
+	case r.Unit() == workloadmetrics.Bytes && r.Threshold > 0 && strings.Trim(rule.Spec.Threshold.String(), "0123456789") == "" &&
+		r.Threshold < 1<<20:
+		return fmt.Sprintf("the threshold is %[1]g bytes; for mebibytes, write %[1]gMi", r.Threshold)
 	}
 	return ""
 }

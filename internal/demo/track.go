@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/watch"
+
+	"muster.sh/muster/internal/pod/imageerror"
 )
 
 // Labels that Spark puts on its pods.
@@ -100,9 +102,6 @@ func (b *Board) See(pod *corev1.Pod) *Run {
 	return nil
 }
 
-// imagePullReasons are the reasons with which a kubelet reports that it cannot pull an image.
-var imagePullReasons = []string{"ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName"}
-
 // stateOf converts a Kubernetes pod to a Pod. Times come from the Kubernetes API, so they have a resolution of one
 // second.
 func stateOf(pod *corev1.Pod) Pod {
@@ -124,7 +123,7 @@ func stateOf(pod *corev1.Pod) Pod {
 				s.failure = fmt.Sprintf("exit code %d %s", t.ExitCode, t.Reason)
 			}
 		}
-		if w := c.State.Waiting; w != nil && slices.Contains(imagePullReasons, w.Reason) {
+		if w := c.State.Waiting; w != nil && imageerror.Is(w.Reason) {
 			s.pullError = strings.TrimSpace(w.Reason + " " + w.Message)
 		}
 	}

@@ -129,11 +129,13 @@ func (s *Selection) ChartQuery(m *Metric, step time.Duration, by string, names [
 	}
 	window := max(step, MinWindow)
 	values := s.withoutNamesakes(s.ofPods(m.perPod(matchers, promDuration(window))), window)
+	// While the operators are down, their last values include ended pods. Only a running pod still has values of its own.
+	running := fmt.Sprintf(" and on (pod) (%s{%s} or container_memory_working_set_bytes{%s})", PodSeries, s.matchers(), matchers)
 	var request, limit string
 	switch {
 	case m.Resource != "":
 		amounts := func(series string) string {
-			return s.ofPods("max by (namespace, pod) (" + exported(series, matchers+",resource="+strconv.Quote(m.Resource)) + ")")
+			return s.ofPods("max by (namespace, pod) (" + exported(series, matchers+",resource="+strconv.Quote(m.Resource)) + running + ")")
 		}
 		request, limit = amounts(RequestSeries), amounts(LimitSeries)
 	case m.capacity != nil:
@@ -145,7 +147,7 @@ func (s *Selection) ChartQuery(m *Metric, step time.Duration, by string, names [
 		}
 		figure, total := []Figure{Value, Request, Limit}[i], aggregation+"("+query+")"
 		if figure == Limit && m.Resource != "" { // The total is unlimited if one pod is.
-			total += fmt.Sprintf(" and count(%s) == count(count by (pod) (%s))", query, exported(PodSeries, s.matchers()))
+			total += fmt.Sprintf(" and count(%s) == count(count by (pod) (%s))", query, exported(PodSeries, s.matchers())+running)
 		}
 		totals.add(figure, nil, total)
 		lines.add(figure, nil, fmt.Sprintf("%s by (%s) (%s)", aggregation, by, query))

@@ -11,6 +11,8 @@ type Metric struct {
 	// Name is the name in the API and in AlertRules, and Title is the name in sentences.
 	Name, Title string
 	Unit        Unit
+	// lasted replaces the Title of a lasting event before a duration.
+	lasted string
 	// Resource is the value of the label resource in the metric's requests and limits, or empty.
 	Resource string
 
@@ -40,6 +42,9 @@ const MinWindow = time.Minute
 // EventWindow is how long a momentary event is exported. An outage of the alerting components that lasts longer loses it.
 const EventWindow = time.Hour
 
+// RestartWindow is the time in which the metric Restarts counts restarts.
+const RestartWindow = 10 * time.Minute
+
 // The metrics of pods.
 var (
 	CPU = &Metric{Name: "cpu", Title: "CPU use", Unit: Cores, Resource: "cpu", perPod: func(m, window string) string {
@@ -67,8 +72,8 @@ var (
 		},
 	}
 	Restarts = &Metric{Name: "restarts", Title: "restarts in 10 minutes", Unit: Count, perPod: func(m, _ string) string {
-		return fmt.Sprintf("max by (namespace, pod) (%s) - min by (namespace, pod) (min_over_time(%s{%s}[10m]))",
-			exported(RestartSeries, m), RestartSeries, m)
+		return fmt.Sprintf("max by (namespace, pod) (%s) or max by (namespace, pod) (%s) - min by (namespace, pod) (min_over_time(%s{%s}[%s]))",
+			exported(EarlyRestartSeries, m), exported(RestartSeries, m), RestartSeries, m, promDuration(RestartWindow))
 	}}
 )
 
@@ -92,10 +97,12 @@ var (
 
 // The events.
 var (
-	JobFailed      = &Metric{Name: "jobFailed", Title: "the job has failed", event: momentary}
-	JobWaiting     = &Metric{Name: "jobWaiting", Title: "the job is waiting", Unit: Seconds, event: lasting}
-	VMDown         = &Metric{Name: "vmDown", Title: "the VM is down", Unit: Seconds, event: lasting}
-	ServiceDown    = &Metric{Name: "serviceDown", Title: "the service has no ready pod", Unit: Seconds, event: lasting}
+	JobFailed   = &Metric{Name: "jobFailed", Title: "the job has failed", event: momentary}
+	JobWaiting  = &Metric{Name: "jobWaiting", Title: "the job is waiting", lasted: "the job has waited", Unit: Seconds, event: lasting}
+	VMDown      = &Metric{Name: "vmDown", Title: "the VM is down", lasted: "the VM has been down", Unit: Seconds, event: lasting}
+	ServiceDown = &Metric{
+		Name: "serviceDown", Title: "the service has no ready pod", lasted: "the service has had no ready pod", Unit: Seconds, event: lasting,
+	}
 	RolloutAborted = &Metric{Name: "rolloutAborted", Title: "the rollout has failed or was aborted", event: momentary}
 )
 

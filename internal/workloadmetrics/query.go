@@ -102,14 +102,21 @@ func Backend(namespace, service string) string {
 	return strings.Join(strings.FieldsFunc(namespace+"-"+service, func(r rune) bool { return r == '-' || r == '.' }), "-")
 }
 
+// misdatedScrapes selects the gateways whose rates are wrong because the store has stalled. A sample has the time at which
+// its scrape began, but the value from after the stall. VictoriaMetrics also uses the last sample before the window, and
+// returns zero for an empty window. The samples of kubelets have their own timestamps.
+var misdatedScrapes = fmt.Sprintf("max_over_time(%[1]s[%[2]s]) > 15 or last_over_time(%[1]s[10m] offset %[2]s) > 15"+
+	" or count_over_time(%[1]s[5m]) unless count_over_time(%[1]s[%[2]s]) > 1",
+	`scrape_duration_seconds{job=~".*(gateway|traefik).*"}`, promDuration(MinWindow))
+
 // gatewayRate sums the rates of a Traefik series for each workload. The parameter by lists additional labels to keep,
 // each preceded by a comma.
 func (s *Scope) gatewayRate(series, matchers, by, window string) string {
 	if s.Namespace != "" {
 		matchers = "service=~" + strconv.Quote(".*"+regexp.QuoteMeta(Backend(s.Namespace, ""))+"-.*") + "," + matchers
 	}
-	rates := fmt.Sprintf(`sum by (backend%s) (label_replace(rate(%s{%s}[%s]), "backend", "$1", "service", %q))`,
-		by, series, matchers, window, traefikService)
+	rates := fmt.Sprintf(`sum by (backend%s) (label_replace(rate(%s{%s}[%s]) unless on (job, instance) (%s), "backend", "$1", "service", %q))`,
+		by, series, matchers, window, misdatedScrapes, traefikService)
 	// The exporter omits ambiguous backends, but the last values from before an outage can contain one twice.
 	backends := fmt.Sprintf("topk by (backend) (1, max by (%s, backend) (%s))", workloadLabels, exported(BackendSeries, s.matchers()))
 	return fmt.Sprintf("sum by (%[1]s%[2]s) (%[3]s * on (backend) group_left (%[1]s) %[4]s)", workloadLabels, by, rates, backends)

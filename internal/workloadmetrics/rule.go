@@ -103,7 +103,7 @@ func (r *Rule) parseTarget(namespace string, t *v1alpha1.AlertTarget, path *fiel
 func (r *Rule) parseEvent(ar *v1alpha1.AlertRule, path *field.Path) error {
 	switch {
 	case ar.Spec.Threshold != nil:
-		return field.Forbidden(path.Child("threshold"), "an event has no threshold; to limit a waiting time, set the field for")
+		return field.Forbidden(path.Child("threshold"), "an event has no threshold; to limit a waiting time, set a duration (--for, or spec.for)")
 	case r.Below:
 		return field.Forbidden(path.Child("comparison"), "an event has no comparison")
 	case r.Metric.IsMomentary() && r.For > 0:
@@ -165,7 +165,7 @@ func (r *Rule) Describe() string {
 		text = fmt.Sprintf("%s%s %s %s", prefix, text, map[bool]string{false: "above", true: "below"}[r.Below], r.Unit().Format(r.Threshold))
 	}
 	if lasts > 0 {
-		text += " for " + timespan.Format(lasts)
+		text = cmp.Or(r.Metric.lasted, text) + " for " + timespan.Format(lasts)
 	}
 	return text
 }

@@ -35,7 +35,7 @@ func TestValidRulesAreDescribed(t *testing.T) {
 		`metric: gpu, threshold: 5, comparison: Below`:             "average GPU utilization below 5%",
 		`metric: networkReceive, threshold: 10Mi/s`:                "average received traffic above 10 MiB/s",
 		`metric: latency, threshold: 300ms`:                        "95th percentile of the latency above 300ms",
-		`metric: jobWaiting, for: 30m, target: {kind: spark}`:      "the job is waiting for 30m",
+		`metric: jobWaiting, for: 30m, target: {kind: spark}`:      "the job has waited for 30m",
 		`metric: jobFailed, target: {kind: cronjob, name: etl}`:    "the job has failed",
 	} {
 		if r, err := parseSpec(t, spec); err != nil {

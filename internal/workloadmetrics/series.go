@@ -23,6 +23,9 @@ const (
 	LimitSeries   = "muster_workload_pod_limit"
 	// RestartSeries counts the restarts of a pod's containers. It has the label pod.
 	RestartSeries = "muster_workload_pod_restarts_total"
+	// EarlyRestartSeries equals RestartSeries during the first RestartWindow after a pod's start, if the pod has restarted.
+	// The increase of RestartSeries lacks the restarts before the first scrape.
+	EarlyRestartSeries = "muster_workload_pod_early_restarts"
 	// VolumeSeries is 1 for each volume claim of a pod. Its labels are pod and persistentvolumeclaim.
 	VolumeSeries = "muster_workload_pod_volume_info"
 	// BackendSeries is 1 for each Service of a Microservice. It has the workload labels, and the label backend, which is

@@ -31,6 +31,7 @@ import (
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/netd/networks"
 	"muster.sh/muster/node/logcollector"
+	"muster.sh/muster/node/mirror"
 )
 
 // NewCommand returns the root command of muster-node.
@@ -46,7 +47,7 @@ A separate binary, muster-nvml, reads the GPUs. All other features work without 
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
-	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand())
+	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand(), mirror.NewCommand())
 	return root
 }
 

@@ -66,7 +66,7 @@ func nameWorkload(node *explainv1.Node, pod *Pod) {
 		}
 	}
 	if pod.Kind != "Microservice" {
-		return // The pods of other workloads always belong to a gang.
+		return // Other pods are listed only if they belong to a gang.
 	}
 	system, request := maps.Clone(node.System), explainv1.Amounts{}
 	for name, amount := range pod.requests(node.Allocatable) {

@@ -27,6 +27,8 @@ type API struct {
 	jobs    *jobs.API
 	cluster kubernetes.Interface
 	objects dynamic.Interface
+	// BindNamespaces is the scheduler's setting queues.bindNamespaces.
+	BindNamespaces bool
 }
 
 // New returns an API. The clients must act as the caller.

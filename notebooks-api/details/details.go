@@ -79,7 +79,7 @@ func (a *API) details(ctx context.Context, w *workload) (*WorkloadDetails, error
 
 // serverStatus returns the status of a workload that is not a job.
 func (a *API) serverStatus(ctx context.Context, w *workload, pods []WorkloadPod) jobview.Status {
-	seen := jobview.Observed{Now: time.Now()}
+	seen := jobview.Observed{Now: time.Now(), BindsNamespaces: a.BindNamespaces}
 	for i := range pods {
 		seen.Pods = append(seen.Pods, pods[i].PodStatus)
 	}

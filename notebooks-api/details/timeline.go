@@ -147,11 +147,27 @@ func historyOf(w *workload) []TimelineEntry {
 	}
 	for _, wait := range job.Waits {
 		if !slices.ContainsFunc(job.History, func(p jobs.Phase) bool { return p.Message == wait.Message }) {
-			all = append(all, TimelineEntry{Time: wait.Since, Source: sourceMuster, Reason: "Waiting", Message: wait.Message})
+			activity := activityAt(job.History, wait.Since)
+			all = append(all, TimelineEntry{Time: wait.Since, Source: sourceMuster, Reason: activity, Message: wait.Message})
 		}
 	}
 	if !job.Deleted.IsZero() {
 		all = append(all, TimelineEntry{Time: job.Deleted, Source: sourceMuster, Reason: "Deleted"})
 	}
 	return all
+}
+
+// activityAt labels a message about a job's pods. Such a message can also describe a problem of a running job.
+func activityAt(phases []jobs.Phase, at time.Time) string {
+	var state jobs.State
+	for _, p := range phases {
+		if p.Since.After(at) {
+			break
+		}
+		state = p.State
+	}
+	if state == jobs.Running {
+		return string(state)
+	}
+	return "Waiting"
 }

@@ -20,6 +20,9 @@ type Pod struct {
 	CPU, Memory, GPU int64
 	// Started is when the pod was bound to its node, and Ended is when it released the node. Ended is zero until then.
 	Started, Ended time.Time
+	// Sized is when the server first saw the pod with these amounts of CPU and memory. If other amounts are stored, the
+	// pod counts as resized at that time.
+	Sized time.Time
 }
 
 // A pod's queue and submitter may become known after the pod is first stored. Once stored, these values never change,
@@ -27,10 +30,10 @@ type Pod struct {
 // the pod's last update is seen. If two end times are reported, the earlier time is kept.
 const (
 	putPod = `INSERT INTO pods (id, namespace, queue, submitter, cpu, memory, gpu, started, ended) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
-ON CONFLICT (id) DO UPDATE SET cpu = excluded.cpu, memory = excluded.memory,
+ON CONFLICT (id) DO UPDATE SET
   queue = CASE WHEN pods.queue = '' THEN excluded.queue ELSE pods.queue END,
   submitter = CASE WHEN pods.submitter = '' THEN excluded.submitter ELSE pods.submitter END,
-  ` + mergeGPUAndEnd
+  ` + mergeGPUAndEnd + ` RETURNING cpu, memory`
 	mergeGPUAndEnd = `gpu = CASE WHEN excluded.gpu > pods.gpu THEN excluded.gpu ELSE pods.gpu END,
   ended = CASE WHEN excluded.ended < pods.ended THEN excluded.ended ELSE pods.ended END`
 )
@@ -42,9 +45,13 @@ func (p *Pod) write(ctx context.Context, tx *sql.Tx) error {
 	if err != nil {
 		return err
 	}
-	_, err = tx.ExecContext(ctx, putPod, id, name(p.Namespace), name(p.Queue), name(p.Submitter),
-		max(0, p.CPU), max(0, p.Memory), max(0, p.GPU), toMillis(p.Started), toMillis(p.Ended))
-	return err
+	var cpu, memory int64
+	err = tx.QueryRowContext(ctx, putPod, id, name(p.Namespace), name(p.Queue), name(p.Submitter),
+		max(0, p.CPU), max(0, p.Memory), max(0, p.GPU), toMillis(p.Started), toMillis(p.Ended)).Scan(&cpu, &memory)
+	if err != nil || cpu == max(0, p.CPU) && memory == max(0, p.Memory) {
+		return err
+	}
+	return p.resize(ctx, tx, id)
 }
 
 // By is the column by which usage is grouped.
@@ -118,13 +125,16 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 		sums = append(sums, "SUM("+amount+")", "SUM("+amount+" * came)", "SUM("+amount+" * went)")
 	}
 	each := strconv.FormatInt(day, 10)
-	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, COUNT(*), ` +
-		strings.Join(sums, ", ") + ` FROM (
-  SELECT ` + string(q.By) + ` AS name, cpu, memory, gpu,
+	held := func(count, table, end string) string {
+		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, gpu,
     CASE WHEN started < ` + from + ` THEN ` + from + ` ELSE started END - ` + base + ` AS came,
-    CASE WHEN ` + billedEnd + ` > ` + to + ` THEN ` + to + ` ELSE ` + billedEnd + ` END - ` + base + ` AS went
-  FROM pods` + w.String() + `
-) AS held GROUP BY name, first_day, last_day`
+    CASE WHEN ` + end + ` > ` + to + ` THEN ` + to + ` ELSE ` + end + ` END - ` + base + ` AS went
+  FROM ` + table + w.String()
+	}
+	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, SUM(counted), ` +
+		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods", billedEnd) + ` UNION ALL ` +
+		held("0", corrections, `CASE WHEN resized < `+billedEnd+` THEN resized ELSE `+billedEnd+` END`) +
+		` AND resized > started AND resized > ` + from + `) AS held GROUP BY name, first_day, last_day`
 	found, err := rows(ctx, s, query, w.args, func(row *sql.Rows, g *group) error {
 		return row.Scan(&g.name, &g.first, &g.last, &g.pods, &g.cpu.requests, &g.cpu.timesStart, &g.cpu.timesEnd,
 			&g.memory.requests, &g.memory.timesStart, &g.memory.timesEnd, &g.gpu.requests, &g.gpu.timesStart, &g.gpu.timesEnd)
@@ -181,6 +191,7 @@ func divide(groups []group, periods []Period, midnight int64) []Usage {
 	}
 	all := make([]Usage, 0, len(sums))
 	for _, usage := range sums {
+		usage.CPU, usage.Memory = max(0, usage.CPU), max(0, usage.Memory) // Corrections can leave a rounding error.
 		all = append(all, *usage)
 	}
 	slices.SortFunc(all, func(a, b Usage) int { return cmp.Or(cmp.Compare(a.Period, b.Period), strings.Compare(a.Name, b.Name)) })

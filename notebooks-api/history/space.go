@@ -46,6 +46,7 @@ func (s *Store) checkSpace(ctx context.Context, tx *sql.Tx, need int64) error {
 // deleteExpired deletes everything that ended before a time.
 func (s *Store) deleteExpired(ctx context.Context, before time.Time) error {
 	const expiredJobs = `(SELECT id FROM jobs WHERE deleted < $1 ORDER BY deleted, id LIMIT $2)`
+	const expiredPods = `(SELECT id FROM pods WHERE ended < $1 ORDER BY ended, started, id LIMIT $2)`
 	for _, statements := range [][]string{
 		{
 			`DELETE FROM states WHERE job IN ` + expiredJobs,
@@ -54,7 +55,7 @@ func (s *Store) deleteExpired(ctx context.Context, before time.Time) error {
 			`DELETE FROM jobs WHERE id IN ` + expiredJobs,
 		},
 		{`DELETE FROM changes WHERE id IN (SELECT id FROM changes WHERE at < $1 LIMIT $2)`},
-		{`DELETE FROM pods WHERE id IN (SELECT id FROM pods WHERE ended < $1 LIMIT $2)`},
+		{`DELETE FROM resizes WHERE pod IN ` + expiredPods, `DELETE FROM pods WHERE id IN ` + expiredPods},
 	} {
 		for deleted := int64(deleteBatch); deleted == deleteBatch; {
 			err := s.inTransaction(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {

@@ -55,6 +55,7 @@ WHERE excluded.version >= jobs.version`},
 		{"gpu", intColumn}, {"started", intColumn}, {"ended", intColumn},
 	}, `ON CONFLICT (id) DO UPDATE SET queue = CASE WHEN excluded.queue = '' THEN pods.queue ELSE excluded.queue END,
   submitter = CASE WHEN excluded.submitter = '' THEN pods.submitter ELSE excluded.submitter END, ` + mergeGPUAndEnd},
+	{"resizes", 5, []column{{"pod", idColumn}, {"resized", intColumn}, {"cpu", intColumn}, {"memory", intColumn}}, keepStored},
 	{"samples", 2, []column{{"at", intColumn}, {"figures", jsonColumn}}, keepStored},
 	// The tables shares and idle hold daily sums. Adding the imported sum to the stored sum would count a repeated
 	// import twice, so the larger sum is kept.
@@ -73,4 +74,4 @@ WHERE excluded.minutes >= shares.minutes`},
 }
 
 // schemaVersion is the number of the last migration that is reflected in the variable tables.
-const schemaVersion = 4
+const schemaVersion = 5

@@ -9,8 +9,10 @@ import (
 	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -59,6 +61,9 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 		return f
 	}
 	f.Place, f.Verdict, f.Start, f.Estimate = result.Ahead+1, result.Verdict, "unknown", result.Estimate
+	if f.Evicted = result.Evicted; f.Evicted != "" {
+		f.Estimate = nil // The estimate assumes that running jobs end by themselves.
+	}
 	if result.Verdict != nil && result.Verdict.NeedsAction {
 		f.Place, f.Start = 0, "never"
 	}
@@ -123,12 +128,27 @@ func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
 	}
 	var members []explainv1.Members
 	for _, set := range job.PodSets() {
+		if tf, isTFJob := job.Object.(*kubeflow.TFJob); isTFJob {
+			set.Template = withGangSettings(&set.Template, tf)
+		}
 		members = append(members, explainv1.Members{Role: set.Role, Count: set.Count, Template: set.Template})
 	}
 	if len(members) == 0 {
 		return nil, errNoPods
 	}
 	return members, nil
+}
+
+// withGangSettings returns a copy of a template with the runtime and the priority that a TFJob sets for all its pods.
+func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) corev1.PodTemplateSpec {
+	template := original.DeepCopy()
+	if runtime := job.Annotations[v1alpha1.RuntimeAnnotation]; runtime != "" {
+		metav1.SetMetaDataAnnotation(&template.ObjectMeta, v1alpha1.RuntimeAnnotation, runtime)
+	}
+	if policy := job.Spec.RunPolicy.SchedulingPolicy; policy != nil && policy.PriorityClass != "" {
+		template.Spec.PriorityClassName = policy.PriorityClass
+	}
+	return *template
 }
 
 func templateOf(pod *corev1.Pod) corev1.PodTemplateSpec {

@@ -83,6 +83,7 @@ type Forecast struct {
 	Nodes   int                `json:"nodes,omitempty" doc:"The number of nodes on which the job would start."`
 	Start   string             `json:"start" example:"now" doc:"When the job would start: now, never (unless the job or the cluster changes), or unknown."`
 	Verdict *explainv1.Verdict `json:"verdict,omitempty" doc:"The reason why the job would wait, including the missing resources."`
+	Evicted string             `json:"evicted,omitempty" doc:"The pods that would be preempted so that the job can start, in words."`
 	Unknown string             `json:"unknown,omitempty" doc:"The reason why no forecast is available."`
 
 	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate."`

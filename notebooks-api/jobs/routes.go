@@ -167,7 +167,7 @@ func (a *API) create(ctx context.Context, s *submission) (*JobResponse, error) {
 		return nil, err
 	}
 	if existed {
-		server.Repeated(ctx)
+		server.SkipAudit(ctx)
 	}
 	job, err := a.viewFromObject(ctx, s.kind, o)
 	if err != nil {

@@ -96,3 +96,12 @@ func TestTheStartTimeSurvivesARestartOfTheServer(t *testing.T) {
 		t.Errorf("started at %v, want hour 2", job.Started)
 	}
 }
+
+func TestAJobThatWaitsAgainKeepsItsStartTimeAndHasNoDuration(t *testing.T) {
+	x := NewIndex()
+	putJob(t, x, 1, false)
+	runPod(x, hour(0), runningSince(2))
+	if job := putJob(t, x, 2, false); job.State != Queued || !job.Started.Equal(hour(2)) || job.duration(hour(9)) >= 0 {
+		t.Errorf("the job is %s, started at %v and ran for %v", job.State, job.Started, job.duration(hour(9)))
+	}
+}

@@ -1,7 +1,6 @@
 package kernels
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/notebook/jupyter"
 	"muster.sh/muster/internal/notebook/jupyter/link"
 	"muster.sh/muster/notebooks-api/budget"
@@ -144,10 +144,8 @@ func podEndCause(pod *corev1.Pod) string {
 	if pod == nil {
 		return deleted
 	}
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
-			return ": " + cmp.Or(c.Message, c.Reason)
-		}
+	if how := podloss.DescribeDisruption(pod); how != "" {
+		return ", which was " + how
 	}
 	if pod.DeletionTimestamp != nil {
 		return deleted

@@ -163,6 +163,9 @@ func (e *evidence) advice() metricsapi.SizingAdvice {
 		a.Setting, how = e.sparkSetting(a.Action)
 		parts[len(parts)-1] += how
 	}
+	if e.metric == wm.CPU && e.limit > 0 && e.peak >= atLimit*e.limit {
+		parts = append(parts, "the peak is at the CPU limit, so a higher limit may make the job faster")
+	}
 	if e.tooShort > 0 {
 		parts = append(parts, countRuns(e.tooShort)+" ended too soon to be measured")
 	}

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"strings"
 	"testing"
 
 	"muster.sh/muster/internal/job/jobview"
@@ -62,5 +63,16 @@ func TestAnIdleRunCountsAsMeasured(t *testing.T) {
 	idle := func(m *measurement) { m.Roles[0].CPU = metricsapi.ResourceUse{Peak: new(0.0), Request: new(2.0)} }
 	if a := advise([]*measurement{run(1, 8, idle), run(1, 8, idle)})[1]; a.Runs != 2 || a.Recommended != 0.1 {
 		t.Errorf("got %+v, want the smallest request from two runs", a)
+	}
+}
+
+func TestAdviceNamesAReachedCPULimit(t *testing.T) {
+	for peak, want := range map[float64]bool{0.2: true, 0.15: false} {
+		limited := func(m *measurement) {
+			m.Roles[0].CPU = metricsapi.ResourceUse{Peak: &peak, Request: new(0.1), Limit: new(0.2)}
+		}
+		if a := advise([]*measurement{run(1, 8, limited)})[1]; strings.Contains(a.Message, "at the CPU limit") != want {
+			t.Errorf("a peak of %v CPUs gets the advice %q", peak, a.Message)
+		}
 	}
 }

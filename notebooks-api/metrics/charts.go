@@ -194,6 +194,13 @@ func (a *API) charts(ctx context.Context, w *workload, r *ChartRequest) (*metric
 	for i := range lines {
 		names[i] = lines[i].Name
 	}
+	var exporter model.Matrix
+	if in.count() > 1 {
+		if exporter, err = a.exporter(ctx, w.namespace, g); err != nil {
+			return nil, err
+		}
+	}
+	outages := outagesOf(exporter, g)
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxNamespaceQueries)
 	for i, m := range metrics {
@@ -201,6 +208,8 @@ func (a *API) charts(ctx context.Context, w *workload, r *ChartRequest) (*metric
 			found, err := a.store.series(ctx, w.namespace, in.ChartQuery(m, step, string(by), names), g)
 			if result.Metrics[i] = newChart(m, g, by, lines, found); result.Metrics[i].Total == nil {
 				result.Metrics[i].Missing = in.whyMissing(w, m, step)
+			} else if m.IsPerPod() {
+				dropPartialTotals(result.Metrics[i].Total.Values, outages, g)
 			}
 			return err
 		})

@@ -120,11 +120,14 @@ func (in *inventory) whyMissing(w *workload, m *wm.Metric, step time.Duration) *
 	case m == wm.CPUThrottling && !in.facts[wm.HasCPULimit]:
 		return missing(metricsapi.NoCPULimit, "the pods have no CPU limit, so they are not throttled")
 	case samples < startSamples && in.pods[0].present:
-		return missing(metricsapi.JustStarted, "the pods have just started; values appear within two minutes")
+		return missing(metricsapi.JustStarted, "the pods are new; values appear within two minutes after their containers start")
 	case samples < startSamples:
 		return missing(metricsapi.TooShort, "the pods ended before they were measured")
 	case samples < int(step/fastestScrape):
 		return missing(metricsapi.TooShort, "the pods ran only between two points of the chart; request a shorter time range")
+	case m == wm.Disk:
+		return missing(metricsapi.NotCollected, "the nodes report no disk use for these pods: most nodes report only volume claims "+
+			"that are not hostPath volumes")
 	}
 	return missing(metricsapi.NotCollected, "the metrics store has no values of "+m.Title+
 		" for these pods: their containers did not run, their nodes do not report this metric, or the store does not scrape it")

@@ -67,7 +67,7 @@ func (a *API) Preview(ctx context.Context, ar *v1alpha1.AlertRule) (*metricsapi.
 	if err != nil {
 		return nil, err
 	}
-	exporter, err := a.store.series(ctx, ar.Namespace, "max("+wm.ExporterSeries+")", g)
+	exporter, err := a.exporter(ctx, ar.Namespace, g)
 	if err != nil {
 		return nil, err
 	}
@@ -168,17 +168,6 @@ func countByTime(all model.Matrix, since time.Time) map[model.Time]int {
 	return counts
 }
 
-// outagesOf reports for each time whether the store or the operators were down.
-func outagesOf(exporter model.Matrix, g grid) []bool {
-	outages := make([]bool, g.points)
-	for _, s := range exporter {
-		for i, value := range g.values(s.Values) {
-			outages[i] = value == nil
-		}
-	}
-	return outages
-}
-
 // replay returns the alerts that a rule would have raised for one workload. A gap in the values ends an alert and restarts
 // the rule's duration, unless an outage has caused the gap.
 func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time, outages []bool) []metricsapi.PreviewedAlert {
@@ -192,21 +181,25 @@ func replay(rule *wm.Rule, s *model.SampleStream, g grid, since time.Time, outag
 		}
 		return alerts
 	}
-	var holdsSince time.Time
+	var holdsSince, lastHeld time.Time
 	firing := false
 	for i, value := range g.values(s.Values) {
-		// During an outage, a value can belong to a deleted pod. Next to an outage, the series end and resume at different times.
-		if outages[i] || value == nil && slices.Contains(outages[max(i-1, 0):min(i+2, len(outages))], true) {
+		// During an outage, a value can belong to a deleted pod. An event has one series, so its value is never partial.
+		if outages[i] || (value == nil || !rule.Metric.IsEvent()) && nearOutage(outages, g, i) {
 			continue
 		}
 		now := g.time(i).UTC()
 		if value == nil || !rule.Holds(*value, rule.Threshold) {
 			if firing {
+				if value == nil { // The workload ended after its last value, even if an outage came in between.
+					now = lastHeld.Add(g.step)
+				}
 				alerts[len(alerts)-1].Until = now
 			}
 			holdsSince, firing = time.Time{}, false
 			continue
 		}
+		lastHeld = now
 		if holdsSince = cmp.Or(holdsSince, now); !firing && now.Sub(holdsSince) >= rule.For {
 			alerts, firing = append(alerts, metricsapi.PreviewedAlert{Workload: name, Since: now}), true
 		}

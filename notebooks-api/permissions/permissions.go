@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/registryapi"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -49,7 +50,7 @@ func (a *API) Register(api huma.API) {
 // NamespacePermissions lists the actions and queues that the caller may use in one namespace.
 type NamespacePermissions struct {
 	Namespace string   `json:"namespace"`
-	Create    []string `json:"create" nullable:"false" doc:"The kinds that you may create, such as Job, LightVM or AlertRule."`
+	Create    []string `json:"create" nullable:"false" doc:"The kinds that you may create, such as Job, LightVM or AlertRule. Image means that you may push images."`
 	Change    []string `json:"change" nullable:"false" doc:"The kinds that you may change, for example to suspend, cancel, stop or scale them."`
 	Delete    []string `json:"delete" nullable:"false" doc:"The kinds that you may delete."`
 
@@ -78,7 +79,7 @@ var (
 
 	// resources maps each kind that users manage to its resource.
 	resources = func() map[string]schema.GroupResource {
-		all := map[string]schema.GroupResource{"AlertRule": v1alpha1.AlertRuleResource.GroupResource()}
+		all := map[string]schema.GroupResource{"AlertRule": v1alpha1.AlertRuleResource.GroupResource(), "Image": registryapi.Repositories}
 		for _, kind := range jobview.All {
 			all[kind.API] = kind.Resource().GroupResource()
 		}

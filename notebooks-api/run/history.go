@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/notebooks-api/capacity"
@@ -82,21 +82,23 @@ func workloadOf(index *jobs.Index, namespace string, labels map[string]string) (
 	if job, known := index.JobOf(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Labels: labels}}); known {
 		return job.Kind, job.Name
 	}
-	for label, kind := range map[string]string{
-		v1alpha1.NotebookLabel: "Notebook", v1alpha1.LightVMLabel: "LightVM", v1alpha1.MicroserviceLabel: "Microservice",
-	} {
-		if labels[label] != "" {
-			return kind, labels[label]
+	for _, k := range []*jobview.Kind{jobview.Notebook, jobview.LightVM, jobview.Microservice} {
+		if name := labels[k.Label]; name != "" {
+			return k.API, name
 		}
 	}
 	return "", ""
 }
 
-// workloadPods returns the pods that belong to a workload.
+// workloadPods returns the pods that belong to a workload, or to a Job that Muster does not manage.
 func workloadPods(index *jobs.Index, pods []usage.BoundPod) []capacity.Pod {
 	var out []capacity.Pod
 	for i := range pods {
-		if kind, name := workloadOf(index, pods[i].Namespace, pods[i].Labels); kind != "" {
+		kind, name := workloadOf(index, pods[i].Namespace, pods[i].Labels)
+		if kind == "" {
+			kind, name = jobview.BatchJob.API, pods[i].Labels[jobview.BatchJob.Label]
+		}
+		if name != "" {
 			out = append(out, capacity.Pod{Pod: pods[i].Pod, Name: pods[i].Name, Node: pods[i].Node, Kind: kind, Workload: name})
 		}
 	}

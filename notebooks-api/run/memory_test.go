@@ -36,6 +36,8 @@ func (m *memory) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.HasSuffix(at.kind, "accessreviews"):
 		body["status"] = fields{"allowed": true}
 		respond(w, http.StatusCreated, body)
+	case strings.HasPrefix(r.URL.Path, "/apis/registry.muster.sh/"): // No image registry is installed.
+		http.NotFound(w, r)
 	case r.URL.Query().Get("sendInitialEvents") != "": // Unsupported, so clients fall back to a list.
 		respond(w, http.StatusUnprocessableEntity, nil)
 	case r.URL.Query().Get("watch") != "":

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/registryapi"
 	"muster.sh/muster/notebooks-api/alerts"
 	"muster.sh/muster/notebooks-api/artifacts"
 	"muster.sh/muster/notebooks-api/auth"
@@ -12,6 +13,7 @@ import (
 	"muster.sh/muster/notebooks-api/capacity"
 	"muster.sh/muster/notebooks-api/console"
 	"muster.sh/muster/notebooks-api/details"
+	"muster.sh/muster/notebooks-api/images"
 	"muster.sh/muster/notebooks-api/metrics"
 	"muster.sh/muster/notebooks-api/notebooks"
 	"muster.sh/muster/notebooks-api/passthrough"
@@ -33,6 +35,7 @@ var parts = []func(context.Context, *platform) (server.Part, error){
 	newConsole,
 	newDetails,
 	newIdentity,
+	newImages,
 	newJobs,
 	newKernels,
 	newLivy,
@@ -68,12 +71,18 @@ func newArtifacts(ctx context.Context, p *platform) (server.Part, error) {
 func newConsole(context.Context, *platform) (server.Part, error) { return console.New() }
 
 func newDetails(_ context.Context, p *platform) (server.Part, error) {
-	return details.New(p.jobs, p.callerClients), nil
+	api := details.New(p.jobs, p.callerClients)
+	api.BindNamespaces = p.BindNamespaces
+	return api, nil
 }
 
 func newIdentity(_ context.Context, p *platform) (server.Part, error) {
 	return auth.NewIdentity(p.access, p.ownNames, jobview.BatchJob.Resource().GroupResource(), jobview.Spark.Resource().GroupResource(),
 		jobview.TensorFlow.Resource().GroupResource()), nil
+}
+
+func newImages(_ context.Context, p *platform) (server.Part, error) {
+	return images.New(registryapi.Client{REST: p.callerClients.Cluster.Discovery().RESTClient()}, p.access, p.history.store), nil
 }
 
 func newJobs(_ context.Context, p *platform) (server.Part, error) { return p.jobs, nil }
@@ -131,5 +140,10 @@ func newUsage(_ context.Context, p *platform) (server.Part, error) {
 func newWorkloads(_ context.Context, p *platform) (server.Part, error) { return workloadsAPI(p) }
 
 func workloadsAPI(p *platform) (*workloads.API, error) {
-	return workloads.New(p.callerConfig, &http.Client{Transport: budget.Transport{Next: p.callerHTTP.Transport}})
+	api, err := workloads.New(p.callerConfig, &http.Client{Transport: budget.Transport{Next: p.callerHTTP.Transport}})
+	if err != nil {
+		return nil, err
+	}
+	api.BindNamespaces = p.BindNamespaces
+	return api, nil
 }

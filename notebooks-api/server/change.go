@@ -37,7 +37,7 @@ func clip(value string) string {
 // reportChange passes a mutating request to Options.Changed.
 func (s *Server) reportChange(r *http.Request, resp *recorder, caller *auth.Caller, started time.Time) {
 	info := requestNotes(r.Context())
-	if s.options.Changed == nil || info.operation == nil || info.repeated {
+	if s.options.Changed == nil || info.operation == nil || info.skipAudit {
 		return
 	}
 	change := &Change{ID: info.id, At: started, Caller: caller.Name, Quota: caller.Quota(), Operation: info.operation.OperationID,

@@ -14,8 +14,8 @@ type notes struct {
 	// operation is the matched operation, or nil. subject is the request's id parameter.
 	operation *huma.Operation
 	subject   string
-	// repeated is true if the request replays an earlier request with the same idempotency key.
-	repeated bool
+	// skipAudit is true if the request is excluded from the audit trail.
+	skipAudit bool
 	// dryRun is true if the request only validates a change.
 	dryRun bool
 
@@ -43,9 +43,9 @@ func Note(ctx context.Context, name, value string) {
 	n.values = append(n.values, name, clip(value))
 }
 
-// Repeated excludes a request from the audit trail, because it replays an earlier request with the same idempotency
-// key.
-func Repeated(ctx context.Context) { requestNotes(ctx).repeated = true }
+// SkipAudit excludes a request from the audit trail. Use it if the trail already has the request's effect: the request
+// repeats an earlier request with the same idempotency key, or it has stored audit events itself.
+func SkipAudit(ctx context.Context) { requestNotes(ctx).skipAudit = true }
 
 // DryRun marks a request as a dry run in the log and the audit trail.
 func DryRun(ctx context.Context) { requestNotes(ctx).dryRun = true }

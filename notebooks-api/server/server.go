@@ -205,12 +205,14 @@ func protocols() *http.Protocols {
 // Serve serves until ctx is done, and then waits for requests in progress. It closes streams, so that their clients
 // reconnect to another replica.
 func (s *Server) Serve(ctx context.Context, listener net.Listener, certificate *tls.Config) error {
+	unused := &unusedConnections{open: map[net.Conn]bool{}}
 	server := &http.Server{
-		Handler: s.handler, TLSConfig: certificate, MaxHeaderBytes: maxHeaders,
+		Handler: s.handler, TLSConfig: certificate, MaxHeaderBytes: maxHeaders, ConnState: unused.track,
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		Protocols: protocols(), HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: uploadWindow},
 		ErrorLog: slog.NewLogLogger(s.options.Log.Handler(), slog.LevelDebug),
 	}
+	server.RegisterOnShutdown(unused.close)
 	failed := make(chan error, 1)
 	go func() {
 		if certificate != nil {

@@ -218,6 +218,39 @@ func TestGracefulShutdown(t *testing.T) {
 	}
 }
 
+// net/http waits 5 seconds for a connection without a request, which is longer than this server's patience.
+func TestAnUnusedConnectionDoesNotFailTheShutdown(t *testing.T) {
+	s := server.New(server.Options{Callers: tokenNames{}, Patience: 4 * time.Second, Log: slog.New(slog.DiscardHandler)})
+	on, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	ended := make(chan error, 1)
+	go func() { ended <- s.Serve(ctx, on, nil) }()
+	unused, err := net.Dial("tcp", on.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer unused.Close()
+	// The server accepts connections in order, so the response shows that it has accepted the unused one.
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+on.Addr().String()+"/docs", http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Close = true
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = resp.Body.Close()
+	end()
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+}
+
 type counter struct{}
 
 func (counter) Register(api huma.API) {

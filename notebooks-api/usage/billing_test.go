@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/yaml"
 
@@ -248,5 +249,44 @@ func TestASharedClaimIsBilledToThePodThatHeldItLongest(t *testing.T) {
 				t.Errorf("a pod that inherits the claim after 1h and runs for another %v is billed for %d GPUs, want %d", remaining, h.GPU, want)
 			}
 		})
+	}
+}
+
+func TestAResizeDoesNotChangeEarlierUsage(t *testing.T) {
+	database := filepath.Join(t.TempDir(), "history.db")
+	s := newServer(t, database)
+	s.start()
+	vm := pod(uuid.NewString(), "team-a", nil)
+	resize := func(s *server, cpu string) {
+		vm.Spec.Containers[0].Resources.Requests[corev1.ResourceCPU] = resource.MustParse(cpu)
+		_ = s.Update(vm)
+	}
+	resize(s, "4")
+	resize(s, "100m")
+	s.usage()
+	restarted := newServer(t, database)
+	restarted.start()
+	resize(restarted, "200m")
+	// The pod has had 4 CPUs for two hours, and the smaller sizes only while this test runs.
+	if used := restarted.usage(); used.Pods != 1 || used.CPU < 8 || used.CPU > 12 {
+		t.Errorf("got %+v, want one pod with 8 CPU hours", used)
+	}
+}
+
+func TestNotebooksVMsAndServicesAreBilledToTheirCreator(t *testing.T) {
+	for label, resource := range map[string]schema.GroupVersionResource{
+		v1alpha1.NotebookLabel: v1alpha1.NotebookResource, v1alpha1.LightVMLabel: v1alpha1.LightVMResource,
+		v1alpha1.MicroserviceLabel: v1alpha1.MicroserviceResource,
+	} {
+		s := newServer(t, filepath.Join(t.TempDir(), "history.db"))
+		s.apply(resource.GroupResource().String(), `metadata: {namespace: team-a, name: box, annotations: {muster.sh/submitted-by: ann}}`)
+		s.apply(resource.GroupResource().String(), `metadata: {namespace: team-b, name: box, annotations: {muster.sh/submitted-by: bob}}`)
+		s.start()
+		_ = s.Add(pod(uuid.NewString(), "team-a", map[string]string{label: "box"}))
+		s.usage()
+		query := &history.UsageQuery{By: history.ByUser, Periods: []history.Period{{Since: time.Unix(0, 0), Until: time.Now()}}}
+		if used, err := s.store.Usage(t.Context(), query); err != nil || len(used) != 1 || used[0].Name != "ann" {
+			t.Errorf("%s: got %+v, %v; want the user ann", resource.Resource, used, err)
+		}
 	}
 }

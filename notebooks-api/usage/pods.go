@@ -38,6 +38,8 @@ type Pods struct {
 	// gangs holds the queue that each PodGroup and each running Spark driver names.
 	gangs   map[gangKey]string
 	devices *deviceclaims.Inventory
+	// creators holds the creator of each notebook, VM and service.
+	creators map[serverKey]string
 }
 
 // holder is a pod that is bound to a node. Pods.mu guards it.
@@ -73,7 +75,8 @@ var _ cache.ReflectorStore = (*Pods)(nil)
 func NewPods(recorder *history.Recorder, owners Owners, bindNamespaces bool) *Pods {
 	return &Pods{
 		recorder: recorder, owners: owners, holding: map[string]*holder{}, gangs: map[gangKey]string{}, devices: deviceclaims.NewInventory(),
-		rules: queueRules{bound: bindNamespaces, queues: map[string]queueAccess{}, homes: map[string]string{}},
+		creators: map[serverKey]string{},
+		rules:    queueRules{bound: bindNamespaces, queues: map[string]queueAccess{}, homes: map[string]string{}},
 	}
 }
 
@@ -163,13 +166,15 @@ func (p *Pods) Idle(byPod map[PodName]float64) []history.Idle {
 }
 
 // note returns the history event for a pod. The pod's queue and user are determined only when the event is written,
-// because the pod's job may be seen later than the pod.
+// because the pod's job may be seen later than the pod. The caller must hold the lock.
 func (p *Pods) note(h *holder) history.Note {
+	cpu, memory, sized := h.CPU, h.Memory, h.Sized // The pod may be resized again before the event is written.
 	return func() []history.Entry {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.attribute(h, true)
 		pod := h.Pod
+		pod.CPU, pod.Memory, pod.Sized = cpu, memory, sized
 		return []history.Entry{&pod}
 	}
 }
@@ -179,7 +184,7 @@ func (p *Pods) note(h *holder) history.Note {
 func (p *Pods) attribute(h *holder, force bool) {
 	job, isJob := p.owners(h.Namespace, h.labels)
 	if h.Submitter == "" { // If the pod's job is seen late, the user is still taken from the job.
-		h.Submitter = job.User
+		h.Submitter = cmp.Or(job.User, p.creatorOf(h))
 	}
 	named, gangKnown := p.gangs[h.naming.gang]
 	if h.attributed || !force && !isJob && !gangKnown {
@@ -232,14 +237,18 @@ func (p *Pods) observe(object any, deleted bool) {
 	if !ok || pod.Spec.NodeName == "" {
 		return
 	}
-	now, requests := time.Now(), podresource.PodRequests(pod, podresource.PodResourcesOptions{})
+	// During a resize, the larger of the requested and the granted amount counts, as in the scheduler.
+	now, requests := time.Now(), podresource.PodRequests(pod, podresource.PodResourcesOptions{UseStatusResources: true})
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	h := p.holding[string(pod.UID)]
 	if h == nil {
 		h = p.hold(pod)
 	}
-	h.CPU, h.Memory, h.requestedGPUs, h.claims = requests.Cpu().MilliValue(), requests.Memory().Value(), 0, claimsOf(pod, requests)
+	if cpu, memory := requests.Cpu().MilliValue(), requests.Memory().Value(); h.Sized.IsZero() || cpu != h.CPU || memory != h.Memory {
+		h.CPU, h.Memory, h.Sized = cpu, memory, now
+	}
+	h.requestedGPUs, h.claims = 0, claimsOf(pod, requests)
 	for name, quantity := range requests {
 		if isGPU(string(name)) {
 			h.requestedGPUs += quantity.Value()

@@ -3,6 +3,7 @@ package usage
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,7 +26,7 @@ var (
 // resource that cannot be listed must not stop all billing.
 const maxStartDelay = time.Minute
 
-// Run watches the objects that decide a pod's queue and GPUs, until the context ends. Pods are
+// Run watches the objects that decide a pod's queue, user and GPUs, until the context ends. Pods are
 // recorded only after these objects are listed and jobsListed returns true, because a pod's first record is final.
 func (p *Pods) Run(ctx context.Context, client dynamic.Interface, jobsListed func() bool, log *slog.Logger) {
 	var running sync.WaitGroup
@@ -89,5 +90,5 @@ func (p *Pods) mirrors() []*mirror {
 			},
 			func(n types.NamespacedName) { delete(p.gangs, gangKey{groups.Group, n.Namespace, n.Name}) }))
 	}
-	return append(all, p.deviceMirrors()...)
+	return slices.Concat(all, p.deviceMirrors(), p.creatorMirrors())
 }

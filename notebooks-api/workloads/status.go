@@ -29,7 +29,7 @@ type Workload struct {
 	Cause          string              `json:"cause,omitempty" example:"ImagePullFailed" doc:"A more specific code than reason. Later releases can add codes."`
 	Message        string              `json:"message,omitempty" doc:"A human-readable explanation of the workload's state."`
 	NeedsAction    bool                `json:"needsAction,omitempty" doc:"True if the workload has a problem that persists until a person fixes it."`
-	EffectiveQueue string              `json:"effectiveQueue" doc:"The queue that the workload is charged to."`
+	EffectiveQueue string              `json:"effectiveQueue" doc:"The queue that the workload is charged to. Empty for a service that is charged to no queue."`
 	Requests       map[string]string   `json:"requests,omitempty" doc:"The sum of the resource requests of the workload's pods."`
 	PodStatuses    []jobview.PodStatus `json:"podStatuses,omitempty" doc:"The statuses of up to 200 of the workload's pods. Pods with a problem come first. Omitted in lists."`
 
@@ -52,7 +52,7 @@ type evidence struct {
 // an error response.
 func (a *API) observe(ctx context.Context, kind *jobview.Kind, namespace, name string) *evidence {
 	e := &evidence{kind: kind, pods: map[string][]corev1.Pod{}, isList: name == ""}
-	e.shared = jobview.Observed{Warnings: jobview.Warnings{}, Now: time.Now()}
+	e.shared = jobview.Observed{Warnings: jobview.Warnings{}, Now: time.Now(), BindsNamespaces: a.BindNamespaces}
 	if ns := (&corev1.Namespace{}); a.objects.Get(ctx, client.ObjectKey{Name: namespace}, ns) == nil {
 		e.shared.NamespaceQueue = jobview.QueueOf(ns)
 	}

@@ -33,6 +33,8 @@ import (
 type API struct {
 	objects client.Client
 	config  *rest.Config
+	// BindNamespaces is the scheduler's setting queues.bindNamespaces.
+	BindNamespaces bool
 }
 
 // usedKinds are the namespaced kinds that the operations read or write. This list replaces API discovery, because

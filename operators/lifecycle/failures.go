@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -25,17 +26,24 @@ func jobSetOf(o client.Object) *metav1.OwnerReference {
 	return nil
 }
 
-// losesFailedPods reports whether an object is a Job whose failed pods can be deleted, so that the cause of the failure
-// must be stored in an annotation. See jobview.LastFailure.
-func losesFailedPods(o client.Object) bool {
-	job, isJob := o.(*batchv1.Job)
-	return isJob && (jobSetOf(job) != nil ||
-		job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyOnFailure &&
-			job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != "")
+// storesFailures reports whether an object is a Job whose last pod failure is stored in an annotation, because the pod can
+// be deleted. See jobview.LastFailure.
+func storesFailures(o client.Object) bool {
+	_, isJob := o.(*batchv1.Job)
+	return isJob && jobSetOf(o) != nil || isGangJob(o)
+}
+
+// failure is a pod failure that is not stored yet.
+type failure struct {
+	jobview.LastFailure
+	podName string
+	podUID  types.UID
+	// evictedByAPI reports whether only the pod's events can explain the failure.
+	evictedByAPI bool
 }
 
 // putFailure records a failure of a job, unless a later failure is already recorded.
-func (w *lossWatcher) putFailure(job types.NamespacedName, f jobview.LastFailure) {
+func (w *lossWatcher) putFailure(job types.NamespacedName, f failure) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if !w.failures[job].At.After(f.At) {
@@ -44,9 +52,9 @@ func (w *lossWatcher) putFailure(job types.NamespacedName, f jobview.LastFailure
 }
 
 // takeFailure removes and returns the latest failure of a job. It returns the zero value if there is none.
-func (w *lossWatcher) takeFailure(job types.NamespacedName) jobview.LastFailure {
+func (w *lossWatcher) takeFailure(job types.NamespacedName) failure {
 	if w == nil {
-		return jobview.LastFailure{}
+		return failure{}
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -59,13 +67,25 @@ func (w *lossWatcher) takeFailure(job types.NamespacedName) jobview.LastFailure 
 func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	name := client.ObjectKeyFromObject(o)
 	seen := r.lost.takeFailure(name)
-	if r.lost == nil || !losesFailedPods(o) {
+	if r.lost == nil || !storesFailures(o) {
 		return nil
 	}
 	if seen.Job != o.GetUID() {
 		return r.lost.start()
 	}
-	if seen.Cause == cause.Evicted && !podloss.CountsAsFailure(o.(*batchv1.Job)) {
+	job, previous := o.(*batchv1.Job), jobview.StoredFailure(o)
+	evicted, keepsPod := seen.Cause == cause.Evicted, job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyNever
+	switch state := jobview.BatchJob.Of(job); {
+	case jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || !evicted && keepsPod):
+		return nil // A JobSet has one record for all its Jobs, so it stores only failures that count and whose pods are deleted.
+	case previous.At.After(seen.At), previous.ByScheduler && seen.evictedByAPI && previous.At.Equal(seen.At):
+		return nil
+	case !evicted && keepsPod && !state.Failed && job.Annotations[v1alpha1.NotifyURLAnnotation] == "":
+		// A Job can retry thousands of pods, and only the failure that ends the Job is worth a write. A Job with a
+		// notification does not wait, because a write during the delivery would make the Notifier send a duplicate.
+		if !state.Ended {
+			r.lost.putFailure(name, seen)
+		}
 		return nil
 	}
 	// The workload's status can change to failed at the same time, so the patch does not check the resource version.
@@ -75,7 +95,7 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	if set := jobSetOf(o); set != nil {
 		kind, target.Name, target.UID = jobview.JobSet, set.Name, set.UID
 	}
-	stored := seen
+	stored := r.explainEviction(ctx, name.Namespace, seen)
 	stored.Job = target.UID
 	text, err := json.Marshal(stored)
 	if err == nil && string(text) != o.GetAnnotations()[bookkeeping.LastFailure] {
@@ -85,4 +105,21 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		r.lost.putFailure(name, seen)
 	}
 	return err
+}
+
+// explainEviction returns a failure with the scheduler's reason, if the scheduler evicted the pod. The scheduler creates
+// its event just after the eviction. If the event does not exist yet, the next change of the pod repeats the lookup.
+func (r *Reconciler) explainEviction(ctx context.Context, namespace string, f failure) jobview.LastFailure {
+	if !f.evictedByAPI {
+		return f.LastFailure
+	}
+	var list corev1.EventList
+	if err := r.Live.List(ctx, &list, client.InNamespace(namespace),
+		client.MatchingFields{"involvedObject.uid": string(f.podUID)}); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "cannot list the events of a pod", "pod", f.podName)
+	}
+	if why := podloss.DescribeEviction(list.Items); why != "" {
+		f.Message, f.ByScheduler = jobview.Excerpt("pod "+f.podName+" was "+why), true
+	}
+	return f.LastFailure
 }

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"strings"
 	"testing"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -61,7 +62,7 @@ func TestAFailureOutlivesItsPod(t *testing.T) {
 				objects = []client.Object{set, job}
 			}
 			r, read := reconcilerFor(t, tc.kind, objects[0], objects[1:]...)
-			r.kind, r.lost = jobview.BatchJob, &lossWatcher{watching: true, lost: map[types.NamespacedName][]loss{}, failures: map[types.NamespacedName]jobview.LastFailure{}}
+			r.kind, r.lost = jobview.BatchJob, &lossWatcher{watching: true, lost: map[types.NamespacedName][]loss{}, failures: map[types.NamespacedName]failure{}}
 			queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
 			defer queue.ShutDown()
 
@@ -79,5 +80,122 @@ func TestAFailureOutlivesItsPod(t *testing.T) {
 				t.Errorf("got %+v, want %s with %q", s, tc.cause, tc.message)
 			}
 		})
+	}
+}
+
+func TestAnEvictionExplainsWhyAJobHasNoPods(t *testing.T) {
+	at := metav1.Unix(1_900_000_000, 0)
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "job"}}
+	job.Spec.Template.Annotations = map[string]string{v1alpha1.GangMembersAnnotation: "1"}
+	job.Spec.PodFailurePolicy = &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
+		Action:          batchv1.PodFailurePolicyActionIgnore,
+		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+	}}}
+	r, _ := reconcilerFor(t, jobview.BatchJob, job)
+	key := client.ObjectKeyFromObject(job)
+	r.lost = &lossWatcher{watching: true, lost: map[types.NamespacedName][]loss{key: {{job.UID, at.Time}}}}
+	if _, err := r.countLosses(t.Context(), job); err != nil || !needsReconcile(jobview.BatchJob, job) {
+		t.Fatalf("the Job is not reconciled: %v", err)
+	}
+	if err := r.Client.Get(t.Context(), key, job); err != nil {
+		t.Fatal(err)
+	}
+	view := jobview.BatchJob.Of(job)
+	if s := view.Status(jobview.Observed{Now: at.Add(10 * time.Minute)}); s.Cause != cause.Evicted || !strings.Contains(s.Message, "after a delay") {
+		t.Errorf("the cause is %s: %s", s.Cause, s.Message)
+	}
+}
+
+// gangJob returns a reconciler for a gang Job with restartPolicy Never. observe passes a pod to the reconciler, and returns
+// the stored Job.
+func gangJob(t *testing.T) (r *Reconciler, observe func(*corev1.Pod) *batchv1.Job) {
+	t.Helper()
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "job"}}
+	job.Spec.Template.Annotations = map[string]string{v1alpha1.GangMembersAnnotation: "1"}
+	job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyNever
+	r, read := reconcilerFor(t, jobview.BatchJob, job)
+	r.lost = &lossWatcher{watching: true, lost: map[types.NamespacedName][]loss{}, failures: map[types.NamespacedName]failure{}}
+	queue := workqueue.NewTypedRateLimitingQueue(workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]())
+	t.Cleanup(queue.ShutDown)
+	return r, func(pod *corev1.Pod) *batchv1.Job {
+		t.Helper()
+		if pod != nil {
+			pod = pod.DeepCopy()
+			pod.OwnerReferences = podOf(jobview.BatchJob, job, pod.Status).OwnerReferences
+			_, _ = slimPod(pod) // It never fails.
+			r.lost.observe(pod, queue)
+		}
+		if err := r.storeFailure(t.Context(), read()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := r.countLosses(t.Context(), read()); err != nil {
+			t.Fatal(err)
+		}
+		return read().(*batchv1.Job)
+	}
+}
+
+func TestAJobThatWaitsAgainNamesItsPreemption(t *testing.T) {
+	at := metav1.Unix(1_900_000_000, 0)
+	r, observe := gangJob(t)
+	evicted := podOf(jobview.BatchJob, observe(nil), corev1.PodStatus{Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{
+		Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, LastTransitionTime: at,
+		Reason: "EvictionByEvictionAPI", Message: "Eviction API: evicting",
+	}}})
+	evicted.DeletionTimestamp = &at
+	messageOf := func(job *batchv1.Job, pods ...corev1.Pod) string {
+		view := jobview.BatchJob.Of(job)
+		return view.Status(jobview.Observed{Now: at.Time, Pods: jobview.BatchJob.InspectAll(pods)}).Message
+	}
+	if got := messageOf(observe(evicted), *evicted); got != "waiting to retry: pod x-0 was evicted, for example by a preemption or a node drain" {
+		t.Errorf("without the scheduler's event: got %q", got)
+	}
+
+	if err := r.Client.Create(t.Context(), &corev1.Event{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "e"}, Reason: "Evicted", Action: "Evicting", Message: "preempted by urgent",
+	}); err != nil {
+		t.Fatal(err)
+	}
+	job := observe(evicted)
+	waiting := corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{
+		Type: v1alpha1.VerdictPodCondition, Reason: string(cause.InsufficientCapacity), Message: "waiting for capacity",
+	}}}}
+	ranSince := corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodSucceeded, ContainerStatuses: []corev1.ContainerStatus{{
+		State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{StartedAt: metav1.NewTime(at.Add(time.Hour))}},
+	}}}}
+	const preempted = "pod x-0 was evicted by the scheduler: preempted by urgent"
+	for want, pods := range map[string][]corev1.Pod{
+		"waiting to retry: " + preempted:                  {*evicted},
+		"waiting to retry: " + preempted + ". Kubernetes": nil,
+		preempted + "; waiting for capacity":              {waiting},
+		"waiting for capacity":                            {waiting, ranSince},
+	} {
+		if got := messageOf(job, pods...); !strings.HasPrefix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAFailedJobKeepsTheExitCodeOfItsDeletedPod(t *testing.T) {
+	at := metav1.Unix(1_900_000_000, 0)
+	r, observe := gangJob(t)
+	job := observe(podOf(jobview.BatchJob, observe(nil), corev1.PodStatus{Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{
+		Name: "main", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 3, FinishedAt: at}},
+	}}}))
+	if stored := jobview.StoredFailure(job); stored.Cause != "" {
+		t.Errorf("a Job that has not failed stores %+v", stored)
+	}
+	job.Status.Conditions = []batchv1.JobCondition{{
+		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, LastTransitionTime: at, Reason: batchv1.JobReasonPodFailurePolicy, Message: "rule 1",
+	}}
+	if got := statusOf(jobview.BatchJob, job).Message; got != "a pod failed, and the job does not retry this failure. PodFailurePolicy: rule 1" {
+		t.Errorf("without a stored failure: got %q", got)
+	}
+	if err := r.Client.Status().Update(t.Context(), job); err != nil {
+		t.Fatal(err)
+	}
+	if s := statusOf(jobview.BatchJob, observe(nil)); s.Cause != cause.ProgramFailed ||
+		s.Message != "pod x-0 failed with exit code 3. PodFailurePolicy: rule 1" {
+		t.Errorf("got %s: %q", s.Cause, s.Message)
 	}
 }

@@ -76,6 +76,6 @@ var handledAnnotations = []string{
 // needsReconcile reports whether a job needs to be reconciled.
 func needsReconcile(k *jobview.Kind, o client.Object) bool {
 	annotations := o.GetAnnotations()
-	return after.Holds(o) || jobview.IsCancelledRun(o) || mayTimeOut(o, k.RunOf(o)) || failsByEviction(o) || losesFailedPods(o) ||
+	return after.Holds(o) || jobview.IsCancelledRun(o) || mayTimeOut(o, k.RunOf(o)) || storesFailures(o) ||
 		slices.ContainsFunc(handledAnnotations, func(key string) bool { return annotations[key] != "" })
 }

@@ -40,7 +40,7 @@ type lossWatcher struct {
 	watching bool
 	lost     map[types.NamespacedName][]loss
 	// failures holds the latest pod failure of each job until the reconciler stores the failure on the job.
-	failures map[types.NamespacedName]jobview.LastFailure
+	failures map[types.NamespacedName]failure
 }
 
 // loss records the loss of one pod.
@@ -62,7 +62,7 @@ func newLossWatcher(mgr ctrl.Manager, k *jobview.Kind, namespaces []string) (*lo
 		return nil, err
 	}
 	return &lossWatcher{
-		pods: podCluster.GetCache(), lost: map[types.NamespacedName][]loss{}, failures: map[types.NamespacedName]jobview.LastFailure{},
+		pods: podCluster.GetCache(), lost: map[types.NamespacedName][]loss{}, failures: map[types.NamespacedName]failure{},
 	}, nil
 }
 
@@ -70,7 +70,7 @@ func newLossWatcher(mgr ctrl.Manager, k *jobview.Kind, namespaces []string) (*lo
 func slimPod(object any) (any, error) {
 	if pod, is := object.(*corev1.Pod); is {
 		spec := corev1.PodSpec{RestartPolicy: pod.Spec.RestartPolicy}
-		if spec.RestartPolicy == corev1.RestartPolicyOnFailure {
+		if spec.RestartPolicy == corev1.RestartPolicyOnFailure || pod.Status.Phase == corev1.PodFailed {
 			spec.InitContainers, spec.Containers = onlyLimits(pod.Spec.InitContainers), onlyLimits(pod.Spec.Containers)
 			spec.Resources = pod.Spec.Resources
 		}
@@ -112,7 +112,7 @@ func (w *lossWatcher) observe(pod *corev1.Pod, q workqueue.TypedRateLimitingInte
 	job := types.NamespacedName{Namespace: pod.Namespace, Name: owner.Name}
 	if f := jobview.LastFailureOf(pod); f.Cause != "" {
 		f.Job = owner.UID
-		w.putFailure(job, f)
+		w.putFailure(job, failure{f, pod.Name, pod.UID, podloss.EvictedByAPI(pod)})
 		q.Add(reconcile.Request{NamespacedName: job})
 	}
 	if podloss.Disrupted(pod) {
@@ -156,7 +156,7 @@ func (r *Reconciler) countLosses(ctx context.Context, o client.Object) (changed 
 	if err != nil {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "LossesNotCounted", "Reconcile", "%s", err)
 	}
-	if !limited && !failsByEviction(o) {
+	if !limited && !isGangJob(o) {
 		return false, nil
 	}
 	if err := r.lost.start(); err != nil {
@@ -196,13 +196,18 @@ func (r *Reconciler) countLosses(ctx context.Context, o client.Object) (changed 
 // failsByEviction reports whether an object is a gang-scheduled Job that can fail when a pod is evicted, and that sets
 // no limit on lost pods. The evicted pod is deleted, so only the record of lost pods can explain the failure.
 func failsByEviction(o client.Object) bool {
-	job, isJob := o.(*batchv1.Job)
-	return isJob && job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != "" && podloss.CountsAsFailure(job) &&
-		job.Annotations[v1alpha1.InfrastructureRetriesAnnotation] == ""
+	return isGangJob(o) && podloss.CountsAsFailure(o.(*batchv1.Job)) && o.GetAnnotations()[v1alpha1.InfrastructureRetriesAnnotation] == ""
 }
 
-// recordLosses stores the lost pods of a Job, so that Muster can show why the Job failed. The Job's status changes to
-// failed at the same time, so the patch does not check the resource version.
+// isGangJob reports whether an object is a gang-scheduled Job. The record of its lost pods explains why such a Job has no
+// pods while its controller delays their replacement.
+func isGangJob(o client.Object) bool {
+	job, isJob := o.(*batchv1.Job)
+	return isJob && job.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] != ""
+}
+
+// recordLosses stores the lost pods of a Job, so that Muster can show why the Job waits or has failed. The Job's status
+// changes at the same time, so the patch does not check the resource version.
 func (r *Reconciler) recordLosses(ctx context.Context, o client.Object, losses *podloss.Losses, seen []loss) error {
 	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
 	err := r.patch(ctx, anyVersion, map[string]any{}, map[string]any{bookkeeping.Losses: losses.Annotation()})

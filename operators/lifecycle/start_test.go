@@ -95,7 +95,7 @@ func TestStartTimeout(t *testing.T) {
 		lists   int
 		message string
 	}{
-		"image":                       {kind: jobview.BatchJob, job: job("10m", ""), bound: 10 * time.Minute, waiting: "ErrImagePull", message: "within 10m: can't start: x-0: ErrImagePull"},
+		"image":                       {kind: jobview.BatchJob, job: job("10m", ""), bound: 10 * time.Minute, waiting: "ErrImagePull", message: "within 10m: can't start: x-0: image cannot be pulled"},
 		"volume":                      {kind: jobview.BatchJob, job: job("10m", ""), bound: time.Hour, message: `secret "keys" not found`},
 		"default of the named queue":  {kind: jobview.BatchJob, job: job("", "default"), bound: time.Hour, message: "within 30m"},
 		"TFJob in the default queue":  {kind: jobview.TensorFlow, job: tf, bound: time.Hour, message: "within 30m"},

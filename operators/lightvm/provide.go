@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
@@ -112,7 +113,7 @@ func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev
 // budget. A rejected change is reported in the status and retried.
 func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *corev1.Pod, step *plan.Step) error {
 	if problem := lenient.Problem(vm); problem != "" {
-		step.Hold(vm, "LightVMHindered", "can't be changed: "+problem)
+		step.Hold("LightVMHindered", "can't be changed: "+problem)
 		return nil
 	}
 	for _, change := range []func() error{
@@ -129,7 +130,12 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		if why == "" {
 			return err
 		}
-		step.Status.Message, step.After = strings.Replace(why, "can't start", "can't be changed", 1), onepod.Recheck
+		why = strings.Replace(why, "can't start", "can't be changed", 1)
+		if step.Status.Reason == string(jobview.WaitingForQuota) { // Keep the reason and the shorter interval of the resize.
+			step.Status.Message = why + ". Also: " + step.Status.Message
+			continue
+		}
+		step.Status.Message, step.After = why, onepod.Recheck
 	}
 	return nil
 }

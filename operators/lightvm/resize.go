@@ -20,6 +20,9 @@ import (
 // quotaRecheck is how often a resize that waits for quota asks the scheduler again.
 const quotaRecheck = 5 * time.Second
 
+// causeNodeCapacity is the cause with which the API server rejects a resize that exceeds the node's allocatable resources.
+const causeNodeCapacity = "NodeCapacity"
+
 // resize changes the CPU and memory of a running pod to the values in the LightVM's spec. An increase waits for quota;
 // a decrease is applied immediately.
 func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *corev1.Pod, step *plan.Step) error {
@@ -37,7 +40,7 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		return nil
 	}
 	if err := quantity.CheckResources("spec.resources", &vm.Spec.Resources); err != nil {
-		step.Hold(vm, "LightVMResizePending", err.Error())
+		step.Hold("LightVMResizePending", err.Error())
 		return nil
 	}
 	step.Status.Message = plan.Resizing
@@ -57,7 +60,7 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	if reason == "" {
 		return err
 	}
-	step.Hold(vm, "LightVMResizePending", reason)
+	step.Hold("LightVMResizePending", reason)
 	step.Status.Reason, step.After = string(jobview.WaitingForQuota), quotaRecheck
 	if smaller := plan.ResizeWithout(vm, pod, growth); smaller != nil {
 		return r.patchSize(ctx, pod, smaller)
@@ -69,8 +72,12 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 // the pod.
 func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod) error {
 	err := r.Client.SubResource("resize").Patch(ctx, resized, client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{}))
+	if apierrors.HasStatusCause(err, causeNodeCapacity) {
+		return onepod.Hindrance(plan.TooLarge(resized))
+	}
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && onepod.CauseOf(err) == cause.PodRefused {
-		return onepod.Hindrance(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, or stop and start the VM", err))
+		return onepod.Hindrance(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, "+
+			"or stop and start the VM if a node is large enough", err))
 	}
 	return client.IgnoreNotFound(err)
 }

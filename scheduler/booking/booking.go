@@ -37,6 +37,8 @@ type Booking struct {
 	At time.Time
 	// On is the sorted list of nodes on which the gang will fit at time At.
 	On []string
+	// Layout assigns the gang's pods to the nodes in On.
+	Layout planner.Layout
 	// After lists the expected ends of the gangs that use the nodes in On. If capacity must be free across the whole
 	// cluster, After lists the expected ends of all gangs up to the time At.
 	After []Ending
@@ -66,7 +68,7 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 	if ended < len(f.Endings) && !fits(ended) {
 		ended += 1 + sort.Search(len(f.Endings)-ended-1, func(k int) bool { return fits(ended + 1 + k) })
 	}
-	b := Booking{At: f.Endings[ended-1].At}
+	b := Booking{At: f.Endings[ended-1].At, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
 	for _, s := range shares {
 		b.On = append(b.On, s.Node)
 	}

@@ -41,11 +41,14 @@ const (
 	alternativeLine = 2
 	// minGain is how much earlier a variant must start to count as sooner.
 	minGain = time.Minute
+	// maxSmallerSizes bounds the search for a smaller member. It exceeds the number of CPUs of any node.
+	maxSmallerSizes = 1 << 12
 )
 
 // Alternatives returns forecasts for variants of a waiting gang: the same resources divided among more or fewer
-// members, only as many members as can start now, and members that share the remaining quota. It returns nil if the
-// gang is not waiting for capacity or quota, or if the gang's MinResources exceed the requests of its required members.
+// members, only as many members as can start now, and smaller members that share the free capacity or the remaining
+// quota. It returns nil if the gang is not waiting for capacity or quota, or if the gang's MinResources exceed the
+// requests of its required members.
 func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	g := m.groups[id]
 	if g == nil || g.phase != Waiting || g.isUnplaceable() || m.exceedsMinimum(g) {
@@ -157,6 +160,9 @@ func (v *variants) candidates(code gang.Code) []planner.Want {
 				out = append(out, planner.Want{Role: was.Role, Count: was.Count * c.more / c.fewer, Shape: shape})
 			}
 		}
+		if smaller, ok := v.sharingCapacity(); ok {
+			out = append(out, smaller)
+		}
 	} else if smaller, ok := sharingQuota(was, lacks); ok {
 		out = append(out, smaller)
 	}
@@ -201,6 +207,30 @@ func (v *variants) fits(w planner.Want) bool {
 	return verdict.Code == ""
 }
 
+// sharingCapacity returns the same number of members, each with the most whole devices or CPUs that fit now. It reduces
+// CPUs only if the members request no devices.
+func (v *variants) sharingCapacity() (planner.Want, bool) {
+	w := v.wants[v.resized]
+	name, unit := resource.CPU, int64(1000)
+	for _, extra := range w.Shape.Request.Extra {
+		if resource.IsDevice(extra.Name) {
+			name, unit = extra.Name, 1
+		}
+	}
+	if w.Shape.Aligned != nil && len(w.Shape.Aligned.Containers) != 1 {
+		return w, false
+	}
+	smallerSizes := int(min((w.Shape.Request.Get(name)-1)/unit, maxSmallerSizes))
+	units := sort.Search(max(smallerSizes, 0), func(n int) bool { return !v.fits(withAtMost(w, name, int64(n+1)*unit)) })
+	return withAtMost(w, name, int64(units)*unit), units > 0
+}
+
+// withAtMost returns the role with members that request at most the given amount of a resource.
+func withAtMost(w planner.Want, name string, most int64) planner.Want {
+	w.Shape = resize(w.Shape, func(v resource.Vector) resource.Vector { return v.With(name, min(most, v.Get(name))) })
+	return w
+}
+
 // sharingQuota returns the same number of members, with the remaining quota divided among them in whole devices or
 // CPUs. It returns false for other resources, because a program fails if it gets too little memory or storage.
 func sharingQuota(w planner.Want, lacks *queue.Refusal) (planner.Want, bool) {
@@ -216,8 +246,7 @@ func sharingQuota(w planner.Want, lacks *queue.Refusal) (planner.Want, bool) {
 	if each <= 0 || w.Shape.Aligned != nil && len(w.Shape.Aligned.Containers) != 1 {
 		return w, false
 	}
-	w.Shape = resize(w.Shape, func(v resource.Vector) resource.Vector { return v.With(name, min(each, v.Get(name))) })
-	return w, true
+	return withAtMost(w, name, each), true
 }
 
 func rolesOf(wants []planner.Want) []gang.Role {

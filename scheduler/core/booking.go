@@ -159,7 +159,7 @@ func (m *Machine) startOf(g *group) *Start {
 	case g.preempts != nil && (!m.isBooked(g) || !b.Known):
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case !m.isBooked(g):
-		return &Start{Unknown: "only the next job to start across all queues gets an estimate"}
+		return &Start{Unknown: "only the next job to start across all queues gets a reserved time"}
 	case !b.Known:
 		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater}
 	default:

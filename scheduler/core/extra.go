@@ -63,7 +63,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		m.book.Read(func(now cluster.View) { _, v = planner.Plan(now, r) })
 	}
 	if v.Code == "" {
-		return gang.Verdict{Code: gang.Behind, Queue: name}
+		return gang.Verdict{Code: gang.Behind, Queue: name, HasRuntime: g.decl.Runtime > 0}
 	}
 	if big, tooBig := m.exceedsEmptyCluster(r); tooBig {
 		return big

@@ -105,7 +105,11 @@ func (m *Machine) holders(node string) []Holder {
 		if !s.Placeholder {
 			out[i].Members++
 		}
-		out[i].Request = out[i].Request.Add(s.Shape.Request)
+		request := s.Shape.Request
+		if pod, known := m.book.Pod(s.Claimant); known && pod.Node == node {
+			request = pod.Request // The pod may have been resized in place.
+		}
+		out[i].Request = out[i].Request.Add(request)
 	}
 	slices.SortFunc(out, func(a, b Holder) int { return strings.Compare(string(a.Gang), string(b.Gang)) })
 	return out

@@ -217,6 +217,9 @@ func TestResizedPodIsCountedWithItsNewSize(t *testing.T) {
 	resize(w, "g-0", gangtest.Shape(3, 1))
 	other := groupOf(w, "other", 1, gang.BelowMinimum{})
 	wantBound(t, w, other, 0)
+	if node, _ := w.Machine.Node("n0"); len(node.Holders) != 1 || node.Holders[0].Request.MilliCPU != 4000 {
+		t.Errorf("the node's holders are %+v, want one gang with 4 CPUs", node.Holders)
+	}
 	resize(w, "g-0", gangtest.Shape(2, 1))
 	wantBound(t, w, other, 1)
 	if err := w.Machine.Differs(w.Nodes, running(w)); err != nil {

@@ -103,6 +103,7 @@ func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
 		}
 	}
 	m.pinHolds = append(m.pinHolds, h)
+	m.book.NoteTaken() // a gang that waits for these nodes must check again whether it will fit
 }
 
 // holdsAgainst returns the node holds of other gangs that g must respect. A gang with its own preemption is exempt,

@@ -77,7 +77,9 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.Collecting:
 		return m.whyCollecting(g)
 	case code == gang.Behind:
-		return gang.Verdict{Code: code, Queue: m.queueOf(g), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g)}
+		return gang.Verdict{
+			Code: code, Queue: m.queueOf(g), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g), HasRuntime: g.decl.Runtime > 0,
+		}
 	case code == gang.Barred:
 		name := m.queueOf(g)
 		return gang.Verdict{Code: code, Queue: name, Detail: m.deniedReason(g), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}

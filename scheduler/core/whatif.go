@@ -125,41 +125,76 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	}
 	f.Ahead = m.queues.Ahead(e)
 	n := m.need(g)
-	if refusal := m.turn.Predict(f.Queue, queue.Demand{All: g.withMinResources(n.sum())}); refusal != nil {
+	demand := queue.Demand{All: g.withMinResources(n.sum())}
+	refusal := m.turn.Predict(f.Queue, demand)
+	if refusal != nil && refusal.Behind && f.Ahead == 0 && m.withholdsQuotaFor(f.Queue) {
+		refusal = m.queues.CheckLimits(f.Queue, demand) // g would go before the gang for which the quota is withheld
+	}
+	if refusal != nil {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: refusal.Words()}
 		if refusal.Behind {
-			f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1}
+			f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
 		}
 		return f
 	}
 	r := m.request(g, n)
-	shares, v := m.plan(g, m.avoidBookedNodes(g, r.Request))
-	passes := v.Code == "" && m.mayPassBooked(f, m.demand(g, n))
+	shares, v := m.plan(g, r.Request)
 	if v.Code != "" {
-		shares, v = m.plan(g, r.Request)
-	}
-	switch {
-	case v.Code != "":
 		f.Verdict = m.whyNotPlaced(g, r.Request, v)
-	case !passes && m.isBlockedBefore(g, e):
-		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1}
-	default:
-		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(r.Request, shares)
+		return f
 	}
+	if backfilled := m.predictBackfill(g, f, n, r); backfilled != nil {
+		shares = backfilled
+	} else if m.isBlockedBefore(g, e) {
+		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
+		return f
+	} else if m.booked != nil {
+		if others, _ := m.plan(g, m.avoidBookedNodes(g, r.Request)); others != nil {
+			shares = others
+		}
+	}
+	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(r.Request, shares)
 	return f
 }
 
+// predictBackfill returns the placement with which a gang would start before the booked gang, or nil.
+func (m *Machine) predictBackfill(g *group, f Prediction, n need, r request) []planner.Share {
+	if !m.mayPassBooked(f, m.demand(g, n)) {
+		return nil
+	}
+	first := m.booked.group
+	round := backfillRound{m: m, first: first, request: m.request(first, m.need(first)).Request}
+	shares, _ := round.placeBesideBooked(g, n, r)
+	return shares
+}
+
+// withholdsQuotaFor reports whether a gang of a queue has its turn, and waits for quota.
+func (m *Machine) withholdsQuotaFor(name string) bool {
+	for _, g := range m.groups {
+		if lacks := g.quota.lacks; g.phase == Waiting && lacks != nil && !lacks.Behind && !lacks.Never && m.queueOf(g) == name {
+			return true
+		}
+	}
+	return false
+}
+
 // predictEvictions describes the pods that would be evicted for a gang that lacks capacity or quota, if it were next in
-// line. A what-if query skips the search for the cheapest victims.
+// line. The first gang of a queue can also preempt while a gang of another queue waits. A what-if query skips the search
+// for the cheapest victims.
 func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
-	if quota && m.lacksQuotaOfPart(g) || m.isBlockedBefore(g, e) {
+	if quota && m.lacksQuotaOfPart(g) || m.queues.Ahead(e) > 0 && m.isBlockedBefore(g, e) {
 		return ""
 	}
-	for _, kind := range []preemption.Kind{preemption.Consolidate, preemption.Reclaim} {
-		if m.evictionLimits(kind).MaxPods == 0 || quota && kind == preemption.Consolidate {
+	// After a search for reclaim has failed, the next search may choose more victims.
+	for _, search := range []struct {
+		kind         preemption.Kind
+		afterFailure bool
+	}{{preemption.Consolidate, false}, {preemption.Reclaim, false}, {preemption.Reclaim, true}} {
+		if m.evictionLimits(search.kind).MaxPods == 0 || quota && search.kind == preemption.Consolidate {
 			continue
 		}
-		q := m.victimsQuery(g, e, kind)
+		g.foundNoVictims = search.afterFailure
+		q := m.victimsQuery(g, e, search.kind)
 		q.MaxTries = 0
 		if found, ok := q.Find(m.book); ok {
 			return m.describeVictims(g, found.Units)
@@ -175,7 +210,7 @@ func (m *Machine) lacksQuotaOfPart(g *group) bool {
 	return r != nil && r.OfPart()
 }
 
-// mayPassBooked reports whether a gang that avoids the booked nodes may start before the booked gang.
+// mayPassBooked reports whether a gang that does not delay the booked gang may start before it.
 func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
 	if m.booked == nil || len(m.booked.On) == 0 || f.Ahead > 0 && !m.queues.Backfills(f.Queue) {
 		return false

@@ -3,12 +3,14 @@ package core_test
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/gang/gangtest"
@@ -200,7 +202,7 @@ func TestAlternativesThatStartSooner(t *testing.T) {
 	for _, a := range w.Machine.Alternatives(waits) {
 		got = append(got, fmt.Sprintf("%d of %dm: %s", a.Count, a.Each.MilliCPU, a.Foretold.Verdict.Code))
 	}
-	if want := []string{"4 of 1000m: Reserved", "8 of 500m: Reserved", "1 of 4000m: NoRoom"}; !reflect.DeepEqual(got, want) {
+	if want := []string{"4 of 1000m: Reserved", "8 of 500m: Reserved", "1 of 4000m: NoRoom", "2 of 1000m: Reserved"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if more := w.Machine.Alternatives("podgroup/default/runs"); more != nil {
@@ -309,4 +311,81 @@ func TestWhatIfPredictsReclaimAlthoughTheBorrowerHasAWaitingGang(t *testing.T) {
 	}
 	s.submit(workload{name: "report", queue: "reports", minimum: 4, replicas: 4, shape: one})
 	s.wantEvictions(6)
+}
+
+func TestWhatIfPredictsBackfill(t *testing.T) {
+	for _, c := range []struct {
+		name    string
+		pods    int
+		runtime time.Duration
+		starts  bool
+	}{{"leaves enough for the booked gang", 1, 0, true}, {"ends in time", 2, time.Minute, true}, {"delays the booked gang", 2, 0, false}} {
+		w := coretest.Cluster(1, 8)
+		job(w, "runs", 5, lasting(time.Hour))
+		job(w, "booked", 7, nil)
+		decl := gangtest.Group("hypothetical", 0)
+		decl.Created, decl.Runtime = w.Now, c.runtime
+		decl.Roles = []gang.Role{{Min: c.pods, Max: c.pods, Expected: true, Shape: gangtest.Shape(1, 1)}}
+		predicted := w.Machine.WhatIf(decl, 0).Verdict.Code == gang.Reserved
+		record, _ := w.Machine.Record(job(w, "real", c.pods, lasting(c.runtime)))
+		if started := record.Phase != core.Waiting; predicted != c.starts || started != c.starts {
+			t.Errorf("%s: predicted to start: %t, started: %t, want %t", c.name, predicted, started, c.starts)
+		}
+	}
+}
+
+func TestWhatIfPredictsPreemptionByPriority(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.queues(queue.Spec{Name: "small", Capability: coresOf(2)})
+	s.submit(workload{name: "low", queue: "small", minimum: 2, replicas: 2, shape: one})
+	s.submit(workload{name: "waits", queue: "small", minimum: 2, replicas: 2, shape: one})
+	g := gangtest.Group("high", 1)
+	g.Queue, g.Created, g.Roles = "small", s.Now, []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: one}}
+	for priority, want := range map[int64]string{0: "", 1000: "2 pods of low"} {
+		if got := s.Machine.WhatIf(g, priority).Evicted; got != want {
+			t.Errorf("with priority %d, predicted the eviction of %q, want %q", priority, got, want)
+		}
+	}
+}
+
+// The oracle submits the gang, and counts the evictions. No other gang waits, because it could evict pods too.
+func TestWhatIfPredictsWhetherAGangEvicts(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := newSteady(t.Fatalf)
+		s.nodes(rapid.IntRange(1, 2).Draw(t, "nodes"), 8, 0)
+		s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"}, queue.Spec{Name: "small", Capability: coresOf(3)})
+		for i := range rapid.IntRange(1, 4).Draw(t, "gangs") {
+			pods, shape := rapid.IntRange(1, 3).Draw(t, "pods"), cores(rapid.Int64Range(1, 3).Draw(t, "cores"))
+			s.submit(workload{name: fmt.Sprint("g", i), queue: rapid.SampledFrom([]string{"a", "b"}).Draw(t, "queue"), minimum: pods, replicas: pods, shape: shape})
+		}
+		if s.run(10 * time.Minute); slices.ContainsFunc(s.Machine.Records(), func(r core.Record) bool { return r.Phase == core.Waiting }) {
+			return
+		}
+		shape := cores(rapid.Int64Range(1, 3).Draw(t, "request"))
+		g := gangtest.Group("report", 1)
+		g.Queue, g.Created, g.Roles = "small", s.Now, []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: shape}}
+		predicted, before := s.Machine.WhatIf(g, 0), len(s.evictions)
+		s.submit(workload{name: "report", queue: "small", minimum: 1, replicas: 1, shape: shape})
+		s.run(time.Minute)
+		if evicts := len(s.evictions) > before; evicts != (predicted.Evicted != "") {
+			t.Fatalf("the gang evicts: %t; the prediction was %+v", evicts, predicted)
+		}
+	})
+}
+
+func TestWhatIfPredictsReclaimBeyondTheStaticShareWhileAnotherQueueWaits(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b"}, queue.Spec{Name: "small"})
+	for i, pods := range []int{1, 2, 2} {
+		s.submit(workload{name: fmt.Sprint("g", i), queue: "a", minimum: pods, replicas: pods, shape: cores(2)})
+	}
+	g := gangtest.Group("report", 1)
+	g.Queue, g.Created, g.Roles = "small", s.Now, []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: cores(3)}}
+	predicted := s.Machine.WhatIf(g, 0)
+	s.submit(workload{name: "report", queue: "small", minimum: 1, replicas: 1, shape: cores(3)})
+	if s.run(time.Minute); len(s.evictions) == 0 || predicted.Evicted == "" {
+		t.Errorf("%d pods were evicted, and the prediction was %+v", len(s.evictions), predicted)
+	}
 }

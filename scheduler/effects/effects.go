@@ -25,7 +25,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
-// Config holds the dependencies of Effects. Ended, Queues, Unbound, Learned, Instance and Clock are optional.
+// Config holds the dependencies of Effects. Client, Dynamic, SchedulerName, Post and Pod are required.
 type Config struct {
 	Client kubernetes.Interface
 	// Dynamic writes Reservations, PodGroup and Queue statuses, and capacity requests for cluster autoscalers.
@@ -50,6 +50,10 @@ type Config struct {
 	// nothing is stored.
 	Learned   func(ctx context.Context, but uint64) (core.RunsLearned, uint64, error)
 	LearnedIn types.NamespacedName
+	// ImageNeeds returns the nodes that will need the images of gangs, once they are available. If it is nil, no
+	// ImagePulls are written. ExpectedPod returns a sample of a role's pods that do not exist yet, or nil.
+	ImageNeeds  func(context.Context) ([]core.ImageNeed, error)
+	ExpectedPod func(id gang.ID, role string) *v1.Pod
 	// Autoscaling configures how cluster autoscalers are notified of gangs that lack capacity.
 	Autoscaling Autoscaling
 	Clock       clock.WithTicker
@@ -57,10 +61,11 @@ type Config struct {
 
 // Effects sends the API writes that decisions require.
 type Effects struct {
-	cfg       Config
-	queue     queue[gang.ID]
-	evictions *evictions
-	capacity  *capacityRequests
+	cfg        Config
+	queue      queue[gang.ID]
+	evictions  *evictions
+	capacity   *capacityRequests
+	imagePulls *imagePulls
 
 	mu    sync.Mutex
 	works map[gang.ID]*work
@@ -114,6 +119,7 @@ func New(cfg Config) (*Effects, error) {
 	}
 	e.evictions = newEvictions(&e.cfg)
 	e.capacity = newCapacityRequests(&e.cfg)
+	e.imagePulls = &imagePulls{Config: &e.cfg}
 	return e, nil
 }
 
@@ -187,6 +193,9 @@ func (e *Effects) Run(ctx context.Context) {
 	}
 	if e.cfg.Learned != nil {
 		running.Go(func() { (&learnedWriter{Config: &e.cfg}).run(ctx) })
+	}
+	if e.cfg.ImageNeeds != nil {
+		running.Go(func() { e.imagePulls.run(ctx) })
 	}
 	drain(ctx, e.queue, workers, e.next)
 	running.Wait()

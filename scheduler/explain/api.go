@@ -28,9 +28,15 @@ type API struct {
 	Now     func() time.Time
 	// Shape returns the resource requests and placement constraints of the hypothetical pods in a what-if query.
 	Shape func(*v1.WhatIf, *v1.Members) gang.Shape
+	// Runtime returns the runtime that the template of hypothetical pods declares, or zero.
+	Runtime func(*v1.Members) time.Duration
+	// Priority returns the value of a PriorityClass, or of the default class, and whether the class exists.
+	Priority func(class string) (int64, bool)
 	// PodsOf returns the pods that belong to an object, such as a Deployment, and the gangs of the object's pods that
 	// have scheduling gates. An empty kind matches all kinds. PodsOf may be nil.
 	PodsOf func(namespace, kind, name string) ([]gang.PodID, []gang.ID)
+	// PrePull returns the progress of a gang's image pre-pull, or nil if the gang has none. PrePull may be nil.
+	PrePull func(gang.ID) *v1.PrePull
 	// Admits reports whether the caller is within the rate limit.
 	Admits func(r *http.Request) bool
 

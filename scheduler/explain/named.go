@@ -29,6 +29,9 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 		return nil, err
 	}
 	g := gangOf(record)
+	if a.PrePull != nil {
+		g.PrePull = a.PrePull(record.Gang)
+	}
 	if q.Get("alternatives") == "true" {
 		if g.Alternatives, err = a.alternatives(r, record.Gang); err != nil {
 			return nil, err

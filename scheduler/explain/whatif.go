@@ -45,7 +45,11 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 	if err != nil {
 		return nil, err
 	}
-	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, int64(q.Priority)), true }
+	priority, err := a.priorityOf(q)
+	if err != nil {
+		return nil, err
+	}
+	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, priority), true }
 	if q.InPlaceOf != nil {
 		old, err := a.find(r, q.Namespace, *q.InPlaceOf)
 		if err != nil {
@@ -135,6 +139,26 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 			return g, invalid("members[%d].role=%.64q is a duplicate; give each role a unique name", i, m.Role)
 		}
 		g.Roles = append(g.Roles, gang.Role{Name: m.Role, Min: m.Count, Max: m.Count, Expected: true, Shape: shape})
+		g.Runtime = max(g.Runtime, a.Runtime(m))
 	}
 	return g, nil
+}
+
+// priorityOf returns the priority in a query, or else the highest priority of its templates.
+func (a *API) priorityOf(q *v1.WhatIf) (int64, error) {
+	highest := int64(q.Priority)
+	if highest != 0 || q.InPlaceOf != nil {
+		return highest, nil
+	}
+	for i := range q.Members {
+		class := q.Members[i].Template.Spec.PriorityClassName
+		value, exists := a.Priority(class)
+		if !exists {
+			return 0, invalid("the PriorityClass %.64q does not exist; correct priorityClassName, or remove it", class)
+		}
+		if i == 0 || value > highest {
+			highest = value
+		}
+	}
+	return highest, nil
 }

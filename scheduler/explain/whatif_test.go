@@ -16,6 +16,10 @@ func workers(count int, cores string) string {
 	return fmt.Sprintf(`"members":[{"role":"worker","count":%d,"template":{"spec":{"containers":[{"name":"c","resources":{"requests":{"cpu":%q}}}]}}}]`, count, cores)
 }
 
+func withClass(priorityClass string) string {
+	return strings.Replace(workers(1, "1"), `"spec":{`, `"spec":{"priorityClassName":"`+priorityClass+`",`, 1)
+}
+
 func ask(h http.Handler, body string) (*httptest.ResponseRecorder, v1.Foretold, v1.Problem) {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/whatif", strings.NewReader(body)))
@@ -30,6 +34,7 @@ func ask(h http.Handler, body string) (*httptest.ResponseRecorder, v1.Foretold, 
 func TestWhatIfPredictsOutcome(t *testing.T) {
 	for _, c := range []struct{ body, want string }{
 		{`{"namespace":"blue","priority":5,` + workers(1, "1") + `}`, "default starts [{worker n1 1}] ahead 0"},
+		{`{"namespace":"blue",` + withClass("high") + `}`, "default starts [{worker n1 1}] ahead 0"},
 		{`{"namespace":"blue",` + workers(1, "1") + `}`, "default Behind [] ahead 2"},
 		{`{"namespace":"blue",` + workers(1, "1500m") + `}`, "default NoRoom [] ahead 2"},
 		{`{"namespace":"blue",` + workers(1, "3") + `}`, "default TooBig [] ahead 2"},
@@ -57,6 +62,7 @@ func TestInvalidWhatIfIsRejected(t *testing.T) {
 	}{
 		{`{"namespace":"red",` + workers(1, "1") + `}`, http.StatusForbidden, "namespace red is denied"},
 		{`{` + workers(1, "1") + `}`, http.StatusBadRequest, "namespace is not set"},
+		{`{"namespace":"blue",` + withClass("typo") + `}`, http.StatusBadRequest, `PriorityClass "typo" does not exist`},
 		{`{"namespace":"blue"}`, http.StatusBadRequest, "members has 0 entries; it must have between 1 and 16"},
 		{`{"namespace":"blue","members":[` + strings.Repeat(`{"count":1},`, 16) + `{"count":1}]}`, http.StatusBadRequest, "members has 17 entries"},
 		{`{"namespace":"blue",` + workers(0, "1") + `}`, http.StatusBadRequest, "members[0].count=0"},

@@ -119,6 +119,8 @@ type Verdict struct {
 	// queue. WaitingFor omits an owner in another namespace, because that name is private to another tenant.
 	Position   int    `json:"position,omitempty"`
 	WaitingFor Object `json:"waitingFor,omitzero"`
+	// HasRuntime is true if the gang declares its runtime. The field is set only for the code Behind.
+	HasRuntime bool `json:"hasRuntime,omitempty"`
 	// Detail describes an invalid setting: the problem, then a semicolon, then the fix.
 	Detail string `json:"detail,omitempty"`
 	// Words holds text that cannot be derived from the other fields.

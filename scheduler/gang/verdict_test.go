@@ -47,8 +47,9 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.NoRoom, Wanted: 2, HeldBy: gang.Services},
 		`can't start yet: persistentvolumeclaim "missing" not found. Check the volumes, pod affinity and claims of pod train-0.`: {
 			Code: gang.Vetoed, Wanted: 1, Veto: gang.Veto{Check: "VolumeBinding", Pod: "train-0", Reason: `persistentvolumeclaim "missing" not found`}},
-		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. If it is short, declare muster.sh/runtime, such as 20m: it may be backfilled.": {
+		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m.": {
 			Code: gang.Behind, Queue: "nlp", Position: 2, WaitingFor: gang.Object{Kind: "PodGroup", Name: "moe-12"}},
+		"waiting for its turn in queue nlp. 2nd in line.": {Code: gang.Behind, Queue: "nlp", Position: 2, HasRuntime: true},
 		"waiting for preempted pods to end. 4 pods of first, 2 pods of other tenants.": {
 			Code: gang.MakingRoom, Words: gang.WaitingForVictims([]gang.Victims{{Pods: 2}, {Owner: "first", Pods: 4}}, false)},
 		"can't start yet: pods expected in namespace a never appeared. Paused until 12:00 UTC. See why they were not created.": {

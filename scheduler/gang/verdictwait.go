@@ -27,9 +27,9 @@ func (v Verdict) notStored() Words {
 
 // behind explains that the gang is waiting because other gangs are ahead of it in the queue.
 func (v Verdict) behind() Words {
-	w := Words{
-		Summary: "waiting for its turn in queue " + v.Queue,
-		Fix:     "If it is short, declare muster.sh/runtime, such as 20m: it may be backfilled.",
+	w := Words{Summary: "waiting for its turn in queue " + v.Queue}
+	if !v.HasRuntime {
+		w.Fix = "A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m."
 	}
 	switch {
 	case v.Position == 1:

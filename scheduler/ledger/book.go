@@ -46,7 +46,7 @@ type Changes struct {
 	Freed uint64
 	// Nodes increases whenever a node changes.
 	Nodes uint64
-	// Taken increases whenever a pod that belongs to no gang takes capacity. Such a pod may keep the capacity forever.
+	// Taken increases whenever a pod that belongs to no gang takes capacity, which it may keep forever, and on NoteTaken.
 	Taken uint64
 }
 
@@ -149,6 +149,9 @@ func (b *Book) ReportZones(node string, r cluster.ZoneReport) {
 
 // NoteFreed records that capacity became available to some gangs without a change in the book.
 func (b *Book) NoteFreed() { b.changes.Freed++ }
+
+// NoteTaken records that capacity became unavailable to some gangs without a change in the book.
+func (b *Book) NoteTaken() { b.changes.Taken++ }
 
 // Node returns a node, or nil.
 func (b *Book) Node(name string) *cluster.Node { return b.table.Node(name) }

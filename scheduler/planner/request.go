@@ -109,3 +109,9 @@ type Share struct {
 	Node  string
 	Count int
 }
+
+// Layout is a plan together with the wants that its shares refer to.
+type Layout struct {
+	Wants  []Want
+	Shares []Share
+}

@@ -16,6 +16,8 @@ import (
 // the evicted pods free is available to other gangs.
 type Capacity struct {
 	For gang.ID
+	// Layout assigns the gang's pods to nodes.
+	Layout planner.Layout
 	// Takes is the capacity that the gang will use on each node. Incomplete holds the nodes on which that capacity is
 	// not fully reserved yet.
 	Takes      map[string]gang.Shape
@@ -29,6 +31,7 @@ type Capacity struct {
 // to nodes.
 func newCapacity(id gang.ID, wants []planner.Want, shares []planner.Share) *Capacity {
 	c := &Capacity{For: id, Takes: map[string]gang.Shape{}, Incomplete: map[string]bool{}, Departing: map[gang.PodID]bool{}}
+	c.Layout = planner.Layout{Wants: wants, Shares: shares}
 	for _, share := range shares {
 		want, has := &wants[share.Want].Shape, c.Takes[share.Node]
 		c.Takes[share.Node] = gang.Shape{

@@ -90,15 +90,20 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 	if c.Queues.BindNamespaces {
 		unbound = nil
 	}
+	imageNeeds := e.imageNeeds
+	if !c.PrePull.Enabled {
+		imageNeeds = nil
+	}
 	out, err := effects.New(effects.Config{
 		Client: on.Kubernetes, Dynamic: on.Dynamic, SchedulerName: c.SchedulerName,
 		Post: e.loop.Post, Pod: in.Pod, Ended: in.Ended, Queues: e.queueRecords, Unbound: unbound, Autoscaling: autoscaling(&c.Autoscaling),
-		Learned: e.learned, LearnedIn: learnedIn,
+		Learned: e.learned, LearnedIn: learnedIn, ImageNeeds: imageNeeds, ExpectedPod: in.ExpectedPod,
 	})
 	if err != nil {
 		return err
 	}
 	e.feed, e.writes, e.podsOf, e.uncharged = in, out, in.PodsOf, in.Uncharged
-	e.pod, e.withNodeGroups, e.expectedShape = in.Pod, in.WithNodeGroups, in.ExpectedShape
+	e.imagePullStatus = out.ImagePullStatus
+	e.pod, e.withNodeGroups, e.expectedShape, e.priority = in.Pod, in.WithNodeGroups, in.ExpectedShape, in.Priority
 	return nil
 }

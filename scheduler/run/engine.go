@@ -14,6 +14,7 @@ import (
 	"k8s.io/klog/v2"
 	kubescheduler "k8s.io/kubernetes/pkg/scheduler"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/dryrun"
 	"muster.sh/muster/scheduler/gang"
@@ -59,6 +60,8 @@ type engine struct {
 	leader atomic.Pointer[string]
 	// podsOf returns the pods that belong to an object, such as a Deployment.
 	podsOf func(namespace, kind, name string) ([]gang.PodID, []gang.ID)
+	// imagePullStatus returns the progress of a gang's image pre-pull, or nil.
+	imagePullStatus func(gang.ID) *v1alpha1.ImagePullStatus
 	// uncharged counts pods that are charged to no queue, by namespace.
 	uncharged func() map[string]core.Singles
 	// pod returns a pod in the form that kube-scheduler's plugins would receive, or nil if the pod is unknown.
@@ -68,6 +71,8 @@ type engine struct {
 	// expectedShape returns the requests and placement constraints that a future pod would have in a gang that names
 	// the given queue.
 	expectedShape func(pod *v1.Pod, queue string) gang.Shape
+	// priority returns the value of a PriorityClass, and whether the class exists.
+	priority func(class string) (int64, bool)
 }
 
 // dispatch passes each decision to the component that carries it out, in order. It runs in the decision loop's
@@ -155,12 +160,20 @@ func (e *engine) act(ctx context.Context) error {
 	return nil
 }
 
-// queueRecords returns the current queue records. It waits until the existing state is loaded.
-func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
+// awaitRecovery waits until the state that existed at startup is loaded.
+func (e *engine) awaitRecovery(ctx context.Context) error {
 	select {
 	case <-e.recovered:
+		return nil
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		return ctx.Err()
+	}
+}
+
+// queueRecords returns the current queue records. It waits until the existing state is loaded.
+func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
+	if err := e.awaitRecovery(ctx); err != nil {
+		return nil, err
 	}
 	var records []core.QueueRecord
 	if err := e.loop.Query(ctx, func(m *core.Machine) { records = m.QueueRecords() }); err != nil {
@@ -171,10 +184,8 @@ func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
 
 // unbound returns how queues would be affected if the scheduler enforced the binding of namespaces to queues.
 func (e *engine) unbound(ctx context.Context) ([]core.Unbound, error) {
-	select {
-	case <-e.recovered:
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := e.awaitRecovery(ctx); err != nil {
+		return nil, err
 	}
 	singles, queues := e.uncharged(), []core.Unbound(nil)
 	if err := e.loop.Query(ctx, func(m *core.Machine) { queues = m.Unbound(singles) }); err != nil {

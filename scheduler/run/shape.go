@@ -1,11 +1,14 @@
 package run
 
 import (
+	"time"
+
 	v1 "k8s.io/api/core/v1"
 	defaults "k8s.io/kubernetes/pkg/apis/core/v1"
 
 	explain "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/source"
 )
 
 // shapeOf returns the requests and placement constraints of a pod in a what-if query. As in the API server, the request
@@ -15,4 +18,8 @@ func (e *engine) shapeOf(q *explain.WhatIf, m *explain.Members) gang.Shape {
 	pod.Namespace = q.Namespace
 	defaults.SetObjectDefaults_Pod(pod)
 	return e.expectedShape(pod, q.Queue)
+}
+
+func runtimeOf(m *explain.Members) time.Duration {
+	return source.RuntimeOf(&v1.Pod{ObjectMeta: m.Template.ObjectMeta, Spec: m.Template.Spec})
 }

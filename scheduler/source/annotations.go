@@ -106,6 +106,14 @@ func readPod(p *v1.Pod, g *gang.Gang) {
 	g.Application = cmp.Or(g.Application, p.Labels[sparkconf.LabelAppName])
 }
 
+// RuntimeOf returns the runtime that a pod declares for its gang, or zero if it declares none or an invalid one.
+func RuntimeOf(p *v1.Pod) time.Duration {
+	var g gang.Gang
+	g.Runtime, _ = positiveTime(p.Annotations, v1alpha1.RuntimeAnnotation)
+	readPod(p, &g)
+	return max(0, g.Runtime)
+}
+
 // maxSeconds is the longest duration that time.Duration can represent, in seconds.
 const maxSeconds = math.MaxInt64 / int64(time.Second)
 

@@ -67,7 +67,7 @@ func (s *Source) ownInformers() []watched {
 	small := informers.NewSharedInformerFactoryWithOptions(s.cfg.Client, 0, informers.WithTransform(trimMeta))
 	priorities := small.Scheduling().V1().PriorityClasses()
 	limits, classes := small.Core().V1().LimitRanges(), small.Node().V1().RuntimeClasses()
-	s.limits, s.classes = limits.Lister(), classes.Lister()
+	s.limits, s.classes, s.priorities = limits.Lister(), classes.Lister(), priorities.Lister()
 	own := []watched{
 		{informer: limits.Informer(), handler: cache.ResourceEventHandlerFuncs{}, ours: true},
 		{informer: classes.Informer(), handler: cache.ResourceEventHandlerFuncs{}, ours: true},

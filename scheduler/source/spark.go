@@ -159,6 +159,7 @@ func (c *collector) roles(driver *v1.Pod, in conf) ([]gang.Role, *v1.Pod, error)
 	if err != nil {
 		return nil, nil, err
 	}
+	addPullSettings(&app.ExecutorPod, props)
 	roles := []gang.Role{{Name: RoleDriver, Min: 1, Max: 1}}
 	if slices.Contains(c.schedulerNames, app.SchedulerName) {
 		roles = append(roles, gang.Role{

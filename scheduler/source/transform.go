@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/pullpod"
 )
 
 // These pod annotations exist only in the scheduler's cache. The annotations record facts about the pod's namespace and
@@ -55,7 +56,7 @@ func (m *marker) transform(obj any) (any, error) {
 		return obj, nil
 	}
 	ours := slices.Contains(m.schedulerNames, p.Spec.SchedulerName)
-	charged := m.namespaces != nil && hasHome(p, m.namespaces) && !isSystemPod(p)
+	charged := m.namespaces != nil && hasHome(p, m.namespaces) && !isSystemPod(p) && !pullpod.Is(p)
 	pinned := charged && createdOnNode(p)
 	if _, err := TrimPod(p); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/pullpod"
 )
 
 func replicaSet(name, minMember string) *appsv1.ReplicaSet {
@@ -85,6 +86,19 @@ func TestWhichPodsAreChargedToTheQueueOfTheirNamespace(t *testing.T) {
 				t.Errorf("the pod is in gang %q, want %q", id, c.want)
 			}
 		})
+	}
+}
+
+func TestPrePullPodIsChargedOnlyIfItRunsAProgram(t *testing.T) {
+	for command, want := range map[string]string{"/dev/null": "", "/train": "pod/team/p"} {
+		pod := transformed(t, func(p *v1.Pod) {
+			pull := pullpod.New(&v1alpha1.ImagePull{}, &v1alpha1.ImagePullGroup{Images: []string{"app"}}, "p", "n1")
+			p.Labels, p.Spec, p.Status.Phase = pull.Labels, pull.Spec, v1.PodPending
+			p.Spec.Containers[0].Command = []string{command}
+		})
+		if id, _, _ := GangOf(pod); string(id) != want {
+			t.Errorf("with the command %s, the pod is in gang %q, want %q", command, id, want)
+		}
 	}
 }
 

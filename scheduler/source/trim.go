@@ -5,6 +5,8 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+
+	"muster.sh/muster/internal/pod/pullpod"
 )
 
 // trimMeta removes unused metadata from an object before it is cached.
@@ -32,7 +34,7 @@ func TrimPod(obj any) (any, error) {
 	case HasEnded(p):
 		p.Spec = v1.PodSpec{SchedulerName: p.Spec.SchedulerName, NodeName: p.Spec.NodeName, SchedulingGroup: p.Spec.SchedulingGroup}
 		p.Status = v1.PodStatus{Phase: p.Status.Phase, Conditions: p.Status.Conditions}
-	case p.Spec.NodeName != "":
+	case p.Spec.NodeName != "" && !pullpod.Is(p): // A pre-pull pod is recognized by its commands.
 		trimContainers(p.Spec.Containers, p.Status.ContainerStatuses)
 		trimContainers(p.Spec.InitContainers, p.Status.InitContainerStatuses)
 		p.Spec.EphemeralContainers, p.Status.EphemeralContainerStatuses = nil, nil

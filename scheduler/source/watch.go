@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	nodelisters "k8s.io/client-go/listers/node/v1"
+	schedulinglisters "k8s.io/client-go/listers/scheduling/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/klog/v2"
@@ -77,11 +78,12 @@ type Source struct {
 	collector *collector
 	reading   map[types.UID]context.CancelFunc
 
-	owners   *owners
-	limits   corelisters.LimitRangeLister
-	classes  nodelisters.RuntimeClassLister
-	reads    chan struct{} // semaphore that limits concurrent ConfigMap reads
-	routines sync.WaitGroup
+	owners     *owners
+	limits     corelisters.LimitRangeLister
+	classes    nodelisters.RuntimeClassLister
+	priorities schedulinglisters.PriorityClassLister
+	reads      chan struct{} // semaphore that limits concurrent ConfigMap reads
+	routines   sync.WaitGroup
 }
 
 // New validates cfg and returns a Source that is not started yet.

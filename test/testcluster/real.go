@@ -29,6 +29,8 @@ type RealSpec struct {
 	WithoutMuster bool
 	// API runs muster-api, and Logs stores the logs of deleted pods.
 	API, Logs bool
+	// Mirror runs the chart's image mirror.
+	Mirror bool
 	// Gateway runs the chart's Traefik and MetalLB. The first use downloads Traefik, so only slow tests may set it.
 	Gateway bool
 	// Metrics runs VictoriaMetrics, and with Operators also vmalert and Alertmanager. The first use builds them, so only
@@ -56,7 +58,7 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 	local := localcluster.Spec{
 		Dir: dir, Nodes: spec.Nodes, NodeCPUs: spec.CPUs, SharedFolders: spec.SharedFolders, Programs: spec.Programs,
 		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
-		Metrics: spec.Metrics, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
+		Metrics: spec.Metrics, Mirror: spec.Mirror, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
 	}
 	if spec.WithoutMuster {
 		return start(ctx, t, local, Muster, volcano.PodGroupDefinition(), spec.Manifest)

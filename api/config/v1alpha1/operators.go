@@ -47,6 +47,8 @@ type OperatorsConfiguration struct {
 	Metrics Metrics `json:"metrics,omitzero"`
 	// Alerts configures the AlertRule controller.
 	Alerts Alerts `json:"alerts,omitzero"`
+	// PrePull configures the ImagePull controller.
+	PrePull ImagePulls `json:"prePull,omitzero"`
 }
 
 // Controller is the name of a controller.
@@ -68,12 +70,14 @@ const (
 	LightVMController Controller = "lightvm"
 	// AlertsController evaluates AlertRules, and exports the series that relate pods to workloads.
 	AlertsController Controller = "alerts"
+	// PrePullController pulls the images of ImagePulls, if prePull.enabled is set.
+	PrePullController Controller = "prepull"
 )
 
 // Controllers lists all controllers.
 var Controllers = []Controller{
 	SparkController, TensorFlowController, LifecycleController, NotebookController, MicroserviceController, LightVMController,
-	AlertsController,
+	AlertsController, PrePullController,
 }
 
 // SparkApplications configures the SparkApplication controller.

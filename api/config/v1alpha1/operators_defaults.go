@@ -30,6 +30,7 @@ func (c *OperatorsConfiguration) Default() {
 	c.Microservices.setDefaults()
 	c.LightVMs.setDefaults()
 	c.Alerts.setDefaults()
+	c.PrePull.setDefaults()
 	orString(&c.Microservices.Image, c.LightVMs.Image)
 }
 

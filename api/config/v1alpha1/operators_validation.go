@@ -44,6 +44,7 @@ func (c *OperatorsConfiguration) Validate() field.ErrorList {
 	errs = append(errs, c.LightVMs.validate(field.NewPath("lightVMs"))...)
 	errs = append(errs, c.Notifications.validate(field.NewPath("notifications"))...)
 	errs = append(errs, c.validateAlerts()...)
+	errs = append(errs, c.PrePull.validate(field.NewPath("prePull"))...)
 	return append(errs, c.TensorFlow.validate(field.NewPath("tensorFlow"))...)
 }
 

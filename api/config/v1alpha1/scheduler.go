@@ -53,6 +53,8 @@ type SchedulerConfiguration struct {
 	PodGroups PodGroups `json:"podGroups,omitzero"`
 	// Autoscaling configures how the scheduler reports missing capacity to cluster autoscalers.
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
+	// PrePull configures whether nodes pull the images of a gang before the gang starts.
+	PrePull PrePull `json:"prePull,omitzero"`
 	// Record configures recording of the scheduler's inputs and decisions for later replay.
 	Record Record `json:"record,omitzero"`
 }

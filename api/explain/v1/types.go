@@ -61,6 +61,9 @@ type Gang struct {
 	Start *Start `json:"start,omitempty"`
 	// Quota describes the quota that the gang waits for. It is set only in responses for a single gang.
 	Quota *QuotaUse `json:"quota,omitempty"`
+	// PrePull is the progress of pulling the gang's images on its planned nodes. It is set only in responses for a single
+	// gang, and only if image pre-pull is enabled.
+	PrePull *PrePull `json:"prePull,omitempty"`
 	// Ends is the time by which a started gang is expected to finish, if known.
 	Ends time.Time `json:"ends,omitzero"`
 	// Forecast is the predicted end of a started gang that does not declare its runtime.
@@ -73,6 +76,18 @@ type Gang struct {
 	// Workload is the status of the gang's job or service. It includes problems of pods that have nodes, which the verdict omits.
 	// The command muster explain and the HTTP API set it; the scheduler does not.
 	Workload *WorkloadStatus `json:"workload,omitempty"`
+}
+
+// PrePull is the progress of pulling a gang's images before its pods are bound.
+type PrePull struct {
+	// Nodes is the number of planned nodes that need the images.
+	Nodes int `json:"nodes"`
+	// Pulled is the number of these nodes that have the images.
+	Pulled int `json:"pulled"`
+	// Pulling is the number of running pulls.
+	Pulling int `json:"pulling"`
+	// Problem describes the first pull that failed or was skipped.
+	Problem string `json:"problem,omitempty"`
 }
 
 // WorkloadStatus is the status that every view shows for a workload.
@@ -448,7 +463,7 @@ type WhatIf struct {
 	Namespace string `json:"namespace"`
 	// Queue is the name of the queue that the gang would be charged to. Defaults to the namespace's queue.
 	Queue string `json:"queue,omitempty"`
-	// Priority is the value of the gang's PriorityClass.
+	// Priority is the value of the gang's PriorityClass. Defaults to the highest priority of the templates.
 	Priority int32 `json:"priority,omitempty"`
 	// InPlaceOf refers to a waiting gang in the namespace whose members this request replaces. The prediction keeps
 	// that gang's position and priority, and also its queue unless Queue is set.

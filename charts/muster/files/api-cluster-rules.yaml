@@ -32,3 +32,7 @@
 - apiGroups: [resource.k8s.io]
   resources: [resourceclaims, resourceslices, deviceclasses]
   verbs: [list, watch]
+# Usage is billed to the user who created a workload.
+- apiGroups: [muster.sh]
+  resources: [notebooks, lightvms, microservices]
+  verbs: [list, watch]

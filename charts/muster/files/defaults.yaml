@@ -229,6 +229,28 @@ microservices:
     onMissingData: Continue
     ownQueries: false
     url: ""
+mirror:
+  cacheDir: /var/lib/muster-mirror
+  cacheSize: 50Gi
+  enabled: false
+  env: []
+  minFreePercent: 20
+  nodeSelector: {}
+  peerPort: 10272
+  port: 10271
+  rackLabel: topology.kubernetes.io/zone
+  registryConfig: /etc/containerd/certs.d
+  resources:
+    requests:
+      cpu: 50m
+      memory: 100Mi
+  secretName: ""
+  tolerations:
+  - operator: Exists
+  trackerResources:
+    requests:
+      cpu: 50m
+      memory: 128Mi
 node:
   addresses: false
   cniPrograms: /opt/cni/bin
@@ -277,6 +299,9 @@ operators:
   serviceAccount:
     annotations: {}
 podAnnotations: {}
+prePull:
+  enabled: false
+  maxPullsPerQueue: 16
 priorityClassName: system-cluster-critical
 replaceVolcano: false
 replicas: 2
@@ -289,7 +314,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-507ff4ac6dc8
+valuesDigest: sha256-0a838e8d6bcf
 visibility:
   annotations: {}
   certificate:

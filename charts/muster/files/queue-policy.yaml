@@ -18,6 +18,13 @@ spec:
       expression: >-
         !(request.userInfo.username in ['system:serviceaccount:kube-system:daemon-set-controller', 'system:kube-controller-manager'] &&
         object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet'))
+    # The operators also create pods from tenants' templates, so the identity of the caller is not enough.
+    - name: not-a-new-pre-pull-pod
+      expression: >-
+        !(request.operation == 'CREATE' &&
+        object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'ImagePull' && o.?controller.orValue(false)) &&
+        !has(object.spec.initContainers) && object.spec.containers.all(c, c.?command.orValue([]) == ['/dev/null']) &&
+        authorizer.group('muster.sh').resource('imagepulls').subresource('status').check('patch').allowed())
   variables:
     - name: schedulers
       expression: '["muster"]'

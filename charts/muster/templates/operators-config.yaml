@@ -62,6 +62,9 @@
 {{- $_ := set $fixed "notifications" . }}
 {{- end }}
 {{- end -}}
+{{- if .Values.prePull.enabled }}
+{{- $_ := set $fixed "prePull" .Values.prePull }}
+{{- end -}}
 {{- if .Values.historyServer.enabled }}
 {{- $_ := set $fixed.spark "historyServer" (include "muster.sparkHistoryURL" .) }}
 {{- end -}}

@@ -53,6 +53,9 @@ metadata:
 rules:
 {{- end }}
 {{ .Files.Get "files/operators-global-rules.yaml" }}
+{{- if dig "prePull" "enabled" .Values.prePull.enabled .Values.operators.config }}
+{{ .Files.Get "files/operators-pre-pull-rules.yaml" }}
+{{- end }}
 {{- with include "muster.outdated" . }}
 # An earlier chart installed these CRDs. After they are updated, the next upgrade removes this permission.
 - apiGroups: [apiextensions.k8s.io]

@@ -8,6 +8,12 @@
 {{- if include "muster.certificateSecret" . }}
 {{- $_ := set $fixed "serving" (dict "bindAddress" "0.0.0.0" "certFile" "/etc/muster-tls/tls.crt" "keyFile" "/etc/muster-tls/tls.key") }}
 {{- end -}}
+{{- if .Values.prePull.enabled }}
+{{- if not (and .Values.operators.enabled (contains "prepull" (include "muster.controllers" .))) }}
+{{- fail "prePull.enabled requires operators.enabled=true and the controller prepull, which creates the pods that pull the images" }}
+{{- end }}
+{{- $_ := set $fixed "prePull" (dict "enabled" true) }}
+{{- end -}}
 {{- $config := mergeOverwrite $fixed .Values.config }}
 {{- if .Values.replaceVolcano }}
 {{- $names := without (append (dig "additionalSchedulerNames" list $config) "volcano" | uniq) (get $config "schedulerName") }}

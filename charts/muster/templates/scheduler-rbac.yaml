@@ -19,6 +19,9 @@ rules:
 {{- if ne "None" (dig "autoscaling" "request" "None" .Values.config) }}
 {{ .Files.Get "files/scheduler-autoscaling-rules.yaml" }}
 {{- end }}
+{{- if dig "prePull" "enabled" .Values.prePull.enabled .Values.config }}
+{{ .Files.Get "files/scheduler-pre-pull-rules.yaml" }}
+{{- end }}
 {{- if or .Values.replaceVolcano (eq .Values.schedulerName "volcano") (has "volcano" (dig "additionalSchedulerNames" list .Values.config)) }}
 {{ .Files.Get "files/scheduler-volcano-rules.yaml" }}
 {{- end }}

@@ -117,7 +117,7 @@ func silence(cmd *cobra.Command, conn *apiclient.Cluster, rule *v1alpha1.AlertRu
 	if until := rule.Spec.SilencedUntil; until != nil {
 		fmt.Fprintf(cmd.OutOrStdout(), "alert rule %s is silenced until %s\n", rule.Name, timeText(until.Time))
 	} else {
-		fmt.Fprintf(cmd.OutOrStdout(), "alert rule %s is not silenced\n", rule.Name)
+		fmt.Fprintf(cmd.OutOrStdout(), "alert rule %s is no longer silenced\n", rule.Name)
 	}
 	return nil
 }

@@ -100,8 +100,10 @@ func store(
 	}
 	output.PrintNotes(cmd, alertspec.Warning(rule))
 	fmt.Fprintf(cmd.OutOrStdout(), "alert rule %s %s: %s: %s\n", rule.Name, done, targetText(&rule.Spec.Target), alertspec.Condition(rule))
-	if preview, err := previewOf(cmd.Context(), conn, rule); err == nil { // The preview is optional.
+	if preview, err := previewOf(cmd.Context(), conn, rule); err == nil {
 		fmt.Fprintln(cmd.OutOrStdout(), output.Sanitize(preview.Summary))
+	} else if conn.Server != nil {
+		conn.Note.Printf("the preview is unavailable: %v", err)
 	}
 	return nil
 }

@@ -37,7 +37,6 @@ func addRuleFlags(cmd *cobra.Command) {
 	fs.StringSlice("channel", nil, "channels that the administrator has defined (comma-separated or repeated; default: the default channels)")
 	fs.String("description", "", "plain text to include in each notification")
 	fs.Bool("dry-run", false, "print the AlertRule and its preview without storing it; recipients and channels are not checked")
-	cmd.MarkFlagsMutuallyExclusive("above", "below")
 	for flag, words := range map[string][]string{
 		"metric": metrics, "aggregation": {"avg", "max", "min", "sum"}, "kind": strings.Split(jobview.Names(jobview.All), ", "),
 	} {
@@ -64,6 +63,9 @@ func listFlag(cmd *cobra.Command, name string) []string {
 
 // optionsOf returns the options for the flags that are set.
 func optionsOf(cmd *cobra.Command, conn *apiclient.Cluster) (o *alertspec.Options, err error) {
+	if cmd.Flag("above").Changed && cmd.Flag("below").Changed {
+		return nil, errors.New("a rule has one threshold: use either --above or --below, or create two rules")
+	}
 	o = &alertspec.Options{
 		Metric: textFlag(cmd, "metric"), Aggregation: textFlag(cmd, "aggregation"), For: textFlag(cmd, "for"),
 		Description: textFlag(cmd, "description"), Recipients: listFlag(cmd, "to"), Channels: listFlag(cmd, "channel"),

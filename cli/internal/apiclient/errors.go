@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -44,7 +46,11 @@ func (r *Error) Error() string {
 		}
 	}
 	if r.Detail != "" {
-		text += "; " + strings.TrimSuffix(r.Detail, ".")
+		separator := "; "
+		if first, _ := utf8.DecodeRuneInString(r.Detail); unicode.IsUpper(first) { // The detail is a sentence.
+			separator = ". "
+		}
+		text += separator + strings.TrimSuffix(r.Detail, ".")
 	}
 	return text
 }

@@ -164,8 +164,8 @@ func (a *Scheduler) FindGang(cmd *cobra.Command, text string) (*explainv1.Gang, 
 			return nil, err
 		}
 	}
-	return nil, NoGangError{fmt.Errorf("the scheduler has no gang %s in namespace %s; check the name with muster jobs. "+
-		"Only unfinished pods that Muster schedules form a gang; for other pods, use kubectl describe pod", text, namespace)}
+	return nil, NoGangError{fmt.Errorf("the scheduler has no gang %s in namespace %s; check the name with muster jobs -n %[2]s. "+
+		"Only unfinished pods that Muster schedules form a gang; for other pods, use kubectl describe pod -n %[2]s", text, namespace)}
 }
 
 // NoGangError is returned if a name matches no gang, or several.
@@ -179,7 +179,7 @@ const maxDescribedChoices = 5
 func (a *Scheduler) errSeveral(ctx context.Context, namespace, text string, choices []string) error {
 	var list strings.Builder
 	for i, choice := range choices {
-		fmt.Fprintf(&list, "\n  muster explain %s", choice)
+		fmt.Fprintf(&list, "\n  muster explain %s -n %s", choice, namespace)
 		if i >= maxDescribedChoices {
 			continue
 		}

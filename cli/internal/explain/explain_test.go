@@ -12,6 +12,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 )
@@ -49,5 +50,15 @@ func TestPodsOfOtherKindsThatCannotStartAreExplained(t *testing.T) {
 		if err != nil || shown != want || strings.Contains(out.String(), "ImagePullFailed") != want {
 			t.Errorf("%s: got %t, %v: %s", owner, shown, err, &out)
 		}
+	}
+}
+
+func TestTheCommandThatListsRunsNamesTheNamespace(t *testing.T) {
+	j := &workload.Job{Job: jobview.Schedule.Of(&batchv1.CronJob{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "etl"}})}
+	var details output.Details
+	describeJob(j, &details, &jobview.Status{Schedule: &jobview.Timing{Expression: "@daily"}})
+	text := strings.Join(output.TerminalOf(&strings.Builder{}).Lines(&details.Table), "\n")
+	if !strings.Contains(text, "muster jobs --schedule etl -n team") {
+		t.Error(text)
 	}
 }

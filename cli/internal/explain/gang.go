@@ -58,6 +58,7 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 	f.Add("Start time", startOf(g))
 	f.Add("Fix", v.Cure)
 	f.Add("Waiting for", endingsText(g.Start))
+	f.Add("Images", prePullText(g.PrePull))
 	f.Add("Quota used by", holdersText(g.Quota))
 	f.Add("Alternative", alternativesText(g.Alternatives))
 	f.Add("End time", endOf(g))
@@ -94,6 +95,21 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 	}
 	f.Add("Status", status)
 	return &f.Table
+}
+
+// prePullText describes the progress of pulling a gang's images on its planned nodes.
+func prePullText(p *explainv1.PrePull) string {
+	if p == nil {
+		return ""
+	}
+	text := fmt.Sprintf("pulled on %d of %s", p.Pulled, output.Count(p.Nodes, "planned node"))
+	if p.Pulling > 0 {
+		text += ", " + output.Count(p.Pulling, "pull") + " in progress"
+	}
+	if p.Problem != "" {
+		text += "; " + p.Problem
+	}
+	return text
 }
 
 // endOf describes when a running gang will end, based on the duration that the user specified or on earlier runs.

@@ -18,7 +18,7 @@ func TestAGangIsExplained(t *testing.T) {
 		want string
 	}{
 		"waiting for capacity": {explainv1.Gang{
-			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
+			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets a reserved time"},
 			Verdict: explainv1.Verdict{
 				Code: "NoRoom", Summary: "waiting for capacity: 8 workers with 4 GPUs each", Since: ago(41 * time.Minute),
 				Evidence: []string{"5 fit now.", "Checked 120 nodes: 96 node selector or affinity, 23 not enough GPU.", "Preemption failed: it would not free enough capacity."},
@@ -27,7 +27,7 @@ func TestAGangIsExplained(t *testing.T) {
 			},
 		}, `Waiting for capacity: 8 workers with 4 GPUs each.
 
-Start time  unknown: only the next job to start across all queues gets an estimate
+Start time  unknown: only the next job to start across all queues gets a reserved time
 Fix         Wait, or ask for fewer or smaller pods.
 Capacity    5 of 8 workers can be placed now
 Details     Preemption failed: it would not free enough capacity.
@@ -37,7 +37,7 @@ Queue       nlp (position 2)
 Status      NoRoom for 41m
 `},
 		"waiting for quota": {explainv1.Gang{
-			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets an estimate"},
+			Queue: "vision", Minimum: 4, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets a reserved time"},
 			Verdict: explainv1.Verdict{
 				Code: "OverQuota", Summary: "waiting for quota: 16 GPUs in queue vision", Since: ago(58 * time.Minute),
 				Evidence: []string{"40 of the queue's 48 are in use."}, Cure: "The job can start once 8 are released. To start sooner, ask for less, or raise capability.",

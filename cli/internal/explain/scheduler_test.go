@@ -24,11 +24,11 @@ func TestAmbiguousNameListsGangsWithStatus(t *testing.T) {
 	}))
 	defer server.Close()
 	flags := genericclioptions.NewConfigFlags(false)
-	flags.APIServer = &server.URL
+	flags.APIServer, flags.Namespace = &server.URL, new("team")
 	cmd := NewCommand(&apiclient.Caller{Flags: flags})
 	cmd.SetArgs([]string{"deploy/web", "--scheduler", server.URL})
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
-	const want = "\n  muster explain replicaset/new  # new waits\n  muster explain replicaset/old  # old waits"
+	const want = "\n  muster explain replicaset/new -n team  # new waits\n  muster explain replicaset/old -n team  # old waits"
 	if err := cmd.ExecuteContext(t.Context()); err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Error(err)
 	}
@@ -47,7 +47,7 @@ func TestSchedulerErrorsNameTheCause(t *testing.T) {
 		{http.StatusForbidden, fmt.Sprintf(status, "not yours", http.StatusForbidden, `,"causes":[{"reason":"Cure"}]`), "not yours"},
 		{http.StatusNotFound, fmt.Sprintf(status, "none", http.StatusNotFound, `,"causes":[{"reason":"Cure"}]`), "the scheduler has no gang web"},
 		{http.StatusConflict, fmt.Sprintf(status, "two", http.StatusConflict, `,"causes":[{"reason":"Cure"},{"reason":"Choice","message":"pod/a"},{"reason":"Choice","message":"pod/b"}]`),
-			"web matches several gangs; select one of them:\n  muster explain pod/a\n  muster explain pod/b"},
+			"web matches several gangs; select one of them:\n  muster explain pod/a -n team\n  muster explain pod/b -n team"},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if strings.HasPrefix(c.resp, "{") {
@@ -57,7 +57,7 @@ func TestSchedulerErrorsNameTheCause(t *testing.T) {
 			fmt.Fprint(w, c.resp)
 		}))
 		flags := genericclioptions.NewConfigFlags(false)
-		flags.APIServer = &server.URL
+		flags.APIServer, flags.Namespace = &server.URL, new("team")
 		cmd := NewCommand(&apiclient.Caller{Flags: flags})
 		cmd.SetArgs([]string{"web"})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true

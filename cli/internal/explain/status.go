@@ -38,7 +38,7 @@ func NewStatusCommand(c *apiclient.Caller) *cobra.Command {
 			}
 			var hints output.Details
 			if !j.Ended && slices.ContainsFunc(s.Pods, func(p jobview.PodStatus) bool { return p.Node == "" && p.Cause != "" }) {
-				hints.Add("Start", "for an estimate, run: muster explain "+j.Name())
+				hints.Add("Start", "for an estimate, run: muster explain "+j.Name()+" -n "+j.Object.GetNamespace())
 			}
 			return showStatus(cmd.Context(), conn, cmd.OutOrStdout(), j, pods, &s, &hints)
 		},
@@ -85,11 +85,15 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 	if j.Kind.Class == jobview.ServerClass {
 		label = "Kind"
 	}
-	f.Add(label, fmt.Sprintf("%s, namespace %s, queue %s, %s, %s old",
-		j.Kind.API, j.Object.GetNamespace(), s.Queue, s.State, duration.HumanDuration(j.Age())))
+	queue := "queue " + s.Queue
+	if s.Queue == "" {
+		queue = "no queue of its own"
+	}
+	f.Add(label, fmt.Sprintf("%s, namespace %s, %s, %s, %s old",
+		j.Kind.API, j.Object.GetNamespace(), queue, s.State, duration.HumanDuration(j.Age())))
 	if t := s.Schedule; t != nil {
 		f.Add("Schedule", strings.TrimSuffix(t.Expression+", "+t.TimeZone, ", "))
-		f.Add("Runs", "to list them, run: muster jobs --schedule "+j.Object.GetName())
+		f.Add("Runs", "to list them, run: muster jobs --schedule "+j.Object.GetName()+" -n "+j.Object.GetNamespace())
 	}
 	if run := s.RunOf; run != nil {
 		f.Add("Run of", run.Name+", scheduled for "+workload.FormatTime(run.Scheduled, "UTC"))

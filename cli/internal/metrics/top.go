@@ -85,8 +85,7 @@ func topPath(j *workload.Job) string {
 	return jobTopPath(string(j.Object.GetUID()))
 }
 
-// AddPeaks adds the peak use and the sizing advice of a finished job to its details. It adds nothing if they are not
-// available at once.
+// AddPeaks adds the peak use and the sizing advice of a finished job to its details, if they are available at once.
 func AddPeaks(ctx context.Context, conn *apiclient.Cluster, j *workload.Job, details *output.Details) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -140,12 +139,24 @@ func render(t output.Terminal, top *metricsapi.WorkloadTop) []string {
 func notesOf(top *metricsapi.WorkloadTop) *output.Details {
 	notes := &output.Details{}
 	for i := range top.Roles {
-		switch r := &top.Roles[i]; {
-		case r.OOMKilled:
-			notes.Add("Note", "the role "+r.Role+" ran out of memory (OOMKilled), so it needs more than its peak shows")
-		case r.TooShort && top.Finished && top.Missing == nil:
-			notes.Add("Note", "the role "+r.Role+" ran too briefly to be measured, so its peaks can be far too low")
+		r, pods := &top.Roles[i], "pod"
+		if len(top.Roles) > 1 {
+			pods += " with the role " + r.Role
 		}
+		switch {
+		case r.OOMKilled:
+			notes.Add("Note", "a "+pods+" ran out of memory (OOMKilled), so it needs more than its peak shows")
+		case r.TooShort && top.Finished && top.Missing == nil:
+			notes.Add("Note", "every "+pods+" has too few samples (it was short, or the store was down), so the peaks can be far too low")
+		}
+	}
+	unmeasured := func(p metricsapi.PodUse) bool { return p.CPU.Current == nil && p.Memory.Current == nil }
+	switch {
+	case top.Finished || top.Missing != nil || !slices.ContainsFunc(top.Pods, unmeasured):
+	case !slices.ContainsFunc(top.Pods, func(p metricsapi.PodUse) bool { return p.Running }):
+		notes.Add("Note", "the workload has no pods now; the listed pods have ended")
+	default:
+		notes.Add("Note", "a pod without current values has no running container, or has just started")
 	}
 	for i := range top.Advice {
 		notes.Add("Advice", top.Advice[i].Message)

@@ -29,7 +29,7 @@ etl-0       1.5        2      -        2.1Gi      8Gi    8Gi
 ROLE  PODS  PEAK CPU  REQUEST  LIMIT  PEAK MEMORY  REQUEST  LIMIT
 pod      2       1.5        2      -        2.1Gi      8Gi    8Gi
 
-Note    the role pod ran too briefly to be measured, so its peaks can be far too low
+Note    every pod has too few samples (it was short, or the store was down), so the peaks can be far too low
 Advice  request 3 GiB`,
 		`"missing": {"message": "the job ended before it was measured"}`: `
 No values for job/etl: the job ended before it was measured.`,

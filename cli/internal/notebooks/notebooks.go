@@ -198,7 +198,8 @@ func awaitNotebook(ctx context.Context, c *apiclient.Cluster, name string, repor
 		}
 		switch s := &nb.Status; {
 		case nb.Spec.Stopped:
-			return nil, fmt.Errorf("notebook %s is stopped%s; start it with: muster notebook start %s", name, messageSuffix(s), name)
+			return nil, fmt.Errorf("notebook %s is stopped%s; start it with: muster notebook start %s -n %s",
+				name, messageSuffix(s), name, nb.Namespace)
 		case s.Phase == v1alpha1.NotebookRunning:
 			return nb, nil
 		case s.Message != lastMessage:

@@ -52,7 +52,12 @@ Changing the image, command, environment variables or files creates a new versio
 				return errors.New(`specify exactly one service; put the command for its containers after " -- "`)
 			}
 			if cmd.Flags().Changed("replicas") && d.replicas < 1 {
-				return fmt.Errorf("--replicas must be at least 1; to scale to zero, run: kubectl scale microservice %s --replicas=0", args[0])
+				namespace, _, err := c.RestConfig()
+				if err != nil {
+					namespace = "NAMESPACE"
+				}
+				return fmt.Errorf("--replicas must be at least 1; to scale to zero, run: kubectl scale microservice %s --replicas=0 -n %s",
+					args[0], namespace)
 			}
 			if d.replicas > 0 {
 				d.Replicas = &d.replicas

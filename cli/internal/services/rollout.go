@@ -134,7 +134,7 @@ func abortReport(ms *v1alpha1.Microservice, v servicespec.VersionSummary) string
 	}
 	for _, kind := range []string{v1alpha1.MicroserviceAccepted, v1alpha1.MicroserviceUpToDate} {
 		if c := meta.FindStatusCondition(conditions, kind); c != nil && c.Status != metav1.ConditionTrue {
-			return returning + output.Sanitize(c.Message) + "\nTo follow the progress, run: muster service status " + ms.Name
+			return returning + output.Sanitize(c.Message) + "\nTo follow the progress, run: muster service status " + ms.Name + " -n " + ms.Namespace
 		}
 	}
 	report := fmt.Sprintf("service %s stays at %s", ms.Name, target)

@@ -57,7 +57,8 @@ func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out 
 		}
 		wanted = cmp.Or(wanted, ms)
 		if why := interruption(wanted, ms); why != "" {
-			return fmt.Errorf("the rollout of service %s %s. To see the outcome, run: muster service status %s", name, why, name)
+			return fmt.Errorf("the rollout of service %s %s. To see the outcome, run: muster service status %s -n %s",
+				name, why, name, ms.Namespace)
 		}
 		done, why, err := isDeployed(ms, w.ignoresFailure)
 		switch {
@@ -143,8 +144,8 @@ func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why 
 	pods := v1alpha1.MicroserviceUpToDate
 	if c := meta.FindStatusCondition(s.Conditions, pods); hasFailedCanary(ms) && c != nil && c.Reason == "TakenBack" {
 		if !ignoresFailure {
-			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s",
-				ms.Name, c.Message, ms.Name)
+			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s -n %s",
+				ms.Name, c.Message, ms.Name, ms.Namespace)
 		}
 		pods = v1alpha1.MicroserviceAvailable
 	}

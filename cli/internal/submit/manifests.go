@@ -90,9 +90,9 @@ func (m *manifests) check(checker *manifest.Checker, job *unstructured.Unstructu
 	k := cmp.Or(m.kind, jobview.Named(got.Kind))
 	switch {
 	case m.kind != nil && got.Kind != k.API:
-		return nil, fmt.Errorf("found a %s, but %q submits %ss", got.Kind, "muster submit "+k.Name, k.API)
+		return nil, fmt.Errorf("the kind is %s, but %q submits %ss", got.Kind, "muster submit "+k.Name, k.API)
 	case k == nil || got.Kind != k.API || !k.CanSubmit():
-		return nil, fmt.Errorf("found a %s, which is not a kind of workload; see \"muster submit --help\", or use kubectl apply", got.Kind)
+		return nil, fmt.Errorf("%s is not a kind of workload; see \"muster submit --help\", or use kubectl apply", got.Kind)
 	case got.GroupVersion() != k.Version:
 		return nil, fmt.Errorf("found a %s of %s; use apiVersion: %s", got.Kind, got.GroupVersion(), k.Version)
 	}

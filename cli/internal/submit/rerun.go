@@ -151,7 +151,7 @@ func latestRunToRetry(ctx context.Context, conn *apiclient.Cluster, schedule *wo
 			latest = at
 		}
 	}
-	advice := fmt.Sprintf(`"muster run %s" starts a run`, schedule.Object.GetName())
+	advice := fmt.Sprintf(`"muster run %s -n %s" starts a run`, schedule.Object.GetName(), schedule.Object.GetNamespace())
 	if schedule.Upstream(time.Now()).HasRunAfter(latest) {
 		return nil, fmt.Errorf("cannot retry %s: its latest run was deleted; %s", schedule.Name(), advice)
 	}

@@ -45,7 +45,7 @@ func TestRetryRefusesAScheduleWhoseLatestRunWasDeleted(t *testing.T) {
 		scheduled.Status.LastScheduleTime = new(metav1.NewTime(at))
 		for _, schedule := range []*batchv1.CronJob{manual, scheduled} {
 			_, err := latestRunToRetry(t.Context(), clusterWith(run), &workload.Job{Job: jobview.BatchJob.Schedule().Of(schedule)})
-			if (err != nil) != at.After(runTime) || err != nil && !strings.Contains(err.Error(), "muster run etl") {
+			if (err != nil) != at.After(runTime) || err != nil && !strings.Contains(err.Error(), "muster run etl -n team") {
 				t.Errorf("latest run at %s: got error %v", at, err)
 			}
 		}

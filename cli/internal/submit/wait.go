@@ -55,7 +55,7 @@ func awaitJob(ctx context.Context, c *apiclient.Cluster, out io.Writer, k *jobvi
 			}
 		}
 		if ctx.Err() != nil {
-			return fmt.Errorf("stopped waiting; %s/%s continues: muster status %s", k.Name, o.GetName(), o.GetName())
+			return fmt.Errorf("stopped waiting; %s/%s continues: muster status %[1]s/%[2]s -n %s", k.Name, o.GetName(), o.GetNamespace())
 		}
 	}
 }

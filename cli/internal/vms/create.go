@@ -51,7 +51,7 @@ change while the VM is running.`,
 			if err := awaitVM(ctx, conn, vm, isSetUp, func(why string) { fmt.Fprintln(out, why) }); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(out, "light VM %s is running; log in with: muster vm ssh %s\n", vm.Name, vm.Name)
+			_, err = fmt.Fprintf(out, "light VM %s is running; log in with: muster vm ssh %s -n %s\n", vm.Name, vm.Name, vm.Namespace)
 			return err
 		},
 	}

@@ -74,8 +74,8 @@ and SSH host keys.`,
 func (s *savedVM) check() error {
 	switch {
 	case s.Status.Phase != v1alpha1.LightVMStopped:
-		return fmt.Errorf("the VM is %s, so its files could change; stop it first: muster vm stop %s --wait",
-			strings.ToLower(string(s.Status.Phase)), s.Name)
+		return fmt.Errorf("the VM is %s, so its files could change; stop it first: muster vm stop %s -n %s --wait",
+			strings.ToLower(string(s.Status.Phase)), s.Name, s.Namespace)
 	case s.Status.ClaimName == "":
 		return errors.New("the VM has no persistent disk")
 	case s.Status.Image == "":

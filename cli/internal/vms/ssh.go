@@ -53,7 +53,7 @@ so it needs no route to the cluster network. The exit code is the remote command
 func runSSH(cmd *cobra.Command, vm *v1alpha1.LightVM, user, identity string, command []string) error {
 	binary, err := exec.LookPath("ssh")
 	if err != nil {
-		return fmt.Errorf("ssh is required: %w; alternatively, use: muster vm console %s", err, vm.Name)
+		return fmt.Errorf("ssh is required: %w; alternatively, use: muster vm console %s -n %s", err, vm.Name, vm.Namespace)
 	}
 	self, err := os.Executable()
 	if err != nil {

@@ -246,8 +246,8 @@ func awaitVM(
 			}
 			return nil
 		case s.Phase == v1alpha1.LightVMFailed:
-			return fmt.Errorf("light VM %s cannot start%s; correct its spec, or fix the cause and run: muster vm start %s",
-				original.Name, messageSuffix(current), original.Name)
+			return fmt.Errorf("light VM %s cannot start%s; correct its spec, or fix the cause and run: muster vm start %s -n %s",
+				original.Name, messageSuffix(current), original.Name, original.Namespace)
 		case s.FirstStart.State == v1alpha1.FirstStartFailed && until(withoutFirstStart(current), original):
 			return fmt.Errorf("light VM %s is running, but %s", original.Name, s.FirstStart.Message)
 		case isUp(current, nil) && current.Spec.Disk.Size != "" && current.Spec.Disk.Size != s.DiskSize:

@@ -39,7 +39,7 @@ func Find(ctx context.Context, c *apiclient.Cluster, named string, among []*jobv
 	}
 	switch k := jobview.Named(prefix); {
 	case k == nil:
-		return nil, fmt.Errorf("unknown kind %s; use one of %s%s", prefix, jobview.Names(among), explainHint(named, among))
+		return nil, fmt.Errorf("unknown kind %s; use one of %s%s", prefix, jobview.Names(among), explainHint(c.Namespace, named, among))
 	case !slices.Contains(among, k):
 		return nil, fmt.Errorf("%s is a %s, and this command is only for jobs; see \"muster --help\"", named, k.API)
 	default:
@@ -96,6 +96,8 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 		case meta.IsNoMatchError(err) && len(kinds) == 1:
 			return nil, ErrMissingKind(k)
 		case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
+		case apierrors.IsForbidden(err) && len(kinds) > 1 && !slices.ContainsFunc(errs, apierrors.IsNotFound):
+			return nil, fmt.Errorf("you may not read workloads in namespace %s; check --namespace, or ask for the role view: %w", c.Namespace, err)
 		case !apierrors.IsForbidden(err) || len(kinds) == 1 || isCore(k):
 			return nil, err
 		}
@@ -106,16 +108,23 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 				"to a JobSet; use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}
 		}
 	}
-	return nil, NoJobError{fmt.Errorf("there is no job %s in namespace %s; \"muster jobs -A\" lists all jobs%s",
-		named, c.Namespace, explainHint(named, kinds))}
+	if k := kinds[0]; len(kinds) == 1 && k.Class == jobview.ServerClass {
+		return nil, NoJobError{fmt.Errorf("there is no %s %s in namespace %s; run \"muster %[1]s list -n %[3]s\"", k.Name, name, c.Namespace)}
+	}
+	others := ""
+	if len(kinds) == len(jobview.All) {
+		others = ", and no service, VM or notebook of that name"
+	}
+	return nil, NoJobError{fmt.Errorf("there is no job %s in namespace %s%s; \"muster jobs -n %[2]s\" lists the jobs%[4]s",
+		named, c.Namespace, others, explainHint(c.Namespace, named, kinds))}
 }
 
 // explainHint returns the advice for a name that may belong to a gang of a kind that Muster does not manage.
-func explainHint(named string, among []*jobview.Kind) string {
+func explainHint(namespace, named string, among []*jobview.Kind) string {
 	if len(among) != len(jobview.All) {
 		return ""
 	}
-	return fmt.Sprintf("; for a Deployment or another owner of pods, run \"muster explain %s\"", named)
+	return fmt.Sprintf("; for a Deployment or another owner of pods, run \"muster explain %s -n %s\"", named, namespace)
 }
 
 // isCore reports whether a kind is one of the three core kinds. A workload of a core kind is preferred when the user

@@ -39,9 +39,10 @@ func TestANameIsResolvedWithAdvice(t *testing.T) {
 		"web":          "using job/web; for the Microservice of the same name, write service/web",
 		"job/web":      "",
 		"nosuch":       "there is no job nosuch in namespace a",
+		"service/shpo": `there is no service shpo in namespace a; run "muster service list -n a"`,
 		"plain":        "the Job plain is not a job of Muster",
-		"shop":         `run "muster explain shop"`,
-		"deployment/x": `run "muster explain deployment/x"`,
+		"shop":         `run "muster explain shop -n a"`,
+		"deployment/x": `run "muster explain deployment/x -n a"`,
 		"spark/pi":     "install Muster's chart",
 	} {
 		got := ""

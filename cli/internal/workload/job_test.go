@@ -21,13 +21,15 @@ func TestJobReportsImagePullError(t *testing.T) {
 	pod := func(name string, state corev1.ContainerStateWaiting) corev1.Pod {
 		return corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PodSpec{NodeName: "node"}, Status: corev1.PodStatus{
 			Conditions:        []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}},
-			ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: &state}}},
+			ContainerStatuses: []corev1.ContainerStatus{{Image: "tf:2", State: corev1.ContainerState{Waiting: &state}}},
 		}}
 	}
 	starts := pod("train-worker-0", corev1.ContainerStateWaiting{Reason: "ContainerCreating"})
 	stays := pod("train-worker-1", corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "no such host"})
 	j := jobFrom(jobview.TensorFlow, &kubeflow.TFJob{})
-	if text, color := headlineOf(&j, []corev1.Pod{starts, stays}); text != "can't start: train-worker-1: ErrImagePull: no such host" || color != output.ToneAction {
+	const want = "can't start: train-worker-1: image tf:2 cannot be pulled: it does not exist, or its registry is unreachable or " +
+		"requires credentials. ErrImagePull: no such host"
+	if text, color := headlineOf(&j, []corev1.Pod{starts, stays}); text != want || color != output.ToneAction {
 		t.Errorf("got %q", text)
 	}
 	if text, _ := headlineOf(&j, []corev1.Pod{starts}); text != "" {

@@ -87,5 +87,5 @@ func EmptySummary(noun, namespace, create string) string {
 	if namespace == "" {
 		return fmt.Sprintf("There are no %s.", noun)
 	}
-	return fmt.Sprintf("There are no %s in namespace %s. Use %q to create one.", noun, namespace, create)
+	return fmt.Sprintf("There are no %s in namespace %s. Use %q to create one.", noun, namespace, create+" -n "+namespace)
 }

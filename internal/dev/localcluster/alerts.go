@@ -113,7 +113,8 @@ func (c *Cluster) exposeChannels() error {
 		host, port := serverOf(&c.spec.Metrics.Alerts.Channels[i])
 		if (host == loopback || host == "localhost") && !slices.Contains(ports, port) {
 			ports = append(ports, port)
-			if err := c.hub.ForwardToHost(net.JoinHostPort(loopback, port)); err != nil {
+			address := net.JoinHostPort(loopback, port) // The nodes cannot reach the hub's loopback interface.
+			if err := c.hub.ForwardToHost(address, address); err != nil {
 				return err
 			}
 		}

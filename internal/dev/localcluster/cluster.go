@@ -177,7 +177,7 @@ func (c *Cluster) up(ctx context.Context) error {
 		}
 	}
 	for _, start := range []func(context.Context) error{
-		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.startGateway, c.awaitScrapes,
+		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.startMirror, c.startGateway, c.awaitScrapes,
 	} {
 		if err := start(ctx); err != nil {
 			return err

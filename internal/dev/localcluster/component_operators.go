@@ -59,7 +59,7 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 			config = simulatedDrivers
 		}
 	}
-	var overrides []string
+	overrides := []string{b.spec.prePullConfig()}
 	if b.spec.Gateway {
 		overrides = append(overrides, gatewayConfig)
 	}

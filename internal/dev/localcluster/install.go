@@ -13,8 +13,10 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 
@@ -26,11 +28,14 @@ import (
 // InstallMuster deploys Muster's scheduler and operators on the real nodes as Helm would, with the chart's permissions,
 // replicas and probes. The image contains this muster-local binary under the names of Muster's binaries. The cluster
 // must not already run Muster's scheduler.
-func (c *Cluster) InstallMuster(ctx context.Context) error {
+//
+// Each scheduler replica runs on its own node and requests schedulerCPU. Without a request, a replica gets almost no CPU
+// time while jobs keep the machine busy, and loses its lease.
+func (c *Cluster) InstallMuster(ctx context.Context, schedulerCPU resource.Quantity) error {
 	if err := c.LoadMusterImage(ctx); err != nil {
 		return err
 	}
-	objects, err := chartObjects()
+	objects, err := chartObjects(schedulerCPU)
 	if err != nil {
 		return err
 	}
@@ -81,9 +86,9 @@ func (c *Cluster) writeMusterImage(archive string) error {
 	return layer.WriteImage(archive, chart.RenderedImage, v1.Config{Env: []string{"PATH=/" + binDir}}, []string{packed}, func(int64) {})
 }
 
-// chartObjects returns the objects that Helm would create. Resource requests are removed, so that jobs can use all of a
-// small machine.
-func chartObjects() ([]*unstructured.Unstructured, error) {
+// chartObjects returns the objects that Helm would create. The chart's resource requests are removed, so that jobs can
+// use most of a small machine.
+func chartObjects(schedulerCPU resource.Quantity) ([]*unstructured.Unstructured, error) {
 	objects := []any{&corev1.Namespace{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
 	}}
@@ -101,9 +106,30 @@ func chartObjects() ([]*unstructured.Unstructured, error) {
 		if err := removeResources(object); err != nil {
 			return nil, err
 		}
+		if object.GetKind() == "Deployment" && object.GetName() == "muster-scheduler" {
+			if err := requestCPUOnEachNode(object, schedulerCPU); err != nil {
+				return nil, err
+			}
+		}
 		all = append(all, object)
 	}
 	return all, nil
+}
+
+// requestCPUOnEachNode spreads a Deployment's pods evenly over the nodes, and makes each pod request cpu.
+func requestCPUOnEachNode(object *unstructured.Unstructured, cpu resource.Quantity) error {
+	var d appsv1.Deployment
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &d); err != nil {
+		return err
+	}
+	pod := &d.Spec.Template.Spec
+	pod.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: cpu}
+	pod.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{{
+		MaxSkew: 1, TopologyKey: corev1.LabelHostname, WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: d.Spec.Selector,
+	}}
+	changed, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&d)
+	object.Object = changed
+	return err
 }
 
 // removeResources removes the resource requests and limits from an object's pod template, if it has one.

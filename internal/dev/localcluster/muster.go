@@ -39,7 +39,7 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 			objects = append(objects, definition)
 		}
 		if scheduler.User != "" {
-			rules, err := schedulerRules(scheduler.Config)
+			rules, err := schedulerRules(scheduler.Config, spec.PrePull)
 			if err != nil {
 				return nil, err
 			}
@@ -61,7 +61,7 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 		}
 		notebookRole, driverRole := chart.NotebookSparkRole(), chart.SparkDriverRole()
 		objects = append(objects, &notebookRole, &driverRole)
-		rules, err := operatorsRules(spec.Operators.Config)
+		rules, err := operatorsRules(spec.Operators.Config, spec.PrePull)
 		if err != nil {
 			return nil, err
 		}
@@ -97,26 +97,26 @@ func unstructuredOf(objects []any) ([]*unstructured.Unstructured, error) {
 }
 
 // schedulerRules returns the cluster-wide RBAC rules that the chart grants to a scheduler with this configuration.
-func schedulerRules(configuration string) ([]rbacv1.PolicyRule, error) {
-	if configuration == "" {
-		return chart.SchedulerRules(config.NewSchedulerConfiguration()), nil
+func schedulerRules(configuration string, prePull bool) (rules []rbacv1.PolicyRule, err error) {
+	c := config.NewSchedulerConfiguration()
+	if configuration != "" {
+		if c, err = config.ParseScheduler([]byte(configuration)); err != nil {
+			return nil, fmt.Errorf("configuration of %s: %w", musterProgram, err)
+		}
 	}
-	c, err := config.ParseScheduler([]byte(configuration))
-	if err != nil {
-		return nil, fmt.Errorf("configuration of %s: %w", musterProgram, err)
-	}
+	c.PrePull.Enabled = c.PrePull.Enabled || prePull
 	return chart.SchedulerRules(c), nil
 }
 
 // operatorsRules returns the RBAC rules that the chart grants to operators with this configuration.
-func operatorsRules(configuration string) ([]rbacv1.PolicyRule, error) {
-	if configuration == "" {
-		return chart.OperatorsRules(config.NewOperatorsConfiguration()), nil
+func operatorsRules(configuration string, prePull bool) (rules []rbacv1.PolicyRule, err error) {
+	c := config.NewOperatorsConfiguration()
+	if configuration != "" {
+		if c, err = config.ParseOperators([]byte(configuration)); err != nil {
+			return nil, fmt.Errorf("configuration of %s: %w", OperatorsComponent, err)
+		}
 	}
-	c, err := config.ParseOperators([]byte(configuration))
-	if err != nil {
-		return nil, fmt.Errorf("configuration of %s: %w", OperatorsComponent, err)
-	}
+	c.PrePull.Enabled = c.PrePull.Enabled || prePull
 	return chart.OperatorsRules(c), nil
 }
 

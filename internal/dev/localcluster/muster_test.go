@@ -22,7 +22,7 @@ func TestSchedulerPermissionsMatchChart(t *testing.T) {
 		header + "additionalSchedulerNames: [volcano]\n":     slices.Concat(least, chart.SchedulerVolcanoRules()),
 		header + "autoscaling: {request: CapacityBuffers}\n": nil,
 	} {
-		got, err := schedulerRules(configuration)
+		got, err := schedulerRules(configuration, false)
 		if want == nil {
 			if err == nil {
 				t.Errorf("%q was accepted", configuration)
@@ -47,7 +47,7 @@ func TestOperatorsLackPermissionsForDisabledFeatures(t *testing.T) {
 		header + "controllers: [spark]\nspark: {ingress: {ofPorts: true, urlFormat: '{{$appName}}.a.b'}}\n": slices.Concat(jobs, chart.OperatorsIngressRules(), global),
 		header + "controllers: [sparks]\n": nil,
 	} {
-		got, err := operatorsRules(configuration)
+		got, err := operatorsRules(configuration, false)
 		if want == nil {
 			if err == nil {
 				t.Errorf("%q was accepted", configuration)

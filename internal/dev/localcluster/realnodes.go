@@ -254,7 +254,7 @@ func (c *Cluster) NewClient() (*network.Client, error) {
 	if c.hub == nil {
 		return nil, errors.New("the cluster has no real nodes")
 	}
-	return c.hub.NewClient()
+	return c.hub.NewClient(network.ClientIP())
 }
 
 // FailGPU injects a fault such as "xid 79" into a mock GPU of a running real node. gpu is an index or a UUID. The fault

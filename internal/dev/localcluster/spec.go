@@ -65,11 +65,17 @@ type Spec struct {
 	Schedulers []SchedulerSpec `json:"schedulers"`
 	// Operators, if not nil, runs muster-operators and installs the CRDs of its job types.
 	Operators *OperatorsSpec `json:"operators,omitempty"`
+	// PrePull enables image pre-pull in Muster's scheduler and in the operators.
+	PrePull bool `json:"prePull,omitempty"`
 	// API, if not nil, runs muster-api on a port of 127.0.0.1.
 	API *APISpec `json:"api,omitempty"`
 	// Logs stores the logs of pods on real nodes, including deleted pods, in a VictoriaLogs instance that muster-api
 	// queries.
 	Logs bool `json:"logs,omitempty"`
+	// Registries lists the ports of registries on the host's 127.0.0.1. See Cluster.AddRegistry.
+	Registries []int `json:"registries,omitempty"`
+	// Mirror deploys the chart's image mirror on the real nodes.
+	Mirror bool `json:"mirror,omitempty"`
 	// Metrics, if not nil, runs the chart's VictoriaMetrics, which scrapes the real nodes and Muster. With Operators, it
 	// also runs vmalert and Alertmanager.
 	Metrics *MetricsSpec `json:"metrics,omitempty"`
@@ -200,7 +206,7 @@ func (s *Spec) setDefaults() {
 }
 
 func (s *Spec) validate() error {
-	errs := []error{s.validateKubernetes(), s.validateRealNodes()}
+	errs := []error{s.validateKubernetes(), s.validateRealNodes(), s.validatePrePull()}
 	if s.Nodes < 0 || s.Nodes > maxRealNodes {
 		errs = append(errs, fmt.Errorf("nodes: %d must be from 0 to %d", s.Nodes, maxRealNodes))
 	}
@@ -254,6 +260,9 @@ func (s *Spec) validateRealNodes() error {
 	}
 	if s.Metrics != nil {
 		errs = append(errs, errors.New("metrics: pods on simulated nodes have no metrics; add real nodes"))
+	}
+	if len(s.Registries) > 0 || s.Mirror {
+		errs = append(errs, errors.New("registries, mirror: simulated nodes pull no images; add real nodes"))
 	}
 	if s.Gateway {
 		errs = append(errs, errors.New("gateway: Traefik and MetalLB cannot run on simulated nodes; add real nodes"))

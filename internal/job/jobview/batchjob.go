@@ -174,6 +174,14 @@ func gangSizeOf(template *corev1.PodTemplateSpec) int {
 	return size
 }
 
+// jobFailures describes the reasons for which the Job controller fails a Job after its pods have failed.
+var jobFailures = map[string]string{
+	batchv1.JobReasonPodFailurePolicy:         "a pod failed, and the job does not retry this failure",
+	batchv1.JobReasonBackoffLimitExceeded:     "a pod failed, and the job has no retries left",
+	batchv1.JobReasonFailedIndexes:            "some indexes failed, and have no retries left",
+	batchv1.JobReasonMaxFailedIndexesExceeded: "more indexes failed than spec.maxFailedIndexes allows",
+}
+
 func readBatchJob(job *batchv1.Job) Job {
 	j := Job{State: "Pending", Queue: QueueOf(&job.Spec.Template), Wanted: podsAtOnce(&job.Spec)}
 	j.noteIgnoredQueue(job)
@@ -182,6 +190,10 @@ func readBatchJob(job *batchv1.Job) Job {
 	}
 	j.Paused, j.Indexes = ptr.Deref(job.Spec.Suspend, false), IndexesOf(job)
 	j.Started, j.Finished = timeOf(job.Status.StartTime), timeOf(job.Status.CompletionTime)
+	if f := StoredFailure(job); f.Cause == cause.Evicted && !f.At.Before(j.Started) {
+		j.eviction = f
+	}
+	j.countsActivePods = job.Status.Active > 0
 	if ptr.Deref(job.Status.Ready, 0) > 0 {
 		j.State = "Running"
 	}
@@ -197,7 +209,8 @@ func readBatchJob(job *batchv1.Job) Job {
 			j.State, j.Ended = "Complete", true
 		case batchv1.JobFailed:
 			j.State, j.Ended, j.Failed = "Failed", true, true
-			j.Cause, j.Message = cause.PodsFailed, c.Reason+": "+c.Message
+			j.reported = c.Reason + withColon(c.Message)
+			j.Cause, j.Message = cause.PodsFailed, joinSentences(jobFailures[c.Reason], j.reported)
 			if c.Reason == batchv1.JobReasonDeadlineExceeded {
 				if j.Cause = cause.DeadlineExceeded; job.Spec.ActiveDeadlineSeconds != nil {
 					j.Message = c.Reason + ": it ran longer than its time limit of " + timeLimitOf(job)
@@ -210,11 +223,18 @@ func readBatchJob(job *batchv1.Job) Job {
 			j.survivedLosses = c.Reason == batchv1.JobReasonPodFailurePolicy && !podloss.CountsAsFailure(job)
 		case batchv1.JobFailureTarget, batchv1.JobSuccessCriteriaMet: // The Job gets its final condition after its pods have ended.
 			j.State = "Running"
+			if c.Reason == batchv1.JobReasonDeadlineExceeded && job.Spec.ActiveDeadlineSeconds != nil && podloss.TooMany(job) == "" {
+				j.Message = "stopping, because it ran longer than its time limit of " + timeLimitOf(job)
+			}
 		case batchv1.JobSuspended:
 			if j.Paused { // The condition remains for a moment after the Job is resumed.
 				j.State = "Suspended"
 			}
 		}
+	}
+	if j.Paused && !j.Ended && slices.ContainsFunc(job.Status.Conditions, isFailureTarget) {
+		// The Job controller can count a pod that it deleted for the suspension as failed.
+		j.State, j.Message = "Suspended", "Kubernetes has marked the job as failed, so it ends when you resume it. Submit it again instead"
 	}
 	if IsCancelledRun(job) && !j.Paused && ptr.Deref(job.Spec.Parallelism, 1) == 0 { // See EndRun.
 		j.State, j.Ended, j.Failed, j.cancelled = suspended, true, false, true
@@ -232,6 +252,10 @@ func readBatchJob(job *batchv1.Job) Job {
 		j.State, j.Cause, j.Message = "Waiting", cause.Starting, "starting: muster-operators is excluding the indexes that have already succeeded"
 	}
 	return j
+}
+
+func isFailureTarget(c batchv1.JobCondition) bool {
+	return c.Type == batchv1.JobFailureTarget && c.Status == corev1.ConditionTrue
 }
 
 // IsCancelledRun reports whether an object is a cancelled Job of a CronJob.

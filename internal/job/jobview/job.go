@@ -64,9 +64,15 @@ type Job struct {
 	restarts Restarts
 	// evicted is the time of the eviction that made the job fail or left the job without pods, or zero.
 	evicted time.Time
+	// eviction is the latest eviction of a Job's pods since the Job was created or resumed, or the zero value.
+	eviction LastFailure
+	// reported is the part of Message that quotes the controller's reason for a failure, or "".
+	reported string
 	// survivedLosses reports whether the job failed because of a failure rule that does not match pods that the cluster
 	// terminated.
 	survivedLosses bool
+	// countsActivePods reports whether the object's status counts pods as active. The status lags behind the pods.
+	countsActivePods bool
 	// lastFailure explains a failure of pods that no longer exist. See LastFailure.
 	lastFailure Finding
 	// groupQueue is the queue that the operator passes on to a coscheduling PodGroup.
@@ -105,8 +111,8 @@ func (k *Kind) Of(o client.Object) Job {
 	j.requests = requestsOf(j.PodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.waitForOthers()
-	if j.Cause == cause.PodsFailed {
-		j.lastFailure = storedFailure(o, j.Finished)
+	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.
+		j.lastFailure = fatalFailure(o, j.Finished)
 	}
 	text := j.Message
 	if j.Phase() == Cancelled {

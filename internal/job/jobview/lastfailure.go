@@ -14,7 +14,8 @@ import (
 )
 
 // LastFailure records the failure of a pod that no longer exists. Kubernetes deletes an evicted pod, and the pods of a
-// failed Job with restartPolicy OnFailure. The operators store the failure in an annotation of the workload.
+// failed Job with restartPolicy OnFailure. Users and the garbage collector delete other failed pods. The operators store
+// the failure in an annotation of the workload.
 type LastFailure struct {
 	// Job is the UID of the workload that the failure belongs to. A workload that is created from an exported manifest
 	// inherits the annotation, and the UID shows that the inherited failure does not apply.
@@ -22,6 +23,8 @@ type LastFailure struct {
 	At      time.Time  `json:"at"`
 	Cause   cause.Code `json:"cause"`
 	Message string     `json:"message"`
+	// ByScheduler reports whether Message has the scheduler's reason for an eviction.
+	ByScheduler bool `json:"byScheduler,omitempty"`
 }
 
 // LastFailureOf returns the failure to store for a pod of a Job, with the field Job left empty. It returns the zero
@@ -42,6 +45,10 @@ func LastFailureOf(pod *corev1.Pod) LastFailure {
 		}
 		s.Phase = corev1.PodFailed
 		s.inspectContainers(&stopped, defaultContainer(pod))
+	case pod.Status.Phase == corev1.PodFailed:
+		s.Phase = corev1.PodFailed
+		s.inspectContainers(pod, defaultContainer(pod))
+		s.inspectEnd(pod)
 	}
 	if !s.Cause.IsFailure() {
 		return LastFailure{}
@@ -49,13 +56,22 @@ func LastFailureOf(pod *corev1.Pod) LastFailure {
 	return LastFailure{At: s.since.UTC(), Cause: s.Cause, Message: Excerpt(s.Message)}
 }
 
-// storedFailure returns the pod failure that is stored on a workload that failed at the given time, or the zero
-// Finding. It ignores a pod failure from much earlier, because that failure cannot have caused the workload to fail.
-func storedFailure(o metav1.Object, failed time.Time) Finding {
+// StoredFailure returns the pod failure that is stored on a workload, or the zero value.
+func StoredFailure(o metav1.Object) LastFailure {
 	var f LastFailure
-	if json.Unmarshal([]byte(o.GetAnnotations()[bookkeeping.LastFailure]), &f) != nil || f.Job != o.GetUID() ||
-		!f.Cause.IsFailure() || failed.Sub(f.At) > recentRestart {
+	if json.Unmarshal([]byte(o.GetAnnotations()[bookkeeping.LastFailure]), &f) != nil || f.Job != o.GetUID() || !f.Cause.IsFailure() {
+		return LastFailure{}
+	}
+	f.Message = Excerpt(f.Message)
+	return f
+}
+
+// fatalFailure returns the pod failure that is stored on a workload that failed at the given time, or the zero
+// Finding. It ignores a pod failure from much earlier, because that failure cannot have caused the workload to fail.
+func fatalFailure(o metav1.Object, failed time.Time) Finding {
+	f := StoredFailure(o)
+	if failed.Sub(f.At) > recentRestart {
 		return Finding{}
 	}
-	return Finding{f.Cause, Excerpt(f.Message)}
+	return Finding{f.Cause, f.Message}
 }

@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/pod/imageerror"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -212,13 +213,24 @@ func describeClaims(pod *corev1.Pod) string {
 	return "See kubectl describe pvc " + Excerpt(strings.Join(names, " ")) + " -n " + pod.Namespace
 }
 
-// waitingCauses maps the kubelet's reasons for a container that cannot start to causes.
+// waitingCauses maps the kubelet's reasons for a container that cannot start to causes. See also package imageerror.
 var waitingCauses = map[string]cause.Code{
-	"ErrImagePull": cause.ImagePullFailed, "ImagePullBackOff": cause.ImagePullFailed, "InvalidImageName": cause.ImagePullFailed,
-	"ErrImageNeverPull": cause.ImagePullFailed, "ImageInspectError": cause.ImagePullFailed, "RegistryUnavailable": cause.ImagePullFailed,
-	"SignatureValidationFailed":  cause.ImagePullFailed,
 	"CreateContainerConfigError": cause.ContainerConfigInvalid,
 	"CreateContainerError":       cause.ContainerCannotStart, "RunContainerError": cause.ContainerCannotStart,
+}
+
+// inspectWaiting records why a waiting container cannot start. The kubelet's long error about an image follows a short
+// first sentence.
+func (s *PodStatus) inspectWaiting(pod *corev1.Pod, c *corev1.ContainerStatus) {
+	w := c.State.Waiting
+	switch {
+	case imageerror.Is(w.Reason):
+		s.set(cause.ImagePullFailed, "can't start: %s: %s %s. %s%s", pod.Name,
+			strings.TrimSpace("image "+Excerpt(cmp.Or(containerNamed(pod, c.Name).Image, c.Image))), imageerror.Describe(w.Reason),
+			w.Reason, withColon(Excerpt(w.Message)))
+	case waitingCauses[w.Reason] != "":
+		s.set(waitingCauses[w.Reason], "can't start: %s: %s: %s", pod.Name, w.Reason, Excerpt(w.Message))
+	}
 }
 
 // inspectContainers records the restarts and exit codes of a pod's containers, and why a container is not running.
@@ -232,8 +244,8 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 	for i := range statuses {
 		c := &statuses[i]
 		s.Restarts += c.RestartCount
-		if w := c.State.Waiting; w != nil && waitingCauses[w.Reason] != "" && s.Cause == "" {
-			s.set(waitingCauses[w.Reason], "can't start: %s: %s: %s", pod.Name, w.Reason, Excerpt(w.Message))
+		if c.State.Waiting != nil && s.Cause == "" {
+			s.inspectWaiting(pod, c)
 		}
 		end := cmp.Or(c.State.Terminated, c.LastTerminationState.Terminated)
 		if end == nil || failed || end.ExitCode == 0 && c.Name != main || s.Phase == corev1.PodSucceeded && c.Name != main {
@@ -285,7 +297,7 @@ func (s *PodStatus) inspectEnd(pod *corev1.Pod) {
 	switch {
 	case s.Phase == corev1.PodSucceeded:
 	case disruption != nil && disruption.Status == corev1.ConditionTrue && (s.hasEnded() || pod.DeletionTimestamp != nil):
-		s.set(cause.Evicted, "pod %s was evicted: %s", pod.Name, logtail.Printable(cmp.Or(disruption.Message, disruption.Reason)))
+		s.set(cause.Evicted, "pod %s was %s", pod.Name, podloss.DescribeDisruption(pod))
 		s.since = disruption.LastTransitionTime.Time
 	case s.Phase != corev1.PodFailed:
 	case pod.Status.Reason == "DeadlineExceeded":
@@ -299,11 +311,19 @@ func (s *PodStatus) inspectEnd(pod *corev1.Pod) {
 	}
 }
 
-func memoryLimit(pod *corev1.Pod, container string) string {
+// containerNamed returns a container or an init container of a pod, or the zero value.
+func containerNamed(pod *corev1.Pod, name string) corev1.Container {
 	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
-		if limit, set := c.Resources.Limits[corev1.ResourceMemory]; set && c.Name == container {
-			return limit.String()
+		if c.Name == name {
+			return c
 		}
+	}
+	return corev1.Container{}
+}
+
+func memoryLimit(pod *corev1.Pod, container string) string {
+	if limit, set := containerNamed(pod, container).Resources.Limits[corev1.ResourceMemory]; set {
+		return limit.String()
 	}
 	if r := pod.Spec.Resources; r != nil && !r.Limits.Memory().IsZero() {
 		return r.Limits.Memory().String()

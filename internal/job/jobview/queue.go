@@ -39,8 +39,8 @@ func PodGroupName(pod *corev1.Pod) string {
 		pod.Annotations["scheduling.volcano.sh/group-name"], pod.Labels[coschedulingGroup])
 }
 
-// chargedQueue returns the queue that the workload is charged to. A queue that is set on the pods takes precedence,
-// because the scheduler does not read the workload's object.
+// chargedQueue returns the queue that the workload is charged to, or "". A queue that is set on the pods takes
+// precedence, because the scheduler does not read the workload's object.
 func (j *Job) chargedQueue(seen *Observed) string {
 	named := j.Queue
 	pod := first(seen.Pods, func(p *PodStatus) bool {
@@ -49,6 +49,12 @@ func (j *Job) chargedQueue(seen *Observed) string {
 	})
 	if pod != nil {
 		named = cmp.Or(pod.queue, j.groupQueue)
+	}
+	if j.Kind == Microservice && named == "" { // Its pods belong to no gang, so only a bound namespace gives them a queue.
+		if seen.BindsNamespaces {
+			return seen.NamespaceQueue
+		}
+		return ""
 	}
 	return cmp.Or(named, seen.NamespaceQueue, "default")
 }

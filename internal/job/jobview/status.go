@@ -24,7 +24,9 @@ type Observed struct {
 	Verdict *explainv1.Verdict
 	// NamespaceQueue is the queue name that is set on the workload's namespace. See QueueOf.
 	NamespaceQueue string
-	Now            time.Time
+	// BindsNamespaces is true if the scheduler is known to have the setting queues.bindNamespaces.
+	BindsNamespaces bool
+	Now             time.Time
 }
 
 // Status is the status of a workload, as every view shows it.
@@ -67,6 +69,10 @@ func (j *Job) Status(seen Observed) Status {
 		slices.ContainsFunc(s.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodRunning }) {
 		s.State = PhaseRunning
 	}
+	// Until the controller has seen that the pods have ended, it is unknown whether the job will be retried.
+	if s.State == Queued && j.countsActivePods && len(s.Pods) > 0 && first(s.Pods, func(p *PodStatus) bool { return !p.hasEnded() }) == nil {
+		s.State = PhaseRunning
+	}
 	f := Finding{j.Cause, j.Message}
 	if j.Kind.resubmitsDriver && (s.State == Queued || s.State == PhaseRunning) {
 		if driver := last(s.Pods, func(p *PodStatus) bool { return p.Role == "driver" && p.Phase == corev1.PodFailed }); driver != nil {
@@ -84,7 +90,7 @@ func (j *Job) Status(seen Observed) Status {
 			s.Reason = f.Cause.FailedReason()
 		}
 	case Queued:
-		f = j.whyQueued(&seen)
+		f = j.withEviction(j.whyQueued(&seen), &seen)
 		s.Reason, f = f.Cause.QueuedReason(), j.withRestarts(f, &seen)
 		if f.Cause.IsFailure() { // Probes of a notebook or a VM fail during every normal start.
 			f = seen.withProbes(f)
@@ -124,23 +130,23 @@ func joinSentences(a, b string) string {
 // failed pod.
 func (j *Job) whyFailed(seen *Observed) Finding {
 	if j.Cause == cause.PodsFailed || j.Cause == "" {
+		detail := cmp.Or(j.reported, j.Message)
 		failed := func(p *PodStatus) bool { return p.Cause.IsFailure() && (!p.lost || !j.survivedLosses) }
 		if pod := first(seen.Pods, failed); pod != nil {
-			return Finding{pod.Cause, joinSentences(pod.Message, j.Message)}
+			return Finding{pod.Cause, joinSentences(j.describeFailure(pod), detail)}
 		}
 		if !j.evicted.IsZero() {
-			return Finding{cause.Evicted, j.describeEviction() + ". " + j.Message}
+			return Finding{cause.Evicted, joinSentences(j.describeEviction(), detail)}
 		}
 		if f := j.lastFailure; f.Cause != "" {
-			return Finding{f.Cause, joinSentences(f.Message, j.Message)}
+			return Finding{f.Cause, joinSentences(f.Message, detail)}
 		}
 	}
 	return Finding{cmp.Or(j.Cause, cause.InvalidSetting), j.Message}
 }
 
-func (j *Job) describeEviction() string {
-	return "a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339)
-}
+// maxReplacementDelay is the Job controller's longest back-off, plus time for the lost pods to terminate.
+const maxReplacementDelay = 12 * time.Minute
 
 func (j *Job) whyQueued(seen *Observed) Finding {
 	if j.Cause == cause.WaitingForDependencies || j.Cause == cause.InvalidSetting {
@@ -164,12 +170,13 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	}
 	if !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
 		pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() })
-		evicted := !j.evicted.IsZero() && seen.Now.Sub(j.evicted) < recentRestart
+		evicted := !j.evicted.IsZero() && seen.Now.Sub(j.evicted) < maxReplacementDelay
 		switch {
 		case pod != nil && (!evicted || !pod.since.Before(j.evicted)):
-			return Finding{pod.Cause, "waiting to retry: " + pod.Message}
+			return Finding{pod.Cause, "waiting to retry: " + j.describeFailure(pod)}
 		case evicted:
-			return Finding{cause.Evicted, "waiting to retry: " + j.describeEviction()}
+			return Finding{cause.Evicted, "waiting to retry: " + joinSentences(j.describeEviction(),
+				"Kubernetes creates new pods after a delay that starts at 10 seconds and doubles with each lost or failed pod, up to 10 minutes")}
 		}
 	}
 	if idle.Cause != "" {

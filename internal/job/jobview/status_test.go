@@ -82,7 +82,7 @@ func TestEveryKindReportsEveryMishap(t *testing.T) {
 				}
 				continue
 			}
-			seen := jobview.Observed{Pods: k.InspectAll([]corev1.Pod{r.Pod}), Warnings: jobview.Warnings{}, NamespaceQueue: "home"}
+			seen := jobview.Observed{Pods: k.InspectAll([]corev1.Pod{r.Pod}), Warnings: jobview.Warnings{}, NamespaceQueue: "home", BindsNamespaces: true}
 			for i := range r.Events {
 				seen.Warnings.Note(&r.Events[i])
 			}
@@ -659,5 +659,41 @@ func TestAServiceHasTheSameCauseDuringAnUpdate(t *testing.T) {
 		{type: UpToDate, status: "False", reason: `+string(want.Reason)+`}]}`)
 	if got := update.Status(seen); got.State != jobview.PhaseRunning || got.Cause != want.Cause {
 		t.Errorf("got %+v, want the cause %s", got, want.Cause)
+	}
+}
+
+func TestAJobDoesNotWaitForARetryBeforeItsControllerHasDecided(t *testing.T) {
+	failed := corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, Status: corev1.PodStatus{
+		Phase: corev1.PodFailed, ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 3}}}},
+	}}
+	seen := jobview.Observed{Pods: jobview.BatchJob.InspectAll([]corev1.Pod{failed})}
+	for status, want := range map[string]jobview.Phase{"{active: 1}": jobview.PhaseRunning, "{failed: 1}": jobview.Queued} {
+		j := stored(t, jobview.BatchJob, "status: "+status)
+		if got := j.Status(seen); got.State != want {
+			t.Errorf("with the status %s, the job is %s (%s), want %s", status, got.State, got.Message, want)
+		}
+	}
+}
+
+func TestAJobNamesItsTimeLimitWhileItsPodsAreStopped(t *testing.T) {
+	j := stored(t, jobview.BatchJob, "spec: {activeDeadlineSeconds: 10}, "+condition("FailureTarget", "reason: DeadlineExceeded"))
+	if s := j.Status(jobview.Observed{}); s.State != jobview.PhaseRunning || !strings.Contains(s.Message, "time limit of 10s") {
+		t.Errorf("the job is %s: %s", s.State, s.Message)
+	}
+}
+
+func TestASuspendedJobThatIsAboutToFailIsNotRunning(t *testing.T) {
+	j := stored(t, jobview.BatchJob, "spec: {suspend: true}, "+condition("FailureTarget", "reason: PodFailurePolicy"))
+	if s := j.Status(jobview.Observed{}); s.State != jobview.Suspended || !strings.Contains(s.Message, "ends when you resume it") {
+		t.Errorf("the job is %s: %s", s.State, s.Message)
+	}
+}
+
+func TestAServiceWithoutAQueueIsChargedOnlyInABoundNamespace(t *testing.T) {
+	j := stored(t, jobview.Microservice, "spec: {}")
+	for binds, want := range map[bool]string{false: "", true: "home"} {
+		if got := j.Status(jobview.Observed{NamespaceQueue: "home", BindsNamespaces: binds}).Queue; got != want {
+			t.Errorf("with bindNamespaces=%t, the queue is %q, want %q", binds, got, want)
+		}
 	}
 }

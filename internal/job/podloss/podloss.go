@@ -17,18 +17,12 @@ import (
 // Kubernetes marks disrupted pods with the condition DisruptionTarget. A pod that a kubelet evicts without this
 // condition has exceeded its own emptyDir or ephemeral storage limit.
 func Disrupted(pod *corev1.Pod) bool {
-	return hasDisruptionTarget(pod) || DroppedByNode(pod)
+	return disruptionOf(pod) != nil || DroppedByNode(pod)
 }
 
 // DroppedByNode reports whether a failed pod was rejected by its kubelet, or lost its containers when its node
 // restarted. Unlike an eviction or a deletion, these failures are always accidental.
 func DroppedByNode(pod *corev1.Pod) bool { return Rejected(pod) || vanished(pod) }
-
-func hasDisruptionTarget(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
-	})
-}
 
 // rejection is the message prefix of a pod that a kubelet has rejected. The reason alone is ambiguous: a node that is
 // low on disk rejects pods with the reason Evicted.

@@ -3,6 +3,7 @@ package timetable
 
 import (
 	"cmp"
+	"regexp"
 	"strings"
 	"time"
 	_ "time/tzdata" // an image may have no time zones
@@ -16,6 +17,10 @@ type Times interface {
 	// Next returns the first time after t, or the zero time if there is none within five years.
 	Next(t time.Time) time.Time
 }
+
+// weekdaySeven matches a time zone and five fields, the last of which has the day 7. Some cron programs accept 7 for
+// Sunday, but Kubernetes does not.
+var weekdaySeven = regexp.MustCompile(`^(\S+\s+){5}(\S*[,-])?7([-,/]\S*)?$`)
 
 // Parse parses five cron fields, or a descriptor such as @daily or "@every 90m". An interval counts from the time
 // since. A TZ= or CRON_TZ= prefix overrides the time zone, which defaults to the time zone of this process.
@@ -33,6 +38,10 @@ func Parse(expression, zone string, since time.Time) (Times, *field.Error) {
 		return nil, field.Invalid(path, expression, `names a time zone and no times; write some, as in "TZ=UTC 0 2 * * *"`)
 	}
 	parsed, err := cron.ParseStandard(text)
+	if err != nil && weekdaySeven.MatchString(text) {
+		return nil, field.Invalid(path, expression,
+			"is not a schedule: the day of the week must be from 0 to 6; for Sunday, use 0 or SUN instead of 7, as in 5-6,0")
+	}
 	if err != nil {
 		return nil, field.Invalid(path, expression,
 			"is not a schedule: "+err.Error()+`; write minute, hour, day, month and weekday, as in "0 2 * * *"`)

@@ -23,5 +23,5 @@ export default defineConfig({
   base: '/console/',
   plugins: [react(), { name: 'stamp', apply: 'build', closeBundle: stamp }],
   build: { outDir: '../dist', emptyOutDir: true, assetsInlineLimit: 0, modulePreload: { polyfill: false } },
-  server: { proxy: { '/v1': server, '/login': server, '/logout': server } },
+  server: { proxy: { '/v1': server, '/login': server, '/logout': server, '/.well-known': server } },
 })

@@ -76,7 +76,7 @@ func (a *API) create(ctx context.Context, r *CreateRequest) (*SessionResponse, e
 		if conn, err = a.find(ctx, id); err != nil {
 			return nil, err
 		}
-		server.Repeated(ctx)
+		server.SkipAudit(ctx)
 	case apierrors.IsNotFound(err):
 		return nil, problem.New(http.StatusNotFound, "the cluster has no namespace "+conn.Namespace+", or has no CRD for SparkConnect",
 			"Specify another namespace, or ask an administrator to install Muster's chart with operators.enabled.")

@@ -29,6 +29,8 @@ type Message struct {
 // Alert is a workload that a message is about.
 type Alert struct {
 	v1alpha1.Alert
+	// Cause is the cause code of a failed job, or empty.
+	Cause string
 	// Pods lists the workload's pods, the most relevant first. A message may omit the last ones.
 	Pods []Pod
 }
@@ -114,6 +116,9 @@ func (m *linkedMessage) summary(workloads, pods int) string {
 		fmt.Fprint(&b, "\n", a.Workload)
 		if a.Value != "" {
 			fmt.Fprint(&b, ": ", a.Value)
+		}
+		if a.Cause != "" {
+			fmt.Fprint(&b, ": ", a.Cause)
 		}
 		if !a.Since.IsZero() {
 			fmt.Fprintf(&b, " (alert started %s UTC)", a.Since.UTC().Format(time.DateTime))

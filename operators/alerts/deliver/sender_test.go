@@ -68,7 +68,7 @@ func firing() *Message {
 		ID: "4f1c2a9be07d3a55", Type: v1alpha1.NotificationFiring, Time: at, Namespace: "team", Rule: "etl-memory",
 		Condition: "average memory use above 50% for 5m", Description: "Call the data team.", Recipients: []string{"ann@example.com", "bob"},
 		Alerts: []Alert{{
-			v1alpha1.Alert{Workload: "spark/etl", UID: "0d5e6c1a", Since: metav1.NewTime(at), Value: "62%"}, []Pod{{"etl-driver", "62%"}},
+			Alert: v1alpha1.Alert{Workload: "spark/etl", UID: "0d5e6c1a", Since: metav1.NewTime(at), Value: "62%"}, Pods: []Pod{{"etl-driver", "62%"}},
 		}},
 	}
 }

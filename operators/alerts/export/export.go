@@ -77,6 +77,7 @@ var (
 	requestDesc = describe(workloadmetrics.RequestSeries, "Request of a pod, in cores, bytes or GPUs.", "namespace", "pod", "resource")
 	limitDesc   = describe(workloadmetrics.LimitSeries, "Limit of a pod, in cores, bytes or GPUs.", "namespace", "pod", "resource")
 	restartDesc = describe(workloadmetrics.RestartSeries, "Restarts of a pod's containers.", "namespace", "pod")
+	earlyDesc   = describe(workloadmetrics.EarlyRestartSeries, "Restarts of a pod that started at most 10 minutes ago.", "namespace", "pod")
 	volumeDesc  = describe(workloadmetrics.VolumeSeries, "1 for each volume claim of a pod.", "namespace", "pod", "persistentvolumeclaim")
 	backendDesc = describe(workloadmetrics.BackendSeries, "1 for each name of a service in the gateway's series.", withWorkload("backend")...)
 	eventDesc   = describe(workloadmetrics.EventSeries, "Unix time since which an event applies to a workload.", withWorkload("event")...)
@@ -126,7 +127,7 @@ func (c *collector) collect(out sink, now time.Time) {
 			out.gauge(podDesc, 1, w.labels(p.Name, p.roles[w.Kind])...)
 			if !exported[p] {
 				exported[p] = true
-				out.pod(p)
+				out.pod(p, now)
 			}
 		}
 	}
@@ -164,13 +165,16 @@ func assign(workloads []*workload, pods []*pod) map[*workload][]*pod {
 	return podsOf
 }
 
-func (s sink) pod(p *pod) {
+func (s sink) pod(p *pod, now time.Time) {
 	for desc, amounts := range map[*prometheus.Desc]map[corev1.ResourceName]float64{requestDesc: p.requests, limitDesc: p.limits} {
 		for name, amount := range amounts {
 			s.gauge(desc, amount, p.Namespace, p.Name, string(name))
 		}
 	}
 	s <- prometheus.MustNewConstMetric(restartDesc, prometheus.CounterValue, float64(p.restarts), p.Namespace, p.Name)
+	if p.restarts > 0 && now.Sub(p.started) < workloadmetrics.RestartWindow {
+		s.gauge(earlyDesc, float64(p.restarts), p.Namespace, p.Name)
+	}
 	for _, claim := range p.claims {
 		s.gauge(volumeDesc, 1, p.Namespace, p.Name, claim)
 	}

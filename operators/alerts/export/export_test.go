@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/vm/vmpod"
 	"muster.sh/muster/internal/workloadmetrics"
 )
 
@@ -120,16 +121,18 @@ func TestPodsBelongToTheirWorkload(t *testing.T) {
 	s, ofShop := newScene(t), v1alpha1.MicroserviceLabel+": shop"
 	shop := s.set(jobview.Microservice, "a/shop", "", "spec: {}")
 	s.addPod("a/shop-x", ofShop, `spec: {nodeName: node,
-		initContainers: [{resources: {limits: {memory: 9000}}}, {restartPolicy: Always, resources: {requests: {memory: 10}}}],
-		containers: [{resources: {requests: {memory: 100, cpu: 500m}, limits: {memory: 200}}}],
+		initContainers: [{resources: {limits: {memory: 9000}}}, {restartPolicy: Always, resources: {requests: {memory: 10}, limits: {memory: 10}}}],
+		containers: [{resources: {requests: {memory: 100, cpu: 500m}, limits: {memory: 200, cpu: 1}}}],
 		volumes: [{persistentVolumeClaim: {claimName: data}}, {persistentVolumeClaim: {claimName: data}}, {name: tmp, ephemeral: {}}]},
-		status: {containerStatuses: [{restartCount: 2}], initContainerStatuses: [{restartCount: 1}]}`)
+		status: {startTime: "`+noon.Format(time.RFC3339)+`", containerStatuses: [{restartCount: 2}], initContainerStatuses: [{restartCount: 1}]}`)
 	s.addPod("a/shop-waiting", ofShop, "spec: {}")
 	s.addPod("b/shop-other", ofShop, onNode)
 	s.require(0, workloadmetrics.PodSeries, "pod role uid", "shop-x pod id-shop 1")
 	s.require(0, workloadmetrics.RequestSeries, "resource", "cpu 0.5", "memory 110")
-	s.require(0, workloadmetrics.LimitSeries, "resource", "memory 210")
+	s.require(0, workloadmetrics.LimitSeries, "resource", "memory 210") // The sidecar has no CPU limit, so the pod has none.
 	s.require(0, workloadmetrics.RestartSeries, "", "3")
+	s.require(9, workloadmetrics.EarlyRestartSeries, "", "3")
+	s.require(10, workloadmetrics.EarlyRestartSeries, "")
 	s.require(0, workloadmetrics.VolumeSeries, "persistentvolumeclaim", "data 1", "shop-x-tmp 1")
 
 	shop.CreationTimestamp.Time = noon.Add(time.Second) // The service was deleted and created again.
@@ -222,4 +225,17 @@ func TestARestartedOperatorDoesNotCountADowntimeFromTheCreation(t *testing.T) {
 	s.addPod("a/box", v1alpha1.LightVMLabel+": box",
 		"status: {phase: Pending, conditions: [{type: Ready, status: 'False', lastTransitionTime: '2026-01-01T12:55:00Z'}]}")
 	s.require(60, workloadmetrics.EventSeries, "workload", "box 55", "podless 50")
+}
+
+func TestAFailedVMIsDownUntilAUserStopsIt(t *testing.T) {
+	for annotations, want := range map[string]bool{vmpod.FailedSpecAnnotation + ": hash": true, "": false} {
+		o := jobview.LightVM.Object()
+		manifest := "{kind: LightVM, metadata: {annotations: {" + annotations + "}}, spec: {stopped: true}, status: {phase: Failed}}"
+		if err := yaml.Unmarshal([]byte(manifest), &o.Object); err != nil {
+			t.Fatal(err)
+		}
+		if e := lastingEvent(newWorkload(jobview.LightVM, o), nil); (e != nil && e.metric == workloadmetrics.VMDown) != want {
+			t.Errorf("with the annotations {%s}, the event is %+v; want vmDown: %t", annotations, e, want)
+		}
+	}
 }

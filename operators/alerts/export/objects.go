@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/vm/vmpod"
 	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/operators/microservice/plan"
 )
@@ -53,6 +54,9 @@ func newWorkload(kind *jobview.Kind, stored *unstructured.Unstructured) *workloa
 		if j.Status(jobview.Observed{}).NeedsAction && j.IsFinished() { // This includes jobs that were cancelled at their time limit.
 			w.failedAt = cmp.Or(j.Finished, w.written) // Some jobs report no time.
 		}
+	}
+	if kind == jobview.LightVM && stored.GetAnnotations()[vmpod.FailedSpecAnnotation] != "" {
+		w.Paused = false // The operator has stopped the VM after a failure, but its owner still wants it to run.
 	}
 	if ms, isService := j.Object.(*v1alpha1.Microservice); isService {
 		w.backends = []string{workloadmetrics.Backend(ms.Namespace, ms.Name), workloadmetrics.Backend(ms.Namespace, plan.NextName(ms.Name))}
@@ -94,7 +98,9 @@ type pod struct {
 	roles                  map[*jobview.Kind]string
 	onNode, running, ready bool
 	// changed is the time at which the pod's readiness last changed, or else the pod's creation time.
-	changed          time.Time
+	changed time.Time
+	// started is the time at which the kubelet accepted the pod, or zero.
+	started          time.Time
 	requests, limits map[corev1.ResourceName]float64
 	restarts         int32
 	claims           []string
@@ -110,6 +116,9 @@ func newPod(full *corev1.Pod) *pod {
 		p.roles[g.Kind] = g.Kind.RoleName(full)
 	}
 	p.onNode, p.running = full.Spec.NodeName != "", full.Status.Phase == corev1.PodRunning
+	if full.Status.StartTime != nil {
+		p.started = full.Status.StartTime.Time
+	}
 	for _, c := range full.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			p.ready, p.changed = p.running && c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
@@ -130,27 +139,30 @@ func newPod(full *corev1.Pod) *pod {
 	return p
 }
 
-// amounts returns the requests and limits of the containers that run side by side. If only some containers have a limit,
-// the others count with their requests.
+// amounts returns the requests and limits of the containers that run side by side. If one container has no limit of
+// CPU or memory, the pod has none.
 func amounts(spec *corev1.PodSpec) (requests, limits map[corev1.ResourceName]float64) {
 	requests, limits = map[corev1.ResourceName]float64{}, map[corev1.ResourceName]float64{}
-	unlimited := map[corev1.ResourceName]float64{}
+	var unlimited []corev1.ResourceName
 	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), func(c corev1.Container) bool {
 		return ptr.Deref(c.RestartPolicy, "") != corev1.ContainerRestartPolicyAlways
 	})
 	for _, c := range slices.Concat(sidecars, spec.Containers) {
 		own := values(c.Resources.Limits)
 		for name, amount := range values(c.Resources.Requests) {
-			if requests[name] += amount; own[name] == 0 {
-				unlimited[name] += amount
+			requests[name] += amount
+		}
+		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
+			if own[name] == 0 {
+				unlimited = append(unlimited, name)
 			}
 		}
 		for name, amount := range own {
 			limits[name] += amount
 		}
 	}
-	for name := range limits {
-		limits[name] += unlimited[name]
+	for _, name := range unlimited {
+		delete(limits, name)
 	}
 	if whole := spec.Resources; whole != nil {
 		maps.Copy(requests, values(whole.Requests))

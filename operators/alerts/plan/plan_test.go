@@ -372,7 +372,7 @@ func TestNoDataNamesTheReason(t *testing.T) {
 		{"memory", Observation{TargetMissing: true}, "service/shop does not exist"},
 		{"rolloutAborted", Observation{TargetMissing: true}, "service/shop does not exist"},
 		{"memory", Observation{Workloads: one(Workload{Idle: true})}, "service/shop has no running pods"},
-		{"memory", Observation{Workloads: one(Workload{})}, "a percentage requires pods with a memory limit or request"},
+		{"memory", Observation{Workloads: one(Workload{})}, "a percentage requires running containers with a memory limit or request"},
 		{"memory", Observation{Workloads: one(Workload{Outdated: true})}, startupMessage},
 		{"requestRate", Observation{Workloads: one(Workload{})}, "after the service's first request"},
 		{"errorRate", Observation{Workloads: one(Workload{Idle: true})}, "no requests"},
@@ -383,5 +383,11 @@ func TestNoDataNamesTheReason(t *testing.T) {
 		if status := w.rule.Status; status.State != v1alpha1.AlertNoData || !strings.Contains(status.Message, c.want) {
 			t.Errorf("got %s (%s), want %q", status.State, status.Message, c.want)
 		}
+	}
+}
+
+func TestAWorkloadWithSeveralEventsIsListedOnce(t *testing.T) {
+	if got := abbreviate([]string{"a", "b", "a", "c", "a"}); got != "a, b, c" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -54,7 +54,7 @@ func (s *Step) state(o *Observation) (v1alpha1.AlertState, string) {
 	case len(pending) > 0:
 		return v1alpha1.AlertPending, "pending for " + list(pending)
 	case !measured && o.TargetMissing:
-		return v1alpha1.AlertNoData, s.target() + " does not exist; check spec.target"
+		return v1alpha1.AlertNoData, s.target() + " does not exist; unless you expect that, check spec.target"
 	case measured || s.Rule.Metric.IsEvent():
 		return v1alpha1.AlertOK, ""
 	}
@@ -107,11 +107,11 @@ func (s *Step) noDataReason(o *Observation) string {
 	case !m.IsPerPod():
 		return "the gateway reports no requests; to detect a service without a ready pod, use the event serviceDown"
 	case s.Rule.Relative && m.Resource != "":
-		return fmt.Sprintf("no value for the %s; a percentage requires pods with a %s limit or request", m.Title, m.Resource)
+		return fmt.Sprintf("no value for the %s; a percentage requires running containers with a %s limit or request", m.Title, m.Resource)
 	case m == workloadmetrics.CPUThrottling:
 		return "no value for the CPU throttling, which requires pods with a CPU limit"
 	case m == workloadmetrics.GPU || m == workloadmetrics.GPUMemory:
-		return "no value for the " + m.Title + ", which requires pods with a GPU, and the DCGM exporter"
+		return "no value for the " + m.Title + ", which requires a running pod with a GPU, and GPU metrics from its node"
 	default:
 		return "the metrics store has no value for the " + m.Title + " of the pods"
 	}
@@ -159,10 +159,16 @@ func (s *Step) failures() string {
 // list returns the first names in sorted order, and the number of other names.
 func list(names []string) string { return abbreviate(slices.Sorted(slices.Values(names))) }
 
-// abbreviate returns the first names, and the number of other names.
-func abbreviate(names []string) string {
+// abbreviate returns the first distinct names, and the number of other names.
+func abbreviate(all []string) string {
 	const shown = 3
-	names = slices.Compact(names)
+	var names []string
+	seen := map[string]bool{}
+	for _, name := range all {
+		if !seen[name] {
+			names, seen[name] = append(names, name), true
+		}
+	}
 	if len(names) <= shown {
 		return strings.Join(names, ", ")
 	}

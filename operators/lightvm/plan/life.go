@@ -45,7 +45,8 @@ type Step struct {
 	Stop bool
 	// Create and Delete request the creation or deletion of the VM's pod.
 	Create, Delete bool
-	Event          *Event
+	// Event is recorded only if the status changes, so a repeated step does not repeat its event.
+	Event *Event
 	// NoSandbox is true if the node has not started the pod, and only the pod's events have the reason. See [Step.Explain].
 	NoSandbox bool
 	// After is the delay until the next reconciliation. Zero means to wait for a change.
@@ -66,8 +67,8 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 		return step
 	case pod.DeletionTimestamp != nil:
 		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "waiting for the previous pod to terminate")
-		if why := evictionOf(pod); why != "" && vm.Status.Phase == v1alpha1.LightVMRunning {
-			step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "restarting: " + why}
+		if why := podloss.DescribeDisruption(pod); why != "" && vm.Status.Phase == v1alpha1.LightVMRunning {
+			step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "restarting: its pod was " + why}
 		}
 		return step
 	case pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
@@ -81,16 +82,6 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 		return step
 	}
 	return alive(step, pod, now)
-}
-
-// evictionOf returns why a pod is being evicted, or "" if it is not.
-func evictionOf(pod *corev1.Pod) string {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
-			return cmp.Or(c.Message, c.Reason)
-		}
-	}
-	return ""
 }
 
 // RetryIfChanged replaces the failure of a pod with a new start if the pod was created from an earlier spec, because the
@@ -126,11 +117,9 @@ func (s *Step) setPhase(phase v1alpha1.LightVMPhase, reason, message string) {
 }
 
 // Hold records in the status why a spec change cannot be applied to the VM's existing pod. It adds a warning event with
-// the given reason if the message is new.
-func (s *Step) Hold(vm *v1alpha1.LightVM, reason, message string) {
-	if s.Status.Message = message; vm.Status.Message != message {
-		s.Event = &Event{corev1.EventTypeWarning, reason, message}
-	}
+// the given reason, unless the step already has an event.
+func (s *Step) Hold(reason, message string) {
+	s.Status.Message, s.Event = message, cmp.Or(s.Event, &Event{corev1.EventTypeWarning, reason, message})
 }
 
 // stopped returns the step for a VM with spec.stopped set. If the status already shows why the VM ended, that status is

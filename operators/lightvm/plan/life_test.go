@@ -166,13 +166,14 @@ func TestAnEvictionIsReported(t *testing.T) {
 
 func TestStatusHasTheGrantedSize(t *testing.T) {
 	for want, condition := range map[string]corev1.PodCondition{
-		"waiting for the resize: why":            {Type: corev1.PodResizePending, Reason: corev1.PodReasonDeferred},
-		"the node cannot provide this size: why": {Type: corev1.PodResizePending, Reason: corev1.PodReasonInfeasible},
-		"the node cannot apply this size: why":   {Type: corev1.PodResizeInProgress, Reason: corev1.PodReasonError},
+		"waiting for the resize: node n does not have enough free capacity for 4 CPUs and 1.5 GiB of memory;": {Type: corev1.PodResizePending, Reason: corev1.PodReasonDeferred},
+		"node n is too small for 4 CPUs and 1.5 GiB of memory,":                                               {Type: corev1.PodResizePending, Reason: corev1.PodReasonInfeasible},
+		"the node cannot apply this size: why":                                                                {Type: corev1.PodResizeInProgress, Reason: corev1.PodReasonError},
 	} {
 		vm := machineOf("debian")
 		vm.Spec.Resources.Limits = amounts("4", "1G")
 		pod := podOf(vm, time.Hour, runs(time.Hour, true))
+		pod.Spec.NodeName, pod.Spec.Containers[0].Resources.Requests = "n", amounts("3999m", "1536Mi")
 		pod.Status.ContainerStatuses[0].Resources = &corev1.ResourceRequirements{Limits: amounts("1", "1000000000")}
 		condition.Status, condition.Message = corev1.ConditionTrue, "why"
 		pod.Status.Conditions = append(pod.Status.Conditions, condition)

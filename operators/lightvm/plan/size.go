@@ -4,13 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	podresource "k8s.io/component-helpers/resource"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/vm/vmpod"
@@ -161,9 +164,12 @@ func ResizeWaits(pod *corev1.Pod) string {
 			continue
 		}
 		if c.Reason == corev1.PodReasonInfeasible {
-			return fmt.Sprintf("the node cannot provide this size: %s; stop and start the VM to move it to another node", c.Message)
+			// The kubelet uses this reason also if it cannot resize the pod in place, for example with exclusive CPUs.
+			return fmt.Sprintf("node %s is too small for %s, or cannot resize this VM while it runs; %s",
+				pod.Spec.NodeName, describeRequests(pod), tooLargeFix)
 		}
-		return fmt.Sprintf("waiting for the resize: %s", c.Message)
+		return fmt.Sprintf("waiting for the resize: node %s does not have enough free capacity for %s; wait, choose a smaller size, "+
+			"or stop and start the VM to move it to another node", pod.Spec.NodeName, describeRequests(pod))
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizeInProgress && c.Status == corev1.ConditionTrue && c.Reason == corev1.PodReasonError {
@@ -181,6 +187,31 @@ func ResizeWaits(pod *corev1.Pod) string {
 		}
 	}
 	return ""
+}
+
+const tooLargeFix = `choose a smaller size, or stop and start the VM if another node is large enough ("muster nodes" lists the nodes)`
+
+// TooLarge returns the status message for a resized pod that requests more than its node's allocatable resources.
+func TooLarge(resized *corev1.Pod) string {
+	return fmt.Sprintf("node %s is too small for %s; %s", resized.Spec.NodeName, describeRequests(resized), tooLargeFix)
+}
+
+// describeRequests returns the requests of a VM's pod, such as "4 CPUs and 0.5 GiB of memory".
+func describeRequests(pod *corev1.Pod) string {
+	requests := podresource.PodRequests(pod, podresource.PodResourcesOptions{})
+	round := func(amount float64) string { return strconv.FormatFloat(math.Round(amount*100)/100, 'f', -1, 64) }
+	var parts []string
+	switch cpus := round(requests.Cpu().AsApproximateFloat64()); cpus {
+	case "0":
+	case "1":
+		parts = append(parts, "1 CPU")
+	default:
+		parts = append(parts, cpus+" CPUs")
+	}
+	if gib := round(requests.Memory().AsApproximateFloat64() / (1 << 30)); gib != "0" {
+		parts = append(parts, gib+" GiB of memory")
+	}
+	return cmp.Or(strings.Join(parts, " and "), "this size")
 }
 
 // Resizing is the status message of a VM until its node has applied the new size.

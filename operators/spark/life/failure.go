@@ -92,10 +92,8 @@ func failureCause(pod *corev1.Pod) cause.Code {
 // endedBy describes how a driver was terminated externally, for example by an eviction. It returns "" if the pod shows
 // no sign of an external termination.
 func endedBy(pod *corev1.Pod) string {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue {
-			return fmt.Sprintf("ended by the cluster: %s: %s", c.Reason, logtail.Printable(c.Message))
-		}
+	if how := podloss.DescribeDisruption(pod); how != "" {
+		return how
 	}
 	if pod.DeletionTimestamp != nil {
 		return "deleted"

@@ -156,7 +156,7 @@ func TestStates(t *testing.T) {
 				pod.Status.Conditions = []corev1.PodCondition{{
 					Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: "EvictionByEvictionAPI", Message: "Eviction API: evicting",
 				}}
-			}), state: v1beta2.ApplicationStateFailing, message: "driver was ended by the cluster: EvictionByEvictionAPI: Eviction API: evicting"},
+			}), state: v1beta2.ApplicationStateFailing, message: "driver was evicted, for example by a preemption or a node drain"},
 		"a driver that was deleted": {
 			app: submitted(v1beta2.ApplicationStateRunning, nil), drivers: with(corev1.PodFailed, func(pod *corev1.Pod) {
 				exited(143)(pod)

@@ -22,10 +22,15 @@ type view struct {
 	NeedsAction                                                    bool
 }
 
-func (v *view) shows(where string, m *mishaps.Mishap) error {
+func (v *view) shows(where string, kind *jobview.Kind, m *mishaps.Mishap) error {
+	queue := m.QueueOr("home")
+	if kind == jobview.Microservice { // Without queues.bindNamespaces, a service is charged only to a queue that it names.
+		queue = m.QueueOr("")
+	}
 	if v.State != string(m.State) || v.Reason != string(m.Reason) || v.Cause != string(m.Cause) || v.NeedsAction != m.NeedsAction ||
-		v.EffectiveQueue != m.QueueOr("home") || !strings.Contains(v.Message, m.MessagePart) {
-		return fmt.Errorf("%s has %+v, want %s, %s, %s, needsAction %t and %q", where, *v, m.State, m.Reason, m.Cause, m.NeedsAction, m.MessagePart)
+		v.EffectiveQueue != queue || !strings.Contains(v.Message, m.MessagePart) {
+		return fmt.Errorf("%s has %+v, want %s, %s, %s, needsAction %t, queue %q and %q",
+			where, *v, m.State, m.Reason, m.Cause, m.NeedsAction, queue, m.MessagePart)
 	}
 	return nil
 }
@@ -41,7 +46,7 @@ func (f *fixture) checkStatus(ctx context.Context, kind *jobview.Kind, name stri
 		return err
 	}
 	v.EffectiveQueue = v.Queue
-	return v.shows("muster status", m)
+	return v.shows("muster status", kind, m)
 }
 
 // notebookStates maps the states of /v1/notebooks, which predate the shared status.
@@ -72,7 +77,7 @@ func (f *fixture) checkAPI(ctx context.Context, kind *jobview.Kind, name string,
 		if kind == jobview.Notebook {
 			listed.State, single.State = notebookStates[listed.State], notebookStates[single.State]
 		}
-		return errors.Join(listed.shows("the API's list", m), single.shows("the API", m))
+		return errors.Join(listed.shows("the API's list", kind, m), single.shows("the API", kind, m))
 	}
 	return fmt.Errorf("%s%s does not list it", path, query)
 }

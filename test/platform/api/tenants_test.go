@@ -17,6 +17,8 @@ var tenantIndependent = map[string]bool{
 	"list-queues": true, "list-templates": true, "get-me": true,
 	"fetch-artifact":         true, // Pods have no token for this request. The signed URL grants access to the file.
 	"livy-version":           true,
+	"create-registry-login":  true,
+	"record-image-audit":     true, // No tenant may call this operation, which the tests of the package images check.
 	"list-notebook-profiles": true, "kernels-version": true, "list-kernelspecs": true, "get-kernelspec": true,
 }
 
@@ -57,6 +59,10 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 	"read-objects": func(*testing.T) request { return request{path: "/v1/kubernetes/apis/batch/v1/namespaces/a/jobs"} },
 
 	"get-permissions": func(*testing.T) request { return request{path: "/v1/permissions?namespace=a"} },
+
+	"list-images":      func(*testing.T) request { return request{path: "/v1/images?namespace=a"} },
+	"delete-image":     func(*testing.T) request { return request{path: "/v1/images?namespace=a&image=x:1"} },
+	"list-image-audit": func(*testing.T) request { return request{path: "/v1/images/audit?namespace=a"} },
 
 	"upload-artifact":     func(*testing.T) request { return request{path: "/v1/artifacts/x?namespace=a", body: "x"} },
 	"list-artifacts":      func(*testing.T) request { return request{path: "/v1/artifacts?namespace=a"} },
@@ -108,6 +114,10 @@ func (s *fixture) separates(t *testing.T) {
 	spec := read[struct {
 		Paths map[string]map[string]struct{ OperationID string }
 	}](t, s.send(request{path: "/openapi.json"}), http.StatusOK)
+	s.apply(t, `{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: image-audit, namespace: a},
+		rules: [{apiGroups: [registry.muster.sh], resources: [auditevents], verbs: [list]}]}`)
+	s.apply(t, `{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: image-audit, namespace: a},
+		roleRef: {kind: Role, name: image-audit}, subjects: [{kind: ServiceAccount, namespace: a, name: user}]}`)
 	tried := 0
 	for path, methods := range spec.Paths {
 		for method, operation := range methods {

@@ -87,7 +87,7 @@ func (s *fixture) usesAlertCommands(robot *mailbox.WeCom) {
 	s.requireOutput("changed", alert("change hot --channel wecom,pager --to=")...)
 	s.fails("the webhook fails", "did not reach 1 of 2 destinations", alert("test hot")...)
 	s.requireOutput("Failed: the server returned status 404", alert("status hot")...)
-	s.requireOutput("is not silenced", alert("unsilence hot")...)
+	s.requireOutput("is no longer silenced", alert("unsilence hot")...)
 	if out, err := s.muster(alert("status hot -o yaml")); err != nil || strings.Contains(out, "silencedUntil") || strings.Contains(out, "recipients") || strings.Contains(out, password) {
 		s.Errorf("got %v and the rule\n%s", err, out)
 	}

@@ -43,6 +43,7 @@ const (
 	downLabels = `namespace="c",kind="service",workload="down",uid="5"`
 	firstPod   = `namespace="a",pod="shop-1"`
 	secondPod  = `namespace="a",pod="shop-2"`
+	endedPod   = `namespace="a",pod="shop-3"`
 	boxPod     = `namespace="a",pod="box"`
 	stable     = `service="a-shop-http-80@kubernetesgateway"`
 	canary     = `service="httproute-a-shop-gw-muster-web-ep-http-0-cf99cd1374e6056a6755-svc-a-shop-next-1@kubernetesgateway"`
@@ -68,7 +69,11 @@ var exportedSeries = []linear{
 	constant(wm.LimitSeries+`{`+firstPod+`,resource="memory"}`, 1000),
 	constant(wm.RequestSeries+`{`+firstPod+`,resource="memory"}`, 100),
 	constant(wm.RequestSeries+`{`+secondPod+`,resource="memory"}`, 500),
+	{wm.PodSeries + `{` + shopLabels + `,pod="shop-3",role="pod"}`, 1, 0, lastSample - 6},
+	{wm.RequestSeries + `{` + endedPod + `,resource="memory"}`, 7000, 0, lastSample - 6},
 	constant(wm.RestartSeries+`{`+firstPod+`}`, 3),
+	constant(wm.RestartSeries+`{`+secondPod+`}`, 1),
+	constant(wm.EarlyRestartSeries+`{`+secondPod+`}`, 1),
 	constant(wm.VolumeSeries+`{`+firstPod+`,persistentvolumeclaim="data"}`, 1),
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop"}`, 1),
 	constant(wm.BackendSeries+`{`+shopLabels+`,backend="a-shop-next"}`, 1),
@@ -109,6 +114,11 @@ var measuredSeries = []linear{
 	rising(`traefik_service_requests_total{`+stable+`,code="200"}`, 6),
 	rising(`traefik_service_requests_total{`+canary+`,code="503"}`, 2),
 	rising(`traefik_service_requests_total{service="b-a-shop-http-80@kubernetesgateway",code="200"}`, 1000),
+	rising(`traefik_service_requests_total{`+stable+`,code="200",job="muster-gateway",instance="stalled"}`, 1000),
+	constant(`scrape_duration_seconds{job="muster-gateway",instance="stalled"}`, 67),
+	// The scrapes of this gateway have resumed, but the last sample before the window is misdated.
+	rising(`traefik_service_requests_total{`+stable+`,code="200",job="muster-gateway",instance="resumed"}`, 1000),
+	{`scrape_duration_seconds{job="muster-gateway",instance="resumed"}`, 15.5 + lastSample - 6, -1, lastSample},
 	constant(`traefik_service_requests_total{service="c-idle-http-80@kubernetesgateway",code="200"}`, 9),
 	constant(`traefik_service_requests_total{service="c-down-http-80@kubernetesgateway",code="200"}`, 9),
 	rising(`traefik_service_request_duration_seconds_bucket{`+stable+`,le="0.5"}`, 4),
@@ -135,7 +145,7 @@ func expectedResults(situation string) map[string]map[string]float64 {
 		wm.GPU.Query(shop, 0):             {one: 75},
 		wm.GPUMemory.Query(shop, 0):       {one: 1 << 20},
 		relative(wm.GPUMemory):            {one: 25},
-		wm.Restarts.Query(shop, 0):        {one: 0},
+		wm.Restarts.Query(shop, 0):        {one: 0, two: 1},
 		wm.RequestRate.Query(shop, 0):     {shopLabels: 8},
 		wm.ErrorRate.Query(shop, 0):       {shopLabels: 25},
 		wm.Latency.Query(shop, 0):         {shopLabels: 0.95},
@@ -147,6 +157,8 @@ func expectedResults(situation string) map[string]map[string]float64 {
 		wm.Memory.Query(&wm.Scope{Namespace: "a", Name: `x"} or up{x="`}, 0):       {},
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{".*", "3"}}, 0):   {},
 		wm.Memory.Query(&wm.Scope{Namespace: "a", UIDs: []string{"1", "gone"}}, 0): {one: 600, two: 100},
+
+		(&wm.Selection{Scope: *shop}).ChartQuery(wm.Memory, 0, "pod", nil): {`figure="value"`: 700, `figure="request"`: 600},
 
 		"group by (rule) " + wm.Current(wm.ThresholdSeries): {`rule="low"`: 1, `rule="high"`: 1, `rule="idle"`: 1},
 		wm.RolloutAborted.Query(all, 0):                     {shopLabels: 77},
@@ -174,7 +186,9 @@ func situations() map[string][]linear {
 }
 
 // isMarkedStale reports whether a series ends with a staleness marker. The other series end as they do while the store is down.
-func (s linear) isMarkedStale() bool { return s.name == wm.ExporterSeries && s.until < lastSample }
+func (s linear) isMarkedStale() bool {
+	return s.until < lastSample && (s.name == wm.ExporterSeries || strings.Contains(s.name, "shop-3"))
+}
 
 func TestWorkloadQueriesInPrometheus(t *testing.T) {
 	var tests []any
@@ -188,7 +202,7 @@ func TestWorkloadQueriesInPrometheus(t *testing.T) {
 			queries = append(queries, map[string]any{"expr": query, "eval_time": "10m", "exp_samples": samples})
 		}
 		for _, s := range all {
-			values := fmt.Sprintf("%g+%gx%d", s.start, s.step, s.until)
+			values := fmt.Sprintf("%g%+gx%d", s.start, s.step, s.until)
 			if s.isMarkedStale() {
 				values += " stale"
 			}
@@ -254,7 +268,7 @@ func TestWorkloadQueriesInVictoriaMetrics(t *testing.T) {
 // labelsInOrder returns the labels in the order of expectedResults, and then any unexpected labels.
 func labelsInOrder(m model.Metric) string {
 	var pairs []string
-	for _, name := range []model.LabelName{"namespace", "kind", "workload", "uid", "pod", "role", "rule"} {
+	for _, name := range []model.LabelName{"namespace", "kind", "workload", "uid", "pod", "role", "rule", "figure"} {
 		if value, found := m[name]; found {
 			pairs = append(pairs, fmt.Sprintf("%s=%q", name, value))
 			delete(m, name)

@@ -50,6 +50,10 @@ func (u *user) enableComponents(nodes []string) {
 	enable("logs.enabled=true,logs.image=" + placeholder)
 	u.kubectl("get", "-n", namespace, "deployment/muster-logs", "daemonset/muster-logs-collector")
 
+	enable("mirror.enabled=true")
+	u.kubectl("rollout", "status", "-n", namespace, "daemonset/muster-mirror", "--timeout=2m")
+	u.kubectl("rollout", "status", "-n", namespace, "deployment/muster-mirror-tracker", "--timeout=2m")
+
 	enable("historyServer.enabled=true,historyServer.logDirectory=s3a://events,historyServer.image=" + placeholder)
 	u.kubectl("get", "-n", namespace, "deployment/muster-spark-history")
 

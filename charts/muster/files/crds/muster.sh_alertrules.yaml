@@ -168,7 +168,8 @@ spec:
                 - type: string
                 description: |-
                   Threshold is a value in the metric's unit, such as 2Gi, 500m or 300ms, or a percentage, such as 50%. For CPU and
-                  memory, a percentage refers to a pod's limit, or to its request if the pod has no limit.
+                  memory, a percentage refers to a pod's limit, or to its request if the pod has no limit. Put a decimal number
+                  in quotes, such as "0.5".
                 maxLength: 32
                 x-kubernetes-int-or-string: true
             required:
@@ -180,8 +181,7 @@ spec:
               rule: has(self.threshold) || self.metric in ['jobFailed', 'jobWaiting',
                 'vmDown', 'serviceDown', 'rolloutAborted']
             - fieldPath: .threshold
-              message: an event has no threshold; to limit a waiting time, set the
-                field for
+              message: an event has no threshold; to limit a waiting time, set spec.for
               rule: '!has(self.threshold) || !(self.metric in [''jobFailed'', ''jobWaiting'',
                 ''vmDown'', ''serviceDown'', ''rolloutAborted''])'
           status:

@@ -150,3 +150,9 @@ func TestLogsAreFollowedAsTheyGrow(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestPrePullStartsOneRealNodeByDefault(t *testing.T) {
+	if spec, err := specOf(t, "--pre-pull"); err != nil || !spec.PrePull || spec.Nodes != 1 {
+		t.Errorf("got %+v and the error %v", spec, err)
+	}
+}

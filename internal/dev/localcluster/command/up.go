@@ -93,6 +93,11 @@ its objects, ports and certificates, and resized to match the flags.`,
 	f.BoolVar(&flags.metrics, "metrics", false, "run VictoriaMetrics, vmalert and Alertmanager, for charts and alerts; starts one "+
 		"real node unless --nodes is set; the first run builds them, which takes minutes")
 	f.StringVar(&flags.alertsConfig, "alerts-config", "", "YAML file with the channels and mailDomains of AlertRules; implies --metrics")
+	f.IntSliceVar(&flags.spec.Registries, "registry", nil, "port of a plain HTTP registry on 127.0.0.1, from which real nodes pull the "+
+		"images localhost:PORT/NAME (repeatable)")
+	f.BoolVar(&flags.spec.Mirror, "mirror", false, "run the image mirror, with which real nodes share the layers that they pull")
+	f.BoolVar(&flags.spec.PrePull, "pre-pull", false, "pull the images of waiting jobs on their planned nodes; starts one real node "+
+		"unless --nodes is set")
 	f.BoolVar(&flags.spec.AuditLog, "audit-log", false, "record every write request in audit.log in the state directory")
 	f.BoolVar(&flags.spec.SeparateProcesses, "separate-processes", false, "run etcd, API server and controller manager as three processes")
 	f.StringSliceVar(&flags.spec.Manifests, "manifest", nil, "YAML file or directory to apply before the schedulers start (repeatable)")
@@ -173,7 +178,9 @@ func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
 }
 
 // needsRealNodes reports whether the cluster has a feature that cannot be simulated.
-func needsRealNodes(spec *localcluster.Spec) bool { return spec.Gateway || spec.Metrics != nil }
+func needsRealNodes(spec *localcluster.Spec) bool {
+	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull
+}
 
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.
 func readSchedulerConfig(path string) (string, error) {

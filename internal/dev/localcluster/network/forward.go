@@ -35,15 +35,15 @@ func (h *Hub) Forward(ctx context.Context, listen, to string) (string, error) {
 	return listener.Addr().String(), h.forward(listener, func() (net.Conn, error) { return h.Dial(to) })
 }
 
-// ForwardToHost forwards TCP connections from an address in the hub's namespace to the same address on the host, until
-// the hub is closed. The address must be on 127.0.0.1, which the nodes cannot reach.
-func (h *Hub) ForwardToHost(address string) error {
+// ForwardToHost forwards TCP connections from the address listen in the hub's namespace to an address on the host, until
+// the hub is closed. The host's address must be on 127.0.0.1.
+func (h *Hub) ForwardToHost(listen, address string) error {
 	if !strings.HasPrefix(address, "127.0.0.1:") {
 		return fmt.Errorf("forward %s: the address must be 127.0.0.1", address)
 	}
 	var listener net.Listener
 	if err := h.dialer.Do(func() (err error) {
-		listener, err = net.Listen("tcp4", address)
+		listener, err = net.Listen("tcp4", listen)
 		return err
 	}); err != nil {
 		return fmt.Errorf("forward %s to the host: %w", address, err)

@@ -134,7 +134,7 @@ func TestForwardToHostReachesAServerOnTheHost(t *testing.T) {
 			_ = conn.Close()
 		}
 	}()
-	if err := hub.ForwardToHost(server.Addr().String()); err != nil {
+	if err := hub.ForwardToHost(server.Addr().String(), server.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
 	conn, err := hub.Dial(server.Addr().String())

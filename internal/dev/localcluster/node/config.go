@@ -98,12 +98,16 @@ func (l layout) pid() string             { return filepath.Join(string(l), "pid"
 // state returns the host directory that is mounted at /var/lib/NAME in the node.
 func (l layout) state(name string) string { return filepath.Join(string(l), "lib", name) }
 
+// RegistryConfigDir returns the host directory that is mounted at /etc/containerd/certs.d in the node with the given
+// directory.
+func RegistryConfigDir(dir string) string { return filepath.Join(dir, "certs.d") }
+
 // stateDirs lists the directories that persist across restarts of the node.
-var stateDirs = []string{"kubelet", "containerd", "cni"}
+var stateDirs = []string{"kubelet", "containerd", "cni", "muster-mirror"}
 
 // create creates the directories. They are private, because they contain keys and pod volumes.
 func (l layout) create() error {
-	dirs := []string{l.config(), l.root(), l.logs()}
+	dirs := []string{l.config(), l.root(), l.logs(), RegistryConfigDir(string(l))}
 	for _, name := range stateDirs {
 		dirs = append(dirs, l.state(name))
 	}

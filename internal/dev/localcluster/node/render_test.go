@@ -216,6 +216,7 @@ func TestNodeMountsOnlyItsDirectories(t *testing.T) {
 	spec := c.spec(cgroup.Host{Mode: cgroup.V2})
 	writable := map[string]bool{
 		"/var/log": true, "/var/lib/kubelet": true, "/var/lib/containerd": true, "/var/lib/cni": true, "/data": true,
+		"/etc/containerd/certs.d": true, "/var/lib/muster-mirror": true,
 	}
 	for _, b := range spec.Binds {
 		if b.ReadOnly == writable[b.Target] {

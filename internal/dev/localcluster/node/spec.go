@@ -29,6 +29,7 @@ func (c *Config) spec(host cgroup.Host) *inside.Spec {
 	spec.Binds = []inside.Bind{
 		{Source: files.config(), Target: inside.ConfigDir, ReadOnly: true},
 		{Source: files.logs(), Target: inside.LogDir},
+		{Source: RegistryConfigDir(string(files)), Target: "/etc/containerd/certs.d"},
 		{Source: c.Binary, Target: inside.Binary, ReadOnly: true},
 	}
 	for _, name := range stateDirs {

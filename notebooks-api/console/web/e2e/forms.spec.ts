@@ -2,7 +2,9 @@
 
 import { expect, test } from '@playwright/test'
 
-import { describeAmounts, withUnit } from '../src/format/amounts'
+import type { Gang, Job } from '../src/api/client'
+import { amount, describeAmounts, resourcesIn, sizeNote, withUnit } from '../src/format/amounts'
+import { summarizeJob } from '../src/job/summary'
 import type { Service } from '../src/services/queries'
 import { changeOf, valuesOf } from '../src/services/values'
 import { blank } from '../src/submit/blank'
@@ -95,4 +97,26 @@ test('files with the same name in the pod are refused', () => {
 test('amounts of CPUs are decimal numbers', () => {
   expect(['500m', '1', '1000m', '2'].map((cpu) => describeAmounts({ cpu }))).toEqual(['0.5 CPUs', '1 CPU', '1 CPU', '2 CPUs'])
   expect([1, 2].map((n) => withUnit({ name: 'CPUs', show: String }, n))).toEqual(['1 CPU', '2 CPUs'])
+})
+
+test('amounts are rounded as in the CLI', () => {
+  const show = (cpu: string) => resourcesIn(['cpu'])[0]?.show(amount(cpu))
+  expect(['2650m', '2666m', '250m', '2750m', '150m', '1999m', '1200'].map(show)).toEqual(['2.6', '2.7', '0.2', '2.8', '0.1', '2', '1 200'])
+})
+
+test('a size that the server rewrites has a note', () => {
+  for (const [typed, size] of Object.entries({ '512m': '512Mi', '4g': '4Gi', '4gb': '4Gi', '4GB': '4G', '2 GiB': '2Gi', '1.5 G': '1.5Gi', '2000KB': '2000k' })) {
+    expect(sizeNote(typed)).toBe(`“${typed}” is taken as ${size}.`)
+  }
+  for (const typed of ['', '4', '512Mi', '4G', '1288490188800m', 'much']) expect(sizeNote(typed)).toBeUndefined()
+})
+
+test('the headline of a job that waits again names its eviction', () => {
+  const gang = { verdict: { cause: 'WaitingForCapacity', message: 'waiting for capacity' } } as Gang
+  const detailAfter = (...states: string[]) => {
+    const job = { state: 'Queued', message: 'pod a was preempted by urgent', history: states.map((state) => ({ state })) } as Job
+    return summarizeJob(job, gang, null, new Date()).detail
+  }
+  expect(detailAfter('Queued', 'Running', 'Queued')).toContain('preempted by urgent')
+  expect(detailAfter('Queued', 'Running', 'Suspended', 'Queued')).not.toContain('waits again')
 })

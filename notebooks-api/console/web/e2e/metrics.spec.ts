@@ -77,6 +77,7 @@ test('a user creates a rule after two mistakes, and lowers its threshold until i
   await channels.fill('wechat')
   await button(page, 'Create').click()
   await expect(channels).toHaveAccessibleDescription(/the available channels are .*chat/)
+  await expect(channels).toBeFocused()
   await expectAccessible(page)
   await expectFits(page)
   await channels.fill('chat')

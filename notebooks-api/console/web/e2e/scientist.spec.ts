@@ -60,6 +60,9 @@ test('a job with an uploaded script is submitted after mistakes are corrected', 
   await field(page, 'Upload files').setInputFiles([windowsFile('grüße 1.sh', 'echo one\necho two\n'), { name: 'large.bin', mimeType: 'text/plain', buffer: Buffer.alloc(2 ** 21) }])
   await expect(page.getByText('converted to UTF-8 with Unix line ends')).toBeVisible()
   await expect(page.getByText('large.bin was not uploaded: the limit is 1 MiB')).toBeVisible()
+  await expect(page.getByText('replaces the earlier file')).toHaveCount(0)
+  await field(page, 'Upload files').setInputFiles(windowsFile('grüße 1.sh', 'echo one\necho two\n'))
+  await expect(page.getByText('It replaces the earlier file with the same name.')).toBeVisible()
   await field(page, 'Command').fill('sh /files/*.sh')
   await expectAccessible(page)
   await expectFits(page)
@@ -70,6 +73,20 @@ test('a job with an uploaded script is submitted after mistakes are corrected', 
   expect(path).toBe('/files/gr__e 1.sh')
   expect(await (await page.request.get(url)).text()).toBe('echo one\necho two\n')
   expect(await existingJobs(page)).toHaveLength(2)
+})
+
+test('a job that can never start is submitted only after a confirmation', async ({ page }) => {
+  await signIn(page, '/console/submit')
+  await field(page, 'Image').fill('busybox:1.37')
+  await field(page, 'CPUs per pod').fill('64')
+  await field(page, 'CPUs per pod').press('Enter')
+  await expect(page.getByRole('dialog', { name: 'Submit a job that cannot start?' })).toBeVisible()
+  await expectAccessible(page)
+  await page.getByRole('button', { name: 'Go back' }).click()
+  expect(await existingJobs(page)).toHaveLength(0)
+  await confirm(page, 'Submit the job', 'Submit anyway')
+  await expect(page).toHaveURL(/\/jobs\/[\w-]+$/)
+  expect(await existingJobs(page)).toHaveLength(1)
 })
 
 test('jobs are submitted from the Spark and TensorFlow forms, a template and a file', async ({ page }) => {
@@ -182,7 +199,7 @@ test('jobs are found, sorted and cancelled together', async ({ page }) => {
   await expect(page).toHaveURL(new RegExp(deleted))
 })
 
-test('a schedule is created, run, cloned, paused and deleted', async ({ page }) => {
+test('a schedule is created, run, cloned, suspended and deleted', async ({ page }) => {
   await signIn(page, '/console/schedules')
   await expect(page.getByText('No schedules yet')).toBeVisible()
   await expectAccessible(page)
@@ -204,10 +221,10 @@ test('a schedule is created, run, cloned, paused and deleted', async ({ page }) 
   await expect(row).toContainText('Running')
   await expectAccessible(page)
   await expectFits(page, [390, 800])
-  await confirm(page, 'Pause nightly', 'Pause')
-  await expect(row).toContainText('Paused')
+  await confirm(page, 'Suspend nightly', 'Suspend')
+  await expect(row).toContainText('Suspended')
   await page.getByRole('button', { name: 'Resume nightly' }).click()
-  await expect(row).not.toContainText('Paused')
+  await expect(row).not.toContainText('Suspended')
 
   await row.getByRole('link', { name: 'nightly', exact: true }).click()
   await openTab(page, 'Logs')

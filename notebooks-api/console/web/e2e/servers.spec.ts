@@ -41,7 +41,7 @@ test('a VM shows its real size until a resize is applied', async ({ page }) => {
   await expect(page.getByRole('row', { name: 'box' })).toContainText('requested 4 CPUs, not applied yet: waiting for quota')
   await page.getByRole('link', { name: 'box' }).click()
   await expect(page.getByRole('definition').filter({ hasText: 'CPU' })).toHaveText(['1 CPU, 1Gi of memory', `4 CPUs, not applied yet: ${vm.message}`])
-  await expect(page.getByText('muster vm console -n ann box')).toBeVisible()
+  await expect(page.getByText('muster vm console --context "$(kubectl config current-context)" -n ann box')).toBeVisible()
   await expectFits(page)
 })
 
@@ -58,6 +58,50 @@ test('nothing serves in a service that is scaled to zero after a failed canary',
   await expect(page.getByRole('row', { name: 'Version 2' })).toContainText('command, variables')
   await expect(page.getByText('muster service status -n ann shop')).toBeVisible()
   await expectFits(page)
+})
+
+test('the login command matches the server', async ({ page, baseURL }) => {
+  await fakeAPI(page, { '/v1/vms/ann.box': box })
+  for (const [json, flag] of [[{}, ' --token-stdin'], [{ authorization_servers: ['issuer'] }, '']] as const) {
+    await page.route('**/.well-known/oauth-protected-resource', (route) => route.fulfill({ json }))
+    await page.goto('/console/vms/ann.box')
+    await expect(page.getByText(/^muster login/)).toHaveText(`muster login ${new URL(baseURL ?? '').origin}${flag}`)
+  }
+})
+
+test('a VM shows its disk even if the size is unknown', async ({ page }) => {
+  await fakeAPI(page, { '/v1/vms/ann.box': { ...box, claimName: 'box-disk', pendingSize: { disk: '1Gi' } } })
+  await page.goto('/console/vms/ann.box')
+  await expect(page.getByRole('definition').filter({ hasText: 'size unknown' })).toBeVisible()
+})
+
+test('a version whose rollout is not recorded yet offers no rollback', async ({ page }) => {
+  const items = [{ number: 2, image: 'shop:2', created, serving: false }, { number: 1, image: 'shop:1', created, serving: false }]
+  await fakeAPI(page, { '/v1/services/ann.shop': shop, '/v1/services/ann.shop/versions': { items } })
+  await page.goto('/console/services/ann.shop')
+  await expect(page.getByRole('row', { name: 'Version 1' }).getByRole('button')).toHaveText(/Roll back/)
+  await expect(page.getByRole('row', { name: 'Version 2' })).toContainText('pending')
+  await expect(page.getByRole('row', { name: 'Version 2' }).getByRole('button')).toHaveCount(0)
+})
+
+test('a form explains a size, and shows an error about a field that it lacks', async ({ page }) => {
+  await fakeAPI(page, { '/v1/services/ann.shop': shop })
+  await page.goto('/console/services/ann.shop')
+  await page.getByRole('button', { name: 'Edit' }).click()
+  await page.getByLabel('Memory per pod').fill('512m')
+  await expect(page.getByLabel('Memory per pod')).toHaveAccessibleDescription('“512m” is taken as 512Mi.')
+  const json = { title: 'the steps are invalid', errors: [{ location: 'body.steps', message: 'invalid' }] }
+  await page.route(/\/v1\/services\/ann\.shop(\?|$)/, (route) => (route.request().method() === 'PATCH' ? route.fulfill({ status: 422, json }) : route.fallback()))
+  await page.getByRole('button', { name: 'Save' }).click()
+  await expect(page.getByRole('dialog').getByRole('alert')).toContainText('The steps are invalid.')
+})
+
+test('a job that has succeeded shows no progress', async ({ page }) => {
+  const job = { ...common, id: 'sweep', name: 'sweep', kind: 'Job', state: 'Succeeded', progress: 'pods 2/2', created }
+  await fakeAPI(page, { '/v1/jobs': { items: [job] } })
+  await page.goto('/console/jobs')
+  await expect(page.getByRole('row', { name: 'sweep' })).toContainText('Succeeded')
+  await expect(page.getByRole('row', { name: 'sweep' })).not.toContainText('2/2')
 })
 
 test('a limit is refused as the name of a check', async ({ page }) => {

@@ -5,8 +5,9 @@ import { Problem, api } from '../api/client'
 import type { components } from '../api/schema'
 import { capitalize } from '../format/text'
 import { formatTime, useNow } from '../format/time'
-import { ActionError, Field, fieldError } from '../ui/Field'
+import { Field, fieldError } from '../ui/Field'
 import { FormDialog } from '../ui/FormDialog'
+import { FormError } from '../ui/FormError'
 import { useDebounced } from '../ui/debounce'
 import { Sentence } from './Sentence'
 import { type Draft, draftOf, nameOf, previewOf, settingsOf } from './draft'
@@ -58,7 +59,7 @@ export function RuleForm({ namespace, rule, target = {}, knownChannels, onCreate
           {(control) => <textarea {...control} rows={2} maxLength={2000} value={draft.description} onChange={(event) => change({ ...draft, description: event.target.value })} />}
         </Field>
       </div>
-      {save.error && !nameTaken && <p className="error">{isAtField(save.error) ? 'The rule was not saved. Correct the marked field.' : <ActionError error={save.error} />}</p>}
+      <FormError error={nameTaken ? null : save.error} />
     </FormDialog>
   )
 }

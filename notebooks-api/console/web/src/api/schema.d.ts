@@ -2390,6 +2390,7 @@ export interface components {
             phase: string;
             /** Format: int64 */
             place?: number;
+            prePull?: components["schemas"]["PrePull"];
             queue: string;
             quota?: components["schemas"]["QuotaUse"];
             slots?: components["schemas"]["GangSlot"][] | null;
@@ -3343,6 +3344,15 @@ export interface components {
             role: string;
             running: boolean;
         };
+        PrePull: {
+            /** Format: int64 */
+            nodes: number;
+            problem?: string;
+            /** Format: int64 */
+            pulled: number;
+            /** Format: int64 */
+            pulling: number;
+        };
         PreviewedAlert: {
             /** Format: date-time */
             since: string;
@@ -3568,7 +3578,7 @@ export interface components {
             cause?: string;
             /** Format: date-time */
             created?: string;
-            /** @description The queue that the workload is charged to. */
+            /** @description The queue that the workload is charged to. Empty for a service that is charged to no queue. */
             effectiveQueue: string;
             /** @description The workload's ID, in the form NAMESPACE.NAME, such as team.shop. */
             id: string;
@@ -3920,6 +3930,8 @@ export interface components {
         StartForecast: {
             /** @description The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate. */
             estimate?: components["schemas"]["StartPlan"];
+            /** @description The pods that would be preempted so that the job can start, in words. */
+            evicted?: string;
             /**
              * Format: int64
              * @description The number of nodes on which the job would start.
@@ -4060,7 +4072,7 @@ export interface components {
             diskSize?: string;
             /** @description Whether a node drain waits until the VM is stopped. */
             disruptionBudget?: boolean;
-            /** @description The queue that the workload is charged to. */
+            /** @description The queue that the workload is charged to. Empty for a service that is charged to no queue. */
             effectiveQueue: string;
             /** @description Whether the VM has no persistent disk, and loses its files when it stops. */
             ephemeral?: boolean;

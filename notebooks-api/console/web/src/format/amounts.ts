@@ -10,13 +10,27 @@ export function amount(quantity: string | undefined): number {
   return Number(match[1]) * (match[2] ? (units[match[2]] ?? 1) : 10 ** Number(match[3] ?? 0))
 }
 
+// sizeNote explains how the server reads a size that is not in Kubernetes' notation, such as 512m or 4GB. It returns
+// undefined for any other text. The rules are the same as in the Go function quantity.KubernetesSize.
+export function sizeNote(input: string): string | undefined {
+  const text = input.trim()
+  const [, number, letter, rest] = /^(\d+(?:\.\d+)?) *([kmgtp])(i?b?)$/i.exec(text) ?? []
+  // The API server prints 1.2Gi as 1288490188800m.
+  if (!number || !letter || amount(text) >= (text.endsWith('m') ? 1e6 : Number.MIN_VALUE)) return undefined
+  const isDecimal = rest === 'B' && letter === letter.toUpperCase()
+  return `“${text}” is taken as ${number}${isDecimal ? letter.replace('K', 'k') : `${letter.toUpperCase()}i`}.`
+}
+
 export interface Resource {
   key: string
   name: string
   show: (n: number) => string
 }
 
-const formatNumber = (n: number) => (Math.round(n * 10) / 10).toLocaleString('en').replaceAll(',', ' ')
+// formatNumber rounds to one decimal place like the CLI, which rounds an exact tie to the even digit. toFixed differs only
+// for the fraction 0.25.
+const formatNumber = (n: number) => Number((n % 1 === 0.25 ? n - 0.05 : n).toFixed(1)).toLocaleString('en').replaceAll(',', ' ')
+
 const known: Resource[] = [
   { key: 'nvidia.com/gpu', name: 'GPUs', show: formatNumber },
   { key: 'cpu', name: 'CPUs', show: formatNumber },

@@ -25,7 +25,7 @@ const jobActions = {
 
 const scheduleActions = {
   run: { verb: 'run', label: 'Run now' },
-  pause: { verb: 'suspend', label: 'Pause', consequence: 'No new runs start until you resume the schedule. Runs that have started continue.' },
+  suspend: { verb: 'suspend', label: 'Suspend', consequence: 'No new runs start until you resume the schedule. Runs that have started continue.' },
   delete: { verb: 'delete', label: 'Delete', consequence: 'The schedule and all of its runs will be deleted. Unfinished runs will be stopped, and their unsaved work will be lost.' },
 } satisfies Record<string, Action>
 
@@ -40,7 +40,7 @@ function availableActions({ kind, state, actions, deleted }: Job, { may }: Permi
   const runKind = runKinds[kind]
   let offered
   if (runKind) {
-    offered = [may('create', runKind) && scheduleActions.run, maySuspend && (isStopped ? resume : scheduleActions.pause), may('delete', kind) && scheduleActions.delete]
+    offered = [may('create', runKind) && scheduleActions.run, maySuspend && (isStopped ? resume : scheduleActions.suspend), may('delete', kind) && scheduleActions.delete]
   } else if (['Succeeded', 'Failed', 'Cancelled'].includes(state)) {
     offered = [actions?.includes('retry') && may('create', kind) && jobActions.retry, isStopped && maySuspend && resume, may('delete', kind) && jobActions.delete]
   } else { // The server cancels a job that cannot be suspended by deleting it.

@@ -44,7 +44,7 @@ export function Alternatives({ job, gang }: { job: Job; gang: Gang }) {
     <section>
       <div className="head"><h2>Ways to start sooner</h2></div>
       {reshaping.error && <p className="error" role="alert">{sentence(reshaping.error.message)} {reshaping.error instanceof Problem && reshaping.error.detail}</p>}
-      {helpful.length === 0 ? <p className="q">Fewer or smaller pods would not start sooner.</p> : (
+      {helpful.length === 0 ? <p className="q">Muster found no other number of pods, GPUs or whole CPUs with which the job would start sooner.</p> : (
         <table className="compact">
           <thead><tr><th>It would start</th><th colSpan={2}>if</th></tr></thead>
           <tbody>

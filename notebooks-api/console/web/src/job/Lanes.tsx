@@ -21,10 +21,14 @@ export function Lanes({ job, gang }: { job: Job; gang: Gang }) {
   const sum = (subset: Lane[]) => subset.reduce((all, { size }) => all + size, 0)
   const [all, placed] = [sum(lanes), sum(lanes.filter((lane) => lane.placed))]
   const perPod = lanes.some(({ node }) => node)
+  // The plan can leave out a node on which a pod would fit now, if the node is not needed at the start time.
+  const title = perPod && placed < (gang.verdict.placed ?? 0)
+    ? `Planned nodes of the ${count(all, 'pod')}`
+    : `${placed} of ${count(all, perPod ? 'pod' : nounOf(gang.verdict.role))} ${placed === 1 || all === 1 ? 'has' : 'have'} capacity now`
   return (
     <section>
       <div className="head">
-        <h2>{placed} of {count(all, perPod ? 'pod' : nounOf(gang.verdict.role))} {placed === 1 ? 'has' : 'have'} capacity now</h2>
+        <h2>{title}</h2>
         <span className="q">all pods must start together</span>
       </div>
       <div className="pod-lanes">

@@ -5,6 +5,7 @@ import { Alternatives } from './Alternatives'
 import { Fragments } from './Fragments'
 import { Lanes } from './Lanes'
 import { nounOf } from './lanes'
+import { PrePull } from './PrePull'
 import { QuotaChart, QuotaHolders } from './Quota'
 import './waiting.css'
 
@@ -25,6 +26,7 @@ export function Waiting({ job, gang }: { job: Job; gang: Gang }) {
         </div>
         <div>
           {quota && <QuotaHolders quota={quota} />}
+          {gang.prePull && <PrePull progress={gang.prePull} />}
           {ruledOut.length > 0 && <RuledOut nodes={verdict.nodes ?? 0} by={ruledOut} />}
         </div>
       </div>

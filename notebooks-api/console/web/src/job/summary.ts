@@ -20,7 +20,8 @@ export function summarizeJob(job: Job, gang: Gang | null, stages: Stages | null,
   const message = formatMessage(job.message ?? '', now)
   switch (job.state) {
     case 'Queued':
-      return gang && explains(gang, job) ? summarizeWaiting(gang, now) : { sentence: sentence(message) || 'The job’s pods are starting.', detail: afterFirstSentence(message) }
+      if (gang && explains(gang, job)) return withEviction(summarizeWaiting(gang, now), job, message)
+      return { sentence: sentence(message) || 'The job’s pods are starting.', detail: afterFirstSentence(message) }
     case 'Running':
       if (job.needsAction) return { sentence: sentence(message), detail: afterFirstSentence(message) }
       return { ...(describeStage(stages) ?? { sentence: describeProgress(job), detail: describeRun(job, now) }), ...(gang?.ends && { time: timeWithCountdown(new Date(gang.ends), now, 'estimated end') }) }
@@ -62,6 +63,12 @@ function summarizeWaiting(gang: Gang, now: Date): Summary {
   return time ? { ...summary, time } : summary
 }
 
+// withEviction adds the message of a job that has returned to its queue. Only that message names the eviction.
+function withEviction(summary: Summary, { history }: Job, message: string): Summary {
+  if (!message || history?.findLast(({ state }) => state !== 'Queued')?.state !== 'Running') return summary
+  return { ...summary, detail: `The job was running, and waits again. ${sentence(message)} ${summary.detail ?? ''}`.trim() }
+}
+
 function timeWithCountdown(at: Date, now: Date, caption: string) {
   const left = at.getTime() - now.getTime()
   return { at: formatTime(at, now), caption: left > 0 ? `${caption}, in ${formatDuration(left)}` : caption }
@@ -84,7 +91,7 @@ function describeProgress(job: Job): string {
   const stages = /stages (\d+)\/(\d+)/.exec(job.progress ?? '')
   const tasks = /tasks (\d+)\/(\d+)/.exec(job.progress ?? '')
   if (stages && tasks) return `${stages[1] ?? ''} of ${stages[2] ?? ''} stages and ${tasks[1] ?? ''} of ${tasks[2] ?? ''} tasks are done.`
-  if (job.indexes) return `${job.indexes.succeeded} of ${count(job.indexes.total, 'index', 'indexes')} are done, and ${count(job.indexes.running, 'is', 'are')} running.`
+  if (job.indexes && job.indexes.total > 1) return `${job.indexes.succeeded} of ${job.indexes.total} indexes ${job.indexes.succeeded === 1 ? 'is' : 'are'} done, and ${count(job.indexes.running, 'is', 'are')} running.`
   const pods = job.podStatuses ?? []
   const running = pods.filter(({ phase }) => phase === 'Running')
   if (pods.length >= maxPodStatuses || running.length === 0) return `The job is running${job.pods ? ` with ${count(job.pods, 'pod')}` : ''}.`

@@ -64,7 +64,8 @@ function statusText(job: Job, now: Date) {
       </>
     )
   }
-  return formatMessage(firstSentence(job.message ?? job.progress ?? job.state), now)
+  const progress = job.state === 'Running' ? job.progress : undefined
+  return formatMessage(firstSentence(job.message ?? progress ?? job.state), now)
 }
 
 function durationText(job: Job, now: Date): string {

@@ -26,7 +26,7 @@ export function grouped(jobs: Job[]): Group[] {
   return found.filter((group) => group.jobs.length > 0)
 }
 
-// isCancellable reports whether a job can be cancelled. Schedules are paused or deleted instead.
+// isCancellable reports whether a job can be cancelled. Schedules are suspended or deleted instead.
 export function isCancellable(job: Job): boolean {
   return !job.schedule && ['Queued', 'Running', 'Suspended'].includes(job.state)
 }

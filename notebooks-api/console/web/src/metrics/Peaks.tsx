@@ -38,7 +38,7 @@ export function Peaks({ top }: { top: Top }) {
       {(roles.length > 1 ? roles.length < pods.length : pods.length > firstPods) && <Table label="Highest use of a pod in each role" heading="Role (highest pod)" rows={roleRows} />}
       <Table label="Use of each pod" heading="Pod" rows={showAll ? podRows : podRows.slice(0, firstPods)} />
       {!showAll && pods.length > firstPods && <p className="remark"><button className="btn" onClick={() => setShowAll(true)}>Show {count(pods.length - firstPods, 'more pod')}</button></p>}
-      {top.omitted && <p className="q remark">{count(top.omitted, 'other pod counts', 'other pods count')} only in the roles.</p>}
+      {top.omitted && <p className="q remark">{count(top.omitted, 'other pod is', 'other pods are')} not listed.</p>}
     </section>
   )
 }

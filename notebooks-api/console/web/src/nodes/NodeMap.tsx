@@ -3,7 +3,7 @@ import { memo, useLayoutEffect, useMemo, useRef, useState } from 'react'
 
 import { Cell, type Mark } from '../ui/Cell'
 import { count } from '../format/text'
-import { type Machine, type Pool, poolsOf } from './nodes'
+import { type Machine, type Pool, poolsOf, totalOf } from './nodes'
 
 interface Props {
   machines: Machine[]
@@ -61,7 +61,7 @@ function linesOf(pools: Pool[], width: number): Line[] {
 }
 
 function Head({ pool: { name, machines } }: { pool: Pool }) {
-  const sum = (of: (machine: Machine) => number) => Math.round(machines.reduce((all, machine) => all + of(machine), 0))
+  const sum = (of: (machine: Machine) => number) => totalOf(machines, of)
   const freeText = name ? `${sum((m) => m.freeGPUs)} of ${sum((m) => m.gpus)} GPUs free` : `${sum((m) => m.freeCPUs)} of ${sum((m) => m.cpus)} CPUs free`
   return <div className="head"><h2>{name || 'No GPUs'}</h2><span className="q">{count(machines.length, 'node')}, {freeText}</span></div>
 }

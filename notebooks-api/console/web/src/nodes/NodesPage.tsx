@@ -8,7 +8,7 @@ import { Terminal } from '../ui/Terminal'
 import { amount, describeAmounts, resourcesIn } from '../format/amounts'
 import { count, list } from '../format/text'
 import { NodeMap, cellsOf } from './NodeMap'
-import { type Held, type Machine, allNodes, holdersOf } from './nodes'
+import { type Held, type Machine, allNodes, holdersOf, totalOf } from './nodes'
 
 const maxHolders = 14
 
@@ -55,7 +55,7 @@ export default function NodesPage() {
 }
 
 function summary(machines: Machine[]): string {
-  const sum = (of: (machine: Machine) => number) => Math.round(machines.reduce((all, machine) => all + of(machine), 0))
+  const sum = (of: (machine: Machine) => number) => totalOf(machines, of)
   if (machines.some(({ gpus }) => gpus > 0)) {
     const fullyFree = machines.filter(({ gpus, freeGPUs }) => gpus > 0 && freeGPUs === gpus).length
     return `${sum((m) => m.freeGPUs)} of ${sum((m) => m.gpus)} GPUs are free, and ${fullyFree === 0 ? 'no node has' : count(fullyFree, 'node has', 'nodes have')} all GPUs free.`
@@ -71,7 +71,7 @@ function health(machines: Machine[]): string {
     ...describe(machines.filter(({ state }) => state === 'Cordoned'), 'cordoned'),
     ...machines.filter((m) => m.unhealthyGPUs > 0).slice(0, 3).map((m) => `${count(m.unhealthyGPUs, 'GPU')} on ${m.name} can’t be used`),
   ]
-  return problems.length === 0 ? `All ${count(machines.length, 'node')} can accept pods.` : `${problems.join('; ')}.`
+  return problems.length === 0 ? `${machines.length === 1 ? 'The node' : `All ${count(machines.length, 'node')}`} can accept pods.` : `${problems.join('; ')}.`
 }
 
 function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder: string; highlight: (held: Held) => void }) {

@@ -116,3 +116,8 @@ export function poolsOf(machines: Machine[]): Pool[] {
 export function holdersOf(machines: Machine[]): Held[] {
   return sumByHolder(machines.flatMap(({ held }) => held)).sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus)
 }
+
+// totalOf sums an amount over nodes. It rounds to one decimal, like the other amounts.
+export function totalOf(machines: Machine[], of: (machine: Machine) => number): number {
+  return Math.round(machines.reduce((all, machine) => all + of(machine), 0) * 10) / 10
+}

@@ -86,5 +86,5 @@ function Row({ job, now }: { job: Job; now: Date }) {
 
 function nextRun({ schedule, state, message }: Job, now: Date): string {
   if (schedule?.nextRun) return formatTime(new Date(schedule.nextRun), now)
-  return state === 'Suspended' ? 'Paused' : (message ?? state)
+  return state === 'Suspended' ? state : (message ?? state)
 }

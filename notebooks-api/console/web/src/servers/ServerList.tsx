@@ -63,7 +63,7 @@ export function ServerList<T extends Server>({ title, noun, query, scope, empty,
                   {scope.all && <td className="x q">{server.namespace}</td>}
                   <td className="wide" title={server.message}>{status(server)}</td>
                   {Object.entries(columns).map(([name, cell]) => <td key={name} className="x clipped">{cell(server)}</td>)}
-                  <td className="x q">{server.effectiveQueue}</td>
+                  <td className="x q">{server.effectiveQueue || 'not charged'}</td>
                   <td className="n x q">{server.created && formatDuration(now.getTime() - new Date(server.created).getTime())}</td>
                 </tr>
               ))}

@@ -1,7 +1,8 @@
-import { type InputHTMLAttributes, type ReactNode, useEffect, useRef, useState } from 'react'
+import { type InputHTMLAttributes, type ReactNode, useState } from 'react'
 
 import { usePermissions } from '../api/permissions'
-import { ActionError, Field, fieldError } from '../ui/Field'
+import { sizeNote } from '../format/amounts'
+import { Field, fieldError } from '../ui/Field'
 import { QueueOptions } from '../ui/QueueOptions'
 import './servers.css'
 
@@ -55,6 +56,11 @@ export function TextField<K extends string>({ form, name, label, hint, full = fa
   )
 }
 
+// SizeField is a field for memory or disk space. If the server will rewrite the size, a note replaces the hint.
+export function SizeField<K extends string>(props: TextProps<K>) {
+  return <TextField {...props} hint={sizeNote(props.form.values[props.name]) ?? props.hint} />
+}
+
 export function NameField({ form }: { form: TextForm<'name'> }) {
   return (
     <TextField
@@ -64,14 +70,14 @@ export function NameField({ form }: { form: TextForm<'name'> }) {
   )
 }
 
-export function QueueField({ form, namespace }: { form: TextForm<'queue'>; namespace: string }) {
+export function QueueField({ form, namespace, emptyLabel }: { form: TextForm<'queue'>; namespace: string; emptyLabel?: string | undefined }) {
   const { queues } = usePermissions(namespace)
   const { queue } = form.values
   return (
     <Field label="Queue" error={form.errorAt('queue')}>
       {(control) => (
         <select {...control} value={queue} onChange={(event) => form.set('queue', event.target.value)}>
-          <QueueOptions namespace={namespace} />
+          <QueueOptions namespace={namespace} emptyLabel={emptyLabel} />
           {queue && !queues.includes(queue) && <option value={queue}>{queue} (not available)</option>}
         </select>
       )}
@@ -81,16 +87,4 @@ export function QueueField({ form, namespace }: { form: TextForm<'queue'>; names
 
 export function Checkbox({ checked, onChange, children }: { checked: boolean; onChange: (checked: boolean) => void; children: ReactNode }) {
   return <label className="check"><input type="checkbox" checked={checked} onChange={(event) => onChange(event.target.checked)} /> <span>{children}</span></label>
-}
-
-// FormError shows an error that belongs to no field. For other errors, it moves the focus to the invalid field.
-export function FormError({ form: { values, error } }: { form: { values: object; error: Error | null } }) {
-  const message = useRef<HTMLParagraphElement>(null)
-  useEffect(() => {
-    const invalid = message.current?.closest('form')?.querySelector<HTMLElement>('[aria-invalid="true"]')
-    if (invalid) invalid.focus()
-    else if (error) message.current?.scrollIntoView({ block: 'nearest' })
-  }, [error])
-  const atField = Object.keys(values).some((name) => fieldError(error, `body.${name}`))
-  return <p ref={message} hidden={!error || atField}>{!atField && <ActionError error={error} />}</p>
 }

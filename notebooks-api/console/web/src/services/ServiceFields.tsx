@@ -1,4 +1,4 @@
-import { Checkbox, type Form, QueueField, TextField } from '../servers/form'
+import { Checkbox, type Form, QueueField, SizeField, TextField } from '../servers/form'
 import { Field } from '../ui/Field'
 import { Variables } from './Variables'
 import type { Service } from './queries'
@@ -30,8 +30,8 @@ export function ServiceFields({ form, namespace, settings }: Props & { namespace
         <div className="fields">
           <ReplicaFields form={form} />
           <TextField form={form} name="cpu" label="CPU per pod" hint="Such as 2 or 500m." />
-          <TextField form={form} name="memory" label="Memory per pod" hint="Such as 512Mi or 2Gi." />
-          <QueueField form={form} namespace={namespace} />
+          <SizeField form={form} name="memory" label="Memory per pod" hint="Such as 512Mi or 2Gi." />
+          <QueueField form={form} namespace={namespace} emptyLabel={settings && 'No queue of its own'} />
         </div>
       </fieldset>
       <Variables form={form} />

@@ -23,6 +23,14 @@ function currentOutcome(service: Service): [Mark, string] {
   return isScaledToZero(service) ? ['free', 'current, scaled to zero'] : ['wants', 'current, no ready pod']
 }
 
+// isPending reports whether the operator has stored a new version, but has not recorded the start of its rollout yet.
+const isPending = (version: Version, [newest]: Version[]) => version === newest && !version.outcome && !version.serving
+
+function outcomeOf(version: Version, versions: Version[], service: Service): [Mark, string] {
+  if (version.serving) return currentOutcome(service)
+  return isPending(version, versions) ? ['wants', 'pending'] : (outcomes[version.outcome ?? ''] ?? ['free', 'not recorded'])
+}
+
 // fieldNames has the console's names for fields of the spec.
 const fieldNames: Record<string, string> = { args: 'arguments', env: 'variables', resources: 'CPU or memory' }
 
@@ -52,7 +60,7 @@ export function Versions({ service, versions, onAction }: Props) {
         </thead>
         <tbody>
           {shown.map((version) => {
-            const [mark, outcome] = version.serving ? currentOutcome(service) : (outcomes[version.outcome ?? ''] ?? ['free', 'not recorded'])
+            const [mark, outcome] = outcomeOf(version, versions, service)
             return (
               <tr key={version.number}>
                 <td><Cell mark={mark} /></td>
@@ -72,10 +80,11 @@ export function Versions({ service, versions, onAction }: Props) {
 }
 
 // Actions offers the actions on one version. The section Rollout has the actions on the two versions of a canary.
-function Actions({ service, versions: [newest], version, onAction }: Props & { version: Version }) {
+function Actions({ service, versions, version, onAction }: Props & { version: Version }) {
+  const [newest] = versions
   const { number, outcome, serving } = version
   const isCanaryPair = number === service.canary?.version || number === service.canary?.from
-  if (isCanaryPair || outcome === 'RollingOut' || (serving && newest?.outcome !== 'RollingOut')) return null
+  if (isCanaryPair || isPending(version, versions) || outcome === 'RollingOut' || (serving && newest?.outcome !== 'RollingOut')) return null
   const retries = version === newest && service.settings?.steps && (outcome === 'Failed' || outcome === 'Aborted')
   return <ActionButton action={retries ? retry(service, number) : rollBack(service, version)} target={`version ${number}`} onAction={onAction} />
 }

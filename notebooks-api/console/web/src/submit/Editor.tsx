@@ -1,5 +1,8 @@
 import { type ReactNode, useEffect, useRef, useState } from 'react'
 
+import type { Forecast } from '../api/client'
+import { FormDialog } from '../ui/FormDialog'
+import { summarizeForecast } from '../whatif/forecast'
 import { Estimate } from './Estimate'
 import { type Draft, type Errors, type Source, applyEdits, inspect, isLocked, locate } from './draft'
 import { FieldInput } from './FieldInput'
@@ -14,7 +17,8 @@ import { type Timing, When } from './When'
 interface Props {
   source: Source
   draft: Draft
-  onChange: (draft: Draft) => void
+  // onChange takes a function, because an upload can change the draft between a render and the next keystroke.
+  onChange: (update: (draft: Draft) => Draft) => void
   namespace: string
   namespaceInput: (error: string | undefined) => ReactNode
   timing: Timing | undefined
@@ -36,17 +40,18 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
   const { invalid, standIns } = inspect(original, fields, draft.edits)
   const isPreviewable = Object.keys(invalid).length === 0 && text?.trim() !== ''
   const missing = text?.trim() === '' ? ['Manifest'] : Object.keys(standIns)
-  const { dryRun, problem, busy, send } = useSubmission(submissionWith(draft.edits), isPreviewable ? submissionWith({ ...draft.edits, ...standIns }) : null)
+  const { dryRun, problem, busy, send, unconfirmed } = useSubmission(submissionWith(draft.edits), isPreviewable ? submissionWith({ ...draft.edits, ...standIns }) : null)
   const { formRef, failed, fail } = useFocusOnError()
   const rejected = locate(problem, fields)
   // A problem that belongs to no input is shown at the manifest's text, or else beside the button.
   const other = problem && Object.keys(rejected).length === 0 ? `${problem.message}. ${problem.detail}` : undefined
   const errors: Errors = { Manifest: other, ...rejected, ...invalid, ...(failed && Object.fromEntries(missing.map((label) => [label, 'This field is required.']))) }
 
+  const setText = (value: string | undefined) => onChange((latest) => ({ ...latest, text: value }))
   const input = (field: FormField) => (
     <FieldInput
       key={field.label} field={field} value={draft.edits[field.label] ?? field.read(original)} error={errors[field.label]} locked={isLocked(field, source)}
-      namespace={namespace} onChange={(value) => onChange({ ...draft, edits: { ...draft.edits, [field.label]: value } })}
+      namespace={namespace} onChange={(value) => onChange((latest) => ({ ...latest, edits: { ...latest.edits, [field.label]: value } }))}
     />
   )
   const isRejected = problem !== undefined && problem.status !== 401
@@ -66,20 +71,31 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
           <fieldset className="fields">
             <legend>Job</legend>
             {namespaceInput(errors.Namespace)}
-            {text === undefined ? form?.job.map(input) : <ManifestInput text={text} error={errors.Manifest} namespace={namespace} onChange={(value) => onChange({ ...draft, text: value })} />}
+            {text === undefined ? form?.job.map(input) : <ManifestInput text={text} error={errors.Manifest} namespace={namespace} onChange={setText} />}
           </fieldset>
           {text === undefined && <fieldset className="fields"><legend>Program</legend>{form?.program.map(input)}</fieldset>}
           {text === undefined && <fieldset className="fields"><legend>Resources</legend>{form?.resources.map(input)}</fieldset>}
           {!hasOwnTiming && <When timing={timing} error={errors.Schedule} onChange={onTiming} />}
         </form>
-        {form && <ModeButton text={text} formText={() => toYAML(manifestWith(draft.edits))} onChange={(value) => onChange({ ...draft, text: value })} />}
+        {form && <ModeButton text={text} formText={() => toYAML(manifestWith(draft.edits))} onChange={setText} />}
       </div>
       <div className="outcome">
         <Estimate job={isPreviewable && !isRejected ? dryRun.data?.job : undefined} placeholder={placeholder} busy={dryRun.isFetching} />
         <p className="error" role="alert">{text === undefined && other}</p>
         <button form="job" className="btn go tall" disabled={busy}>{timing || hasOwnTiming ? 'Create the schedule' : 'Submit the job'}</button>
       </div>
+      {unconfirmed && <NeverStartsDialog forecast={unconfirmed.forecast} onConfirm={() => unconfirmed.confirm(fail)} onClose={unconfirmed.dismiss} />}
     </div>
+  )
+}
+
+function NeverStartsDialog({ forecast, onConfirm, onClose }: { forecast: Forecast; onConfirm: () => void; onClose: () => void }) {
+  const { sentence, detail } = summarizeForecast(forecast, new Date())
+  return (
+    <FormDialog title="Submit a job that cannot start?" action="Submit anyway" danger onSubmit={() => Promise.resolve().then(onConfirm)} onClose={onClose}>
+      <p>{sentence} {detail}</p>
+      <p>The job will wait until you cancel it or the cluster changes.</p>
+    </FormDialog>
   )
 }
 

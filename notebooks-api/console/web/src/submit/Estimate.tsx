@@ -4,7 +4,7 @@ import { summarizeForecast } from '../whatif/forecast'
 
 function summarize({ schedule, forecast }: Job) {
   if (!schedule) return forecast && summarizeForecast(forecast, new Date())
-  const at = schedule.nextRun ? formatTime(new Date(schedule.nextRun), new Date()) : 'paused'
+  const at = schedule.nextRun ? formatTime(new Date(schedule.nextRun), new Date()) : 'suspended'
   return { time: { at, caption: schedule.nextRun ? 'first run, in your time zone' : 'no run is planned', detail: '' }, mark: '', sentence: '', detail: '' }
 }
 

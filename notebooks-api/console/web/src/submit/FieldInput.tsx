@@ -43,7 +43,7 @@ function Control({ field, ...props }: InputProps & { field: FormField }) {
       return (
         <>
           <input {...text} onChange={(event) => onChange(event.target.value)} />
-          {field.input === 'file' && !disabled && <Upload label="Upload the application" namespace={namespace} multiple={false} onUploaded={([url = '']) => onChange(url)} />}
+          {field.input === 'file' && !disabled && <Upload label="Upload the application" namespace={namespace} multiple={false} replaceable={[value]} onUploaded={([url = '']) => onChange(url)} />}
         </>
       )
   }
@@ -70,7 +70,7 @@ function FileList({ value, disabled, namespace, onChange }: InputProps) {
           <button type="button" className="link as" aria-label={`Remove ${uploadedName(url)}`} disabled={disabled} onClick={() => onChange(urls.filter((other) => other !== url).join('\n'))}>Remove</button>
         </div>
       ))}
-      {!disabled && <Upload label="Upload files" namespace={namespace} multiple onUploaded={(added) => onChange(addFiles(value, added))} />}
+      {!disabled && <Upload label="Upload files" namespace={namespace} multiple replaceable={urls} onUploaded={(added) => onChange(addFiles(value, added))} />}
     </>
   )
 }

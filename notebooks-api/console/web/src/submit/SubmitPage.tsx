@@ -109,7 +109,7 @@ function Drafts({ name, source }: { name: string; source: Source | undefined }) 
   )
   return (
     <Editor
-      key={name} source={source} draft={drafts[name] ?? { edits: {} }} onChange={(draft) => setDrafts({ ...drafts, [name]: draft })}
+      key={name} source={source} draft={drafts[name] ?? { edits: {} }} onChange={(update) => setDrafts((all) => ({ ...all, [name]: update(all[name] ?? { edits: {} }) }))}
       namespace={namespace} namespaceInput={namespaceInput} timing={timing} onTiming={setTiming}
     />
   )

@@ -1,6 +1,7 @@
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { useEffect, useRef, useState } from 'react'
 
+import { uploadedName } from './fields'
 import { FileButton } from './FileButton'
 import { forLinux } from './textFile'
 import { maxFileSize, upload, uploadKey } from './artifacts'
@@ -9,6 +10,8 @@ interface Props {
   label: string
   namespace: string
   multiple: boolean
+  // replaceable lists the URLs of the form's files that an upload with the same name replaces.
+  replaceable?: string[]
   onUploaded: (urls: string[]) => void
 }
 
@@ -22,7 +25,7 @@ function formatSize(bytes: number): string {
 }
 
 // Upload stores the files that the user chooses, one after another, and shows the progress and each outcome.
-export function Upload({ label, namespace, multiple, onUploaded }: Props) {
+export function Upload({ label, namespace, multiple, replaceable = [], onUploaded }: Props) {
   const limit = useQuery(maxFileSize(namespace))
   const [progress, setProgress] = useState({ name: '', fraction: 0 })
   const cancellation = useRef<AbortController>(null)
@@ -34,7 +37,9 @@ export function Upload({ label, namespace, multiple, onUploaded }: Props) {
       setProgress({ name, fraction: 0 })
       const file = await forLinux(chosen)
       const url = await upload(file, namespace, (fraction) => setProgress({ name, fraction }), signal)
-      return { url, note: file === chosen ? `Uploaded ${name}.` : `Uploaded ${name}, converted to UTF-8 with Unix line ends.` }
+      const conversion = file === chosen ? '' : ', converted to UTF-8 with Unix line ends'
+      const replacement = replaceable.map(uploadedName).includes(uploadedName(url)) ? ' It replaces the earlier file with the same name.' : ''
+      return { url, note: `Uploaded ${name}${conversion}.${replacement}` }
     } catch (error) {
       return { note: `${name} was not uploaded: ${signal.aborted ? 'cancelled' : (error as Error).message}.` }
     }

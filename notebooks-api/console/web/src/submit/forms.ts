@@ -28,6 +28,13 @@ const timeLimitAnnotation: Path = ['metadata', 'annotations', 'muster.sh/time-li
 // timeLimit replaces the given places. A deadline in seconds is also a valid time limit.
 const timeLimit = (...places: Path[]) => replacing(textField('Time limit', timeLimitAnnotation, { hint: 'Such as 90m or 1d' }), ...places)
 
+// runtime edits the annotation on the object or template that declares the gang.
+const runtime = (...object: Path) =>
+  textField('Expected runtime', [...object, 'metadata', 'annotations', 'muster.sh/runtime'], {
+    hint: 'At most, such as 20m. A short job can start sooner.',
+    check: matching(/^(?=.*[1-9])(\d+(\.\d+)?[dhms])+$/, 'Use a duration such as 20m, 1h30m or 2d.'),
+  })
+
 // podCount also changes the completions and the gang size, if they equal the number of pods. It lowers a gang size that is too large.
 // A Job with more completions than pods works through a list of tasks, and runs at most one pod for each task.
 function podCount(spec: Path): FormField {
@@ -55,7 +62,7 @@ function containerForm(job: Path): Form {
   return {
     job: [name, queueFieldOf([], [[...spec, 'template'], job, []])],
     program: programFields.map((field) => field(container)),
-    resources: [podCount(spec), ...resourceFields(container, 'pod'), timeLimit(deadline, [...job, ...timeLimitAnnotation])],
+    resources: [podCount(spec), ...resourceFields(container, 'pod'), timeLimit(deadline, [...job, ...timeLimitAnnotation]), runtime(...spec, 'template')],
   }
 }
 
@@ -86,7 +93,7 @@ function tensorFlowForm(m: Manifest): Form | undefined {
   return {
     job: [name, queueFieldOf([['spec', 'runPolicy', 'schedulingPolicy', 'queue']], [[], ...templates])],
     program: programFields.map((field) => shared(field(worker), others.map(field))),
-    resources: [workerCount(roles, allRoles), ...resourceFields(worker, 'worker'), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds'])],
+    resources: [workerCount(roles, allRoles), ...resourceFields(worker, 'worker'), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']), runtime()],
   }
 }
 

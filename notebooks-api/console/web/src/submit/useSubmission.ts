@@ -25,6 +25,10 @@ export function useSubmission(submission: Submission, preview: Submission | null
       if (error instanceof Problem && error.status >= 400 && error.status < 500) setKey(newKey())
     },
   })
+  // The estimate on the page can be for earlier input. A failed dry run does not prevent the submission.
+  const check = useMutation({
+    mutationFn: (request: Submission) => client.query({ ...dryRunQuery(request), staleTime: 10_000, retry: false }).then(({ job }) => job?.forecast, () => undefined),
+  })
   const isSending = mutation.isPending || mutation.isSuccess
   const isUploading = useIsMutating({ mutationKey: uploadKey }) > 0
   const debounced = useDebounced(preview)
@@ -33,7 +37,15 @@ export function useSubmission(submission: Submission, preview: Submission | null
   return {
     dryRun,
     problem: failure ?? (preview ? dryRun.data?.rejection : undefined),
-    busy: isSending || isUploading,
-    send: (onError: () => void) => mutation.mutate(submission, { onError }),
+    busy: check.isPending || isSending || isUploading,
+    // send submits the job, unless the job can never start. In that case, it sets unconfirmed.
+    send: (onError: () => void) => check.mutate(submission, {
+      onSuccess: (forecast) => {
+        if (forecast?.start !== 'never') mutation.mutate(submission, { onError })
+      },
+    }),
+    unconfirmed: check.data?.start === 'never' && check.variables
+      ? { forecast: check.data, confirm: (onError: () => void) => mutation.mutate(check.variables, { onError }), dismiss: check.reset }
+      : undefined,
   }
 }

@@ -3,9 +3,10 @@ import { useNavigate } from 'react-router'
 
 import { Problem, api, dataOf } from '../api/client'
 import { type Action, ActionDialog } from '../servers/ActionDialog'
-import { Checkbox, FormError, NameField, QueueField, TextField, useForm } from '../servers/form'
+import { Checkbox, NameField, QueueField, SizeField, TextField, useForm } from '../servers/form'
 import { paramsOf, useChange } from '../servers/server'
 import { FormDialog } from '../ui/FormDialog'
+import { FormError } from '../ui/FormError'
 import type { VM } from './queries'
 import { sizeOf } from './summary'
 
@@ -29,8 +30,8 @@ export function CreateDialog({ namespace, onClose }: { namespace: string; onClos
         <QueueField form={form} namespace={namespace} />
         <TextField form={form} name="image" label="Image" full hint="An image with systemd and sshd. Defaults to the administrator's image." />
         <TextField form={form} name="cpu" label="CPUs" required hint="Such as 2 or 500m." />
-        <TextField form={form} name="memory" label="Memory" required hint="Such as 4Gi." />
-        <TextField form={form} name="disk" label="Disk size" disabled={ephemeral} hint="A disk can grow later, but not shrink." />
+        <SizeField form={form} name="memory" label="Memory" required hint="Such as 4Gi." />
+        <SizeField form={form} name="disk" label="Disk size" disabled={ephemeral} hint="A disk can grow later, but not shrink." />
         <TextField form={form} name="storageClass" label="Storage class" disabled={ephemeral} hint="Defaults to the cluster's default." />
       </div>
       <Checkbox checked={ephemeral} onChange={(checked) => form.set('ephemeral', checked)}>No persistent disk: all files are lost when the VM stops</Checkbox>
@@ -41,7 +42,7 @@ export function CreateDialog({ namespace, onClose }: { namespace: string; onClos
         />
         <TextField form={form} name="firstStart" label="First-start script" full rows={3} hint="Optional. Runs as root at the first start with a new disk." />
       </div>
-      <FormError form={form} />
+      <FormError error={form.error} />
     </FormDialog>
   )
 }
@@ -72,10 +73,10 @@ export function ResizeDialog({ vm, onClose }: Props) {
       {vm.pendingSize && <p>The fields show the requested size, which is not applied yet. The VM has {sizeOf(vm) || 'no limits'}.</p>}
       <div className="fields">
         <TextField form={form} name="cpu" label="CPUs" hint="Such as 2 or 500m." />
-        <TextField form={form} name="memory" label="Memory" hint="Such as 4Gi." />
-        {!vm.ephemeral && <TextField form={form} name="disk" label="Disk size" hint="A disk cannot shrink." />}
+        <SizeField form={form} name="memory" label="Memory" hint="Such as 4Gi." />
+        {!vm.ephemeral && <SizeField form={form} name="disk" label="Disk size" hint="A disk cannot shrink." />}
       </div>
-      <FormError form={form} />
+      <FormError error={form.error} />
     </FormDialog>
   )
 }

@@ -8,7 +8,7 @@ import { Unavailable, isGone } from '../servers/Unavailable'
 import { markOf } from '../servers/server'
 import { useDialog } from '../servers/useDialog'
 import { Failed } from '../ui/states'
-import { Terminal } from '../ui/Terminal'
+import { KubeconfigTerminal, Terminal } from '../ui/Terminal'
 import { Header, Headline } from '../workload/Header'
 import { WorkloadTabs } from '../workload/WorkloadTabs'
 import type { Workload } from '../workload/workload'
@@ -54,8 +54,8 @@ function HowToConnect({ vm: { name, namespace, sshKeysSecret } }: { vm: VM }) {
     <div className="connect">
       <Link className="btn go" to="?tab=terminal" preventScrollReset>Open a terminal</Link>
       {sshKeysSecret
-        ? <Terminal command="muster vm ssh" args={[['-n', namespace], [name]]}>Or with a kubeconfig and your SSH key</Terminal>
-        : <Terminal command="muster vm console" args={[['-n', namespace], [name]]}>Or with a kubeconfig</Terminal>}
+        ? <KubeconfigTerminal command="muster vm ssh" args={[['-n', namespace], [name]]}>Or with a kubeconfig and your SSH key</KubeconfigTerminal>
+        : <KubeconfigTerminal command="muster vm console" args={[['-n', namespace], [name]]}>Or with a kubeconfig</KubeconfigTerminal>}
     </div>
   )
 }

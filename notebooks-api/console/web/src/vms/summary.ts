@@ -18,7 +18,7 @@ function describeSize({ cpu, memory, disk }: VM['size']): string {
 // sizeOf returns the CPUs and memory that a VM has, which can differ from the requested size.
 export const sizeOf = ({ currentSize }: VM) => describeSize({ ...currentSize, disk: '' })
 
-export const diskOf = ({ ephemeral, currentSize }: VM) => (ephemeral ? 'not persistent' : currentSize.disk)
+export const diskOf = ({ ephemeral, currentSize }: VM) => (ephemeral ? 'not persistent' : (currentSize.disk ?? 'size unknown'))
 
 // pendingResizeOf returns the requested values that a VM does not have yet, with the reason. It returns undefined if there are none.
 export function pendingResizeOf(vm: VM): string | undefined {

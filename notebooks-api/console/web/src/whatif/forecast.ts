@@ -45,6 +45,9 @@ export function summarizeForecast(f: Forecast, now: Date) {
   if (f.starts) {
     return { sentence: `The job would start now, on ${count(f.nodes ?? 1, 'node')}.`, detail: '', time: { at: 'now', caption: `charged to ${queue}`, detail: '' }, mark: 'has' }
   }
+  if (f.evicted) {
+    return { sentence: 'The job would start after a preemption.', detail: `Pods to evict: ${f.evicted}.`, time: { at: 'soon', caption: `charged to ${queue}`, detail: '' }, mark: 'wants' }
+  }
   const reason = { sentence: sentence(f.verdict?.summary ?? f.unknown ?? 'The start time is unknown'), detail: [...(f.verdict?.evidence ?? []), f.verdict?.cure ?? ''].join(' ') }
   if (f.start === 'never') return { ...reason, time: { at: 'never', caption: 'unless the request or the cluster changes', detail: '' }, mark: 'error' }
   const start = startTimeOf(f.estimate)

@@ -1,0 +1,42 @@
+package jobview
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"muster.sh/muster/internal/job/cause"
+)
+
+// isStoredEviction reports whether a pod that was lost at the given time is part of the job's stored eviction. The pods
+// of a gang are not evicted at exactly the same time.
+func (j *Job) isStoredEviction(at time.Time) bool {
+	return j.eviction.Cause != "" && j.eviction.At.Sub(at).Abs() <= time.Minute
+}
+
+// describeEviction describes the eviction at the time Job.evicted.
+func (j *Job) describeEviction() string {
+	if j.isStoredEviction(j.evicted) {
+		return j.eviction.Message
+	}
+	return "a pod was evicted, preempted or lost with its node at " + j.evicted.UTC().Format(time.RFC3339)
+}
+
+// describeFailure returns the message of a failed pod. An evicted pod does not have the scheduler's reason, so the stored
+// eviction takes precedence.
+func (j *Job) describeFailure(pod *PodStatus) string {
+	if pod.Cause == cause.Evicted && j.eviction.ByScheduler && j.isStoredEviction(pod.since) {
+		return j.eviction.Message
+	}
+	return pod.Message
+}
+
+// withEviction adds the eviction that sent a job back to its queue to the reason why the job waits. A failure, or a problem
+// that needs action, is more urgent and stays unchanged.
+func (j *Job) withEviction(f Finding, seen *Observed) Finding {
+	if j.eviction.Cause == "" || f.Cause == cause.Starting || f.Cause.IsFailure() || f.Cause.NeedsAction() ||
+		slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.started.After(j.eviction.At) }) {
+		return f
+	}
+	return Finding{f.Cause, strings.TrimRight(j.eviction.Message, ". ") + "; " + f.Message}
+}

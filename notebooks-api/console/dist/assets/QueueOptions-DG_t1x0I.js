@@ -1,1 +1,0 @@
-import{pt as e,u as t}from"./index-D71eXix_.js";var n=e();function r({namespace:e}){let{queues:r,defaultQueue:i,loaded:a}=t(e),o=!a||r.includes(i);return(0,n.jsxs)(n.Fragment,{children:[(0,n.jsx)(`option`,{value:``,disabled:!o,children:o?`Namespace default${i&&` (${i})`}`:`Choose a queue`}),r.map(e=>(0,n.jsx)(`option`,{children:e},e))]})}export{r as t};
