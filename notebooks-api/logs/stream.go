@@ -37,9 +37,6 @@ func Stream(reader *joblog.Reader, q *joblog.Query, format Format) *huma.StreamR
 		setHeaders(c, reader, q, format)
 		c.SetStatus(http.StatusOK)
 		out := server.Flushing(c)
-		if _, err := out.Write(nil); err != nil {
-			return
-		}
 		encoder := json.NewEncoder(out)
 		encoder.SetEscapeHTML(false)
 		var text []byte

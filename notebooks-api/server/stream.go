@@ -95,10 +95,13 @@ func (c *counts) add(name string, n int) int {
 // writeTimeout is how long one write to a client may block before the client is considered disconnected.
 const writeTimeout = 30 * time.Second
 
-// Flushing returns a writer for a streaming response that flushes after each write.
+// Flushing sends the headers of a streaming response, and returns a writer that flushes after each write. Clients wait
+// for the headers, and a stream can be empty for any length of time.
 func Flushing(ctx huma.Context) io.Writer {
 	_, w := humachi.Unwrap(ctx)
-	return &flushing{w, http.NewResponseController(w)}
+	out := &flushing{w, http.NewResponseController(w)}
+	_, _ = out.Write(nil) // If the client has disconnected, the request's context ends.
+	return out
 }
 
 type flushing struct {

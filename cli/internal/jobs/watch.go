@@ -30,25 +30,24 @@ func watchJobs(ctx context.Context, c *apiclient.Cluster, out io.Writer, format 
 	shown, changed := output.NewScreen(out), make(chan struct{}, 1)
 	shown.Fixed = listHeaderLines
 	for {
-		following, cancel := context.WithTimeout(ctx, resyncInterval)
+		following, cancel := context.WithCancel(ctx)
 		err := follow(following, c, changed)
 		if err == nil {
-			err = showUntil(following, c, shown, changed)
+			err = showUntilResync(following, c, shown, changed)
 		}
-		isStale := following.Err() != nil
 		cancel()
 		switch {
 		case ctx.Err() != nil:
 			return nil
-		case err != nil && !isStale:
+		case err != nil:
 			return err
 		}
 	}
 }
 
-// showUntil prints the jobs after each change until the context ends.
-func showUntil(ctx context.Context, c *apiclient.Cluster, shown *output.Screen, changed <-chan struct{}) error {
-	for {
+// showUntilResync prints the jobs after each change, until the next resync is due or the context ends.
+func showUntilResync(ctx context.Context, c *apiclient.Cluster, shown *output.Screen, changed <-chan struct{}) error {
+	for resync := time.After(resyncInterval); ; {
 		l, err := jobTable(ctx, c)
 		if err != nil {
 			return err
@@ -56,6 +55,8 @@ func showUntil(ctx context.Context, c *apiclient.Cluster, shown *output.Screen, 
 		shown.Show(shown.LinesOf(l)...)
 		select {
 		case <-ctx.Done():
+			return nil
+		case <-resync:
 			return nil
 		case <-changed:
 			time.Sleep(debounce)

@@ -43,6 +43,7 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s := &fixture{T: t, Cluster: c, ctx: ctx}
 
 	s.signsIn()
+	s.watchesJobs()
 	s.keepsJobs()
 	s.endsJobs()
 	s.requireOutput("tf/train killed", "kill", "train")

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"time"
 
+	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
@@ -25,4 +27,25 @@ func (s *fixture) signsOut() {
 	s.Helper()
 	s.requireOutput("signed out", "logout")
 	s.signedIn = false
+}
+
+// cancelOnWrite cancels a command after its first output.
+type cancelOnWrite context.CancelFunc
+
+func (cancel cancelOnWrite) Write(data []byte) (int, error) {
+	cancel()
+	return len(data), nil
+}
+
+// watchesJobs checks that --watch prints the list although most kinds have no objects, and their watches send nothing.
+func (s *fixture) watchesJobs() {
+	s.Helper()
+	ctx, cancel := context.WithCancel(s.ctx)
+	defer cancel()
+	root := cli.NewRoot("muster")
+	root.SetArgs([]string{"jobs", "--watch"})
+	root.SetOut(cancelOnWrite(cancel))
+	if err := root.ExecuteContext(ctx); err != nil || s.ctx.Err() != nil {
+		s.Fatalf("muster jobs --watch printed nothing: %v", err)
+	}
 }
