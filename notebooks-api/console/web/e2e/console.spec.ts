@@ -1,4 +1,4 @@
-import { type Page, expect, test } from '@playwright/test'
+import { type Page, type Route, expect, test } from '@playwright/test'
 
 import { expectAccessible, signIn, tokenOf } from './support'
 
@@ -145,7 +145,14 @@ test('a user moves a waiting job to another queue', async ({ page }) => {
   await page.getByRole('button', { name: 'Change queue' }).click()
   await page.getByRole('dialog').getByLabel('Queue').selectOption('seen')
   await expectAccessible(page)
+  const resume = new Promise<Route>((resolve) => void page.route(/:resume$/, resolve))
   await page.getByRole('dialog').getByRole('button', { name: 'Change queue' }).click()
+  const heldResume = await resume
+  await expect(page.getByText('Moving the job to seen')).toBeVisible()
+  const [warning] = await Promise.all([page.waitForEvent('dialog'), page.evaluate(() => void setTimeout(() => location.reload()))])
+  expect(warning.type()).toBe('beforeunload')
+  await warning.dismiss()
+  await heldResume.continue()
   await expect(page.getByRole('link', { name: 'seen', exact: true }).first()).toBeVisible()
   await expect(page.getByText('queued for')).toBeVisible()
 })

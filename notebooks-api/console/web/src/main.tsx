@@ -19,6 +19,11 @@ const client = new QueryClient({
   },
 })
 
+// Some actions need several requests, such as cancelling many jobs. Leaving the page would end them halfway.
+window.addEventListener('beforeunload', (event) => {
+  if (client.isMutating() > 0) event.preventDefault()
+})
+
 const root = document.getElementById('root')
 if (root) {
   createRoot(root).render(

@@ -23,7 +23,7 @@ export function formatDuration(milliseconds: number): string {
   if (minutes < 1) return `${Math.round(minutes * 60)} s`
   if (minutes < 60) return `${Math.round(minutes)} min`
   const hours = Math.floor(minutes / 60)
-  if (hours < 24) return `${hours} h ${pad(Math.floor(minutes % 60))}`
+  if (hours < 24) return `${hours} h ${pad(Math.floor(minutes % 60))} min`
   return `${Math.floor(hours / 24)} d ${hours % 24} h`
 }
 

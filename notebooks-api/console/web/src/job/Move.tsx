@@ -43,6 +43,7 @@ export function Move({ job }: { job: Job }) {
   if (!queue) return null
   return (
     <>
+      {moving.isPending && <span role="status">Moving the job to {moving.variables}. Keep this page open…</span>}
       {moving.error && <span className="error" role="alert">{moving.error.message}</span>}
       <ConfirmButton
         label="Change queue" question={<>Move <span className="m">{job.name}</span> to another queue?</>} disabled={moving.isPending} onConfirm={() => moving.mutate(queue)}
