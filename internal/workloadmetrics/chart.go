@@ -133,6 +133,8 @@ func (s *Selection) ChartQuery(m *Metric, step time.Duration, by string, names [
 	running := fmt.Sprintf(" and on (pod) (%s{%s} or container_memory_working_set_bytes{%s})", PodSeries, s.matchers(), matchers)
 	var request, limit string
 	switch {
+	case m == Restarts:
+		values = "((" + values + ")" + running + ")"
 	case m.Resource != "":
 		amounts := func(series string) string {
 			return s.ofPods("max by (namespace, pod) (" + exported(series, matchers+",resource="+strconv.Quote(m.Resource)) + running + ")")

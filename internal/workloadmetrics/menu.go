@@ -132,17 +132,21 @@ func (m *Metric) IsEvent() bool { return m.event != 0 }
 func (m *Metric) IsMomentary() bool { return m.event == momentary }
 
 // containers sums a function of a cAdvisor series over the containers of each pod. After a restart, the series of the
-// old and the new container overlap, so only the higher one counts. A series stops counting as soon as the store marks it
-// as stale, because the next pod can have the same name.
+// old and the new container overlap, so only the higher one counts.
 func containers(function, series, matchers, window string) string {
 	selector := series + `{container!="",container!="POD",` + matchers + "}"
-	return fmt.Sprintf("sum by (namespace, pod) (max by (namespace, pod, container) (%s(%s[%s]) and %[2]s))", function, selector, window)
+	return sumOfParts("container", function, selector, window)
+}
+
+// sumOfParts sums a function of a series over the values of the label part in each pod. A series counts only while it
+// has current samples: the next pod can have the same name, and VictoriaMetrics computes a rate of zero in a gap.
+func sumOfParts(part, function, selector, window string) string {
+	return fmt.Sprintf("sum by (namespace, pod) (max by (namespace, pod, %s) (%s(%s[%s]) and %[3]s))", part, function, selector, window)
 }
 
 func network(direction string) func(matchers, window string) string {
 	return func(matchers, window string) string {
-		return fmt.Sprintf(`sum by (namespace, pod) (max by (namespace, pod, interface) (rate(container_network_%s_bytes_total{%s}[%s])))`,
-			direction, matchers, window)
+		return sumOfParts("interface", "rate", "container_network_"+direction+"_bytes_total{"+matchers+"}", window)
 	}
 }
 

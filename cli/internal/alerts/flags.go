@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
@@ -92,7 +93,7 @@ func targetOf(cmd *cobra.Command, conn *apiclient.Cluster) (*v1alpha1.AlertTarge
 		named = t.Kind + "/" + named
 	}
 	kind, name, hasKind := strings.Cut(named, "/")
-	if hasKind && (jobview.Named(kind) == nil || name == "" || strings.Contains(name, "/")) {
+	if hasKind && (jobview.Named(kind) == nil || len(validation.IsDNS1123Subdomain(name)) > 0) {
 		return nil, fmt.Errorf("invalid --target %q: use NAME or KIND/NAME, with one of the kinds %s", named, jobview.Names(jobview.All))
 	}
 	switch j, err := workload.Find(cmd.Context(), conn, named, jobview.All); {
