@@ -59,9 +59,12 @@ func (a *API) requeue(ctx context.Context, r *Requeue) (*JobResponse, error) {
 	held := state == Suspended || after.Holds(job.Object)
 	queueFields, priorityFields := job.QueueFields()
 	switch {
-	case len(queueFields) == 0:
+	case len(queueFields) == 0 && len(priorityFields) == 0:
 		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the queue of a %s cannot be changed through this API", job.Kind.API),
 			"Change its manifest, or submit it again.")
+	case len(queueFields) == 0 && queue != "" && queue != job.Queue:
+		return nil, problem.New(http.StatusConflict, fmt.Sprintf("the queue of a %s cannot be changed after it has been set", job.Kind.API),
+			"Cancel the job, and submit it again with another queue.")
 	case len(priorityFields) == 0 && priority != "":
 		return nil, problem.New(http.StatusConflict, "Kubernetes does not allow the priority of a "+job.Kind.API+" to be changed",
 			"Cancel it, and submit it again with another priorityClassName.")

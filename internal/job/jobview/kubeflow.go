@@ -69,6 +69,9 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 				priority = append(priority, append(set.TemplatePath, "spec", "priorityClassName"))
 			}
 		}
+		if p := parts(o).policy.SchedulingPolicy; p != nil && p.Queue != "" { // Kubeflow's CRDs make the field immutable.
+			return nil, priority
+		}
 		if queue = [][]string{trainingQueueField}; k.External {
 			queue = append(queue, trainingQueueAnnotation)
 		}

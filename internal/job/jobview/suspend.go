@@ -98,7 +98,11 @@ func (j *Job) QueueFields() (queue, priority [][]string) {
 	if j.Kind.queueFields == nil {
 		return nil, nil
 	}
-	return j.Kind.queueFields(j.Object)
+	queue, priority = j.Kind.queueFields(j.Object)
+	if len(queue) > 0 && j.Object.GetLabels()[v1alpha1.QueueLabel] != "" {
+		queue = append(queue, []string{"metadata", "labels", v1alpha1.QueueLabel})
+	}
+	return queue, priority
 }
 
 // ConnectOf returns the SparkConnect that owns an application, or nil. The operator derives the application from the

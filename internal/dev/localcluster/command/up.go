@@ -287,7 +287,7 @@ func readyText(kubeconfig, api, dirFlag string) string {
 	if dirFlag != "" {
 		token += " --dir " + dirFlag
 	}
-	return text + "\njobs over HTTP: export URL=" + api + " TOKEN=$(" + token + ")"
+	return text + "\nconsole and HTTP API: export URL=" + api + " TOKEN=$(" + token + ")"
 }
 
 // gatewayText returns instructions for using the Gateway, with a leading newline, or "" if there is no Gateway.
