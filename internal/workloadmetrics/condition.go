@@ -76,6 +76,22 @@ func (c Condition) AlertQuery() string {
 // it covers only the workloads in the latest scrape of the operators, and only if that scrape is recent.
 func (c Condition) ValuesQuery(namespace string) string {
 	s := &Scope{Namespace: namespace}
-	selected := "group by (namespace, uid, rule) " + Current(fmt.Sprintf("%s{%s,condition=%q}", ThresholdSeries, s.inNamespace(), c.Key()))
-	return fmt.Sprintf("%s * on (namespace, uid) group_left (kind, workload) (%s)", selected, c.Query(s))
+	thresholds := fmt.Sprintf("%s{%s,condition=%q}", ThresholdSeries, s.inNamespace(), c.Key())
+	values := fmt.Sprintf("group by (namespace, uid, rule) %s * on (namespace, uid) group_left (kind, workload) (%s)",
+		Current(thresholds), c.Query(s))
+	if c.Aggregation != "sum" {
+		return values
+	}
+	// A sum that lacks a new pod is too low, so it counts only if it is above the threshold. Other sums are compared with -1.
+	return fmt.Sprintf("(%s) > on (namespace, uid, rule) group_left () max by (namespace, uid, rule) "+
+		"(%s and on (namespace, uid) (%s) or 0 * %[2]s - 1)", values, thresholds, c.unmeasuredPods(s))
+}
+
+// firstValueTimeout is how long a sum waits for the first value of a pod. Some pods never have a value.
+const firstValueTimeout = 2 * time.Minute
+
+// unmeasuredPods returns the query for the new pods that have no value yet.
+func (m Measure) unmeasuredPods(s *Scope) string {
+	return fmt.Sprintf("%s{%s} unless on (namespace, pod) %[1]s{%[2]s} offset %[3]s unless on (namespace, pod) (%[4]s)",
+		PodSeries, s.inNamespace(), promDuration(firstValueTimeout), m.Metric.perPod(s.inNamespace(), promDuration(MinWindow)))
 }

@@ -112,6 +112,8 @@ func (s *Step) noDataReason(o *Observation) string {
 		return "no value for the CPU throttling, which requires pods with a CPU limit"
 	case m == workloadmetrics.GPU || m == workloadmetrics.GPUMemory:
 		return "no value for the " + m.Title + ", which requires a running pod with a GPU, and GPU metrics from its node"
+	case s.Rule.Aggregation == "sum":
+		return "the metrics store has no value for the " + m.Title + " of some pods; a sum waits up to two minutes for new pods"
 	default:
 		return "the metrics store has no value for the " + m.Title + " of the pods"
 	}

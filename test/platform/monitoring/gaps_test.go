@@ -8,23 +8,12 @@ import (
 	"testing"
 	"time"
 
-	"muster.sh/muster/internal/dev/metricstore"
-	"muster.sh/muster/internal/dev/slowtest"
 	wm "muster.sh/muster/internal/workloadmetrics"
 )
 
 // VictoriaMetrics computes a rate of zero for an empty window between two samples.
 func TestAGapInTheSamplesChangesNoValue(t *testing.T) {
-	slowtest.Skip(t)
-	server, err := metricstore.StartStore(t.Context(), t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Stop()
-	store, err := wm.NewStore(server.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
+	server, store := startVictoriaMetrics(t)
 	start := time.Now().Truncate(time.Minute).Add(-time.Hour)
 	var text strings.Builder
 	for _, s := range slices.Concat(exportedSeries, measuredSeries) {
@@ -49,6 +38,37 @@ func TestAGapInTheSamplesChangesNoValue(t *testing.T) {
 					t.Errorf("%s in steps of %v: got %v, want %g or no value", metric.Name, step, point, want)
 				}
 			}
+		}
+	}
+}
+
+func TestASumBelowItsThresholdWaitsForNewPods(t *testing.T) {
+	server, store := startVictoriaMetrics(t)
+	start := time.Now().Truncate(time.Minute).Add(-time.Hour)
+	var text strings.Builder
+	for s, first := range map[linear]int{
+		constant(wm.ExporterSeries, 1): 0, threshold("low", sentSum, 5): 0, threshold("high", sentSum, 20): 0,
+		constant(wm.PodSeries+`{`+shopLabels+`,pod="shop-1"}`, 1):          0,
+		rising(`container_network_transmit_bytes_total{`+firstPod+`}`, 8):  0,
+		constant(wm.PodSeries+`{`+shopLabels+`,pod="shop-2"}`, 1):          20,
+		rising(`container_network_transmit_bytes_total{`+secondPod+`}`, 8): 23,
+		constant(wm.PodSeries+`{`+shopLabels+`,pod="never-measured"}`, 1):  40,
+	} {
+		for i := first; i <= lastSample; i++ {
+			fmt.Fprintf(&text, "%s %g %d\n", s.name, s.start+float64(i)*s.step, start.UnixMilli()+int64(i)*10_000)
+		}
+	}
+	if err := server.Insert(t.Context(), strings.NewReader(text.String())); err != nil {
+		t.Fatal(err)
+	}
+	for sample, want := range map[time.Duration]string{19: "high=8 low=8", 22: "low=8", 25: "high=16 low=16", 51: "low=16", 53: "high=16 low=16"} {
+		result, err := store.Instant(t.Context(), sentSum.ValuesQuery(""), start.Add(sample*10*time.Second))
+		var got []string
+		for _, s := range result {
+			got = append(got, fmt.Sprintf("%s=%v", s.Metric["rule"], s.Value))
+		}
+		if slices.Sort(got); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("at sample %d: got %v, %v; want %s", sample, got, err, want)
 		}
 	}
 }

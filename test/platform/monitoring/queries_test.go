@@ -53,6 +53,7 @@ var (
 	relativeMemory = wm.Measure{Metric: wm.Memory, Aggregation: "avg", Relative: true}
 	memoryAbove    = wm.Condition{Measure: relativeMemory}
 	memoryBelow    = wm.Condition{Measure: relativeMemory, Below: true}
+	sentSum        = wm.Condition{Measure: wm.Measure{Metric: wm.NetworkTransmit, Aggregation: "sum"}}
 )
 
 func threshold(rule string, c wm.Condition, value float64) linear {
@@ -82,7 +83,7 @@ var exportedSeries = []linear{
 	constant(wm.BackendSeries+`{`+downLabels+`,backend="c-down"}`, 1),
 	constant(wm.EventSeries+`{`+downLabels+`,event="serviceDown"}`, 1),
 	{threshold("ended", memoryAbove, 0).name, 95, 0, lastSample - 1},
-	threshold("low", memoryAbove, 30), threshold("high", memoryAbove, 90), threshold("idle", memoryBelow, 50),
+	threshold("low", memoryAbove, 30), threshold("high", memoryAbove, 90), threshold("idle", memoryBelow, 50), threshold("high", sentSum, 20),
 }
 
 var measuredSeries = []linear{
@@ -152,6 +153,7 @@ func expectedResults(situation string) map[string]map[string]float64 {
 		memoryAbove.AlertQuery():          {shopLabels + `,rule="low"`: 40},
 		memoryBelow.AlertQuery():          {shopLabels + `,rule="idle"`: 40},
 		memoryAbove.ValuesQuery(""):       {shopLabels + `,rule="low"`: 40, shopLabels + `,rule="high"`: 40},
+		sentSum.ValuesQuery(""):           {shopLabels + `,rule="high"`: 8},
 		memoryAbove.ValuesQuery("b"):      {},
 
 		wm.Memory.Query(&wm.Scope{Namespace: "a", Name: `x"} or up{x="`}, 0):       {},
@@ -167,6 +169,7 @@ func expectedResults(situation string) map[string]map[string]float64 {
 	if situation != "running" { // Outdated series must not start a notification.
 		results[memoryAbove.ValuesQuery("")], results["group by (rule) "+wm.Current(wm.ThresholdSeries)] = nil, nil
 		delete(results, wm.RolloutAborted.Query(all, 0))
+		results[sentSum.ValuesQuery("")] = nil
 		delete(results, wm.IdleServices())
 	}
 	return results
@@ -224,17 +227,23 @@ func TestWorkloadQueriesInPrometheus(t *testing.T) {
 	}
 }
 
-func TestWorkloadQueriesInVictoriaMetrics(t *testing.T) {
+func startVictoriaMetrics(t *testing.T) (*metricstore.Server, *wm.Store) {
+	t.Helper()
 	slowtest.Skip(t)
 	server, err := metricstore.StartStore(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer server.Stop()
+	t.Cleanup(server.Stop)
 	store, err := wm.NewStore(server.URL)
 	if err != nil {
 		t.Fatal(err)
 	}
+	return server, store
+}
+
+func TestWorkloadQueriesInVictoriaMetrics(t *testing.T) {
+	server, store := startVictoriaMetrics(t)
 	end := time.Now().Truncate(time.Minute)
 	for name, all := range situations() {
 		end = end.Add(-time.Hour)
