@@ -1,6 +1,6 @@
 import { type Page, type Route, expect, test } from '@playwright/test'
 
-import { expectAccessible, signIn, tokenOf } from './support'
+import { expectAccessible, headersOf, signIn, tokenOf } from './support'
 
 const token = tokenOf()
 
@@ -145,7 +145,7 @@ test('a user moves a waiting job to another queue', async ({ page }) => {
   await page.getByRole('button', { name: 'Change queue' }).click()
   await page.getByRole('dialog').getByLabel('Queue').selectOption('seen')
   await expectAccessible(page)
-  const resume = new Promise<Route>((resolve) => void page.route(/:resume$/, resolve))
+  const resume = new Promise<Route>((resolve) => void page.route(/:resume$/, resolve, { times: 1 }))
   await page.getByRole('dialog').getByRole('button', { name: 'Change queue' }).click()
   const heldResume = await resume
   await expect(page.getByText('Moving the job to seen')).toBeVisible()
@@ -156,6 +156,21 @@ test('a user moves a waiting job to another queue', async ({ page }) => {
   await expect(page.getByRole('link', { name: 'seen', exact: true }).first()).toBeVisible()
   await expect(page.getByText('queued for')).toBeVisible()
 })
+
+for (const step of ['suspend', 'resume']) {
+  test(`a job that is cancelled before the step ${step} of a move stays cancelled`, async ({ page }) => {
+    const id = await submit(page, `seen-raced-${step}`, '1000')
+    await signIn(page, `/console/jobs/${id}`)
+    await page.route(new RegExp(`:${step}$`), async (route) => {
+      await page.request.post(`/v1/jobs/${id}:cancel`, { headers: headersOf() })
+      await route.continue()
+    }, { times: 1 })
+    await page.getByRole('button', { name: 'Change queue' }).click()
+    await page.getByRole('dialog').getByRole('button', { name: 'Change queue' }).click()
+    await expect(page.getByText('The move has stopped, because the job is now cancelled.')).toBeVisible()
+    await expect(page.getByRole('button', { name: 'Run again' })).toBeVisible()
+  })
+}
 
 test('rows do not move while the pointer is over the table', async ({ page }) => {
   const ids: string[] = []

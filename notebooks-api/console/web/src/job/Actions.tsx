@@ -5,7 +5,7 @@ import { type Job, api, dataOf } from '../api/client'
 import { type Permissions, usePermissions } from '../api/permissions'
 import { ConfirmButton } from '../ui/ConfirmButton'
 import { ActionError } from '../ui/Field'
-import { Move, isMovable } from './Move'
+import { Move } from './Move'
 
 interface Action {
   verb: 'suspend' | 'resume' | 'cancel' | 'retry' | 'run' | 'delete'
@@ -90,7 +90,7 @@ export function Actions({ job, inList = false }: { job: Job; inList?: boolean })
       <ActionError error={mutation.error} />
       {job.kind === 'SparkApplication' && !job.deleted && !['Queued', 'Suspended'].includes(job.state) && <a className="btn" href={`/v1/jobs/${id}/ui/`} target="_blank" rel="noreferrer">Spark UI</a>}
       {!inList && isClonable(job) && permissions.may('create', job.kind) && <Link className="btn" to={`/submit?clone=${id}`}>Clone and edit</Link>}
-      {!inList && isMovable(job) && permissions.may('change', job.kind) && <Move job={job} />}
+      {!inList && <Move key={id} job={job} />}
       {availableActions(job, permissions).map(button)}
     </span>
   )
