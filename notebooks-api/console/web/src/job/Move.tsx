@@ -14,13 +14,13 @@ const [maxAttempts, retryDelay] = [60, 1000]
 
 interface Precondition { path: { id: string }; header: { 'If-Match': string } }
 
-// whileIn sends a request only while the job has the expected state, because another user may cancel the job, or the job
+// whileIn sends a request only while the job has an expected state, because another user may cancel the job, or the job
 // may start. It repeats the request after the given HTTP statuses.
-async function whileIn(id: string, expected: Job['state'], retried: number[], send: (params: Precondition) => Promise<unknown>): Promise<void> {
+async function whileIn(id: string, expected: Job['state'][], retried: number[], send: (params: Precondition) => Promise<unknown>): Promise<void> {
   for (let n = 1; ; n++) {
     const current = await api.GET('/v1/jobs/{id}', { params: { path: { id } } })
     const { state } = dataOf(current)
-    if (state !== expected) throw new Error(`The move has stopped, because the job is now ${state.toLowerCase()}.`)
+    if (!expected.includes(state)) throw new Error(`The move has stopped, because the job is now ${state.toLowerCase()}.`)
     try {
       // A proxy that compresses the response marks the ETag as weak.
       await send({ path: { id }, header: { 'If-Match': current.response.headers.get('ETag')?.replace(/^W\//, '') ?? '*' } })
@@ -32,16 +32,19 @@ async function whileIn(id: string, expected: Job['state'], retried: number[], se
   }
 }
 
+// A job keeps its earlier state until its controller has seen the suspension.
+const suspending: Job['state'][] = ['Queued', 'Running', 'Suspended']
+
 // move changes a job's queue. A job that has pods is suspended first, and the change is retried while the pods
 // terminate.
 async function move({ id = '', state, kind }: Job, queue: string): Promise<void> {
   const change = (params: Precondition) => api.PATCH('/v1/jobs/{id}', { params, body: { queue } })
-  if (state !== 'Queued' || kind === 'SparkApplication') return whileIn(id, state, [412], change)
-  await whileIn(id, 'Queued', [412], (params) => api.POST('/v1/jobs/{id}:suspend', { params }))
+  if (state !== 'Queued' || kind === 'SparkApplication') return whileIn(id, [state], [412], change)
+  await whileIn(id, ['Queued'], [412], (params) => api.POST('/v1/jobs/{id}:suspend', { params }))
   try {
-    await whileIn(id, 'Suspended', [409, 412], change)
+    await whileIn(id, suspending, [409, 412], change)
   } finally {
-    await whileIn(id, 'Suspended', [412], (params) => api.POST('/v1/jobs/{id}:resume', { params }))
+    await whileIn(id, suspending, [412], (params) => api.POST('/v1/jobs/{id}:resume', { params }))
   }
 }
 
