@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/cli/internal/cluster"
 	"muster.sh/muster/cli/internal/diagnostics"
 	"muster.sh/muster/cli/internal/explain"
+	"muster.sh/muster/cli/internal/images"
 	"muster.sh/muster/cli/internal/jobs"
 	"muster.sh/muster/cli/internal/notebooks"
 	"muster.sh/muster/cli/internal/output"
@@ -57,6 +58,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c),
 		explain.NewCommand(c), explain.NewStatusCommand(c), explain.NewWhatIfCommand(c),
 		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c), alerts.NewCommand(c),
+		images.NewCommand(c), images.NewRegistryCommand(c),
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c),
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
@@ -45,9 +44,10 @@ func newSaveCommand(c *apiclient.Caller) *cobra.Command {
 	s := savedVM{}
 	cmd := &cobra.Command{
 		Use: "save NAME IMAGE", Short: "Save a stopped light VM as an image", Args: cobra.ExactArgs(2),
-		Long: `Add the files of a stopped light VM as a layer to its image, and push the result to a registry with the
-credentials of "docker login". A VM that uses the new image starts with these files, and gets its own machine ID
-and SSH host keys.`,
+		Long: `Add the files of a stopped light VM as a layer to its image, and push the result to a registry. A VM that uses
+the new image starts with these files, and gets its own machine ID and SSH host keys.
+
+Muster's registry needs no prior login. For other registries, the command uses the credentials of "docker login".`,
 		Example: "  muster vm stop t1 --wait\n  muster vm save t1 registry.example.com/games/server:2",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := connectDirectly(cmd, c)
@@ -109,7 +109,7 @@ func saveVM(ctx context.Context, c *apiclient.Caller, conn *apiclient.Cluster, s
 		return v1.Hash{}, err
 	}
 	// Detect registry problems before reading the disk, which is slow.
-	options := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithUserAgent("muster")}
+	options := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(newKeychain(ctx, conn)), remote.WithUserAgent("muster")}
 	platform, err := platformOf(ctx, c, pod)
 	if err != nil {
 		return v1.Hash{}, err
@@ -145,6 +145,7 @@ func (s *savedVM) readerPod() *corev1.Pod {
 		Spec: corev1.PodSpec{
 			RestartPolicy: corev1.RestartPolicyNever, HostUsers: ptr.To(false), AutomountServiceAccountToken: ptr.To(false),
 			NodeSelector: s.Spec.NodeSelector, Tolerations: s.Spec.Tolerations, ActiveDeadlineSeconds: ptr.To(int64(deadline.Seconds())),
+			ImagePullSecrets: s.Spec.ImagePullSecrets,
 			Containers: []corev1.Container{{
 				Name: "disk", Image: s.Status.Image, Command: []string{"sleep", "infinity"},
 				Resources:       corev1.ResourceRequirements{Requests: minimal, Limits: minimal},
