@@ -14,7 +14,7 @@ test('an administrator inspects and suspends another user’s job', async ({ pag
   await expect(page.getByRole('region', { name: 'Manifest' })).toContainText(markup)
   await expect(page.locator('main img')).toHaveCount(0)
   await expectAccessible(page)
-  await expectFits(page, [390, 701, 961, 1081, 1321, 1441])
+  await expectFits(page, [390, 701, 961, 1081, 1321, 1391, 1521])
 
   const pods = page.getByRole('table', { name: 'Pods' }).getByRole('link')
   await expect(pods).toHaveCount(25)

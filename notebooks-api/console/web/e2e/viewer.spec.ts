@@ -35,7 +35,7 @@ test('a viewer sees workloads of every kind and is offered no action', async ({ 
   await create(page, '/v1/vms', { name: 'view-box', image: 'machine:1' })
   await create(page, '/v1/notebooks', { name: 'view-lab', profile: 'small' })
   await signIn(page, '/console/', 'viewer')
-  for (const name of ['Overview', 'What if', 'Queues', 'Nodes', 'Usage', 'Alerts']) {
+  for (const name of ['Overview', 'What if', 'Queues', 'Nodes', 'Usage', 'Alerts', 'Images']) {
     await openPage(page, name)
     await expectReadOnly(page)
   }

@@ -6,6 +6,7 @@ import { Shell } from './ui/Shell'
 import { Loading, NotFound } from './ui/states'
 
 const AlertsPage = lazy(() => import('./alerts/AlertsPage'))
+const ImagesPage = lazy(() => import('./images/ImagesPage'))
 const JobPage = lazy(() => import('./job/JobPage'))
 const NodesPage = lazy(() => import('./nodes/NodesPage'))
 const NotebookPage = lazy(() => import('./notebooks/NotebookPage'))
@@ -37,6 +38,7 @@ export function App() {
           <Route path="vms/:id" element={<VMPage />} />
           <Route path="notebooks" element={<NotebooksPage />} />
           <Route path="notebooks/:id" element={<NotebookPage />} />
+          <Route path="images" element={<ImagesPage />} />
           <Route path="alerts" element={<AlertsPage />} />
           <Route path="queues" element={<QueuesPage />} />
           <Route path="nodes" element={<NodesPage />} />

@@ -19,6 +19,7 @@ const pages: Page[] = [
   { to: '/vms', name: 'VMs', rank: 2 },
   { to: '/notebooks', name: 'Notebooks', rank: 1 },
   { to: '/alerts', name: 'Alerts', rank: 2 },
+  { to: '/images', name: 'Images', rank: 3 },
   { to: '/what-if', name: 'What if', rank: 3 },
   { to: '/queues', name: 'Queues', rank: 3 },
   { to: '/nodes', name: 'Nodes', rank: 3 },
