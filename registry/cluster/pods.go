@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/registryapi"
+	"muster.sh/muster/registry/store"
+)
+
+const byProject = "project"
+
+// pod holds the images that a pod uses, by project.
+type pod struct {
+	metav1.ObjectMeta
+	uses map[string]store.Use
+}
+
+func projectsOf(object any) ([]string, error) {
+	return slices.Collect(maps.Keys(object.(*pod).uses)), nil
+}
+
+// Uses returns the images of a project that each pending or running pod uses.
+func (v *View) Uses(project string) []store.Use {
+	pods, _ := v.pods.GetIndexer().ByIndex(byProject, project) // The index exists.
+	uses := make([]store.Use, len(pods))
+	for i, p := range pods {
+		uses[i] = p.(*pod).uses[project]
+	}
+	return uses
+}
+
+func (v *View) trimPod(object any) (any, error) {
+	full, isPod := object.(*corev1.Pod)
+	if !isPod {
+		return object, nil
+	}
+	p := &pod{metav1.ObjectMeta{Namespace: full.Namespace, Name: full.Name, ResourceVersion: full.ResourceVersion}, map[string]store.Use{}}
+	pulled := map[string]string{}
+	for _, s := range slices.Concat(full.Status.InitContainerStatuses, full.Status.ContainerStatuses) {
+		pulled[s.Name] = s.ImageID
+	}
+	for _, c := range slices.Concat(full.Spec.InitContainers, full.Spec.Containers) {
+		p.add(v.host, c.Image, pulled[c.Name], pulled[c.Name] != "")
+	}
+	for _, volume := range full.Spec.Volumes {
+		if volume.Image != nil {
+			p.add(v.host, volume.Image.Reference, "", full.Status.Phase == corev1.PodRunning)
+		}
+	}
+	return p, nil
+}
+
+// add records an image of the pod, and the digest that its tag had at the time of the pull. An image of another namespace
+// counts only after the pull, so that a tenant without access cannot keep the image from being deleted.
+func (p *pod) add(host, image, imageID string, isPulled bool) {
+	name, isOurs := strings.CutPrefix(image, host+"/")
+	project, name, _ := strings.Cut(name, "/")
+	if !isOurs || project != p.Namespace && !isPulled {
+		return
+	}
+	if !strings.Contains(name, ":") {
+		name += ":latest"
+	}
+	reference, err := registryapi.ParseReference(name)
+	if err != nil {
+		return
+	}
+	p.uses[project] = append(p.uses[project], reference)
+	// The ID can name any repository from which the node has pulled the same image.
+	if _, digest, found := strings.Cut(imageID, "@"); found {
+		p.uses[project] = append(p.uses[project], registryapi.Reference{Repository: reference.Repository, Version: digest})
+	}
+}
