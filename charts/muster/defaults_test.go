@@ -118,6 +118,7 @@ func TestReusedValuesRenderLikeANewInstallation(t *testing.T) {
 		"metrics":        "metrics.serviceMonitor.enabled=true,metrics.rules.enabled=true,metrics.dashboard.enabled=true",
 		"alerts":         "metrics.store.enabled=true,alerts.enabled=true",
 		"mirror":         "mirror.enabled=true,mirror.secretName=shared",
+		"registry":       "registry.enabled=true,registry.host=images.example.com,registry.secretName=keys,registry.caBundle=ca",
 		"queue policy":   "enforceQueues=true,config.queues.bindNamespaces=true",
 		"false, zero and empty values": "visibility.enabled=false,node.enabled=true,node.gpus=false,api.enabled=true,api.database.days=0," +
 			"notebooks.idleTimeout=,lightVMs.runtimeClass.create=false",

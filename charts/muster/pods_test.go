@@ -11,6 +11,7 @@ import (
 var allComponents = append([]string{
 	`crds.enabled=false`, `api.enabled=true`, `logs.enabled=true`, `node={"enabled":true,"network":"observe","addresses":true}`,
 	`gateway={"enabled":true,"tls":{"secretName":"tls"}}`, `loadBalancer.addresses=["192.0.2.1"]`, ownStore, withAlerts, `mirror.enabled=true`,
+	withRegistry,
 }, historyServer...)
 
 func TestEveryPodGetsTheImagePullSecrets(t *testing.T) {
@@ -27,7 +28,7 @@ func TestEveryPodGetsTheImagePullSecrets(t *testing.T) {
 			}
 		}
 	}
-	if len(workloads) < 19 {
+	if len(workloads) < 20 {
 		t.Errorf("only these workloads were rendered: %v", workloads)
 	}
 }
@@ -36,6 +37,7 @@ func TestServiceAccountsGetTheirAnnotations(t *testing.T) {
 	for part, value := range map[string]string{
 		"scheduler": "serviceAccount", "operators": "operators.serviceAccount", "api": "api.serviceAccount",
 		"log-collector": "logs.collectorServiceAccount", "spark-history": "historyServer.serviceAccount", "node": "node.serviceAccount",
+		"registry": "registry.serviceAccount",
 	} {
 		r := renderPart(t, part, append(slices.Clone(allComponents), value+`.annotations={"example.com/role":"reader"}`)...)
 		used := r.deployment.Spec.Template.Spec.ServiceAccountName + r.daemons.Spec.Template.Spec.ServiceAccountName

@@ -40,7 +40,10 @@ func helmAs(t *testing.T, release, namespace string, set ...string) ([]byte, err
 	t.Helper()
 	args := []string{"template", release, ".", "--namespace", namespace, "--kube-version", "1.34.0"}
 	for _, s := range set {
-		args = append(args, "--set-json", s)
+		if !strings.HasPrefix(s, "--") { // Flags are passed unchanged.
+			args = append(args, "--set-json")
+		}
+		args = append(args, s)
 	}
 	return runHelm(t, args...)
 }

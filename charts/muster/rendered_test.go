@@ -19,6 +19,10 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 	// The disks of development machines are often nearly full.
 	requireCurrent(t, "mirror.yaml", mirrorAsRendered, "component: mirror",
 		append(own, fmt.Sprintf(`mirror={"enabled":true,"secretName":%q,"cacheSize":"5Gi","minFreePercent":1}`, MirrorName))...)
+	requireCurrent(t, "registry.yaml", registryAsRendered, "component: registry", append(own,
+		"--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy",
+		fmt.Sprintf(`registry={"enabled":true,"plainHTTP":true,"host":%q,"secretName":%q,"caBundle":%q}`,
+			registryHost, RegistryName, registryCA))...)
 	requireCurrent(t, "gateway.yaml", gatewayAsRendered, `templates/(gateway|load-balancer)\.yaml`, append(own,
 		fmt.Sprintf(`gateway={"enabled":true,"replicas":1,"image":%q,"tls":{"secretName":%q}}`, TraefikImage, GatewaySecret),
 		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),

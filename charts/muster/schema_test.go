@@ -40,6 +40,11 @@ func typed() map[string]valueSchema {
 		"alerts.mailDomains":             listOf(matching(`^(\*\.)?` + dnsLabel + `(\.` + dnsLabel + `)*$`)),
 		"alerts.maxRules":                {"type": "integer", "minimum": 1},
 		"alerts.maxNotificationsPerHour": {"type": "integer", "minimum": 1},
+
+		"registry.caches": {
+			"type":                 []string{"object", "null"},
+			"additionalProperties": object(map[string]any{"url": matching(`^https?://`), "secretName": anything()}),
+		},
 	}
 }
 

@@ -561,6 +561,86 @@ logs:
       cpu: 50m
       memory: 128Mi
 
+# An image registry with one project for each namespace. Kubernetes RBAC controls access to the images.
+registry:
+  # Deploy muster-registry. Muster's own image must come from another registry.
+  enabled: false
+  # The registry's name in image references, such as registry.example.com. Required. Users and the container runtimes of
+  # all nodes must reach the registry at this host, and trust its certificate.
+  host: ""
+  # Clients reach registry.host without TLS. Use this only for tests, because requests contain passwords.
+  plainHTTP: false
+  # The number of registry replicas. More than one replica requires registry.storage.bucket.
+  replicas: 1
+  # A Secret with the entries key (at least 32 random bytes), tls.crt, tls.key and ca.crt. The certificate must be valid
+  # for RELEASE-registry-api.NAMESPACE.svc. By default, the chart generates the Secret. Set this value and
+  # registry.caBundle if you render the chart without access to the cluster.
+  secretName: ""
+  # The entry ca.crt of the Secret registry.secretName, in PEM format. By default, Helm reads it from the cluster.
+  caBundle: ""
+  # The maximum total size of each namespace's images. 0 means no limit. The Namespace annotation
+  # registry.muster.sh/quota overrides this value.
+  quota: 50Gi
+  # Patterns of the tags that cannot be overwritten or deleted, such as ["v*"]. The Namespace annotation
+  # registry.muster.sh/immutable-tags overrides this value.
+  immutableTags: []
+  # How long the registry keeps an image that has no tag and that no pod uses. 0 keeps such images indefinitely.
+  keepUntagged: 7d
+  storage:
+    # The size of the volume for images. The volume is kept when you uninstall the release.
+    size: 200Gi
+    # The StorageClass of the volume for images. Defaults to the cluster's default class.
+    storageClassName: ""
+    # An S3 bucket that replaces the volume, such as s3://BUCKET/PREFIX?region=eu-west-1. For a store other than Amazon
+    # S3, add &endpoint=URL.
+    bucket: ""
+  # Pull-through caches by name, such as {docker.io: {url: "https://registry-1.docker.io", secretName: hub}}. Each name
+  # must contain a dot. The optional Secret has the entries username and password. All users of the cluster can pull the
+  # images that this account can read.
+  caches: {}
+  # The maximum size of each pull-through cache.
+  cacheSize: 20Gi
+  tls:
+    # A TLS Secret with a certificate for registry.host. If set, the registry's Service serves HTTPS on port 443.
+    # Otherwise it serves plain HTTP on port 80, and an Ingress or a Gateway must terminate TLS.
+    secretName: ""
+  service:
+    # The type of the registry's Service, such as LoadBalancer.
+    type: ClusterIP
+    # Annotations of the registry's Service.
+    annotations: {}
+  ingress:
+    # Publish registry.host with an Ingress.
+    enabled: false
+    # The IngressClass of the Ingress. Defaults to the cluster's default class.
+    className: ""
+    # A TLS Secret with the Ingress's certificate for registry.host.
+    tlsSecretName: ""
+    # Annotations of the Ingress. They override the chart's annotations for ingress-nginx.
+    annotations: {}
+  httpRoute:
+    # Publish registry.host with a Gateway API HTTPRoute. The Gateway API must already be installed.
+    enabled: false
+    # The HTTPS listeners that the HTTPRoute attaches to, such as [{namespace: infra, name: web, sectionName: https}].
+    parentRefs: []
+  # A ConfigMap with additional CA certificates that the registry trusts for cached registries, S3 and muster-api.
+  caConfigMapName: ""
+  # The URL of the muster-api that stores the audit log. Defaults to muster-api's Service if api.enabled and
+  # api.database.enabled are set. With api.tls, muster-api's certificate must be valid for this URL.
+  auditURL: ""
+  serviceAccount:
+    # Annotations of the registry's service account, such as eks.amazonaws.com/role-arn for access to the bucket.
+    annotations: {}
+  # Environment variables for the registry, such as AWS_ACCESS_KEY_ID from a Secret.
+  env: []
+  # Additional command-line flags for muster-registry, such as --gc-interval=6h.
+  extraArgs: []
+  # The resource requests and limits of the registry's container.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+
 # Peer-to-peer distribution of images. A mirror on every node serves layers to containerd, and shares them with other
 # nodes. The mirror sees the pull credentials of all pods on its node. See docs/admin/image-mirror.md.
 mirror:
@@ -706,4 +786,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-0a838e8d6bcf
+valuesDigest: sha256-7c1767b0d870

@@ -303,6 +303,45 @@ prePull:
   enabled: false
   maxPullsPerQueue: 16
 priorityClassName: system-cluster-critical
+registry:
+  auditURL: ""
+  caBundle: ""
+  caConfigMapName: ""
+  cacheSize: 20Gi
+  caches: {}
+  enabled: false
+  env: []
+  extraArgs: []
+  host: ""
+  httpRoute:
+    enabled: false
+    parentRefs: []
+  immutableTags: []
+  ingress:
+    annotations: {}
+    className: ""
+    enabled: false
+    tlsSecretName: ""
+  keepUntagged: 7d
+  plainHTTP: false
+  quota: 50Gi
+  replicas: 1
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+  secretName: ""
+  service:
+    annotations: {}
+    type: ClusterIP
+  serviceAccount:
+    annotations: {}
+  storage:
+    bucket: ""
+    size: 200Gi
+    storageClassName: ""
+  tls:
+    secretName: ""
 replaceVolcano: false
 replicas: 2
 resources:
@@ -314,7 +353,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-0a838e8d6bcf
+valuesDigest: sha256-7c1767b0d870
 visibility:
   annotations: {}
   certificate:

@@ -39,7 +39,7 @@
 {{- $_ := set $fixed "alerts" (include "muster.alertsConfig" . | fromJson) }}
 {{- end -}}
 {{- /* A service at one of these hosts would receive the sign-ins of other users. */ -}}
-{{- with include "muster.apiHosts" . | fromJsonArray }}
+{{- with append (include "muster.apiHosts" . | fromJsonArray) (include "muster.registryHostname" .) | compact }}
 {{- $_ := set $fixed.microservices "reservedHosts" . }}
 {{- end -}}
 {{- with .Values.lightVMs }}
