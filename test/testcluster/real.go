@@ -31,6 +31,8 @@ type RealSpec struct {
 	API, Logs bool
 	// Mirror runs the chart's image mirror.
 	Mirror bool
+	// ImageRegistry runs the chart's image registry, and adds a default StorageClass.
+	ImageRegistry bool
 	// Gateway runs the chart's Traefik and MetalLB. The first use downloads Traefik, so only slow tests may set it.
 	Gateway bool
 	// Metrics runs VictoriaMetrics, and with Operators also vmalert and Alertmanager. The first use builds them, so only
@@ -59,6 +61,7 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 		Dir: dir, Nodes: spec.Nodes, NodeCPUs: spec.CPUs, SharedFolders: spec.SharedFolders, Programs: spec.Programs,
 		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
 		Metrics: spec.Metrics, Mirror: spec.Mirror, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
+		ImageRegistry: spec.ImageRegistry, DefaultStorageClass: spec.ImageRegistry,
 	}
 	if spec.WithoutMuster {
 		return start(ctx, t, local, Muster, volcano.PodGroupDefinition(), spec.Manifest)

@@ -80,6 +80,9 @@ func (b *blueprint) portNames() []string {
 	if b.spec.Metrics != nil {
 		names = append(names, portAlertRules)
 	}
+	if b.spec.ImageRegistry {
+		names = append(names, portImageRegistry)
+	}
 	if b.spec.Gateway {
 		names = append(names, portGatewayHTTP, portGatewayHTTPS)
 	}

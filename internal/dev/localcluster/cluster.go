@@ -152,7 +152,7 @@ func (c *Cluster) up(ctx context.Context) error {
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
-	if err := c.unregisterVisibility(ctx); err != nil {
+	if err := errors.Join(c.unregisterVisibility(ctx), c.prepareImageRegistry(ctx)); err != nil {
 		return err
 	}
 	if err := c.removeSurplusNodes(ctx); err != nil {
@@ -177,7 +177,8 @@ func (c *Cluster) up(ctx context.Context) error {
 		}
 	}
 	for _, start := range []func(context.Context) error{
-		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.startMirror, c.startGateway, c.awaitScrapes,
+		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.startImageRegistry,
+		c.startMirror, c.startGateway, c.awaitScrapes,
 	} {
 		if err := start(ctx); err != nil {
 			return err

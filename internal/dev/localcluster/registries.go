@@ -24,16 +24,21 @@ func (c *Cluster) AddRegistry(port int) (string, error) {
 	if err := c.hub.ForwardToHost(inside, net.JoinHostPort(loopback, number)); err != nil {
 		return "", err
 	}
+	return name, c.writeRegistryHosts(name, inside)
+}
+
+// writeRegistryHosts configures the real nodes to pull the images of a registry from an address, with plain HTTP.
+func (c *Cluster) writeRegistryHosts(name, address string) error {
 	for _, n := range c.RealNodes() {
 		dir := filepath.Join(c.RegistryConfigDir(n), name)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
-			return "", err
+			return err
 		}
-		if err := os.WriteFile(filepath.Join(dir, "hosts.toml"), fmt.Appendf(nil, "server = 'http://%s'\n", inside), 0o644); err != nil {
-			return "", err
+		if err := os.WriteFile(filepath.Join(dir, "hosts.toml"), fmt.Appendf(nil, "server = 'http://%s'\n", address), 0o644); err != nil {
+			return err
 		}
 	}
-	return name, nil
+	return nil
 }
 
 // RegistryConfigDir returns the host directory that is /etc/containerd/certs.d on a real node.

@@ -74,6 +74,10 @@ type Spec struct {
 	Logs bool `json:"logs,omitempty"`
 	// Registries lists the ports of registries on the host's 127.0.0.1. See Cluster.AddRegistry.
 	Registries []int `json:"registries,omitempty"`
+	// ImageRegistry deploys the chart's image registry on the first real node. It needs DefaultStorageClass.
+	ImageRegistry bool `json:"imageRegistry,omitempty"`
+	// ImageRegistryArgs lists additional flags for muster-registry.
+	ImageRegistryArgs []string `json:"imageRegistryArgs,omitempty"`
 	// Mirror deploys the chart's image mirror on the real nodes.
 	Mirror bool `json:"mirror,omitempty"`
 	// Metrics, if not nil, runs the chart's VictoriaMetrics, which scrapes the real nodes and Muster. With Operators, it
@@ -251,6 +255,9 @@ func (s *Spec) validate() error {
 
 // validateRealNodes checks that the features that need real nodes have them.
 func (s *Spec) validateRealNodes() error {
+	if s.ImageRegistry && !s.provisionsVolumes() {
+		return errors.New("image registry: the registry needs a volume; add real nodes and the default StorageClass")
+	}
 	if s.Nodes > 0 {
 		return nil
 	}

@@ -25,6 +25,8 @@ type State struct {
 	Kubeconfig string `json:"kubeconfig"`
 	// API is the URL of the HTTP API, or empty if muster-api is disabled.
 	API string `json:"api,omitempty"`
+	// ImageRegistry is the name of the image registry, or empty if the cluster has none.
+	ImageRegistry string `json:"imageRegistry,omitempty"`
 	// Gateway holds the URLs of the Gateway, or is nil if the cluster has none.
 	Gateway *GatewayURLs `json:"gateway,omitempty"`
 	// Metrics holds the URLs of the servers for metrics and alerts, or is nil if the cluster has none.
@@ -83,6 +85,7 @@ func (c *Cluster) saveState() error {
 		c.state.Kubeconfig = c.Kubeconfig()
 		c.state.API = c.plan.apiURL()
 		c.state.Gateway = c.Gateway()
+		c.state.ImageRegistry = c.ImageRegistry()
 		c.state.Metrics = c.Metrics()
 	}
 	c.state.Components = nil

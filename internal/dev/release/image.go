@@ -16,7 +16,8 @@ import (
 // ImagePrograms lists the commands in the image. All components share one image, so there is only one image to build,
 // mirror and scan. Each binary is a separate layer.
 var ImagePrograms = []string{
-	"muster-scheduler", "muster-operators", "muster-api", "muster-node", "muster-cni", "muster-notebook", "muster-vm", withC, "muster",
+	"muster-scheduler", "muster-operators", "muster-api", "muster-node", "muster-cni", "muster-notebook", "muster-vm", "muster-registry",
+	withC, "muster",
 }
 
 const (

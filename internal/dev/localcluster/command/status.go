@@ -43,6 +43,9 @@ func printStatus(ctx context.Context, out io.Writer, state localcluster.State) e
 	if state.API != "" {
 		fmt.Fprintf(out, "http api    %s\n", state.API)
 	}
+	if state.ImageRegistry != "" {
+		fmt.Fprintf(out, "registry    %s\n", state.ImageRegistry)
+	}
 	if state.Gateway != nil {
 		fmt.Fprintf(out, "gateway     %s %s\n", state.Gateway.HTTP, state.Gateway.HTTPS)
 	}

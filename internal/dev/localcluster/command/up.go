@@ -95,6 +95,10 @@ its objects, ports and certificates, and resized to match the flags.`,
 	f.StringVar(&flags.alertsConfig, "alerts-config", "", "YAML file with the channels and mailDomains of AlertRules; implies --metrics")
 	f.IntSliceVar(&flags.spec.Registries, "registry", nil, "port of a plain HTTP registry on 127.0.0.1, from which real nodes pull the "+
 		"images localhost:PORT/NAME (repeatable)")
+	f.BoolVar(&flags.spec.ImageRegistry, "image-registry", false, "run muster-registry, and print its address; starts one real node "+
+		"unless --nodes is set")
+	f.StringArrayVar(&flags.spec.ImageRegistryArgs, "image-registry-arg", nil, "flag for muster-registry, such as --quota=1Gi; implies "+
+		"--image-registry (repeatable)")
 	f.BoolVar(&flags.spec.Mirror, "mirror", false, "run the image mirror, with which real nodes share the layers that they pull")
 	f.BoolVar(&flags.spec.PrePull, "pre-pull", false, "pull the images of waiting jobs on their planned nodes; starts one real node "+
 		"unless --nodes is set")
@@ -111,6 +115,7 @@ its objects, ports and certificates, and resized to match the flags.`,
 func (f *upFlags) complete() (localcluster.Spec, error) {
 	spec := f.spec
 	spec.Keep = true
+	spec.ImageRegistry = spec.ImageRegistry || len(spec.ImageRegistryArgs) > 0
 	var err error
 	if spec.Metrics, err = f.metricsSpec(); err != nil {
 		return spec, err
@@ -179,7 +184,7 @@ func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
 
 // needsRealNodes reports whether the cluster has a feature that cannot be simulated.
 func needsRealNodes(spec *localcluster.Spec) bool {
-	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull
+	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull || spec.ImageRegistry
 }
 
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.
@@ -251,7 +256,7 @@ func upForeground(spec localcluster.Spec, dirFlag string) error {
 		return err
 	}
 	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag) + gatewayText(cluster.Gateway(), cluster.APIURL()) +
-		metricsText(cluster.Metrics()))
+		metricsText(cluster.Metrics()) + registryText(cluster.ImageRegistry()))
 	<-ctx.Done()
 	cancel() // a second Ctrl-C terminates this process and all its children
 	return cluster.Close()
@@ -272,7 +277,8 @@ func upBackground(ctx context.Context, spec localcluster.Spec, dirFlag string) e
 	if state, err = localcluster.ReadState(spec.Dir); err != nil {
 		return err
 	}
-	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API) + metricsText(state.Metrics))
+	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API) + metricsText(state.Metrics) +
+		registryText(state.ImageRegistry))
 	return nil
 }
 
@@ -302,6 +308,14 @@ func gatewayText(gateway *localcluster.GatewayURLs, api string) string {
 	hosts := strings.NewReplacer("localhost", "NAME.muster.localhost")
 	return text + "\nservices with --host NAME.muster.localhost: curl " + hosts.Replace(gateway.HTTP) +
 		"\n  or: curl --cacert " + gateway.CA + " " + hosts.Replace(gateway.HTTPS)
+}
+
+// registryText returns the name of the image registry, with a leading newline, or "" if there is no registry.
+func registryText(host string) string {
+	if host == "" {
+		return ""
+	}
+	return "\nimage registry (plain HTTP): export REGISTRY=" + host
 }
 
 // metricsText returns the URL of the metrics store's web UI, with a leading newline, or "" if there is no store.

@@ -55,7 +55,7 @@ func newRecipe(ctx context.Context, source, tool string) (*recipe, error) {
 			r.tags = append(r.tags, "seccomp")
 		}
 	case CNI, Coscheduling, Kueue, Karpenter, GangControllers, Multus, Helm, SparkOperator, VersityGW, Skipper, MetalLB,
-		VictoriaLogs, VictoriaMetrics, Alertmanager:
+		VictoriaLogs, VictoriaMetrics, Alertmanager, OCIConformance:
 	case CoreDNS, Monitoring, MPIOperator, Trainer:
 		r.packages = []string{"."}
 	case JobOperators:

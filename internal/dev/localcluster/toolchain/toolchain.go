@@ -39,6 +39,8 @@ const (
 
 	SparkOperator = "spark-operator" // operator
 
+	OCIConformance = "oci-conformance" // conformance: the test suite of the OCI distribution specification
+
 	VersityGW = "versitygw" // versitygw: an S3-compatible object store
 	Skipper   = "skipper"   // skipper: an ingress controller
 	MetalLB   = "metallb"   // controller, speaker: a load balancer
