@@ -45,8 +45,8 @@ func (c *Cluster) ImageRegistry() string {
 	return net.JoinHostPort("localhost", strconv.Itoa(c.plan.ports[portImageRegistry]))
 }
 
-// prepareImageRegistry removes the registry of an earlier start, and forwards the registry's port on the host and on the
-// nodes. It must run before the nodes start.
+// prepareImageRegistry removes the registry of an earlier start, and forwards a loopback port to the registry's
+// Service. It must run before the nodes start.
 func (c *Cluster) prepareImageRegistry(ctx context.Context) error {
 	port, assigned := c.plan.ports[portImageRegistry]
 	if !assigned {
@@ -60,9 +60,7 @@ func (c *Cluster) prepareImageRegistry(ctx context.Context) error {
 			return err
 		}
 	}
-	listen := net.JoinHostPort(loopback, strconv.Itoa(port))
-	c.hub.ForwardFromNodes(listen, registryAddress) // hosts.toml does not apply to containerd's requests for tokens.
-	_, err := c.hub.Forward(ctx, listen, registryAddress)
+	_, err := c.hub.Forward(ctx, net.JoinHostPort(loopback, strconv.Itoa(port)), registryAddress)
 	return err
 }
 

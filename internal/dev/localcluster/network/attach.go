@@ -16,8 +16,6 @@ import (
 type attachment struct {
 	link  string
 	route *netlink.Route
-	// forwarders listen in the node's namespace.
-	forwarders []*forwarder
 }
 
 // Attach connects the network namespace of process pid to the hub's bridge with a veth pair. The interface in that
@@ -43,13 +41,6 @@ func (h *Hub) Attach(pid int, node string, ip netip.Addr, pods netip.Prefix) err
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for listen, to := range h.nodeForwards {
-		f, err := h.forwardFrom(namespace, listen, to)
-		if err != nil {
-			return fmt.Errorf("forward %s on %s: %w", listen, node, errors.Join(err, h.disconnect(conn)))
-		}
-		conn.forwarders = append(conn.forwarders, f)
-	}
 	h.attached[node] = conn
 	return nil
 }
@@ -118,9 +109,6 @@ func (h *Hub) Detach(node string) error {
 // disconnect removes the route and the veth pair that Attach created. The veth pair is already gone if the node's
 // namespace was deleted.
 func (h *Hub) disconnect(conn attachment) error {
-	for _, f := range conn.forwarders {
-		_ = f.Close() // fails only if the hub has already closed the forwarder
-	}
 	if err := h.links.RouteDel(conn.route); err != nil && !errors.Is(err, unix.ESRCH) {
 		return fmt.Errorf("remove route: %w", err)
 	}

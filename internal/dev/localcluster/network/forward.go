@@ -10,8 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/vishvananda/netns"
-
 	"muster.sh/muster/internal/host/osthread"
 )
 
@@ -51,31 +49,6 @@ func (h *Hub) ForwardToHost(listen, address string) error {
 		return fmt.Errorf("forward %s to the host: %w", address, err)
 	}
 	return h.forward(listener, func() (net.Conn, error) { return net.DialTimeout("tcp4", address, dialTimeout) })
-}
-
-// ForwardFromNodes forwards TCP connections from the address listen in each node's namespace to an address in the hub's
-// namespace. It applies only to nodes that are attached later.
-func (h *Hub) ForwardFromNodes(listen, to string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.nodeForwards[listen] = to
-}
-
-func (h *Hub) forwardFrom(namespace netns.NsHandle, listen, to string) (*forwarder, error) {
-	thread, err := osthread.New(func() error { return netns.Set(namespace) })
-	if err != nil {
-		return nil, err
-	}
-	defer thread.End()
-	f := &forwarder{dial: func() (net.Conn, error) { return h.Dial(to) }, open: map[net.Conn]bool{}}
-	if err := thread.Do(func() (err error) {
-		f.listener, err = net.Listen("tcp4", listen)
-		return err
-	}); err != nil {
-		return nil, err
-	}
-	f.running.Go(f.serve)
-	return f, nil
 }
 
 func (h *Hub) forward(listener net.Listener, dial func() (net.Conn, error)) error {

@@ -36,8 +36,6 @@ type Hub struct {
 	closed     bool
 	forwarders []*forwarder
 	attached   map[string]attachment
-	// nodeForwards maps an address in each node's namespace to its target in the hub's namespace.
-	nodeForwards map[string]string
 }
 
 // NewHub creates a network namespace with a bridge whose address is HubIP. It requires root.
@@ -45,7 +43,7 @@ func NewHub(ctx context.Context) (*Hub, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	h := &Hub{attached: map[string]attachment{}, nodeForwards: map[string]string{}}
+	h := &Hub{attached: map[string]attachment{}}
 	starter, err := osthread.New(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return fmt.Errorf("unshare: %w", err)
@@ -137,9 +135,6 @@ func (h *Hub) Close() error {
 	h.mu.Lock()
 	forwarders, closed := h.forwarders, h.closed
 	h.forwarders, h.closed = nil, true
-	for _, conn := range h.attached {
-		forwarders = append(forwarders, conn.forwarders...)
-	}
 	h.mu.Unlock()
 	if closed {
 		return nil
