@@ -251,7 +251,11 @@ func platformNamed(machine string) v1.Platform {
 
 // push appends the layer to the base image and pushes the result.
 func (s *savedVM) push(base v1.Image, layer string, to name.Tag, options []remote.Option) (v1.Hash, error) {
-	files, err := tarball.LayerFromFile(layer, tarball.WithMediaType(types.OCILayer))
+	layerType := types.OCILayer
+	if format, err := base.MediaType(); err == nil && format == types.DockerManifestSchema2 {
+		layerType = types.DockerLayer // Podman and skopeo reject an OCI layer in a Docker manifest.
+	}
+	files, err := tarball.LayerFromFile(layer, tarball.WithMediaType(layerType))
 	if err != nil {
 		return v1.Hash{}, err
 	}
