@@ -29,7 +29,7 @@ type Caller struct {
 	User user.DefaultInfo `json:"user"`
 	// PodsOf is the namespace whose pull secret the caller has presented. Such a caller can only pull.
 	PodsOf string `json:"podsOf,omitempty"`
-	// Scopes lists what a bearer token was requested for, as REPOSITORY:ACTION. A scope grants no permission.
+	// Scopes lists the actions that the client has requested, as REPOSITORY:ACTION. A scope grants no permission.
 	Scopes []string `json:"scopes,omitempty"`
 }
 

@@ -44,6 +44,9 @@ func (s *Server) serveUpload(
 			inner.Body = io.NopCloser(body)
 			s.delegate(response, inner, repository)
 		})
+		if err != nil {
+			drain(w, r.Body)
+		}
 	}
 	if err == nil {
 		maps.Copy(w.Header(), response.header)
@@ -51,6 +54,14 @@ func (s *Server) serveUpload(
 		_, _ = response.WriteTo(w) // The client has disconnected.
 	}
 	return err
+}
+
+// drain discards the rest of a refused body for up to a minute. A client that is still sending would otherwise report a
+// broken connection instead of the reason.
+func drain(w http.ResponseWriter, body io.Reader) {
+	if http.NewResponseController(w).SetReadDeadline(time.Now().Add(time.Minute)) == nil {
+		_, _ = io.Copy(io.Discard, body) // The refusal is sent in any case.
+	}
 }
 
 // mayMount reports whether a request names a layer that the caller may pull from the same project.
