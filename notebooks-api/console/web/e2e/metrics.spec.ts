@@ -1,6 +1,6 @@
 import { type Page, expect, test } from '@playwright/test'
 
-import { create, expectAccessible, expectFits, openPage, openTab, signIn } from './support'
+import { create, expectAccessible, expectFits, headersOf, openPage, openTab, signIn } from './support'
 
 // The cluster has a real node and a metrics store. The default channel chat works, and the channel broken fails.
 
@@ -89,6 +89,9 @@ test('a user creates a rule after two mistakes, and lowers its threshold until i
   await expect(rule).toContainText('<img src=x onerror=alert(1)>')
   await expect(rule).toContainText(/OK(39|40|41)/, afterScrapes)
 
+  // A preview ignores the first minute after the store has started.
+  const data = { target: { kind: 'job', name: 'hold' }, metric: 'memory', threshold: '1Mi' }
+  await expect.poll(async () => (await page.request.post('/v1/alerts:preview', { headers: headersOf(), data })).text(), afterScrapes).toContain('job/hold')
   await button(page, 'Edit hold-memory').click()
   await threshold.fill('64Mi')
   await expect(page.getByRole('status', { name: 'Preview' })).toContainText('would have fired once')
