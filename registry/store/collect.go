@@ -54,7 +54,7 @@ func (p *Project) Collect(ctx context.Context, uses []Use, keepUntagged time.Dur
 func (p *Project) sweep(ctx context.Context, idle time.Duration) error {
 	cutoff, kept, garbage := p.store.now().Add(-idle), p.referenced(), sets.New[digest.Digest]()
 	for id, u := range p.uploads {
-		// The other uploads of a refused push must also get the reason, so an empty upload stays.
+		// Removing an empty upload would free no space.
 		if u.busy || u.active.After(cutoff) || idle == 0 && u.size == 0 {
 			kept.Insert(u.digest)
 		} else if err := p.removeUpload(ctx, id); err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/distribution/distribution/v3"
 	"github.com/distribution/reference"
@@ -26,6 +27,9 @@ type Project struct {
 	mu sync.Mutex
 	*index
 	uploads map[string]*upload
+	// purged is the last time at which a limit removed the unfinished uploads. Their next requests get purgeReason.
+	purged      time.Time
+	purgeReason error
 }
 
 // Repository returns a repository of the project.

@@ -111,6 +111,15 @@ func TestAPushOverQuotaLeavesNothingBehind(t *testing.T) {
 	}
 }
 
+func TestTheOtherUploadsOfARefusedPushGetTheReason(t *testing.T) {
+	f := newFixture(t)
+	f.policy.Quota = 3000
+	f.must(f.StartUpload(f.ctx, "app", func() (string, digest.Digest) { return "1", "" }))
+	f.uploads["1"].size = 3000
+	f.refused(f.push("app:1", "aa", "bb"), http.StatusRequestEntityTooLarge)
+	f.refused(f.ContinueUpload(f.ctx, f.policy, Chunk{Repository: "app", ID: "1"}, nil), http.StatusRequestEntityTooLarge)
+}
+
 func TestDeletedImagesMakeSpaceOnAFullDisk(t *testing.T) {
 	f := newFixture(t)
 	f.store.free = func() int64 { return 5000 - f.onDisk() }

@@ -93,7 +93,9 @@ func (p *Project) ContinueUpload(ctx context.Context, policy Policy, c Chunk, wr
 	var u *upload
 	body := &meter{Reader: c.Body}
 	if err := p.locked(ctx, func(ctx context.Context) error {
-		if u = p.uploads[c.ID]; u == nil || u.repository != c.Repository {
+		if u = p.uploads[c.ID]; u == nil && p.store.now().Sub(p.purged) < idleTimeout {
+			return p.purgeReason
+		} else if u == nil || u.repository != c.Repository {
 			return Refuse(http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN", "the upload has expired or was cancelled: push the image again")
 		} else if u.busy {
 			return Refuse(http.StatusRequestedRangeNotSatisfiable, "BLOB_UPLOAD_INVALID", "another request is writing to the upload")
@@ -163,6 +165,7 @@ func (p *Project) makeSpace(ctx context.Context, policy Policy, u *upload, n int
 	}
 	refusal := check()
 	if refusal != nil { // The push fails, and its layers must not block the next push.
+		p.purged, p.purgeReason = p.store.now(), refusal
 		if err := p.sweep(ctx, 0); err != nil {
 			return err
 		}
