@@ -98,14 +98,15 @@ linters:
           deny:
             - { pkg: muster.sh/muster/node, desc: lower layers do not import higher layers }
             - { pkg: muster.sh/muster/notebooks-api, desc: lower layers do not import higher layers }
+            - { pkg: muster.sh/muster/registry, desc: lower layers do not import higher layers }
             - { pkg: muster.sh/muster/cli, desc: lower layers do not import higher layers }
         outside-scheduler:
-          files: ["${base-path}/{api,charts,cli,operators,gpu,netd,node,notebooks-api,internal}/**", "!$test"]
+          files: ["${base-path}/{api,charts,cli,operators,gpu,netd,node,notebooks-api,registry,internal}/**", "!$test"]
           deny:
             - { pkg: muster.sh/muster/scheduler, desc: other components reach the scheduler only through the Kubernetes API }
         shipped:
           files:
-            - "${base-path}/{api,charts,cli,cmd,gpu,internal,netd,node,notebooks-api,operators,scheduler}/**"
+            - "${base-path}/{api,charts,cli,cmd,gpu,internal,netd,node,notebooks-api,operators,registry,scheduler}/**"
             - "!**/internal/dev/**"
             - "!**/cmd/muster-{local,bench}/**"
             - "!**/conformance/**"

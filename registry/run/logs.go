@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -35,6 +36,10 @@ func (d distributionLog) Fire(e *logrus.Entry) error {
 	if status, isResponse := e.Data["http.response.status"].(int); isResponse && status < http.StatusInternalServerError {
 		level = slog.LevelDebug
 	}
-	d.log.Log(context.Background(), level, e.Message, "repository", e.Data["vars.name"], "error", fmt.Sprint(e.Data["err.detail"]))
+	attributes := []any{"repository", e.Data["vars.name"]}
+	if cause := cmp.Or(e.Data["err.detail"], e.Data[logrus.ErrorKey]); cause != nil {
+		attributes = append(attributes, "error", fmt.Sprint(cause))
+	}
+	d.log.Log(context.Background(), level, e.Message, attributes...)
 	return nil
 }

@@ -50,6 +50,9 @@ func (s *Server) serveOCI(w http.ResponseWriter, plain *http.Request) error {
 
 // record audits the denied requests, and the transfers and deletions of manifests.
 func (s *Server) record(r *request, status int, digest string) {
+	if r.collection == blobs && r.Method == http.MethodHead {
+		return // Clients look for reusable layers in repositories that their user has not named.
+	}
 	isDenied := status == http.StatusForbidden || status == http.StatusConflict || status == http.StatusRequestEntityTooLarge
 	if !isDenied && (r.collection != manifests || r.Method == http.MethodHead || status >= http.StatusBadRequest) {
 		return
