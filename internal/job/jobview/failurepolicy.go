@@ -8,10 +8,11 @@ import (
 )
 
 // defaultFailurePolicy sets a podFailurePolicy in a Job spec, so that the Job does not fail when the cluster terminates
-// a pod, for example by eviction. An existing policy is kept.
+// a pod, for example by eviction. An existing policy is kept. Kubernetes allows no policy with the podReplacementPolicy
+// TerminatingOrFailed, which is also in every copy of a Job that was created without a policy.
 func defaultFailurePolicy(job metav1.Object, spec map[string]any) {
 	policy, _, _ := unstructured.NestedString(spec, "template", "spec", "restartPolicy")
-	if policy != "Never" || spec["podFailurePolicy"] != nil {
+	if policy != "Never" || spec["podFailurePolicy"] != nil || spec["podReplacementPolicy"] == "TerminatingOrFailed" {
 		return
 	}
 	rules := []any{map[string]any{

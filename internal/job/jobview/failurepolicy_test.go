@@ -28,6 +28,7 @@ func TestOnlyAJobWithoutRetriesGetsALimitForRejectedPods(t *testing.T) {
 		"retries":            {"", "backoffLimit: 2", 2, 1},
 		"default retries":    {"", "parallelism: 1", -1, 1},
 		"retries per index":  {"", "backoffLimit: 0, backoffLimitPerIndex: 0", 0, 1},
+		"a stored Job":       {"", "backoffLimit: 0, podReplacementPolicy: TerminatingOrFailed", 0, 0},
 		"its own policy":     {"", "backoffLimit: 0, podFailurePolicy: {rules: []}", 0, 0},
 	} {
 		manifest, job := &unstructured.Unstructured{}, &batchv1.Job{}
@@ -44,7 +45,8 @@ func TestOnlyAJobWithoutRetriesGetsALimitForRejectedPods(t *testing.T) {
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(manifest.Object, job); err != nil {
 			t.Fatal(err)
 		}
-		if ptr.Deref(job.Spec.BackoffLimit, -1) != tc.backoffLimit || len(job.Spec.PodFailurePolicy.Rules) != tc.rules {
+		rules := ptr.Deref(job.Spec.PodFailurePolicy, batchv1.PodFailurePolicy{}).Rules
+		if ptr.Deref(job.Spec.BackoffLimit, -1) != tc.backoffLimit || len(rules) != tc.rules {
 			t.Errorf("%s: got %v, want backoffLimit %d and %d rules", name, manifest.Object["spec"], tc.backoffLimit, tc.rules)
 		}
 	}

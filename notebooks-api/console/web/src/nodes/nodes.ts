@@ -48,7 +48,7 @@ const pages: Record<string, string> = { Microservice: 'services', LightVM: 'vms'
 export function workloadPath({ kind, namespace, name }: { kind: string; namespace: string; name: string }): string {
   const page = pages[kind]
   if (page) return `/${page}/${encodeURIComponent(`${namespace}.${name}`)}`
-  return `/jobs?search=${encodeURIComponent(`${namespace}/${kind === 'Pod' ? name.replace(/-driver$/, '') : name}`)}`
+  return `/jobs?text=${encodeURIComponent(`${namespace}/${kind === 'Pod' ? name.replace(/-driver$/, '') : name}`)}`
 }
 
 // sumByHolder adds up the entries of each workload.
