@@ -120,3 +120,26 @@ test('the headline of a job that waits again names its eviction', () => {
   expect(detailAfter('Queued', 'Running', 'Queued')).toContain('preempted by urgent')
   expect(detailAfter('Queued', 'Running', 'Suspended', 'Queued')).not.toContain('waits again')
 })
+
+test('hidden variables keep their position', () => {
+  const path = 'spec template spec containers 0 env'
+  const [dir, conf] = [{ name: 'DIR', value: '/data' }, { name: 'CONF', value: '$(DIR)\nx' }]
+  const original = manifestOf(container, { [path]: [dir, conf, { name: 'SEED', value: '1' }] })
+  expect(get(edit(original, { 'Environment variables': 'DIR=/data\nSEED=2' }), pathOf(path))).toEqual([dir, conf, { name: 'SEED', value: '2' }])
+  expect(get(edit(original, { 'Environment variables': '' }), pathOf(path))).toEqual([conf])
+})
+
+test('a role with another value has its own field', () => {
+  const chief = 'spec tfReplicaSpecs Chief template spec containers'
+  const original = manifestOf(tensorflow, { [chief]: [{ name: 'tensorflow', command: ['lead'] }] })
+  expect(shown(original, 'Command (Chief)')).toBe('lead')
+  expect(get(edit(original, { Image: 'new', Command: 'a', 'Command (Chief)': 'b' }), pathOf(chief))).toMatchObject([{ image: 'new', command: ['sh', '-c', 'b'] }])
+  expect(shown(edit(manifestOf(spark, { 'spec executor image': 'gpu' }), { Image: 'new' }), 'Image (executors)')).toBe('gpu')
+})
+
+test('a limit is raised to a larger request', () => {
+  const limit = 'spec template spec containers 0 resources limits memory'
+  for (const [request, want] of [['4Gi', '4Gi'], ['512Mi', '2Gi']] as const) {
+    expect(get(edit(manifestOf(container, { [limit]: '2Gi' }), { 'Memory per pod': request }), pathOf(limit))).toBe(want)
+  }
+})

@@ -74,7 +74,7 @@ function FromClone({ id }: { id: string }) {
       {!clone.data ? <Failed of={clone} /> : (
         <>
           <p className="subhead">
-            {clone.data.fromSchedule ? 'The run was deleted, so this copy has the current settings of its schedule.' : 'The copy keeps all settings, including settings that the form does not show.'}
+            {clone.data.fromSchedule ? 'The run was deleted, so this copy has the current settings of its schedule.' : 'The copy keeps all settings, including settings that the form does not show. It is not suspended.'}
             {' '}<Link to={`/jobs/${encodeURIComponent(id)}`}>The original</Link> does not change.
           </p>
           <Drafts name="clone" source={{ manifest: clone.data.manifest }} />

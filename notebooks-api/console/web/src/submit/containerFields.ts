@@ -1,3 +1,4 @@
+import { amount } from '../format/amounts'
 import { escapeDollars, unescapeDollars } from '../format/command'
 import { type FormField, checkFileNames, checks, fileName, splitLines, textField } from './fields'
 import { type Manifest, type Path, listAt, set, textAt } from './manifest'
@@ -57,10 +58,17 @@ export function environmentField(c: Container): FormField {
   return {
     label: 'Environment variables', hint: 'One NAME=value on each line', input: 'lines', paths: [path],
     read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n'),
-    // The other variables come first, because a value can refer only to earlier variables.
+    // A hidden variable stays after the variables that preceded it, because a value can refer only to earlier variables.
     write: (m, text) => {
       const stored = listAt<Variable>(m, path)
-      set(m, path, [...stored.filter((v) => !fitsOnALine(v)), ...splitLines(text).map((line) => parse(line, stored))])
+      const edited = splitLines(text).map((line) => parse(line, stored))
+      let position = 0
+      for (const variable of stored) {
+        const index = edited.findIndex(({ name }) => name === variable.name)
+        if (index < 0 && !fitsOnALine(variable)) edited.splice(position++, 0, variable)
+        else position = Math.max(position, index + 1)
+      }
+      set(m, path, edited)
     },
     check: (text) => {
       const invalid = splitLines(text).find((line) => !/^\s*[\w.-]+\s*=/.test(line))
@@ -69,14 +77,14 @@ export function environmentField(c: Container): FormField {
   }
 }
 
-// resourceField edits a request. A limit that equals the request changes with it.
+// resourceField edits a request. A limit that equals the request changes with it, and a limit that is too low is raised.
 function resourceField(c: Container, label: string, resource: string, check: (text: string) => string | undefined): FormField {
   const [request, limit] = [pathOf(c, 'resources', 'requests', resource), pathOf(c, 'resources', 'limits', resource)]
   const read = (m: Manifest) => textAt(m, request) || textAt(m, limit)
   const write = (m: Manifest, text: string) => {
-    const amount = text === '0' ? '' : text
-    if (textAt(m, limit) === read(m)) set(m, limit, amount)
-    set(m, request, amount)
+    const [wanted, most] = [text === '0' ? '' : text, textAt(m, limit)]
+    if (most === read(m) || (most && amount(most) < amount(wanted))) set(m, limit, wanted)
+    set(m, request, wanted)
   }
   return { label, paths: [request, limit], read, write, check }
 }

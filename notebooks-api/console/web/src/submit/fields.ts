@@ -114,10 +114,13 @@ export function replacing(field: FormField, ...places: Path[]): FormField {
   }
 }
 
-// shared makes a field also change other fields that have the same value, such as the image of each TensorFlow role.
-export function shared(field: FormField, others: FormField[]): FormField {
+// byRole returns the fields for a setting that several roles have. The first field also changes the roles that have the same
+// value in the source manifest. Each other role gets its own field.
+export function byRole(source: Manifest, field: FormField, roles: [string, FormField][]): FormField[] {
+  const isSame = ([, other]: [string, FormField]) => other.read(source) === field.read(source)
   const write = (m: Manifest, text: string) => {
-    for (const same of [field, ...others].filter((f) => f.read(m) === field.read(m))) same.write(m, text)
+    field.write(m, text)
+    for (const [, same] of roles.filter(isSame)) same.write(m, text)
   }
-  return { ...field, write }
+  return [{ ...field, write }, ...roles.filter((role) => !isSame(role)).map(([role, own]) => ({ ...own, label: `${own.label} (${role})` }))]
 }

@@ -1,6 +1,6 @@
 import { amount } from '../format/amounts'
 import { type Container, commandField, environmentField, filesField, imageField, resourceFields } from './containerFields'
-import { type FormField, argumentsField, checks, countField, matching, queueField, replacing, shared, splitLines, textField } from './fields'
+import { type FormField, argumentsField, byRole, checks, countField, matching, queueField, replacing, splitLines, textField } from './fields'
 import { type Manifest, type Path, get, listAt, set, textAt } from './manifest'
 
 // Form lists the fields for one kind of job, by section.
@@ -88,11 +88,11 @@ function tensorFlowForm(m: Manifest): Form | undefined {
   const worker = containerOf('Worker')
   if (worker.index < 0) return undefined
   const allRoles = Object.keys(get(m, roles) as Manifest)
-  const others = allRoles.filter((role) => role !== 'Worker').map(containerOf).filter(({ index }) => index >= 0)
+  const others = allRoles.filter((role) => role !== 'Worker' && containerOf(role).index >= 0)
   const templates = allRoles.map((role) => [...roles, role, 'template'])
   return {
     job: [name, queueFieldOf([['spec', 'runPolicy', 'schedulingPolicy', 'queue']], [[], ...templates])],
-    program: programFields.map((field) => shared(field(worker), others.map(field))),
+    program: programFields.flatMap((field) => byRole(m, field(worker), others.map((role) => [role, field(containerOf(role))]))),
     resources: [workerCount(roles, allRoles), ...resourceFields(worker, 'worker'), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']), runtime()],
   }
 }
@@ -124,15 +124,18 @@ function sparkDependencies(spec: Path): FormField {
   return { label: 'Other files', hint: 'Python modules, JARs and data files', input: 'files', paths: lists.map(pathOf), read, write }
 }
 
-// sparkImage shows the driver's image. It changes each image field of the application that has the same value.
-function sparkImage(spec: Path): FormField {
-  const [common, driver, executor] = [[...spec, 'image'], [...spec, 'driver', 'image'], [...spec, 'executor', 'image']]
-  const read = (m: Manifest) => textAt(m, driver) || textAt(m, common)
-  const write = (m: Manifest, text: string) => {
-    const shown = read(m)
-    for (const path of shown ? [common, driver, executor].filter((other) => textAt(m, other) === shown) : [common]) set(m, path, text)
-  }
-  return textField('Image', common, { input: 'wide', check: checks.image, paths: [common, driver], read, write })
+// sparkImages returns one field for the image of both roles, and a second field if the executors have another image.
+function sparkImages(source: Manifest, spec: Path): FormField[] {
+  const setting = (key: string) => [...spec, 'sparkConf', `spark.kubernetes.${key}`]
+  const common = [[...spec, 'image'], setting('container.image')]
+  const placesOf = (role: string) => [[...spec, role, 'image'], setting(`${role}.container.image`)]
+  const imageOf = (role: string) => (m: Manifest) => [...placesOf(role), ...common].map((path) => textAt(m, path)).find(Boolean) ?? ''
+  const field = (label: string, role: string, path: Path, replaced: Path[]): FormField => ({
+    ...replacing(textField(label, path, { input: 'wide', check: checks.image }), ...replaced), paths: [...common, ...placesOf(role)], read: imageOf(role),
+  })
+  const own = (label: string, role: string) => field(label, role, [...spec, role, 'image'], placesOf(role))
+  if (imageOf('driver')(source) !== imageOf('executor')(source)) return [own('Image', 'driver'), own('Image (executors)', 'executor')]
+  return [field('Image', 'driver', [...spec, 'image'], [...common, ...placesOf('driver'), ...placesOf('executor')])]
 }
 
 // sparkCores removes a separate CPU request, which would take precedence, and raises a limit that is too low.
@@ -155,10 +158,10 @@ function sparkExecutors(spec: Path): FormField {
   return { ...field, read: (m) => (isDynamic(m) ? undefined : field.read(m)) }
 }
 
-function sparkForm(spec: Path): Form {
+function sparkForm(m: Manifest, spec: Path): Form {
   const role = (key: string) => [
     sparkCores(spec, key),
-    textField(`Memory per ${key}`, [...spec, key, 'memory'], { check: checks.memory }),
+    replacing(textField(`Memory per ${key}`, [...spec, key, 'memory'], { check: checks.memory }), [...spec, key, 'memory'], [...spec, 'sparkConf', `spark.${key}.memory`]),
   ]
   const [driver, conf] = [[...spec, 'driver'], [...spec, 'sparkConf']]
   const queue = queueField([[...spec, 'batchSchedulerOptions', 'queue'], [...driver, 'labels', 'muster.sh/queue'], queueLabel], [
@@ -168,7 +171,7 @@ function sparkForm(spec: Path): Form {
   return {
     job: [name, queue],
     program: [
-      sparkImage(spec),
+      ...sparkImages(m, spec),
       textField('Spark version', [...spec, 'sparkVersion'], { hint: 'The version in the image' }),
       sparkFile(spec),
       textField('Main class', [...spec, 'mainClass'], { input: 'wide', hint: 'Only for a JAR' }),
@@ -189,8 +192,8 @@ export function formOf(m: Manifest): Form | undefined {
   switch (m.kind) {
     case 'Job': return containerForm([])
     case 'CronJob': return scheduled(containerForm(['spec', 'jobTemplate']))
-    case 'SparkApplication': return sparkForm(['spec'])
-    case 'ScheduledSparkApplication': return scheduled(sparkForm(['spec', 'template']))
+    case 'SparkApplication': return sparkForm(m, ['spec'])
+    case 'ScheduledSparkApplication': return scheduled(sparkForm(m, ['spec', 'template']))
     case 'TFJob': return tensorFlowForm(m)
     default: return undefined
   }
