@@ -121,12 +121,15 @@ test('the headline of a job that waits again names its eviction', () => {
   expect(detailAfter('Queued', 'Running', 'Suspended', 'Queued')).not.toContain('waits again')
 })
 
-test('hidden variables keep their position', () => {
+test('a variable stays after the variables that it refers to', () => {
   const path = 'spec template spec containers 0 env'
   const [dir, conf] = [{ name: 'DIR', value: '/data' }, { name: 'CONF', value: '$(DIR)\nx' }]
   const original = manifestOf(container, { [path]: [dir, conf, { name: 'SEED', value: '1' }] })
   expect(get(edit(original, { 'Environment variables': 'DIR=/data\nSEED=2' }), pathOf(path))).toEqual([dir, conf, { name: 'SEED', value: '2' }])
   expect(get(edit(original, { 'Environment variables': '' }), pathOf(path))).toEqual([conf])
+  const out = { name: 'OUT', value: '$(CONF)/$(DIR)' }
+  const reordered = edit(manifestOf(container, { [path]: [dir, conf, out] }), { 'Environment variables': `NEW=${out.value}\nDIR=/data` })
+  expect(get(reordered, pathOf(path))).toEqual([dir, conf, { ...out, name: 'NEW' }])
 })
 
 test('a role with another value has its own field', () => {

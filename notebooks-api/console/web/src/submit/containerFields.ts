@@ -49,26 +49,34 @@ interface Variable {
 
 const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && !value.includes('\n')
 
+// orderByReferences moves each variable before the variables that refer to it, because Kubernetes expands only earlier variables.
+function orderByReferences(all: Variable[]): Variable[] {
+  const seen = new Set<Variable>()
+  const visit = (variable: Variable): Variable[] => {
+    if (seen.has(variable)) return []
+    seen.add(variable)
+    const references = variable.value?.replaceAll('$$', '') ?? ''
+    return [...all.filter(({ name }) => name !== variable.name && references.includes(`$(${name})`)).flatMap(visit), variable]
+  }
+  return all.flatMap(visit)
+}
+
 export function environmentField(c: Container): FormField {
   const path = pathOf(c, 'env')
   const parse = (line: string, stored: Variable[]): Variable => {
     const name = line.slice(0, line.indexOf('=')).trim()
-    return { name, value: escapeDollars(line.slice(line.indexOf('=') + 1), [stored.find((v) => v.name === name)?.value ?? '']) }
+    const value = line.slice(line.indexOf('=') + 1)
+    const original = stored.find((v) => v.name === name) ?? stored.find((v) => unescapeDollars(v.value ?? '') === value) // It may be renamed.
+    return { name, value: escapeDollars(value, [original?.value ?? '']) }
   }
   return {
-    label: 'Environment variables', hint: 'One NAME=value on each line', input: 'lines', paths: [path],
+    label: 'Environment variables', hint: 'One NAME=value on each line. Variables with valueFrom or several lines are hidden and kept.', input: 'lines', paths: [path],
     read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n'),
-    // A hidden variable stays after the variables that preceded it, because a value can refer only to earlier variables.
     write: (m, text) => {
       const stored = listAt<Variable>(m, path)
-      const edited = splitLines(text).map((line) => parse(line, stored))
-      let position = 0
-      for (const variable of stored) {
-        const index = edited.findIndex(({ name }) => name === variable.name)
-        if (index < 0 && !fitsOnALine(variable)) edited.splice(position++, 0, variable)
-        else position = Math.max(position, index + 1)
-      }
-      set(m, path, edited)
+      const typed = splitLines(text).map((line) => parse(line, stored))
+      const hidden = stored.filter((v) => !fitsOnALine(v) && !typed.some(({ name }) => name === v.name))
+      set(m, path, orderByReferences([...hidden, ...typed]))
     },
     check: (text) => {
       const invalid = splitLines(text).find((line) => !/^\s*[\w.-]+\s*=/.test(line))

@@ -153,7 +153,8 @@ function sparkCores(spec: Path, role: string): FormField {
 
 // sparkExecutors is read-only with dynamic allocation, where several settings determine the number of executors.
 function sparkExecutors(spec: Path): FormField {
-  const field = countField('Executors', [...spec, 'executor', 'instances'])
+  const path = [...spec, 'executor', 'instances']
+  const field = replacing(countField('Executors', path), path, [...spec, 'sparkConf', 'spark.executor.instances'])
   const isDynamic = (m: Manifest) => get(m, [...spec, 'dynamicAllocation', 'enabled']) === true || textAt(m, [...spec, 'sparkConf', 'spark.dynamicAllocation.enabled']) === 'true'
   return { ...field, read: (m) => (isDynamic(m) ? undefined : field.read(m)) }
 }
