@@ -263,6 +263,10 @@ type LightVMStatus struct {
 	//
 	// +optional
 	Image string `json:"image,omitempty"`
+	// PinnedImage is the image that the VM last ran, with its digest. It is empty if the node reported no digest.
+	//
+	// +optional
+	PinnedImage string `json:"pinnedImage,omitempty"`
 	// CPU is the number of CPUs that the running VM has: its limit, or its request if it has no limit. It differs from
 	// spec.resources until the node has applied a resize.
 	//

@@ -88,8 +88,11 @@ func (f *flags) validate() (policy store.Policy, err error) {
 	if named, err := reference.ParseNormalizedNamed(f.Host + "/a/b"); err != nil || reference.Domain(named) != f.Host {
 		return policy, fmt.Errorf("invalid --host %q: use a host name with a dot or a port, such as registry.example.com", f.Host)
 	}
-	if min(f.gcInterval, f.TokenLifetime, f.LoginLifetime) <= 0 || f.keepUntagged < 0 {
-		return policy, errors.New("--gc-interval, --token-lifetime and --login-lifetime must be positive, and --keep-untagged at least 0")
+	if f.TokenLifetime < time.Minute {
+		return policy, errors.New("--token-lifetime must be at least 1m, because clients use each token for that long")
+	}
+	if min(f.gcInterval, f.LoginLifetime) <= 0 || f.keepUntagged < 0 {
+		return policy, errors.New("--gc-interval and --login-lifetime must be positive, and --keep-untagged at least 0")
 	}
 	secret, err := os.ReadFile(f.keyFile)
 	if f.Secret = string(secret); err != nil {

@@ -1,6 +1,7 @@
 package vms
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -66,7 +67,7 @@ Muster's registry needs no prior login. For other registries, the command uses t
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&s.base, "base", "", "name of the VM's base image on this computer, if it differs from the name in the cluster")
+	cmd.Flags().StringVar(&s.base, "base", "", "image to add the layer to (default: the image that the VM last ran)")
 	cmd.Flags().BoolVar(&s.plainHTTP, "plain-http", false, "connect to the registries without TLS")
 	return cmd
 }
@@ -89,9 +90,7 @@ func saveVM(ctx context.Context, c *apiclient.Caller, conn *apiclient.Cluster, s
 	if err := s.check(); err != nil {
 		return v1.Hash{}, err
 	}
-	if s.base == "" {
-		s.base = s.Status.Image
-	}
+	s.base = cmp.Or(s.base, s.Status.PinnedImage, s.Status.Image) // The tag may have moved since the VM ran.
 	from, tag, err := s.parseReferences(to)
 	if err != nil {
 		return v1.Hash{}, err
@@ -116,7 +115,7 @@ func saveVM(ctx context.Context, c *apiclient.Caller, conn *apiclient.Cluster, s
 	}
 	base, err := remote.Image(from, append(options, remote.WithPlatform(platform))...)
 	if err != nil {
-		return v1.Hash{}, fmt.Errorf("get the base image: %w; if %s has another name on this computer, set --base", err, s.Status.Image)
+		return v1.Hash{}, fmt.Errorf("get the base image: %w; if %s was deleted or has another name here, set --base", err, s.base)
 	}
 	layer, err := os.CreateTemp("", "muster-vm-")
 	if err != nil {

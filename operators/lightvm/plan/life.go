@@ -113,6 +113,7 @@ func (s *Step) setPhase(phase v1alpha1.LightVMPhase, reason, message string) {
 	s.Status = v1alpha1.LightVMStatus{
 		Phase: phase, Reason: reason, Message: message, Hostname: old.Hostname, Image: old.Image, PodGeneration: old.PodGeneration,
 		ClaimName: old.ClaimName, DiskSize: old.DiskSize, ReservedAddress: old.ReservedAddress, FirstStart: old.FirstStart,
+		PinnedImage: old.PinnedImage,
 	}
 }
 
@@ -140,6 +141,9 @@ func stopped(step Step, pod *corev1.Pod) Step {
 func alive(step Step, pod *corev1.Pod, now time.Time) Step {
 	container := containerOf(pod)
 	running := container.State.Running
+	if running != nil {
+		step.Status.PinnedImage = pinImage(pod.Spec.Containers[0].Image, container.ImageID)
+	}
 	switch {
 	case running != nil && container.Ready:
 		if step.Status.Phase != v1alpha1.LightVMRunning || !running.StartedAt.Equal(step.Status.StartedAt) {

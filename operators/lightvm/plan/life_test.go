@@ -187,3 +187,14 @@ func TestStatusHasTheGrantedSize(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoppedVMKeepsTheDigestOfItsImage(t *testing.T) {
+	for id, want := range map[string]string{"other/name@sha256:1": "m:1@sha256:1", "sha256:2": ""} {
+		pod := podOf(machineOf("m:1"), time.Minute, runs(time.Second, true))
+		pod.Status.ContainerStatuses[0].ImageID = id
+		step := alive(Step{}, pod, now)
+		if step.setPhase(v1alpha1.LightVMStopped, "", ""); step.Status.PinnedImage != want {
+			t.Errorf("got %q for the ID %s, want %q", step.Status.PinnedImage, id, want)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"math"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -40,6 +41,16 @@ func owner(vm *v1alpha1.LightVM) []metav1.OwnerReference {
 
 // Image returns the image of a VM, or "" if neither the VM nor the administrator specifies an image.
 func Image(vm *v1alpha1.LightVM, o Options) string { return cmp.Or(vm.Spec.Image, o.MachineImage) }
+
+// pinImage returns an image with the digest of a container's image ID, or "" if the ID has no digest. The ID itself can
+// name any repository from which the node has pulled the same image.
+func pinImage(image, id string) string {
+	name, _, _ := strings.Cut(image, "@")
+	if _, digest, found := strings.Cut(id, "@"); found {
+		return name + "@" + digest
+	}
+	return ""
+}
 
 // Pod returns the pod of a LightVM. The scheduler treats the pod as a gang with one member, which waits in a queue and
 // uses quota like any other gang.

@@ -435,6 +435,10 @@ spec:
                 description: Phase is Waiting, Starting, Running, Stopping, Stopped
                   or Failed.
                 type: string
+              pinnedImage:
+                description: PinnedImage is the image that the VM last ran, with its
+                  digest. It is empty if the node reported no digest.
+                type: string
               podGeneration:
                 description: PodGeneration is the generation of the spec from which
                   the VM's pod was created.
