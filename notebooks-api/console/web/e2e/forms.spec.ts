@@ -71,15 +71,15 @@ test('the shell gets a command as it was typed', () => {
   expect(shown(manifestOf(container, { [command]: ['train', '$(RANK)'] }), 'Command')).toBeUndefined()
 })
 
-test('variables and arguments arrive as they were typed, and stored references remain', () => {
+test('variables and arguments arrive as they were typed, and the stored references of a service remain', () => {
   const [stored, typed, escaped] = ['$(HOST):80', '$(HOST):81 pa$$word $(PORT)', '$(HOST):81 pa$$$word $$(PORT)']
   const env = 'spec template spec containers 0 env'
-  const job = edit(manifestOf(container, { [env]: [{ name: 'URL', value: stored }] }), { 'Environment variables': `URL=${typed}` })
-  expect(get(job, pathOf(env))).toEqual([{ name: 'URL', value: escaped }])
+  const job = edit(container, { 'Environment variables': `URL=${typed}` })
+  expect(get(job, pathOf(env))).toEqual([{ name: 'URL', value: `$${escaped}` }])
   expect(shown(job, 'Environment variables')).toBe(`URL=${typed}`)
 
-  const application = edit(manifestOf(spark, { 'spec arguments': [stored] }), { Arguments: typed })
-  expect(get(application, pathOf('spec arguments'))).toEqual([escaped])
+  const application = edit(spark, { Arguments: typed })
+  expect(get(application, pathOf('spec arguments'))).toEqual([`$${escaped}`])
   expect(shown(application, 'Arguments')).toBe(typed)
 
   const valuesWith = (word: string) => valuesOf({ settings: { command: ['serve', word] } } as Service)
@@ -121,15 +121,12 @@ test('the headline of a job that waits again names its eviction', () => {
   expect(detailAfter('Queued', 'Running', 'Suspended', 'Queued')).not.toContain('waits again')
 })
 
-test('a variable stays after the variables that it refers to', () => {
-  const path = 'spec template spec containers 0 env'
-  const [dir, conf] = [{ name: 'DIR', value: '/data' }, { name: 'CONF', value: '$(DIR)\nx' }]
-  const original = manifestOf(container, { [path]: [dir, conf, { name: 'SEED', value: '1' }] })
-  expect(get(edit(original, { 'Environment variables': 'DIR=/data\nSEED=2' }), pathOf(path))).toEqual([dir, conf, { name: 'SEED', value: '2' }])
-  expect(get(edit(original, { 'Environment variables': '' }), pathOf(path))).toEqual([conf])
-  const out = { name: 'OUT', value: '$(CONF)/$(DIR)' }
-  const reordered = edit(manifestOf(container, { [path]: [dir, conf, out] }), { 'Environment variables': `NEW=${out.value}\nDIR=/data` })
-  expect(get(reordered, pathOf(path))).toEqual([dir, conf, { ...out, name: 'NEW' }])
+test('lists that literal lines cannot represent are read-only', () => {
+  const [path, a] = ['spec template spec containers 0 env', { name: 'A', value: '1' }]
+  for (const other of [a, { name: 'B', value: '$(A)' }, { name: 'B', value: '$$$(A)\nx' }]) {
+    expect(shown(manifestOf(container, { [path]: [a, other] }), 'Environment variables')).toBeUndefined()
+  }
+  for (const argument of ['$(A)', ' ', 'a ', 'a\rb']) expect(shown(manifestOf(spark, { 'spec arguments': [argument] }), 'Arguments')).toBeUndefined()
 })
 
 test('a role with another value has its own field', () => {
@@ -142,7 +139,7 @@ test('a role with another value has its own field', () => {
 
 test('a limit is raised to a larger request', () => {
   const limit = 'spec template spec containers 0 resources limits memory'
-  for (const [request, want] of [['4Gi', '4Gi'], ['512Mi', '2Gi']] as const) {
+  for (const [request, want] of [['4Gi', '4Gi'], ['3000m', '3000m'], ['512Mi', '2Gi']] as const) {
     expect(get(edit(manifestOf(container, { [limit]: '2Gi' }), { 'Memory per pod': request }), pathOf(limit))).toBe(want)
   }
 })

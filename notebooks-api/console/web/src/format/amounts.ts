@@ -10,15 +10,20 @@ export function amount(quantity: string | undefined): number {
   return Number(match[1]) * (match[2] ? (units[match[2]] ?? 1) : 10 ** Number(match[3] ?? 0))
 }
 
-// sizeNote explains how the server reads a size that is not in Kubernetes' notation, such as 512m or 4GB. It returns
-// undefined for any other text. The rules are the same as in the Go function quantity.KubernetesSize.
+// sizeNote explains how the server reads a size that is not in Kubernetes' notation. It returns undefined for any other text.
 export function sizeNote(input: string): string | undefined {
+  const size = kubernetesSize(input)
+  return size === input.trim() ? undefined : `“${input.trim()}” is taken as ${size}.`
+}
+
+// kubernetesSize converts a size such as 512m or 4GB, with the same rules as the Go function quantity.KubernetesSize.
+export function kubernetesSize(input: string): string {
   const text = input.trim()
   const [, number, letter, rest] = /^(\d+(?:\.\d+)?) *([kmgtp])(i?b?)$/i.exec(text) ?? []
   // The API server prints 1.2Gi as 1288490188800m.
-  if (!number || !letter || amount(text) >= (text.endsWith('m') ? 1e6 : Number.MIN_VALUE)) return undefined
+  if (!number || !letter || amount(text) >= (text.endsWith('m') ? 1e6 : Number.MIN_VALUE)) return text
   const isDecimal = rest === 'B' && letter === letter.toUpperCase()
-  return `“${text}” is taken as ${number}${isDecimal ? letter.replace('K', 'k') : `${letter.toUpperCase()}i`}.`
+  return `${number}${isDecimal ? letter.replace('K', 'k') : `${letter.toUpperCase()}i`}`
 }
 
 export interface Resource {

@@ -1,6 +1,6 @@
-import { amount } from '../format/amounts'
+import { amount, kubernetesSize } from '../format/amounts'
 import { escapeDollars, unescapeDollars } from '../format/command'
-import { type FormField, checkFileNames, checks, fileName, splitLines, textField } from './fields'
+import { type FormField, checkFileNames, checks, fileName, hasReference, isOneLine, splitLines, textField } from './fields'
 import { type Manifest, type Path, listAt, set, textAt } from './manifest'
 
 // Container locates a container: pod is the path of the pod's spec.
@@ -47,36 +47,23 @@ interface Variable {
   valueFrom?: unknown
 }
 
-const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && !value.includes('\n')
+const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && isOneLine(value)
 
-// orderByReferences moves each variable before the variables that refer to it, because Kubernetes expands only earlier variables.
-function orderByReferences(all: Variable[]): Variable[] {
-  const seen = new Set<Variable>()
-  const visit = (variable: Variable): Variable[] => {
-    if (seen.has(variable)) return []
-    seen.add(variable)
-    const references = variable.value?.replaceAll('$$', '') ?? ''
-    return [...all.filter(({ name }) => name !== variable.name && references.includes(`$(${name})`)).flatMap(visit), variable]
-  }
-  return all.flatMap(visit)
-}
+// isEditable reports whether the order of the variables has no effect, so that lines of literal text can represent them.
+const isEditable = (all: Variable[]) => new Set(all.map(({ name }) => name)).size === all.length && !all.some(({ value = '' }) => hasReference(value))
 
 export function environmentField(c: Container): FormField {
   const path = pathOf(c, 'env')
-  const parse = (line: string, stored: Variable[]): Variable => {
-    const name = line.slice(0, line.indexOf('=')).trim()
-    const value = line.slice(line.indexOf('=') + 1)
-    const original = stored.find((v) => v.name === name) ?? stored.find((v) => unescapeDollars(v.value ?? '') === value) // It may be renamed.
-    return { name, value: escapeDollars(value, [original?.value ?? '']) }
-  }
+  const parse = (line: string): Variable => ({ name: line.slice(0, line.indexOf('=')).trim(), value: escapeDollars(line.slice(line.indexOf('=') + 1)) })
   return {
-    label: 'Environment variables', hint: 'One NAME=value on each line. Variables with valueFrom or several lines are hidden and kept.', input: 'lines', paths: [path],
-    read: (m) => listAt<Variable>(m, path).filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n'),
-    write: (m, text) => {
+    label: 'Environment variables', hint: 'One NAME=value on each line. Variables with valueFrom, several lines or outer spaces are hidden and kept.', input: 'lines', paths: [path],
+    read: (m) => {
       const stored = listAt<Variable>(m, path)
-      const typed = splitLines(text).map((line) => parse(line, stored))
-      const hidden = stored.filter((v) => !fitsOnALine(v) && !typed.some(({ name }) => name === v.name))
-      set(m, path, orderByReferences([...hidden, ...typed]))
+      return isEditable(stored) ? stored.filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n') : undefined
+    },
+    write: (m, text) => {
+      const typed = splitLines(text).map(parse)
+      set(m, path, [...listAt<Variable>(m, path).filter((v) => !fitsOnALine(v) && !typed.some(({ name }) => name === v.name)), ...typed])
     },
     check: (text) => {
       const invalid = splitLines(text).find((line) => !/^\s*[\w.-]+\s*=/.test(line))
@@ -91,7 +78,7 @@ function resourceField(c: Container, label: string, resource: string, check: (te
   const read = (m: Manifest) => textAt(m, request) || textAt(m, limit)
   const write = (m: Manifest, text: string) => {
     const [wanted, most] = [text === '0' ? '' : text, textAt(m, limit)]
-    if (most === read(m) || (most && amount(most) < amount(wanted))) set(m, limit, wanted)
+    if (most === read(m) || (most && amount(most) < amount(resource === 'memory' ? kubernetesSize(wanted) : wanted))) set(m, limit, wanted)
     set(m, request, wanted)
   }
   return { label, paths: [request, limit], read, write, check }

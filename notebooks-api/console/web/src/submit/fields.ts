@@ -80,13 +80,19 @@ export function countField(label: string, path: Path, more?: Partial<FormField>)
   return textField(label, path, { check: checks.count, write: (m, text) => set(m, path, text === '' ? undefined : Number(text)), ...more })
 }
 
+// hasReference reports whether a stored text contains a $(NAME), which an input for literal text cannot represent.
+export const hasReference = (text: string) => text.replaceAll('$$', '').includes('$(')
+
+// isOneLine reports whether a text stays the same as a line of an input, whose content is trimmed.
+export const isOneLine = (text: string) => !/[\r\n]/.test(text) && text === text.trim()
+
 // argumentsField edits a container's arguments, with one argument on each line.
 export function argumentsField(path: Path): FormField {
   const read = (m: Manifest) => {
     const items = listAt<string>(m, path)
-    return items.some((item) => item.includes('\n') || item.trim() === '') ? undefined : items.map(unescapeDollars).join('\n')
+    return items.some((item) => item === '' || !isOneLine(item) || hasReference(item)) ? undefined : items.map(unescapeDollars).join('\n')
   }
-  const write = (m: Manifest, text: string) => set(m, path, splitLines(text).map((line) => escapeDollars(line, listAt(m, path))))
+  const write = (m: Manifest, text: string) => set(m, path, splitLines(text).map((line) => escapeDollars(line)))
   return { label: 'Arguments', hint: 'One argument on each line', input: 'lines', paths: [path], read, write }
 }
 
