@@ -23,7 +23,7 @@ var annotations = []string{
 	QueueMaxPriorityAnnotation, QueueMaxRuntimeAnnotation, QueueNamespacesAnnotation, RequestDigestAnnotation,
 	RequiredTopologyAnnotation, RestartsAnnotation, RetryOfAnnotation, RuntimeAnnotation, StartTimeoutAnnotation,
 	SubmittedByAnnotation, SucceededAnnotation, SucceededIndexesAnnotation, SuspendAnnotation, TimeLimitAnnotation,
-	TimeLimitStateAnnotation, UnreadableAnnotation,
+	TimeLimitStateAnnotation, UnreadableAnnotation, QueueClassAnnotation, QueueLentCapacityAnnotation, SysctlsAnnotation,
 }
 
 // OfRuns lists the annotations that a schedule copies to each job that it creates.
@@ -55,7 +55,7 @@ func UnknownAnnotations(given map[string]string) []string {
 	for _, key := range unknown[:min(len(unknown), maxUnknown)] {
 		// Up to a third of the characters after the prefix may differ.
 		switch suggestion := spelling.Nearest(Annotations(), key, (len(key)-len(Prefix))/3); {
-		case key == QueueLabel:
+		case key == QueueLabel, key == ClassLabel, key == LentCapacityLabel:
 			out = append(out, fmt.Sprintf("%s is a label, not an annotation; move it to metadata.labels", key))
 		case suggestion != "":
 			out = append(out, fmt.Sprintf("annotation %.100s doesn't exist; did you mean %s?", key, suggestion))

@@ -87,6 +87,33 @@ const (
 	// QueuePodCondition is the type of a condition that the scheduler adds to a bound pod whose queue or gang was
 	// changed. Its message is the name of the queue that the pod stays charged to.
 	QueuePodCondition = "muster.sh/Queue"
+	// ClassPodCondition is the type of a condition that the scheduler adds to a bound pod. Its reason is the pod's workload
+	// class. A standard pod usually has no such condition.
+	ClassPodCondition = "muster.sh/Class"
+	// QueueClassAnnotation is the workload class of the pods in the queue: latency-sensitive, standard or batch. Defaults to
+	// the class of the parent queue, and then to standard.
+	//
+	// Set on: Queue.
+	QueueClassAnnotation = "muster.sh/granted-class"
+	// ClassLabel lowers the workload class of a pod to standard or batch. It cannot raise the class that the queue grants.
+	//
+	// Set on: pod, SparkApplication, TFJob.
+	ClassLabel = "muster.sh/class"
+	// QueueLentCapacityAnnotation lets the jobs in the queue use lent capacity if the value is "true". Defaults to the value
+	// of the parent queue, and then to "false".
+	//
+	// Set on: Queue.
+	QueueLentCapacityAnnotation = "muster.sh/allow-lent-capacity"
+	// LentCapacityLabel runs a job's executors or workers on lent capacity if the value is "true". Lent capacity is the CPU and
+	// memory that services have requested but do not use.
+	//
+	// Set on: pod, Job, SparkApplication, TFJob.
+	LentCapacityLabel = "muster.sh/lent-capacity"
+	// SysctlsAnnotation sets network sysctls from the administrator's list, such as "net.core.somaxconn=4096,
+	// net.ipv4.tcp_tw_reuse=1".
+	//
+	// Set on: pod, LightVM, or the podAnnotations of a Microservice.
+	SysctlsAnnotation = "muster.sh/sysctls"
 	// QueueNamespacesAnnotation is a comma-separated list of the namespaces that can use the queue and its descendants.
 	// Defaults to the list of the parent queue. A top-level queue without a list is open to all namespaces.
 	//

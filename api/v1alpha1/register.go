@@ -11,16 +11,17 @@ var GroupVersion = schema.GroupVersion{Group: "muster.sh", Version: "v1alpha1"}
 
 // The API resources of the kinds in this package.
 var (
-	ReservationResource    = GroupVersion.WithResource("reservations")
-	NetworkProfileResource = GroupVersion.WithResource("networkprofiles")
-	NetworkStateResource   = GroupVersion.WithResource("networkstates")
-	NotebookResource       = GroupVersion.WithResource("notebooks")
-	MicroserviceResource   = GroupVersion.WithResource("microservices")
-	LightVMResource        = GroupVersion.WithResource("lightvms")
-	IPPoolResource         = GroupVersion.WithResource("ippools")
-	IPReservationResource  = GroupVersion.WithResource("ipreservations")
-	AlertRuleResource      = GroupVersion.WithResource("alertrules")
-	ImagePullResource      = GroupVersion.WithResource("imagepulls")
+	ReservationResource     = GroupVersion.WithResource("reservations")
+	NetworkProfileResource  = GroupVersion.WithResource("networkprofiles")
+	NetworkStateResource    = GroupVersion.WithResource("networkstates")
+	NotebookResource        = GroupVersion.WithResource("notebooks")
+	MicroserviceResource    = GroupVersion.WithResource("microservices")
+	LightVMResource         = GroupVersion.WithResource("lightvms")
+	IPPoolResource          = GroupVersion.WithResource("ippools")
+	IPReservationResource   = GroupVersion.WithResource("ipreservations")
+	AlertRuleResource       = GroupVersion.WithResource("alertrules")
+	ImagePullResource       = GroupVersion.WithResource("imagepulls")
+	ColocationStateResource = GroupVersion.WithResource("colocationstates")
 )
 
 var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error {
@@ -28,7 +29,7 @@ var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error 
 		&NetworkState{}, &NetworkStateList{}, &Notebook{}, &NotebookList{})
 	scheme.AddKnownTypes(GroupVersion, &Microservice{}, &MicroserviceList{}, &LightVM{}, &LightVMList{})
 	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{}, &AlertRule{}, &AlertRuleList{})
-	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{})
+	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{}, &ColocationState{}, &ColocationStateList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 })

@@ -137,6 +137,9 @@ var alertRuleCRD []byte
 //go:embed files/crds/muster.sh_imagepulls.yaml
 var imagePullCRD []byte
 
+//go:embed files/crds/muster.sh_colocationstates.yaml
+var colocationStateCRD []byte
+
 //go:embed files/crds/muster.sh_ippools.yaml
 var ipPoolCRD []byte
 
@@ -365,10 +368,11 @@ func JobDefinitions() []*apiextensions.CustomResourceDefinition {
 	return definitions
 }
 
-// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations, ImagePulls and Volcano's Queues.
+// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations, ImagePulls, ColocationStates and
+// Volcano's Queues.
 func CustomResourceDefinitions() []*apiextensions.CustomResourceDefinition {
 	var definitions []*apiextensions.CustomResourceDefinition
-	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD, imagePullCRD} {
+	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD, imagePullCRD, colocationStateCRD} {
 		definition := parse[apiextensions.CustomResourceDefinition](crd)
 		definitions = append(definitions, &definition)
 	}

@@ -16,9 +16,18 @@ const (
 	Pods    = "pods"
 )
 
-// IsDevice reports whether a resource is an extended resource, such as a device. The names of extended resources have a
-// domain prefix, unlike the names of huge pages and volumes.
-func IsDevice(name string) bool { return strings.IndexByte(name, '/') > 0 }
+// The resources of lent capacity, which services have requested but do not use. They have the units of CPU and Memory.
+const (
+	LentCPU    = "muster.sh/lent-millicpu"
+	LentMemory = "muster.sh/lent-memory"
+)
+
+// IsLent reports whether a resource is lent capacity.
+func IsLent(name string) bool { return name == LentCPU || name == LentMemory }
+
+// IsDevice reports whether a resource is an extended resource other than lent capacity. The names of extended resources
+// have a domain prefix, unlike the names of huge pages and volumes.
+func IsDevice(name string) bool { return strings.IndexByte(name, '/') > 0 && !IsLent(name) }
 
 // Vector is an amount of each resource. The zero Vector is empty. A Vector is an immutable value: methods never change
 // their receiver or the elements of Extra, so copies may share the Extra slice.
@@ -236,6 +245,14 @@ func (v Vector) Share(all Vector) float64 {
 	})
 	return greatest
 }
+
+// HasLent reports whether v includes lent capacity.
+func (v Vector) HasLent() bool {
+	return slices.ContainsFunc(v.Extra, func(a Amount) bool { return IsLent(a.Name) })
+}
+
+// WithoutLent returns v without lent capacity.
+func (v Vector) WithoutLent() Vector { return v.With(LentCPU, 0).With(LentMemory, 0) }
 
 // IsZero reports whether every amount is zero.
 func (v Vector) IsZero() bool {

@@ -55,6 +55,8 @@ type SchedulerConfiguration struct {
 	Autoscaling Autoscaling `json:"autoscaling,omitzero"`
 	// PrePull configures whether nodes pull the images of a gang before the gang starts.
 	PrePull PrePull `json:"prePull,omitzero"`
+	// Colocation configures workload classes and lent capacity.
+	Colocation Colocation `json:"colocation,omitzero"`
 	// Record configures recording of the scheduler's inputs and decisions for later replay.
 	Record Record `json:"record,omitzero"`
 }
