@@ -68,6 +68,9 @@ var operatorsPrePullRules []byte
 //go:embed files/scheduler-pre-pull-rules.yaml
 var schedulerPrePullRules []byte
 
+//go:embed files/scheduler-lending-rules.yaml
+var schedulerLendingRules []byte
+
 //go:embed files/spark-driver-rules.yaml
 var sparkDriverRules []byte
 

@@ -117,6 +117,7 @@ func TestReusedValuesRenderLikeANewInstallation(t *testing.T) {
 		"history server": "historyServer.enabled=true,historyServer.image=spark,historyServer.logDirectory=s3a://events",
 		"metrics":        "metrics.serviceMonitor.enabled=true,metrics.rules.enabled=true,metrics.dashboard.enabled=true",
 		"alerts":         "metrics.store.enabled=true,alerts.enabled=true",
+		"colocation":     "colocation.enabled=true",
 		"mirror":         "mirror.enabled=true,mirror.secretName=shared",
 		"registry":       "registry.enabled=true,registry.host=images.example.com,registry.secretName=keys,registry.caBundle=ca",
 		"queue policy":   "enforceQueues=true,config.queues.bindNamespaces=true",

@@ -20,6 +20,9 @@ func SchedulerRules(c *config.SchedulerConfiguration) []rbacv1.PolicyRule {
 	if c.PrePull.Enabled {
 		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerPrePullRules)...)
 	}
+	if c.Colocation.Lending {
+		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerLendingRules)...)
+	}
 	if c.ReplacesVolcano() {
 		rules = append(rules, SchedulerVolcanoRules()...)
 	}

@@ -40,6 +40,15 @@ const MirrorName = "muster-mirror"
 // Mirror returns the objects that Helm creates for the image mirror, with the zones of the nodes as their racks.
 func Mirror() []*unstructured.Unstructured { return objectsOf(mirrorAsRendered) }
 
+//go:embed colocation.yaml
+var colocationAsRendered string
+
+// ColocationName is the name of the colocation agent's DaemonSet.
+const ColocationName = "muster-colocation"
+
+// Colocation returns the objects that Helm creates for workload classes and lent capacity, with short delays.
+func Colocation() []*unstructured.Unstructured { return objectsOf(colocationAsRendered) }
+
 // Rendered returns the objects that Helm creates for the scheduler and the operators.
 func Rendered() []*unstructured.Unstructured { return objectsOf(asRendered) }
 

@@ -23,6 +23,10 @@ func TestTheChartIsKeptAsHelmRendersIt(t *testing.T) {
 		"--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy",
 		fmt.Sprintf(`registry={"enabled":true,"plainHTTP":true,"host":%q,"secretName":%q,"caBundle":%q}`,
 			registryHost, RegistryName, registryCA))...)
+	requireCurrent(t, "colocation.yaml", colocationAsRendered, "component: colocation", append(own,
+		"--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy",
+		`colocation={"enabled":true,"allowedSysctls":["net.core.somaxconn","net.ipv4.tcp_tw_reuse"]}`,
+		`colocation.lending={"enabled":true,"halfLife":"10s","evictAfter":"10s"}`)...)
 	requireCurrent(t, "gateway.yaml", gatewayAsRendered, `templates/(gateway|load-balancer)\.yaml`, append(own,
 		fmt.Sprintf(`gateway={"enabled":true,"replicas":1,"image":%q,"tls":{"secretName":%q}}`, TraefikImage, GatewaySecret),
 		fmt.Sprintf(`gateway.service.annotations={"metallb.io/loadBalancerIPs":%q}`, GatewayAddress),

@@ -41,6 +41,10 @@ func typed() map[string]valueSchema {
 		"alerts.maxRules":                {"type": "integer", "minimum": 1},
 		"alerts.maxNotificationsPerHour": {"type": "integer", "minimum": 1},
 
+		"colocation.allowedSysctls":  listOf(matching(`^net(\.[a-z0-9_-]+)+$`)),
+		"colocation.batch.readIOPS":  {"type": "integer", "minimum": 0},
+		"colocation.batch.writeIOPS": {"type": "integer", "minimum": 0},
+
 		"registry.caches": {
 			"type":                 []string{"object", "null"},
 			"additionalProperties": object(map[string]any{"url": matching(`^https?://`), "secretName": anything()}),

@@ -682,6 +682,46 @@ mirror:
       cpu: 50m
       memory: 128Mi
 
+# Run batch work beside services, with workload classes, disk quotas and sysctls. See docs/admin/colocation.md.
+colocation:
+  # Deploy the colocation agent, which has root access to its node. The container runtime must have NRI enabled.
+  enabled: false
+  # The path of the container runtime's NRI socket.
+  nriSocket: /var/run/nri/nri.sock
+  # The network sysctls that pods may set with the annotation muster.sh/sysctls, such as [net.core.somaxconn].
+  allowedSysctls: []
+  batch:
+    # The bytes per second that each batch pod may read from each disk, such as 100Mi. 0 means no limit.
+    readBytesPerSecond: 0
+    # The bytes per second that each batch pod may write to each disk, such as 50Mi. 0 means no limit.
+    writeBytesPerSecond: 0
+    # The read operations per second of each batch pod on each disk. 0 means no limit.
+    readIOPS: 0
+    # The write operations per second of each batch pod on each disk. 0 means no limit.
+    writeIOPS: 0
+  # A disk quota allows one file for this number of bytes, and at least 1,000 files.
+  bytesPerInode: 8Ki
+  # Batch pods are throttled if a latency-sensitive pod waits for CPU or memory for more than this part of a second.
+  pressurePercent: 10
+  lending:
+    # Lend the CPU and memory that latency-sensitive pods have requested but do not use. Requires Kubernetes 1.36.
+    enabled: false
+    # The part of a request that is never lent.
+    marginPercent: 20
+    # The time in which a past peak of use loses half of its effect on the lent capacity.
+    halfLife: 5m
+    # Pods on lent capacity are evicted if pressure lasts this long despite throttling.
+    evictAfter: 30s
+  # The node selector of the agent. Other nodes apply no classes and lend nothing.
+  nodeSelector: {}
+  # The tolerations of the agent.
+  tolerations: [{operator: Exists}]
+  # The resource requests and limits of the agent's container.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 64Mi
+
 # muster-node is a daemon that runs on every node. It reports the free resources of each NUMA zone to the scheduler, and
 # replaces the topology updater of node-feature-discovery. See docs/concepts/numa.md.
 node:
@@ -786,4 +826,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-7c1767b0d870
+valuesDigest: sha256-d3d73e03d19b

@@ -30,6 +30,7 @@ import (
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/netd/networks"
+	"muster.sh/muster/node/colocation"
 	"muster.sh/muster/node/logcollector"
 	"muster.sh/muster/node/mirror"
 )
@@ -47,7 +48,7 @@ A separate binary, muster-nvml, reads the GPUs. All other features work without 
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
-	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand(), mirror.NewCommand())
+	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand(), mirror.NewCommand(), colocation.NewCommand())
 	return root
 }
 

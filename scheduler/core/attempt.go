@@ -20,6 +20,8 @@ type attempt struct {
 	// use that capacity, in which case later gangs may start first.
 	blocksOthers, heldByServices bool
 	awaitedNodes                 map[string]bool
+	// usesLent is true if the gang needs lent capacity. That capacity can disappear, so the gang does not delay other gangs.
+	usesLent bool
 }
 
 // invalidate forces a new placement attempt when the gang is next considered. Until then, later gangs still must not

@@ -2,6 +2,7 @@ package core
 
 import (
 	"reflect"
+	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
@@ -109,7 +110,11 @@ func (m *Machine) missingCapacity(g *group) []Lack {
 			n.members = m.allowedMembers(g, n.expected)
 		}
 	}
-	return n.lacks()
+	lacks := n.lacks()
+	if slices.ContainsFunc(lacks, func(l Lack) bool { return l.Shape.Request.HasLent() }) {
+		return nil // A new node has no services, so it lends nothing.
+	}
+	return lacks
 }
 
 // waitsForCapacity reports whether more nodes would let a waiting gang start.

@@ -223,7 +223,9 @@ func (s *searches) forgetObstacles() {
 
 // isNonBlocking reports whether other gangs may overtake g while g waits for capacity, because making them wait would
 // not help g start.
-func (g *group) isNonBlocking() bool { return g.attempt.heldByServices || g.isUnplaceable() }
+func (g *group) isNonBlocking() bool {
+	return g.attempt.heldByServices || g.attempt.usesLent || g.isUnplaceable()
+}
 
 // starting reports whether the gang holds capacity but its members may not be bound yet.
 func (g *group) starting() bool { return g.phase == Storing || g.phase == Starting }

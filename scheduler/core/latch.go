@@ -25,7 +25,7 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	mem.sentTo = s.Node
 	p := &Placement{Gang: s.Gang, Role: s.Role, Node: s.Node, Epoch: mem.epoch, Check: check}
 	if mem.roams {
-		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.nodesWithin(s)
+		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.withLentCapacity(s, m.nodesWithin(s))
 		g := m.groups[s.Gang]
 		avoided := m.heldNodes(g)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left

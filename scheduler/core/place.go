@@ -79,6 +79,7 @@ func (m *Machine) beginFor(g *group) *ledger.Txn {
 // marks the gang as blocking, which keeps later gangs from taking that capacity. The exception is capacity that only
 // services (gangs that never end) use. If the gang will not fit, whyNotPlaced returns a more specific reason.
 func (m *Machine) whyNotPlaced(g *group, r planner.Request, v gang.Verdict) gang.Verdict {
+	g.attempt.usesLent = usesLent(r)
 	if g.attempt.blocksOthers && !g.attempt.heldByServices && m.stillFitsLater(g, r) {
 		return v
 	}

@@ -54,6 +54,8 @@ type Config struct {
 	// ImagePulls are written. ExpectedPod returns a sample of a role's pods that do not exist yet, or nil.
 	ImageNeeds  func(context.Context) ([]core.ImageNeed, error)
 	ExpectedPod func(id gang.ID, role string) *v1.Pod
+	// Colocation is nil unless workload classes are enabled.
+	Colocation *Colocation
 	// Autoscaling configures how cluster autoscalers are notified of gangs that lack capacity.
 	Autoscaling Autoscaling
 	Clock       clock.WithTicker
@@ -196,6 +198,9 @@ func (e *Effects) Run(ctx context.Context) {
 	}
 	if e.cfg.ImageNeeds != nil {
 		running.Go(func() { e.imagePulls.run(ctx) })
+	}
+	if e.cfg.Colocation != nil {
+		running.Go(func() { e.runColocation(ctx) })
 	}
 	drain(ctx, e.queue, workers, e.next)
 	running.Wait()

@@ -28,6 +28,9 @@ func (v Verdict) tooBig() Words {
 			Summary: "waiting for nodes: none is ready",
 			Fix:     "The job can start once enough are ready. To start sooner, add nodes.",
 		}
+	case v.lacksLent():
+		w.Summary = fmt.Sprintf("waiting for lent capacity: %s%s", Count(v.Wanted, v.Role), v.each())
+		w.Fix = "Wait until services use less of their requests, ask for less, or remove the label muster.sh/lent-capacity."
 	case v.Unsure:
 		w.Summary = "may never start: no placement found, even on empty nodes"
 	case v.Together != "":
@@ -45,6 +48,11 @@ func (v Verdict) tooBig() Words {
 		w.Fix = strings.TrimSuffix(w.Fix, ".") + ", or wait for those that are cordoned or not ready."
 	}
 	return w
+}
+
+// lacksLent reports whether a node was excluded because it lends too little. Such a gang can fit later without any action.
+func (v Verdict) lacksLent() bool {
+	return v.RuledOut[Lacks(resource.LentCPU)]+v.RuledOut[Lacks(resource.LentMemory)] > 0
 }
 
 // DescribeAffinity returns a sentence with the node selector and required node affinity of a shape, as label selectors.

@@ -74,12 +74,12 @@ func sum(held [][]core.Held) resource.Vector {
 // short returns the first reserved resource for which the request in ask does not fit on the node. If ask is zero, it
 // returns the first overcommitted resource. It skips devices that are not in the node's allocatable resources. Dynamic
 // resource allocation (DRA) provides those devices and the DRA plugin checks them, so reservations of such devices
-// affect only other gangs.
+// affect only other gangs. The same holds for lent capacity, which only the ledger tracks.
 func short(info fwk.NodeInfo, promised, ask resource.Vector) string {
 	first := ""
 	promised.Each(func(name string, value int64) {
 		wanted := ask.Get(name)
-		if first != "" || (wanted == 0 && !ask.IsZero()) || isClaimed(info, name) {
+		if first != "" || (wanted == 0 && !ask.IsZero()) || isClaimed(info, name) || resource.IsLent(name) {
 			return
 		}
 		if free(info, name)-value < wanted {

@@ -22,6 +22,8 @@ type Refusal struct {
 	Behind bool
 	// Never is true if the request exceeds the most that the queue can ever get with the current queue specs.
 	Never bool
+	// LentDenied is true if the queue does not allow lent capacity.
+	LentDenied bool
 
 	// at is the queue that refused the request, and version is that queue's version at the time. parts is the value of
 	// Tree.parts at the time, which matters if the demand includes expected or non-preemptible capacity.
@@ -110,6 +112,8 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 	grows := committed > has.committed.Get(name)
 	limit, limited := n.Capability.Get(name)
 	switch {
+	case resource.IsLent(name) && len(n.children) == 0 && !n.allowsLent():
+		r.LentDenied = true
 	case limited && used > limit:
 		r.Used, r.Limit = used-asked, limit
 	case limited && grows && committed > limit:

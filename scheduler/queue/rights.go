@@ -76,6 +76,24 @@ func (t *Tree) Runtime(queue string, declared time.Duration) time.Duration {
 	return declared
 }
 
+// Class returns the workload class that a queue or its nearest ancestor grants, or "".
+func (t *Tree) Class(queue string) (class string) {
+	for at := t.nodes[queue]; at != nil && class == ""; at = at.parent {
+		class = at.Class
+	}
+	return class
+}
+
+// allowsLent reports whether the gangs of a queue may use lent capacity.
+func (n *node) allowsLent() bool {
+	for at := n; at != nil; at = at.parent {
+		if at.AllowsLent != nil {
+			return *at.AllowsLent
+		}
+	}
+	return false
+}
+
 // DeniedReason returns why gangs of a namespace cannot use a queue, followed by a semicolon and the fix. It returns ""
 // if the gangs can use the queue. The message reveals nothing about other tenants.
 func (t *Tree) DeniedReason(name, namespace string) string {

@@ -65,11 +65,12 @@ func (n *node) deserved(name string) (int64, bool) {
 }
 
 // dominantShare returns the highest ratio of usage to entitlement among a queue's resources (dominant resource
-// fairness, Ghodsi et al., NSDI 2011). It is above 1 for a queue that has borrowed.
+// fairness, Ghodsi et al., NSDI 2011). It is above 1 for a queue that has borrowed. Lent capacity does not count, so
+// that using it does not delay the queue's other gangs.
 func (n *node) dominantShare() float64 {
 	if !n.fresh {
 		n.share, n.fresh = n.shareOfEntitled(), true
-		n.used.All.Each(func(name string, used int64) {
+		n.used.All.WithoutLent().Each(func(name string, used int64) {
 			if used > 0 && n.entitled.Get(name) <= 0 {
 				n.share = math.Inf(1)
 			}
@@ -79,7 +80,7 @@ func (n *node) dominantShare() float64 {
 }
 
 // shareOfEntitled is like dominantShare, but ignores the resources to which the queue has no entitlement.
-func (n *node) shareOfEntitled() float64 { return n.used.All.Share(n.entitled) }
+func (n *node) shareOfEntitled() float64 { return n.used.All.WithoutLent().Share(n.entitled) }
 
 // before orders two sibling queues. It compares, in this order: the priority, whether the queue stays within its static
 // share when its first gang starts, whether the queue stays within its fair share, the dominant share, and the age of

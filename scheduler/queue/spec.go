@@ -50,6 +50,10 @@ type Spec struct {
 	// MaxNonPreemptible is the maximum that non-preemptible gangs of the queue and its descendants may use. If neither
 	// the queue nor an ancestor sets it, all gangs are preemptible.
 	MaxNonPreemptible Limits `json:"maxNonPreemptible,omitempty"`
+	// Class is the workload class of the queue's pods, and AllowsLent reports whether they may use lent capacity. If a field is
+	// not set, the value of the parent applies.
+	Class      string `json:"class,omitempty"`
+	AllowsLent *bool  `json:"allowsLent,omitempty"`
 	// Closed is true if the queue starts no new gangs.
 	Closed bool `json:"closed,omitempty"`
 	// Namespaces lists the namespaces that may use the queue. If it is empty, the parent's list applies, and a

@@ -11,6 +11,12 @@ import (
 func (r *Refusal) Words() gang.Words {
 	asked := resource.Describe(r.Resource, r.Asked)
 	switch {
+	case r.LentDenied:
+		return gang.Words{
+			Summary: fmt.Sprintf("can't start: queue %s does not allow lent capacity", r.Queue),
+			Fix: "Remove the label muster.sh/lent-capacity, or ask an administrator to annotate the queue with " +
+				"muster.sh/allow-lent-capacity=true.",
+		}
 	case r.Never:
 		return r.never(asked)
 	case r.Behind:

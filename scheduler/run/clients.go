@@ -80,8 +80,9 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 		LearnedIn:      learnedIn,
 		Budgets:        c.Consolidation.Enabled || *c.Reclaim.Enabled,
 		BindNamespaces: c.Queues.BindNamespaces,
-		Recorder:       e.broadcast.NewRecorder(scheme.Scheme, c.SchedulerName),
-		Devices:        utilfeature.DefaultFeatureGate.Enabled(features.DynamicResourceAllocation),
+		Classes:        c.Colocation.Enabled, Lending: c.Colocation.Lending,
+		Recorder: e.broadcast.NewRecorder(scheme.Scheme, c.SchedulerName),
+		Devices:  utilfeature.DefaultFeatureGate.Enabled(features.DynamicResourceAllocation),
 	})
 	if err != nil {
 		return err
@@ -98,6 +99,7 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 		Client: on.Kubernetes, Dynamic: on.Dynamic, SchedulerName: c.SchedulerName,
 		Post: e.loop.Post, Pod: in.Pod, Ended: in.Ended, Queues: e.queueRecords, Unbound: unbound, Autoscaling: autoscaling(&c.Autoscaling),
 		Learned: e.learned, LearnedIn: learnedIn, ImageNeeds: imageNeeds, ExpectedPod: in.ExpectedPod,
+		Colocation: e.colocation(c.Colocation, in),
 	})
 	if err != nil {
 		return err

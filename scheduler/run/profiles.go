@@ -11,6 +11,7 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework/plugins/names"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/plugin"
 )
 
@@ -31,6 +32,9 @@ func kubeSchedulerConfig(c *config.SchedulerConfiguration) (*schedulerconfig.Kub
 		profile, err := withGangs(*stock.DeepCopy(), name)
 		if err != nil {
 			return nil, err
+		}
+		if slices.Contains(c.GangSchedulerNames(), name) {
+			ignoreLentCapacity(profile)
 		}
 		kube.Profiles = append(kube.Profiles, profile)
 	}
@@ -62,4 +66,14 @@ func withGangs(profile schedulerconfig.KubeSchedulerProfile, name string) (sched
 		}
 	}
 	return profile, nil
+}
+
+// ignoreLentCapacity makes a profile skip the lent resources, which Nodes do not list. Every pod that requests them is a gang
+// member, so the ledger checks them.
+func ignoreLentCapacity(profile schedulerconfig.KubeSchedulerProfile) {
+	for _, c := range profile.PluginConfig {
+		if fit, isFit := c.Args.(*schedulerconfig.NodeResourcesFitArgs); isFit {
+			fit.IgnoredResources = []string{resource.LentCPU, resource.LentMemory}
+		}
+	}
 }

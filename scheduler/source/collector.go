@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/lru"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
@@ -36,6 +37,8 @@ type settings struct {
 	bound bool
 	// watchesDevices is true if the objects of dynamic resource allocation are watched.
 	watchesDevices bool
+	// classes and lending are true if workload classes and lent capacity are enabled.
+	classes, lending bool
 }
 
 // collector turns object changes into events. It is not safe for concurrent use, does no I/O and reads no clock. The
@@ -45,6 +48,9 @@ type collector struct {
 	now time.Time
 
 	nodes map[string]*v1.Node
+	// lenders holds the current ColocationStates by node, and unclassified holds the pods that BoundMembers returns next.
+	lenders      map[string]*v1alpha1.ColocationState
+	unclassified []*v1.Pod
 	// zones holds NUMA zone data, indexed by the rank of the source API and by node.
 	zones [zoneAPIs]map[string]*zoned
 	// These fields hold the HyperNodes by name, their parents, the existing tiers, and each node's domain in each tier.
@@ -145,8 +151,8 @@ func (complaint) isTask() {}
 
 func newCollector(s settings) *collector {
 	return &collector{
-		settings: s,
-		nodes:    map[string]*v1.Node{}, zones: [zoneAPIs]map[string]*zoned{{}, {}},
+		settings: s, lenders: map[string]*v1alpha1.ColocationState{},
+		nodes: map[string]*v1.Node{}, zones: [zoneAPIs]map[string]*zoned{{}, {}},
 		hyperNodes: map[string]hyperNode{}, at: map[string]map[string]string{},
 		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
@@ -189,7 +195,7 @@ func (c *collector) setNode(n *v1.Node) {
 // emitNode emits a node, combined with data from other objects.
 func (c *collector) emitNode(n *v1.Node) {
 	e := core.NodeSet{Node: node(n)}
-	e.Node.Allocatable = c.devices.addTo(n.Name, e.Node.Allocatable)
+	e.Node.Allocatable = c.devices.addTo(n.Name, e.Node.Allocatable).Add(c.lentBy(n.Name))
 	if z := c.zonesOf(n.Name); z != nil {
 		e.Node.NUMA = z.topology
 	}
@@ -230,6 +236,7 @@ func (c *collector) setPod(p *v1.Pod) {
 		known.deletion = known.deletion || p.DeletionTimestamp != nil
 		c.countPod(known)
 		c.reconsider(known, before)
+		c.noteClass(known, before)
 		c.update(known)
 	}
 }

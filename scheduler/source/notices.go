@@ -56,7 +56,7 @@ func (c *collector) notice(about gang.Object, version string, notes []string) {
 // noticePod warns about the annotations of a pod that have no effect. The warning goes to the pod's controller, if the
 // pod has a controller.
 func (c *collector) noticePod(p *v1.Pod) {
-	if notes := settingsIgnored(p.Annotations); len(notes) > 0 {
+	if notes := append(settingsIgnored(p.Annotations), c.colocationNotes(p)...); len(notes) > 0 {
 		c.notice(workloadOf(p).owner, "", notes)
 	}
 }

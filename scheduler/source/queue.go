@@ -120,7 +120,10 @@ func readQueue(q *volcano.Queue, s *queue.Spec) error {
 		}
 		s.MaxPriority = &n
 	}
-	var err error
+	err := readGrants(q.Annotations, s)
+	if err != nil {
+		return err
+	}
 	if s.MaxRuntime, err = positiveTime(q.Annotations, v1alpha1.QueueMaxRuntimeAnnotation); err != nil {
 		return err
 	}

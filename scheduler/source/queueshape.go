@@ -8,6 +8,7 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
@@ -54,6 +55,9 @@ func (c *collector) ancestry(name string) iter.Seq[string] {
 // expectedShape returns the shape of a pod that does not exist yet, in the queue that its gang names.
 func (c *collector) expectedShape(p *v1.Pod, named string) gang.Shape {
 	name := c.resolveQueue(named, p.Namespace)
+	if c.lending {
+		p = podclass.Admitted(p)
+	}
 	return c.withDevices(ShapeOf(c.nodeGroupsFor(name).apply(p)), c.expectedClaims(p, name))
 }
 

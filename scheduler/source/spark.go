@@ -166,7 +166,8 @@ func (c *collector) roles(driver *v1.Pod, in conf) ([]gang.Role, *v1.Pod, error)
 			Name: RoleExecutor, Min: app.Executors.Min, Max: app.Executors.Max, Expected: true, ScalesDown: app.Executors.Dynamic,
 		})
 	}
-	return roles, &v1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: driver.Namespace}, Spec: app.ExecutorPod}, nil
+	meta := metav1.ObjectMeta{Namespace: driver.Namespace, Labels: sparkconf.ExecutorLabels(props, inputs.Template)}
+	return roles, &v1.Pod{ObjectMeta: meta, Spec: app.ExecutorPod}, nil
 }
 
 // confMissing handles a readConf that has timed out. The settings may still arrive later.

@@ -58,6 +58,8 @@ type Config struct {
 	BindNamespaces bool
 	// Devices enables watching the objects of dynamic resource allocation (DRA) and counting devices as resources.
 	Devices bool
+	// Classes enables BoundMembers, and Lending enables watching the capacity that nodes lend.
+	Classes, Lending bool
 	// Recorder creates events on objects whose settings have no effect. It may be nil.
 	Recorder events.EventRecorder
 	// Clock defaults to the real clock.
@@ -113,6 +115,7 @@ func New(cfg Config) (*Source, error) {
 			minExecutorsFloor: cfg.MinExecutorsFloor,
 			settle:            cfg.SettleTime, settleMax: 15 * cfg.SettleTime,
 			emptyGroups: cfg.EmptyPodGroups, bound: cfg.BindNamespaces, watchesDevices: cfg.Devices,
+			classes: cfg.Classes, lending: cfg.Lending,
 		}),
 		reading: map[types.UID]context.CancelFunc{},
 		reads:   make(chan struct{}, 16),
@@ -162,6 +165,9 @@ func (s *Source) Watch(ctx context.Context) error {
 		volcanoGroups.custom(), coschedulingGroups.custom(), nodeZones.custom(), numatopologies.custom(), hyperNodes, queues,
 	} {
 		custom = append(custom, &customWatch{source: s, customAPI: api})
+	}
+	if s.cfg.Lending {
+		custom = append(custom, &customWatch{source: s, customAPI: colocationStates})
 	}
 	for _, w := range custom {
 		check, err := w.start()
@@ -245,6 +251,10 @@ func (s *Source) run(e task) {
 	case wakeClaim:
 		s.cfg.Clock.AfterFunc(e.at.Sub(s.collector.now), func() {
 			s.step(func(c *collector) { c.chargeClaim(e.claim, nil) })
+		})
+	case expireLender:
+		s.cfg.Clock.AfterFunc(e.after, func() {
+			s.step(func(c *collector) { c.lenderExpired(e.state) })
 		})
 	case keepQueue:
 		ctx := s.leading

@@ -49,6 +49,8 @@ type Spec struct {
 	OperatorsConfig string
 	// API enables muster-api; see Cluster.APIURL.
 	API bool
+	// Colocation configures the scheduler for workload classes and lent capacity. The test must call StartColocation.
+	Colocation bool
 	// GuestGPUs is the number of mock GPUs on each node that runs in a virtual machine. If GuestGPUs is nonzero,
 	// muster-node runs on those nodes.
 	GuestGPUs int
@@ -96,7 +98,7 @@ func Start(t *testing.T, spec Spec) (context.Context, *Cluster) {
 		}
 	}
 	local := localcluster.Spec{
-		SimNodes: spec.Nodes, SimNodeShape: shape, Schedulers: schedulers(spec), Programs: spec.Programs,
+		SimNodes: spec.Nodes, SimNodeShape: shape, Schedulers: schedulers(spec), Programs: spec.Programs, Colocation: spec.Colocation,
 		FeatureGates: spec.FeatureGates, RuntimeConfig: spec.RuntimeConfig, Guests: spec.GuestGPUs > 0, NodeGPUs: spec.GuestGPUs,
 	}
 	if spec.Operators {

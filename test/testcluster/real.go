@@ -29,6 +29,9 @@ type RealSpec struct {
 	WithoutMuster bool
 	// API runs muster-api, and Logs stores the logs of deleted pods.
 	API, Logs bool
+	// Colocation enables workload classes and lent capacity. ColocationArgs lists additional flags for the agent.
+	Colocation     bool
+	ColocationArgs []string
 	// Mirror runs the chart's image mirror.
 	Mirror bool
 	// ImageRegistry runs the chart's image registry, and adds a default StorageClass.
@@ -62,6 +65,7 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
 		Metrics: spec.Metrics, Mirror: spec.Mirror, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
 		ImageRegistry: spec.ImageRegistry, DefaultStorageClass: spec.ImageRegistry,
+		Colocation: spec.Colocation, ColocationArgs: spec.ColocationArgs,
 	}
 	if spec.WithoutMuster {
 		return start(ctx, t, local, Muster, volcano.PodGroupDefinition(), spec.Manifest)

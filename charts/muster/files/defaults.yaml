@@ -87,6 +87,29 @@ api:
   templates: {}
   tls:
     secretName: ""
+colocation:
+  allowedSysctls: []
+  batch:
+    readBytesPerSecond: 0
+    readIOPS: 0
+    writeBytesPerSecond: 0
+    writeIOPS: 0
+  bytesPerInode: 8Ki
+  enabled: false
+  lending:
+    enabled: false
+    evictAfter: 30s
+    halfLife: 5m
+    marginPercent: 20
+  nodeSelector: {}
+  nriSocket: /var/run/nri/nri.sock
+  pressurePercent: 10
+  resources:
+    requests:
+      cpu: 100m
+      memory: 64Mi
+  tolerations:
+  - operator: Exists
 config: {}
 crds:
   enabled: true
@@ -353,7 +376,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-7c1767b0d870
+valuesDigest: sha256-d3d73e03d19b
 visibility:
   annotations: {}
   certificate:

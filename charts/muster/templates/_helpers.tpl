@@ -158,3 +158,13 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{ toJson $hosts }}
 {{- end -}}
+
+{{- /* The scheduler names for which Muster enforces queues, as a JSON list. */ -}}
+{{- define "muster.schedulerNames" -}}
+{{- $config := .Values.config | default dict }}
+{{- $names := prepend ($config.additionalSchedulerNames | default list) ($config.schedulerName | default .Values.schedulerName) }}
+{{- if .Values.replaceVolcano }}
+{{- $names = append $names "volcano" }}
+{{- end }}
+{{- toJson (uniq $names) }}
+{{- end -}}

@@ -4,9 +4,5 @@
 {{- if not (get ($config.queues | default dict) "bindNamespaces") }}
 {{- fail "enforceQueues requires config.queues.bindNamespaces=true: without it, a pod that names no queue is not charged" }}
 {{- end }}
-{{- $names := prepend ($config.additionalSchedulerNames | default list) ($config.schedulerName | default .Values.schedulerName) }}
-{{- if .Values.replaceVolcano }}
-{{- $names = append $names "volcano" }}
-{{- end }}
-{{ .Files.Get "files/queue-policy.yaml" | replace `["muster"]` (toJson (uniq $names)) }}
+{{ .Files.Get "files/queue-policy.yaml" | replace `["muster"]` (include "muster.schedulerNames" .) }}
 {{- end }}

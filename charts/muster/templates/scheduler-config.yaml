@@ -14,6 +14,9 @@
 {{- end }}
 {{- $_ := set $fixed "prePull" (dict "enabled" true) }}
 {{- end -}}
+{{- if .Values.colocation.enabled }}
+{{- $_ := set $fixed "colocation" (dict "enabled" true "lending" .Values.colocation.lending.enabled) }}
+{{- end -}}
 {{- $config := mergeOverwrite $fixed .Values.config }}
 {{- if .Values.replaceVolcano }}
 {{- $names := without (append (dig "additionalSchedulerNames" list $config) "volcano" | uniq) (get $config "schedulerName") }}

@@ -22,6 +22,9 @@ rules:
 {{- if dig "prePull" "enabled" .Values.prePull.enabled .Values.config }}
 {{ .Files.Get "files/scheduler-pre-pull-rules.yaml" }}
 {{- end }}
+{{- if dig "colocation" "lending" .Values.colocation.lending.enabled .Values.config }}
+{{ .Files.Get "files/scheduler-lending-rules.yaml" }}
+{{- end }}
 {{- if or .Values.replaceVolcano (eq .Values.schedulerName "volcano") (has "volcano" (dig "additionalSchedulerNames" list .Values.config)) }}
 {{ .Files.Get "files/scheduler-volcano-rules.yaml" }}
 {{- end }}

@@ -178,7 +178,7 @@ func (c *Cluster) up(ctx context.Context) error {
 	}
 	for _, start := range []func(context.Context) error{
 		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.startImageRegistry,
-		c.startMirror, c.startGateway, c.awaitScrapes,
+		c.startMirror, c.startColocationOnNodes, c.startGateway, c.awaitScrapes,
 	} {
 		if err := start(ctx); err != nil {
 			return err

@@ -39,7 +39,7 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 			objects = append(objects, definition)
 		}
 		if scheduler.User != "" {
-			rules, err := schedulerRules(scheduler.Config, spec.PrePull)
+			rules, err := schedulerRules(scheduler.Config, spec)
 			if err != nil {
 				return nil, err
 			}
@@ -97,14 +97,15 @@ func unstructuredOf(objects []any) ([]*unstructured.Unstructured, error) {
 }
 
 // schedulerRules returns the cluster-wide RBAC rules that the chart grants to a scheduler with this configuration.
-func schedulerRules(configuration string, prePull bool) (rules []rbacv1.PolicyRule, err error) {
+func schedulerRules(configuration string, spec *Spec) (rules []rbacv1.PolicyRule, err error) {
 	c := config.NewSchedulerConfiguration()
 	if configuration != "" {
 		if c, err = config.ParseScheduler([]byte(configuration)); err != nil {
 			return nil, fmt.Errorf("configuration of %s: %w", musterProgram, err)
 		}
 	}
-	c.PrePull.Enabled = c.PrePull.Enabled || prePull
+	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
+	c.Colocation.Lending = c.Colocation.Lending || spec.Colocation
 	return chart.SchedulerRules(c), nil
 }
 

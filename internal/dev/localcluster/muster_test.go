@@ -22,7 +22,7 @@ func TestSchedulerPermissionsMatchChart(t *testing.T) {
 		header + "additionalSchedulerNames: [volcano]\n":     slices.Concat(least, chart.SchedulerVolcanoRules()),
 		header + "autoscaling: {request: CapacityBuffers}\n": nil,
 	} {
-		got, err := schedulerRules(configuration, false)
+		got, err := schedulerRules(configuration, &Spec{})
 		if want == nil {
 			if err == nil {
 				t.Errorf("%q was accepted", configuration)

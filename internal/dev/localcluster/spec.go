@@ -65,6 +65,9 @@ type Spec struct {
 	Schedulers []SchedulerSpec `json:"schedulers"`
 	// Operators, if not nil, runs muster-operators and installs the CRDs of its job types.
 	Operators *OperatorsSpec `json:"operators,omitempty"`
+	// Colocation enables workload classes and lent capacity. ColocationArgs lists additional flags for the agent.
+	Colocation     bool     `json:"colocation,omitempty"`
+	ColocationArgs []string `json:"colocationArgs,omitempty"`
 	// PrePull enables image pre-pull in Muster's scheduler and in the operators.
 	PrePull bool `json:"prePull,omitempty"`
 	// API, if not nil, runs muster-api on a port of 127.0.0.1.

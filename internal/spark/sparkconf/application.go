@@ -172,3 +172,15 @@ func (s *settings) checkNamespace(driver *corev1.Pod) {
 		s.fail(keyNamespace, namespace, fmt.Sprintf("is not the driver's namespace, %s", driver.Namespace), "remove the setting")
 	}
 }
+
+// ExecutorLabels returns the labels that an application's settings and its executor pod template give the executors. The
+// template may be nil.
+func ExecutorLabels(props Properties, template *corev1.Pod) map[string]string {
+	labels := map[string]string{}
+	if template != nil {
+		maps.Copy(labels, template.Labels)
+	}
+	maps.Copy(labels, NewReader(props, "").WithPrefix("spark.kubernetes.executor.label."))
+	labels[LabelRole] = RoleExecutor
+	return labels
+}

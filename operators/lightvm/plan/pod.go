@@ -81,6 +81,9 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 	if s.Queue != "" {
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}
+	if sysctls := vm.Annotations[v1alpha1.SysctlsAnnotation]; sysctls != "" {
+		pod.Annotations[v1alpha1.SysctlsAnnotation] = sysctls
+	}
 	if o.RuntimeClassName != "" {
 		pod.Spec.RuntimeClassName = &o.RuntimeClassName
 	}

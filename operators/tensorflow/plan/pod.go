@@ -42,6 +42,11 @@ func (p *planner) pod(r role, index int) *corev1.Pod {
 		Spec: template.Spec,
 	}
 	put(&pod.Labels, labelsOf(p.job, r, index))
+	for key, applies := range map[string]bool{v1alpha1.ClassLabel: true, v1alpha1.LentCapacityLabel: lower(r.kind) == "worker"} {
+		if applies && pod.Labels[key] == "" && p.job.Labels[key] != "" {
+			pod.Labels[key] = p.job.Labels[key]
+		}
+	}
 	if p.isMaster(r, index) {
 		pod.Labels[kubeflow.JobRoleLabel] = "master"
 	}

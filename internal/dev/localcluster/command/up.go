@@ -99,6 +99,10 @@ its objects, ports and certificates, and resized to match the flags.`,
 		"unless --nodes is set")
 	f.StringArrayVar(&flags.spec.ImageRegistryArgs, "image-registry-arg", nil, "flag for muster-registry, such as --quota=1Gi; implies "+
 		"--image-registry (repeatable)")
+	f.BoolVar(&flags.spec.Colocation, "colocation", false, "apply workload classes and lend capacity; starts one real node unless "+
+		"--nodes is set")
+	f.StringArrayVar(&flags.spec.ColocationArgs, "colocation-arg", nil, "flag for muster-node colocation, such as --evict-after=1m; "+
+		"implies --colocation (repeatable)")
 	f.BoolVar(&flags.spec.Mirror, "mirror", false, "run the image mirror, with which real nodes share the layers that they pull")
 	f.BoolVar(&flags.spec.PrePull, "pre-pull", false, "pull the images of waiting jobs on their planned nodes; starts one real node "+
 		"unless --nodes is set")
@@ -115,6 +119,7 @@ its objects, ports and certificates, and resized to match the flags.`,
 func (f *upFlags) complete() (localcluster.Spec, error) {
 	spec := f.spec
 	spec.Keep = true
+	spec.Colocation = spec.Colocation || len(spec.ColocationArgs) > 0
 	spec.ImageRegistry = spec.ImageRegistry || len(spec.ImageRegistryArgs) > 0
 	var err error
 	if spec.Metrics, err = f.metricsSpec(); err != nil {
@@ -184,7 +189,8 @@ func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
 
 // needsRealNodes reports whether the cluster has a feature that cannot be simulated.
 func needsRealNodes(spec *localcluster.Spec) bool {
-	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull || spec.ImageRegistry
+	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull || spec.ImageRegistry ||
+		spec.Colocation
 }
 
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.

@@ -1,0 +1,109 @@
+package colocation
+
+import (
+	"errors"
+	"fmt"
+	"path"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/node/colocation/cgroup"
+	"muster.sh/muster/node/colocation/guard"
+)
+
+const (
+	// serviceWeight multiplies the CPU weight of a latency-sensitive pod. cpu.idle counts only among sibling cgroups, so the
+	// weight protects a Guaranteed service from the batch pods in the cgroup of all Burstable pods.
+	serviceWeight        = 10
+	minShares, maxShares = 2, 262144
+	// period is the kubelet's default period of CPU limits, in microseconds.
+	period = 100_000
+	mib    = 1 << 20
+)
+
+// shares returns the CPU shares that the kubelet gives a pod.
+func shares(requests corev1.ResourceList) int64 {
+	return min(max(requests.Cpu().MilliValue()*1024/1000, minShares), maxShares)
+}
+
+// plan holds the desired cgroup settings of a node, and the reasons why other settings are unavailable.
+type plan struct {
+	cgroup.FS
+	settings []cgroup.Setting
+	problems map[string]error
+}
+
+// newPlan returns the settings of all pods. It sets no cpu.idle on the kubelet's QoS cgroups, because the kubelet would then
+// fail to restart.
+func newPlan(fs cgroup.FS, pods []*pod, d guard.Decision) *plan {
+	p := &plan{FS: fs, problems: map[string]error{}}
+	if !fs.V2 {
+		p.problems["memory.low"] = errors.New("memory protection needs cgroup v2")
+		p.problems["memory.high"] = errors.New("memory throttling needs cgroup v2")
+	}
+	protected := map[string]int64{}
+	for _, pod := range pods {
+		hasIdle := fs.Has(path.Dir(pod.cgroup), "cpu.idle")
+		if !hasIdle {
+			p.problems["cpu.idle"] = errors.New("idle scheduling needs Linux 5.15, so batch pods get the lowest CPU weight instead")
+		}
+		if !pod.isResizing() {
+			p.prioritize(pod, hasIdle)
+		}
+		p.throttle(pod, d)
+		for group := pod.cgroup; fs.V2 && pod.class == v1alpha1.ClassLatencySensitive && group != "/"; group = path.Dir(group) {
+			protected[group] += pod.requests.Memory().Value() / mib * mib // A cgroup has at most the protection of its parent.
+		}
+	}
+	for group, bytes := range protected {
+		p.settings = append(p.settings, cgroup.Setting{Path: p.Path(group, "memory.low"), Value: fmt.Sprint(bytes), AtLeast: true})
+	}
+	return p
+}
+
+func (p *plan) set(group, file string, value any) {
+	p.settings = append(p.settings, cgroup.Setting{Path: p.Path(group, file), Value: fmt.Sprint(value)})
+}
+
+// weight returns the file and the value for CPU shares, with the kubelet's conversion.
+func (p *plan) weight(shares int64) (file string, value int64) {
+	if p.V2 {
+		return "cpu.weight", 1 + (shares-minShares)*9999/(maxShares-minShares)
+	}
+	return "cpu.shares", shares
+}
+
+func (p *plan) prioritize(pod *pod, hasIdle bool) {
+	switch isBatch := pod.class == v1alpha1.ClassBatch; {
+	case isBatch && hasIdle: // The kernel resets the weight of a cgroup that stops being idle.
+		file, value := p.weight(shares(pod.requests))
+		p.settings = append(p.settings, cgroup.Setting{
+			Path: p.Path(pod.cgroup, "cpu.idle"), Value: "1", AlsoPath: p.Path(pod.cgroup, file), AlsoValue: fmt.Sprint(value),
+		})
+	case isBatch:
+		file, value := p.weight(minShares)
+		p.set(pod.cgroup, file, value)
+	case pod.class == v1alpha1.ClassLatencySensitive:
+		file, value := p.weight(min(shares(pod.requests)*serviceWeight, maxShares))
+		p.set(pod.cgroup, file, value)
+	}
+}
+
+// throttle applies the guard's limits. It limits the CPU of containers, because cgroup v1 refuses a limit for a pod that is
+// below the limit of one of its containers.
+func (p *plan) throttle(pod *pod, d guard.Decision) {
+	if bytes, isThrottled := d.Memory[pod.UID]; isThrottled && p.V2 {
+		p.set(pod.cgroup, "memory.high", (int64(bytes)/mib+1)*mib)
+	}
+	cores, isThrottled := d.CPU[pod.UID]
+	for _, c := range pod.containers {
+		switch own := pod.limitsOf(c).Cpu(); {
+		case !isThrottled, !own.IsZero() && own.AsApproximateFloat64() <= cores:
+		case p.V2:
+			p.set(c.cgroup, "cpu.max", fmt.Sprint(int64(cores*period), period))
+		default:
+			p.set(c.cgroup, "cpu.cfs_quota_us", int64(cores*period))
+		}
+	}
+}

@@ -1,0 +1,51 @@
+package core
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// ClassGrant is the workload class that a queue grants to its pods. An empty Class is the standard class.
+type ClassGrant struct{ Queue, Class string }
+
+// ClassGrants returns the grant of each bound member whose gang is declared. For the other pods, the entry has no Queue.
+func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
+	grants := make([]ClassGrant, len(pods))
+	for i, id := range pods {
+		if mem := m.members[id]; mem != nil && m.groups[mem.Gang] != nil && m.groups[mem.Gang].declared {
+			g := m.groups[mem.Gang]
+			name := m.queues.Charged(m.queueOf(g), g.decl.Owner.Namespace)
+			grants[i] = ClassGrant{name, m.queues.Class(name)}
+		}
+	}
+	return grants
+}
+
+// withLentCapacity restricts the nodes that a member may choose to those with enough lent capacity, which kube-scheduler
+// cannot check. A nil list means all nodes.
+func (m *Machine) withLentCapacity(s *ledger.Slot, within []string) []string {
+	if !s.Shape.Request.HasLent() {
+		return within
+	}
+	nodes := []string{s.Node}
+	m.book.Read(func(v cluster.View) {
+		for i := range v.Rows {
+			row := &v.Rows[i]
+			_, listed := slices.BinarySearch(within, row.Node.Name)
+			if (within == nil || listed) && row.Node.Name != s.Node && s.Shape.Request.Fits(row.Free) {
+				nodes = append(nodes, row.Node.Name)
+			}
+		}
+	})
+	slices.Sort(nodes)
+	return nodes
+}
+
+// usesLent reports whether a request includes lent capacity.
+func usesLent(r planner.Request) bool {
+	return slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Request.HasLent() })
+}

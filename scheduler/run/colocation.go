@@ -1,0 +1,30 @@
+package run
+
+import (
+	"context"
+
+	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/effects"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/source"
+)
+
+// colocation returns the inputs for workload classes and lent capacity, or nil if both are disabled.
+func (e *engine) colocation(c config.Colocation, in *source.Source) *effects.Colocation {
+	if !c.Enabled && !c.Lending {
+		return nil
+	}
+	return &effects.Colocation{Bound: in.BoundMembers, Evictions: in.LentEvictions, Grants: e.classGrants}
+}
+
+func (e *engine) classGrants(ctx context.Context, pods []gang.PodID) ([]core.ClassGrant, error) {
+	if err := e.awaitRecovery(ctx); err != nil {
+		return nil, err
+	}
+	var grants []core.ClassGrant
+	if err := e.loop.Query(ctx, func(m *core.Machine) { grants = m.ClassGrants(pods) }); err != nil {
+		return nil, err
+	}
+	return grants, nil
+}
