@@ -29,6 +29,9 @@ LIST
 needs_for_emulation() {
   cat <<'LIST'
 qemu-system-x86|emulated machines|command -v qemu-system-x86_64
+xz-utils|the kernel modules of emulated machines|command -v unxz
+xfsprogs|the disks of emulated machines|command -v mkfs.xfs
+fdisk|the disks of emulated machines|command -v sfdisk
 LIST
 }
 

@@ -4,8 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/url"
+	"path"
+	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/remotecommand"
 	kubeletconfig "k8s.io/kubelet/config/v1beta1"
 
 	"muster.sh/muster/internal/dev/localcluster/guest"
@@ -22,6 +29,8 @@ type GuestSpec struct {
 	Kubelet func(*kubeletconfig.KubeletConfiguration)
 	// Programs maps file names in guest.ProgramsDir to paths on the host.
 	Programs map[string]string
+	// Images lists the image archives that the node imports when it boots.
+	Images []string
 }
 
 // guestReadyTimeout limits the time from starting a guest until its node is Ready. With emulation, a guest needs about
@@ -75,6 +84,9 @@ func (c *Cluster) bootGuest(ctx context.Context, spec GuestSpec) (*guest.Guest, 
 	if err != nil {
 		return nil, err
 	}
+	if err := c.claims.reserve(c.state.Ports, kubeletPortName(spec.Name)); err != nil {
+		return nil, err
+	}
 	gpus := c.gpus()
 	if gpus != nil {
 		gpus.Kubeconfig = c.paths.kubeconfig(nodeUser + "-" + spec.Name)
@@ -94,9 +106,36 @@ func (c *Cluster) bootGuest(ctx context.Context, spec GuestSpec) (*guest.Guest, 
 			FeatureGates: c.spec.FeatureGates,
 			GPUs:         gpus,
 		},
-		Hardware: spec.Hardware,
-		Programs: spec.Programs,
+		Hardware:    spec.Hardware,
+		Programs:    spec.Programs,
+		Images:      spec.Images,
+		KubeletPort: c.state.Ports[kubeletPortName(spec.Name)],
 	})
+}
+
+func kubeletPortName(nodeName string) string { return "kubelet-" + nodeName }
+
+// ExecInGuest runs a command in the first container of a pod on a guest, and returns its standard output followed by its
+// standard error. It calls the kubelet directly, because the API server cannot reach a guest.
+func (c *Cluster) ExecInGuest(ctx context.Context, pod *corev1.Pod, command ...string) (string, error) {
+	config := &rest.Config{TLSClientConfig: rest.TLSClientConfig{
+		Insecure: true, // the kubelet's certificate is self-signed
+		CertFile: c.plan.ca.CertFile("kubelet-client"), KeyFile: c.plan.ca.KeyFile("kubelet-client"),
+	}}
+	executor, err := remotecommand.NewSPDYExecutor(config, http.MethodPost, &url.URL{
+		Scheme: "https", Host: fmt.Sprintf("%s:%d", loopback, c.state.Ports[kubeletPortName(pod.Spec.NodeName)]),
+		Path:     path.Join("/exec", pod.Namespace, pod.Name, pod.Spec.Containers[0].Name),
+		RawQuery: url.Values{"command": command, "output": {"1"}, "error": {"1"}}.Encode(),
+	})
+	if err != nil {
+		return "", err
+	}
+	var stdout, stderr strings.Builder
+	err = executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdout: &stdout, Stderr: &stderr})
+	if ctx.Err() != nil {
+		return "", context.Cause(ctx) // the streams may still write to the buffers
+	}
+	return stdout.String() + stderr.String(), err
 }
 
 // GuestLogs returns the paths of the log files of all guests.

@@ -88,8 +88,7 @@ func container(name, program string, args ...string) corev1.Container {
 	}
 }
 
-// runInGuest adapts a pod to the guest. The guest has no mount binary, so it cannot mount service account tokens, and
-// setting up a pod network would be slow.
+// runInGuest adapts a pod to the guest. Mounting a service account token and setting up a pod network would be slow.
 func runInGuest(spec *corev1.PodSpec) {
 	spec.HostNetwork = true
 	spec.AutomountServiceAccountToken = ptr.To(false)

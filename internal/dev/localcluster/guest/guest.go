@@ -1,9 +1,9 @@
 // Package guest runs a real Kubernetes node in a virtual machine that QEMU emulates. The machine can have hardware that
 // the host lacks, such as several NUMA nodes.
 //
-// The machine has no disk and no distribution. Its kernel unpacks an initramfs with muster-local as the init process,
-// and all writes go to memory. The guest reaches the host's loopback interface at HostIP and accepts no incoming
-// connections. It needs neither root nor hardware virtualization, so it runs about ten times slower than the host.
+// The machine has no distribution. Its kernel unpacks an initramfs with muster-local as the init process. Without a disk,
+// all writes go to memory. The guest reaches the host's loopback interface at HostIP, and the host reaches only the
+// kubelet. The guest needs neither root nor hardware virtualization, so it runs about ten times slower than the host.
 package guest
 
 import (
@@ -42,6 +42,10 @@ type Config struct {
 	Hardware Hardware
 	// Programs maps file names in the guest to paths on the host.
 	Programs map[string]string
+	// Images lists the image archives on the host that the node imports before its kubelet starts.
+	Images []string
+	// KubeletPort is the port on the host's loopback interface that is forwarded to the kubelet.
+	KubeletPort int
 }
 
 // Hardware describes a guest's hardware: identical NUMA nodes with one socket each.
@@ -49,6 +53,8 @@ type Hardware struct {
 	NUMANodes int
 	// CPUs and MemoryMiB are per NUMA node.
 	CPUs, MemoryMiB int
+	// DiskMiB is the size of a disk for /var/lib. The disk has one XFS partition with project quotas. Zero means no disk.
+	DiskMiB int
 	// Cards gives each NUMA node an SR-IOV network card. It requires Emulator.
 	Cards bool
 	// Emulator is a directory populated by hack/fetch-emulator. If Emulator is empty, the host's QEMU and a small
@@ -98,6 +104,11 @@ func (g *Guest) start(c *Config) error {
 	archive := filepath.Join(g.dir, "initial-root.cpio")
 	if err := c.writeRoot(archive, kernel); err != nil {
 		return err
+	}
+	if c.Hardware.DiskMiB > 0 {
+		if err := writeDisk(c.diskFile(), c.Hardware.DiskMiB); err != nil {
+			return fmt.Errorf("create the disk (needs the packages xfsprogs and fdisk): %w", err)
+		}
 	}
 	if g.keeper, err = osthread.New(func() error { return nil }); err != nil {
 		return err

@@ -22,7 +22,7 @@ func kernelDir() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find the cache directory (set XDG_CACHE_HOME or HOME): %w", err)
 	}
-	return filepath.Join(cache, "muster", "guest-kernel"), nil
+	return filepath.Join(cache, "muster", "guest-kernel-6.12"), nil
 }
 
 func findKernel() (*kernel, error) {

@@ -40,8 +40,13 @@ func (c *Config) arguments(image, archive string) []string {
 		"-smp", fmt.Sprintf("%d,sockets=%d", h.NUMANodes*h.CPUs, h.NUMANodes), "-m", fmt.Sprintf("%dM", h.NUMANodes*h.MemoryMiB),
 		"-nodefaults", "-display", "none", "-no-reboot",
 		"-kernel", image, "-initrd", archive, "-append", kernelCommand(),
-		"-netdev", "user,id=network", "-device", "virtio-net-pci,bus=pcie.0,netdev=network,romfile=",
+		"-netdev", fmt.Sprintf("user,id=network,hostfwd=tcp:127.0.0.1:%d-:10250", c.KubeletPort),
+		"-device", "virtio-net-pci,bus=pcie.0,netdev=network,romfile=",
 		"-serial", "file:" + filepath.Join(c.Node.Dir, "console.log"),
+	}
+	if h.DiskMiB > 0 {
+		args = append(args,
+			"-drive", "if=none,id=disk,format=raw,cache=unsafe,file="+c.diskFile(), "-device", "virtio-blk-pci,bus=pcie.0,drive=disk")
 	}
 	for _, log := range logDevices {
 		args = append(args, "-serial", "file:"+filepath.Join(c.Node.Dir, log.daemon+".log"))

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"slices"
@@ -19,8 +20,8 @@ import (
 // modules lists the kernel modules that network cards and containers need.
 var modules = []string{"virtio_pci", "virtio_net", "igb", "igbvf", "overlay", "veth"}
 
-// cLibrary lists the host's C library files, which muster-nvml needs.
-var cLibrary = []string{"/lib64/ld-linux-x86-64.so.2", "/lib/x86_64-linux-gnu/libc.so.6"}
+// hostBinaries lists the host's binaries that the kubelet runs for volumes.
+var hostBinaries = []string{"/bin/mount", "/bin/umount"}
 
 const modulesDir = "/lib/modules"
 
@@ -68,11 +69,15 @@ func writeArchive(archive string, files map[string]content) error {
 // root returns the guest's files, keyed by path.
 func (c *Config) root(k *kernel) (map[string]content, error) {
 	files := map[string]content{node.MachineBinary: {file: c.Node.Binary}}
-	loaded, err := k.moduleFiles(modules...)
+	machine := node.Machine{Address: address, Gateway: HostIP, Ports: c.Hardware.ports(), SystemCPUs: SystemCPU, Logs: map[string]string{}}
+	needed := modules
+	if c.Hardware.DiskMiB > 0 {
+		machine.Disk, needed = partition, slices.Concat(modules, diskModules)
+	}
+	loaded, err := k.moduleFiles(needed...)
 	if err != nil {
 		return nil, err
 	}
-	machine := node.Machine{Address: address, Gateway: HostIP, Ports: c.Hardware.ports(), SystemCPUs: SystemCPU, Logs: map[string]string{}}
 	for _, file := range loaded {
 		at := path.Join(modulesDir, filepath.Base(file))
 		files[at] = content{file: file}
@@ -85,14 +90,19 @@ func (c *Config) root(k *kernel) (map[string]content, error) {
 		for _, part := range []string{"muster-node-gpus", "muster-node-network"} { // They share one serial port, because no other port is free.
 			machine.Logs[part] = machine.Logs["muster-node"]
 		}
-		for _, file := range cLibrary {
-			files[file] = content{file: file}
-		}
+	}
+	if err := addHostBinaries(files); err != nil {
+		return nil, err
+	}
+	var images []string
+	for i, file := range c.Images {
+		images = append(images, fmt.Sprintf("/opt/images/%d.tar", i))
+		files[images[i]] = content{file: file}
 	}
 	for at, file := range c.Node.MachinePrograms() {
 		files[at] = content{file: file}
 	}
-	configFiles, err := c.Node.MachineFiles(machine)
+	configFiles, err := c.Node.MachineFiles(machine, images...)
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +121,22 @@ func (c *Config) root(k *kernel) (map[string]content, error) {
 		}
 	}
 	return files, nil
+}
+
+// addHostBinaries adds hostBinaries and their shared libraries. These include the C library, which muster-nvml needs too.
+func addHostBinaries(files map[string]content) error {
+	for _, binary := range hostBinaries {
+		libraries, err := exec.Command("ldd", binary).Output()
+		if err != nil {
+			return fmt.Errorf("list the libraries of %s: %w", binary, err)
+		}
+		for _, file := range append(strings.Fields(string(libraries)), binary) {
+			if path.IsAbs(file) {
+				files[file] = content{file: file}
+			}
+		}
+	}
+	return nil
 }
 
 func addDir(files map[string]content, at, dir string) error {

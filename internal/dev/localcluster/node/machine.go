@@ -31,8 +31,9 @@ func (c Config) MachinePrograms() map[string]string {
 }
 
 // MachineFiles returns the node's configuration files for a dedicated machine, keyed by their paths on the machine.
-func (c Config) MachineFiles(m Machine) (map[string][]byte, error) {
-	files, err := c.machineFiles(m)
+// The node imports the image archives, which are also paths on the machine.
+func (c Config) MachineFiles(m Machine, images ...string) (map[string][]byte, error) {
+	files, err := c.machineFiles(m, images)
 	if err != nil {
 		return nil, fmt.Errorf("node %s: %w", c.Name, err)
 	}
@@ -43,7 +44,7 @@ func (c Config) MachineFiles(m Machine) (map[string][]byte, error) {
 	return found, nil
 }
 
-func (c *Config) machineFiles(m Machine) (map[string][]byte, error) {
+func (c *Config) machineFiles(m Machine, images []string) (map[string][]byte, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
@@ -54,6 +55,7 @@ func (c *Config) machineFiles(m Machine) (map[string][]byte, error) {
 	}
 	spec := c.spec(host)
 	spec.Root, spec.Binds, spec.Machine = "", nil, &m
+	spec.Images = append(spec.Images, images...)
 	files[specFile], err = spec.Encode()
 	return files, err
 }

@@ -17,6 +17,8 @@ import (
 type Machine struct {
 	// Modules lists the kernel module files in load order.
 	Modules []string `json:"modules"`
+	// Disk is a block device with an XFS file system for StateDir. If Disk is empty, StateDir is in memory.
+	Disk string `json:"disk,omitempty"`
 	// Address is the address of eth0, and Gateway is the default gateway.
 	Address netip.Prefix `json:"address"`
 	Gateway netip.Addr   `json:"gateway"`
@@ -40,10 +42,10 @@ func boot() error {
 	}
 	for _, step := range []func() error{
 		mountMachine,
-		func() error { return spec.Cgroups.Mount(cgroupsDir) },
 		reportToConsole,
 		func() error { return unix.Sethostname([]byte(spec.Name)) },
 		func() error { return loadModules(spec.Machine.Modules) },
+		spec.Machine.mountState,
 		spec.Machine.connect,
 		spec.Machine.openLogs,
 		func() error { return setEnvironment(spec) },
@@ -77,7 +79,7 @@ func leaveInitialRoot() error {
 	return os.Chdir("/")
 }
 
-// mountMachine mounts the kernel's virtual file systems, and a tmpfs on each writable directory.
+// mountMachine mounts the kernel's virtual file systems, and a tmpfs on each temporary directory.
 func mountMachine() error {
 	const plain = unix.MS_NOSUID | unix.MS_NODEV | unix.MS_NOEXEC
 	for _, m := range []struct {
@@ -88,10 +90,10 @@ func mountMachine() error {
 		{"devtmpfs", "/dev", unix.MS_NOSUID, "mode=755"},
 		{"proc", "/proc", plain, ""},
 		{"sysfs", "/sys", plain, ""},
+		{"cgroup2", cgroupsDir, plain, "nsdelegate,memory_recursiveprot"}, // the options that systemd uses
 		{"tmpfs", "/run", unix.MS_NOSUID | unix.MS_NODEV, "mode=755"},
 		{"tmpfs", "/tmp", unix.MS_NOSUID | unix.MS_NODEV, "mode=1777"},
 		{"tmpfs", "/dev/shm", unix.MS_NOSUID | unix.MS_NODEV, "mode=1777"},
-		{"tmpfs", StateDir, 0, "mode=755"},
 	} {
 		if err := os.MkdirAll(m.target, 0o755); err != nil {
 			return err
@@ -102,6 +104,18 @@ func mountMachine() error {
 	}
 	// Share mounts, so that containerd sees the volumes that the kubelet mounts.
 	return unix.Mount("", "/", "", unix.MS_REC|unix.MS_SHARED, "")
+}
+
+// mountState mounts the disk on StateDir, or a tmpfs if the machine has no disk.
+func (m *Machine) mountState() error {
+	source, kind, options := "tmpfs", "tmpfs", "mode=755"
+	if m.Disk != "" {
+		source, kind, options = m.Disk, "xfs", "prjquota"
+	}
+	if err := errors.Join(os.MkdirAll(StateDir, 0o755), unix.Mount(source, StateDir, kind, 0, options)); err != nil {
+		return fmt.Errorf("mount %s on %s: %w", source, StateDir, err)
+	}
+	return nil
 }
 
 // reportToConsole redirects status reports to the console.
