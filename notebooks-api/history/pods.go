@@ -18,6 +18,8 @@ type Pod struct {
 	ID, Namespace, Queue, Submitter string
 	// CPU is in millicores, and Memory in bytes.
 	CPU, Memory, GPU int64
+	// LentCPU and LentMemory are the requests for lent capacity, in the same units. They never change.
+	LentCPU, LentMemory int64
 	// Started is when the pod was bound to its node, and Ended is when it released the node. Ended is zero until then.
 	Started, Ended time.Time
 	// Sized is when the server first saw the pod with these amounts of CPU and memory. If other amounts are stored, the
@@ -48,6 +50,10 @@ func (p *Pod) write(ctx context.Context, tx *sql.Tx) error {
 	var cpu, memory int64
 	err = tx.QueryRowContext(ctx, putPod, id, name(p.Namespace), name(p.Queue), name(p.Submitter),
 		max(0, p.CPU), max(0, p.Memory), max(0, p.GPU), toMillis(p.Started), toMillis(p.Ended)).Scan(&cpu, &memory)
+	if err == nil && (p.LentCPU > 0 || p.LentMemory > 0) {
+		_, err = tx.ExecContext(ctx, `INSERT INTO pods_lent (pod, lent_cpu, lent_memory) VALUES ($1, $2, $3) `+keepStored,
+			id, max(0, p.LentCPU), max(0, p.LentMemory))
+	}
 	if err != nil || cpu == max(0, p.CPU) && memory == max(0, p.Memory) {
 		return err
 	}
@@ -85,6 +91,8 @@ type Usage struct {
 	Pods   int64
 	// CPU is in cores, and Memory in bytes.
 	CPU, Memory, GPU float64
+	// LentCPU and LentMemory are the usage of lent capacity, which CPU and Memory do not include.
+	LentCPU, LentMemory float64
 }
 
 // day is the length of a day in milliseconds, the unit of times in the database.
@@ -120,33 +128,36 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 		w.in("namespace", q.In)
 	}
 	var sums []string
-	for _, amount := range []string{"cpu", "memory", "gpu"} {
+	for _, amount := range []string{"cpu", "memory", "gpu", "COALESCE(lent_cpu, 0)", "COALESCE(lent_memory, 0)"} {
 		amount = "CAST(" + amount + " AS DOUBLE PRECISION)"
 		sums = append(sums, "SUM("+amount+")", "SUM("+amount+" * came)", "SUM("+amount+" * went)")
 	}
 	each := strconv.FormatInt(day, 10)
 	held := func(count, table, end string) string {
-		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, gpu,
+		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, gpu, lent_cpu, lent_memory,
     CASE WHEN started < ` + from + ` THEN ` + from + ` ELSE started END - ` + base + ` AS came,
     CASE WHEN ` + end + ` > ` + to + ` THEN ` + to + ` ELSE ` + end + ` END - ` + base + ` AS went
   FROM ` + table + w.String()
 	}
 	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, SUM(counted), ` +
-		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods", billedEnd) + ` UNION ALL ` +
+		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods LEFT JOIN pods_lent ON pod = id", billedEnd) + ` UNION ALL ` +
 		held("0", corrections, `CASE WHEN resized < `+billedEnd+` THEN resized ELSE `+billedEnd+` END`) +
 		` AND resized > started AND resized > ` + from + `) AS held GROUP BY name, first_day, last_day`
 	found, err := rows(ctx, s, query, w.args, func(row *sql.Rows, g *group) error {
 		return row.Scan(&g.name, &g.first, &g.last, &g.pods, &g.cpu.requests, &g.cpu.timesStart, &g.cpu.timesEnd,
-			&g.memory.requests, &g.memory.timesStart, &g.memory.timesEnd, &g.gpu.requests, &g.gpu.timesStart, &g.gpu.timesEnd)
+			&g.memory.requests, &g.memory.timesStart, &g.memory.timesEnd, &g.gpu.requests, &g.gpu.timesStart, &g.gpu.timesEnd,
+			&g.lentCPU.requests, &g.lentCPU.timesStart, &g.lentCPU.timesEnd,
+			&g.lentMemory.requests, &g.lentMemory.timesStart, &g.lentMemory.timesEnd)
 	})
 	return divide(found, q.Periods, midnight), err
 }
 
 // group aggregates the pods with the same name, first day and last day.
 type group struct {
-	name              string
-	first, last, pods int64
-	cpu, memory, gpu  amounts
+	name                string
+	first, last, pods   int64
+	cpu, memory, gpu    amounts
+	lentCPU, lentMemory amounts
 }
 
 // amounts holds the sums of requests, of requests times start time, and of requests times end time.
@@ -187,6 +198,8 @@ func divide(groups []group, periods []Period, midnight int64) []Usage {
 			usage.CPU += hours(g.cpu) / milli
 			usage.Memory += hours(g.memory)
 			usage.GPU += hours(g.gpu)
+			usage.LentCPU += hours(g.lentCPU) / milli
+			usage.LentMemory += hours(g.lentMemory)
 		}
 	}
 	all := make([]Usage, 0, len(sums))

@@ -19,6 +19,7 @@ func TestAResizedPodIsBilledAtEachSize(t *testing.T) {
 			start := rapid.IntRange(-10, 40).Draw(t, "start")
 			end := start + rapid.IntRange(1, 60).Draw(t, "duration")
 			pod := Pod{ID: uuid.NewString(), Namespace: uuid.NewString(), GPU: 1, Started: hour(start)}
+			pod.LentCPU, pod.LentMemory = rapid.Int64Range(0, 1).Draw(t, "lent cpu")*1500, rapid.Int64Range(0, 1).Draw(t, "lent memory")
 			var written []Pod
 			var want [hours / 24]Usage
 			for h := start; h < end; h++ {
@@ -31,6 +32,7 @@ func TestAResizedPodIsBilledAtEachSize(t *testing.T) {
 				if h >= 0 && h < hours {
 					u := &want[h/24]
 					u.Pods, u.CPU, u.Memory, u.GPU = 1, u.CPU+float64(pod.CPU)/1000, u.Memory+float64(pod.Memory), u.GPU+1
+					u.LentCPU, u.LentMemory = u.LentCPU+float64(pod.LentCPU)/1000, u.LentMemory+float64(pod.LentMemory)
 				}
 			}
 			pod.Ended = hour(end)
@@ -41,7 +43,8 @@ func TestAResizedPodIsBilledAtEachSize(t *testing.T) {
 				got[u.Period] = u
 			}
 			for i, u := range got {
-				if w := want[i]; u.Pods != w.Pods || math.Abs(u.CPU-w.CPU)+math.Abs(u.Memory-w.Memory)+math.Abs(u.GPU-w.GPU) > 1e-6 {
+				if w := want[i]; u.Pods != w.Pods || math.Abs(u.CPU-w.CPU)+math.Abs(u.Memory-w.Memory)+math.Abs(u.GPU-w.GPU) > 1e-6 ||
+					math.Abs(u.LentCPU-w.LentCPU)+math.Abs(u.LentMemory-w.LentMemory) > 1e-6 {
 					t.Errorf("day %d: got %+v, want %+v", i, u, w)
 				}
 			}

@@ -55,7 +55,11 @@ func (s *Store) deleteExpired(ctx context.Context, before time.Time) error {
 			`DELETE FROM jobs WHERE id IN ` + expiredJobs,
 		},
 		{`DELETE FROM changes WHERE id IN (SELECT id FROM changes WHERE at < $1 LIMIT $2)`},
-		{`DELETE FROM resizes WHERE pod IN ` + expiredPods, `DELETE FROM pods WHERE id IN ` + expiredPods},
+		{
+			`DELETE FROM pods_lent WHERE pod IN ` + expiredPods,
+			`DELETE FROM resizes WHERE pod IN ` + expiredPods,
+			`DELETE FROM pods WHERE id IN ` + expiredPods,
+		},
 	} {
 		for deleted := int64(deleteBatch); deleted == deleteBatch; {
 			err := s.inTransaction(ctx, func(ctx context.Context, tx *sql.Tx) (err error) {

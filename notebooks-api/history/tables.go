@@ -55,6 +55,7 @@ WHERE excluded.version >= jobs.version`},
 		{"gpu", intColumn}, {"started", intColumn}, {"ended", intColumn},
 	}, `ON CONFLICT (id) DO UPDATE SET queue = CASE WHEN excluded.queue = '' THEN pods.queue ELSE excluded.queue END,
   submitter = CASE WHEN excluded.submitter = '' THEN pods.submitter ELSE excluded.submitter END, ` + mergeGPUAndEnd},
+	{"pods_lent", 6, []column{{"pod", idColumn}, {"lent_cpu", intColumn}, {"lent_memory", intColumn}}, keepStored},
 	{"resizes", 5, []column{{"pod", idColumn}, {"resized", intColumn}, {"cpu", intColumn}, {"memory", intColumn}}, keepStored},
 	{"samples", 2, []column{{"at", intColumn}, {"figures", jsonColumn}}, keepStored},
 	// The tables shares and idle hold daily sums. Adding the imported sum to the stored sum would count a repeated
@@ -74,4 +75,4 @@ WHERE excluded.minutes >= shares.minutes`},
 }
 
 // schemaVersion is the number of the last migration that is reflected in the variable tables.
-const schemaVersion = 5
+const schemaVersion = 6

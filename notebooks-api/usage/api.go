@@ -61,6 +61,9 @@ type Item struct {
 	GPUHours       float64   `json:"gpuHours"`
 	IdleGPUHours   *float64  `json:"idleGpuHours,omitempty" doc:"The part of gpuHours in which a GPU had been idle for at least five minutes. It covers only the times at which idleness was measured."`
 	Deserved       *Hours    `json:"deserved,omitempty" doc:"The resource hours that the queue deserved in this period. Omitted unless they were recorded for at least 90% of the period."`
+
+	LentCPUHours       float64 `json:"lentCpuHours,omitempty" doc:"The CPU hours on lent capacity. They are not part of cpuHours."`
+	LentMemoryGiBHours float64 `json:"lentMemoryGiBHours,omitempty" doc:"The GiB hours on lent capacity. They are not part of memoryGiBHours."`
 }
 
 // Hours holds resource amounts multiplied by hours.
@@ -122,6 +125,7 @@ func (a *API) report(ctx context.Context, r *Request) (*Response, error) {
 		report.Items[i] = Item{
 			Name: u.Name, Since: period.Since, Until: period.Until, Pods: u.Pods,
 			CPUHours: rounded(u.CPU), MemoryGiBHours: rounded(u.Memory / (1 << 30)), GPUHours: rounded(u.GPU),
+			LentCPUHours: rounded(u.LentCPU), LentMemoryGiBHours: rounded(u.LentMemory / (1 << 30)),
 		}
 	}
 	idle, err := a.store.Idle(ctx, q)

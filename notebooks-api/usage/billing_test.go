@@ -290,3 +290,16 @@ func TestNotebooksVMsAndServicesAreBilledToTheirCreator(t *testing.T) {
 		}
 	}
 }
+
+func TestLentCapacityIsBilledSeparately(t *testing.T) {
+	s := newServer(t, filepath.Join(t.TempDir(), "history.db"))
+	s.start()
+	executor := pod(uuid.NewString(), "team-a", nil) // It has run for two hours.
+	executor.Spec.Containers[0].Resources.Requests = corev1.ResourceList{
+		"cpu": {}, v1alpha1.ResourceLentMilliCPU: resource.MustParse("2k"), v1alpha1.ResourceLentMemory: resource.MustParse("1073741824"),
+	}
+	_ = s.Add(executor)
+	if used := s.usage(); used.CPU+used.Memory+used.GPU != 0 || int(used.LentCPU) != 4 || int(used.LentMemory/(1<<30)) != 2 {
+		t.Errorf("got %+v, want only 4 lent CPU hours and 2 lent GiB hours", used)
+	}
+}

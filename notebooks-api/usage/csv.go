@@ -48,9 +48,14 @@ func table(r *Report, cell func(string) string) [][]string {
 	if byQueue {
 		lines[0] = append(lines[0], "deservedCpuHours", "deservedMemoryGiBHours", "deservedGpuHours")
 	}
-	hasIdle := slices.ContainsFunc(r.Items, func(item Item) bool { return item.IdleGPUHours != nil })
+	hasLent := slices.ContainsFunc(r.Items, func(item Item) bool { return item.LentCPUHours > 0 || item.LentMemoryGiBHours > 0 })
+	// The lent columns never take the position of the idle column.
+	hasIdle := hasLent || slices.ContainsFunc(r.Items, func(item Item) bool { return item.IdleGPUHours != nil })
 	if hasIdle {
 		lines[0] = append(lines[0], "idleGpuHours")
+	}
+	if hasLent {
+		lines[0] = append(lines[0], "lentCpuHours", "lentMemoryGiBHours")
 	}
 	for i := range r.Items {
 		item := &r.Items[i]
@@ -69,6 +74,9 @@ func table(r *Report, cell func(string) string) [][]string {
 			line = append(line, number(*item.IdleGPUHours))
 		case hasIdle:
 			line = append(line, "")
+		}
+		if hasLent {
+			line = append(line, number(item.LentCPUHours), number(item.LentMemoryGiBHours))
 		}
 		lines = append(lines, line)
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	podresource "k8s.io/component-helpers/resource"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/notebooks-api/history"
 )
@@ -248,6 +249,8 @@ func (p *Pods) observe(object any, deleted bool) {
 	if cpu, memory := requests.Cpu().MilliValue(), requests.Memory().Value(); h.Sized.IsZero() || cpu != h.CPU || memory != h.Memory {
 		h.CPU, h.Memory, h.Sized = cpu, memory, now
 	}
+	lentCPU, lentMemory := requests[v1alpha1.ResourceLentMilliCPU], requests[v1alpha1.ResourceLentMemory]
+	h.LentCPU, h.LentMemory = lentCPU.Value(), lentMemory.Value()
 	h.requestedGPUs, h.claims = 0, claimsOf(pod, requests)
 	for name, quantity := range requests {
 		if isGPU(string(name)) {

@@ -128,6 +128,16 @@ func TestPlainCSVDoesNotChange(t *testing.T) {
 	}
 }
 
+func TestLentHoursFollowTheOtherCSVColumns(t *testing.T) {
+	day := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	text, err := asCSV(&Report{By: "user", Items: []Item{{Name: "ann", Since: day, Until: day, LentCPUHours: 1.5, LentMemoryGiBHours: 4}}})
+	const want = "user,since,until,pods,cpuHours,memoryGiBHours,gpuHours,idleGpuHours,lentCpuHours,lentMemoryGiBHours\n" +
+		"ann,2030-01-01T00:00:00Z,2030-01-01T00:00:00Z,0,0,0,0,,1.5,4\n"
+	if err != nil || string(text) != want {
+		t.Errorf("got %q, want %q: %v", text, want, err)
+	}
+}
+
 func pod(id, namespace string, labels map[string]string) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{UID: types.UID(id), Namespace: namespace, Labels: labels, CreationTimestamp: metav1.NewTime(time.Now().Add(-2 * time.Hour))},

@@ -16,11 +16,11 @@ import (
 	"muster.sh/muster/cli/internal/output"
 )
 
-// networkOf returns the NetworkState of a node, which holds the results of its NetworkProfiles. The state is empty if
-// it does not exist or the user may not read it.
-func networkOf(ctx context.Context, c *apiclient.Cluster, name string) (*v1alpha1.NetworkState, error) {
-	object, state := &unstructured.Unstructured{}, &v1alpha1.NetworkState{}
-	object.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("NetworkState"))
+// readNodeState returns the NetworkState or the ColocationState of a node. The state is empty if it does not exist or
+// the user may not read it.
+func readNodeState[T any](ctx context.Context, c *apiclient.Cluster, kind, name string) (*T, error) {
+	object, state := &unstructured.Unstructured{}, new(T)
+	object.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
 	err := c.Get(ctx, client.ObjectKey{Name: name}, object)
 	if none := (*meta.NoKindMatchError)(nil); errors.As(err, &none) || apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
 		return state, nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/k8stopologyawareschedwg/noderesourcetopology-api/pkg/apis/topology/v1alpha2"
 	"github.com/spf13/cobra"
@@ -20,6 +21,7 @@ import (
 	"k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
@@ -32,7 +34,8 @@ func NewNodesCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `List nodes with their requested and allocatable resources.
 
 With NAME, show the details of one node. If muster-node runs on the node, the details include its NUMA
-zones, GPUs and virtual functions, the pods that use these devices, and the settings of its network devices.`,
+zones, GPUs and virtual functions, the pods that use these devices, and the settings of its network devices.
+With colocation, they also include workload classes, lent capacity and settings that the node cannot apply.`,
 		Example: "  muster nodes\n  muster nodes worker-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := c.Connect()
@@ -124,6 +127,7 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 	}
 	tab := &output.Table{Headings: []string{"NODE", "CPUs", "GiB OF MEMORY", "GPUs", "STATE"}, Numbers: 3}
 	ready := 0
+	var lent [][]string
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
 		state := stateOf(n)
@@ -134,7 +138,12 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 		tab.Rows = append(tab.Rows, output.Row{Cells: []string{
 			n.Name, share(n, used, "cpu"), share(n, used, "memory"), devices.share(n, used, workload.GPUResource), state,
 		}, Tone: toneOfNode(state)})
+		offered := devices[n.Name].Allocatable
+		lent = append(lent, []string{
+			lentShare(lentCPU, used, amountOf(offered, lentCPU.name)), lentShare(lentMemory, used, amountOf(offered, lentMemory.name)),
+		})
 	}
+	addLentColumns(tab, lent)
 	tab.Summary = fmt.Sprintf("%d of %s can accept pods. The numbers are requested/allocatable.%s",
 		ready, output.Count(len(nodes.Items), "node"), pods.note(c.Namespace))
 	return []*output.Table{tab}, nil
@@ -211,7 +220,11 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	if err != nil {
 		return nil, err
 	}
-	network, err := networkOf(ctx, c, name)
+	colocation, err := readNodeState[v1alpha1.ColocationState](ctx, c, "ColocationState", name)
+	if err != nil {
+		return nil, err
+	}
+	network, err := readNodeState[v1alpha1.NetworkState](ctx, c, "NetworkState", name)
 	if err != nil {
 		return nil, err
 	}
@@ -222,6 +235,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	about.Add("GiB of memory", share(n, used, "memory"))
 	about.Add("GPUs", strings.Trim(devices.share(n, used, workload.GPUResource), "-"))
 	about.Add("Device classes", devices.classes(n))
+	addColocation(about, colocation, used, time.Now())
 	about.Add("Note", strings.TrimSpace(pods.note(c.Namespace)))
 	about.Add("Network", network.Problem)
 	tables := []*output.Table{&about.Table}
@@ -231,7 +245,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 		about.Add("Alignment", alignment(topology))
 		tables = append(tables, zoneTable(topology), gpuTable(topology, pods), functionTable(topology, pods))
 	}
-	tables = append(tables, networkTable(network))
+	tables = append(tables, networkTable(network), colocationProblemTable(colocation))
 	return slices.DeleteFunc(tables, func(t *output.Table) bool { return len(t.Rows) == 0 }), nil
 }
 

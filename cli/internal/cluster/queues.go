@@ -26,7 +26,7 @@ func NewTopCommand(c *apiclient.Caller) *cobra.Command {
 }
 
 // queuesCommand returns a command that prints a table of the queues for one resource, such as CPU. If the user omits
-// --resource, the command also prints a table for each resource that alsoShown returns.
+// --resource, the command also prints a table for each resource that alsoShown returns, and for lent capacity.
 func queuesCommand(
 	c *apiclient.Caller, use, short string, tableOf func([]branch, unit) *output.Table, alsoShown func([]branch) []unit,
 ) *cobra.Command {
@@ -35,7 +35,8 @@ func queuesCommand(
 		Use: use, Short: short, Args: cobra.NoArgs,
 		Long: short + `.
 
-Each table shows one resource: the scarcest, or the resource that --resource selects.`,
+Each table shows one resource: the scarcest, or the resource that --resource selects.
+Lent CPU and lent memory have separate tables.`,
 		Example: "  muster " + use + "\n  muster " + use + " --resource cpu\n  muster " + use + " -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := listQueues(cmd, a)
@@ -52,7 +53,7 @@ Each table shows one resource: the scarcest, or the resource that --resource sel
 			}
 			t := output.TerminalOf(cmd.OutOrStdout())
 			lines := t.Lines(tableOf(queues, u))
-			for _, other := range alsoShown(queues) {
+			for _, other := range append(alsoShown(queues), lentUnits(queues)...) {
 				if named == "" && other != u {
 					tab := tableOf(queues, other)
 					tab.Summary = ""
@@ -64,7 +65,7 @@ Each table shows one resource: the scarcest, or the resource that --resource sel
 		},
 	}
 	a.AddFlags(cmd)
-	cmd.Flags().StringVar(&named, "resource", "", "resource to show, such as cpu, memory or nvidia.com/gpu (default: the scarcest)")
+	cmd.Flags().StringVar(&named, "resource", "", "resource to show, such as cpu, memory, lent-cpu or nvidia.com/gpu (default: the scarcest)")
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml; both include all resources")
 	return cmd
 }

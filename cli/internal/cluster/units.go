@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/workload"
 )
 
@@ -23,9 +24,20 @@ type unit struct {
 	size float64
 }
 
+const gib = 1 << 30
+
+// The units of lent capacity.
+var (
+	lentCPU    = unit{string(v1alpha1.ResourceLentMilliCPU), "lent CPU", "lent CPUs", 1000}
+	lentMemory = unit{string(v1alpha1.ResourceLentMemory), "lent memory", "GiB of lent memory", gib}
+)
+
 func unitOf(name string) unit {
-	const gib = 1 << 30
 	switch {
+	case name == lentCPU.name:
+		return lentCPU
+	case name == lentMemory.name:
+		return lentMemory
 	case name == "cpu":
 		return unit{name, "CPU", "CPUs", 1}
 	case name == "memory":
@@ -79,7 +91,7 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	names := slices.Sorted(maps.Keys(known))
 	if named != "" {
 		for _, name := range names {
-			if name == named || strings.HasSuffix(name, "/"+named) {
+			if name == named || strings.HasSuffix(name, "/"+named) || name == lentCPU.name && named == "lent-cpu" {
 				return unitOf(name), nil
 			}
 		}
@@ -87,7 +99,7 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	}
 	scarcest, most := "cpu", 0.0
 	for _, name := range names {
-		if part := scarcity(queues, name); name != "pods" && part > most {
+		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most {
 			scarcest, most = name, part
 		}
 	}
@@ -109,6 +121,15 @@ func deservedGPUs(queues []branch) []unit {
 		units = append(units, unitOf(name))
 	}
 	return units
+}
+
+// lentUnits returns the lent resources that at least one queue uses, waits for or has a quota for.
+func lentUnits(queues []branch) []unit {
+	return slices.DeleteFunc([]unit{lentCPU, lentMemory}, func(u unit) bool {
+		return !slices.ContainsFunc(queues, func(q branch) bool {
+			return amountOf(q.Used, u.name)+amountOf(q.Pending, u.name)+amountOf(q.Deserved, u.name)+amountOf(q.Capability, u.name) > 0
+		})
+	})
 }
 
 // scarcity returns the demand for a resource (used plus pending) divided by the deserved quota. Both amounts are summed

@@ -24,6 +24,7 @@ type usageReport struct {
 		Since                              time.Time
 		Pods                               int64
 		CPUHours, MemoryGiBHours, GPUHours float64
+		LentCPUHours, LentMemoryGiBHours   float64
 		IdleGPUHours                       *float64
 	}
 }
@@ -111,12 +112,16 @@ func usageTable(r *usageReport, per string) *output.Table {
 		}
 		return strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0")
 	}
-	knowsIdle := false
+	knowsIdle, hasLent := false, false
 	for i := range r.Items {
 		knowsIdle = knowsIdle || r.Items[i].IdleGPUHours != nil
+		hasLent = hasLent || r.Items[i].LentCPUHours > 0 || r.Items[i].LentMemoryGiBHours > 0
 	}
 	if knowsIdle {
 		l.Numbers, l.Headings = l.Numbers+1, append(l.Headings, "IDLE GPU HOURS")
+	}
+	if hasLent {
+		l.Numbers, l.Headings = l.Numbers+2, append(l.Headings, "LENT CPU HOURS", "LENT GIB HOURS")
 	}
 	for i := range r.Items {
 		item := &r.Items[i]
@@ -132,6 +137,9 @@ func usageTable(r *usageReport, per string) *output.Table {
 			cells = append(cells, hours(*item.IdleGPUHours))
 		} else if knowsIdle {
 			cells = append(cells, "")
+		}
+		if hasLent {
+			cells = append(cells, hours(item.LentCPUHours), hours(item.LentMemoryGiBHours))
 		}
 		l.Rows = append(l.Rows, output.Row{Cells: cells})
 	}

@@ -19,6 +19,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/resource"
 )
 
 // NewStatusCommand returns the command "muster status".
@@ -101,12 +102,17 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 	f.Add("After", j.Object.GetAnnotations()[v1alpha1.AfterAnnotation])
 	f.Add("Cause", causeText(s))
 	f.Add("Progress", j.Progress)
-	var requests []string
+	var requests, lent []string
 	for _, name := range slices.Sorted(maps.Keys(s.Requests)) {
-		amount := s.Requests[name]
-		requests = append(requests, string(name)+"="+amount.String())
+		switch amount := s.Requests[name]; {
+		case resource.IsLent(string(name)):
+			lent = append(lent, resource.Describe(string(name), amount.Value()))
+		case !amount.IsZero():
+			requests = append(requests, string(name)+"="+amount.String())
+		}
 	}
-	f.Add("Requests", strings.Join(requests, ", "))
+	slices.Reverse(lent) // CPU comes first.
+	f.Add("Requests", strings.Join(append(requests, lent...), ", "))
 }
 
 // causeText returns the codes of a status, such as "OOMKilled (OutOfMemory)".

@@ -7,8 +7,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -98,6 +101,17 @@ func (j *Job) PodSets() []PodSet {
 	return j.Kind.podSets(j.Object)
 }
 
+// labeledPodSets returns PodSets with the lent-capacity label that the workers of a TFJob inherit from the job.
+func (j *Job) labeledPodSets() []PodSet {
+	sets := j.PodSets()
+	for i := range sets {
+		if s := &sets[i]; j.Kind.API == "TFJob" && s.Role == "worker" && podclass.WantsLent(j.Object.GetLabels()) {
+			s.Template.Labels = labels.Merge(labels.Set{v1alpha1.LentCapacityLabel: "true"}, s.Template.Labels)
+		}
+	}
+	return sets
+}
+
 func countPods(sets []PodSet) (count int) {
 	for i := range sets {
 		count += sets[i].Count
@@ -110,7 +124,8 @@ func requestsOf(sets []PodSet) corev1.ResourceList {
 	for i := range sets {
 		spec := sets[i].Template.Spec
 		spec.InitContainers, spec.Containers = withDefaultRequests(spec.InitContainers), withDefaultRequests(spec.Containers)
-		sum = addRequests(sum, sparkconf.PodRequests(&spec), sets[i].Count)
+		pod := podclass.Admitted(&corev1.Pod{ObjectMeta: sets[i].Template.ObjectMeta, Spec: spec})
+		sum = addRequests(sum, sparkconf.PodRequests(&pod.Spec), sets[i].Count)
 	}
 	return sum
 }

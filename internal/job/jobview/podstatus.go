@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/pod/imageerror"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -34,6 +35,9 @@ type PodStatus struct {
 	LastError   string          `json:"lastError,omitempty" doc:"The error line in the termination message of the failed container."`
 	Cause       cause.Code      `json:"cause,omitempty" doc:"A code for why the pod is not running. The codes are the same as for the cause of a job."`
 	Message     string          `json:"message,omitempty"`
+
+	Class v1alpha1.WorkloadClass `json:"class,omitempty" example:"batch" doc:"The workload class of the pod. Omitted if it is standard."`
+	Lent  bool                   `json:"lent,omitempty" doc:"Whether the pod requests lent capacity."`
 
 	uid     types.UID
 	created time.Time
@@ -106,7 +110,10 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	s := PodStatus{
 		Name: pod.Name, Role: k.Role(pod), Node: pod.Spec.NodeName, Phase: cmp.Or(pod.Status.Phase, corev1.PodPending),
 		uid: pod.UID, created: pod.CreationTimestamp.Time, queue: PodQueue(pod), coscheduled: pod.Labels[coschedulingGroup] != "",
-		started: startOf(pod), namespace: pod.Namespace,
+		started: startOf(pod), namespace: pod.Namespace, Lent: podclass.IsLent(&pod.Spec),
+	}
+	if class := podclass.Of(pod); class != v1alpha1.ClassStandard {
+		s.Class = class
 	}
 	if k.podSets == nil && !s.hasEnded() {
 		s.requests = sparkconf.PodRequests(&pod.Spec)

@@ -88,7 +88,7 @@ func plannedRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
 	}
 	return requestsOf([]PodSet{
 		{Count: 1, Template: corev1.PodTemplateSpec{Spec: gang.Driver.Spec}},
-		{Count: gang.Executors, Template: corev1.PodTemplateSpec{Spec: gang.Executor.Spec}},
+		{Count: gang.Executors, Template: corev1.PodTemplateSpec{ObjectMeta: gang.Executor.ObjectMeta, Spec: gang.Executor.Spec}},
 	})
 }
 

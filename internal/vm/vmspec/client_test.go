@@ -177,3 +177,15 @@ func TestAVMGetsItsImagePullSecrets(t *testing.T) {
 		t.Errorf("got %v, %v, want %v", vm.Spec.ImagePullSecrets, err, want)
 	}
 }
+
+func TestTheDiskOfAnEphemeralVMIsALimitThatSurvivesAResize(t *testing.T) {
+	vm, c := newVM(), newClient(t)
+	if err := c.Create(t.Context(), vm, &Options{Ephemeral: true, Size: Size{Disk: "5Gi"}}); err != nil {
+		t.Fatal(err)
+	}
+	err := c.Resize(t.Context(), vm, Size{CPU: "3"})
+	limits := vm.Spec.Resources.Limits
+	if err != nil || limits.Cpu().Value() != 3 || limits.StorageEphemeral().String() != "5Gi" || vm.Spec.Disk.Size != "" {
+		t.Errorf("got %+v, want 3 CPUs, a limit of 5Gi and no disk size: %v", vm.Spec, err)
+	}
+}

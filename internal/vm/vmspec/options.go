@@ -26,7 +26,7 @@ const (
 type Size struct {
 	CPU    string `json:"cpu,omitempty" maxLength:"64" doc:"The number of CPUs, such as 2 or 500m. A new VM defaults to 1."`
 	Memory string `json:"memory,omitempty" maxLength:"64" doc:"The amount of memory, such as 4Gi. A new VM defaults to 1Gi."`
-	Disk   string `json:"disk,omitempty" maxLength:"32" doc:"The size of the disk, which can only grow. A new VM defaults to 10Gi."`
+	Disk   string `json:"disk,omitempty" maxLength:"32" doc:"The size of the disk, which can only grow. A persistent disk defaults to 10Gi. For an ephemeral VM, this is a fixed limit on ephemeral storage."`
 }
 
 // Warnings returns a note for each size that is not written as a Kubernetes quantity, such as 4g.
@@ -96,8 +96,12 @@ func (o *Options) set(vm *v1alpha1.LightVM) (*corev1.Secret, error) {
 		Resources: corev1.ResourceRequirements{Limits: limits}, Disk: v1alpha1.LightVMDisk{Size: disk, Ephemeral: o.Ephemeral},
 		DisruptionBudget: o.DisruptionBudget,
 	}
-	if o.Ephemeral && (o.Disk != "" || o.StorageClass != "") {
-		return nil, errors.New("an ephemeral VM has no persistent disk: remove either ephemeral, or the disk's size and storage class")
+	if o.Ephemeral && o.StorageClass != "" {
+		return nil, errors.New("an ephemeral VM has no persistent disk: remove either ephemeral or the storage class")
+	}
+	if o.Ephemeral && disk != "" {
+		vm.Spec.Disk.Size = ""
+		limits[corev1.ResourceEphemeralStorage], _, _ = quantity.ParseSize(o.Disk) // parse has validated the size.
 	}
 	if o.StorageClass != "" {
 		if len(validation.IsDNS1123Subdomain(o.StorageClass)) > 0 {

@@ -239,3 +239,13 @@ func TestAFailedVMIsDownUntilAUserStopsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestLentRequestsCountAsCPUAndMemory(t *testing.T) {
+	const lent = "muster.sh/lent-millicpu: 1500, muster.sh/lent-memory: 1k"
+	var p corev1.Pod
+	newScene(t).decode(&p, "a/worker", "",
+		"spec: {containers: [{resources: {requests: {cpu: 0, memory: 0, "+lent+"}, limits: {cpu: 2, memory: 1k, "+lent+"}}}]}")
+	if got, want := fmt.Sprint(amounts(&p.Spec)), "map[cpu:1.5 memory:1000] map[cpu:2 memory:1000]"; got != want {
+		t.Errorf("got the requests and limits %s, want %s", got, want)
+	}
+}

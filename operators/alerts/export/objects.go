@@ -140,7 +140,7 @@ func newPod(full *corev1.Pod) *pod {
 }
 
 // amounts returns the requests and limits of the containers that run side by side. If one container has no limit of
-// CPU or memory, the pod has none.
+// CPU or memory, the pod has none. Requests for lent capacity count as CPU and memory.
 func amounts(spec *corev1.PodSpec) (requests, limits map[corev1.ResourceName]float64) {
 	requests, limits = map[corev1.ResourceName]float64{}, map[corev1.ResourceName]float64{}
 	var unlimited []corev1.ResourceName
@@ -151,6 +151,12 @@ func amounts(spec *corev1.PodSpec) (requests, limits map[corev1.ResourceName]flo
 		own := values(c.Resources.Limits)
 		for name, amount := range values(c.Resources.Requests) {
 			requests[name] += amount
+		}
+		if lent := c.Resources.Requests[v1alpha1.ResourceLentMilliCPU]; lent.Sign() > 0 {
+			requests[corev1.ResourceCPU] += lent.AsApproximateFloat64() / 1000
+		}
+		if lent := c.Resources.Requests[v1alpha1.ResourceLentMemory]; lent.Sign() > 0 {
+			requests[corev1.ResourceMemory] += lent.AsApproximateFloat64()
 		}
 		for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
 			if own[name] == 0 {

@@ -65,10 +65,11 @@ func isRead(t *testing.T, file string) {
 		t.Errorf("changes = %v: %v", changes, err)
 	}
 	used, err := store.Usage(t.Context(), &history.UsageQuery{By: history.ByNamespace, Namespace: "default", Periods: []history.Period{{Since: time.Unix(0, 0), Until: time.Now()}}})
-	if err != nil || len(used) != 1 || used[0].Pods != 2 || used[0].CPU <= 0 {
+	if err != nil || len(used) != 1 || used[0].Pods != 2 || used[0].CPU <= 0 || used[0].LentCPU != 0 {
 		t.Errorf("usage = %v: %v", used, err)
 	}
-	if err := store.Write(t.Context(), &states[0]); err != nil {
+	lent := &history.Pod{ID: gone[0].ID, Namespace: "default", LentCPU: 1500, Started: time.Now()}
+	if err := store.Write(t.Context(), &states[0], lent); err != nil {
 		t.Errorf("write to the migrated history: %v", err)
 	}
 }

@@ -3140,7 +3140,7 @@ export interface components {
             address?: string;
             /** @description The number of CPUs, such as 2 or 500m. A new VM defaults to 1. */
             cpu?: string;
-            /** @description The size of the disk, which can only grow. A new VM defaults to 10Gi. */
+            /** @description The size of the disk, which can only grow. A persistent disk defaults to 10Gi. For an ephemeral VM, this is a fixed limit on ephemeral storage. */
             disk?: string;
             /** @description Whether a node drain waits until the VM is stopped. */
             disruptionBudget?: boolean;
@@ -3412,12 +3412,19 @@ export interface components {
             /** @description A code for why the pod is not running. The codes are the same as for the cause of a job. */
             cause?: string;
             /**
+             * @description The workload class of the pod. Omitted if it is standard.
+             * @example batch
+             */
+            class?: string;
+            /**
              * Format: int32
              * @description The last exit code of the container that failed, or else of the main container.
              */
             exitCode?: number;
             /** @description The error line in the termination message of the failed container. */
             lastError?: string;
+            /** @description Whether the pod requests lent capacity. */
+            lent?: boolean;
             /**
              * @description The memory limit of the container that was killed.
              * @example 64Mi
@@ -4170,6 +4177,16 @@ export interface components {
              * @description The part of gpuHours in which a GPU had been idle for at least five minutes. It covers only the times at which idleness was measured.
              */
             idleGpuHours?: number;
+            /**
+             * Format: double
+             * @description The CPU hours on lent capacity. They are not part of cpuHours.
+             */
+            lentCpuHours?: number;
+            /**
+             * Format: double
+             * @description The GiB hours on lent capacity. They are not part of memoryGiBHours.
+             */
+            lentMemoryGiBHours?: number;
             /** Format: double */
             memoryGiBHours: number;
             /** @description The name of the namespace, queue or user. It is empty for pods that are charged to no queue, or that were not submitted through this API. */
@@ -4298,7 +4315,7 @@ export interface components {
         VMSize: {
             /** @description The number of CPUs, such as 2 or 500m. A new VM defaults to 1. */
             cpu?: string;
-            /** @description The size of the disk, which can only grow. A new VM defaults to 10Gi. */
+            /** @description The size of the disk, which can only grow. A persistent disk defaults to 10Gi. For an ephemeral VM, this is a fixed limit on ephemeral storage. */
             disk?: string;
             /** @description The amount of memory, such as 4Gi. A new VM defaults to 1Gi. */
             memory?: string;
@@ -4402,6 +4419,11 @@ export interface components {
         WorkloadPod: {
             /** @description A code for why the pod is not running. The codes are the same as for the cause of a job. */
             cause?: string;
+            /**
+             * @description The workload class of the pod. Omitted if it is standard.
+             * @example batch
+             */
+            class?: string;
             /** @description The names of the pod's containers. The main container is first, and init containers are last. */
             containers: string[];
             /** Format: date-time */
@@ -4413,6 +4435,8 @@ export interface components {
             exitCode?: number;
             /** @description The error line in the termination message of the failed container. */
             lastError?: string;
+            /** @description Whether the pod requests lent capacity. */
+            lent?: boolean;
             /**
              * @description The memory limit of the container that was killed.
              * @example 64Mi

@@ -36,10 +36,18 @@ export interface Resource {
 // for the fraction 0.25.
 const formatNumber = (n: number) => Number((n % 1 === 0.25 ? n - 0.05 : n).toFixed(1)).toLocaleString('en').replaceAll(',', ' ')
 
+// The resources of lent capacity, in millicores and bytes.
+export const lentCPU = 'muster.sh/lent-millicpu'
+export const lentMemory = 'muster.sh/lent-memory'
+
+export const isLent = (key: string) => key === lentCPU || key === lentMemory
+
 const known: Resource[] = [
   { key: 'nvidia.com/gpu', name: 'GPUs', show: formatNumber },
   { key: 'cpu', name: 'CPUs', show: formatNumber },
   { key: 'memory', name: 'GiB of memory', show: (n) => formatNumber(n / 2 ** 30) },
+  { key: lentCPU, name: 'lent CPUs', show: (n) => formatNumber(n / 1000) },
+  { key: lentMemory, name: 'GiB of lent memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: 'ephemeral-storage', name: 'GiB of storage', show: (n) => formatNumber(n / 2 ** 30) },
 ]
 
@@ -60,6 +68,7 @@ export function describeAmounts(amounts: Record<string, string> | undefined): st
   return resourcesIn(Object.keys(amounts ?? {})).filter(({ key }) => amount(amounts?.[key]) > 0).map(({ key, name, show }) => {
     const n = amount(amounts?.[key])
     if (name.startsWith('GiB') && n < 2 ** 30) return `${formatNumber(n / 2 ** 20)} ${name.replace('GiB', 'MiB')}`
-    return `${key === 'cpu' && n < 10 ? Number(n.toFixed(3)) : show(n)} ${n === 1 ? name.replace(/PUs$/, 'PU') : name}`
+    const scaled = key === lentCPU ? n / 1000 : n
+    return `${name.endsWith('CPUs') && scaled < 10 ? Number(scaled.toFixed(3)) : show(n)} ${scaled === 1 ? name.replace(/PUs$/, 'PU') : name}`
   }).join(', ')
 }

@@ -3,7 +3,7 @@ import { useNavigate } from 'react-router'
 
 import { type Alternative, type Gang, type Job, Problem, api, dataOf } from '../api/client'
 import { usePermissions } from '../api/permissions'
-import { amount } from '../format/amounts'
+import { amount, lentCPU, lentMemory } from '../format/amounts'
 import { count, ordinal, sentence } from '../format/text'
 import { useNow } from '../format/time'
 import { ConfirmButton } from '../ui/ConfirmButton'
@@ -91,9 +91,13 @@ function useReshaping(id: string) {
 }
 
 // changedRequests returns the requests that an alternative changes. Memory is rounded down to whole MiB.
+// A manifest requests lent capacity as cpu and memory.
 function changedRequests({ request, currentRequest }: Alternative): Record<string, string> {
   const changed = Object.entries(request).filter(([key, value]) => value !== currentRequest?.[key])
-  return Object.fromEntries(changed.map(([key, value]) => [key, key === 'memory' ? `${Math.max(1, Math.floor(amount(value) / 2 ** 20))}Mi` : value]))
+  return Object.fromEntries(changed.map(([key, value]) => {
+    if (key === 'memory' || key === lentMemory) return ['memory', `${Math.max(1, Math.floor(amount(value) / 2 ** 20))}Mi`]
+    return key === lentCPU ? ['cpu', String(amount(value) / 1000)] : [key, value]
+  }))
 }
 
 function describeChange(option: Alternative): string {

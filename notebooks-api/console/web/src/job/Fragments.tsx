@@ -4,6 +4,7 @@ import { Link } from 'react-router'
 import type { Gang } from '../api/client'
 import { type Machine, allNodes } from '../nodes/nodes'
 import { Cells } from '../ui/Cell'
+import { amount, isLent, resourcesIn } from '../format/amounts'
 import { count } from '../format/text'
 
 const maxNodes = 24
@@ -15,7 +16,11 @@ export function Fragments({ gang }: { gang: Gang }) {
   const machines = useQuery({ ...allNodes, refetchInterval: 60_000 }).data?.machines ?? []
   const reservedPods = new Map<string, number>()
   for (const { node, count } of start?.placings ?? []) reservedPods.set(node, (reservedPods.get(node) ?? 0) + count)
-  const free = (machine: Machine) => (needsGPUs ? machine.freeGPUs : machine.freeCPUs)
+  const lent = needsGPUs ? undefined : resourcesIn(Object.keys(verdict.missing ?? {}).filter(isLent))[0]
+  const free = (machine: Machine) => (lent ? amount(machine.node.free?.[lent.key]) : needsGPUs ? machine.freeGPUs : machine.freeCPUs)
+  const share = (machine: Machine) => lent
+    ? `${lent.show(free(machine))} of ${lent.show(amount(machine.node.allocatable[lent.key]))}`
+    : `${Math.floor(free(machine))} of ${needsGPUs ? machine.gpus : machine.cpus}`
   const shown = machines
     .filter((machine) => reservedPods.has(machine.name) || (machine.state === 'Ready' && free(machine) > 0))
     .sort((a, b) => Number(reservedPods.has(b.name)) - Number(reservedPods.has(a.name)) || free(b) - free(a) || a.name.localeCompare(b.name, 'en', { numeric: true }))
@@ -23,7 +28,7 @@ export function Fragments({ gang }: { gang: Gang }) {
   return (
     <section>
       <div className="head">
-        <h2>Free {needsGPUs ? 'GPUs' : 'CPUs'} by node</h2>
+        <h2>Free {needsGPUs ? 'GPUs' : lent?.name ?? 'CPUs'} by node</h2>
         <span className="q">{reservedPods.size > 0 ? `the job is expected to start on ${count(reservedPods.size, 'node')}` : 'not enough to start all pods at once'}</span>
       </div>
       <ul className="zones pieces">
@@ -31,7 +36,7 @@ export function Fragments({ gang }: { gang: Gang }) {
           <li key={machine.name} className={reservedPods.has(machine.name) ? 'reserved' : ''}>
             <Link className="nd" to={`/nodes?node=${encodeURIComponent(machine.name)}`}>
               <span className="nm">{machine.name}</span>
-              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', machine.usedGPUs], ['free', machine.freeGPUs]]} /> : <span>{Math.floor(free(machine))} of {needsGPUs ? machine.gpus : machine.cpus} free</span>}
+              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', machine.usedGPUs], ['free', machine.freeGPUs]]} /> : <span>{share(machine)} free</span>}
               {reservedPods.has(machine.name) && <span className="has">will run {count(reservedPods.get(machine.name) ?? 0, 'pod')}</span>}
             </Link>
           </li>

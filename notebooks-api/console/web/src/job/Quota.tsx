@@ -2,7 +2,7 @@ import type { CSSProperties } from 'react'
 import { Link } from 'react-router'
 
 import type { Gang, Job } from '../api/client'
-import { type Resource, amount, resourcesIn, withUnit } from '../format/amounts'
+import { type Resource, amount, isLent, resourcesIn, withUnit } from '../format/amounts'
 import { formatTime, useNow } from '../format/time'
 import { Cells } from '../ui/Cell'
 import { startTimeOf } from '../whatif/forecast'
@@ -57,7 +57,7 @@ export function QuotaHolders({ quota }: { quota: QuotaUse }) {
   const now = useNow()
   const { key, show, name } = resourceOf(quota)
   const left = Math.max(0, amount(quota.limit) - amount(quota.used))
-  const hasCells = key.includes('/') && amount(quota.limit) <= maxCells
+  const hasCells = key.includes('/') && !isLent(key) && amount(quota.limit) <= maxCells
   return (
     <section>
       <div className="head"><h2>Who uses the quota of {quota.queue}</h2><span className="q">{name}</span></div>

@@ -2,7 +2,7 @@ import { Link } from 'react-router'
 
 import type { Job } from '../api/client'
 import { Cell, type Mark } from '../ui/Cell'
-import { amount } from '../format/amounts'
+import { amount, lentCPU } from '../format/amounts'
 import { firstSentence, kindName } from '../format/text'
 import { formatDuration, formatMessage, formatTime, shortUserName } from '../format/time'
 import { isStuck } from './groups'
@@ -35,7 +35,7 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
       <td className="x y">{job.effectiveQueue ?? job.queue}</td>
       <td className="x y q">{kindName(job.kind)}</td>
       <td className="x y user" title={job.user}>{shortUserName(job.user ?? '')}</td>
-      <td className="n x">{requested(job, 'cpu')}</td>
+      <td className="n x">{requestedCPUs(job)}</td>
       <td className="n x">{requested(job, 'nvidia.com/gpu')}</td>
       <td className="wide" {...(typeof status === 'string' && { title: status })}>{status}</td>
       <td className="n x y q">{job.created && formatTime(new Date(job.created), now)}</td>
@@ -48,8 +48,13 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
   )
 }
 
-function requested(job: Job, resource: string): string {
-  const n = amount(job.requests?.[resource])
+function requestedCPUs(job: Job): string {
+  const lent = requested(job, lentCPU, 1000)
+  return [requested(job, 'cpu'), lent && `${lent} lent`].filter(Boolean).join(' + ')
+}
+
+function requested(job: Job, resource: string, unit = 1): string {
+  const n = amount(job.requests?.[resource]) / unit
   return n ? n.toLocaleString('en', { maximumFractionDigits: 2, useGrouping: false }) : ''
 }
 

@@ -5,7 +5,7 @@ import { Link, useSearchParams } from 'react-router'
 import { Cell } from '../ui/Cell'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
-import { amount, describeAmounts, resourcesIn } from '../format/amounts'
+import { amount, describeAmounts, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
 import { count, list } from '../format/text'
 import { NodeMap, cellsOf } from './NodeMap'
 import { type Held, type Machine, allNodes, holdersOf, totalOf } from './nodes'
@@ -96,7 +96,11 @@ function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder:
 }
 
 function Holders({ holders, holder, highlight }: { holders: Held[]; holder: string; highlight: (held: Held) => void }) {
-  const amounts = ({ gpus, cpus, otherResources }: Held) => [gpus > 0 && count(gpus, 'GPU'), describeAmounts({ cpu: String(cpus) }), otherResources].filter(Boolean).join(', ')
+  const amounts = ({ gpus, cpus, lentMilliCPUs, lentBytes, otherResources }: Held) => [
+    gpus > 0 && count(gpus, 'GPU'),
+    describeAmounts({ cpu: String(cpus), [lentCPU]: String(lentMilliCPUs), [lentMemory]: String(lentBytes) }),
+    otherResources,
+  ].filter(Boolean).join(', ')
   const selected = holders.find(({ id }) => id !== '' && id === holder)
   return (
     <ul className="held">

@@ -1,7 +1,7 @@
 import { queryOptions } from '@tanstack/react-query'
 
 import { type Node, api, dataOf } from '../api/client'
-import { amount, resourcesIn } from '../format/amounts'
+import { amount, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
 
 export const gpuKey = (amounts: Record<string, string> | undefined) => Object.keys(amounts ?? {}).find((key) => key.endsWith('/gpu'))
 
@@ -30,15 +30,21 @@ export interface Held {
   path?: string
   gpus: number
   cpus: number
+  lentMilliCPUs: number
+  lentBytes: number
   // otherResources describes any additional resources, such as SR-IOV virtual functions.
   otherResources: string
 }
 
-const standardResources = ['cpu', 'memory', 'ephemeral-storage', 'pods']
+const standardResources = ['cpu', 'memory', 'ephemeral-storage', 'pods', lentCPU, lentMemory]
 
 function heldBy(id: string, name: string, amounts: Record<string, string>, gpu: string | undefined): Held {
   const otherResources = resourcesIn(Object.keys(amounts).filter((key) => key !== gpu && !standardResources.includes(key)))
-  return { id, name, gpus: gpu ? amount(amounts[gpu]) : 0, cpus: amount(amounts.cpu), otherResources: otherResources.map(({ key, name: unit, show }) => `${show(amount(amounts[key]))} ${unit}`).join(', ') }
+  return {
+    id, name, gpus: gpu ? amount(amounts[gpu]) : 0, cpus: amount(amounts.cpu),
+    lentMilliCPUs: amount(amounts[lentCPU]), lentBytes: amount(amounts[lentMemory]),
+    otherResources: otherResources.map(({ key, name: unit, show }) => `${show(amount(amounts[key]))} ${unit}`).join(', '),
+  }
 }
 
 const pages: Record<string, string> = { Microservice: 'services', LightVM: 'vms', Notebook: 'notebooks' }
@@ -56,7 +62,10 @@ function sumByHolder(all: Held[]): Held[] {
   const sums = new Map<string, Held>()
   for (const held of all) {
     const sum = sums.get(held.path ?? held.name)
-    sums.set(held.path ?? held.name, sum ? { ...sum, otherResources: '', gpus: sum.gpus + held.gpus, cpus: sum.cpus + held.cpus } : held)
+    sums.set(held.path ?? held.name, sum ? {
+      ...sum, otherResources: '', gpus: sum.gpus + held.gpus, cpus: sum.cpus + held.cpus,
+      lentMilliCPUs: sum.lentMilliCPUs + held.lentMilliCPUs, lentBytes: sum.lentBytes + held.lentBytes,
+    } : held)
   }
   return [...sums.values()]
 }
@@ -67,7 +76,7 @@ function machineOf(node: Node): Machine {
   const held = sumByHolder((node.holders ?? []).map((h) => ({ ...heldBy(`${h.namespace}/${h.name}`, h.name, h.request, key), path: workloadPath(h) })))
   if (node.others) held.push(heldBy('', 'another tenant', node.others.request, key))
   const rest = heldBy('', 'system and other pods', node.system ?? {}, key)
-  if (rest.cpus > 0 || rest.gpus > 0) held.push(rest)
+  if (rest.cpus > 0 || rest.gpus > 0 || rest.lentMilliCPUs > 0) held.push(rest)
   const [gpus, cpus] = [gpusOf(node.allocatable), amount(node.allocatable.cpu)]
   const free = node.state === 'Ready' ? node.free : undefined
   return {
@@ -114,7 +123,7 @@ export function poolsOf(machines: Machine[]): Pool[] {
 
 // holdersOf returns each workload's total usage across nodes, largest first.
 export function holdersOf(machines: Machine[]): Held[] {
-  return sumByHolder(machines.flatMap(({ held }) => held)).sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus)
+  return sumByHolder(machines.flatMap(({ held }) => held)).sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus || b.lentMilliCPUs - a.lentMilliCPUs)
 }
 
 // totalOf sums an amount over nodes. It rounds to one decimal, like the other amounts.

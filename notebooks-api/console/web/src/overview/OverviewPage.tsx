@@ -9,7 +9,7 @@ import { demandOf, keysOf } from '../queues/tree'
 import { Segments } from '../ui/Segments'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
-import { type Resource, amount, resourcesIn, withUnit } from '../format/amounts'
+import { type Resource, amount, isLent, resourcesIn, withUnit } from '../format/amounts'
 import { count, list } from '../format/text'
 import { formatTime, useNow } from '../format/time'
 import { type By, loadQuery, sumOf } from './load'
@@ -28,7 +28,8 @@ export default function OverviewPage() {
   const firstInLine = useQuery({ ...firstJobs({ state: ['Queued', 'Running'], sort: 'state' }, maxStuck), enabled: Boolean(jobs.data?.needsAction) })
   const { query: inventory, omitted } = useInventory()
   const queues = useQuery(pool)
-  const resources = resourcesIn(keysOf(queues.data?.items ?? [])).filter(({ key }) => key !== 'ephemeral-storage' && amount(queues.data?.total[key]) > 0)
+  const resources = resourcesIn(keysOf(queues.data?.items ?? []))
+    .filter(({ key }) => key !== 'ephemeral-storage' && !isLent(key) && amount(queues.data?.total[key]) > 0)
   const resource = resources.find(({ key }) => key === query.get('resource')) ?? resources[0]
   const by = groupings.find(({ value }) => value === query.get('by'))?.value ?? 'queue'
   const now = useNow()

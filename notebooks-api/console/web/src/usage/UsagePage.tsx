@@ -8,13 +8,17 @@ import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
 import { useNow } from '../format/time'
 
-type Hours = 'gpuHours' | 'cpuHours' | 'memoryGiBHours'
+type Hours = 'gpuHours' | 'cpuHours' | 'memoryGiBHours' | 'lentCpuHours' | 'lentMemoryGiBHours'
 type Item = NonNullable<Report['items']>[number]
 
-const resources: { value: Hours; label: string }[] = [
+const standardResources: { value: Hours; label: string }[] = [
   { value: 'gpuHours', label: 'GPU hours' },
   { value: 'cpuHours', label: 'CPU hours' },
   { value: 'memoryGiBHours', label: 'GiB hours' },
+]
+const lentResources: typeof standardResources = [
+  { value: 'lentCpuHours', label: 'lent CPU hours' },
+  { value: 'lentMemoryGiBHours', label: 'lent GiB hours' },
 ]
 const groupings: { value: By; label: string }[] = [
   { value: 'namespace', label: 'by namespace' },
@@ -31,14 +35,15 @@ export default function UsagePage() {
   const by = groupings.find(({ value }) => value === query.get('by'))?.value ?? 'namespace'
   const [since, until] = daysOf(now, monthsAgo)
   const usage = useQuery(usageQuery(by, since, until))
-  const items = usage.data?.items ?? []
+  const items = (usage.data?.items ?? []).map((item) => ({ lentCpuHours: 0, lentMemoryGiBHours: 0, ...item }))
+  const resources = [...standardResources, ...lentResources.filter(({ value }) => items.some((item) => item[value] > 0))]
   const resource = resources.find(({ value }) => value === query.get('resource')) ?? resources.find(({ value }) => items.some((item) => item[value] > 0)) ?? resources[0]
   const change = (name: string, value: string) => set((old) => (old.set(name, value), old), { replace: true })
   if (!resource) return null
   const rows = items.toSorted((a, b) => b[resource.value] - a[resource.value])
   const all = rows.reduce((sum, item) => sum + item[resource.value], 0)
   const [first] = rows
-  const deserved = (item: Item) => item.deserved?.[resource.value]
+  const deserved = (item: { deserved?: Partial<Record<Hours, number>> }) => item.deserved?.[resource.value]
   const maxHours = Math.max(1e-9, ...rows.flatMap((item) => [item[resource.value], deserved(item) ?? 0]))
   const hasDeserved = rows.some((item) => deserved(item) !== undefined)
   const idleOf = (item: Item) => (resource.value === 'gpuHours' ? item.idleGpuHours : undefined)

@@ -1,6 +1,9 @@
-import { describeAmounts } from '../format/amounts'
+import { describeAmounts, lentCPU, lentMemory } from '../format/amounts'
 import { displayCommand, unescapeDollars } from '../format/command'
 import type { Container } from './queries'
+
+// describeLimits omits the lent resources, whose limits only repeat the requests.
+const describeLimits = (limits: Container['limits']) => describeAmounts({ ...limits, [lentCPU]: '0', [lentMemory]: '0' })
 
 export function Containers({ containers }: { containers: Container[] }) {
   if (containers.length === 0) return null
@@ -15,7 +18,7 @@ export function Containers({ containers }: { containers: Container[] }) {
             <dt>Image</dt><dd>{image ? <span className="m">{image}</span> : <span className="q">the default image</span>}</dd>
             <dt>Command</dt><dd>{command?.length ? <code>{displayCommand(command.map(unescapeDollars))}</code> : <span className="q">the image’s default</span>}</dd>
             <dt>Requests</dt><dd>{describeAmounts(requests) || <span className="q">not set</span>}</dd>
-            <dt>Limits</dt><dd>{describeAmounts(limits) || <span className="q">not set</span>}</dd>
+            <dt>Limits</dt><dd>{describeLimits(limits) || <span className="q">not set</span>}</dd>
           </dl>
         </div>
       ))}

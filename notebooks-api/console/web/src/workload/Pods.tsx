@@ -50,7 +50,10 @@ function Table({ pods }: { pods: Pod[] }) {
       <tbody>
         {pods.map((pod) => (
           <tr key={pod.name}>
-            <td className="whole-row"><Link className="m" to={logsLink(pod)} title="Show the log">{pod.name}</Link></td>
+            <td className="whole-row">
+              <Link className="m" to={logsLink(pod)} title="Show the log">{pod.name}</Link>
+              {pod.class && <span className="q" title="Workload class"> {pod.class}{pod.lent && ', on lent capacity'}</span>}
+            </td>
             <td><Cell mark={markOf(pod)} /> {stateOf(pod)}</td>
             <td className="m" data-label="on">{pod.node}</td>
             <td className="n" data-label="restarts">{pod.restarts}</td>

@@ -1,1 +1,0 @@
-import{f as e,gt as t}from"./index-aspZqyk0.js";var n=t();function r({namespace:t,emptyLabel:r}){let{queues:i,defaultQueue:a,loaded:o}=e(t),s=!o||i.includes(a);return(0,n.jsxs)(n.Fragment,{children:[(0,n.jsx)(`option`,{value:``,disabled:!s,children:s?r??`Namespace default${a&&` (${a})`}`:`Choose a queue`}),i.map(e=>(0,n.jsx)(`option`,{children:e},e))]})}export{r as t};
