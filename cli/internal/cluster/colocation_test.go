@@ -71,7 +71,8 @@ func TestQueuesShowLentCapacitySeparately(t *testing.T) {
 
 func TestUsageShowsLentHours(t *testing.T) {
 	var report usageReport
-	if err := json.Unmarshal([]byte(`{"by":"queue","items":[{"name":"etl","lentCpuHours":1.5,"lentMemoryGiBHours":4}]}`), &report); err != nil {
+	const response = `{"by":"queue","items":[{"name":"etl","lentCpuHours":1.5,"lentMemoryGiBHours":4}]}`
+	if err := json.Unmarshal([]byte(response), &report); err != nil {
 		t.Fatal(err)
 	}
 	requireTable(t, usageTable(&report, ""), "QUEUE PODS CPU HOURS GIB HOURS GPU HOURS LENT CPU HOURS LENT GIB HOURS | etl 0 0 0 0 1.5 4")
