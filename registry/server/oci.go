@@ -48,32 +48,6 @@ func (s *Server) serveOCI(w http.ResponseWriter, plain *http.Request) error {
 	return nil
 }
 
-// record audits the denied requests, and the transfers and deletions of manifests.
-func (s *Server) record(r *request, status int, digest string) {
-	if r.collection == blobs && r.Method == http.MethodHead {
-		return // Clients look for reusable layers in repositories that their user has not named.
-	}
-	isDenied := status == http.StatusForbidden || status == http.StatusConflict || status == http.StatusRequestEntityTooLarge
-	if !isDenied && (r.collection != manifests || r.Method == http.MethodHead || status >= http.StatusBadRequest) {
-		return
-	}
-	event := registryapi.ImageAuditEvent{User: r.caller.User.Name, Action: r.action, Project: r.project, Image: r.Repository, Status: status}
-	if r.collection == manifests {
-		event.Image = withDigest(r.Reference, digest)
-	}
-	if r.Method == http.MethodHead && isPushing(r.caller, r.name()) {
-		event.Action = registryapi.Push
-	}
-	s.Audit.Record(event)
-}
-
-func withDigest(image registryapi.Reference, digest string) string {
-	if digest == "" || image.IsDigest() {
-		return image.String()
-	}
-	return image.String() + "@" + digest
-}
-
 func (s *Server) serveProject(w http.ResponseWriter, r *request) error {
 	ctx := r.Context()
 	// A push first checks which layers exist. That response has no body, so the upload reports a missing permission instead.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	"k8s.io/apimachinery/pkg/util/cache"
 
 	"muster.sh/muster/registry/access"
 	"muster.sh/muster/registry/audit"
@@ -43,11 +44,13 @@ type Server struct {
 	distribution http.Handler
 	// failedLogins limits the audit events that callers without credentials can cause.
 	failedLogins *rate.Limiter
+	// recorded holds the recent audit events.
+	recorded *cache.LRUExpireCache
 }
 
 // New returns a Server.
 func New(ctx context.Context, o Options) *Server {
-	return &Server{o, newDistribution(ctx, o.Secret), rate.NewLimiter(rate.Every(time.Second), 100)}
+	return &Server{o, newDistribution(ctx, o.Secret), rate.NewLimiter(rate.Every(time.Second), 100), cache.NewLRUExpireCache(1000)}
 }
 
 // Handler returns the handler for container runtimes and other OCI clients.

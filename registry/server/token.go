@@ -22,8 +22,9 @@ func (s *Server) issueToken(w http.ResponseWriter, r *http.Request) error {
 	caller, err := s.Access.Authenticate(r.Context(), username, password)
 	if errors.Is(err, access.ErrUnauthenticated) || errors.Is(err, access.ErrExpired) {
 		s.recordFailedLogin(scopes)
-		return store.Refuse(http.StatusUnauthorized, "UNAUTHORIZED", "%v: run muster registry login; a pod needs the image pull secret %s",
-			err, registryapi.PullSecret)
+		return store.Refuse(http.StatusUnauthorized, "UNAUTHORIZED",
+			"%v: run muster registry login, or use a new robot token for the audience %s; a pod needs the image pull secret %s",
+			err, s.Host, registryapi.PullSecret)
 	} else if err != nil {
 		return err
 	}
