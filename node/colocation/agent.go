@@ -89,7 +89,7 @@ func (a *agent) watch(ctx context.Context, client kubernetes.Interface) error {
 		}
 	}
 	pods := informers.NewFilteredPodInformer(client, "", 0, cache.Indexers{byUID: uidOf}, func(o *metav1.ListOptions) {
-		o.FieldSelector = "spec.nodeName=" + a.nodeName
+		o.FieldSelector = "status.phase!=Succeeded,status.phase!=Failed,spec.nodeName=" + a.nodeName
 	})
 	a.objects = pods.GetIndexer()
 	go pods.RunWithContext(ctx)
@@ -129,6 +129,7 @@ func (a *agent) applyClasses(next *guard.Decision) {
 		a.decision = *next
 	}
 	p := newPlan(a.sampler.fs, pods, a.decision)
+	p.discountBatch(pods, a.objects.List())
 	p.divideDisks(pods, disks(a.root, p.FS), a.batchIO)
 	maps.Copy(p.problems, a.cgroups.Apply(p.settings))
 	a.report.setProblems("cgroups", p.problems)

@@ -4,18 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/node/colocation/cgroup"
 	"muster.sh/muster/node/colocation/guard"
 )
 
 const (
-	// serviceWeight multiplies the CPU weight of a latency-sensitive pod. cpu.idle counts only among sibling cgroups, so the
-	// weight protects a Guaranteed service from the batch pods in the cgroup of all Burstable pods.
-	serviceWeight        = 10
 	minShares, maxShares = 2, 262144
 	// period is the kubelet's default period of CPU limits, in microseconds.
 	period = 100_000
@@ -48,8 +47,8 @@ func newPlan(fs cgroup.FS, pods []*pod, d guard.Decision) *plan {
 		if !hasIdle {
 			p.problems["cpu.idle"] = errors.New("idle scheduling needs Linux 5.15, so batch pods get the lowest CPU weight instead")
 		}
-		if !pod.isResizing() {
-			p.prioritize(pod, hasIdle)
+		if pod.class == v1alpha1.ClassBatch {
+			p.demote(pod, hasIdle && !pod.isResizing())
 		}
 		p.throttle(pod, d)
 		for group := pod.cgroup; fs.V2 && pod.class == v1alpha1.ClassLatencySensitive && group != "/"; group = path.Dir(group) {
@@ -74,20 +73,37 @@ func (p *plan) weight(shares int64) (file string, value int64) {
 	return "cpu.shares", shares
 }
 
-func (p *plan) prioritize(pod *pod, hasIdle bool) {
-	switch isBatch := pod.class == v1alpha1.ClassBatch; {
-	case isBatch && hasIdle: // The kernel resets the weight of a cgroup that stops being idle.
-		file, value := p.weight(shares(pod.requests))
-		p.settings = append(p.settings, cgroup.Setting{
-			Path: p.Path(pod.cgroup, "cpu.idle"), Value: "1", AlsoPath: p.Path(pod.cgroup, file), AlsoValue: fmt.Sprint(value),
-		})
-	case isBatch:
+// demote gives a batch pod only the CPU time that other pods leave. The weights of services are never raised instead, because
+// the kubelet reports a pod's weight as its request, which then counts against the node's capacity.
+func (p *plan) demote(pod *pod, mayIdle bool) {
+	if !mayIdle {
 		file, value := p.weight(minShares)
 		p.set(pod.cgroup, file, value)
-	case pod.class == v1alpha1.ClassLatencySensitive:
-		file, value := p.weight(min(shares(pod.requests)*serviceWeight, maxShares))
-		p.set(pod.cgroup, file, value)
+		return
 	}
+	file, value := p.weight(shares(pod.requests)) // The kernel resets the weight of a cgroup that stops being idle.
+	p.settings = append(p.settings, cgroup.Setting{
+		Path: p.Path(pod.cgroup, "cpu.idle"), Value: "1", AlsoPath: p.Path(pod.cgroup, file), AlsoValue: fmt.Sprint(value),
+	})
+}
+
+// discountBatch removes the requests of batch pods from the weight of the cgroup of all Burstable pods. That cgroup competes
+// with Guaranteed services, and cpu.idle counts only among siblings. objects holds all Pods of the node, including static pods.
+func (p *plan) discountBatch(pods []*pod, objects []any) {
+	i := slices.IndexFunc(pods, func(pod *pod) bool {
+		return pod.class == v1alpha1.ClassBatch && pod.Status.QOSClass == corev1.PodQOSBurstable
+	})
+	if i < 0 {
+		return
+	}
+	total := int64(minShares)
+	for _, object := range objects {
+		if pod := object.(*corev1.Pod); pod.Status.QOSClass == corev1.PodQOSBurstable && podclass.Of(pod) != v1alpha1.ClassBatch {
+			total += shares(allocated(pod))
+		}
+	}
+	file, value := p.weight(min(total, maxShares))
+	p.set(path.Dir(pods[i].cgroup), file, value)
 }
 
 // throttle applies the guard's limits. It limits the CPU of containers, because cgroup v1 refuses a limit for a pod that is

@@ -110,7 +110,11 @@ func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s must be a whole number", v1alpha1.GangMembersAnnotation)
 		}
-		return []explainv1.Members{{Count: count, Template: o.Spec.Template}}, nil
+		template := o.Spec.Template.DeepCopy()
+		if lent, isSet := o.Labels[v1alpha1.LentCapacityLabel]; isSet { // An admission policy will copy the label.
+			metav1.SetMetaDataLabel(&template.ObjectMeta, v1alpha1.LentCapacityLabel, lent)
+		}
+		return []explainv1.Members{{Count: count, Template: *template}}, nil
 	case *sparkv1beta2.SparkApplication:
 		planned, err := plan.Make(o, plan.NewSubmission(o), plan.Options{SchedulerName: a.schedulerName})
 		if err != nil {
@@ -127,7 +131,7 @@ func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
 		return members, nil
 	}
 	var members []explainv1.Members
-	for _, set := range job.PodSets() {
+	for _, set := range job.LabeledPodSets() {
 		if tf, isTFJob := job.Object.(*kubeflow.TFJob); isTFJob {
 			set.Template = withGangSettings(&set.Template, tf)
 		}

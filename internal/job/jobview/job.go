@@ -108,7 +108,7 @@ func (k *Kind) Stored(stored *unstructured.Unstructured) Job {
 func (k *Kind) Of(o client.Object) Job {
 	j := k.read(o)
 	j.Kind, j.Object, j.RunOf = k, o, runOf(o)
-	j.requests = requestsOf(j.labeledPodSets())
+	j.requests = requestsOf(j.LabeledPodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.waitForOthers()
 	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.

@@ -101,8 +101,8 @@ func (j *Job) PodSets() []PodSet {
 	return j.Kind.podSets(j.Object)
 }
 
-// labeledPodSets returns PodSets with the lent-capacity label that the workers of a TFJob inherit from the job.
-func (j *Job) labeledPodSets() []PodSet {
+// LabeledPodSets returns PodSets with the lent-capacity label that the workers of a TFJob inherit from the job.
+func (j *Job) LabeledPodSets() []PodSet {
 	sets := j.PodSets()
 	for i := range sets {
 		if s := &sets[i]; j.Kind.API == "TFJob" && s.Role == "worker" && podclass.WantsLent(j.Object.GetLabels()) {

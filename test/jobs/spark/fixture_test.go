@@ -43,14 +43,15 @@ type fixture struct {
 	minimum map[string]int // the minimum number of executors, by application
 }
 
-func newFixture(t *testing.T) *fixture {
+// newFixture starts the cluster. With colocationArgs, the nodes run the colocation agent.
+func newFixture(t *testing.T, colocationArgs ...string) *fixture {
 	t.Helper()
 	ctx := t.Context()
 	s := &fixture{shared: newSharedDir(t), minimum: map[string]int{}}
 	s.Cluster = testcluster.StartReal(ctx, t, testcluster.RealSpec{
 		Nodes: 2, SharedFolders: []string{s.shared, testcluster.PythonFolder(t)},
 		Manifest:  bytes.Join([][]byte{sparksubmit.Access(), allocatorRights}, []byte("---\n")),
-		Operators: true, OperatorsConfig: operatorsConfig, API: true,
+		Operators: true, OperatorsConfig: operatorsConfig, API: true, Colocation: len(colocationArgs) > 0, ColocationArgs: colocationArgs,
 		SchedulerArgs: []string{"--authorization-always-allow-paths=/metrics,/gangs"},
 	})
 	// Use the demo's image, so that it is built only once.
