@@ -117,4 +117,14 @@ func lending(f *fixture) {
 	for _, name := range []string{"regular", "second"} {
 		f.await(name, func(p *corev1.Pod) bool { return p.DeletionTimestamp == nil })
 	}
+
+	// A gang that waits for regular capacity does not keep later gangs from the lent capacity of its node.
+	node := map[string]string{corev1.LabelHostname: nodes.Items[3].Name}
+	for i, holds := range []func(*corev1.Pod) bool{testcluster.Bound, waitsFor("waiting for capacity")} {
+		large := f.pod(fmt.Sprint("large-", i), "muster.sh/queue: jobs", "cpu: 100m, memory: 9Gi")
+		large.Spec.NodeSelector = node
+		f.start(large, holds)
+	}
+	report(3, time.Hour)
+	f.start(f.pod("fourth", lent, size), testcluster.Bound)
 }
