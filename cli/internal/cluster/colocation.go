@@ -39,7 +39,7 @@ func addLentColumns(tab *output.Table, shares [][]string) {
 // addColocation adds the workload classes and the lent capacity of a node to its details.
 func addColocation(about *output.Details, state *v1alpha1.ColocationState, used corev1.ResourceList, now time.Time) {
 	if !state.ExpiresAt.IsZero() && now.After(state.ExpiresAt.Time) {
-		about.Add("Colocation", fmt.Sprintf("the agent is not running: its report expired %s ago; check the node's muster-node pod",
+		about.Add("Colocation", fmt.Sprintf("the agent is not running: its report expired %s ago; check the node's colocation pod",
 			duration.HumanDuration(now.Sub(state.ExpiresAt.Time))))
 		state = &v1alpha1.ColocationState{}
 	}
