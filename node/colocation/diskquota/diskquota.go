@@ -18,7 +18,8 @@ import (
 	"muster.sh/muster/internal/atomicfile"
 )
 
-// Limit is the desired quota of some directories on one file system. The first directory identifies the quota.
+// Limit is the desired quota of some directories on one file system. The first directory identifies the quota. A second
+// directory is the work directory of an overlay.
 type Limit struct {
 	Dirs          []string
 	Bytes, Inodes uint64
@@ -88,9 +89,9 @@ func (m *Manager) apply(on *os.File, l Limit) error {
 	if err != nil {
 		return err
 	}
-	for i := 0; i < len(l.Dirs) && !p.Assigned; i++ {
-		if err := m.with(l.Dirs[i], func(dir *os.File) error { return assign(dir, ".", p.ID, 0) }); err != nil {
-			return fmt.Errorf("set the project of %s: %w", l.Dirs[i], err)
+	if !p.Assigned {
+		if err := m.assignAll(l.Dirs, p.ID); err != nil {
+			return err
 		}
 	}
 	if !p.Limited {
@@ -100,6 +101,33 @@ func (m *Manager) apply(on *os.File, l Limit) error {
 		}
 	}
 	return limit(on, p.ID, l.Bytes, l.Inodes)
+}
+
+// assignAll moves the directories of a Limit into a project. The work directory comes first, because overlayfs moves files from
+// there to the upper directory, and XFS refuses to move a file into another project.
+func (m *Manager) assignAll(dirs []string, id uint32) error {
+	if len(dirs) > 1 {
+		if err := m.with(filepath.Join(dirs[1], "work"), checkNoWhiteout); err != nil {
+			return err
+		}
+	}
+	for _, name := range slices.Backward(dirs) {
+		if err := m.with(name, func(dir *os.File) error { return assign(dir, ".", id, 0) }); err != nil {
+			return fmt.Errorf("set the project of %s: %w", name, err)
+		}
+	}
+	return nil
+}
+
+// checkNoWhiteout fails if overlayfs has created the device that it links in place of each deleted image file. The project of
+// a device cannot change, so a quota would make all later deletions fail with EXDEV.
+func checkNoWhiteout(work *os.File) error {
+	entries, err := work.ReadDir(0)
+	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Type()&fs.ModeCharDevice != 0 }) {
+		return errors.New("a container's root file system has no quota, because the container deleted image files before the agent " +
+			"started: restart the pods that are older than the agent")
+	}
+	return err
 }
 
 // projectOf returns the project of a directory. New IDs are random, so that a tenant cannot fill the project of another

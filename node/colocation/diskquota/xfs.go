@@ -81,9 +81,9 @@ func readQuota(on *os.File, project uint32) (q quota, err error) {
 // limit sets the limits of a project if they differ, and reads them back. Zero removes a limit.
 func limit(on *os.File, project uint32, bytes, inodes uint64) error {
 	const largestBlock = 64 << 10 // XFS rounds limits to its block size.
-	wanted := quota{
-		version: 1, flags: projectType, fields: hardLimits, id: project, maxInodes: inodes,
-		maxBlocks: (bytes + largestBlock - 1) / largestBlock * largestBlock / blockSize,
+	wanted := quota{version: 1, flags: projectType, fields: hardLimits, id: project, maxInodes: inodes}
+	if bytes > 0 { // Rounding up could reach the size at which the kubelet evicts the pod.
+		wanted.maxBlocks = max(bytes/largestBlock, 1) * largestBlock / blockSize
 	}
 	verify := func() error {
 		q, err := readQuota(on, project)
