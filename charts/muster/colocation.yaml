@@ -177,30 +177,29 @@ metadata:
     app.kubernetes.io/component: colocation
     app.kubernetes.io/instance: muster
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   reinvocationPolicy: Never
   matchConstraints:
-    objectSelector:
-      matchExpressions: [{key: muster.sh/lent-capacity, operator: Exists}]
     resourceRules:
       - {apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs]}
+  matchConditions:
+    - name: lent
+      expression: >-
+        object.metadata.?labels[?'muster.sh/lent-capacity']
+        .or(object.spec.template.?metadata.?labels[?'muster.sh/lent-capacity']).orValue('') == 'true'
   mutations:
     - patchType: ApplyConfiguration
       applyConfiguration:
         expression: >-
           Object{spec: Object.spec{template: Object.spec.template{metadata: Object.spec.template.metadata{
-          labels: {'muster.sh/lent-capacity': object.metadata.labels['muster.sh/lent-capacity']} } } } }
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: MutatingAdmissionPolicyBinding
-metadata:
-  name: pods.lent-capacity.muster.sh
-  labels:
-    app.kubernetes.io/name: muster
-    app.kubernetes.io/component: colocation
-    app.kubernetes.io/instance: muster
-spec:
-  policyName: pods.lent-capacity.muster.sh
+          labels: {'muster.sh/lent-capacity': 'true'} } } } }
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          has(object.spec.podFailurePolicy) || object.spec.template.spec.restartPolicy != 'Never' ? [] : [
+          JSONPatch{op: 'add', path: '/spec/podReplacementPolicy', value: 'Failed'},
+          JSONPatch{op: 'add', path: '/spec/podFailurePolicy', value: {'rules': [{'action': 'Ignore'}]} },
+          JSONPatch{op: 'add', path: '/spec/podFailurePolicy/rules/0/onPodConditions', value: [{'type': 'DisruptionTarget', 'status': 'True'}]}]
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
@@ -214,9 +213,20 @@ spec:
   policyName: jobs.lent-capacity.muster.sh
 ---
 apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: pods.lent-capacity.muster.sh
+  labels:
+    app.kubernetes.io/name: muster
+    app.kubernetes.io/component: colocation
+    app.kubernetes.io/instance: muster
+spec:
+  policyName: pods.lent-capacity.muster.sh
+---
+apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: colocation.muster.sh
+  name: pods.colocation.muster.sh
   labels:
     app.kubernetes.io/name: muster
     app.kubernetes.io/component: colocation
@@ -234,10 +244,6 @@ spec:
         object.metadata.?annotations[?'muster.sh/sysctls'].orValue('').split(',').map(e, e.split('=')[0].trim())
         .filter(name, !(name in ["net.core.somaxconn","net.ipv4.tcp_tw_reuse",""]))
   validations:
-    - expression: object.metadata.?labels[?'muster.sh/class'].orValue('standard') in ['batch', 'standard', 'latency-sensitive']
-      message: the label muster.sh/class must be batch, standard or latency-sensitive
-    - expression: variables.lent in ['true', 'false']
-      message: the label muster.sh/lent-capacity must be "true" or "false"
     - expression: size(variables.refusedSysctls) == 0
       messageExpression: >-
         'the annotation muster.sh/sysctls cannot set "' + variables.refusedSysctls[0] +
@@ -249,6 +255,31 @@ spec:
       message: a pod on lent capacity needs CPU and memory requests in its containers, and cannot have spec.resources
     - expression: variables.lent != 'true' || object.spec.schedulerName in ["muster"]
       message: only Muster's scheduler can use lent capacity; set spec.schedulerName to muster
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: values.colocation.muster.sh
+  labels:
+    app.kubernetes.io/name: muster
+    app.kubernetes.io/component: colocation
+    app.kubernetes.io/instance: muster
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}
+      - {apiGroups: [batch, kubeflow.org, sparkoperator.k8s.io], apiVersions: ["*"], operations: [CREATE], resources: [jobs, tfjobs, sparkapplications]}
+      - {apiGroups: [scheduling.volcano.sh], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [queues]}
+  validations:
+    - expression: object.metadata.?annotations[?'muster.sh/granted-class'].orValue('standard') in ['batch', 'standard', 'latency-sensitive']
+      message: the annotation muster.sh/granted-class must be batch, standard or latency-sensitive
+    - expression: object.metadata.?annotations[?'muster.sh/allow-lent-capacity'].orValue('false') in ['true', 'false']
+      message: the annotation muster.sh/allow-lent-capacity must be "true" or "false"
+    - expression: object.metadata.?labels[?'muster.sh/class'].orValue('standard') in ['batch', 'standard', 'latency-sensitive']
+      message: the label muster.sh/class must be batch, standard or latency-sensitive
+    - expression: object.metadata.?labels[?'muster.sh/lent-capacity'].orValue('false') in ['true', 'false']
+      message: the label muster.sh/lent-capacity must be "true" or "false"
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -272,13 +303,25 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: colocation.muster.sh
+  name: pods.colocation.muster.sh
   labels:
     app.kubernetes.io/name: muster
     app.kubernetes.io/component: colocation
     app.kubernetes.io/instance: muster
 spec:
-  policyName: colocation.muster.sh
+  policyName: pods.colocation.muster.sh
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: values.colocation.muster.sh
+  labels:
+    app.kubernetes.io/name: muster
+    app.kubernetes.io/component: colocation
+    app.kubernetes.io/instance: muster
+spec:
+  policyName: values.colocation.muster.sh
   validationActions: [Deny]
 ---
 apiVersion: admissionregistration.k8s.io/v1

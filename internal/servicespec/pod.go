@@ -40,7 +40,8 @@ func Validate(v *v1alpha1.MicroserviceVersion) error {
 			return fmt.Errorf("spec.podAnnotations: invalid key %.80q: use a key such as prometheus.io/scrape", key)
 		}
 		domain, _, _ := strings.Cut(strings.ToLower(key), "/")
-		if slices.ContainsFunc(reservedDomains, func(reserved string) bool { return strings.HasSuffix("."+domain, "."+reserved) }) {
+		isReserved := slices.ContainsFunc(reservedDomains, func(reserved string) bool { return strings.HasSuffix("."+domain, "."+reserved) })
+		if isReserved && key != v1alpha1.SysctlsAnnotation {
 			return fmt.Errorf("spec.podAnnotations: %s is not allowed, because it controls scheduling or security; remove it, and use "+
 				"spec.queue or spec.securityContext instead", key)
 		}

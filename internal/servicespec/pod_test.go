@@ -11,14 +11,14 @@ func TestPodOptionsAreAddedAndRemoved(t *testing.T) {
 	spec := &v1alpha1.MicroserviceSpec{}
 	add := Options{
 		Image: "shop:1", Volumes: []string{"pvc/old:/data", "pvc/data:/data:ro", "/cache"}, Sidecars: []string{"proxy=proxy:1 /proxy --port 80"},
-		PodAnnotations: []string{"prometheus.io/scrape=true"}, GracePeriod: "2m", Paths: []string{"/api/"}, Check: "traefik", OnMissingData: "pause",
+		PodAnnotations: []string{"prometheus.io/scrape=true", "muster.sh/sysctls=a=1"}, GracePeriod: "2m", Paths: []string{"/api/"}, Check: "traefik", OnMissingData: "pause",
 	}
 	if err := add.Set(spec); err != nil || len(spec.Volumes) != 2 || spec.Volumes[0].ClaimName != "data" || len(spec.Sidecars[0].Args) != 2 ||
 		*spec.TerminationGracePeriodSeconds != 120 || spec.Paths[0] != "/api" || spec.Rollout.Check.OnMissingData != v1alpha1.MissingDataPause {
 		t.Fatalf("got %+v (%v)", spec, err)
 	}
 	remove := Options{
-		Volumes: []string{"/data-", "/cache-"}, Sidecars: []string{"proxy-"}, PodAnnotations: []string{"prometheus.io/scrape-"},
+		Volumes: []string{"/data-", "/cache-"}, Sidecars: []string{"proxy-"}, PodAnnotations: []string{"prometheus.io/scrape-", "muster.sh/sysctls-"},
 		Paths: []string{"/"}, Check: "none",
 	}
 	if err := remove.Set(spec); err != nil || len(spec.Volumes)+len(spec.Sidecars)+len(spec.PodAnnotations)+len(spec.Paths) > 0 || spec.Rollout.Check != nil {

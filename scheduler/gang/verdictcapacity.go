@@ -30,7 +30,7 @@ func (v Verdict) tooBig() Words {
 		}
 	case v.lacksLent():
 		w.Summary = fmt.Sprintf("waiting for lent capacity: %s%s", Count(v.Wanted, v.Role), v.each())
-		w.Fix = "Wait until services use less of their requests, ask for less, or remove the label muster.sh/lent-capacity."
+		w.Fix = "Wait until latency-sensitive services leave enough unused, or submit the job again without muster.sh/lent-capacity."
 	case v.Unsure:
 		w.Summary = "may never start: no placement found, even on empty nodes"
 	case v.Together != "":

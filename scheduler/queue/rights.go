@@ -94,6 +94,11 @@ func (n *node) allowsLent() bool {
 	return false
 }
 
+// mayUse reports whether a queue or one of its descendants may use a resource.
+func (n *node) mayUse(name string) bool {
+	return !resource.IsLent(name) || n.allowsLent() || slices.ContainsFunc(n.children, func(c *node) bool { return c.mayUse(name) })
+}
+
 // DeniedReason returns why gangs of a namespace cannot use a queue, followed by a semicolon and the fix. It returns ""
 // if the gangs can use the queue. The message reveals nothing about other tenants.
 func (t *Tree) DeniedReason(name, namespace string) string {

@@ -19,7 +19,7 @@ func (t *Tree) entitle(n *node) {
 	for _, c := range n.children {
 		c.entitled = resource.Vector{}
 		rest.Each(func(name string, value int64) {
-			if _, named := c.deserved(name); !named && c.weight() > 0 {
+			if _, named := c.deserved(name); !named && c.weight() > 0 && c.mayUse(name) {
 				c.entitled = c.entitled.With(name, part(value, c.weight(), weights[name]))
 			}
 		})
@@ -41,7 +41,7 @@ func (n *node) rest() (resource.Vector, map[string]int64) {
 		n.entitled.Each(func(name string, _ int64) {
 			if value, named := c.deserved(name); named {
 				rest = rest.With(name, max(rest.Get(name)-value, 0))
-			} else {
+			} else if c.mayUse(name) {
 				weights[name] += c.weight()
 			}
 		})

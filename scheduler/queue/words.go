@@ -14,7 +14,7 @@ func (r *Refusal) Words() gang.Words {
 	case r.LentDenied:
 		return gang.Words{
 			Summary: fmt.Sprintf("can't start: queue %s does not allow lent capacity", r.Queue),
-			Fix: "Remove the label muster.sh/lent-capacity, or ask an administrator to annotate the queue with " +
+			Fix: "Submit the job again without muster.sh/lent-capacity, or ask an administrator to annotate the queue with " +
 				"muster.sh/allow-lent-capacity=true.",
 		}
 	case r.Never:

@@ -6,7 +6,7 @@
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: colocation.muster.sh
+  name: pods.colocation.muster.sh
   labels: {{- $labels | nindent 4 }}
 spec:
   failurePolicy: Ignore
@@ -21,10 +21,6 @@ spec:
         object.metadata.?annotations[?'muster.sh/sysctls'].orValue('').split(',').map(e, e.split('=')[0].trim())
         .filter(name, !(name in {{ append ($values.allowedSysctls | default list) "" | toJson }}))
   validations:
-    - expression: object.metadata.?labels[?'muster.sh/class'].orValue('standard') in ['batch', 'standard', 'latency-sensitive']
-      message: the label muster.sh/class must be batch, standard or latency-sensitive
-    - expression: variables.lent in ['true', 'false']
-      message: the label muster.sh/lent-capacity must be "true" or "false"
     - expression: size(variables.refusedSysctls) == 0
       messageExpression: >-
         'the annotation muster.sh/sysctls cannot set "' + variables.refusedSysctls[0] +
@@ -39,14 +35,37 @@ spec:
       message: only Muster's scheduler can use lent capacity; set spec.schedulerName to {{ include "muster.schedulerNames" . | fromJsonArray | first }}
     {{- end }}
 ---
+# A mistyped class would remove the protection of running services.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: values.colocation.muster.sh
+  labels: {{- $labels | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}
+      - {apiGroups: [batch, kubeflow.org, sparkoperator.k8s.io], apiVersions: ["*"], operations: [CREATE], resources: [jobs, tfjobs, sparkapplications]}
+      - {apiGroups: [scheduling.volcano.sh], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [queues]}
+  validations:
+    {{- range $kind, $names := dict "label" (list "class" "lent-capacity") "annotation" (list "granted-class" "allow-lent-capacity") }}
+    - expression: object.metadata.?{{ $kind }}s[?'muster.sh/{{ first $names }}'].orValue('standard') in ['batch', 'standard', 'latency-sensitive']
+      message: the {{ $kind }} muster.sh/{{ first $names }} must be batch, standard or latency-sensitive
+    - expression: object.metadata.?{{ $kind }}s[?'muster.sh/{{ last $names }}'].orValue('false') in ['true', 'false']
+      message: the {{ $kind }} muster.sh/{{ last $names }} must be "true" or "false"
+    {{- end }}
+{{- range list "pods" "values" }}
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: colocation.muster.sh
+  name: {{ . }}.colocation.muster.sh
   labels: {{- $labels | nindent 4 }}
 spec:
-  policyName: colocation.muster.sh
+  policyName: {{ . }}.colocation.muster.sh
   validationActions: [Deny]
+{{- end }}
 {{- if $values.lending.enabled }}
 {{- if not (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy") }}
 {{- fail "colocation.lending.enabled requires Kubernetes 1.36. With helm template, add --api-versions admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
@@ -93,20 +112,31 @@ metadata:
   name: jobs.lent-capacity.muster.sh
   labels: {{- $labels | nindent 4 }}
 spec:
-  failurePolicy: Fail
+  failurePolicy: Ignore
   reinvocationPolicy: Never
   matchConstraints:
-    objectSelector:
-      matchExpressions: [{key: muster.sh/lent-capacity, operator: Exists}]
     resourceRules:
       - {apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs]}
+  matchConditions:
+    - name: lent
+      expression: >-
+        object.metadata.?labels[?'muster.sh/lent-capacity']
+        .or(object.spec.template.?metadata.?labels[?'muster.sh/lent-capacity']).orValue('') == 'true'
   mutations:
     - patchType: ApplyConfiguration
       applyConfiguration:
         expression: >-
           Object{spec: Object.spec{template: Object.spec.template{metadata: Object.spec.template.metadata{
-          labels: {'muster.sh/lent-capacity': object.metadata.labels['muster.sh/lent-capacity']} } } } }
-{{- range list "pods" "jobs" }}
+          labels: {'muster.sh/lent-capacity': 'true'} } } } }
+    # Without a failure policy, Kubernetes counts an evicted pod toward backoffLimit.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          has(object.spec.podFailurePolicy) || object.spec.template.spec.restartPolicy != 'Never' ? [] : [
+          JSONPatch{op: 'add', path: '/spec/podReplacementPolicy', value: 'Failed'},
+          JSONPatch{op: 'add', path: '/spec/podFailurePolicy', value: {'rules': [{'action': 'Ignore'}]} },
+          JSONPatch{op: 'add', path: '/spec/podFailurePolicy/rules/0/onPodConditions', value: [{'type': 'DisruptionTarget', 'status': 'True'}]}]
+{{- range list "jobs" "pods" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

@@ -38,7 +38,7 @@ func TestNodeShowsColocation(t *testing.T) {
 		"Lent CPUs 1/2.5 | GiB of lent memory 0/4 | Pods by class 2 batch, 1 latency-sensitive | Throttled CPU of batch pods")
 	addColocation(&expired, state, used, now.Add(5*time.Minute))
 	requireTable(t, &expired.Table,
-		"Colocation the agent is not running: its report expired 5m ago; check the node's muster-node pod | Lent CPUs 1/-")
+		"Colocation the agent is not running: its report expired 5m ago; check the node's colocation pod | Lent CPUs 1/-")
 	addColocation(&missing, &v1alpha1.ColocationState{}, nil, now)
 	if len(missing.Rows) > 0 {
 		t.Errorf("a node without colocation has the rows %v", missing.Rows)

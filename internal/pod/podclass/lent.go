@@ -49,7 +49,8 @@ func moveRequests(r *corev1.ResourceRequirements) {
 	move := func(from, to corev1.ResourceName, amount int64) {
 		if amount > 0 {
 			lent := *resource.NewQuantity(amount, resource.DecimalSI)
-			limits[from], limits[to], requests[from], requests[to] = requests[from], lent, resource.Quantity{}, lent
+			limits[from], limits[to] = requests[from], lent
+			requests[from], requests[to] = resource.Quantity{Format: limits[from].Format}, lent
 		}
 	}
 	move(corev1.ResourceCPU, v1alpha1.ResourceLentMilliCPU, requests.Cpu().MilliValue())

@@ -18,7 +18,7 @@ func Parse(name string) (v1alpha1.WorkloadClass, error) {
 	if class := v1alpha1.WorkloadClass(name); slices.Contains(classes, class) {
 		return class, nil
 	}
-	return "", fmt.Errorf("unknown class %.64q: use batch, standard or latency-sensitive", name)
+	return "", fmt.Errorf("unknown class %.64q; use batch, standard or latency-sensitive", name)
 }
 
 // Within returns the class of a pod whose queue grants the given class. The pod's label can only lower the class.

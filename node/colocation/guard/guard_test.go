@@ -67,6 +67,7 @@ func TestPressureThrottlesBeforeItEvicts(t *testing.T) {
 		t.Fatalf("the service's own pressure on an idle node causes %+v", d)
 	}
 	n.Utilization = 1
+	n.Pods = append(n.Pods, Pod{UID: "idle", Lent: true, Created: n.Time})
 	for _, step := range []struct {
 		seconds int
 		cores   float64

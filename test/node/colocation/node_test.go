@@ -89,7 +89,9 @@ func TestANodeAppliesClassesAndTakesBackLentCapacity(t *testing.T) {
 	t.Log("drift, restarts and a resize")
 	f.awaitCgroup(job, "echo 0 > cpu.idle && echo done", "done")
 	f.awaitCgroup(job, idle, "1")
-	f.start(f.pod("guest", lent, "cpu: 500m, memory: 128Mi"), testcluster.Running)
+	guest := f.pod("guest", lent, "cpu: 500m, memory: 128Mi")
+	guest.Spec.Containers[0].Command = []string{"sh", "-c", "yes > /dev/null"}
+	f.start(guest, testcluster.Running)
 	for _, daemon := range []string{"containerd", "kubelet"} {
 		f.must(f.KillDaemon(f.RealNodes()[0], daemon))
 	}

@@ -61,11 +61,15 @@ func admission(f *fixture) {
 			f.Errorf("got %v, want an error with %s", err, want)
 		}
 	}
-	job, err := f.Client().BatchV1().Jobs(namespace).Create(f.ctx,
-		&batchv1.Job{ObjectMeta: other.ObjectMeta, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{Spec: tuned.Spec}}},
-		metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
-	if f.must(err); !podclass.WantsLent(job.Spec.Template.Labels) {
-		f.Errorf("the pods of a Job have the labels %v", job.Spec.Template.Labels)
+	for _, job := range []*batchv1.Job{
+		{ObjectMeta: other.ObjectMeta},
+		{ObjectMeta: f.pod("probe", "a: b", "").ObjectMeta, Spec: batchv1.JobSpec{Template: corev1.PodTemplateSpec{ObjectMeta: other.ObjectMeta}}},
+	} {
+		job.Spec.Template.Spec = tuned.Spec
+		job, err := f.Client().BatchV1().Jobs(namespace).Create(f.ctx, job, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		if f.must(err); !podclass.WantsLent(job.Spec.Template.Labels) || podloss.CountsAsFailure(job) {
+			f.Errorf("a Job has the labels %v and the policy %v", job.Spec.Template.Labels, job.Spec.PodFailurePolicy)
+		}
 	}
 }
 
