@@ -23,7 +23,7 @@ KUBE    := $(shell awk '$$1 == "k8s.io/kubernetes" { print $$2; exit }' go.mod)
 MINOR   := $(word 2,$(subst ., ,$(KUBE)))
 LDFLAGS := -s -w $(foreach p,k8s.io/client-go/pkg/version k8s.io/component-base/version,-X $(p).gitVersion=$(KUBE) -X $(p).gitMajor=1 -X $(p).gitMinor=$(MINOR) -X $(p).gitTreeState=clean)
 
-.PHONY: help demo demo-spark test test-all test-versions test-oldest-node test-upgrade test-numa test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build console console-types generate image push-image load-image vm-image package lint lint-console setup clean unit race test-packages test-e2e rooms stories
+.PHONY: help demo demo-spark test test-all test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build console console-types generate image push-image load-image vm-image package lint lint-console setup clean unit race test-packages test-e2e rooms stories
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -94,6 +94,10 @@ test-numa: setup build $(TESTS) guest-kernel ## run pods on a real kubelet with 
 	@hack/install-debian.sh emulation
 	MUSTER_EMULATE=1 CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 2h -p 1 ./test/node/numaguest
 
+test-colocation: setup build $(TESTS) guest-kernel ## test workload classes and disk quotas on cgroup v2, in an emulated machine
+	@hack/install-debian.sh emulation
+	MUSTER_EMULATE=1 CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 1h ./test/node/colocationguest
+
 # The emulated SR-IOV network card needs QEMU 10.
 test-sriov: setup build $(TESTS) guest-kernel ## test pods with SR-IOV virtual functions, in an emulated machine
 	@hack/install-debian.sh emulation
@@ -101,9 +105,10 @@ test-sriov: setup build $(TESTS) guest-kernel ## test pods with SR-IOV virtual f
 	MUSTER_EMULATE=1 MUSTER_EMULATOR=$(CACHE)/emulator CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 1h -p 1 -run 'InAMachine|Workers' ./test/node/sriov ./test/node/numaguest
 
 # The guest kernel is unpacked from a Debian package. It is not installed.
-guest-kernel: $(CACHE)/guest-kernel
+guest-kernel: $(CACHE)/guest-kernel-6.12
 
-$(CACHE)/guest-kernel:
+$(CACHE)/guest-kernel-6.12:
+	@hack/install-debian.sh emulation
 	@hack/fetch-guest-kernel $@
 
 # The number of random cases that each property test runs in "make soak" and "make histories".
