@@ -20,7 +20,7 @@ func TestModulesLoadAfterTheirDependencies(t *testing.T) {
 		names = append(names, filepath.Base(file))
 	}
 	for _, pair := range [][2]string{
-		{"virtio_ring.ko", "virtio_pci.ko"}, {"virtio.ko", "virtio_pci.ko"}, {"net_failover.ko", "virtio_net.ko"},
+		{"failover.ko", "net_failover.ko"}, {"net_failover.ko", "virtio_net.ko"},
 	} {
 		needed, by := slices.Index(names, pair[0]), slices.Index(names, pair[1])
 		if needed < 0 || by < needed {
