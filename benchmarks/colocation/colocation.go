@@ -25,6 +25,7 @@ type bench struct {
 	*localcluster.Cluster
 	rounds, seconds int
 	guaranteed      bool
+	agentArgs       []string
 	out, progress   io.Writer
 }
 
@@ -47,8 +48,9 @@ and report the medians. Needs root, a checkout of Muster and an otherwise idle m
 		},
 	}
 	c.Flags().IntVar(&b.rounds, "rounds", 5, "number of runs of each setup")
-	c.Flags().IntVar(&b.seconds, "seconds", 10, "duration of each run")
+	c.Flags().IntVar(&b.seconds, "seconds", 6, "duration of each run")
 	c.Flags().BoolVar(&b.guaranteed, "guaranteed", false, "give the service limits that equal its requests, and skip the load spikes")
+	c.Flags().StringArrayVar(&b.agentArgs, "colocation-arg", nil, "flag for the agent, such as --pressure-percent=20 (repeatable)")
 	return c
 }
 
@@ -65,7 +67,7 @@ const server, generator, batchA, batchB = "service:8080", "service:8081", "batch
 
 func (b *bench) run(ctx context.Context) (err error) {
 	b.Cluster, err = localcluster.Up(ctx, localcluster.Spec{
-		Nodes: 1, Colocation: true, Progress: b.progress,
+		Nodes: 1, Colocation: true, ColocationArgs: b.agentArgs, Progress: b.progress,
 		Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler(), localcluster.MusterScheduler()},
 	})
 	if err != nil {

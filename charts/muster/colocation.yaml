@@ -81,7 +81,7 @@ spec:
             - --batch-read-iops=0
             - --batch-write-iops=0
             - --bytes-per-inode=8Ki
-            - --pressure-percent=10
+            - --pressure-percent=25
             - --lending=true
             - --margin-percent=20
             - --half-life=10s

@@ -702,7 +702,7 @@ colocation:
   # A disk quota allows one file for this number of bytes, and at least 1,000 files.
   bytesPerInode: 8Ki
   # Batch pods are throttled if a latency-sensitive pod waits for CPU or memory for more than this part of a second.
-  pressurePercent: 10
+  pressurePercent: 25
   lending:
     # Lend the CPU and memory that latency-sensitive pods have requested but do not use. Requires Kubernetes 1.36.
     enabled: false

@@ -80,7 +80,7 @@ ColocationState. The command restores the default settings when it exits. It mus
 	fs.Int64Var(&o.batchIO[2], "batch-read-iops", 0, "limit for each batch pod and disk; 0 means no limit")
 	fs.Int64Var(&o.batchIO[3], "batch-write-iops", 0, "limit for each batch pod and disk; 0 means no limit")
 	fs.Var(&o.bytesPerInode, "bytes-per-inode", "a disk quota allows one file for this number of bytes")
-	fs.IntVar(&o.pressurePercent, "pressure-percent", 10, "throttle batch pods if a latency-sensitive pod waits for this part of a second")
+	fs.IntVar(&o.pressurePercent, "pressure-percent", 25, "throttle batch pods if a latency-sensitive pod waits for this part of a second")
 	fs.BoolVar(&o.lending, "lending", false, "lend the CPU and memory that latency-sensitive pods have requested but do not use")
 	fs.IntVar(&o.marginPercent, "margin-percent", 20, "part of a request that is never lent")
 	fs.Var(timespan.NewFlag(&o.thresholds.HalfLife, 5*time.Minute), "half-life", "time in which a peak of use loses half of its effect")

@@ -25,7 +25,6 @@ import (
 const requestsPerSecond = 300
 
 func main() {
-	runtime.GOMAXPROCS(4 * runtime.NumCPU()) // Threads wait in the kernel's run queue, and not in Go's.
 	http.HandleFunc("/page", page())
 	http.HandleFunc("/load", load)
 	http.HandleFunc("/burn", burn())
@@ -86,6 +85,7 @@ func burn() http.HandlerFunc {
 	var generation atomic.Int64
 	return func(_ http.ResponseWriter, r *http.Request) {
 		threads, _ := strconv.Atoi(r.FormValue("n"))
+		runtime.GOMAXPROCS(max(threads, 1) * runtime.NumCPU()) // Busy threads wait in the kernel's run queue, and not in Go's.
 		own := generation.Add(1)
 		for range threads * runtime.NumCPU() {
 			go func() {

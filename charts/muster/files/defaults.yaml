@@ -103,7 +103,7 @@ colocation:
     marginPercent: 20
   nodeSelector: {}
   nriSocket: /var/run/nri/nri.sock
-  pressurePercent: 10
+  pressurePercent: 25
   resources:
     requests:
       cpu: 100m
