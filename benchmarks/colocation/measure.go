@@ -100,6 +100,7 @@ func (b *bench) measureSpikes(ctx context.Context) error {
 		}
 		delays = append(delays, time.Since(started).Seconds())
 	}
-	_, err := fmt.Fprintf(b.out, "from a load spike to reported throttling: median %.1f s, longest %.1f s\n", median(delays), slices.Max(delays))
+	_, err := fmt.Fprintf(b.out, "from a load spike to reported throttling: median %.1f s, longest %.1f s\n",
+		median(delays), slices.Max(delays))
 	return err
 }

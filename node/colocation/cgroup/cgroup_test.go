@@ -58,3 +58,24 @@ func TestTheWriterRestoresTheLastValueOfTheKubelet(t *testing.T) {
 		}
 	})
 }
+
+func TestAJournalOfAnEarlierVersionIsRestored(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for file, content := range map[string]string{
+		"cpu.idle": "1", "cpu.weight": "1",
+		"journal": `{"cpu.idle ": {"Path": "cpu.idle", "Value": "1", "AlsoPath": "cpu.weight", "AlsoValue": "39", "Original": "0", "Previous": "1"}}`,
+	} {
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w, err := NewWriter("journal")
+	if err != nil {
+		t.Fatal(err)
+	}
+	errs := w.Apply(nil)
+	idle, _ := read("cpu.idle", "")
+	if weight, _ := read("cpu.weight", ""); idle != "0" || weight != "39" {
+		t.Errorf("got cpu.idle=%s, cpu.weight=%s and %v", idle, weight, errs)
+	}
+}

@@ -107,9 +107,10 @@ func (g *Guard) Step(s Sample) Decision {
 	memory := 0.0
 	for _, p := range s.Pods {
 		memory += p.Use.Memory
-		if p.Class == v1alpha1.ClassLatencySensitive {
+		switch p.Class {
+		case v1alpha1.ClassLatencySensitive:
 			stalled = Amount{max(stalled.CPU, p.Stalled.CPU), max(stalled.Memory, p.Stalled.Memory)}
-		} else if p.Class == v1alpha1.ClassBatch {
+		case v1alpha1.ClassBatch:
 			batch = append(batch, p)
 		}
 	}

@@ -24,7 +24,7 @@ func (c *Config) diskFile() string { return filepath.Join(c.Node.Dir, "disk.img"
 // separate file first.
 func writeDisk(file string, sizeMiB int) error {
 	size, filesystem := int64(sizeMiB)<<20, file+".xfs"
-	defer os.Remove(filesystem)
+	defer func() { _ = os.Remove(filesystem) }() // best-effort cleanup
 	err := errors.Join(os.WriteFile(file, nil, 0o600), os.Truncate(file, size),
 		os.WriteFile(filesystem, nil, 0o600), os.Truncate(filesystem, size-partitionStart))
 	if err != nil {
