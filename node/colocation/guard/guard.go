@@ -199,11 +199,12 @@ func (g *Guard) evict(s Sample, memory float64) map[types.UID]corev1.ResourceNam
 	})
 	for _, p := range candidates {
 		resource := g.lacking(s.Time)
-		if excess > 0 {
+		switch {
+		case excess > 0:
 			resource = corev1.ResourceMemory
-		} else if resource == "" || s.Time.Sub(g.evictedAt) < hold {
-			break
-		} else if resource == corev1.ResourceCPU && p.Use.CPU+p.Stalled.CPU < minCPU/2 {
+		case resource == "" || s.Time.Sub(g.evictedAt) < hold:
+			return evictions
+		case resource == corev1.ResourceCPU && p.Use.CPU+p.Stalled.CPU < minCPU/2:
 			continue // An idle pod takes nothing from the service.
 		}
 		evictions[p.UID], excess, g.evictedAt = resource, excess-p.Use.Memory, s.Time

@@ -40,6 +40,7 @@ spec:
   disruptionBudget: true
   stopped: true
 status:
+  pinnedImage: registry.example.com/machine:1@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef
   cpu: "2"
   memory: 4Gi
   phase: Running
