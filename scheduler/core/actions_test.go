@@ -249,6 +249,7 @@ func (h *history) makeGroup() {
 	g.NonPreemptible = h.chance("non-preemptible", 3)
 	if h.chance("minResources", 3) {
 		g.MinResources = resource.Vector{MilliCPU: int64(h.number("cores", 1, 8)) * 1000}
+		g.SinglePod = false // only a PodGroup has minResources
 	}
 	h.Declare(g)
 }
@@ -427,7 +428,7 @@ func (h *history) editGang() {
 	g := h.Gangs[id]
 	if _, spark := g.Role("executor"); !spark {
 		g.MinMember = h.number("minMember", 0, 5)
-		g.SinglePod = g.MinMember == 1 && len(g.Roles) == 0
+		g.SinglePod = g.MinMember == 1 && len(g.Roles) == 0 && g.MinResources.IsZero()
 	}
 	if h.chance("another queue", 3) {
 		g.Queue = h.queue()
