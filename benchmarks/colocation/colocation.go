@@ -126,7 +126,7 @@ func (b *bench) arrange(ctx context.Context, s setup) error {
 
 // await polls the node's ColocationState until it satisfies a condition.
 func (b *bench) await(ctx context.Context, interval time.Duration, holds func(*v1alpha1.ColocationState) bool) error {
-	var state *v1alpha1.ColocationState
+	state := &v1alpha1.ColocationState{}
 	err := wait.PollUntilContextTimeout(ctx, interval, 2*time.Minute, false, func(ctx context.Context) (bool, error) {
 		state = &v1alpha1.ColocationState{}
 		content, err := b.Client().Discovery().RESTClient().Get().
