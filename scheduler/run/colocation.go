@@ -19,12 +19,5 @@ func (e *engine) colocation(c config.Colocation, in *source.Source) *effects.Col
 }
 
 func (e *engine) classGrants(ctx context.Context, pods []gang.PodID) ([]core.ClassGrant, error) {
-	if err := e.awaitRecovery(ctx); err != nil {
-		return nil, err
-	}
-	var grants []core.ClassGrant
-	if err := e.loop.Query(ctx, func(m *core.Machine) { grants = m.ClassGrants(pods) }); err != nil {
-		return nil, err
-	}
-	return grants, nil
+	return queryRecovered(ctx, e, func(m *core.Machine) []core.ClassGrant { return m.ClassGrants(pods) })
 }

@@ -170,16 +170,21 @@ func (e *engine) awaitRecovery(ctx context.Context) error {
 	}
 }
 
-// queueRecords returns the current queue records. It waits until the existing state is loaded.
-func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
+// queryRecovered calls list in the scheduling loop, after the state that existed at startup is loaded.
+func queryRecovered[T any](ctx context.Context, e *engine, list func(*core.Machine) []T) ([]T, error) {
 	if err := e.awaitRecovery(ctx); err != nil {
 		return nil, err
 	}
-	var records []core.QueueRecord
-	if err := e.loop.Query(ctx, func(m *core.Machine) { records = m.QueueRecords() }); err != nil {
+	var items []T
+	if err := e.loop.Query(ctx, func(m *core.Machine) { items = list(m) }); err != nil {
 		return nil, err
 	}
-	return records, nil
+	return items, nil
+}
+
+// queueRecords returns the current queue records. It waits until the existing state is loaded.
+func (e *engine) queueRecords(ctx context.Context) ([]core.QueueRecord, error) {
+	return queryRecovered(ctx, e, (*core.Machine).QueueRecords)
 }
 
 // unbound returns how queues would be affected if the scheduler enforced the binding of namespaces to queues.

@@ -10,14 +10,7 @@ import (
 
 // imageNeeds returns the image needs of the gangs. It first waits until the state that existed at startup is loaded.
 func (e *engine) imageNeeds(ctx context.Context) ([]core.ImageNeed, error) {
-	if err := e.awaitRecovery(ctx); err != nil {
-		return nil, err
-	}
-	var needs []core.ImageNeed
-	if err := e.loop.Query(ctx, func(m *core.Machine) { needs = m.ImageNeeds() }); err != nil {
-		return nil, err
-	}
-	return needs, nil
+	return queryRecovered(ctx, e, (*core.Machine).ImageNeeds)
 }
 
 // prePull returns the progress of a gang's image pre-pull, or nil if the operators have reported none.

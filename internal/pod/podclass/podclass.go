@@ -26,7 +26,8 @@ func Within(granted v1alpha1.WorkloadClass, pod *corev1.Pod) v1alpha1.WorkloadCl
 	if IsLent(&pod.Spec) {
 		return v1alpha1.ClassBatch
 	}
-	if wanted, err := Parse(pod.Labels[v1alpha1.ClassLabel]); err == nil && slices.Index(classes, wanted) < slices.Index(classes, granted) {
+	wanted := v1alpha1.WorkloadClass(pod.Labels[v1alpha1.ClassLabel])
+	if rank := slices.Index(classes, wanted); rank >= 0 && rank < slices.Index(classes, granted) {
 		return wanted
 	}
 	return granted

@@ -54,7 +54,7 @@ func GangOf(objects submission.Objects) (Gang, error) {
 	}
 	return Gang{
 		Driver: objects.Driver, Executors: app.Executors.Min,
-		Executor: executor(app.ExecutorPod, in, sparkconf.NewReader(props, objects.Driver.Labels[sparkconf.LabelVersion])),
+		Executor: executor(app.ExecutorPod, in, props, objects.Driver.Labels[sparkconf.LabelVersion]),
 	}, nil
 }
 
@@ -82,18 +82,16 @@ const (
 
 // executor returns an executor pod. The argument spec has only the fields that affect scheduling, and executor adds the
 // fields that affect admission.
-func executor(spec corev1.PodSpec, in sparkconf.Inputs, conf *sparkconf.Reader) *corev1.Pod {
+func executor(spec corev1.PodSpec, in sparkconf.Inputs, props sparkconf.Properties, sparkVersion string) *corev1.Pod {
+	conf := sparkconf.NewReader(props, sparkVersion)
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		GenerateName: in.Driver.Name + "-exec-", Namespace: in.Driver.Namespace,
-		Labels: map[string]string{}, Annotations: map[string]string{},
+		Labels: sparkconf.ExecutorLabels(props, in.Template), Annotations: map[string]string{},
 	}, Spec: spec}
 	if in.Template != nil {
-		maps.Copy(pod.Labels, in.Template.Labels)
 		maps.Copy(pod.Annotations, in.Template.Annotations)
 	}
-	maps.Copy(pod.Labels, conf.WithPrefix(prefixExecutor+"label."))
 	maps.Copy(pod.Annotations, conf.WithPrefix(prefixExecutor+"annotation."))
-	pod.Labels[sparkconf.LabelRole] = sparkconf.RoleExecutor
 	pod.Spec.RestartPolicy = corev1.RestartPolicyNever
 	if pod.Spec.ServiceAccountName == "" {
 		_, pod.Spec.ServiceAccountName, _ = conf.Text(keyAccount, keyDriverOwn)
