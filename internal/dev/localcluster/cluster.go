@@ -177,8 +177,8 @@ func (c *Cluster) up(ctx context.Context) error {
 		}
 	}
 	for _, start := range []func(context.Context) error{
-		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.startImageRegistry,
-		c.startMirror, c.startColocationOnNodes, c.startGateway, c.awaitScrapes,
+		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.allowLoadedImages,
+		c.startImageRegistry, c.startMirror, c.startColocationOnNodes, c.startGateway, c.awaitScrapes,
 	} {
 		if err := start(ctx); err != nil {
 			return err

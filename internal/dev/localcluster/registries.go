@@ -57,3 +57,17 @@ func (c *Cluster) addRegistries(context.Context) error {
 	}
 	return nil
 }
+
+// allowLoadedImages keeps loaded images usable after users have pushed copies of them to a registry. A prebuilt kubelet
+// may be too old for the setting.
+func (c *Cluster) allowLoadedImages(ctx context.Context) error {
+	if len(c.spec.Registries) == 0 && !c.spec.ImageRegistry || c.prebuilt != nil {
+		return nil
+	}
+	for _, name := range c.RealNodes() {
+		if err := node.AllowLoadedImages(ctx, c.paths.nodeDir(name)); err != nil {
+			return fmt.Errorf("allow the loaded images on %s: %w", name, err)
+		}
+	}
+	return nil
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -49,7 +51,8 @@ func TestOnlyPodsOfTheSameNamespaceRunAPushedImage(t *testing.T) {
 	token, editor := f.grantEdit(owner, "default")
 	image := f.ImageRegistry() + "/" + owner + "/app:v1"
 	f.checkPullSecrets(image)
-	f.push(image, token)
+	const original = "original:v1"
+	f.loadAndPush(original, image, token)
 
 	if failure := f.run(owner, image); failure != "" {
 		t.Fatalf("the owner's pod cannot pull: %s", failure)
@@ -66,6 +69,9 @@ func TestOnlyPodsOfTheSameNamespaceRunAPushedImage(t *testing.T) {
 	// The node already has the image, so this also checks that the kubelet verifies the credentials again.
 	if f.run(stranger, image) == "" {
 		t.Fatal("a pod of another namespace runs the image")
+	}
+	if failure := f.run(metav1.NamespaceDefault, original); failure != "" {
+		t.Fatalf("the loaded image is unusable after its copy was pulled: %s", failure)
 	}
 
 	f.awaitEvent(token, registryapi.Push, owner, http.StatusCreated)
@@ -131,9 +137,15 @@ func (f *fixture) grantEdit(namespace, account string) (string, kubernetes.Inter
 	return config.BearerToken, client
 }
 
-func (f *fixture) push(image, token string) {
+// loadAndPush loads a new image on the node as original, and pushes an exact copy as image.
+func (f *fixture) loadAndPush(original, image, token string) {
 	content, err := testregistry.NewImage(f.PauseProgram(), 4<<20)
 	f.must(err)
+	tag, err := name.NewTag(original)
+	f.must(err)
+	archive := filepath.Join(f.TempDir(), "image.tar")
+	f.must(tarball.WriteToFile(archive, tag, content))
+	f.must(f.LoadImage(f.ctx, archive))
 	reference, err := name.ParseReference(image, name.Insecure)
 	f.must(err)
 	f.must(remote.Write(reference, content, remote.WithContext(f.ctx), remote.WithAuth(&authn.Basic{Username: "robot", Password: token})))

@@ -47,6 +47,9 @@ func LoadImage(ctx context.Context, dir, archive string) error {
 			err = nameByDigest(ctx, thread, image[1], image[2])
 		}
 	}
+	if _, missing := os.Stat(layout(dir).file(allowlistFile)); err == nil && missing == nil {
+		err = AllowLoadedImages(ctx, dir)
+	}
 	if err != nil {
 		return fmt.Errorf("load image %s: %w", archive, err)
 	}

@@ -13,10 +13,32 @@ import (
 
 // KillDaemon kills the named daemon, such as "kubelet" or "muster-node run". The node's init process restarts it.
 func (n *Node) KillDaemon(name string) error {
+	if err := killChild(strconv.Itoa(n.process.Process.Pid), name); err != nil {
+		return fmt.Errorf("kill %s of node %s: %w", name, n.config.Name, err)
+	}
+	return nil
+}
+
+var errNotRunning = errors.New("the daemon is not running")
+
+// restartKubelet makes the kubelet of the node in dir read its configuration again.
+func restartKubelet(dir string) error {
+	pid, err := os.ReadFile(layout(dir).pid())
+	if err == nil {
+		err = killChild(string(pid), "kubelet")
+	}
+	if errors.Is(err, errNotRunning) {
+		return nil // The kubelet is already restarting.
+	}
+	return err
+}
+
+// killChild kills the named daemon among the children of a process.
+func killChild(parent, name string) error {
 	// The kernel lists child processes per thread.
-	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", n.process.Process.Pid))
+	threads, err := filepath.Glob("/proc/" + parent + "/task/*/children")
 	if err != nil {
-		return fmt.Errorf("find %s of node %s: %w", name, n.config.Name, err)
+		return err
 	}
 	var children []string
 	for _, thread := range threads {
@@ -38,7 +60,7 @@ func (n *Node) KillDaemon(name string) error {
 			return syscall.Kill(pid, syscall.SIGKILL)
 		}
 	}
-	return fmt.Errorf("node %s has no running daemon %s", n.config.Name, name)
+	return errNotRunning
 }
 
 // isDaemon reports whether args is the command line of the named daemon. Several daemons are subcommands of

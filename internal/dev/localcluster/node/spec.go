@@ -52,6 +52,7 @@ func (c *Config) spec(host cgroup.Host) *inside.Spec {
 func (c *Config) kubeletFlags() []string {
 	flags := []string{
 		"--config=" + inConfig(kubeletFile),
+		"--config-dir=" + inside.ConfigDir,
 		"--kubeconfig=" + inConfig(kubeletKubeconfig),
 		"--hostname-override=" + c.Name,
 		"--node-ip=" + c.IP.String(),
