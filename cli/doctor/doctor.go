@@ -114,6 +114,7 @@ var checks = []struct {
 	{"Pods", (*examination).pods},
 	{"Visibility", (*examination).visibility},
 	{"NodeDaemons", (*examination).daemons},
+	{"Colocation", (*examination).colocation},
 	{"PodSecurity", (*examination).podSecurity},
 	{"Platforms", (*examination).platforms},
 	{"GPUs", (*examination).gpus},

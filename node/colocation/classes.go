@@ -113,9 +113,12 @@ func (p *plan) throttle(pod *pod, d guard.Decision) {
 		p.set(pod.cgroup, "memory.high", (int64(bytes)/mib+1)*mib)
 	}
 	cores, isThrottled := d.CPU[pod.UID]
+	if !isThrottled {
+		return
+	}
 	for _, c := range pod.containers {
 		switch own := pod.limitsOf(c).Cpu(); {
-		case !isThrottled, !own.IsZero() && own.AsApproximateFloat64() <= cores:
+		case !own.IsZero() && own.AsApproximateFloat64() <= cores:
 		case p.V2:
 			p.set(c.cgroup, "cpu.max", fmt.Sprint(int64(cores*period), period))
 		default:

@@ -104,6 +104,9 @@ func (p *plugin) StartContainer(ctx context.Context, pod *nri.PodSandbox, c *nri
 	p.mu.Lock()
 	p.containers[c.GetId()] = started
 	p.mu.Unlock()
+	if source := pod.GetAnnotations()["kubernetes.io/config.source"]; source != "" && source != "api" {
+		return nil // The API server has no object with the UID of a static pod. The kubelet overwrites this annotation.
+	}
 	ctx, done := context.WithTimeout(ctx, startTimeout)
 	go func() {
 		defer done()

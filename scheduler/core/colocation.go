@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -48,4 +49,29 @@ func (m *Machine) withLentCapacity(s *ledger.Slot, within []string) []string {
 // usesLent reports whether a request includes lent capacity.
 func usesLent(r planner.Request) bool {
 	return slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Request.HasLent() })
+}
+
+// whyNotLent returns the cause for a request that does not fit the empty cluster, if waiting for idle services cannot help.
+func whyNotLent(empty cluster.View, r planner.Request) gang.Words {
+	if !usesLent(r) || len(empty.Rows) == 0 {
+		return gang.Words{}
+	}
+	for _, w := range r.Wants {
+		regular := resource.Vector{MilliCPU: w.Shape.Request.Get(resource.LentCPU), Memory: w.Shape.Request.Get(resource.LentMemory)}
+		left := int64(w.Count)
+		for i := range empty.Rows {
+			left -= regular.Times(&empty.Rows[i].Free, left)
+		}
+		if left > 0 {
+			return gang.Words{Summary: "can't start: it needs more than the nodes could ever lend", Fix: "Ask for fewer or smaller pods."}
+		}
+	}
+	if slices.ContainsFunc(empty.Rows, func(row cluster.Row) bool { return row.Free.HasLent() }) {
+		return gang.Words{}
+	}
+	return gang.Words{
+		Summary:  "waiting for lent capacity: no node lends any",
+		Evidence: []string{"A node lends only while its colocation agent runs, and its latency-sensitive pods use less than they request."},
+		Fix:      "If this lasts, ask an administrator to run muster doctor, or submit the job again without muster.sh/lent-capacity.",
+	}
 }

@@ -110,6 +110,9 @@ func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
 	empty := m.book.Empty()
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
+	if big {
+		v = v.OrBetter(whyNotLent(empty, r))
+	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {
 		return v, big
 	}

@@ -67,7 +67,7 @@ func (e *Effects) recordClasses(ctx context.Context, all bool) {
 	}
 }
 
-// recordClass stores a pod's class in its status, unless the node derives the same class without the condition.
+// recordClass stores a pod's class in its status, unless the pod has always had the default class.
 func (c *Config) recordClass(ctx context.Context, p *v1.Pod, grant core.ClassGrant) error {
 	granted := v1alpha1.ClassStandard
 	if grant.Class != "" {
@@ -76,10 +76,10 @@ func (c *Config) recordClass(ctx context.Context, p *v1.Pod, grant core.ClassGra
 	class, label := podclass.Within(granted, p), p.Labels[v1alpha1.ClassLabel]
 	isRefused := label != "" && label != string(class)
 	old := podclass.Condition(p)
-	if grant.Queue == "" || old == nil && class == podclass.Of(p) && !isRefused {
+	if grant.Queue == "" || old == nil && class == v1alpha1.ClassStandard && !isRefused {
 		return nil
 	}
-	message := fmt.Sprintf("Queue %s grants the class %s.", grant.Queue, granted)
+	message := fmt.Sprintf("The class of queue %s is %s.", grant.Queue, granted)
 	if isRefused {
 		message += fmt.Sprintf(" The label %s=%s has no effect, because it can only lower the class.", v1alpha1.ClassLabel, label)
 	}

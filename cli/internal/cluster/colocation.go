@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,9 +10,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/duration"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 )
 
@@ -34,6 +39,16 @@ func addLentColumns(tab *output.Table, shares [][]string) {
 	for i, cells := range shares {
 		tab.Rows[i].Cells = slices.Insert(tab.Rows[i].Cells, column, output.OrDash(cells[0]), output.OrDash(cells[1]))
 	}
+}
+
+// hasColocation reports whether the colocation agent is installed, and the user may read its reports.
+func hasColocation(ctx context.Context, c *apiclient.Cluster) bool {
+	agents, err := c.Kube.AppsV1().DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{
+		LabelSelector: "app.kubernetes.io/name=muster,app.kubernetes.io/component=colocation",
+	})
+	states := &unstructured.UnstructuredList{}
+	states.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ColocationStateList"))
+	return err == nil && len(agents.Items) > 0 && c.List(ctx, states, client.Limit(1)) == nil
 }
 
 // addColocation adds the workload classes and the lent capacity of a node to its details.

@@ -235,6 +235,9 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	about.Add("GiB of memory", share(n, used, "memory"))
 	about.Add("GPUs", strings.Trim(devices.share(n, used, workload.GPUResource), "-"))
 	about.Add("Device classes", devices.classes(n))
+	if colocation.Name == "" && hasColocation(ctx, c) {
+		about.Add("Colocation", "the agent is not running, so services on this node are not protected; run muster doctor")
+	}
 	addColocation(about, colocation, used, time.Now())
 	about.Add("Note", strings.TrimSpace(pods.note(c.Namespace)))
 	about.Add("Network", network.Problem)

@@ -76,7 +76,7 @@ func admission(f *fixture) {
 func classes(f *fixture) {
 	shop := f.start(f.pod("shop", "muster.sh/queue: web", "cpu: 1"), hasClass(v1alpha1.ClassLatencySensitive))
 	f.start(f.pod("greedy", "muster.sh/queue: jobs, muster.sh/class: latency-sensitive", "cpu: 1"), hasClass(v1alpha1.ClassBatch))
-	f.awaitEvent("greedy", "SettingIgnored", "Queue jobs grants the class batch")
+	f.awaitEvent("greedy", "SettingIgnored", "The class of queue jobs is batch")
 
 	f.queue("private", "muster.sh/granted-class: latency-sensitive, muster.sh/namespaces: other")
 	intruder := f.pod("intruder", "muster.sh/queue: private, muster.sh/class: latency-sensitive", "")
