@@ -148,6 +148,10 @@ func (f *fixture) loadAndPush(original, image, token string) {
 	f.must(f.LoadImage(f.ctx, archive))
 	reference, err := name.ParseReference(image, name.Insecure)
 	f.must(err)
+	f.must(tarball.WriteToFile(archive, reference.Context().Tag("loaded"), content))
+	if err := f.LoadImage(f.ctx, archive); err == nil || !strings.Contains(err.Error(), "push the image") {
+		f.Errorf("loading an image with the registry's name returned %v", err)
+	}
 	f.must(remote.Write(reference, content, remote.WithContext(f.ctx), remote.WithAuth(&authn.Basic{Username: "robot", Password: token})))
 }
 

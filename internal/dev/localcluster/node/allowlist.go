@@ -74,7 +74,7 @@ func loadedRepositories(dir string, images []string) []string {
 			continue // an image ID
 		}
 		domain, short := reference.Domain(named), reference.FamiliarName(named)
-		if _, err := os.Stat(filepath.Join(RegistryConfigDir(dir), domain)); err == nil || domain == ownDomain {
+		if isRegistry(dir, domain) || domain == ownDomain {
 			continue
 		}
 		if names = append(names, named.Name()); short != named.Name() {
@@ -83,4 +83,20 @@ func loadedRepositories(dir string, images []string) []string {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+func isRegistry(dir, domain string) bool {
+	_, err := os.Stat(filepath.Join(RegistryConfigDir(dir), domain))
+	return err == nil
+}
+
+// checkLoadedNames returns an error for an image that cannot be on the allowlist, because that would also allow the
+// private images of a registry.
+func checkLoadedNames(dir string, images []string) error {
+	for _, image := range images {
+		if domain, _, _ := strings.Cut(image, "/"); isRegistry(dir, domain) {
+			return fmt.Errorf("pods cannot use the name %s, because nodes pull it from the registry %s; push the image, or rename it", image, domain)
+		}
+	}
+	return nil
 }

@@ -2,9 +2,12 @@ package node
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,19 +44,31 @@ func LoadImage(ctx context.Context, dir, archive string) error {
 	defer thread.End()
 	// ctr runs in the node's mount namespace, so ctr can unpack the image locally. Streaming the image through the
 	// containerd daemon takes twice as long.
-	output, err := ctr(ctx, thread, file, "import", "--local", "--snapshotter", "overlayfs", "-")
+	output, err := ctr(ctx, thread, decompressed(file), "import", "--local", "--snapshotter", "overlayfs", "-")
+	var names []string
 	for _, image := range unpacked.FindAllStringSubmatch(output, -1) {
-		if err == nil {
+		if names = append(names, image[1]); err == nil {
 			err = nameByDigest(ctx, thread, image[1], image[2])
 		}
 	}
+	if err == nil && len(names) == 0 {
+		err = errors.New("the archive has no image with a name; save the image by its name and tag, not by its ID")
+	}
 	if _, missing := os.Stat(layout(dir).file(allowlistFile)); err == nil && missing == nil {
-		err = AllowLoadedImages(ctx, dir)
+		err = errors.Join(AllowLoadedImages(ctx, dir), checkLoadedNames(dir, names))
 	}
 	if err != nil {
 		return fmt.Errorf("load image %s: %w", archive, err)
 	}
 	return nil
+}
+
+// decompressed returns the content of a file, which may be compressed with gzip.
+func decompressed(file *os.File) io.Reader {
+	if content, err := gzip.NewReader(io.NewSectionReader(file, 0, math.MaxInt64)); err == nil {
+		return content
+	}
+	return file
 }
 
 // unpacked matches the line in which ctr prints the name and digest of an image.
@@ -74,6 +89,7 @@ func nameByDigest(ctx context.Context, thread *osthread.Thread, name, digest str
 func ctr(ctx context.Context, thread *osthread.Thread, in io.Reader, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, filepath.Join(inside.ToolsDir, toolchain.Containerd, "ctr"),
 		append([]string{"--address", inside.Containerd, "--namespace", "k8s.io", "images"}, args...)...)
+	cmd.Env = append(os.Environ(), "CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS=true")
 	var output bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, &output, &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: unix.SIGKILL}
