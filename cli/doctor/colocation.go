@@ -11,7 +11,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-// colocation reports a cluster whose colocation agents have no service to protect.
+// colocation reports nodes without a colocation agent, and agents that have no service to protect.
 func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 	daemons, _ := e.daemonSets() // The NodeDaemons check reports the error, and agents that do not run.
 	if !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels["app.kubernetes.io/component"] == "colocation" }) {
@@ -21,14 +21,31 @@ func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 	if err != nil || len(states.Items) == 0 {
 		return nil, err
 	}
+	reports, services := map[string]bool{}, int64(0)
 	for _, state := range states.Items {
-		if pods, _, _ := unstructured.NestedInt64(state.Object, "pods", string(v1alpha1.ClassLatencySensitive)); pods > 0 {
-			return nil, nil
+		pods, _, _ := unstructured.NestedInt64(state.Object, "pods", string(v1alpha1.ClassLatencySensitive))
+		reports[state.GetName()], services = true, services+pods
+	}
+	nodes, err := e.nodes()
+	var unserved []string
+	for i := range nodes {
+		if _, isControlPlane := nodes[i].Labels["node-role.kubernetes.io/control-plane"]; !isControlPlane && !reports[nodes[i].Name] {
+			unserved = append(unserved, nodes[i].Name)
 		}
 	}
-	return []Finding{{
-		Level: Warning, Problem: "No latency-sensitive pod runs, so no node throttles batch pods or lends capacity.",
-		Fix: "Annotate a queue with " + v1alpha1.QueueClassAnnotation + "=latency-sensitive. Give the services' pods Muster's scheduler " +
-			"and the label " + v1alpha1.QueueLabel + ", or deploy them with muster service deploy --queue.",
-	}}, nil
+	var found []Finding
+	if len(unserved) > 0 {
+		found = append(found, Finding{
+			Level: Warning, Problem: "The colocation agent does not run on " + list(unserved) + ", so services are not protected there.",
+			Fix: "Check the chart values colocation.nodeSelector and colocation.tolerations, and the agent's pods.",
+		})
+	}
+	if services == 0 {
+		found = append(found, Finding{
+			Level: Warning, Problem: "No latency-sensitive pod runs, so no node throttles batch pods or lends capacity.",
+			Fix: "Annotate a queue with " + v1alpha1.QueueClassAnnotation + "=latency-sensitive. Give the services' pods Muster's scheduler " +
+				"and the label " + v1alpha1.QueueLabel + ", or deploy them with muster service deploy --queue.",
+		})
+	}
+	return found, err
 }

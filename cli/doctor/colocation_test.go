@@ -21,5 +21,7 @@ func TestColocation(t *testing.T) {
 	scenarios{
 		"a service":  {reporting("latency-sensitive: 1"), nil},
 		"no service": {reporting("standard: 8"), []string{"Warning Colocation: No latency-sensitive pod runs"}},
+		"a node without an agent": {func(w *world) { reporting("latency-sensitive: 1")(w); w.kube = append(w.kube, node("n9")) },
+			[]string{"Warning Colocation: The colocation agent does not run on n9"}},
 	}.run(t)
 }

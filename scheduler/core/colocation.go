@@ -66,11 +66,14 @@ func whyNotLent(empty cluster.View, r planner.Request) gang.Words {
 			return gang.Words{Summary: "can't start: it needs more than the nodes could ever lend", Fix: "Ask for fewer or smaller pods."}
 		}
 	}
-	if slices.ContainsFunc(empty.Rows, func(row cluster.Row) bool { return row.Free.HasLent() }) {
+	if !slices.ContainsFunc(r.Wants, func(w planner.Want) bool {
+		lends := func(row cluster.Row) bool { return row.Free.HasLent() && row.Takes(&w.Shape) }
+		return w.Shape.Request.HasLent() && !slices.ContainsFunc(empty.Rows, lends)
+	}) {
 		return gang.Words{}
 	}
 	return gang.Words{
-		Summary:  "waiting for lent capacity: no node lends any",
+		Summary:  "waiting for lent capacity: no suitable node lends any",
 		Evidence: []string{"A node lends only while its colocation agent runs, and its latency-sensitive pods use less than they request."},
 		Fix:      "If this lasts, ask an administrator to run muster doctor, or submit the job again without muster.sh/lent-capacity.",
 	}

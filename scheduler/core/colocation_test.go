@@ -15,7 +15,7 @@ func TestAJobLearnsWhyItLacksLentCapacity(t *testing.T) {
 		lent, asked int64
 		want        string
 	}{
-		{0, 1000, "no node lends any"},
+		{0, 1000, "no suitable node lends any"},
 		{500, 1000, "Wait until latency-sensitive services"},
 		{500, 50000, "more than the nodes could ever lend"},
 	} {
@@ -25,7 +25,7 @@ func TestAJobLearnsWhyItLacksLentCapacity(t *testing.T) {
 		n.Allocatable = n.Allocatable.With(resource.LentCPU, c.lent)
 		w.SetNode(n)
 		r, _ := w.Machine.Record(w.Group("job", 1, gang.Shape{Request: resource.Vector{Pods: 1}.With(resource.LentCPU, c.asked)}))
-		if got := r.Verdict.String(); !strings.Contains(got, c.want) {
+		if got := r.Verdict.String(); !strings.Contains(got, c.want) || !r.WaitsForLent {
 			t.Errorf("with %d of %d lent: got %q, want %q", c.asked, c.lent, got, c.want)
 		}
 	}

@@ -20,6 +20,8 @@ type Record struct {
 	Created time.Time `json:"created"`
 	// NonPreemptible is true if the gang's queue has granted that the gang's required members are never preempted.
 	NonPreemptible bool `json:"nonPreemptible,omitempty"`
+	// WaitsForLent is true if the gang's required members wait for lent capacity.
+	WaitsForLent bool `json:"waitsForLent,omitempty"`
 	// Position is the gang's position in its queue, starting at 1. It is 0 if the gang is not waiting.
 	Position int `json:"position,omitempty"`
 	Bound    int `json:"bound"`
@@ -65,7 +67,7 @@ func (m *Machine) Record(id gang.ID) (Record, bool) {
 
 func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
-	r.Extra = m.extraOf(g, true)
+	r.Extra, r.WaitsForLent = m.extraOf(g, true), m.need(g).sum().HasLent()
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}
 		if mem := m.members[s.Claimant]; mem != nil {

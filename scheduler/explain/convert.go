@@ -19,7 +19,7 @@ func gangOf(r *core.Record) v1.Gang {
 		Kind: kind, Namespace: namespace, Name: name, Owner: objectOf(r.Owner), Queue: r.Queue, Place: r.Position,
 		Phase: string(r.Phase), Created: r.Created, Minimum: r.Min, Bound: r.Bound, Verdict: verdictOf(&r.Verdict),
 	}
-	g.Verdict.Since, g.Ends, g.NonPreemptible = r.Since, r.Ends, r.NonPreemptible
+	g.Verdict.Since, g.Ends, g.NonPreemptible, g.WaitsForLent = r.Since, r.Ends, r.NonPreemptible, r.WaitsForLent
 	if s := r.Start; s != nil {
 		g.Start = &v1.Start{At: s.At, Nodes: s.Nodes, Unknown: s.Unknown, Moved: s.Moved}
 	}

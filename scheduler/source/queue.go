@@ -188,6 +188,9 @@ const maxAmount = 1 << 56
 func limits(field string, list v1.ResourceList) (queue.Limits, error) {
 	amounts := map[string]int64{}
 	for _, name := range ordered.Keys(list) {
+		if strings.HasPrefix(string(name), "muster.sh/lent") && !resource.IsLent(string(name)) {
+			return nil, fmt.Errorf("%s[%s] is not a resource; use %s or %s", field, name, resource.LentCPU, resource.LentMemory)
+		}
 		q := list[name]
 		one := v1.ResourceList{name: q}
 		if q.IsZero() && (isStandard(name) || counted(name)) {

@@ -53,6 +53,8 @@ type Gang struct {
 	Bound int `json:"bound"`
 	// NonPreemptible reports whether the gang's queue protects the gang's minimum members from preemption.
 	NonPreemptible bool `json:"nonPreemptible,omitempty"`
+	// WaitsForLent reports whether the gang's required pods wait for lent capacity.
+	WaitsForLent bool `json:"waitsForLent,omitempty"`
 	// Verdict explains the gang's current state.
 	Verdict Verdict `json:"verdict"`
 	// Extra describes the members above the minimum. It is set if some of them are waiting.

@@ -30,6 +30,7 @@ type whatIfOptions struct {
 	gpus                          int64
 	cpus, memory                  string
 	queue, inPlaceOf, gpuResource string
+	lent                          bool
 }
 
 // NewWhatIfCommand returns the command "muster whatif".
@@ -70,6 +71,7 @@ its position in the queue.`,
 	f.StringVar(&s.memory, "memory", "1Gi", "amount of memory for each worker")
 	f.StringVar(&s.queue, "queue", "", "queue that the workers are charged to (default: the queue of the namespace or the job)")
 	f.StringVar(&s.inPlaceOf, "in-place-of", "", "waiting job that the workers would replace, as [KIND/]NAME")
+	f.BoolVar(&s.lent, "lent", false, "run the workers on lent capacity (default: like the job in --in-place-of)")
 	f.StringVarP(&format, "output", "o", "", "output format: json or yaml")
 	return cmd
 }
@@ -114,7 +116,20 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	if err != nil {
 		return nil, err
 	}
-	pod := corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
+	query := explainv1.WhatIf{Queue: s.queue}
+	if s.inPlaceOf != "" {
+		g, err := a.FindGang(cmd, s.inPlaceOf)
+		if err != nil {
+			return nil, err
+		}
+		query.InPlaceOf = &explainv1.Named{Kind: g.Kind, Name: g.Name}
+		s.lent = s.lent || g.WaitsForLent && !cmd.Flags().Changed("lent")
+	}
+	var pod corev1.PodTemplateSpec
+	if s.lent {
+		metav1.SetMetaDataLabel(&pod.ObjectMeta, v1alpha1.LentCapacityLabel, "true")
+	}
+	pod.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
 		Name: "main", Image: "none", Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests},
 	}}}
 	remote, err := a.Caller.Server()
@@ -124,16 +139,7 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	if remote != nil {
 		return forecastFromServer(cmd.Context(), remote, a.Caller, s, namespace, pod)
 	}
-	query := explainv1.WhatIf{
-		Queue: s.queue, Members: []explainv1.Members{{Role: "worker", Count: s.workers, Template: corev1.PodTemplateSpec{Spec: pod}}},
-	}
-	if s.inPlaceOf != "" {
-		g, err := a.FindGang(cmd, s.inPlaceOf)
-		if err != nil {
-			return nil, err
-		}
-		query.InPlaceOf = &explainv1.Named{Kind: g.Kind, Name: g.Name}
-	}
+	query.Members = []explainv1.Members{{Role: "worker", Count: s.workers, Template: pod}}
 	client, err := a.Client()
 	if err != nil {
 		return nil, err
@@ -151,17 +157,17 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 
 // forecastFromServer submits a Job with the workers as a dry run, and returns the server's forecast.
 func forecastFromServer(
-	ctx context.Context, s *apiclient.Server, c *apiclient.Caller, options *whatIfOptions, namespace string, pod corev1.PodSpec,
+	ctx context.Context, s *apiclient.Server, c *apiclient.Caller, options *whatIfOptions, namespace string, pod corev1.PodTemplateSpec,
 ) (*forecast, error) {
 	workers := ptr.To(int32(options.workers))
 	job := &batchv1.Job{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "batch/v1", Kind: "Job"},
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "what-if-", Namespace: namespace},
-		Spec:       batchv1.JobSpec{Parallelism: workers, Completions: workers, Template: corev1.PodTemplateSpec{Spec: pod}},
+		Spec:       batchv1.JobSpec{Parallelism: workers, Completions: workers, Template: pod},
 	}
-	job.Spec.Template.Annotations = map[string]string{v1alpha1.GangMembersAnnotation: strconv.Itoa(options.workers)}
+	metav1.SetMetaDataAnnotation(&job.Spec.Template.ObjectMeta, v1alpha1.GangMembersAnnotation, strconv.Itoa(options.workers))
 	if options.queue != "" {
-		job.Spec.Template.Labels = map[string]string{v1alpha1.QueueLabel: options.queue}
+		metav1.SetMetaDataLabel(&job.Spec.Template.ObjectMeta, v1alpha1.QueueLabel, options.queue)
 	}
 	query := url.Values{"dryRun": {"All"}}
 	if options.inPlaceOf != "" {
