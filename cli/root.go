@@ -60,6 +60,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c), alerts.NewCommand(c),
 		images.NewCommand(c), images.NewRegistryCommand(c),
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
+		cluster.NewFlavorsCommand(c),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c),
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 	)

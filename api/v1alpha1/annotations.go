@@ -15,6 +15,7 @@ const Prefix = "muster.sh/"
 var annotations = []string{
 	AfterAnnotation, AfterFailureAnnotation, AfterStateAnnotation, ApplicationAnnotation, BelowMinimumAnnotation,
 	BelowMinimumTimeoutAnnotation, CancelledByAnnotation, CauseAnnotation, ConnectGenerationAnnotation,
+	ElasticFlavorsAnnotation, FlavorsAnnotation,
 	ExposedGenerationAnnotation, GangLabel, GangMembersAnnotation, IdempotencyKeyAnnotation, IdleTimeoutAnnotation,
 	IgnoredFieldsAnnotation, InfrastructureRetriesAnnotation, KernelHeldAnnotation, KernelNotebookAnnotation,
 	LastCheckpointAnnotation, LastUsedAnnotation, LockedAnnotation, LossesAnnotation, MaxWaitAnnotation,

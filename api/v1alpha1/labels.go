@@ -23,6 +23,17 @@ const (
 	// Set on: gang object.
 	PreferredTopologyAnnotation = "muster.sh/preferred-topology"
 
+	// FlavorsAnnotation lists the flavors that the gang accepts, in order of preference, such as "h100,a100". In a gang with
+	// GPUs, the list applies only to the pods with GPUs. By default a gang accepts all nodes.
+	//
+	// Set on: gang object.
+	FlavorsAnnotation = "muster.sh/flavors"
+	// ElasticFlavorsAnnotation lists the flavors for the members above the gang's minimum, such as "spot,on-demand".
+	// Defaults to the gang's flavors.
+	//
+	// Set on: gang object.
+	ElasticFlavorsAnnotation = "muster.sh/elastic-flavors"
+
 	// MovableAnnotation controls which pods consolidation can move to other nodes: "true" for the whole gang, or
 	// "false" for no pods. By default only members above the gang's minimum can be moved.
 	//

@@ -21,6 +21,7 @@ var (
 	IPReservationResource   = GroupVersion.WithResource("ipreservations")
 	AlertRuleResource       = GroupVersion.WithResource("alertrules")
 	ImagePullResource       = GroupVersion.WithResource("imagepulls")
+	FlavorResource          = GroupVersion.WithResource("flavors")
 	ColocationStateResource = GroupVersion.WithResource("colocationstates")
 )
 
@@ -29,7 +30,7 @@ var schemeBuilder = runtime.NewSchemeBuilder(func(scheme *runtime.Scheme) error 
 		&NetworkState{}, &NetworkStateList{}, &Notebook{}, &NotebookList{})
 	scheme.AddKnownTypes(GroupVersion, &Microservice{}, &MicroserviceList{}, &LightVM{}, &LightVMList{})
 	scheme.AddKnownTypes(GroupVersion, &IPPool{}, &IPPoolList{}, &IPReservation{}, &IPReservationList{}, &AlertRule{}, &AlertRuleList{})
-	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{}, &ColocationState{}, &ColocationStateList{})
+	scheme.AddKnownTypes(GroupVersion, &ImagePull{}, &ImagePullList{}, &ColocationState{}, &ColocationStateList{}, &Flavor{}, &FlavorList{})
 	metav1.AddToGroupVersion(scheme, GroupVersion)
 	return nil
 })

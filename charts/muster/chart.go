@@ -143,6 +143,9 @@ var imagePullCRD []byte
 //go:embed files/crds/muster.sh_colocationstates.yaml
 var colocationStateCRD []byte
 
+//go:embed files/crds/muster.sh_flavors.yaml
+var flavorCRD []byte
+
 //go:embed files/crds/muster.sh_ippools.yaml
 var ipPoolCRD []byte
 
@@ -371,11 +374,11 @@ func JobDefinitions() []*apiextensions.CustomResourceDefinition {
 	return definitions
 }
 
-// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations, ImagePulls, ColocationStates and
-// Volcano's Queues.
+// CustomResourceDefinitions returns the CRDs of Reservations, IPPools, IPReservations, ImagePulls, ColocationStates,
+// Flavors and Volcano's Queues.
 func CustomResourceDefinitions() []*apiextensions.CustomResourceDefinition {
 	var definitions []*apiextensions.CustomResourceDefinition
-	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD, imagePullCRD, colocationStateCRD} {
+	for _, crd := range [][]byte{reservationCRD, queueCRD, ipPoolCRD, ipReservationCRD, imagePullCRD, colocationStateCRD, flavorCRD} {
 		definition := parse[apiextensions.CustomResourceDefinition](crd)
 		definitions = append(definitions, &definition)
 	}

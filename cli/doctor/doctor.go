@@ -109,6 +109,7 @@ var checks = []struct {
 	{"OtherSchedulers", (*examination).otherSchedulers},
 	{"OtherOperators", (*examination).otherOperators},
 	{"Queues", (*examination).queues},
+	{"Flavors", (*examination).flavors},
 	{"NUMAZones", (*examination).zones},
 	{"Webhooks", (*examination).webhooks},
 	{"Pods", (*examination).pods},

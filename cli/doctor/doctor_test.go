@@ -190,7 +190,7 @@ func (w *world) examine(t *testing.T, checks ...string) []string {
 		{Group: "scheduling.volcano.sh", Version: "v1beta1", Resource: "queues"}: "QueueList",
 		alertRules: "AlertRuleList", gatewayResource: "GatewayList", routeResource: "HTTPRouteList",
 		addressPoolResource: "IPAddressPoolList", metalLBStateResource: "ConfigurationStateList", ipPoolResource: "IPPoolList",
-		v1alpha1.ColocationStateResource: "ColocationStateList",
+		v1alpha1.ColocationStateResource: "ColocationStateList", v1alpha1.FlavorResource: "FlavorList",
 	}
 	for _, kind := range workloads {
 		kinds[kind.resource] = kind.resource.Resource + "List"

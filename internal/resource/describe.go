@@ -20,7 +20,7 @@ func Describe(name string, value int64) string {
 
 // IsSingular reports whether an amount takes a singular verb: "0.5 CPU is", but "2 CPUs are".
 func IsSingular(name string, value int64) bool {
-	if name == CPU || name == LentCPU {
+	if name = plainName(name); name == CPU || name == LentCPU {
 		return value > 0 && value <= 1000
 	}
 	return value == 1 || isBytes(name)
@@ -28,7 +28,7 @@ func IsSingular(name string, value int64) bool {
 
 // Number formats an amount without the resource name, such as "12", "40 GiB" or "0.5".
 func Number(name string, value int64) string {
-	switch {
+	switch name = plainName(name); {
 	case name == CPU, name == LentCPU:
 		return decimal(float64(value)/1000, 3)
 	case isBytes(name):
@@ -40,6 +40,9 @@ func Number(name string, value int64) string {
 // Noun returns the display name of a resource, such as "GPU" or "memory". For other devices, it returns the resource
 // name.
 func Noun(name string) string {
+	if plain, flavor := CutFlavor(name); flavor != "" {
+		return flavor + " " + Noun(plain)
+	}
 	switch domain, device, _ := strings.Cut(name, "/"); {
 	case name == CPU:
 		return "CPU"
@@ -69,6 +72,7 @@ func (v Vector) Describe() string {
 }
 
 func isBytes(name string) bool {
+	name = plainName(name)
 	return name == Memory || name == LentMemory || name == Storage || strings.HasPrefix(name, "hugepages-")
 }
 

@@ -277,7 +277,7 @@ func (v Vector) String() string {
 
 // Format renders an amount of a resource in its usual unit.
 func Format(name string, value int64) string {
-	switch {
+	switch name = plainName(name); {
 	case name == CPU && value%1000 == 0:
 		return fmt.Sprint(value / 1000)
 	case name == CPU:

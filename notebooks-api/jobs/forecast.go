@@ -143,11 +143,13 @@ func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
 	return members, nil
 }
 
-// withGangSettings returns a copy of a template with the runtime and the priority that a TFJob sets for all its pods.
+// withGangSettings returns a copy of a template with the runtime, flavors and priority that a TFJob sets for all its pods.
 func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) corev1.PodTemplateSpec {
 	template := original.DeepCopy()
-	if runtime := job.Annotations[v1alpha1.RuntimeAnnotation]; runtime != "" {
-		metav1.SetMetaDataAnnotation(&template.ObjectMeta, v1alpha1.RuntimeAnnotation, runtime)
+	for _, key := range []string{v1alpha1.RuntimeAnnotation, v1alpha1.FlavorsAnnotation} {
+		if value := job.Annotations[key]; value != "" {
+			metav1.SetMetaDataAnnotation(&template.ObjectMeta, key, value)
+		}
 	}
 	if policy := job.Spec.RunPolicy.SchedulingPolicy; policy != nil && policy.PriorityClass != "" {
 		template.Spec.PriorityClassName = policy.PriorityClass

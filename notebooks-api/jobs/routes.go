@@ -275,7 +275,7 @@ func (a *API) explainJob(ctx context.Context, r *ExplainRequest) (*Explanation, 
 		switch {
 		case err == nil:
 			if r.Alternatives && gang.Phase == "Waiting" {
-				gang.Alternatives, err = a.scheduler.Alternatives(ctx, gang.Namespace, gang.Kind, gang.Name)
+				err = a.scheduler.AddAlternatives(ctx, gang)
 			}
 			gang.Workload = &explainv1.WorkloadStatus{
 				State: string(job.State), Reason: string(job.Reason), Cause: job.Cause, Message: job.Message, NeedsAction: job.NeedsAction,

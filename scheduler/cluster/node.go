@@ -22,6 +22,28 @@ type Node struct {
 	NUMA *numa.Topology `json:"numa,omitempty"`
 	// Images lists the large container images on the node, sorted.
 	Images []gang.Image `json:"images,omitempty"`
+	// Flavor is the flavor that pods on the node are charged to, if any. Counted lists the resources other than GPUs that
+	// queues count in that flavor.
+	Flavor  string   `json:"flavor,omitempty"`
+	Counted []string `json:"counted,omitempty"`
+	// GPUModel is empty if the node has no label with its GPU model.
+	GPUModel string `json:"gpuModel,omitempty"`
+}
+
+// Quota returns the quota that a request uses on the node. The node can be nil.
+func (n *Node) Quota(request resource.Vector) resource.Vector {
+	if n == nil {
+		return request
+	}
+	return request.WithFlavor(n.Flavor, n.Counted)
+}
+
+// Pool returns the pool of the node, for pods with or without GPUs.
+func (n *Node) Pool(gpus bool) gang.Pool {
+	if gpus {
+		return gang.Pool{Flavor: n.Flavor, GPUModel: n.GPUModel, OneModel: true}
+	}
+	return gang.Pool{Flavor: n.Flavor}
 }
 
 // Domain returns the node's topology domain at a level, from Tiers or from a label. It returns "" if the node has no

@@ -148,6 +148,15 @@ func (t *Table) Pod(id gang.PodID) (Pod, bool) {
 // Pods returns the records of all pods, in unspecified order.
 func (t *Table) Pods() iter.Seq[Pod] { return maps.Values(t.pods) }
 
+// PodsOn returns the pods on a node, in unspecified order.
+func (t *Table) PodsOn(name string) iter.Seq[Pod] {
+	var pods map[gang.PodID]Pod
+	if s, ok := t.byName[name]; ok {
+		pods = s.pods
+	}
+	return maps.Values(pods)
+}
+
 // Node returns the named node, or nil if it does not exist.
 func (t *Table) Node(name string) *Node {
 	if s, ok := t.byName[name]; ok {

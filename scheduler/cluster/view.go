@@ -48,6 +48,8 @@ func NewRow(n *Node, free resource.Vector) Row {
 // Takes reports whether a pod of the given shape may run on the row's node. It does not check free resources.
 func (r *Row) Takes(s *gang.Shape) bool {
 	switch {
+	case s.Pool != nil && !s.Pool.Has(r.Node.Flavor, r.Node.GPUModel):
+		return false
 	case r.open && len(s.Affinity) == 0:
 		return true
 	case !r.open && len(s.Tolerations) == 0:
@@ -106,6 +108,9 @@ func (v View) sum() resource.Vector {
 // Suits returns the constraints, other than resources, that prevent a shape from running on a node. The result is empty
 // if the shape can run there.
 func Suits(n *Node, s *gang.Shape) []gang.Constraint {
+	if !s.Pool.Has(n.Flavor, n.GPUModel) {
+		return []gang.Constraint{s.Pool.Outside(n.Flavor)}
+	}
 	var out []gang.Constraint
 	if !n.Ready {
 		out = append(out, gang.NotReady)
@@ -125,7 +130,7 @@ func Suits(n *Node, s *gang.Shape) []gang.Constraint {
 // Takes reports whether a pod of the given shape may run on a node, that is, whether Suits returns no constraints. It
 // does not check free resources.
 func Takes(n *Node, s *gang.Shape) bool {
-	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels)
+	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels) && s.Pool.Has(n.Flavor, n.GPUModel)
 }
 
 func cordoned(n *Node, s *gang.Shape) bool {

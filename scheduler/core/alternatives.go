@@ -65,7 +65,7 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	was, current, behind := v.wants[v.resized], m.expectedStart(g), m.waitingBehind(g)
 	var out []Alternative
 	for _, w := range v.candidates(code) {
-		f := m.predictInstead(g, "", v.roles(w), alternativeLine)
+		f := m.predictVariant(g, g.withRoles(v.roles(w)), alternativeLine)
 		out = append(out, Alternative{
 			Role: w.Role, Count: w.Count, Was: was.Count, Each: w.Shape.Request, WasEach: was.Shape.Request,
 			Foretold: f, Sooner: isSooner(&f, code, current), Behind: behind,
@@ -197,12 +197,14 @@ func (v *variants) roles(w planner.Want) []gang.Role {
 // refusal returns the limit that a variant exceeds, or nil.
 func (v *variants) refusal(w planner.Want) *queue.Refusal {
 	variant := v.g.withRoles(v.roles(w))
-	return v.m.queues.CheckLimits(v.m.queueOf(v.g), queue.Demand{All: v.m.need(variant).sum()})
+	v.m.supposePools(variant)
+	return v.m.queues.CheckLimits(v.m.queueOf(v.g), queue.Demand{All: v.m.quotaFor(variant, v.m.need(variant))})
 }
 
 // fits reports whether the nodes have capacity for a variant now.
 func (v *variants) fits(w planner.Want) bool {
 	variant := v.g.withRoles(v.roles(w))
+	v.m.supposePools(variant)
 	_, verdict := v.m.plan(variant, v.m.request(variant, v.m.need(variant)).Request)
 	return verdict.Code == ""
 }

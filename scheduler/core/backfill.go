@@ -109,6 +109,10 @@ func (m *Machine) backfill(first *group) bool {
 			m.turn.Stop(e.Queue)
 			continue
 		}
+		if m.startInAnyPool(g, func() bool { g.checks.notBackfilledIn = backfillState{}; return r.tryStart(g, e) }) {
+			continue
+		}
+		m.awaitBestPools(g)
 		lacks := m.requestQuota(g, e)
 		if m.noteQuota(g, lacks); m.skipIfInadmissible(g) {
 			continue

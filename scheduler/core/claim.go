@@ -5,7 +5,6 @@ import (
 	"sort"
 	"time"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -24,7 +23,7 @@ func (m *Machine) claim(g *group) need {
 		return m.need(g)
 	}
 	members := m.growthMembers(g)
-	return need{members: members[:min(g.growth, len(members))]}
+	return need{members: members[:min(g.growth, len(members))], elastic: true}
 }
 
 // growthMembers returns the waiting members beyond the gang's minimum size, in the order in which the gang reclaims
@@ -96,20 +95,18 @@ func (m *Machine) mayGrow(g *group) bool {
 	if !m.queues.IsShared() {
 		return false
 	}
-	members := m.growthMembers(g)
-	return len(members) > 0 && m.queues.IsWithinShare(m.queueOf(g), members[0].Shape.Request) && m.deniedReason(g) == ""
+	n, assigned := m.nextMembers(g), g.assigned
+	defer func() { g.assigned = assigned }()
+	isWithin := func() bool { return m.queues.IsWithinShare(m.queueOf(g), m.quotaFor(g, n)) }
+	return !n.empty() && (isWithin() || m.firstAssignment(g, m.mightFitLater, isWithin)) && m.deniedReason(g) == ""
 }
 
 // growthWithinShare returns how many of a gang's waiting optional members fit the fair share of the gang's queue.
 func (m *Machine) growthWithinShare(g *group) int {
 	members := m.growthMembers(g)
-	sums := make([]resource.Vector, len(members))
-	var sum resource.Vector
-	for i, mem := range members {
-		sum = sum.Add(mem.Shape.Request)
-		sums[i] = sum
-	}
-	return sort.Search(len(sums), func(i int) bool { return !m.queues.IsWithinShare(m.queueOf(g), sums[i]) })
+	return sort.Search(len(members), func(i int) bool {
+		return !m.queues.IsWithinShare(m.queueOf(g), m.quotaFor(g, need{members: members[:i+1], elastic: true}))
+	})
 }
 
 // isGrowing reports whether a gang claims capacity for members beyond its minimum size.

@@ -28,7 +28,7 @@ func (m *Machine) confinementOf(wants []planner.Want) *confinement {
 			row := &v.Rows[i]
 			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&
 				!m.book.IsUnusable(row.Node.Name, m.tolerances.tolerate) {
-				c.stranded, c.others = c.stranded.Add(row.Free.Positive()), append(c.others, *row)
+				c.stranded, c.others = c.stranded.Add(row.Node.Quota(row.Free.Positive())), append(c.others, *row)
 			}
 		}
 	})

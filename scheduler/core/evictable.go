@@ -27,7 +27,7 @@ func (m *Machine) addConsolidatable(q *preemption.Query) {
 func (m *Machine) placedAgain(u *preemption.Unit) planner.Request {
 	g := m.groups[u.Gang]
 	if !u.Whole {
-		return m.request(g, need{members: []*member{m.members[u.Pods[0].ID]}}).Request
+		return m.requestBeside(g, m.members[u.Pods[0].ID], m.book.ClaimedBy(u.Pods[0].ID))
 	}
 	r := m.request(g, need{members: g.order}).Request
 	r.MinFree, r.Near.On = g.decl.MinResources, nil

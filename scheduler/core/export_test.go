@@ -148,11 +148,13 @@ func (m *Machine) Startable(id gang.ID) bool {
 	if g == nil || g.phase != Waiting || m.deniedReason(g) != "" {
 		return false
 	}
-	if r := m.queues.ThoroughTurn().RequestQuota(m.queueEntry(g), m.demand(g, m.need(g))); r != nil && r.Never {
-		return false
-	}
-	_, v := planner.Plan(m.book.Empty(), m.request(g, m.need(g)).Request)
-	return v.Code == ""
+	return m.inSomePool(g, func() bool {
+		if r := m.queues.ThoroughTurn().RequestQuota(m.queueEntry(g), m.demand(g, m.need(g))); r != nil && r.Never {
+			return false
+		}
+		_, v := planner.Plan(m.book.Empty(), m.request(g, m.need(g)).Request)
+		return v.Code == ""
+	})
 }
 
 // Left describes any state that remains after everything has ended.

@@ -42,7 +42,7 @@ func (m *Machine) extraOf(g *group, recompute bool) *Extra {
 
 // whyExtraWait returns the reason why the first waiting member beyond the gang's minimum size cannot be placed.
 func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
-	r := m.request(g, need{members: waiting[:1]}).Request
+	r := m.request(g, need{members: waiting[:1], elastic: true}).Request
 	want, name := r.Wants[0], m.queueOf(g)
 	if g.preempts != nil {
 		return gang.Verdict{Code: gang.MakingRoom, Words: g.preempts.Words}
@@ -51,7 +51,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		role, _ := g.decl.Role(want.Role)
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
-	if lacks := m.queues.CheckLimits(name, queue.Demand{All: want.Shape.Request.Short(m.heldInReserve(g))}); lacks != nil {
+	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.quotaOf(&want.Shape).Short(m.heldInReserve(g))}); lacks != nil {
 		return gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
 	}
 	var v gang.Verdict

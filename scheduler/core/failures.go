@@ -96,7 +96,7 @@ func (m *Machine) moveOffFailedNode(g *group, mem *member, s *ledger.Slot) *ledg
 	if !slices.Contains(m.failedNodes(g), s.Node) {
 		return s
 	}
-	r, _ := m.avoidFailedNodes(g, m.avoidBookedNodes(g, m.request(g, need{members: []*member{mem}}).Request))
+	r, _ := m.avoidFailedNodes(g, m.avoidBookedNodes(g, m.requestBeside(g, mem, s)))
 	var shares []planner.Share
 	m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 	if len(shares) == 0 {
@@ -104,7 +104,7 @@ func (m *Machine) moveOffFailedNode(g *group, mem *member, s *ledger.Slot) *ledg
 	}
 	txn := m.book.Begin()
 	txn.Release(s.ID)
-	txn.Hold(ledger.Slot{Gang: s.Gang, Role: s.Role, Node: shares[0].Node, Shape: mem.Shape})
+	txn.Hold(ledger.Slot{Gang: s.Gang, Role: s.Role, Node: shares[0].Node, Shape: r.Wants[0].Shape})
 	moved, err := txn.Commit()
 	if err != nil {
 		return s

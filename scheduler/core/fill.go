@@ -1,6 +1,7 @@
 package core
 
 import (
+	"fmt"
 	"math"
 	"sort"
 
@@ -45,6 +46,7 @@ func (m *Machine) repairStarted() (first *group) {
 			continue
 		}
 		m.fillIfChanged(g, m.need(g).expected, fillMinimum)
+		m.awaitBestPools(g)
 		if m.stuck(g) {
 			m.freeAllSlots(g)
 			m.reset(g)
@@ -137,20 +139,24 @@ func (m *Machine) fillIfChanged(g *group, expected []expectation, goal fillGoal)
 // node is skipped in favor of another member. fill reports whether any member got capacity, and whether the queue's
 // quota or fair share limited the number of members.
 func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed, quotaLimited, shareLimited bool) {
-	n, elastic := need{members: m.heldWithoutSlot(g), expected: expected}, goal != fillMinimum
-	r := m.request(g, n)
-	for w, want := range r.Wants {
+	elastic := goal != fillMinimum
+	waiting := func() need { return need{members: m.heldWithoutSlot(g), expected: expected, elastic: elastic} }
+	m.inEachPool(g, waiting, func(n need, r *request, w int) {
+		want, key := r.Wants[w], r.keys[w]
+		if want.Shape.Pool != nil {
+			key += fmt.Sprint(*want.Shape.Pool)
+		}
 		want.Count = min(want.Count, m.slotsAllowed(g, want.Role, elastic))
 		if goal == fillShare && want.Count > 0 {
-			within := countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsWithinShare(m.queueOf(g), sum) })
+			within := m.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsWithinShare(m.queueOf(g), sum) })
 			want.Count, shareLimited = within, shareLimited || within < want.Count
 		}
 		if (elastic || g.needsQuota) && want.Count > 0 {
 			within := m.countWithinQuota(g, &want, elastic)
 			want.Count, quotaLimited = within, quotaLimited || within < want.Count
 		}
-		if want.Count <= 0 || m.hasNoCapacityFor(r.keys[w]) {
-			continue
+		if want.Count <= 0 || m.hasNoCapacityFor(key) {
+			return
 		}
 		one := r.Request
 		if elastic && m.booked != nil && !m.passesBooked(g, goal) {
@@ -159,10 +165,10 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 		var slots []ledger.Slot
 		m.book.Read(func(v cluster.View) { slots = r.slots(g, n, m.fillWant(g, v, one, w, want)) })
 		if len(slots) < want.Count && one.Anywhere() {
-			m.noCapacityFor[r.keys[w]] = true
+			m.noCapacityFor[key] = true
 		}
 		placed = len(slots) > 0 && m.placeMembers(g, m.book.Begin(), slots, elastic) || placed
-	}
+	})
 	return placed, quotaLimited, shareLimited
 }
 
@@ -176,8 +182,8 @@ func (m *Machine) passesBooked(g *group, goal fillGoal) bool {
 }
 
 // countWhile returns the largest number of the identical members in w whose total request is acceptable.
-func countWhile(w *planner.Want, acceptable func(sum resource.Vector) bool) int {
-	return sort.Search(w.Count, func(n int) bool { return !acceptable(w.Shape.Request.Scale(int64(n + 1))) })
+func (m *Machine) countWhile(w *planner.Want, acceptable func(sum resource.Vector) bool) int {
+	return sort.Search(w.Count, func(n int) bool { return !acceptable(m.quotaOf(&w.Shape).Scale(int64(n + 1))) })
 }
 
 // hasNoCapacityFor reports whether a member with this key is known not to fit, from an attempt made since capacity was

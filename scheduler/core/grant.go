@@ -42,15 +42,15 @@ func (m *Machine) grantAtStart(g *group) {
 
 // capacityOfMinimum returns the total requests of a gang's required members, including members that are missing.
 func (m *Machine) capacityOfMinimum(g *group) resource.Vector {
-	sum := m.need(g).sum()
+	sum := m.quotaFor(g, m.need(g))
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		if s.Elastic {
 			continue
 		}
 		if p, known := m.book.Pod(s.Claimant); known {
-			sum = sum.Add(p.Request)
+			sum = sum.Add(m.book.PodQuota(&p))
 		} else {
-			sum = sum.Add(s.Shape.Request)
+			sum = sum.Add(m.book.SlotQuota(s))
 		}
 	}
 	return sum

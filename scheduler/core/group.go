@@ -52,6 +52,7 @@ type group struct {
 	queueing
 	searches
 	choosing
+	pooling
 	storing
 	reporting
 

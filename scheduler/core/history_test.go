@@ -45,6 +45,8 @@ type history struct {
 	slow    bool // volumes take long
 	// tenants is true if the history declares queues. Histories without queues exercise the other features more.
 	tenants bool
+	// flavors is true if nodes, gangs and queues get random flavors.
+	flavors bool
 	// budget refuses evictions temporarily, and forbidden refuses them permanently.
 	budget, forbidden bool
 
@@ -289,7 +291,7 @@ func (h *history) shape() gang.Shape {
 	if h.chance("zoned", 4) {
 		s.Affinity = []gang.Term{{{Key: "zone", Operator: gang.In, Values: []string{"a"}}}}
 	}
-	if h.chance("with devices", 9) {
+	if h.chance("with devices", 9) || h.flavors && h.chance("with GPUs", 1) {
 		s.Request = s.Request.With("example.com/gpu", int64(h.number("gpus", 1, 2)))
 	}
 	if h.chance("aligned", 6) {

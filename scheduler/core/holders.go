@@ -11,7 +11,7 @@ import (
 
 // NodeRecord describes a node's capacity and the gangs that hold it.
 type NodeRecord struct {
-	Name string
+	Name, Flavor string
 	// Labels holds the node's labels. Callers must not change the map.
 	Labels                 map[string]string
 	Ready, Unschedulable   bool
@@ -81,7 +81,7 @@ func findRow(rows []cluster.Row, name string) (int, bool) {
 func (m *Machine) nodeRecord(row *cluster.Row) NodeRecord {
 	n := row.Node
 	return NodeRecord{
-		Name: n.Name, Labels: n.Labels, Ready: n.Ready, Unschedulable: n.Unschedulable,
+		Name: n.Name, Flavor: n.Flavor, Labels: n.Labels, Ready: n.Ready, Unschedulable: n.Unschedulable,
 		Allocatable: n.Allocatable, Available: row.Free.Positive(),
 		Zones: zoneRecords(row), Holders: m.holders(n.Name),
 	}

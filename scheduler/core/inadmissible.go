@@ -81,6 +81,8 @@ func (m *Machine) recheckInadmissible(g *group) bool {
 	}
 	if g.quota.lacks != nil {
 		m.recheckLimits(g)
+	} else if g.attempt.failed && g.isTooBig() {
+		m.awaitBestPools(g)
 	}
 	if g.attempt.failed && g.isTooBig() && m.book.Changes().Nodes != g.attempt.changes.Nodes {
 		m.recheckTooBig(g)

@@ -38,7 +38,7 @@ func takesByRight(s Seen) error {
 		}
 		own, theirs := apart(own, theirs), apart(theirs, own)
 		top := own[len(own)-1]
-		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, "example.com/gpu"}, func(name string) bool {
+		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, "example.com/gpu", "example.com/gpu@x", "example.com/gpu@y", "cpu@y"}, func(name string) bool {
 			_, share := s.shareRange(top, name)
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
@@ -105,7 +105,7 @@ func (s Seen) gotNow() map[string]resource.Vector {
 	m, got := s.Machine, map[string]resource.Vector{}
 	for _, slot := range m.allSlots() {
 		if slot.KeptFor == "" && s.Before.slots[slot.ID] == nil {
-			s.addUp(got, &preemption.Unit{Gang: slot.Gang}, slot.Shape.Request)
+			s.addUp(got, &preemption.Unit{Gang: slot.Gang}, m.book.SlotQuota(slot))
 		}
 	}
 	return got
@@ -115,7 +115,7 @@ func (s Seen) gotNow() map[string]resource.Vector {
 func (s Seen) heldBy(u *preemption.Unit) resource.Vector {
 	var sum resource.Vector
 	for _, id := range u.Slots {
-		sum = sum.Add(s.Before.slots[id].Shape.Request)
+		sum = sum.Add(s.Machine.book.SlotQuota(s.Before.slots[id]))
 	}
 	return sum
 }
@@ -137,7 +137,7 @@ func (s Seen) without(k int, name string, used map[string]resource.Vector) resou
 	for _, id := range m.departingPods() {
 		if mem := m.members[id]; !s.goes(id) {
 			p, _ := m.book.Pod(id)
-			s.addUp(gone, &preemption.Unit{Gang: mem.Gang}, p.Request)
+			s.addUp(gone, &preemption.Unit{Gang: mem.Gang}, m.book.PodQuota(&p))
 		}
 	}
 	return used[name].Sub(gone[name])
@@ -148,7 +148,7 @@ func (s Seen) has(u *preemption.Unit) resource.Vector {
 	sum := s.heldBy(u)
 	for _, p := range u.Pods {
 		pod, _ := s.Machine.book.Pod(p.ID)
-		sum = sum.Add(pod.Request)
+		sum = sum.Add(s.Machine.book.PodQuota(&pod))
 	}
 	return sum
 }
@@ -178,9 +178,9 @@ func (s Seen) lackWithout(units []preemption.Unit) float64 {
 	for _, id := range m.departingPods() {
 		if !s.goes(id) {
 			p, _ := m.book.Pod(id)
-			add(&preemption.Unit{Gang: p.Gang}, p.Request)
+			add(&preemption.Unit{Gang: p.Gang}, m.book.PodQuota(&p))
 			if m.book.IsUnusable(p.Node, m.tolerances.tolerate) {
-				losses = append(losses, queue.Loss{Unusable: p.Request})
+				losses = append(losses, queue.Loss{Unusable: m.book.PodQuota(&p)})
 			}
 		}
 	}

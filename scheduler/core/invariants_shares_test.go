@@ -115,7 +115,7 @@ func (m *Machine) unusableFor(shapes []gang.Shape) resource.Vector {
 				row.Free = row.Free.Add(slot.Shape.Request)
 			}
 		}
-		sum = sum.Add(row.Free.Positive())
+		sum = sum.Add(row.Node.Quota(row.Free.Positive()))
 	}
 	return sum
 }

@@ -48,7 +48,7 @@ func quotasAreKept(s Seen) error {
 	for _, slot := range s.Machine.allSlots() {
 		mem := s.Machine.members[slot.Claimant]
 		if slot.Elastic && s.Before.slots[slot.ID] == nil && mem != nil && mem.state != bound && !mem.roams && s.Before.gangs[slot.Gang].reserve.IsZero() {
-			if err := s.Machine.isWithinQuota(s.Machine.groups[slot.Gang], slot.Shape.Request); err != nil {
+			if err := s.Machine.isWithinQuota(s.Machine.groups[slot.Gang], s.Machine.book.SlotQuota(slot)); err != nil {
 				return err
 			}
 		}
@@ -79,7 +79,7 @@ func guaranteesAreKept(s Seen) error {
 	for _, slot := range m.allSlots() {
 		mem := m.members[slot.Claimant]
 		if slot.Elastic && s.Before.slots[slot.ID] == nil && mem != nil && mem.state != bound && !mem.roams && s.Before.gangs[slot.Gang].reserve.IsZero() {
-			if err := m.leavesGuarantees(m.groups[slot.Gang], slot.Shape.Request); err != nil {
+			if err := m.leavesGuarantees(m.groups[slot.Gang], s.Machine.book.SlotQuota(slot)); err != nil {
 				return err
 			}
 		}

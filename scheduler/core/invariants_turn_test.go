@@ -178,6 +178,11 @@ func noGangWaitsNeedlessly(s Seen) error {
 		if !g.retryAt.IsZero() {
 			return nil
 		}
+		if m.usesPools(g) && m.inSomePool(g, func() bool {
+			return turn.Predict(e.Queue, m.demand(g, m.need(g))) == nil && fits(m.book.View(), m.request(g, m.need(g)).Request)
+		}) {
+			return fmt.Errorf("%s waits, and one of its flavors has quota and capacity", e.Gang)
+		}
 		if m.refuses(turn, e, g) {
 			continue
 		} else if g.quota.lacks != nil {
@@ -253,14 +258,14 @@ func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 // fitsOne reports whether one more member fits. Without a turn it considers the minimum. With a turn it considers
 // members above the minimum, within their queue's quota.
 func (m *Machine) fitsOne(g *group, expected []expectation, turn *queue.Turn) bool {
-	r := m.request(g, need{members: m.heldWithoutSlot(g), expected: expected})
+	r := m.request(g, need{members: m.heldWithoutSlot(g), expected: expected, elastic: turn != nil})
 	for _, w := range r.Wants {
 		one := r.Request
 		one.Wants = []planner.Want{w}
-		if turn != nil && turn.CountWithinQuota(m.queueOf(g), w.Shape.Request, 1) == 0 {
+		if turn != nil && turn.CountWithinQuota(m.queueOf(g), m.quotaOf(&w.Shape), 1) == 0 {
 			continue
 		}
-		if turn == nil && g.needsQuota && m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: w.Shape.Request}) != nil {
+		if turn == nil && g.needsQuota && m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: m.quotaOf(&w.Shape)}) != nil {
 			continue
 		}
 		if m.slotsAllowed(g, w.Role, turn != nil) > 0 && len(planner.Fill(m.book.View(), one)) > 0 {

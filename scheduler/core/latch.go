@@ -25,7 +25,7 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	mem.sentTo = s.Node
 	p := &Placement{Gang: s.Gang, Role: s.Role, Node: s.Node, Epoch: mem.epoch, Check: check}
 	if mem.roams {
-		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.withLentCapacity(s, m.nodesWithin(s))
+		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.withLentCapacity(s, m.withinPool(mem, s, m.nodesWithin(s)))
 		g := m.groups[s.Gang]
 		avoided := m.heldNodes(g)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left
@@ -131,6 +131,7 @@ func (m *Machine) parked(e Parked) {
 		g.allRoam = true
 	case e.Veto && mem.roams && g.phase == Starting && e.Node == "" && m.excludeDomain(g, mem):
 	case e.Veto && mem.roams:
+		g.noteRejectedPool(s.Shape.Pool)
 		m.vetoAllNodes(g, mem)
 	case e.Veto && !e.Passing && mem.Shape.NeedsFullCycle:
 		g.roaming[mem.want()] = true

@@ -97,6 +97,7 @@ type Machine struct {
 	// totalAt is the version of the ledger at which the total capacity was last reported to the queues.
 	totalAt   ledger.Changes
 	usualWork workload
+	poolIndex poolIndex
 	// tolerances decides which tainted nodes count as capacity.
 	tolerances tolerances
 	// quotaAwaited is true if a gang waits for quota in the current pass over the waiting gangs.
@@ -222,6 +223,7 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 	m.apply(e)
 	m.expire()
 	if m.synced {
+		m.refreshPools()
 		m.settle()
 		m.offer()
 		m.review()

@@ -135,7 +135,9 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.usualWork.note(&mem.Shape)
 		m.tolerances.count(&mem.Shape, 1)
 		m.noteRevision(g, mem)
-		if youngest := g.join(mem); !youngest { // the member sorts before other members, which changes the plan
+		// The plan changes if the member sorts before other members, or if the gang's flavors stop applying to them.
+		firstGPUs := len(g.decl.Flavors) > 0 && g.withGPUs == 0 && t.Shape.Request.HasGPUs()
+		if youngest := g.join(mem); !youngest || firstGPUs {
 			g.attempt.invalidate()
 		}
 		if g.phase == Waiting && g.hasOtherTemplate(mem) {

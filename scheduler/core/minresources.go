@@ -161,16 +161,15 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 // placeOnReserve places waiting members on the capacity of the placeholders, and reports whether it
 // placed any. Members need quota only for their requests beyond the placeholders.
 func (m *Machine) placeOnReserve(g *group) (placed bool) {
-	n := need{members: m.heldWithoutSlot(g)}
-	r := m.request(g, n)
-	for w, want := range r.Wants {
-		held, each := m.heldInReserve(g), want.Shape.Request
+	m.inEachPool(g, func() need { return need{members: m.heldWithoutSlot(g)} }, func(n need, r *request, w int) {
+		want := r.Wants[w]
+		held, each := m.heldInReserve(g), m.quotaOf(&want.Shape)
 		want.Count = sort.Search(min(want.Count, max(m.slotsAllowed(g, want.Role, true), 0)), func(before int) bool {
 			usesReserve := !held.Short(each.Scale(int64(before))).Equal(held.Short(each.Scale(int64(before + 1))))
 			return !usesReserve || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: each.Scale(int64(before + 1)).Short(held)}) != nil
 		})
 		if want.Count == 0 {
-			continue
+			return
 		}
 		txn := m.book.Begin()
 		txn.Release(m.book.Placeholders(g.decl.ID)...)
@@ -179,6 +178,6 @@ func (m *Machine) placeOnReserve(g *group) (placed bool) {
 			m.holdPlaceholders(g, held.Short(each.Scale(int64(len(slots)))))
 			placed = true
 		}
-	}
+	})
 	return placed
 }

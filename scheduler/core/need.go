@@ -24,6 +24,8 @@ type need struct {
 	expected []expectation
 	// absent counts the missing members that neither exist nor are expected.
 	absent int
+	// elastic is true if the members are optional.
+	elastic bool
 }
 
 type expectation struct {
@@ -174,15 +176,26 @@ func (m *Machine) request(g *group, n need) request {
 		r.MinFree = g.minResources()
 	}
 	m.addTopology(g, &r.Request)
+	r.Wants, r.keys = m.wants(g, n)
+	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.
+		r.MinFreeInPool = true
+		r.MinFreeInPool = r.MissingFree(m.book.Empty()).IsZero()
+	}
+	return r
+}
+
+// wants groups the needed members by role and shape, and returns the key of each group.
+func (m *Machine) wants(g *group, n need) (wants []planner.Want, keys []string) {
 	index := map[string]int{}
 	add := func(key, role string, s *gang.Shape, count int) {
 		i, known := index[key]
 		if !known {
-			i = len(r.Wants)
-			index[key], r.keys = i, append(r.keys, key)
-			r.Wants = append(r.Wants, planner.Want{Role: role, Shape: *s})
+			i = len(wants)
+			index[key], keys = i, append(keys, key)
+			wants = append(wants, planner.Want{Role: role, Shape: *s})
+			wants[i].Shape.Pool = m.poolOf(g, role, s, n.elastic)
 		}
-		r.Wants[i].Count += count
+		wants[i].Count += count
 	}
 	for _, mem := range n.members {
 		add(mem.want(), mem.Role, &mem.Shape, 1)
@@ -190,11 +203,7 @@ func (m *Machine) request(g *group, n need) request {
 	for _, e := range n.expected {
 		add(wantKey(e.role.Name, &e.role.Shape), e.role.Name, &e.role.Shape, e.count)
 	}
-	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.
-		r.MinFreeInPool = true
-		r.MinFreeInPool = r.MissingFree(m.book.Empty()).IsZero()
-	}
-	return r
+	return wants, keys
 }
 
 // slots converts the planner's result into slots. Within each group of identical members, existing members get slots

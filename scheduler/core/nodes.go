@@ -13,12 +13,14 @@ func (m *Machine) nodeSet(n cluster.Node) {
 	if known := m.book.Node(n.Name); known != nil && reflect.DeepEqual(*known, n) {
 		return
 	}
+	m.notePools(m.book.Node(n.Name), &n)
 	if m.book.SetNode(n) {
 		m.nodeChanged(n.Name)
 	}
 }
 
 func (m *Machine) nodeGone(name string) {
+	m.notePools(m.book.Node(name), nil)
 	m.book.RemoveNode(name)
 	m.nodeChanged(name)
 }

@@ -96,6 +96,12 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 	case !g.retryAt.IsZero():
 		return stopTurn
 	}
+	if m.startInAnyPool(g, func() bool { m.crowded = m.tooManyChoose(g); return !m.crowded && m.startsNow(g) }) {
+		return nextGang
+	} else if m.crowded {
+		return stopTurn
+	}
+	m.awaitBestPools(g)
 	// 2. Does its queue have quota?
 	if m.lacksQuota(g, e) {
 		if m.skipIfInadmissible(g) {

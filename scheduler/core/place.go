@@ -19,23 +19,38 @@ func (m *Machine) stillFitsLater(g *group, r planner.Request) bool {
 func (m *Machine) tryStart(g *group) {
 	n := m.need(g)
 	r := m.request(g, n)
-	shares, verdict := m.plan(g, m.avoidBookedNodes(g, r.Request))
-	if verdict.Code != "" && m.booked != nil {
-		shares, verdict = m.plan(g, r.Request)
-	}
+	verdict := m.startIfFits(g, n, &r)
 	if verdict.Code == "" {
-		err := m.startOn(g, r.slots(g, n, shares))
-		if err == nil {
-			return
-		}
-		verdict = gang.Verdict{Code: gang.NoRoom}.Add(err.Error())
+		return
 	}
 	g.attempt.failed, g.attempt.changes = true, m.book.Changes()
 	g.attempt.verdict = m.whyNotPlaced(g, r.Request, verdict)
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
 	}
+	m.noteHeldPools(g, &r.Request)
 	m.reviewed[g.decl.ID] = true
+}
+
+// startsNow starts a waiting gang if there is capacity, and reports whether it did. It records no failure.
+func (m *Machine) startsNow(g *group) bool {
+	n := m.need(g)
+	r := m.request(g, n)
+	return m.startIfFits(g, n, &r).Code == ""
+}
+
+// startIfFits starts a gang, or returns the reason why the gang does not fit.
+func (m *Machine) startIfFits(g *group, n need, r *request) gang.Verdict {
+	shares, verdict := m.plan(g, m.avoidBookedNodes(g, r.Request))
+	if verdict.Code != "" && m.booked != nil {
+		shares, verdict = m.plan(g, r.Request)
+	}
+	if verdict.Code == "" {
+		if err := m.startOn(g, r.slots(g, n, shares)); err != nil {
+			return gang.Verdict{Code: gang.NoRoom}.Add(err.Error())
+		}
+	}
+	return verdict
 }
 
 // startOn holds the given slots for a gang and starts it. It returns an error if the slots cannot be held.

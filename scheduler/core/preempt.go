@@ -85,7 +85,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		}
 		c = &planCheck{avoid: map[string]bool{}, maxGrowth: g.growth / 2} // the filters may accept fewer members
 	}
-	q, found, ok := m.search(g, kind, c)
+	q, found, ok := m.searchInAnyPool(g, kind, c)
 	switch {
 	case !ok, g.growth > 0 && len(found.Units) == 0: // a gang that can grow without evictions must not delay the booked gang
 		if c.round == 0 && g.rejection.Reason != "" { // this search did not confirm the earlier rejection

@@ -52,6 +52,7 @@ func (m *Machine) noteQuota(g *group, lacks *queue.Refusal) {
 // recheckLimits updates the reason why a gang lacks quota, outside the gang's turn. It withholds no quota from other
 // gangs. Only a pass over the waiting gangs can find out whether an earlier gang still waits for the same quota.
 func (m *Machine) recheckLimits(g *group) {
+	m.awaitBestPools(g)
 	old, lacks := g.quota.lacks, m.queues.CheckLimits(m.queueOf(g), m.demand(g, m.need(g)))
 	if sameRefusal(old, lacks) || old != nil && old.Behind && (lacks == nil || !lacks.Never) {
 		return
@@ -94,22 +95,22 @@ func quotaCode(r *queue.Refusal) gang.Code {
 func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool) int {
 	name := m.queueOf(g)
 	if !elastic {
-		return countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
+		return m.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
 	}
-	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, w.Shape.Request, w.Count)}
+	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, m.quotaOf(&w.Shape), w.Count)}
 	if m.booked == nil {
 		return within.Count
 	}
 	first := m.booked.group
 	firstDemand := m.demand(first, m.need(first))
-	return countWhile(&within, func(sum resource.Vector) bool {
+	return m.countWhile(&within, func(sum resource.Vector) bool {
 		return m.queues.LeavesQuota(m.queueOf(first), firstDemand, name, queue.Demand{All: sum})
 	})
 }
 
 // demand returns the quota that a gang requests from its queue.
 func (m *Machine) demand(g *group, n need) queue.Demand {
-	d := queue.Demand{All: n.sum(), Expected: need{expected: n.expected}.sum()}
+	d := queue.Demand{All: m.quotaFor(g, n), Expected: need{expected: n.expected}.sum()}
 	if g.phase == Started {
 		return queue.Demand{All: d.All}
 	}

@@ -42,6 +42,7 @@ type Record struct {
 type SlotRecord struct {
 	Role    string          `json:"role"`
 	Node    string          `json:"node"`
+	Flavor  string          `json:"flavor,omitempty"`
 	Pod     string          `json:"pod,omitempty"`
 	Elastic bool            `json:"elastic,omitempty"`
 	Request resource.Vector `json:"request"`
@@ -68,8 +69,12 @@ func (m *Machine) Record(id gang.ID) (Record, bool) {
 func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
 	r.Extra, r.WaitsForLent = m.extraOf(g, true), m.need(g).sum().HasLent()
+	r.Verdict = m.withRuledOutNodes(g, r.Verdict)
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}
+		if n := m.book.Node(s.Node); n != nil {
+			slot.Flavor = n.Flavor
+		}
 		if mem := m.members[s.Claimant]; mem != nil {
 			slot.Pod = mem.Name
 		}

@@ -75,6 +75,7 @@ func (m *Machine) followChoice(g *group, mem *member, node string) {
 	}
 	moved := *s
 	moved.Node, moved.Shape = node, mem.Shape // the member's shape can be smaller than the slot's
+	moved.Shape.Pool = m.poolOfSlot(g, mem, s)
 	s = m.book.Adopt(moved)
 	m.updatePlacement(g, mem)
 	for !m.canServe(node, s) && m.moveAway(g, node) {
@@ -101,13 +102,13 @@ func (m *Machine) moveAway(g *group, node string) bool {
 			continue
 		}
 		var shares []planner.Share
-		r := m.request(g, need{members: []*member{o}})
-		m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r.Request) })
+		r := m.requestBeside(g, o, s)
+		m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 		if len(shares) == 0 || shares[0].Node == node {
 			continue
 		}
 		moved := *s
-		moved.Node, moved.Shape = shares[0].Node, o.Shape
+		moved.Node, moved.Shape = shares[0].Node, r.Wants[0].Shape
 		m.book.Adopt(moved)
 		m.updatePlacement(g, o)
 		return true

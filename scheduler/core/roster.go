@@ -83,6 +83,8 @@ type roster struct {
 	waiting map[string]int
 	// running counts the bound members by role.
 	running map[string]int
+	// withGPUs counts the members that request GPUs.
+	withGPUs int
 }
 
 func newRoster() roster {
@@ -141,6 +143,9 @@ func (r *roster) setStray(mem *member, stray bool) {
 
 func (r *roster) count(mem *member, by int) {
 	r.all[mem.state] += by
+	if mem.Shape.Request.HasGPUs() {
+		r.withGPUs += by
+	}
 	if mem.state == bound {
 		add(r.running, mem.Role, by)
 	}

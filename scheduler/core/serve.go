@@ -9,6 +9,7 @@ import (
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -31,6 +32,9 @@ func (m *Machine) settleGroup(g *group) {
 	}
 	if g.phase == Started && (g.decl.NonPreemptible || g.isNonPreemptible()) {
 		m.grantsToReview[g.decl.ID] = true
+	}
+	if g.phase == Started && m.withUnplaced.Position(g.decl.ID) > 0 {
+		m.awaitBestPools(g)
 	}
 	m.notePending(g)
 	m.reviewed[g.decl.ID] = true
@@ -60,6 +64,7 @@ func (m *Machine) reset(g *group) {
 	delete(m.vacancies, g.decl.ID)
 	m.endClaim(g)
 	g.phase, g.grant, g.admission, g.needsQuota = Collecting, grant{}, nil, false
+	g.pooling = pooling{}
 	g.attempt.invalidate()
 	m.nothingToOffer = false
 }
@@ -96,7 +101,7 @@ func (m *Machine) enqueue(g *group) {
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
 	m.queues.Add(m.queueEntry(g))
-	m.queues.SetRequest(g.decl.ID, g.withMinResources(m.need(g).sum()))
+	m.queues.SetRequest(g.decl.ID, g.withMinResources(m.quotaFor(g, m.need(g))))
 	m.recheckInadmissible(g)
 	m.skipInTurns(g)
 	if until := m.backedOffUntil(g); !until.IsZero() {
@@ -111,7 +116,12 @@ func (m *Machine) updateSlots(g *group) {
 	m.claimSlots(g)
 	m.rebalance(g)
 	m.refillMinimum(g)
-	m.setListed(m.belowMinimum, g, !m.need(g).empty())
+	missing := m.need(g)
+	m.setListed(m.belowMinimum, g, !missing.empty())
+	if m.usesPools(g) { // A replacement can run in another flavor than the member that the queue admitted.
+		wants, _ := m.wants(g, missing)
+		g.needsQuota = g.needsQuota || slices.ContainsFunc(wants, func(w planner.Want) bool { return w.Shape.Pool != nil })
+	}
 	m.setListed(m.withUnplaced, g, len(m.heldWithoutSlot(g)) > 0)
 	g.fillResults = fillResults{}
 	if m.belowMinimum.Position(g.decl.ID)+m.withUnplaced.Position(g.decl.ID) == 0 {

@@ -25,12 +25,12 @@ func (m *Machine) pending(g *group) resource.Vector {
 		return resource.Vector{}
 	case g.phase == Waiting:
 		expected := m.expected(g)
-		return g.withMinResources(need{members: m.allowedMembers(g, expected), expected: expected}.sum())
+		return g.withMinResources(m.quotaFor(g, need{members: m.allowedMembers(g, expected), expected: expected}))
 	case len(g.order) == m.book.Holding(g.decl.ID).Claimed && m.belowMinimum.Position(g.decl.ID) == 0:
 		return resource.Vector{}
 	}
 	expected := m.expected(g)
-	return need{members: m.allowedMembers(g, expected), expected: expected}.sum().Short(m.heldInReserve(g))
+	return m.quotaFor(g, need{members: m.allowedMembers(g, expected), expected: expected, elastic: m.isGrowing(g)}).Short(m.heldInReserve(g))
 }
 
 func (m *Machine) expected(g *group) []expectation {

@@ -24,6 +24,8 @@ type workload struct {
 	// template is set for the pods of a Deployment.
 	template string
 	created  int
+
+	flavors, elasticFlavors []string
 }
 
 func (w *workload) id() gang.ID { return gangtest.Group(w.name, 0).ID }
@@ -85,7 +87,7 @@ func (s *steady) submit(w workload) *workload {
 	s.workloads = append(s.workloads, &w)
 	if w.minimum > 0 {
 		g := gangtest.Group(w.name, w.minimum)
-		g.Queue, g.Created = w.queue, s.Now
+		g.Queue, g.Created, g.Flavors, g.ElasticFlavors = w.queue, s.Now, w.flavors, w.elasticFlavors
 		s.Declare(g)
 	}
 	s.run(30 * time.Second)

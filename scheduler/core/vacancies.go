@@ -47,11 +47,11 @@ func (m *Machine) fillVacancies() {
 
 // fillVacancy tries to hold a slot for a vacancy, and reports whether it succeeded.
 func (m *Machine) fillVacancy(g *group, v vacancy) bool {
-	demand := queue.Demand{All: v.role.Shape.Request, Expected: v.role.Shape.Request}
+	n := need{expected: []expectation{{v.role, 1}}}
+	demand := queue.Demand{All: m.quotaFor(g, n), Expected: v.role.Shape.Request}
 	if g.preempts != nil || m.queues.CheckLimits(m.queueOf(g), demand) != nil {
 		return false
 	}
-	n := need{expected: []expectation{{v.role, 1}}}
 	r, txn := m.request(g, n), m.book.Begin()
 	m.book.Read(func(now cluster.View) { txn.Hold(r.slots(g, n, m.fillWant(g, now, r.Request, 0, r.Wants[0]))...) })
 	held, err := txn.Commit()

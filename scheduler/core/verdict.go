@@ -56,7 +56,7 @@ func (g *group) isRetrying() bool {
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.reason(g)
-	v = v.Add(m.describeCyclePause(g, v.Code)...)
+	v = v.Add(m.describeCyclePause(g, v.Code)...).Add(m.describeUnknownFlavors(g)...)
 	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && m.exceedsMinimum(g) {
 		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}
@@ -65,6 +65,15 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 		return v.Add(m.describeHeldQuota(g)...).Add(g.describePreemptionFailure()...)
 	case gang.NoRoom, gang.TooBig, gang.Vetoed, gang.Short:
 		return v.Add(g.describePreemptionFailure()...)
+	}
+	return v
+}
+
+// withRuledOutNodes adds the reasons why the missing members of a running gang fit on no node.
+func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
+	if n := m.need(g); v.Code == gang.Short && !n.empty() {
+		_, why := m.plan(g, m.request(g, n).Request)
+		v.RuledOut, v.Nodes = why.RuledOut, why.Nodes
 	}
 	return v
 }

@@ -34,6 +34,7 @@ type Placing struct {
 // WhatIf predicts the outcome for a gang with the given priority whose pods do not exist yet. It changes nothing. The
 // prediction can include nodes that kube-scheduler would reject because of volumes or pod affinity.
 func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
+	defer m.poolIndex.keepSelectors()()
 	defer m.supposeTolerations(&decl)()
 	g := newGroup(decl.ID)
 	g.decl, g.declared, g.phase = decl, true, Waiting
@@ -49,20 +50,25 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 
 // WhatIfInstead predicts the outcome for a waiting gang if it had the given roles and, unless queue is empty, were
 // charged to that queue. The gang keeps its position and its reserved capacity. WhatIfInstead returns false if the gang
-// does not exist or is not waiting.
-func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role) (Prediction, bool) {
+// does not exist or is not waiting. Any given flavors replace the gang's own list.
+func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, flavors ...string) (Prediction, bool) {
 	old := m.groups[id]
 	if old == nil || old.phase != Waiting {
 		return Prediction{}, false
 	}
-	return m.predictInstead(old, queue, roles, maxLine), true
-}
-
-// predictInstead implements WhatIfInstead. The estimate simulates at most line starts.
-func (m *Machine) predictInstead(old *group, queue string, roles []gang.Role, line int) Prediction {
-	defer m.setAside(old)()
+	defer m.poolIndex.keepSelectors()()
 	g := old.withRoles(roles)
 	g.decl.Queue = cmp.Or(queue, old.decl.Queue)
+	if len(flavors) > 0 {
+		g.decl.Flavors = flavors
+	}
+	return m.predictVariant(old, g, maxLine), true
+}
+
+// predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
+// simulates at most line starts.
+func (m *Machine) predictVariant(old, g *group, line int) Prediction {
+	defer m.setAside(old)()
 	e := m.queueEntry(g)
 	f := m.predict(g, e)
 	if f.Verdict.Code == gang.Behind && f.Ahead == 0 && old.quota.lacks != nil {
@@ -124,8 +130,9 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		return f
 	}
 	f.Ahead = m.queues.Ahead(e)
+	m.supposePools(g)
 	n := m.need(g)
-	demand := queue.Demand{All: g.withMinResources(n.sum())}
+	demand := queue.Demand{All: g.withMinResources(m.quotaFor(g, n))}
 	refusal := m.turn.Predict(f.Queue, demand)
 	if refusal != nil && refusal.Behind && f.Ahead == 0 && m.withholdsQuotaFor(f.Queue) {
 		refusal = m.queues.CheckLimits(f.Queue, demand) // g would go before the gang for which the quota is withheld
@@ -140,7 +147,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	r := m.request(g, n)
 	shares, v := m.plan(g, r.Request)
 	if v.Code != "" {
-		f.Verdict = m.whyNotPlaced(g, r.Request, v)
+		f.Verdict = m.whyNotPlaced(g, r.Request, v).Add(m.describeUnknownFlavors(g)...)
 		return f
 	}
 	if backfilled := m.predictBackfill(g, f, n, r); backfilled != nil {
@@ -194,9 +201,14 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 			continue
 		}
 		g.foundNoVictims = search.afterFailure
-		q := m.victimsQuery(g, e, search.kind)
-		q.MaxTries = 0
-		if found, ok := q.Find(m.book); ok {
+		var found preemption.Found
+		find := func() (ok bool) {
+			q := m.victimsQuery(g, e, search.kind)
+			q.MaxTries = 0
+			found, ok = q.Find(m.book)
+			return ok
+		}
+		if find() || search.kind == preemption.Reclaim && m.firstAssignment(g, m.mightFitLater, find) {
 			return m.describeVictims(g, found.Units)
 		}
 	}
@@ -223,7 +235,7 @@ func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
 // isBlockedBefore reports whether a gang ahead of e waits for capacity, so that later gangs cannot start. e is the
 // entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
-	more := hypothetical.withMinResources(m.need(hypothetical).sum())
+	more := hypothetical.withMinResources(m.quotaFor(hypothetical, m.need(hypothetical)))
 	for _, g := range m.groups {
 		if g.phase != Waiting || !g.attempt.blocksOthers || g.isNonBlocking() {
 			continue

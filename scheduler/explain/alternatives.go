@@ -10,24 +10,28 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
-// alternatives predicts when a gang would start with other numbers or sizes of pods. It returns no predictions if
+// addAlternatives predicts when a gang would start in each flavor, and with other numbers or sizes of pods. It adds no predictions if
 // queries have used up their share of the scheduler's time.
-func (a *API) alternatives(r *http.Request, id gang.ID) ([]v1.Alternative, error) {
+func (a *API) addAlternatives(r *http.Request, id gang.ID, g *v1.Gang) error {
+	var starts []core.FlavorStart
 	var found []core.Alternative
 	if err := a.Query(r.Context(), func(m *core.Machine) {
-		a.searchAllowance.spend(a.Now, func() { found = m.Alternatives(id) })
+		a.searchAllowance.spend(a.Now, func() { found, starts = m.Alternatives(id), m.FlavorStarts(id) })
 	}); err != nil {
-		return nil, err
+		return err
 	}
-	out := make([]v1.Alternative, len(found))
+	for i := range starts {
+		g.Flavors = append(g.Flavors, v1.FlavorStart{Flavor: starts[i].Flavor, Prediction: predictionOf(&starts[i].Prediction)})
+	}
+	g.Alternatives = make([]v1.Alternative, len(found))
 	for i := range found {
 		f := &found[i]
-		out[i] = v1.Alternative{
+		g.Alternatives[i] = v1.Alternative{
 			If: describeAlternative(f), Role: f.Role, Count: f.Count, Request: amountsOf(f.Each), CurrentRequest: amountsOf(f.WasEach),
 			Foretold: predictionOf(&f.Foretold), Sooner: f.Sooner, Behind: f.Behind,
 		}
 	}
-	return out, nil
+	return nil
 }
 
 // describeAlternative describes how an alternative differs from the gang, in terms of the scarcest kind of resource

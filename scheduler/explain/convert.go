@@ -31,7 +31,9 @@ func gangOf(r *core.Record) v1.Gang {
 		g.Extra = &v1.Extra{Running: x.Running, Waiting: x.Waiting, Verdict: &why}
 	}
 	for _, s := range r.Slots {
-		g.Slots = append(g.Slots, v1.Slot{Role: s.Role, Node: s.Node, Pod: s.Pod, Elastic: s.Elastic, Request: amountsOf(s.Request)})
+		g.Slots = append(g.Slots, v1.Slot{
+			Role: s.Role, Node: s.Node, Flavor: s.Flavor, Pod: s.Pod, Elastic: s.Elastic, Request: amountsOf(s.Request),
+		})
 	}
 	return g
 }
@@ -106,7 +108,7 @@ func limitsOf(l queue.Limits) v1.Amounts {
 
 // formatExact formats an amount without the rounding that human-readable output uses.
 func formatExact(name string, value int64) string {
-	if name == resource.CPU {
+	if plain, _ := resource.CutFlavor(name); plain == resource.CPU {
 		return resource.Format(name, value)
 	}
 	return strconv.FormatInt(value, 10)

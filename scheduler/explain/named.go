@@ -33,7 +33,7 @@ func (a *API) Gang(r *http.Request) (*v1.Gang, error) {
 		g.PrePull = a.PrePull(record.Gang)
 	}
 	if q.Get("alternatives") == "true" {
-		if g.Alternatives, err = a.alternatives(r, record.Gang); err != nil {
+		if err := a.addAlternatives(r, record.Gang, &g); err != nil {
 			return nil, err
 		}
 	}

@@ -56,6 +56,7 @@ func (a *API) Node(r *http.Request) (*v1.Node, error) {
 
 func nodeOf(r *core.NodeRecord, sees func(namespace string) (bool, error)) (v1.Node, error) {
 	n := v1.Node{Name: r.Name, State: stateOf(r), GPU: modelOf(r.Labels), Allocatable: amountsOf(r.Allocatable), Free: amountsOf(r.Available)}
+	n.Flavor = r.Flavor
 	system := r.Allocatable.Sub(r.Available)
 	var others resource.Vector
 	hidden := 0

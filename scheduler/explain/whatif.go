@@ -6,6 +6,8 @@ import (
 	"net/http"
 
 	v1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -55,7 +57,9 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 		if err != nil {
 			return nil, err
 		}
-		predict = func(m *core.Machine) (core.Prediction, bool) { return m.WhatIfInstead(old.Gang, q.Queue, g.Roles) }
+		predict = func(m *core.Machine) (core.Prediction, bool) {
+			return m.WhatIfInstead(old.Gang, q.Queue, g.Roles, g.Flavors...)
+		}
 	}
 	var f core.Prediction
 	answered, waits := false, false
@@ -140,6 +144,11 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 		}
 		g.Roles = append(g.Roles, gang.Role{Name: m.Role, Min: m.Count, Max: m.Count, Expected: true, Shape: shape})
 		g.Runtime = max(g.Runtime, a.Runtime(m))
+		if listed, err := flavors.Listed(m.Template.Annotations, v1alpha1.FlavorsAnnotation); err != nil {
+			return g, invalid("members[%d].template: %v", i, err)
+		} else if g.Flavors == nil {
+			g.Flavors = listed
+		}
 	}
 	return g, nil
 }

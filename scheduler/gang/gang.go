@@ -73,6 +73,10 @@ type Gang struct {
 	BelowMinimum BelowMinimum `json:"belowMinimum,omitzero"`
 	// Topology is the network topology constraint for all members together.
 	Topology Topology `json:"topology,omitzero"`
+	// Flavors lists the flavors that the gang accepts, in order of preference. An empty list accepts all nodes.
+	// ElasticFlavors replaces that list for the members beyond the gang's minimum.
+	Flavors        []string `json:"flavors,omitempty"`
+	ElasticFlavors []string `json:"elasticFlavors,omitempty"`
 	// Movable specifies which members may be moved so that other gangs can start.
 	Movable Movable `json:"moves,omitempty"`
 	// SinglePod is true if the gang is a standalone pod. The pod's own scheduling cycle chooses its node from the nodes

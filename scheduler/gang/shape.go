@@ -35,6 +35,9 @@ type Shape struct {
 	// HasPodAffinity is true if the pod has a constraint that depends on other pods: required pod affinity,
 	// anti-affinity or topology spread.
 	HasPodAffinity bool `json:"podAffinity,omitempty"`
+	// Pool restricts a plan to the nodes whose quota the scheduler has checked. It is not a property of the pod, so it is not
+	// part of the Signature.
+	Pool *Pool `json:"pool,omitempty"`
 }
 
 // Term is a set of requirements that must all be met.
@@ -147,7 +150,9 @@ func (s *Shape) Tolerates(t Taint) bool {
 // Signature returns a string that is equal only for equal shapes. The scheduler uses the string as the key for its
 // cache of placement failures.
 func (s *Shape) Signature() string {
-	b, err := json.Marshal(s)
+	own := *s
+	own.Pool = nil
+	b, err := json.Marshal(&own)
 	if err != nil {
 		// Marshaling strings, numbers and slices of these types never fails.
 		panic("gang: shape does not marshal: " + err.Error())

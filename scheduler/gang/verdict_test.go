@@ -58,7 +58,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.NotStored, Veto: gang.Veto{Reason: "forbidden"}},
 		"starting: capacity is reserved for the whole minimum": {Code: gang.Reserved},
 		"running": {Code: gang.Running},
-		"running with fewer pods than its minimum. 2 are missing. Replacements go first. All its pods are evicted at 12:00 UTC unless it regains its minimum: see muster.sh/below-minimum.": {
+		"running with fewer pods than its minimum. 2 are missing. The missing pods get the next capacity that suits them. All its pods are evicted at 12:00 UTC unless it regains its minimum: see muster.sh/below-minimum.": {
 			Code: gang.Short, Words: gang.Lost(2, noon, gang.Veto{})},
 		"stopping: it lost pods of its minimum. 1 pod is still terminating. The job then returns to its queue.": {
 			Code: gang.Leaving, Words: gang.Stopping("it lost pods of its minimum", 1)},

@@ -97,14 +97,15 @@ func (b *Book) assertRows() error {
 func (b *Book) assertCharges() error {
 	fresh := newCharges()
 	for _, name := range b.table.Names() {
-		fresh.nodes = fresh.nodes.Add(b.table.Node(name).Allocatable)
+		n := b.table.Node(name)
+		fresh.nodes = fresh.nodes.Add(n.Quota(n.Allocatable))
 	}
 	for p := range b.table.Pods() {
-		fresh.count(p.Gang, p.Request)
+		fresh.count(p.Gang, b.PodQuota(&p))
 	}
 	for _, s := range b.slots {
 		if s.KeptFor == "" && b.Counts(s) {
-			fresh.count(s.Gang, s.Shape.Request)
+			fresh.count(s.Gang, b.SlotQuota(s))
 			fresh.expect(s, 1)
 			fresh.countOn(s.Node, 1)
 		}

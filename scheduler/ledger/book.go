@@ -65,7 +65,7 @@ func New() *Book {
 // not affect capacity.
 func (b *Book) SetNode(n cluster.Node) bool {
 	old := b.table.Node(n.Name)
-	b.recountNode(n.Name, func() { b.table.SetNode(n) })
+	b.recountNode(n.Name, &n, func() { b.table.SetNode(n) })
 	b.closed.stale[n.Name] = true
 	b.changed(n.Name)
 	if old != nil {
@@ -81,7 +81,7 @@ func (b *Book) SetNode(n cluster.Node) bool {
 
 // RemoveNode removes a node. The slots (reservations) on the node remain until their gangs move them to other nodes.
 func (b *Book) RemoveNode(name string) {
-	b.recountNode(name, func() { b.table.RemoveNode(name) })
+	b.recountNode(name, &cluster.Node{}, func() { b.table.RemoveNode(name) })
 	b.changed(name)
 	b.changes.Nodes++
 	b.changes.Freed++ // invalidate placement attempts and start estimates that relied on this node's capacity

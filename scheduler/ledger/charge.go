@@ -1,10 +1,13 @@
 package ledger
 
 import (
+	"cmp"
 	"iter"
 	"maps"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 )
@@ -74,7 +77,7 @@ func (c *charges) count(id gang.ID, v resource.Vector) {
 // which Book.Counts returns false.
 func (b *Book) countSlot(s *Slot, sign int64) {
 	if s != nil && s.KeptFor == "" && b.Counts(s) {
-		b.charges.count(s.Gang, s.Shape.Request.Scale(sign))
+		b.charges.count(s.Gang, b.SlotQuota(s).Scale(sign))
 		b.charges.expect(s, sign)
 		b.charges.countOn(s.Node, int(sign))
 	}
@@ -126,21 +129,42 @@ func (b *Book) recount(id gang.PodID, change func()) {
 func (b *Book) stake(id gang.PodID, s *Slot) (owner gang.ID, takes, held resource.Vector) {
 	p, known := b.table.Pod(id)
 	if s != nil && b.Counts(s) {
-		held = s.Shape.Request
+		held = b.SlotQuota(s)
 	}
 	if s != nil && !known {
 		return s.Gang, takes, held
 	}
-	return p.Gang, p.Request, held
+	return p.Gang, b.PodQuota(&p), held
 }
 
-// recountNode applies a change to a node and updates the total allocatable capacity.
-func (b *Book) recountNode(name string, change func()) {
-	if n := b.table.Node(name); n != nil {
-		b.charges.nodes = b.charges.nodes.Sub(n.Allocatable)
+// PodQuota returns the quota that a pod uses on its node.
+func (b *Book) PodQuota(p *cluster.Pod) resource.Vector { return b.table.Node(p.Node).Quota(p.Request) }
+
+// SlotQuota returns the quota that a slot uses on its node. A placeholder has no flavor, because its pods are unknown.
+func (b *Book) SlotQuota(s *Slot) resource.Vector {
+	if s.Placeholder {
+		return s.Shape.Request
 	}
+	return b.table.Node(s.Node).Quota(s.Shape.Request)
+}
+
+// recountNode applies a change to a node, and updates the total capacity and the charges that depend on the node's
+// flavor. after is the changed node, or the zero value if the node is removed.
+func (b *Book) recountNode(name string, after *cluster.Node, change func()) {
+	before := cmp.Or(b.table.Node(name), &cluster.Node{})
+	count := func(n *cluster.Node, sign int64) {
+		b.charges.nodes = b.charges.nodes.Add(n.Quota(n.Allocatable).Scale(sign))
+		if before.Flavor == after.Flavor && slices.Equal(before.Counted, after.Counted) {
+			return
+		}
+		for p := range b.table.PodsOn(name) {
+			b.charges.count(p.Gang, b.PodQuota(&p).Scale(sign))
+		}
+		for _, s := range b.byNode[name] {
+			b.countSlot(s, sign)
+		}
+	}
+	count(before, -1)
 	change()
-	if n := b.table.Node(name); n != nil {
-		b.charges.nodes = b.charges.nodes.Add(n.Allocatable)
-	}
+	count(after, 1)
 }

@@ -78,7 +78,7 @@ func (b *Book) refreshClosed(name string) {
 	if row.Node.Ready && !row.Node.Unschedulable {
 		taints = slices.DeleteFunc(slices.Clone(row.Node.Taints), func(t gang.Taint) bool { return t.Effect == gang.PreferNoSchedule })
 	}
-	now := closedNode{fmt.Sprint(taints), row.Free.Positive()}
+	now := closedNode{fmt.Sprint(taints), row.Node.Quota(row.Free.Positive())}
 	p := c.pools[now.pool]
 	if p == nil {
 		p = &closedPool{taints: taints}

@@ -45,10 +45,10 @@ func NewReclaimRights(book *ledger.Book, queues *queue.Tree, c *Claim, leaving [
 	ofQueue := map[string]queue.Loss{}
 	for _, id := range leaving {
 		p, _ := book.Pod(id)
-		r.leaving[p.Gang] = r.leaving[p.Gang].Add(p.Request)
+		r.leaving[p.Gang] = r.leaving[p.Gang].Add(book.PodQuota(&p))
 		name := queues.ChargedTo(p.Gang)
 		l := ofQueue[name]
-		ofQueue[name] = queue.Loss{Queue: name, Of: l.Of.Add(p.Request), Unusable: l.Unusable.Add(r.unusable(id))}
+		ofQueue[name] = queue.Loss{Queue: name, Of: l.Of.Add(book.PodQuota(&p)), Unusable: l.Unusable.Add(r.unusable(id))}
 	}
 	var losses []queue.Loss
 	for _, name := range ordered.Keys(ofQueue) {
@@ -95,7 +95,7 @@ func (r *ReclaimRights) loss(g *Gang, u *Unit) queue.Loss {
 		for i := range g.Elastic {
 			if m := &g.Elastic[i]; m.Bound && !m.Terminating && !m.Evicting {
 				pod, _ := r.book.Pod(m.ID)
-				l.AboveMinimum = l.AboveMinimum.Add(pod.Request)
+				l.AboveMinimum = l.AboveMinimum.Add(r.book.PodQuota(&pod))
 			}
 		}
 		return l
@@ -103,7 +103,7 @@ func (r *ReclaimRights) loss(g *Gang, u *Unit) queue.Loss {
 	l.Elastic = true
 	for _, p := range u.Pods {
 		pod, _ := r.book.Pod(p.ID)
-		l.Of = l.Of.Add(pod.Request)
+		l.Of = l.Of.Add(r.book.PodQuota(&pod))
 	}
 	return l
 }
@@ -111,7 +111,7 @@ func (r *ReclaimRights) loss(g *Gang, u *Unit) queue.Loss {
 // unusable returns the request of a pod if the pod's node is unavailable to all gangs.
 func (r *ReclaimRights) unusable(id gang.PodID) resource.Vector {
 	if p, _ := r.book.Pod(id); r.claim.IsUnusable != nil && r.claim.IsUnusable(p.Node) {
-		return p.Request
+		return r.book.PodQuota(&p)
 	}
 	return resource.Vector{}
 }

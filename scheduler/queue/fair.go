@@ -18,6 +18,8 @@ type division struct {
 	fair   resource.Vector
 	// contended lists the resources for which the total demand of the queue's children exceeds the queue's fair share.
 	contended []string
+	// divided holds the resources in flavors that some queue of the tree lists in Deserved or Guarantee.
+	divided map[string]bool
 }
 
 // SetPending records the resources that a gang waits for, in addition to the resources that its queue is already
@@ -93,7 +95,7 @@ func (t *Tree) decisive(leaf, at *node, more resource.Vector, gone map[*node]res
 		if above == at || !above.isAbove(at) {
 			return true
 		}
-		more.Each(func(name string, asked int64) {
+		t.root.forShares(more).Each(func(name string, asked int64) {
 			if limit, limited := t.limitOf(above, name); limited && would.committed.Get(name)-gone[above].Get(name) > limit {
 				lacking = lacking.With(name, asked)
 			}
@@ -107,6 +109,7 @@ func (t *Tree) decisive(leaf, at *node, more resource.Vector, gone map[*node]res
 // also the requested devices alone. CPU and memory only support such devices, so a shortage of their share must not
 // keep a queue from getting the devices.
 func (t *Tree) namedParts(more resource.Vector) []resource.Vector {
+	more = t.root.forShares(more)
 	if !slices.ContainsFunc(more.Extra, func(a resource.Amount) bool { return t.namedDevices[a.Name] }) {
 		return []resource.Vector{more}
 	}
@@ -114,12 +117,12 @@ func (t *Tree) namedParts(more resource.Vector) []resource.Vector {
 	return []resource.Vector{more, {Extra: devices}}
 }
 
-// findNamedDevices returns the devices that some queue lists in Deserved or Guarantee.
-func (t *Tree) findNamedDevices() map[string]bool {
+// findNamed returns the matching resources that some queue lists in Deserved or Guarantee.
+func (t *Tree) findNamed(matches func(name string) bool) map[string]bool {
 	named := map[string]bool{}
 	for _, n := range t.list {
 		for _, a := range slices.Concat(n.Deserved, n.Guarantee.Extra) {
-			if resource.IsDevice(a.Name) && n.problem == "" {
+			if matches(a.Name) && n.problem == "" {
 				named[a.Name] = true
 			}
 		}

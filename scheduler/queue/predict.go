@@ -28,6 +28,7 @@ func (t *Tree) LeavesQuota(queue string, more Demand, other string, taken Demand
 // Predict returns the result that RequestQuota would give to a gang that arrived now, after all gangs of this pass.
 // Unlike RequestQuota, Predict withholds no quota from later gangs.
 func (t *Turn) Predict(queue string, more Demand) *Refusal {
+	t.tree.update()
 	n := t.tree.nodes[queue]
 	if n == nil {
 		return nil

@@ -23,7 +23,7 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 	if len(t.tree.promises) > 0 && t.tree.promises[promised+next.Gang] {
 		more = resource.Vector{} // the queue is already charged for the capacity that is promised to the gang
 	}
-	c := &candidate{child: child, leaf: leaf, next: next, entitled: child.isEntitledTo(more)}
+	c := &candidate{child: child, leaf: leaf, next: next, entitled: child.isEntitledTo(child.forShares(more))}
 	if c.fair = c.entitled; !c.fair && child.parent != nil && len(child.parent.children) > 1 {
 		t.tree.divide()
 		c.fair = slices.ContainsFunc(t.tree.namedParts(more), child.isWithinFair)
@@ -51,7 +51,7 @@ func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 			return false
 		}
 	}
-	entitled := branch.isEntitledTo(more) // The fair share would change with the new demand, so only the static share counts.
+	entitled := branch.isEntitledTo(branch.forShares(more)) // The fair share would change with the new demand.
 	return goesFirst(&candidate{child: branch, leaf: mine, next: e, entitled: entitled, fair: entitled})
 }
 

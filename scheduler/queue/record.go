@@ -66,7 +66,7 @@ func (n *node) record() Record {
 	r := Record{
 		Name: n.Name, Declared: n.declared, Created: n.Created, Problem: n.problem,
 		Closed: n.Closed, Weight: n.Weight, Priority: n.Priority, Backfill: n.Backfill,
-		Guaranteed: n.guarantee(), Entitled: n.entitled, FairShare: n.fair, Capability: n.Capability,
+		Guaranteed: n.guarantee(), Entitled: n.ownEntitlement(), FairShare: n.fair, Capability: n.Capability,
 		Used: n.used.All, Borrowed: n.used.All.Short(n.entitled), NotReclaimable: n.NotReclaimable,
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,

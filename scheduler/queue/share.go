@@ -19,7 +19,9 @@ func (t *Tree) entitle(n *node) {
 	for _, c := range n.children {
 		c.entitled = resource.Vector{}
 		rest.Each(func(name string, value int64) {
-			if _, named := c.deserved(name); !named && c.weight() > 0 && c.mayUse(name) {
+			if n.isUndivided(name) && c.weight() > 0 {
+				c.entitled = c.entitled.With(name, value)
+			} else if _, named := c.deserved(name); !named && c.weight() > 0 && c.mayUse(name) {
 				c.entitled = c.entitled.With(name, part(value, c.weight(), weights[name]))
 			}
 		})

@@ -342,7 +342,11 @@ func (t *Tree) rebuild() {
 	}
 	t.link()
 	t.check()
-	t.namedDevices = t.findNamedDevices()
+	t.namedDevices = t.findNamed(resource.IsDevice)
+	divided := t.findNamed(resource.HasFlavor)
+	for _, n := range t.list {
+		n.divided = divided
+	}
 	t.promise(t.root)
 	for _, a := range t.accounts {
 		t.nodes[a.queue].add(a.charge)

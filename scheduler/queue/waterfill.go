@@ -29,13 +29,14 @@ func (n *node) divide(name string, share, scale int64) {
 			vessels, demand = append(vessels, v), demand+v.demand
 		}
 	}
-	if demand > share {
+	isScarce := demand > share && !n.isUndivided(name)
+	if isScarce {
 		n.contended = append(n.contended, name)
 		fill(vessels, name, share, unnamed)
 	}
 	for _, v := range vessels {
-		if demand <= share {
-			v.share = v.demand
+		if !isScarce {
+			v.share = min(v.demand, share)
 		}
 		v.queue.divide(name, v.share, scale)
 	}

@@ -145,7 +145,7 @@ func (gauges) Collect(ch chan<- prometheus.Metric) {
 
 // amount converts a resource value to its base unit, such as cores or bytes.
 func amount(name string, value int64) float64 {
-	if name == resource.CPU {
+	if plain, _ := resource.CutFlavor(name); plain == resource.CPU {
 		return float64(value) / 1000
 	}
 	return float64(value)

@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -32,6 +33,12 @@ func readAnnotations(annotations map[string]string, g *gang.Gang) error {
 	if g.Application = annotations[v1alpha1.ApplicationAnnotation]; len(g.Application) > maxApplicationName {
 		return fmt.Errorf("the annotation %s=%.64q… is longer than %d characters; choose a shorter name",
 			v1alpha1.ApplicationAnnotation, g.Application, maxApplicationName)
+	}
+	if g.Flavors, err = flavors.Listed(annotations, v1alpha1.FlavorsAnnotation); err != nil {
+		return err
+	}
+	if g.ElasticFlavors, err = flavors.Listed(annotations, v1alpha1.ElasticFlavorsAnnotation); err != nil {
+		return err
 	}
 	g.Saved, _ = lastCheckpoint(annotations)
 	if g.Movable, err = movable(annotations); err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
+	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -80,6 +81,9 @@ type collector struct {
 	// queues holds the spec of each Queue object, as last emitted. homes maps namespaces to their queues.
 	queues map[string]queue.Spec
 	homes  map[string]string
+	// flavors holds the Flavor objects, and counted holds the result of countFlavors.
+	flavors flavors.Set
+	counted map[string][]string
 	// priorities maps PriorityClass names to their values.
 	priorities map[string]int64
 	// noticed holds the objects whose ignored settings have already been reported.
@@ -159,7 +163,7 @@ func newCollector(s settings) *collector {
 		devices: newDevices(), queues: map[string]queue.Spec{}, homes: map[string]string{},
 		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
 		apps: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
-		priorities: map[string]int64{}, noticed: lru.New(maxNoticed),
+		priorities: map[string]int64{}, noticed: lru.New(maxNoticed), flavors: flavors.Set{},
 		orphans: map[types.UID][]*pod{}, replay: map[types.UID]*v1.Pod{}, awaited: map[types.UID]bool{},
 	}
 }
@@ -200,6 +204,7 @@ func (c *collector) emitNode(n *v1.Node) {
 		e.Node.NUMA = z.topology
 	}
 	e.Node.Tiers = c.at[n.Name]
+	c.addFlavor(&e.Node)
 	c.emit(e)
 }
 

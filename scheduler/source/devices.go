@@ -69,9 +69,7 @@ func (c *collector) countDevices(nodes []string) {
 			delete(c.devices.onNode, node)
 		}
 		if node == "" {
-			for _, name := range ordered.Keys(c.nodes) {
-				c.emitNode(c.nodes[name])
-			}
+			c.emitNodes()
 		} else if n := c.nodes[node]; n != nil {
 			c.emitNode(n)
 		}
@@ -80,6 +78,7 @@ func (c *collector) countDevices(nodes []string) {
 
 // renameDevices emits new events for the queues, pods and gangs whose device amounts may have changed.
 func (c *collector) renameDevices() {
+	c.countFlavors()
 	for _, name := range ordered.Keys(c.queues) {
 		if s := c.queues[name]; slices.ContainsFunc(
 			slices.Concat(s.Capability, s.Deserved, s.MaxExpected, s.MaxNonPreemptible, s.Guarantee.Extra),
@@ -115,7 +114,8 @@ func (d *devices) canonicalLimits(l queue.Limits) queue.Limits {
 	}
 	amounts := map[string]int64{}
 	for _, a := range l {
-		name := d.Canonical(a.Name)
+		plain, _ := resource.CutFlavor(a.Name)
+		name := d.Canonical(plain) + a.Name[len(plain):]
 		if other, twice := amounts[name]; !twice || a.Value < other {
 			amounts[name] = a.Value
 		}

@@ -16,6 +16,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/ordered"
@@ -47,6 +48,7 @@ func (c *collector) setQueue(s queue.Spec) {
 		return
 	}
 	c.queues[s.Name] = s
+	c.countFlavors()
 	c.queuesChanged()
 	c.emitQueue(s.Name)
 }
@@ -66,6 +68,7 @@ func (c *collector) removeQueue(name string) {
 	delete(c.queues, name)
 	c.emit(core.QueueGone{Name: name})
 	c.setNodeGroups(name, nil)
+	c.countFlavors()
 	c.queuesChanged()
 }
 
@@ -188,21 +191,21 @@ const maxAmount = 1 << 56
 func limits(field string, list v1.ResourceList) (queue.Limits, error) {
 	amounts := map[string]int64{}
 	for _, name := range ordered.Keys(list) {
-		if strings.HasPrefix(string(name), "muster.sh/lent") && !resource.IsLent(string(name)) {
-			return nil, fmt.Errorf("%s[%s] is not a resource; use %s or %s", field, name, resource.LentCPU, resource.LentMemory)
-		}
+		plain, flavor := resource.CutFlavor(string(name))
 		q := list[name]
-		one := v1.ResourceList{name: q}
-		if q.IsZero() && (isStandard(name) || counted(name)) {
-			amounts[string(name)] = 0
-		}
-		vector(one).Each(func(counted string, value int64) { amounts[counted] = value })
-		if value, known := amounts[string(name)]; !known {
+		value := vector(v1.ResourceList{v1.ResourceName(plain): q}).Get(plain)
+		switch {
+		case strings.HasPrefix(plain, "muster.sh/lent") && !resource.IsLent(string(name)):
+			return nil, fmt.Errorf("%s[%s] is not a resource; use %s or %s", field, name, resource.LentCPU, resource.LentMemory)
+		case !isStandard(v1.ResourceName(plain)) && !counted(v1.ResourceName(plain)), value == 0 && !q.IsZero():
 			return nil, fmt.Errorf("%s[%s] is not a resource of nodes; fix its name, or remove it", field, name)
-		} else if value < 0 || value > maxAmount {
+		case plain != string(name) && !flavors.IsName(flavor):
+			return nil, fmt.Errorf("%s[%s] has an invalid flavor; use the name of a Flavor, as in nvidia.com/gpu@h100", field, name)
+		case value < 0 || value > maxAmount:
 			return nil, fmt.Errorf("%s[%s]=%s is not between 0 and %s; set it to the amount that the queue may use",
-				field, name, q.String(), resource.Format(string(name), maxAmount))
+				field, name, q.String(), resource.Format(plain, maxAmount))
 		}
+		amounts[string(name)] = value
 	}
 	return queue.LimitsOf(amounts), nil
 }

@@ -162,7 +162,7 @@ func (s *Source) Watch(ctx context.Context) error {
 	}
 	var custom []*customWatch
 	for _, api := range []customAPI{
-		volcanoGroups.custom(), coschedulingGroups.custom(), nodeZones.custom(), numatopologies.custom(), hyperNodes, queues,
+		volcanoGroups.custom(), coschedulingGroups.custom(), nodeZones.custom(), numatopologies.custom(), hyperNodes, queues, flavorAPI,
 	} {
 		custom = append(custom, &customWatch{source: s, customAPI: api})
 	}

@@ -75,6 +75,9 @@ type Gang struct {
 	// Alternatives predicts the outcome of variations of a gang that waits for capacity or quota. It is set only if the
 	// request has the parameter alternatives=true.
 	Alternatives []Alternative `json:"alternatives,omitempty"`
+	// Flavors predicts the start of a waiting gang in each flavor that it can use, in order of preference. It is set only if
+	// the request has the parameter alternatives=true.
+	Flavors []FlavorStart `json:"flavors,omitempty"`
 	// Workload is the status of the gang's job or service. It includes problems of pods that have nodes, which the verdict omits.
 	// The command muster explain and the HTTP API set it; the scheduler does not.
 	Workload *WorkloadStatus `json:"workload,omitempty"`
@@ -315,6 +318,8 @@ type Slot struct {
 	Elastic bool `json:"elastic,omitempty"`
 	// Request is the member's resource request.
 	Request Amounts `json:"request"`
+	// Flavor is the flavor of the node, if any.
+	Flavor string `json:"flavor,omitempty"`
 }
 
 // Amounts maps resource names to quantities in Kubernetes notation.
@@ -411,6 +416,8 @@ type Node struct {
 	Name string `json:"name"`
 	// State is Ready, NotReady or Cordoned.
 	State string `json:"state"`
+	// Flavor is the flavor that pods on the node are charged to, if any.
+	Flavor string `json:"flavor,omitempty"`
 	// GPU is the node's GPU model, taken from a node label.
 	GPU string `json:"gpu,omitempty"`
 	// Allocatable is the capacity that the node provides for pods.
@@ -472,6 +479,14 @@ type WhatIf struct {
 	InPlaceOf *Named `json:"inPlaceOf,omitempty"`
 	// Members lists the pods that must start together.
 	Members []Members `json:"members"`
+}
+
+// FlavorStart is the predicted outcome for a waiting gang if it accepted only one flavor.
+type FlavorStart struct {
+	// Flavor is the name of the flavor.
+	Flavor string `json:"flavor"`
+	// Prediction is the outcome in that flavor.
+	Prediction Foretold `json:"prediction"`
 }
 
 // Named refers to a gang or to the workload that owns its pods.

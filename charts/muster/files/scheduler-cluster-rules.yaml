@@ -102,6 +102,15 @@
   resources: [queues/status]
   verbs: [update]
 
+# The flavors of nodes.
+- apiGroups: [apiextensions.k8s.io]
+  resources: [customresourcedefinitions]
+  resourceNames: [flavors.muster.sh]
+  verbs: [get, list, watch]
+- apiGroups: [muster.sh]
+  resources: [flavors]
+  verbs: [get, list, watch]
+
 # The NUMA zones that nodes report, and the network topology, if their CRDs are installed.
 - apiGroups: [apiextensions.k8s.io]
   resources: [customresourcedefinitions]

@@ -57,26 +57,17 @@ func (a *Scheduler) gangNamed(ctx context.Context, namespace string, n scheduler
 	return client.Gang(ctx, namespace, n.Kind, n.Name)
 }
 
-// Alternatives returns forecasts of when a waiting gang would start if the gang were modified. It returns nil on
-// errors, because the forecasts are optional.
-func (a *Scheduler) Alternatives(ctx context.Context, g *explainv1.Gang) []explainv1.Alternative {
+// AddAlternatives adds forecasts of when a waiting gang would start in each flavor, or if the gang were modified. It
+// ignores errors, because the forecasts are optional.
+func (a *Scheduler) AddAlternatives(ctx context.Context, g *explainv1.Gang) {
 	if a.url != "" {
-		response := &explainv1.Gang{}
+		full := &explainv1.Gang{}
 		query := url.Values{"kind": {g.Kind}, "alternatives": {"true"}}
-		if err := a.getDirectly(ctx, "/v1/gangs/"+url.PathEscape(g.Namespace)+"/"+url.PathEscape(g.Name), query, response); err != nil {
-			return nil
-		}
-		return response.Alternatives
+		_ = a.getDirectly(ctx, "/v1/gangs/"+url.PathEscape(g.Namespace)+"/"+url.PathEscape(g.Name), query, full)
+		g.Alternatives, g.Flavors = full.Alternatives, full.Flavors
+	} else if client, err := a.Client(); err == nil {
+		_ = client.AddAlternatives(ctx, g)
 	}
-	client, err := a.Client()
-	if err != nil {
-		return nil
-	}
-	all, err := client.Alternatives(ctx, g.Namespace, g.Kind, g.Name)
-	if err != nil {
-		return nil
-	}
-	return all
 }
 
 // Client returns a client that reaches the scheduler through the API server.

@@ -28,21 +28,27 @@ const devicesTimeout = 3 * time.Second
 func listClaimableDevices(ctx context.Context, a *apiclient.Scheduler) claimableDevices {
 	ctx, cancel := context.WithTimeout(ctx, devicesTimeout)
 	defer cancel()
-	nodes := claimableDevices{}
+	nodes, _ := listSchedulerNodes(ctx, a)
+	return nodes
+}
+
+// listSchedulerNodes returns the scheduler's view of each node. After an error, the result is incomplete.
+func listSchedulerNodes(ctx context.Context, a *apiclient.Scheduler) (map[string]explainv1.Node, error) {
+	nodes := map[string]explainv1.Node{}
 	client, err := a.Client()
 	if err != nil {
-		return nodes
+		return nodes, err
 	}
 	for query := (url.Values{}); ; {
 		page, err := client.Nodes(ctx, query)
 		if err != nil {
-			return nodes
+			return nodes, err
 		}
 		for _, n := range page.Items {
 			nodes[n.Name] = n
 		}
 		if page.Continue == "" {
-			return nodes
+			return nodes, nil
 		}
 		query.Set("continue", page.Continue)
 	}

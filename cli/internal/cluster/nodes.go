@@ -153,7 +153,7 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 func withAccessHint(err error) error {
 	if apierrors.IsForbidden(err) {
 		return fmt.Errorf("%w; an administrator can grant access with a ClusterRoleBinding for: kubectl create clusterrole nodes-view "+
-			"--verb=get,list --resource=nodes,noderesourcetopologies.topology.node.k8s.io", err)
+			"--verb=get,list --resource=nodes,colocationstates.muster.sh (for NUMA zones, add noderesourcetopologies)", err)
 	}
 	return err
 }
@@ -234,6 +234,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	about.Add("CPUs", share(n, used, "cpu"))
 	about.Add("GiB of memory", share(n, used, "memory"))
 	about.Add("GPUs", strings.Trim(devices.share(n, used, workload.GPUResource), "-"))
+	about.Add("Flavor", devices[name].Flavor)
 	about.Add("Device classes", devices.classes(n))
 	if colocation.Name == "" && hasColocation(ctx, c) {
 		about.Add("Colocation", "the agent is not running, so services on this node are not protected; run muster doctor")

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -36,7 +37,7 @@ func queuesCommand(
 		Long: short + `.
 
 Each table shows one resource: the scarcest, or the resource that --resource selects.
-Lent CPU and lent memory have separate tables.`,
+Flavors, lent CPU and lent memory have separate tables.`,
 		Example: "  muster " + use + "\n  muster " + use + " --resource cpu\n  muster " + use + " -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := listQueues(cmd, a)
@@ -53,7 +54,7 @@ Lent CPU and lent memory have separate tables.`,
 			}
 			t := output.TerminalOf(cmd.OutOrStdout())
 			lines := t.Lines(tableOf(queues, u))
-			for _, other := range append(alsoShown(queues), lentUnits(queues)...) {
+			for _, other := range slices.Concat(alsoShown(queues), flavorUnits(queues), lentUnits(queues)) {
 				if named == "" && other != u {
 					tab := tableOf(queues, other)
 					tab.Summary = ""

@@ -33,6 +33,9 @@ var (
 )
 
 func unitOf(name string) unit {
+	if u, inFlavor := flavorUnit(name); inFlavor {
+		return u
+	}
 	switch {
 	case name == lentCPU.name:
 		return lentCPU
@@ -76,9 +79,8 @@ func amountOf(amounts explainv1.Amounts, name string) float64 {
 	return quantity.AsApproximateFloat64()
 }
 
-// resourceOf returns the display unit of the named resource. If named is empty, it chooses the resource with the
-// highest demand relative to the queues' quotas.
-func resourceOf(queues []branch, named string) (unit, error) {
+// resourceNames returns the sorted names of the resources that queues use or have quotas for.
+func resourceNames(queues []branch) []string {
 	known := map[string]bool{}
 	for i := range queues {
 		q := &queues[i]
@@ -88,7 +90,13 @@ func resourceOf(queues []branch, named string) (unit, error) {
 			}
 		}
 	}
-	names := slices.Sorted(maps.Keys(known))
+	return slices.Sorted(maps.Keys(known))
+}
+
+// resourceOf returns the display unit of the named resource. If named is empty, it chooses the resource with the
+// highest demand relative to the queues' quotas.
+func resourceOf(queues []branch, named string) (unit, error) {
+	names := resourceNames(queues)
 	if named != "" {
 		for _, name := range names {
 			if name == named || strings.HasSuffix(name, "/"+named) || name == lentCPU.name && named == "lent-cpu" {

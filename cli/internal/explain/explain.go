@@ -47,7 +47,7 @@ func explainWorkload(cmd *cobra.Command, a *apiclient.Scheduler, name, format st
 		return err
 	}
 	if g.Phase == "Waiting" {
-		g.Alternatives = a.Alternatives(cmd.Context(), g)
+		a.AddAlternatives(cmd.Context(), g)
 	}
 	if format != "" {
 		// Continue on an error, because the scheduler also handles kinds that workload.Open does not support, such as

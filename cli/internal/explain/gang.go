@@ -60,6 +60,7 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 	f.Add("Waiting for", endingsText(g.Start))
 	f.Add("Images", prePullText(g.PrePull))
 	f.Add("Quota used by", holdersText(g.Quota))
+	addFlavors(&f, g)
 	f.Add("Alternative", alternativesText(g.Alternatives))
 	f.Add("End time", endOf(g))
 	if g.Bound > 0 {

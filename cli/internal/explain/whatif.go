@@ -28,7 +28,7 @@ import (
 type whatIfOptions struct {
 	workers                       int
 	gpus                          int64
-	cpus, memory                  string
+	cpus, memory, flavors         string
 	queue, inPlaceOf, gpuResource string
 	lent                          bool
 }
@@ -71,6 +71,7 @@ its position in the queue.`,
 	f.StringVar(&s.memory, "memory", "1Gi", "amount of memory for each worker")
 	f.StringVar(&s.queue, "queue", "", "queue that the workers are charged to (default: the queue of the namespace or the job)")
 	f.StringVar(&s.inPlaceOf, "in-place-of", "", "waiting job that the workers would replace, as [KIND/]NAME")
+	f.StringVar(&s.flavors, "flavors", "", "flavors that the workers accept, in order, such as h100,a100")
 	f.BoolVar(&s.lent, "lent", false, "run the workers on lent capacity (default: like the job in --in-place-of)")
 	f.StringVarP(&format, "output", "o", "", "output format: json or yaml")
 	return cmd
@@ -126,6 +127,9 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 		s.lent = s.lent || g.WaitsForLent && !cmd.Flags().Changed("lent")
 	}
 	var pod corev1.PodTemplateSpec
+	if s.flavors != "" {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.FlavorsAnnotation, s.flavors)
+	}
 	if s.lent {
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, v1alpha1.LentCapacityLabel, "true")
 	}

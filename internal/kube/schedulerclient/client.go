@@ -53,13 +53,13 @@ func (c *Client) Gang(ctx context.Context, namespace, kind, name string) (*expla
 	return c.gang(ctx, namespace, kind, name, false)
 }
 
-// Alternatives returns forecasts of when a waiting gang would start if its request were changed.
-func (c *Client) Alternatives(ctx context.Context, namespace, kind, name string) ([]explainv1.Alternative, error) {
-	g, err := c.gang(ctx, namespace, kind, name, true)
-	if err != nil {
-		return nil, err
+// AddAlternatives adds forecasts of when a waiting gang would start in each flavor, or if its request were changed.
+func (c *Client) AddAlternatives(ctx context.Context, g *explainv1.Gang) error {
+	full, err := c.gang(ctx, g.Namespace, g.Kind, g.Name, true)
+	if err == nil {
+		g.Alternatives, g.Flavors = full.Alternatives, full.Flavors
 	}
-	return g.Alternatives, nil
+	return err
 }
 
 func (c *Client) gang(ctx context.Context, namespace, kind, name string, alternatives bool) (*explainv1.Gang, error) {

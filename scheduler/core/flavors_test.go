@@ -1,0 +1,141 @@
+package core_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/core/coretest"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// newFleet returns a cluster with one node of four GPUs for each entry, which is "flavor" or "flavor:model".
+func newFleet(t *testing.T, nodes ...string) *steady {
+	s := newSteady(t.Fatalf)
+	for i, text := range nodes {
+		n := coretest.NodeEvent(fmt.Sprintf("n%d", i), 16, 256).Node
+		n.Allocatable, n.Labels = n.Allocatable.With(gpu, 4), map[string]string{"name": n.Name}
+		n.Flavor, n.GPUModel, _ = strings.Cut(text, ":")
+		s.SetNode(n)
+	}
+	return s
+}
+
+// train returns a gang whose members have one GPU each.
+func train(name, queue string, members int, flavors ...string) workload {
+	return workload{name: name, queue: queue, minimum: members, replicas: members, shape: withGPUs(1, 1), flavors: flavors}
+}
+
+type podsIn = map[string]int
+
+func (s *steady) wantFlavors(w *workload, want podsIn) {
+	got := podsIn{}
+	for _, id := range s.pods(w, true) {
+		got[s.Nodes[s.Bound[id]].Flavor]++
+	}
+	if !maps.Equal(got, want) {
+		s.fail("%s runs in %v, want %v\n%s", w.name, got, want, s.describe())
+	}
+}
+
+func gpusIn(flavor string, n int64) queue.Limits {
+	return queue.Limits{{Name: gpu + "@" + flavor, Value: n}}
+}
+
+func TestAGangGetsTheFirstFlavorWithQuotaAndCapacity(t *testing.T) {
+	s := newFleet(t, "a100", "h100", "h100", "t4")
+	s.queues(queue.Spec{Name: "q", Capability: gpusIn("h100", 5)})
+	first := s.submit(train("first", "q", 3, "h100", "a100"))
+	s.wantFlavors(first, podsIn{"h100": 3})
+	s.wantFlavors(s.submit(train("second", "q", 3, "h100", "a100")), podsIn{"a100": 3})
+	third := s.submit(train("third", "q", 3, "h100", "a100"))
+	s.wantFlavors(third, podsIn{})
+	first.replicas = 0
+	for _, id := range s.pods(first, true) {
+		s.end(id, core.Succeeded)
+	}
+	s.wantFlavors(third, podsIn{"h100": 3})
+}
+
+func TestPodsWithoutAListAreChargedWhereTheyRun(t *testing.T) {
+	s := newFleet(t, "a100", "h100")
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusIn("h100", 2)})
+	selecting := workload{name: "selecting", queue: "q", replicas: 4, shape: withGPUs(1, 1)}
+	selecting.shape.Affinity = []gang.Term{{{Key: "name", Operator: gang.In, Values: []string{"n1"}}}}
+	s.wantFlavors(s.submit(selecting), podsIn{"h100": 2})
+	s.wantFlavors(s.submit(workload{name: "any", queue: "q", replicas: 6, shape: withGPUs(1, 1)}), podsIn{"a100": 4})
+	s.submit(workload{name: "cpus", queue: "q", minimum: 26, replicas: 26, shape: one})
+	s.want(2, 4, 26)
+}
+
+func TestARoleKeepsItsGPUModel(t *testing.T) {
+	s := newFleet(t, "on-demand:h", "spot:a", "spot:h")
+	s.wantFlavors(s.submit(train("mixed", "", 5, "spot")), podsIn{})
+	w := train("elastic", "", 2, "on-demand")
+	w.elasticFlavors, w.replicas = []string{"spot"}, 5
+	elastic := s.submit(w)
+	s.Restart()
+	elastic.replicas = 12
+	s.run(time.Minute)
+	s.wantFlavors(elastic, podsIn{"on-demand": 2, "spot": 4})
+}
+
+func TestAGangPreemptsInTheFlavorThatHasVictims(t *testing.T) {
+	for _, cordoned := range []bool{true, false} {
+		s := newFleet(t, "a", "b")
+		low, other, urgent := train("low", "", 4, "a"), train("other", "", 4, "b"), train("urgent", "", 4, "b", "a")
+		other.priority, urgent.priority = 9, 9
+		s.submit(low)
+		n := s.Nodes["n1"]
+		if n.Unschedulable = cordoned; cordoned {
+			s.SetNode(n)
+		} else {
+			s.submit(other)
+		}
+		s.wantFlavors(s.submit(urgent), podsIn{"a": 4})
+		s.wantEvictions(4)
+	}
+}
+
+func TestAQueueReclaimsItsShareOfAFlavorOnce(t *testing.T) {
+	s := newFleet(t, "h100", "a100", "a100", "a100")
+	s.queues(queue.Spec{Name: "owner", Deserved: append(gpusIn("a100", 12), gpusIn("h100", 4)...)}, queue.Spec{Name: "guest", Backfill: true})
+	s.submit(train("old", "owner", 12, "a100"))
+	s.submit(workload{name: "guest", queue: "guest", replicas: 16, shape: withGPUs(1, 1)})
+	s.want(12, 4)
+	s.submit(train("new", "owner", 4, "h100"))
+	s.want(12, 0, 4)
+	s.wantEvictions(4)
+}
+
+func TestAGangLeavesAFlavorThatLacksItsVolume(t *testing.T) {
+	for _, minimum := range []int{0, 2} {
+		s := newFleet(t, "a", "b", "c")
+		s.Veto = func(_ *core.Member, node string) string {
+			return map[string]string{"n0": "no volume", "n1": "no volume"}[node]
+		}
+		w := train("w", "", 2)
+		w.minimum, w.shape.NeedsFullCycle = minimum, true
+		s.wantFlavors(s.submit(w), podsIn{"c": 2})
+	}
+}
+
+func TestEachFlavorHasAStartTime(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	for i, flavor := range []string{"a", "b"} {
+		g := s.Gangs[s.submit(train(flavor, "", 4, flavor)).id()]
+		g.Runtime = time.Duration(2-i) * time.Hour
+		s.Declare(g)
+	}
+	var got []string
+	for _, f := range s.Machine.FlavorStarts(s.submit(train("w", "", 4, "a", "b", "typo")).id()) {
+		got = append(got, fmt.Sprintf("%s %s %s", f.Flavor, f.Verdict.Code, max(f.Start.At.Sub(s.Now), 0).Round(time.Hour)))
+	}
+	if got, want := strings.Join(got, ", "), "a NoRoom 2h0m0s, b NoRoom 1h0m0s, typo TooBig 0s"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

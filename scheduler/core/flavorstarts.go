@@ -1,0 +1,68 @@
+package core
+
+import (
+	"slices"
+	"strings"
+
+	"muster.sh/muster/scheduler/gang"
+)
+
+// FlavorStart is the predicted outcome for a waiting gang if it accepted only one flavor.
+type FlavorStart struct {
+	Flavor string
+	Prediction
+}
+
+// maxFlavorStarts limits the predictions for one gang.
+const maxFlavorStarts = 16
+
+// FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference.
+func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
+	g := m.groups[id]
+	if g == nil || g.phase != Waiting || !m.usesPools(g) {
+		return nil
+	}
+	wants, _ := m.wants(g, m.need(g))
+	flavors := slices.Clone(g.decl.Flavors)
+	for i := range wants {
+		w := &wants[i]
+		if p := partOf(w.Role, &w.Shape, false); p.gpus == g.hasGPUs() {
+			for _, pool := range m.options(g, p, &w.Shape) {
+				if pool.Flavor != "" && !slices.Contains(flavors, pool.Flavor) {
+					flavors = append(flavors, pool.Flavor)
+				}
+			}
+		}
+	}
+	var starts []FlavorStart
+	for _, flavor := range flavors[:min(len(flavors), maxFlavorStarts)] {
+		variant := g.withRoles(nil)
+		variant.decl, variant.roster, variant.minimumKept = g.decl, g.roster, g.minimumKept
+		variant.decl.Flavors = []string{flavor}
+		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, variant, maxLine)})
+	}
+	return starts
+}
+
+// supposePools assigns a hypothetical gang to the pools in which it would start or wait.
+func (m *Machine) supposePools(g *group) {
+	if !m.firstAssignment(g, m.mightFitNow, func() bool {
+		n := m.need(g)
+		shares, _ := m.plan(g, m.request(g, n).Request)
+		return shares != nil && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil
+	}) {
+		m.assignBestPools(g)
+	}
+}
+
+// describeUnknownFlavors returns a note on the flavors in a gang's lists that have no nodes.
+func (m *Machine) describeUnknownFlavors(g *group) []string {
+	unknown := slices.DeleteFunc(slices.Concat(g.decl.Flavors, g.decl.ElasticFlavors), func(flavor string) bool {
+		return len(m.poolIndex.rows[gang.Pool{Flavor: flavor}]) > 0
+	})
+	if len(unknown) == 0 {
+		return nil
+	}
+	slices.Sort(unknown)
+	return []string{"No node has the flavor " + strings.Join(slices.Compact(unknown), " or ") + ". To list the flavors, run: muster flavors."}
+}

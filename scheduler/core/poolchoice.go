@@ -1,0 +1,246 @@
+package core
+
+import (
+	"maps"
+	"slices"
+
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// A gang with several options starts in the first pools that have quota and capacity. Otherwise it waits for one
+// assignment, for which it is booked and counted as demand. It still starts or preempts in other pools when it can.
+
+// maxAssignments limits the combinations of pools that are tried for a gang with several parts.
+const maxAssignments = 64
+
+// choice holds the options of one part.
+type choice struct {
+	part
+	wants []planner.Want
+	pools []gang.Pool
+}
+
+// choices returns the options of the needed members, or nil if no part has more than one.
+func (m *Machine) choices(g *group, n need) []choice {
+	var all []choice
+	wants, _ := m.wants(g, n)
+	index, open := map[part]int{}, false
+	for _, w := range wants {
+		if w.Shape.Pool == nil {
+			continue
+		}
+		p := partOf(w.Role, &w.Shape, n.elastic)
+		if _, known := index[p]; !known {
+			pools := m.options(g, p, &w.Shape)
+			index[p], all, open = len(all), append(all, choice{part: p, pools: pools}), open || len(pools) > 1
+		}
+		w.Shape.Pool = nil
+		all[index[p]].wants = append(all[index[p]].wants, w)
+	}
+	if !open {
+		return nil
+	}
+	return all
+}
+
+// mightFit reports whether a pool has capacity for each kind of member of a part. v must have all nodes.
+func (m *Machine) mightFit(v cluster.View, c *choice, pool gang.Pool) bool {
+	return !slices.ContainsFunc(c.wants, func(w planner.Want) bool {
+		for _, i := range m.poolIndex.rows[pool] {
+			if row := &v.Rows[i]; w.Shape.Request.Times(&row.Free, 1) > 0 {
+				if w.Count -= row.Times(&w.Shape, w.Count); w.Count == 0 {
+					return false
+				}
+			}
+		}
+		return true
+	})
+}
+
+func (m *Machine) mightFitNow(c *choice, pool gang.Pool) (fits bool) {
+	m.book.Read(func(v cluster.View) { fits = m.mightFit(v, c, pool) })
+	return fits
+}
+
+func (m *Machine) mightFitLater(c *choice, pool gang.Pool) bool {
+	return m.mightFit(m.book.Empty(), c, pool)
+}
+
+// firstAssignment gives a gang each combination of suitable pools in order of preference, until try returns true. It
+// restores the gang's assignment if try never does. It tries nothing if the gang has no choice.
+func (m *Machine) firstAssignment(g *group, suitable func(*choice, gang.Pool) bool, try func() bool) bool {
+	if !m.usesPools(g) {
+		return false
+	}
+	all, before, next, tries := m.choices(g, m.nextMembers(g)), g.assigned, assignment{}, maxAssignments
+	var assign func(rest []choice) bool
+	assign = func(rest []choice) bool {
+		if len(rest) == 0 {
+			g.assigned, tries = maps.Clone(next), tries-1
+			return try()
+		}
+		c, possible := &rest[0], false
+		for _, pool := range c.pools {
+			if tries > 0 && suitable(c, pool) {
+				if next[c.part], possible = pool, true; assign(rest[1:]) {
+					return true
+				}
+			}
+		}
+		if !possible {
+			tries = 0 // The pools of the other parts make no difference.
+		}
+		return false
+	}
+	if len(all) > 0 && assign(all) {
+		return true
+	}
+	g.assigned = before
+	return false
+}
+
+// nextMembers returns the missing required members of a gang or, if there are none, its next optional member.
+func (m *Machine) nextMembers(g *group) need {
+	if !m.isGrowing(g) {
+		return m.need(g)
+	}
+	members := m.growthMembers(g)
+	return need{members: members[:min(len(members), 1)], elastic: true}
+}
+
+// startInAnyPool calls start for each assignment of a waiting gang that has quota in this turn, until the gang starts.
+func (m *Machine) startInAnyPool(g *group, start func() bool) bool {
+	return m.firstAssignment(g, m.mightFitNow, func() bool {
+		return m.turn.Predict(m.queueOf(g), m.demand(g, m.need(g))) == nil && start()
+	})
+}
+
+// prospect ranks an assignment for a gang that cannot start now. The lowest value is the best.
+type prospect int
+
+const (
+	awaitsCapacity prospect = iota
+	awaitsQuota
+	awaitsServices
+	exceedsQueue
+	exceedsPool
+)
+
+// prospectOf ranks the current assignment of a gang, and returns the limit that the assignment exceeds.
+func (m *Machine) prospectOf(g *group) (prospect, *queue.Refusal) {
+	n := m.nextMembers(g)
+	r, lacks := m.request(g, n).Request, m.queues.CheckLimits(m.queueOf(g), m.demand(g, n))
+	switch {
+	case !m.fitsEmptyPools(r):
+		return exceedsPool, nil
+	case lacks != nil && lacks.Never:
+		return exceedsQueue, nil
+	case slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Pool != nil && g.heldIn[*w.Shape.Pool] }):
+		return awaitsServices, lacks
+	case lacks != nil:
+		return awaitsQuota, lacks
+	}
+	return awaitsCapacity, nil
+}
+
+func (m *Machine) fitsEmptyPools(r planner.Request) bool {
+	if r = r.Unvetoed(); len(r.Wants) == 1 && r.Anywhere() && r.MinFree.IsZero() {
+		return m.mightFitLater(&choice{wants: r.Wants}, *r.Wants[0].Shape.Pool)
+	}
+	return m.poolIndex.fitsEmpty(r, m.book)
+}
+
+// assignBestPools gives a gang the assignment that is best to wait for, and reports whether that is a change. Among equal
+// assignments it keeps the current one, so that the gang keeps its booking.
+func (m *Machine) assignBestPools(g *group) (changed bool) {
+	if !m.usesPools(g) || m.choices(g, m.nextMembers(g)) == nil {
+		return false
+	}
+	best := g.assigned
+	rank, lacks := m.prospectOf(g)
+	if rank == awaitsCapacity {
+		return false
+	}
+	m.firstAssignment(g, m.mightFitLater, func() bool {
+		// A refusal is cached until its queue changes, and an ancestor changes whenever its descendants do.
+		other, otherLacks := m.prospectOf(g)
+		if other < rank || other == rank && lacks != nil && (otherLacks == nil || !m.queues.IsIn(otherLacks.Queue, lacks.Queue)) {
+			best, rank, lacks, changed = g.assigned, other, otherLacks, true
+		}
+		return rank == awaitsCapacity
+	})
+	g.assigned = best
+	return changed
+}
+
+// awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts keeps its assignment.
+func (m *Machine) awaitBestPools(g *group) {
+	if m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && m.assignBestPools(g) {
+		m.poolsChanged(g)
+	}
+}
+
+// poolsChanged discards the results that depend on a gang's previous assignment.
+func (m *Machine) poolsChanged(g *group) {
+	g.checks, g.fillResults, g.unplaceable, g.probed = checks{}, fillResults{}, gang.Verdict{}, 0
+	if g.phase == Waiting {
+		demand := m.demand(g, m.need(g))
+		g.attempt.invalidate()
+		g.quota = quotaResult{lacks: m.queues.CheckLimits(m.queueOf(g), demand)}
+		m.queues.SetRequest(g.decl.ID, demand.All)
+		m.queues.Changed(g.decl.ID)
+	}
+	if m.isBooked(g) {
+		m.unbook()
+	}
+	m.notePending(g)
+	m.reviewed[g.decl.ID], m.nothingToOffer = true, false
+}
+
+// noteHeldPools records whether waiting for other jobs would let a gang start in the pools of its failed request.
+func (m *Machine) noteHeldPools(g *group, r *planner.Request) {
+	if g.attempt.verdict.Code != gang.NoRoom || g.attempt.blocksOthers && !g.attempt.heldByServices {
+		return
+	}
+	for i := range r.Wants {
+		if pool := r.Wants[i].Shape.Pool; pool != nil && !g.heldIn[*pool] {
+			if g.heldIn == nil {
+				g.heldIn = map[gang.Pool]bool{}
+			}
+			g.heldIn[*pool], m.nothingToOffer = true, false
+		}
+	}
+}
+
+// searchInAnyPool is like search. If the gang's assignment has no victims, the gang gets the first assignment that has.
+func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) (*preemption.Query, preemption.Found, bool) {
+	q, found, ok := m.search(g, kind, c)
+	if ok || c.round > 0 || !m.usesPools(g) {
+		return q, found, ok
+	}
+	searched, _ := m.wants(g, m.nextMembers(g))
+	ok = m.firstAssignment(g, m.mightFitLater, func() bool {
+		n := m.nextMembers(g)
+		wants, _ := m.wants(g, n)
+		lacks := m.queues.CheckLimits(m.queueOf(g), m.demand(g, n))
+		if slices.EqualFunc(wants, searched, samePool) || lacks != nil && (lacks.Never || lacks.OfPart() || kind == preemption.Consolidate) {
+			return false
+		}
+		m.notePending(g)
+		other, victims, exist := m.search(g, kind, c)
+		if exist = exist && len(victims.Units) > 0; exist {
+			q, found = other, victims
+		}
+		return exist
+	})
+	if m.notePending(g); ok {
+		m.poolsChanged(g)
+	}
+	return q, found, ok
+}
+
+func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.Pool == *b.Shape.Pool }

@@ -1,0 +1,187 @@
+package core
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// poolIndex groups the nodes into pools. It is empty unless some node has a flavor.
+type poolIndex struct {
+	// flavored counts the nodes that have a flavor. stale is true if the index must be rebuilt.
+	flavored int
+	stale    bool
+	// pools is sorted, and rows holds the positions of each pool's nodes in a view of all nodes.
+	pools []gang.Pool
+	rows  map[gang.Pool][]int
+	// counted holds the resources other than GPUs that queues count in each flavor.
+	counted map[string][]string
+	// matching caches poolsMatching, and names caches nodesInPool.
+	matching map[selector]matchingPools
+	names    map[gang.Pool][]string
+	// fitting caches fitsEmpty for the version of the nodes in fittingIn.
+	fitting   map[string]bool
+	fittingIn uint64
+}
+
+// selector holds the properties of a member that determine the pools in which it can run.
+type selector struct {
+	affinity string
+	gpus     bool
+}
+
+type matchingPools struct {
+	affinity []gang.Term
+	pools    []gang.Pool
+}
+
+// maxSelectors bounds the cache of selectors, which tenants choose.
+const maxSelectors = 4096
+
+// notePools marks the index as stale if the change of a node affects it. Either version of the node can be nil.
+func (m *Machine) notePools(old, n *cluster.Node) {
+	x, was := &m.poolIndex, m.poolIndex.flavored
+	if old != nil && old.Flavor != "" {
+		x.flavored--
+	}
+	if n != nil && n.Flavor != "" {
+		x.flavored++
+	}
+	if was+x.flavored == 0 || old != nil && n != nil && old.Pool(true) == n.Pool(true) && slices.Equal(old.Counted, n.Counted) &&
+		maps.Equal(old.Labels, n.Labels) && old.Allocatable.HasGPUs() == n.Allocatable.HasGPUs() {
+		return
+	}
+	x.stale = true
+	if changed := cmp.Or(old, n); changed != nil {
+		for _, s := range m.book.OnNode(changed.Name) { // The pool of a running member restricts the other members.
+			if g := m.groups[s.Gang]; g != nil {
+				m.touch(g)
+			}
+		}
+	}
+}
+
+// refreshPools rebuilds a stale index, and reevaluates all gangs if their options may have changed.
+func (m *Machine) refreshPools() {
+	old := m.poolIndex
+	if !old.stale && len(old.matching) <= maxSelectors {
+		return
+	}
+	m.indexPools()
+	same := len(old.matching) <= maxSelectors && maps.EqualFunc(old.counted, m.poolIndex.counted, slices.Equal)
+	for key, was := range old.matching {
+		same = same && slices.Equal(was.pools, m.poolsMatching(key, was.affinity))
+	}
+	if same {
+		return
+	}
+	clear(m.poolIndex.matching)
+	for _, g := range m.groups {
+		m.touch(g)
+	}
+}
+
+func (m *Machine) indexPools() {
+	x := &m.poolIndex
+	if *x = (poolIndex{flavored: x.flavored}); x.flavored == 0 {
+		return
+	}
+	x.rows, x.counted = map[gang.Pool][]int{}, map[string][]string{}
+	x.matching, x.names = map[selector]matchingPools{}, map[gang.Pool][]string{}
+	m.book.Read(func(v cluster.View) {
+		for i := range v.Rows {
+			n := v.Rows[i].Node
+			x.rows[n.Pool(false)] = append(x.rows[n.Pool(false)], i)
+			if n.Allocatable.HasGPUs() {
+				x.rows[n.Pool(true)] = append(x.rows[n.Pool(true)], i)
+			}
+			counted := x.counted[n.Flavor]
+			for _, name := range n.Counted { // Nodes differ only while an update is in progress.
+				if !slices.Contains(counted, name) {
+					counted = append(counted, name)
+				}
+			}
+			x.counted[n.Flavor] = counted
+		}
+	})
+	x.pools = slices.SortedFunc(maps.Keys(x.rows), func(a, b gang.Pool) int {
+		return cmp.Or(cmp.Compare(a.Flavor, b.Flavor), cmp.Compare(a.GPUModel, b.GPUModel))
+	})
+}
+
+// poolsMatching returns the pools that have a node for a selector, whose node affinity is given. The result is shared.
+func (m *Machine) poolsMatching(key selector, affinity []gang.Term) []gang.Pool {
+	x := &m.poolIndex
+	found, known := x.matching[key]
+	if known || len(x.pools) == 0 {
+		return found.pools
+	}
+	shape := gang.Shape{Affinity: affinity}
+	m.book.Read(func(v cluster.View) {
+		admits := func(i int) bool { return shape.Admits(v.Rows[i].Node.Name, v.Rows[i].Node.Labels) }
+		for _, p := range x.pools {
+			if p.OneModel == key.gpus && slices.ContainsFunc(x.rows[p], admits) {
+				found.pools = append(found.pools, p)
+			}
+		}
+	})
+	x.matching[key] = matchingPools{affinity, found.pools}
+	return found.pools
+}
+
+// keepSelectors lets a query add selectors until restore is called. The cached selectors affect later steps, and a journal
+// has no queries.
+func (x *poolIndex) keepSelectors() (restore func()) {
+	kept := x.matching
+	x.matching = maps.Clone(kept)
+	return func() { x.matching = kept }
+}
+
+// nodesInPool returns the sorted names of a pool's nodes. The result is shared.
+func (m *Machine) nodesInPool(p gang.Pool) []string {
+	x := &m.poolIndex
+	if x.names[p] == nil {
+		m.book.Read(func(v cluster.View) {
+			for _, i := range x.rows[p] {
+				x.names[p] = append(x.names[p], v.Rows[i].Node.Name)
+			}
+		})
+	}
+	return x.names[p]
+}
+
+// isCounted reports whether a shape requests a resource other than GPUs that queues count in some flavor.
+func (x *poolIndex) isCounted(s *gang.Shape) bool {
+	for _, names := range x.counted {
+		if slices.ContainsFunc(names, func(name string) bool { return s.Request.Get(name) > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+// fitsEmpty reports whether a request fits the empty cluster. Results are cached until a node changes, because every
+// gang that waits for quota asks for each of its assignments.
+func (x *poolIndex) fitsEmpty(r planner.Request, book *ledger.Book) bool {
+	if now := book.Changes().Nodes; x.fitting == nil || x.fittingIn != now || len(x.fitting) > maxSelectors {
+		x.fitting, x.fittingIn = map[string]bool{}, now
+	}
+	key := fmt.Sprint(r.MinFree, r.Near, r.NearByRole)
+	for i := range r.Wants {
+		w := &r.Wants[i]
+		key += fmt.Sprint(wantKey(w.Role, &w.Shape), w.Count, w.Shape.Pool)
+	}
+	fits, known := x.fitting[key]
+	if !known {
+		_, v := planner.Plan(book.Empty(), r)
+		fits = v.Code == ""
+		x.fitting[key] = fits
+	}
+	return fits
+}

@@ -1,0 +1,217 @@
+package core
+
+import (
+	"fmt"
+	"slices"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// Queues are charged for the flavor of the node on which a member runs. Quota is checked before a gang is planned, so a
+// member that uses quota by flavor is first assigned to a pool, and then planned only on the nodes of that pool.
+
+// part identifies the members of a gang that are assigned to a pool together.
+type part struct {
+	role string
+	selector
+	elastic bool
+}
+
+// assignment holds the pool of each part of a gang. It is never modified in place.
+type assignment map[part]gang.Pool
+
+// pooling is the state of a gang's choice of pools.
+type pooling struct {
+	// assigned holds the pools that the gang waits for. A part without a valid entry uses its first option.
+	assigned assignment
+	// rejectedIn counts how often kube-scheduler found no node for a member in each pool.
+	rejectedIn map[gang.Pool]int
+	// heldIn holds the pools in which the gang would not fit even after all jobs have ended.
+	heldIn map[gang.Pool]bool
+}
+
+// usesPools reports whether any member of a gang might be assigned to a pool.
+func (m *Machine) usesPools(g *group) bool {
+	return m.poolIndex.flavored+len(g.decl.Flavors)+len(g.decl.ElasticFlavors) > 0
+}
+
+func partOf(role string, s *gang.Shape, elastic bool) part {
+	p := part{role: role, selector: selector{gpus: s.Request.HasGPUs()}, elastic: elastic}
+	if len(s.Affinity) > 0 {
+		p.affinity = fmt.Sprint(s.Affinity)
+	}
+	return p
+}
+
+// accepted returns the flavors that a gang lists for a part, or nil if the part accepts all nodes. In a gang with GPUs,
+// the lists apply only to the members with GPUs.
+func (g *group) accepted(p part) []string {
+	flavors := g.decl.Flavors
+	if p.elastic && len(g.decl.ElasticFlavors) > 0 {
+		flavors = g.decl.ElasticFlavors
+	}
+	if len(flavors) > 0 && !p.gpus && g.hasGPUs() {
+		return nil
+	}
+	return flavors
+}
+
+func (g *group) hasGPUs() bool {
+	return g.withGPUs > 0 || slices.ContainsFunc(g.decl.Roles, func(r gang.Role) bool { return r.Shape.Request.HasGPUs() })
+}
+
+// options returns the pools that members of a part can use, in order of preference. The result is empty if the members
+// need no pool, and must not be modified.
+func (m *Machine) options(g *group, p part, s *gang.Shape) []gang.Pool {
+	flavors := g.accepted(p)
+	if len(flavors) == 0 && !p.gpus && !m.poolIndex.isCounted(s) {
+		return nil
+	}
+	matching := m.poolsMatching(p.selector, s.Affinity)
+	pools, fallback := matching, gang.Pool{}
+	if len(flavors) > 0 {
+		pools, fallback.Flavor = nil, flavors[0]
+	} else if len(pools) == 0 {
+		return nil
+	}
+	for _, flavor := range flavors {
+		for _, pool := range matching {
+			if pool.Flavor == flavor {
+				pools = append(pools, pool)
+			}
+		}
+	}
+	if running, exists := m.runningPool(g, p); exists {
+		// Nodes that report no model might differ, so only the gang's own list for elastic members can mix their flavors.
+		mayMix := running.GPUModel != "" || len(g.decl.ElasticFlavors) > 0
+		pools = slices.DeleteFunc(slices.Clone(pools), func(o gang.Pool) bool {
+			return o.GPUModel != running.GPUModel || !mayMix && o.Flavor != running.Flavor
+		})
+		fallback.GPUModel, fallback.OneModel = running.GPUModel, true
+	}
+	if len(pools) == 0 {
+		return []gang.Pool{fallback}
+	}
+	if len(g.rejectedIn) > 0 {
+		return slices.SortedStableFunc(slices.Values(pools), func(a, b gang.Pool) int { return g.rejectedIn[a] - g.rejectedIn[b] })
+	}
+	return pools
+}
+
+// runningPool returns the pool in which a part already has GPUs.
+func (m *Machine) runningPool(g *group, p part) (gang.Pool, bool) {
+	if !p.gpus {
+		return gang.Pool{}, false
+	}
+	for _, s := range m.book.Holding(g.decl.ID).Slots {
+		if n := m.book.Node(s.Node); s.Role == p.role && n != nil && partOf(s.Role, &s.Shape, p.elastic) == p {
+			return n.Pool(true), true
+		}
+	}
+	return gang.Pool{}, false
+}
+
+// poolOf returns the pool to which members are assigned, or nil if they need no pool.
+func (m *Machine) poolOf(g *group, role string, s *gang.Shape, elastic bool) *gang.Pool {
+	if !m.usesPools(g) {
+		return nil
+	}
+	p := partOf(role, s, elastic)
+	pools := m.options(g, p, s)
+	if len(pools) == 0 {
+		return nil
+	}
+	if pool, isAssigned := g.assigned[p]; isAssigned {
+		return &pools[max(slices.Index(pools, pool), 0)]
+	}
+	return &pools[0]
+}
+
+// quotaOf returns the quota that one member uses in the pool of its shape.
+func (m *Machine) quotaOf(s *gang.Shape) resource.Vector {
+	if s.Pool == nil {
+		return s.Request
+	}
+	return s.Request.WithFlavor(s.Pool.Flavor, m.poolIndex.counted[s.Pool.Flavor])
+}
+
+// quotaFor returns the quota that the needed members use in their pools.
+func (m *Machine) quotaFor(g *group, n need) (sum resource.Vector) {
+	if !m.usesPools(g) {
+		return n.sum()
+	}
+	wants, _ := m.wants(g, n)
+	for i := range wants {
+		sum = sum.Add(m.quotaOf(&wants[i].Shape).Scale(int64(wants[i].Count)))
+	}
+	return sum
+}
+
+// requestBeside returns a request that moves a member's slot within its pool, so that the gang's quota stays the same.
+func (m *Machine) requestBeside(g *group, mem *member, s *ledger.Slot) planner.Request {
+	r := m.request(g, need{members: []*member{mem}}).Request
+	r.Wants[0].Shape.Pool = m.poolOfSlot(g, mem, s)
+	return r
+}
+
+// poolOfSlot returns the pool that a member must stay in if it leaves the node of its slot, or nil.
+func (m *Machine) poolOfSlot(g *group, mem *member, s *ledger.Slot) *gang.Pool {
+	n := m.book.Node(s.Node)
+	if n == nil || s.Shape.Pool == nil && m.poolOf(g, mem.Role, &mem.Shape, s.Elastic) == nil {
+		return s.Shape.Pool
+	}
+	pool := n.Pool(mem.Shape.Request.HasGPUs())
+	return &pool
+}
+
+// withinPool restricts the nodes that a member may choose to the pool of its slot. A nil list means all nodes.
+func (m *Machine) withinPool(mem *member, s *ledger.Slot, within []string) []string {
+	pool := m.poolOfSlot(m.groups[s.Gang], mem, s)
+	if pool == nil {
+		return within
+	}
+	nodes := m.nodesInPool(*pool)
+	if within == nil {
+		return nodes
+	}
+	return slices.DeleteFunc(slices.Clone(within), func(name string) bool { _, is := slices.BinarySearch(nodes, name); return !is })
+}
+
+// noteRejectedPool makes a gang prefer other pools, because constraints such as volumes can rule out a whole pool.
+func (g *group) noteRejectedPool(pool *gang.Pool) {
+	if pool == nil {
+		return
+	}
+	if g.rejectedIn == nil {
+		g.rejectedIn = map[gang.Pool]int{}
+	}
+	g.rejectedIn[*pool]++
+	g.assigned = nil
+}
+
+// inEachPool calls place for each group of identical waiting members, once for each of their pools. The group is the want
+// with index w of the request. waiting is called again for each further pool, because place assigns slots to members.
+func (m *Machine) inEachPool(g *group, waiting func() need, place func(n need, r *request, w int)) {
+	tried := map[string][]gang.Pool{}
+	for first, more := true, true; more; first = false {
+		n := waiting()
+		r := m.request(g, n)
+		more = false
+		for w, key := range r.keys {
+			if want := &r.Wants[w]; want.Shape.Pool != nil {
+				left := slices.DeleteFunc(slices.Clone(m.options(g, partOf(want.Role, &want.Shape, n.elastic), &want.Shape)),
+					func(p gang.Pool) bool { return slices.Contains(tried[key], p) })
+				if len(left) == 0 {
+					continue
+				}
+				want.Shape.Pool, tried[key], more = &left[0], append(tried[key], left[0]), more || len(left) > 1
+			} else if !first {
+				continue
+			}
+			place(n, &r, w)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package queue
+
+import "muster.sh/muster/internal/resource"
+
+// A resource in a flavor is charged in addition to the plain resource, so limits and guarantees apply to both. Fair
+// shares follow only one of them. Otherwise two queues could reclaim from each other, each for one of the resources.
+
+// isUndivided reports whether each child of a queue may use the queue's whole share of a resource in a flavor.
+func (n *node) isUndivided(name string) bool {
+	if !resource.HasFlavor(name) || n.divided[name] {
+		return false
+	}
+	_, limited := n.Capability.Get(name)
+	return !limited
+}
+
+// forShares returns the amounts of a request that are compared with shares. A resource that is divided by flavor replaces
+// the plain resource.
+func (n *node) forShares(more resource.Vector) resource.Vector {
+	if len(n.divided) == 0 {
+		return more
+	}
+	for _, a := range more.Extra {
+		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
+			more = more.With(plain, max(more.Get(plain)-a.Value, 0))
+		}
+	}
+	return more
+}
+
+// ownEntitlement returns a queue's static share, without the flavors that it shares whole with its siblings.
+func (n *node) ownEntitlement() resource.Vector {
+	own := n.entitled
+	for _, a := range n.entitled.Extra {
+		if n.parent.isUndivided(a.Name) {
+			own = own.With(a.Name, 0)
+		}
+	}
+	return own
+}

@@ -1,0 +1,74 @@
+package source
+
+import (
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/flavors"
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/queue"
+)
+
+var flavorAPI = customAPI{
+	resource: v1alpha1.FlavorResource,
+	set: func(c *collector, u *unstructured.Unstructured) {
+		var f v1alpha1.Flavor
+		if err := decode(u, &f); err != nil {
+			c.request(complaint{"Cannot read a Flavor", u.GetName(), err})
+			return
+		}
+		c.flavors[f.Name] = f.Spec.NodeLabels
+		c.emitNodes()
+	},
+	gone: func(c *collector, u *unstructured.Unstructured) {
+		delete(c.flavors, u.GetName())
+		c.emitNodes()
+	},
+	none: func(c *collector) {
+		clear(c.flavors)
+		c.emitNodes()
+	},
+}
+
+func (c *collector) emitNodes() {
+	if !c.emitting {
+		return
+	}
+	for _, name := range ordered.Keys(c.nodes) {
+		c.emitNode(c.nodes[name])
+	}
+}
+
+// addFlavor sets the fields of a node that determine its pool.
+func (c *collector) addFlavor(n *cluster.Node) {
+	if len(c.flavors) > 0 {
+		n.Flavor, n.GPUModel = c.flavors.Of(n.Labels), flavors.GPUModel(n.Labels)
+		n.Counted = c.counted[n.Flavor]
+	}
+}
+
+// countFlavors finds the resources other than GPUs that queues name in each flavor. Only pods that request GPUs or such a
+// resource are confined to one flavor.
+func (c *collector) countFlavors() {
+	counted := map[string][]string{}
+	for _, s := range c.queues {
+		for _, l := range []queue.Limits{s.Capability, s.Deserved, s.MaxNonPreemptible, s.Guarantee.Extra} {
+			for _, a := range l {
+				name, flavor := resource.CutFlavor(a.Name)
+				if name = c.devices.Canonical(name); flavor != "" && !resource.IsGPU(name) && !slices.Contains(counted[flavor], name) {
+					counted[flavor] = append(counted[flavor], name)
+					slices.Sort(counted[flavor])
+				}
+			}
+		}
+	}
+	if !maps.EqualFunc(counted, c.counted, slices.Equal) {
+		c.counted = counted
+		c.emitNodes()
+	}
+}
