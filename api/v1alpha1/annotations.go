@@ -15,7 +15,7 @@ const Prefix = "muster.sh/"
 var annotations = []string{
 	AfterAnnotation, AfterFailureAnnotation, AfterStateAnnotation, ApplicationAnnotation, BelowMinimumAnnotation,
 	BelowMinimumTimeoutAnnotation, CancelledByAnnotation, CauseAnnotation, ConnectGenerationAnnotation,
-	ElasticFlavorsAnnotation, FlavorsAnnotation,
+	ElasticFlavorsAnnotation, FlavorsAnnotation, QueueNoticeAnnotation, EvictAtAnnotation, CheckpointSignalAnnotation,
 	ExposedGenerationAnnotation, GangLabel, GangMembersAnnotation, IdempotencyKeyAnnotation, IdleTimeoutAnnotation,
 	IgnoredFieldsAnnotation, InfrastructureRetriesAnnotation, KernelHeldAnnotation, KernelNotebookAnnotation,
 	LastCheckpointAnnotation, LastUsedAnnotation, LockedAnnotation, LossesAnnotation, MaxWaitAnnotation,

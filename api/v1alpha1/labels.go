@@ -23,6 +23,19 @@ const (
 	// Set on: gang object.
 	PreferredTopologyAnnotation = "muster.sh/preferred-topology"
 
+	// EvictAtAnnotation is the time at which a pod with a preemption notice will be evicted, in RFC 3339 format. Programs
+	// can read it from a downward API volume. Changing it has no effect.
+	//
+	// Set by Muster on: pod.
+	EvictAtAnnotation = "muster.sh/evict-at"
+	// CheckpointSignalAnnotation, with the value "readiness", lets a pod report a checkpoint during a preemption notice by
+	// failing its readiness probe.
+	//
+	// Set on: pod.
+	CheckpointSignalAnnotation = "muster.sh/checkpoint-signal"
+	// CheckpointByReadiness is the only value of CheckpointSignalAnnotation.
+	CheckpointByReadiness = "readiness"
+
 	// FlavorsAnnotation lists the flavors that the gang accepts, in order of preference, such as "h100,a100". In a gang with
 	// GPUs, the list applies only to the pods with GPUs. By default a gang accepts all nodes.
 	//
@@ -141,6 +154,11 @@ const (
 	//
 	// Set on: Queue.
 	QueueMaxRuntimeAnnotation = "muster.sh/max-runtime"
+	// QueueNoticeAnnotation is the time that jobs of the queue and its descendants get to save their work before they are
+	// preempted, such as 5m. The maximum is 1h, and 0 turns an inherited notice period off.
+	//
+	// Set on: Queue.
+	QueueNoticeAnnotation = "muster.sh/preemption-notice"
 	// QueueMaxExpectedAnnotation limits the capacity that the queue and its descendants reserve for pods that are not
 	// created yet, such as "cpu=10, memory=40Gi". Gangs that would exceed the limit wait. Resources that are not listed
 	// have no limit.

@@ -29,6 +29,9 @@ type action struct {
 func (h *history) act() {
 	i := rapid.SampledFrom(lots).Draw(h.t, "action")
 	actions[i].do(h)
+	if h.notices {
+		h.answerNotice()
+	}
 }
 
 // lots contains each action's index once per unit of weight. The list is shuffled because rapid prefers early entries.

@@ -27,8 +27,13 @@ func (m *Machine) budgetsHoldUntil(since time.Time) time.Time {
 }
 
 // evictMember orders the eviction of a member. If disruption budgets have blocked the eviction for longer than the
-// allowed time, evictMember orders a deletion instead.
+// allowed time, or the member has had a notice, evictMember orders a deletion instead.
 func (m *Machine) evictMember(mem *member, why string, since time.Time) {
+	if !mem.notice.IsZero() {
+		mem.evicting, mem.deleting = true, true
+		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: graceAfterNotice})
+		return
+	}
 	mem.evicting, mem.deleting = true, m.haveBudgetsExpired(since)
 	if mem.deleting {
 		why += fmt.Sprintf("; disruption budgets can delay the eviction for at most %s", gang.Duration(m.opts.Reclaim.BudgetsFor))

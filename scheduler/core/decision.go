@@ -86,6 +86,9 @@ type Evict struct {
 	Reason string
 	// Delete orders a deletion that ignores disruption budgets. The deletion replaces an earlier Evict of the pod.
 	Delete bool `json:",omitempty"`
+	// Grace, unless it is zero, limits the pod's termination grace period. With Drain, it also replaces a shorter period.
+	Grace time.Duration `json:",omitempty"`
+	Drain bool          `json:",omitempty"`
 }
 
 // CancelEviction cancels an Evict that has not completed.

@@ -66,4 +66,6 @@ func (m *Machine) terminatingPodsFor(g *group) []gang.PodID {
 }
 
 // departingPods returns the terminating pods and all pods that are being evicted for waiting gangs.
-func (m *Machine) departingPods() []gang.PodID { return m.preemptions.Departing(m.terminatingPods()) }
+func (m *Machine) departingPods() []gang.PodID {
+	return m.preemptions.Departing(append(m.terminatingPods(), m.podsOnNotice()...))
+}

@@ -45,6 +45,13 @@ type Member struct {
 	// Saved is the time of the gang's last checkpoint, as reported by this pod. It is zero if the pod reports no
 	// checkpoint.
 	Saved time.Time `json:"saved,omitzero"`
+	// Notice is the preemption notice that is stored on the pod.
+	Notice Notice `json:"notice,omitzero"`
+	// ReportsCheckpoint is true if the pod signals a checkpoint during a notice, and Checkpointed is true once it has.
+	ReportsCheckpoint bool `json:"reportsCheckpoint,omitempty"`
+	Checkpointed      bool `json:"checkpointed,omitempty"`
+	// Drains is true if the pod hands its data to other members while it terminates.
+	Drains bool `json:"drains,omitempty"`
 	// Controller is the UID of the pod's controller, if the pod is a single-pod gang.
 	Controller string `json:"controller,omitempty"`
 	// Deployment and Template are the name of the pod's Deployment, if it has one, and the hash of its pod template.

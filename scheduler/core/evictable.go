@@ -16,8 +16,9 @@ import (
 // state.
 
 // addConsolidatable adds to q all units (sets of pods that are evicted together) that can be moved to other nodes now.
+// It skips gangs with a notice period, because no other gang starts during a consolidation.
 func (m *Machine) addConsolidatable(q *preemption.Query) {
-	for v := range m.evictable(func(g *group) bool { return g.phase == Started }) {
+	for v := range m.evictable(func(g *group) bool { return g.phase == Started && m.noticePeriod(g) == 0 }) {
 		q.Units = append(q.Units, v.Consolidatable(&m.opts.Consolidation, m.book.ForGangs(), m.placedAgain)...)
 	}
 }
@@ -184,7 +185,7 @@ func latest(a, b time.Time) time.Time {
 func (m *Machine) asEvictable(mem *member, saved time.Time) preemption.Member {
 	return preemption.Member{
 		ID: mem.ID, Budgets: mem.Budgets, Request: mem.Shape.Request,
-		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting,
+		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting || mem.isOnNotice(),
 		Ran: m.now.Sub(mem.since), Lost: max(m.now.Sub(latest(mem.since, saved)), 0),
 	}
 }

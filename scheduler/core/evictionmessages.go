@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
@@ -16,6 +17,18 @@ func (m *Machine) describeVictims(g *group, units []preemption.Unit) string {
 		return "none, because pods that are already terminating will free enough capacity"
 	}
 	return gang.SayVictims(m.victimsOf(g, units))
+}
+
+// describeNoticePeriod returns a clause with the longest notice period of the victims, or "".
+func (m *Machine) describeNoticePeriod(units []preemption.Unit) string {
+	var longest time.Duration
+	for i := range units {
+		longest = max(longest, m.noticePeriod(m.groups[units[i].Gang]))
+	}
+	if longest == 0 {
+		return ""
+	}
+	return ", with a notice of up to " + gang.Duration(longest)
 }
 
 func (m *Machine) victimsOf(g *group, units []preemption.Unit) []gang.Victims {

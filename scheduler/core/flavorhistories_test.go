@@ -71,7 +71,7 @@ func (h *history) Declare(g gang.Gang) {
 	h.World.Declare(g)
 }
 
-// SetQueue also gives the queue random quotas for flavors, in histories with flavors.
+// SetQueue also gives the queue random quotas for flavors and a notice period, in histories with these features.
 func (h *history) SetQueue(s queue.Spec) {
 	if h.flavors {
 		limits := map[string]int64{}
@@ -87,6 +87,10 @@ func (h *history) SetQueue(s queue.Spec) {
 		if h.chance("is guaranteed a flavor", 4) {
 			s.Guarantee = s.Guarantee.With(gpu+"@y", 1)
 		}
+	}
+	if h.notices && !h.chance("no notice", 4) {
+		period := time.Duration(h.number("notice", 1, 10)) * 30 * time.Second
+		s.Notice = &period
 	}
 	h.World.SetQueue(s)
 }

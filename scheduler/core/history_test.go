@@ -45,8 +45,8 @@ type history struct {
 	slow    bool // volumes take long
 	// tenants is true if the history declares queues. Histories without queues exercise the other features more.
 	tenants bool
-	// flavors is true if nodes, gangs and queues get random flavors.
-	flavors bool
+	// flavors is true if nodes, gangs and queues get random flavors. notices is true if queues get notice periods.
+	flavors, notices bool
 	// budget refuses evictions temporarily, and forbidden refuses them permanently.
 	budget, forbidden bool
 

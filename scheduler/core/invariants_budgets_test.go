@@ -14,7 +14,7 @@ type HeldUp map[gang.ID]time.Time
 func (h HeldUp) Note(m *Machine, out []Decision) error {
 	for _, d := range out {
 		e, ok := d.(Evict)
-		if !ok || !e.Delete {
+		if !ok || !e.Delete || e.Grace > 0 { // Budgets apply when a notice is given.
 			continue
 		}
 		longest := time.Duration(0)

@@ -55,8 +55,8 @@ func departuresGoOn(s Seen) error {
 		if g.all[bound] == 0 {
 			return fmt.Errorf("%s is leaving, but has no members left", id)
 		}
-		if g.eviction.requested != g.eviction.stored || !g.retryAt.IsZero() {
-			continue // the eviction is being stored, or a write is pending
+		if g.eviction.requested != g.eviction.stored || !g.retryAt.IsZero() || g.isOnNotice() {
+			continue // the eviction is announced or being stored, or a write is pending
 		}
 		if !g.eviction.stored {
 			return fmt.Errorf("%s is leaving, but that is not being stored", id)

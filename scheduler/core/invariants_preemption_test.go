@@ -103,7 +103,7 @@ func (m *Machine) isEvictable(u *preemption.Unit, kind preemption.Kind) error {
 func movesAreNeeded(s Seen) error {
 	m, pre, units, pods := s.Machine, s.begun(), s.moved(), 0
 	for _, d := range s.Out {
-		if e, ok := d.(Evict); ok && m.groups[e.Gang].phase != Leaving && len(units) == 0 {
+		if e, ok := d.(Evict); ok && m.groups[e.Gang].phase != Leaving && len(units) == 0 && (e.Grace == 0 || m.movedAlone(e.Pod) == nil) {
 			return fmt.Errorf("%s is evicted without a preemptor", e.Pod)
 		}
 	}

@@ -40,7 +40,7 @@ func evictionsAreChecked(s Seen) error {
 	for _, v := range c.victims {
 		g := m.groups[v.Gang]
 		stays := g != nil && slices.ContainsFunc(g.order, func(mem *member) bool {
-			return (v.Pod == "" || v.Pod == mem.ID) && mem.runs() && !mem.evicting && g.phase != Leaving
+			return (v.Pod == "" || v.Pod == mem.ID) && mem.runs() && !mem.evicting && !mem.isOnNotice() && g.phase != Leaving
 		})
 		if stays {
 			return fmt.Errorf("the plan of %s was checked without %v, which stays", pre.For, v)

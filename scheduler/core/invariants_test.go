@@ -60,6 +60,7 @@ type gangBefore struct {
 	reserve   resource.Vector
 	// foundNoVictims is cleared when a preemption begins.
 	foundNoVictims bool
+	noticeUntil    time.Time
 }
 
 // Snap takes a Snapshot.
@@ -69,7 +70,7 @@ func (m *Machine) Snap() Snapshot {
 		s.queues = m.queues.Records()
 	}
 	for id, g := range m.groups {
-		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, m.queueOf(g), *cmp.Or(g.check, &planCheck{}), m.heldInReserve(g), g.foundNoVictims}
+		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, m.queueOf(g), *cmp.Or(g.check, &planCheck{}), m.heldInReserve(g), g.foundNoVictims, g.eviction.notice.Until}
 		for _, slot := range m.book.OfGang(id) {
 			s.slots[slot.ID] = slot
 		}
@@ -131,6 +132,7 @@ var Invariants = []Invariant{
 	{"a gang's slots do not block its own members", slotsDoNotBlockOwnMembers},
 	{"no capacity is given above a maximum", maximumIsKept},
 	{"the minimum shrinks for a reason only", minimumShrinksForAReason},
+	{"a notice lasts until a checkpoint or its end, and only while it is needed", noticesAreKept},
 	{"evictions are in order", evictionsAreInOrder},
 	{"a leaving gang holds nothing, and its eviction proceeds or reports why not", departuresGoOn},
 	{"a gang is evicted only for a reason, and in time", minimumIsEnforced},

@@ -16,6 +16,8 @@ type gangEviction struct {
 	since time.Time
 	// failed is the error from storing the eviction.
 	failed string
+	// notice is set until the gang's notice period ends.
+	notice Notice
 }
 
 // restoreWithin sets the time within which a gang must regain its required members, and sets an alarm if the gang's
@@ -86,6 +88,7 @@ func (m *Machine) continueEviction(g *group) {
 	case g.all[bound] == 0:
 		g.retryAt = time.Time{}
 		m.reset(g)
+	case g.isOnNotice():
 	case !g.retryAt.IsZero():
 		// A write failed and is waiting to be retried.
 	case g.eviction.stored:
@@ -178,6 +181,9 @@ func (m *Machine) cancelEviction(mem *member) {
 	if !isNew {
 		m.decide(CancelEviction{Gang: mem.Gang, Pod: mem.ID})
 	}
+	if !mem.notice.IsZero() {
+		m.setNotice(mem, Notice{})
+	}
 }
 
 // cancelEvictions cancels a gang's evictions that are in progress.
@@ -194,6 +200,9 @@ func (m *Machine) cancelEvictions(g *group) {
 // evictionVerdict returns the verdict of a gang that is being evicted. until is the latest time to which disruption
 // budgets can delay the eviction.
 func (g *group) evictionVerdict(until time.Time) gang.Verdict {
+	if g.isOnNotice() {
+		return gang.Verdict{Code: gang.Leaving, Words: gang.OnNotice(g.eviction.why, g.eviction.notice.Until)}
+	}
 	if kept := g.whyNotEvicted(until); !kept.IsZero() {
 		return gang.Verdict{Code: gang.Kept, Words: kept}
 	}

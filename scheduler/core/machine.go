@@ -127,6 +127,7 @@ type Machine struct {
 	preemptions preemption.UnderWay
 	searcher    *group
 	searchTook  time.Duration
+	notices     notices
 	// pinHolds keep other gangs off the nodes on which a preempting gang must start.
 	pinHolds []pinHold
 	// vacancies holds the slots that each started gang lost together with their node, and must get again on another
@@ -208,6 +209,7 @@ func NewMachine(opts Options) *Machine {
 		placed: map[gang.PodID]*Placement{}, earlierBackfilled: map[gang.ID]Backfilled{},
 		tolerances: tolerances{sets: map[string]*tolerance{}}, reserving: map[gang.ID]bool{}, failures: map[string]*failures{},
 		blocked: map[string]bool{}, cycles: map[string]cycle{}, vacancies: map[gang.ID][]vacancy{},
+		notices: notices{gangs: map[gang.ID]bool{}},
 	}
 	queues.KeepCharged(m.recharge)
 	return m
@@ -336,6 +338,7 @@ func (m *Machine) decide(d Decision) { m.out = append(m.out, d) }
 
 func (m *Machine) touch(g *group) {
 	m.unsettled[g.decl.ID] = true
+	m.recheckNotices(g.decl.ID)
 	g.reserve.triedAt = ledger.Changes{}
 	if g.quota.current {
 		g.quota.current = false

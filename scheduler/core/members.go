@@ -14,6 +14,7 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	}
 	decl.BelowMinimum = decl.BelowMinimum.Or(m.opts.BelowMinimum)
 	g := m.ensureGroup(decl.ID)
+	m.recheckNotices(decl.ID)
 	before := g.minimums()
 	if g.declared && reflect.DeepEqual(withoutProgress(g.decl), withoutProgress(decl)) {
 		if !slices.Equal(g.decl.Gates, decl.Gates) {
@@ -74,6 +75,7 @@ func (m *Machine) gangGone(id gang.ID) {
 	}
 	m.noteRun(g)
 	m.cancelEvictions(g)
+	m.withdrawNotices(g)
 	m.dropReservation(g)
 	m.freeAllSlots(g)
 	fresh := newGroup(id)
@@ -146,6 +148,7 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.touch(g)
 	}
 	mem.Budgets, mem.Bound, mem.Saved = t.Budgets, t.Bound, t.Saved
+	m.noteStoredNotice(mem, &t)
 	if mem.Starting && !t.Starting {
 		mem.Starting = false
 		m.restartDeadlines(g)
@@ -226,7 +229,7 @@ func (m *Machine) podGone(e PodGone) {
 		return
 	}
 	g := m.groups[mem.Gang]
-	if e.End == Failed && mem.state == bound && !mem.terminating && !mem.evicting {
+	if e.End == Failed && mem.state == bound && !mem.terminating && !mem.evicting && mem.notice.IsZero() {
 		m.noteFailure(g, mem)
 	}
 	if e.End != Succeeded && mem.state == bound && !mem.evicting && g.phase == Started {

@@ -13,6 +13,7 @@ func (m *Machine) offer() {
 	m.dropPinHolds()
 	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Version() {
 		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Version()
+		m.reviewNotices()
 		m.reviewReserves()
 		short := m.repairStarted()
 		m.startPreemptors()
@@ -124,7 +125,9 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 		if m.crowded = m.tooManyChoose(g); m.crowded {
 			return stopTurn
 		}
-		m.tryStart(g)
+		if m.tryStart(g); g.phase == Waiting && len(g.heldIn) > 0 && m.awaitBestPools(g) {
+			return m.consider(g, e, refused)
+		}
 	}
 	if m.skipIfInadmissible(g) {
 		return nextGang

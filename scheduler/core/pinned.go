@@ -37,6 +37,7 @@ const maxRechecks = 45
 func (m *Machine) startPinned(g *group) {
 	pre := g.preempts
 	if len(pre.Departing) > 0 {
+		m.startElsewhere(g)
 		return
 	}
 	switch c := m.checkOf(g); {
@@ -45,6 +46,8 @@ func (m *Machine) startPinned(g *group) {
 	case c == nil:
 		pre.TriedAt = m.now
 		m.sendCheck(g, &planCheck{}, preemption.Check{Members: g.pinned})
+	case c.members != nil: // The check was for other nodes.
+		g.check, m.nothingToOffer = nil, false
 	case c.result == nil:
 	case c.result.Rejection != nil:
 		g.check, g.rechecks, pre.Obstacle = nil, g.rechecks+1, c.result.Rejection.Reason
@@ -52,6 +55,35 @@ func (m *Machine) startPinned(g *group) {
 	default:
 		if g.check = nil; !m.hasQuotaNow(g) || !m.placePinned(g) {
 			m.cancelPreemption(pre, tookCapacity)
+		}
+	}
+}
+
+// elsewhereInterval is the interval at which a pinned gang looks for other nodes during the notice of its victims.
+const elsewhereInterval = 5 * time.Second
+
+// startElsewhere starts a pinned gang on capacity that became free during the notice of its victims, if kube-scheduler's
+// filters accept the new nodes.
+func (m *Machine) startElsewhere(g *group) {
+	pre := g.preempts
+	switch c := m.checkOf(g); {
+	case c != nil && c.result == nil:
+	case c != nil:
+		pinned := g.pinned
+		g.check, g.pinned = nil, c.members
+		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !m.hasQuotaNow(g) || !m.placePinned(g) {
+			g.pinned = pinned
+		}
+	case len(m.notices.gangs) == 0:
+	case pre.TriedAt.Add(elsewhereInterval).After(m.now):
+		m.alarmAt(g, pre.TriedAt.Add(elsewhereInterval))
+	case m.noticesEnd(pre).After(m.now):
+		pre.TriedAt = m.now
+		n := m.claim(g)
+		r := m.request(g, n)
+		if shares, v := m.plan(g, r.Request); v.Code == "" && m.hasQuotaNow(g) {
+			members := plannedMembers(r.slots(g, n, shares), shares)
+			m.sendCheck(g, &planCheck{members: members}, preemption.Check{Members: members})
 		}
 	}
 }

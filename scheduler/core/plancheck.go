@@ -7,6 +7,8 @@ import (
 
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -100,13 +102,7 @@ func (m *Machine) planChecked(e PlanChecked) {
 func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.Found, c *planCheck) {
 	n := m.claim(g)
 	r := m.request(g, n)
-	slots := r.slots(g, n, found.Shares)
-	c.members, c.victims = nil, nil
-	for _, share := range found.Shares {
-		for range share.Count {
-			c.members = append(c.members, preemption.PlannedMember{Pod: slots[len(c.members)].Claimant, Want: share.Want, Node: share.Node})
-		}
-	}
+	c.members, c.victims = plannedMembers(r.slots(g, n, found.Shares), found.Shares), nil
 	slices.SortStableFunc(c.members, func(a, b preemption.PlannedMember) int {
 		return cmp.Or(slices.Index(c.last, r.keys[a.Want])-slices.Index(c.last, r.keys[b.Want]), m.constraintRank(a.Pod)-m.constraintRank(b.Pod))
 	})
@@ -120,6 +116,16 @@ func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.
 	c.kind = q.Kind
 	m.sendCheck(g, c, check)
 	m.searchLater(g, q.Kind, checkTimeout)
+}
+
+// plannedMembers combines a plan with the slots that were made from it.
+func plannedMembers(slots []ledger.Slot, shares []planner.Share) (members []preemption.PlannedMember) {
+	for _, share := range shares {
+		for range share.Count {
+			members = append(members, preemption.PlannedMember{Pod: slots[len(members)].Claimant, Want: share.Want, Node: share.Node})
+		}
+	}
+	return members
 }
 
 func (m *Machine) sendCheck(g *group, c *planCheck, check preemption.Check) {

@@ -178,10 +178,11 @@ func (m *Machine) assignBestPools(g *group) (changed bool) {
 }
 
 // awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts keeps its assignment.
-func (m *Machine) awaitBestPools(g *group) {
-	if m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && m.assignBestPools(g) {
+func (m *Machine) awaitBestPools(g *group) (changed bool) {
+	if changed = m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && m.assignBestPools(g); changed {
 		m.poolsChanged(g)
 	}
+	return changed
 }
 
 // poolsChanged discards the results that depend on a gang's previous assignment.
@@ -211,7 +212,7 @@ func (m *Machine) noteHeldPools(g *group, r *planner.Request) {
 			if g.heldIn == nil {
 				g.heldIn = map[gang.Pool]bool{}
 			}
-			g.heldIn[*pool], m.nothingToOffer = true, false
+			g.heldIn[*pool] = true
 		}
 	}
 }

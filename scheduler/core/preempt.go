@@ -220,7 +220,7 @@ func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *p
 	limits := m.evictionLimits(kind)
 	q := &preemption.Query{
 		Kind: kind, Request: m.request(g, m.claim(g)).Request, Leaving: m.departingPods(), Promised: m.preemptions.Promised(m.book, g.preempts),
-		Budgets: m.budgets, MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
+		Budgets: m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}
 	q.Request.Excluded = m.vetoTest(g) // ignores the nodes that are held for other gangs: see interferes
 	if kind == preemption.Consolidate {

@@ -49,6 +49,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	for i := range pre.Victims {
 		m.evictVictim(g, &pre.Victims[i])
 	}
+	m.awaitNotices()
 	m.reviewed[g.decl.ID] = true
 }
 
@@ -64,6 +65,10 @@ func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
 	why, g, since := m.evictionReason(preemptor, u.Gang, u.Loss.Late), m.groups[u.Gang], preemptor.blockedSince
 	if preemptor.preempts.Kind == preemption.Consolidate {
 		since = time.Time{} // consolidation never overrides budgets
+	}
+	if m.noticePeriod(g) > 0 {
+		m.giveNotice(g, u, why)
+		return
 	}
 	if u.Whole {
 		m.beginEviction(g, why)
@@ -176,6 +181,7 @@ func (m *Machine) endPreemption(pre *preemption.Preemption) {
 	if g := m.groups[pre.For]; g != nil && g.preempts == pre {
 		g.preempts, g.pinned, g.check, g.growth = nil, nil, nil, 0
 	}
+	m.nothingToOffer = m.nothingToOffer && len(m.notices.gangs) == 0
 	m.queues.Withdraw(pre.For)
 	m.queues.Requeue(pre.For)
 	m.book.Release(pre.Kept(m.book)...)
@@ -212,7 +218,9 @@ func (m *Machine) handleVictimEviction(mem *member, e Evicted) bool {
 		pre.Obstacle = fmt.Sprintf("pod %s can't be evicted: %s", mem.Name, e.Err)
 	}
 	if !e.Again {
-		mem.evicting = false
+		if mem.evicting = false; mem.isOnNotice() {
+			m.setNotice(mem, Notice{})
+		}
 		m.preemptions.Drop(mem.ID)
 		m.cancelPreemption(pre, pre.Obstacle)
 	}

@@ -17,6 +17,9 @@ func (m *Machine) takeOver() {
 		return
 	}
 	m.synced, m.resuming = true, true
+	if len(m.notices.gangs) > 0 {
+		m.notices.keptUntil = m.now.Add(m.opts.Reclaim.After + adoptionTime)
+	}
 	m.resumesLeft = max(m.opts.Reclaim.AtOnce, 1)
 	if len(m.groups) > 0 {
 		m.backfilledAt, m.backfillPause = m.now, planInterval // gangs at the front of the queues start immediately, but backfill can wait
@@ -37,7 +40,6 @@ func (m *Machine) resume(g *group) {
 	g.launched, g.needsQuota = m.firstBoundAt(g), !m.resuming
 	m.openReserve(g, g.launched)
 	m.restoreBackfilled(g)
-	m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
 	if g.found != nil {
 		m.restoreMinimum(g)
 	}
@@ -50,6 +52,11 @@ func (m *Machine) resume(g *group) {
 	if m.resuming {
 		g.resumeMinimum(g.storedLost)
 	}
+	if i := slices.IndexFunc(g.order, func(mem *member) bool { return mem.isOnNotice() && mem.notice.Whole }); i >= 0 {
+		m.giveGangNotice(g, g.order[i].notice)
+		return
+	}
+	m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
 	m.updateSlots(g)
 }
 

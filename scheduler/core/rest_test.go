@@ -61,7 +61,7 @@ func (h *history) awaitAsks() {
 // checkGone checks that no member of a leaving gang is still running.
 func (h *history) checkGone() {
 	for _, r := range h.Machine.Records() {
-		if r.Phase == core.Leaving && h.runs(r.Gang) {
+		if r.Phase == core.Leaving && h.runs(r.Gang) && !h.hasNotice(r.Gang) {
 			h.fail("a gang that goes is gone at rest: %s is not", r.Gang)
 		}
 	}

@@ -34,6 +34,8 @@ type member struct {
 	// evictionError is the reason why the eviction has not succeeded.
 	evicting, deleting bool
 	evictionError      string
+	// notice is the notice that this Machine has given or adopted.
+	notice Notice
 }
 
 // isOut reports whether a member is released to kube-scheduler and not bound yet.

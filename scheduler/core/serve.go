@@ -138,12 +138,12 @@ func (m *Machine) setListed(q *queue.FIFO, g *group, in bool) {
 }
 
 // adoptBound creates slots for bound members that have none, because a previous leader or another component bound them.
-// Terminating members go last, so that an evicted member does not join the minimum and keep its capacity for a replacement.
+// Departing members go last, so that an evicted member does not join the minimum and keep its capacity for a replacement.
 func (m *Machine) adoptBound(g *group) {
 	members := slices.Clone(m.withoutSlot(g))
 	for _, terminating := range []bool{false, true} {
 		for _, mem := range members {
-			if mem.state == bound && mem.terminating == terminating {
+			if mem.state == bound && (mem.terminating || !mem.notice.IsZero() && !mem.notice.Whole) == terminating {
 				m.book.Adopt(ledger.Slot{
 					Gang: g.decl.ID, Role: mem.Role, Node: mem.node, Shape: mem.Shape, Claimant: mem.ID,
 					Elastic: m.slotsLacking(g, mem.Role) <= 0,
@@ -212,7 +212,7 @@ func (m *Machine) refillMinimum(g *group) {
 	}
 	for _, s := range m.book.OfGang(g.decl.ID) {
 		mem := m.members[s.Claimant]
-		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting {
+		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting || mem.isOnNotice() {
 			continue
 		}
 		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 && g.meetsMinimum() {

@@ -209,7 +209,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 			return ok
 		}
 		if find() || search.kind == preemption.Reclaim && m.firstAssignment(g, m.mightFitLater, find) {
-			return m.describeVictims(g, found.Units)
+			return m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
 		}
 	}
 	return ""

@@ -139,7 +139,9 @@ func (e *Effects) Do(d core.Decision) {
 		e.work(d.Gang).reservation = &reservationWrite{gang: d.Gang}
 		e.queue.Add(d.Gang)
 	case core.Evict:
-		e.evictions.want(d)
+		e.evictions.want(&eviction{Evict: d})
+	case core.SetNotice:
+		e.evictions.want(&eviction{Evict: core.Evict{Gang: d.Gang, Pod: d.Pod}, notice: &d.Notice})
 	case core.CancelEviction:
 		e.evictions.cancel(d.Pod)
 	case core.RequestCapacity:

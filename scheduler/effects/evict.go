@@ -38,6 +38,8 @@ type evictions struct {
 // eviction is a pending eviction.
 type eviction struct {
 	core.Evict
+	// notice is set if the eviction is only announced, or an announcement is withdrawn.
+	notice *core.Notice
 	// refused is true once the decision loop has been notified that the first attempt to evict the pod failed.
 	refused bool
 }
@@ -49,10 +51,10 @@ func newEvictions(cfg *Config) *evictions {
 	}
 }
 
-func (e *evictions) want(d core.Evict) {
+func (e *evictions) want(d *eviction) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.wanted[d.Pod] = &eviction{Evict: d}
+	e.wanted[d.Pod] = d
 	e.queue.Add(d.Pod)
 }
 
@@ -118,6 +120,10 @@ func (e *evictions) reportResult(ctx context.Context, w *eviction, err error) {
 		e.queue.Forget(w.Pod)
 		e.done(w)
 	}
+	if w.notice != nil {
+		logFailure(ctx, err, "Cannot store a preemption notice", w.Gang)
+		return
+	}
 	if err != nil {
 		klog.FromContext(ctx).Info("A pod can't be evicted", "gang", w.Gang, "uid", w.Pod, "triedAgain", a.Again, "err", err, "why", a.Err)
 	}
@@ -141,7 +147,10 @@ func (e *evictions) send(ctx context.Context, w *eviction) error {
 	if p == nil || p.DeletionTimestamp != nil || p.Status.Phase == v1.PodSucceeded || p.Status.Phase == v1.PodFailed {
 		return nil
 	}
-	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(p.UID))}
+	if w.notice != nil {
+		return e.cfg.storeNotice(ctx, p, w.notice)
+	}
+	options := metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(p.UID)), GracePeriodSeconds: gracePeriod(p, &w.Evict)}
 	var err error
 	if w.Delete {
 		err = e.remove(ctx, p, w.Reason, options)

@@ -136,6 +136,14 @@ func Stopping(why string, bound int) Words {
 	}
 }
 
+// OnNotice explains that a gang will be evicted at the given time.
+func OnNotice(why string, until time.Time) Words {
+	return Words{
+		Summary:  "stopping by " + Clock(until) + ": " + why,
+		Evidence: []string{"The job can save its work until then, and returns to its queue afterward."},
+	}
+}
+
 // retried is the suggested fix when an object cannot be stored.
 const retried = "Retried. Check Muster's CRDs and permissions."
 

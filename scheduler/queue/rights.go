@@ -84,6 +84,16 @@ func (t *Tree) Class(queue string) (class string) {
 	return class
 }
 
+// Notice returns the notice period of a queue, or zero.
+func (t *Tree) Notice(queue string) time.Duration {
+	for at := t.nodes[queue]; at != nil; at = at.parent {
+		if at.Notice != nil {
+			return *at.Notice
+		}
+	}
+	return 0
+}
+
 // allowsLent reports whether the gangs of a queue may use lent capacity.
 func (n *node) allowsLent() bool {
 	for at := n; at != nil; at = at.parent {

@@ -54,6 +54,8 @@ type Spec struct {
 	// not set, the value of the parent applies.
 	Class      string `json:"class,omitempty"`
 	AllowsLent *bool  `json:"allowsLent,omitempty"`
+	// Notice is the time that the queue's gangs get before they are preempted. If it is nil, the parent's period applies.
+	Notice *time.Duration `json:"notice,omitempty"`
 	// Closed is true if the queue starts no new gangs.
 	Closed bool `json:"closed,omitempty"`
 	// Namespaces lists the namespaces that may use the queue. If it is empty, the parent's list applies, and a

@@ -83,7 +83,7 @@ func lastCheckpoint(annotations map[string]string) (at time.Time, fault string) 
 
 // settingsIgnored returns notes about the annotations of a gang or pod that have no effect.
 func settingsIgnored(annotations map[string]string) []string {
-	notes := v1alpha1.UnknownAnnotations(annotations)
+	notes := append(v1alpha1.UnknownAnnotations(annotations), checkpointSignalNotes(annotations)...)
 	if _, fault := lastCheckpoint(annotations); fault != "" {
 		notes = append(notes, fault)
 	}

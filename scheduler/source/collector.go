@@ -347,6 +347,7 @@ func (c *collector) endPod(p *pod, last *v1.Pod) {
 	c.uncountPod(p)
 	c.trackClaims(p, nil)
 	c.recordNodeGroups(p, nil)
+	c.warnOfEarlyExit(last)
 	how := end(last, p.deletion)
 	if p.emitted != nil {
 		c.emit(core.PodGone{ID: podID(p.obj), End: how})

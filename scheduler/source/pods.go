@@ -39,6 +39,7 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		} else if hash := p.Labels[podTemplateHash]; by != nil && by.Kind == "ReplicaSet" && hash != "" {
 			e.Member.Deployment, e.Member.Template = cmp.Or(deploymentOf(p, by.Name), by.Name), hash
 		}
+		readEvictionNotice(p, e.Member)
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {
 			e.Member.Bound = changedAt(p, v1.PodScheduled, v1.ConditionTrue)

@@ -123,7 +123,7 @@ func readQueue(q *volcano.Queue, s *queue.Spec) error {
 		}
 		s.MaxPriority = &n
 	}
-	err := readGrants(q.Annotations, s)
+	err := cmp.Or(readGrants(q.Annotations, s), readNoticePeriod(q.Annotations, s))
 	if err != nil {
 		return err
 	}

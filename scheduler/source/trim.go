@@ -44,11 +44,13 @@ func TrimPod(obj any) (any, error) {
 	return p, nil
 }
 
-// trimContainers reduces containers and their statuses to the fields that affect capacity, including the resources that
+// trimContainers reduces containers and their statuses to the fields that affect capacity and evictions, including the resources that
 // the kubelet has allocated.
 func trimContainers(all []v1.Container, statuses []v1.ContainerStatus) {
 	for i, c := range all {
-		all[i] = v1.Container{Name: c.Name, Image: c.Image, Resources: c.Resources, RestartPolicy: c.RestartPolicy, Ports: c.Ports}
+		all[i] = v1.Container{
+			Name: c.Name, Image: c.Image, Resources: c.Resources, RestartPolicy: c.RestartPolicy, Ports: c.Ports, Lifecycle: c.Lifecycle,
+		}
 	}
 	for i, s := range statuses {
 		statuses[i] = v1.ContainerStatus{Name: s.Name, Resources: s.Resources, AllocatedResources: s.AllocatedResources}

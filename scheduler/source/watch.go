@@ -273,6 +273,8 @@ func (s *Source) run(e task) {
 			names := s.schedulersOf(ctx, e)
 			s.step(func(c *collector) { c.schedulersNamed(e.gang, names) })
 		})
+	case exitedOnNotice:
+		s.recordNotice(e.notice, "ExitedDuringNotice")
 	case notice:
 		s.recordNotice(e, "SettingIgnored")
 	case leftAlone:

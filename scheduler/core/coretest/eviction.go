@@ -46,6 +46,15 @@ func (w *World) evictLate(id gang.PodID) {
 	}
 }
 
+func (w *World) setNotice(d core.SetNotice) {
+	w.send("evict/"+string(d.Pod), func() {
+		if mem := w.Members[d.Pod]; mem != nil {
+			mem.Notice, mem.Checkpointed = d.Notice, mem.Checkpointed && !d.Notice.IsZero()
+			w.SendPod(d.Pod)
+		}
+	})
+}
+
 // IsEvicting reports whether an eviction of a member is in progress.
 func (w *World) IsEvicting(id gang.PodID) bool { return w.evictions[id] != nil }
 

@@ -69,6 +69,8 @@ func (w *World) execute(d core.Decision) {
 		w.check(d)
 	case core.Evict:
 		w.evict(d)
+	case core.SetNotice:
+		w.setNotice(d)
 	case core.CancelEviction:
 		delete(w.evictions, d.Pod)
 	case core.RequestCapacity:

@@ -1,0 +1,271 @@
+package core
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// If the queue of a victim grants a notice period, a preemption first announces the eviction. The victim is evicted when
+// it reports a checkpoint or the period ends. The notice is withdrawn when no preemption needs the victim's capacity.
+//
+// Notices are stored on the pods. The eviction of a whole gang is stored only when its notice ends.
+
+// Notice announces the eviction of a member. The zero value means that there is no notice.
+type Notice struct {
+	Given time.Time `json:"given"`
+	Until time.Time `json:"until"`
+	// Whole is true if the member is evicted with its whole gang.
+	Whole  bool   `json:"whole,omitempty"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// IsZero reports whether there is no notice.
+func (n Notice) IsZero() bool { return n.Until.IsZero() }
+
+// SetNotice stores a notice on a pod, or removes it if Notice is zero. A later Evict of the pod replaces the decision.
+type SetNotice struct {
+	Gang   gang.ID
+	Pod    gang.PodID
+	Notice Notice
+}
+
+func (SetNotice) isDecision() {}
+
+const (
+	// graceAfterNotice limits the termination grace period of a pod whose notice has ended.
+	graceAfterNotice = 30 * time.Second
+	// adoptionTime is how long a new leader keeps notices that no preemption needs, beyond the delay of its first search.
+	// Preemptions are not stored, so the waiting gangs must first find their victims again.
+	adoptionTime = 15 * time.Second
+)
+
+// notices tracks the gangs that have members with a notice.
+type notices struct {
+	gangs map[gang.ID]bool
+	// keptUntil is the time until which the notices of a previous leader are kept.
+	keptUntil time.Time
+}
+
+// isOnNotice reports whether a member has a notice and has not been evicted yet.
+func (mem *member) isOnNotice() bool { return !mem.notice.IsZero() && mem.runs() && !mem.evicting }
+
+// noticePeriod returns the notice period that a gang's queue grants.
+func (m *Machine) noticePeriod(g *group) time.Duration {
+	return m.queues.Notice(m.queues.ChargedTo(g.decl.ID))
+}
+
+// giveNotice announces the eviction of a victim. A single member that drains when it is deleted, such as a Spark
+// executor, gets the period as its termination grace period instead.
+func (m *Machine) giveNotice(g *group, u *preemption.Unit, why string) {
+	period := m.noticePeriod(g)
+	n := Notice{Given: m.now.Truncate(time.Second), Until: m.now.Add(period).Round(time.Second), Whole: u.Whole, Reason: why}
+	switch mem := m.members[u.Pods[0].ID]; {
+	case u.Whole:
+		m.giveGangNotice(g, n)
+	case mem.Drains:
+		mem.notice, mem.evicting, mem.deleting = n, true, true
+		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: period, Drain: true})
+	default:
+		m.setNotice(mem, n)
+	}
+}
+
+func (m *Machine) giveGangNotice(g *group, n Notice) {
+	m.beginEviction(g, n.Reason)
+	g.eviction.notice, m.notices.gangs[g.decl.ID] = n, true
+	for _, mem := range g.order {
+		if mem.runs() && !mem.evicting && !(mem.notice.Whole && mem.notice.Until.Equal(n.Until)) {
+			m.setNotice(mem, n)
+		}
+	}
+	m.touch(g)
+}
+
+func (m *Machine) setNotice(mem *member, n Notice) {
+	if mem.notice = n; !n.IsZero() {
+		m.notices.gangs[mem.Gang] = true
+	}
+	m.decide(SetNotice{Gang: mem.Gang, Pod: mem.ID, Notice: n})
+	m.reviewed[mem.Gang], m.nothingToOffer = true, false
+}
+
+// noteStoredNotice handles the notice that a pod has. A new leader adopts it, and a running leader removes a notice that
+// it did not give.
+func (m *Machine) noteStoredNotice(mem *member, t *Member) {
+	mem.Checkpointed, mem.ReportsCheckpoint = t.Checkpointed, t.ReportsCheckpoint
+	switch {
+	case !m.synced:
+		if mem.notice = t.Notice; !t.Notice.IsZero() {
+			m.notices.gangs[mem.Gang] = true
+		}
+	case !t.Notice.IsZero() && mem.notice.IsZero() && !mem.evicting && mem.runs():
+		m.setNotice(mem, Notice{})
+	}
+	m.recheckNotices(mem.Gang)
+}
+
+// recheckNotices makes the step review the notices of a gang.
+func (m *Machine) recheckNotices(id gang.ID) {
+	m.nothingToOffer = m.nothingToOffer && !m.notices.gangs[id]
+}
+
+// reviewNotices evicts the victims whose notice has ended, and withdraws the notices that are no longer needed.
+func (m *Machine) reviewNotices() {
+	if len(m.notices.gangs) == 0 {
+		return
+	}
+	for _, id := range ordered.Keys(m.notices.gangs) {
+		g := m.groups[id]
+		if g == nil || !g.isOnNotice() && (g.phase == Leaving || !slices.ContainsFunc(g.order, (*member).isOnNotice)) {
+			delete(m.notices.gangs, id)
+			continue
+		}
+		if g.isOnNotice() {
+			m.reviewGangNotice(g)
+			continue
+		}
+		saved := g.savedAt()
+		for _, mem := range g.order {
+			if mem.isOnNotice() {
+				m.reviewMemberNotice(g, mem, saved)
+			}
+		}
+	}
+	m.settle()
+}
+
+// isOnNotice reports whether the whole gang has a notice that has not ended.
+func (g *group) isOnNotice() bool { return g.phase == Leaving && !g.eviction.notice.IsZero() }
+
+func (m *Machine) reviewGangNotice(g *group) {
+	n := g.eviction.notice
+	needed := slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool {
+		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
+	})
+	switch {
+	case !g.runs(), needed && (!n.Until.After(m.now) || !g.savedAt().Before(n.Given) || g.hasCheckpointed()):
+		g.eviction.notice = Notice{}
+		m.touch(g)
+	case needed:
+		m.alarmAt(g, n.Until)
+	case m.notices.keptUntil.After(m.now):
+		m.alarmAt(g, m.notices.keptUntil)
+	case !g.inFlight():
+		m.withdrawNotices(g)
+		g.phase, g.epoch, g.eviction, g.needsQuota = Started, m.nextEpoch(), gangEviction{}, true
+		m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
+		m.restoreWithin(g, m.memberTimeout(g))
+		m.touch(g)
+	}
+}
+
+// hasCheckpointed reports whether some running members report checkpoints through their readiness, and all of them have.
+func (g *group) hasCheckpointed() bool {
+	return slices.ContainsFunc(g.order, func(mem *member) bool { return mem.Checkpointed }) &&
+		!slices.ContainsFunc(g.order, func(mem *member) bool { return mem.runs() && mem.ReportsCheckpoint && !mem.Checkpointed })
+}
+
+func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
+	pre, slot := m.preemptions.Evicts(mem.ID), m.book.ClaimedBy(mem.ID)
+	if pre == nil {
+		pre = m.preemptions.CountsOn(mem.ID, nil)
+	}
+	switch n := mem.notice; {
+	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil.After(m.now):
+		m.preemptions.Drop(mem.ID)
+		m.setNotice(mem, Notice{})
+	case pre == nil:
+		m.alarmAt(g, m.notices.keptUntil)
+	case n.Until.After(m.now) && saved.Before(n.Given) && !mem.Checkpointed:
+		m.alarmAt(g, n.Until)
+	default:
+		pre.Departing[mem.ID] = true
+		m.evictMember(mem, n.Reason, time.Time{})
+	}
+}
+
+func (m *Machine) withdrawNotices(g *group) {
+	for _, mem := range g.order {
+		if mem.isOnNotice() {
+			m.preemptions.Drop(mem.ID)
+			m.setNotice(mem, Notice{})
+		}
+	}
+}
+
+// podsOnNotice returns the members that have a notice and have not been evicted yet, in unspecified order.
+func (m *Machine) podsOnNotice() (pods []gang.PodID) {
+	for id := range m.notices.gangs {
+		if g := m.groups[id]; g != nil {
+			for _, mem := range g.order {
+				if mem.isOnNotice() {
+					pods = append(pods, mem.ID)
+				}
+			}
+		}
+	}
+	return pods
+}
+
+// budgetsAfterNotices returns the evictions that disruption budgets allow in addition to the announced ones. Budgets apply
+// when a notice is given and not when it ends, so that a tenant cannot extend the period with a budget.
+func (m *Machine) budgetsAfterNotices() map[string]int {
+	pods := m.podsOnNotice()
+	if len(pods) == 0 {
+		return m.budgets
+	}
+	left := maps.Clone(m.budgets)
+	for _, id := range pods {
+		for _, name := range m.members[id].Budgets {
+			left[name] = max(left[name]-1, 0)
+		}
+	}
+	return left
+}
+
+// noticesEnd returns the end of the last notice that a preemption waits for, or the zero time.
+func (m *Machine) noticesEnd(pre *preemption.Preemption) (end time.Time) {
+	for id := range pre.Departing {
+		if mem := m.members[id]; mem != nil {
+			end = latest(end, mem.notice.Until)
+		}
+	}
+	return end
+}
+
+// awaitNotices starts the timeout of each preemption at the end of its notices.
+func (m *Machine) awaitNotices() {
+	for _, pre := range m.preemptions {
+		if end, g := m.noticesEnd(pre), m.groups[pre.For]; end.After(m.now) && g != nil && g.preempts == pre {
+			pre.Until = latest(pre.Until, end.Add(m.evictionLimits(pre.Kind).Timeout))
+			g.pace[pre.Kind].Next = pre.Until
+		}
+	}
+}
+
+// describeNotices returns notes on the notices that a gang waits for, and on the notices of its optional members.
+func (m *Machine) describeNotices(g *group) (notes []string) {
+	if g.preempts != nil {
+		if end := m.noticesEnd(g.preempts); end.After(m.now) {
+			notes = append(notes, "The preempted pods can save their work until "+gang.Clock(end)+".")
+		}
+	}
+	if !m.notices.gangs[g.decl.ID] || g.phase != Started {
+		return notes
+	}
+	count, end := 0, time.Time{}
+	for _, mem := range g.order {
+		if mem.isOnNotice() {
+			count, end = count+1, latest(end, mem.notice.Until)
+		}
+	}
+	if count > 0 {
+		notes = append(notes, gang.Count(count, "")+" above the minimum will be preempted by "+gang.Clock(end)+".")
+	}
+	return notes
+}

@@ -1,0 +1,73 @@
+package source
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	v1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// maxNoticePeriod bounds the time for which a preemptor's capacity stays reserved.
+const maxNoticePeriod = time.Hour
+
+// readNoticePeriod reads the notice period of a Queue.
+func readNoticePeriod(annotations map[string]string, s *queue.Spec) error {
+	text, isSet := annotations[v1alpha1.QueueNoticeAnnotation]
+	if !isSet {
+		return nil
+	}
+	period, err := timespan.ParseOrZero(text)
+	if err != nil || period > maxNoticePeriod {
+		return fmt.Errorf("the annotation %s=%.64q is not a duration of at most 1h; use a value such as 5m", v1alpha1.QueueNoticeAnnotation, text)
+	}
+	s.Notice = &period
+	return nil
+}
+
+// evictionNotice returns the notice in a pod's status. Tenants cannot write the status.
+func evictionNotice(p *v1.Pod) core.Notice {
+	for _, c := range p.Status.Conditions {
+		if c.Type == v1alpha1.NoticePodCondition && c.Status == v1.ConditionTrue {
+			return core.Notice{
+				Given: c.LastTransitionTime.Time, Until: c.LastProbeTime.Time, Whole: c.Reason == v1alpha1.NoticeForGang, Reason: c.Message,
+			}
+		}
+	}
+	return core.Notice{}
+}
+
+// readEvictionNotice sets the fields of a member that concern preemption with notice.
+func readEvictionNotice(p *v1.Pod, m *core.Member) {
+	m.Notice = evictionNotice(p)
+	m.ReportsCheckpoint = p.Annotations[v1alpha1.CheckpointSignalAnnotation] == v1alpha1.CheckpointByReadiness
+	m.Checkpointed = m.ReportsCheckpoint && !m.Notice.IsZero() && !ready(p)
+	// Spark adds the hook if spark.decommission.enabled is set.
+	m.Drains = m.Role == RoleExecutor &&
+		slices.ContainsFunc(p.Spec.Containers, func(c v1.Container) bool { return c.Lifecycle != nil && c.Lifecycle.PreStop != nil })
+}
+
+// checkpointSignalNotes returns a warning about an invalid checkpoint signal.
+func checkpointSignalNotes(annotations map[string]string) []string {
+	if text, isSet := annotations[v1alpha1.CheckpointSignalAnnotation]; isSet && text != v1alpha1.CheckpointByReadiness {
+		return []string{fmt.Sprintf("annotation %s=%.64q has no effect; set it to %s",
+			v1alpha1.CheckpointSignalAnnotation, text, v1alpha1.CheckpointByReadiness)}
+	}
+	return nil
+}
+
+// exitedOnNotice is a request for an event about a pod that succeeded after it got a notice.
+type exitedOnNotice struct{ notice }
+
+// warnOfEarlyExit reports a pod that exited with code 0 after a notice, because its job may count as complete.
+func (c *collector) warnOfEarlyExit(p *v1.Pod) {
+	if p.Status.Phase == v1.PodSucceeded && !evictionNotice(p).IsZero() {
+		c.request(exitedOnNotice{notice{about: workloadOf(p).owner, note: "Pod " + p.Name + " exited with code 0 after a preemption notice, " +
+			"so it counts as complete. To run again, a program must keep running until it is evicted, and then exit with another code."}})
+	}
+}
