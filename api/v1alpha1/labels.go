@@ -28,7 +28,7 @@ const (
 	//
 	// Set by Muster on: pod.
 	EvictAtAnnotation = "muster.sh/evict-at"
-	// CheckpointSignalAnnotation, with the value "readiness", lets a pod report a checkpoint during a preemption notice by
+	// CheckpointSignalAnnotation selects how a pod reports a checkpoint during a preemption notice. With "readiness", it does so by
 	// failing its readiness probe.
 	//
 	// Set on: pod.

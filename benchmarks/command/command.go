@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/benchmarks/colocation"
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/fairness"
+	"muster.sh/muster/benchmarks/flavors"
 	"muster.sh/muster/benchmarks/fleet"
 	"muster.sh/muster/benchmarks/floor"
 	"muster.sh/muster/benchmarks/fragmentation"
@@ -38,6 +39,7 @@ the API server's audit log and the CPU time of every process.`,
 	}
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
+		flavors.NewCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
 		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand())
 	return root

@@ -109,10 +109,9 @@ func (m *Machine) backfill(first *group) bool {
 			m.turn.Stop(e.Queue)
 			continue
 		}
-		if m.startInAnyPool(g, func() bool { g.checks.notBackfilledIn = backfillState{}; return r.tryStart(g, e) }) {
+		if r.tryAllPools(g, e) {
 			continue
 		}
-		m.awaitBestPools(g)
 		lacks := m.requestQuota(g, e)
 		if m.noteQuota(g, lacks); m.skipIfInadmissible(g) {
 			continue
@@ -175,6 +174,22 @@ type backfillRound struct {
 	future *booking.Future
 }
 
+// tryAllPools backfills a gang that has a choice of pools, or else assigns it to the pools that are best to wait for. It
+// reports whether the gang has started.
+func (p *backfillRound) tryAllPools(g *group, e queue.Entry) bool {
+	if g.checks.notBackfilledIn != p.m.backfillState() {
+		try := func() bool {
+			defer func() { g.checks.notBackfilledIn = backfillState{} }() // The result is valid only for these pools.
+			return p.tryStart(g, e)
+		}
+		if p.m.startInAnyPool(g, try) {
+			return true
+		}
+	}
+	p.m.awaitBestPools(g)
+	return false
+}
+
 // tryStart starts a gang if it can be backfilled, and reports whether it did.
 func (p *backfillRound) tryStart(g *group, e queue.Entry) bool {
 	m, n := p.m, p.m.need(g)
@@ -182,10 +197,14 @@ func (p *backfillRound) tryStart(g *group, e queue.Entry) bool {
 	if g.awaitsReturns() || !g.retryAt.IsZero() || g.checks.notBackfilledIn == now {
 		return false
 	}
+	r := m.request(g, n)
+	if m.lacksPoolCapacity(&r.Request) {
+		g.checks.notBackfilledIn = now
+		return false
+	}
 	if !m.queues.LeavesQuota(m.queueOf(p.first), p.demand, e.Queue, m.demand(g, n)) {
 		return false // even if g would end in time: the first waiting gang would be left without quota and lose its position
 	}
-	r := m.request(g, n)
 	if shares, onForecast := p.placeBesideBooked(g, n, r); shares != nil && m.startOn(g, r.slots(g, n, shares)) == nil {
 		if onForecast {
 			m.noteBackfilled(g)

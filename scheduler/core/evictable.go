@@ -77,7 +77,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	lossOf := func(other *group) queue.Loss {
 		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: m.queueEntry(other).Priority, Late: m.holdsUp(other, g)}
 	}
-	paused := m.isInCyclePause(g)
+	paused, mayHelp := m.isInCyclePause(g), m.sharesFlavors(g, &q.Request)
 	mayLose := func(other *group) bool {
 		l := lossOf(other)
 		if paused && l.Queue != e.Queue {
@@ -88,7 +88,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		}
 		return !rights.RulesOut(l)
 	}
-	for v := range m.evictable(func(other *group) bool { return other != g && m.isStable(other) && mayLose(other) }) {
+	for v := range m.evictable(func(other *group) bool { return other != g && m.isStable(other) && mayHelp(other) && mayLose(other) }) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
 		v.Loss.Confined = confined.isSharedBy(other)

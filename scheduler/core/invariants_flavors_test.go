@@ -86,8 +86,8 @@ func (m *Machine) PoolAllows(id gang.PodID, n *cluster.Node) bool {
 	mem := m.members[id]
 	g := m.groups[mem.Gang]
 	pools := m.options(g, partOf(mem.Role, &mem.Shape, false), &mem.Shape)
-	return len(pools) == 0 || slices.ContainsFunc(pools, func(p gang.Pool) bool { return p.Has(n.Flavor, n.GPUModel) }) &&
-		m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: n.Quota(mem.Shape.Request)}) == nil
+	return (len(pools) == 0 || slices.ContainsFunc(pools, func(p gang.Pool) bool { return p.Has(n.Flavor, n.GPUModel) })) &&
+		(!g.needsQuota || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: n.Quota(mem.Shape.Request)}) == nil)
 }
 
 // inSomePool reports whether a condition holds for the gang's assignment, or for any other assignment.

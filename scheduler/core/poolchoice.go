@@ -6,6 +6,7 @@ import (
 
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -245,3 +246,28 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 }
 
 func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.Pool == *b.Shape.Pool }
+
+// sharesFlavors returns a test for the gangs whose eviction might help a request of g. Gangs in other flavors help only
+// by freeing plain quota, or by ending a conflict with pod affinity.
+func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool {
+	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }) ||
+		g.isVetoed() || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: m.claim(g).sum()}) != nil {
+		return func(*group) bool { return true }
+	}
+	return func(other *group) bool {
+		return m.reserving[other.decl.ID] || slices.ContainsFunc(m.book.Holding(other.decl.ID).Slots, func(s *ledger.Slot) bool {
+			n := m.book.Node(s.Node)
+			return n != nil && slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Pool.Flavor == n.Flavor })
+		})
+	}
+}
+
+// lacksPoolCapacity reports whether a pool is too full for a request. It is much cheaper than a failed plan.
+func (m *Machine) lacksPoolCapacity(r *planner.Request) bool {
+	for i := range r.Wants {
+		if pool := r.Wants[i].Shape.Pool; pool != nil && !m.mightFitNow(&choice{wants: r.Wants[i : i+1]}, *pool) {
+			return true
+		}
+	}
+	return false
+}

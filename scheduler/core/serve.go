@@ -118,8 +118,8 @@ func (m *Machine) updateSlots(g *group) {
 	m.refillMinimum(g)
 	missing := m.need(g)
 	m.setListed(m.belowMinimum, g, !missing.empty())
-	if m.usesPools(g) { // A replacement can run in another flavor than the member that the queue admitted.
-		wants, _ := m.wants(g, missing)
+	if !missing.empty() && m.usesPools(g) { // A replacement can run in another flavor than the member that the queue admitted.
+		wants, _ := m.wants(g, need{members: m.heldWithoutSlot(g), expected: missing.expected})
 		g.needsQuota = g.needsQuota || slices.ContainsFunc(wants, func(w planner.Want) bool { return w.Shape.Pool != nil })
 	}
 	m.setListed(m.withUnplaced, g, len(m.heldWithoutSlot(g)) > 0)

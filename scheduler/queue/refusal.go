@@ -107,7 +107,7 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 	if asked <= 0 {
 		return nil
 	}
-	r := &Refusal{Queue: n.Name, Resource: name, Asked: asked, at: n, version: n.version}
+	var r Refusal // Most requests are not refused, so the result is allocated last.
 	used, committed := would.used.All.Get(name), would.committed.Get(name)
 	grows := committed > has.committed.Get(name)
 	limit, limited := n.Capability.Get(name)
@@ -124,7 +124,8 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 	default:
 		return nil
 	}
-	return r
+	r.Queue, r.Resource, r.Asked, r.at, r.version = n.Name, name, asked, n, n.version
+	return new(r)
 }
 
 // guaranteeMayFallIdle reports whether terminating victims may be using their queue's guaranteed capacity. That

@@ -18,6 +18,12 @@ func TestMicroservicesOpen(t *testing.T) {
 		*ms.Spec.Rollout, *ms.Spec.Rollout.Check, ms.Status, *ms.Status.Rollout)
 }
 
+func TestFlavorsOpen(t *testing.T) {
+	var f v1alpha1.Flavor
+	requireRoundTrip(t, "testdata/flavor/v1alpha1.yaml", &f)
+	requireEveryField(t, f.Spec)
+}
+
 func TestAlertRulesOpen(t *testing.T) {
 	var ar v1alpha1.AlertRule
 	requireRoundTrip(t, "testdata/alertrule/v1alpha1.yaml", &ar)
