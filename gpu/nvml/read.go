@@ -123,12 +123,18 @@ func (l *library) read(lib nvml.Interface) (*gpureport.Report, map[string]nvml.D
 	devices := map[string]nvml.Device{}
 	for i := range count {
 		handle, ret := lib.DeviceGetHandleByIndex(i)
+		if ret == nvml.ERROR_GPU_IS_LOST {
+			r.Lost = append(r.Lost, i)
+		}
 		if ret != nvml.SUCCESS {
 			r.Problem = fmt.Sprintf("GPU %d can't be read: %s", i, ret.String()) // continue with the other GPUs
 			continue
 		}
 		gpu := describeGPU(handle, i)
 		if gpu.UUID == "" {
+			if _, ret := handle.GetUUID(); ret == nvml.ERROR_GPU_IS_LOST {
+				r.Lost = append(r.Lost, i)
+			}
 			r.Problem = fmt.Sprintf("GPU %d has no UUID: %s", i, gpu.Problem)
 			continue
 		}

@@ -205,7 +205,7 @@ func (w *watcher) addMissing(found *gpureport.Report) *gpureport.Report {
 		if gpu.Address != "" && !exists(filepath.Join(w.root, "sys/bus/pci/devices", gpu.Address)) {
 			continue
 		}
-		w.record(gpu.UUID).RecordCheck(gpuhealth.Check{Problem: problem})
+		w.record(gpu.UUID).RecordCheck(gpuhealth.Check{Problem: problem, Lost: slices.Contains(found.Lost, gpu.Index)})
 		found.GPUs = append(found.GPUs, gpu)
 	}
 	if found.CDI == nil {

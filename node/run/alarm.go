@@ -81,11 +81,7 @@ func (a *healthReporter) report(ctx context.Context, gpus []devices.GPU, held ku
 		a.known[id] = now
 	}
 	for _, g := range gpus {
-		ids := []string{g.UUID}
-		for _, part := range g.Parts {
-			ids = append(ids, part.UUID)
-		}
-		compare(fmt.Sprint("GPU ", g.Index), g.UUID, g.Health, ids)
+		compare(fmt.Sprint("GPU ", g.Index), g.UUID, g.Health, deviceIDs(g))
 		for _, part := range g.Parts {
 			if g.Health.Usable() { // otherwise the GPU's event covers its MIG devices
 				compare(fmt.Sprintf("%s of GPU %d", part.Profile, g.Index), part.UUID, part.Health, []string{part.UUID})

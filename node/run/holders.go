@@ -9,6 +9,7 @@ import (
 
 	"muster.sh/muster/gpu"
 	"muster.sh/muster/gpu/metrics"
+	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpureport"
 	"muster.sh/muster/internal/host/kubelet"
 )
@@ -69,4 +70,13 @@ func podsOf(held kubelet.Holdings, ids []string) []types.NamespacedName {
 		}
 	}
 	return pods
+}
+
+// deviceIDs returns the UUIDs of a GPU and of its MIG devices.
+func deviceIDs(g devices.GPU) []string {
+	ids := []string{g.UUID}
+	for _, part := range g.Parts {
+		ids = append(ids, part.UUID)
+	}
+	return ids
 }

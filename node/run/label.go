@@ -12,12 +12,13 @@ import (
 	corev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 
 	"muster.sh/muster/gpu"
+	"muster.sh/muster/internal/kube/nodeeviction"
 )
 
 // labelCacheTTL is the time for which the node's labels are cached.
 const labelCacheTTL = 5 * time.Minute
 
-// ownNode reads and writes the labels of the node that muster-node runs on.
+// ownNode reads and writes the labels and eviction requests of the node that muster-node runs on.
 type ownNode struct {
 	nodes corev1.NodeInterface
 	name  string
@@ -25,8 +26,13 @@ type ownNode struct {
 }
 
 type reading struct {
-	labels map[string]string
-	at     time.Time
+	labels    map[string]string
+	evictions nodeeviction.Requests
+	at        time.Time
+}
+
+func (n *ownNode) remember(node *metav1.ObjectMeta) {
+	n.known.Store(&reading{node.Labels, nodeeviction.Read(node.Annotations), time.Now()})
 }
 
 // Known returns the cached labels, or nil if they were never read.
@@ -46,7 +52,7 @@ func (n *ownNode) Labels(ctx context.Context) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the node's labels: %w", err)
 	}
-	n.known.Store(&reading{node.Labels, time.Now()})
+	n.remember(&node.ObjectMeta)
 	return node.Labels, nil
 }
 
@@ -68,7 +74,7 @@ func (n *ownNode) Label(ctx context.Context, want map[string]string) error {
 	if err != nil {
 		return fmt.Errorf("label the node: %w", err)
 	}
-	n.known.Store(&reading{node.Labels, time.Now()})
+	n.remember(&node.ObjectMeta)
 	return nil
 }
 

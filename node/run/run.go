@@ -134,10 +134,11 @@ func (d *daemon) publish(ctx context.Context, now *state) error {
 	d.held.Store(&held)
 	eventErr := d.health.report(ctx, now.machine.GPUs, held)
 	wrote, err := d.publisher.Publish(ctx, zones.Topology(d.Node, now.machine, d.policies, held))
+	evictionErr := d.node.RequestEvictions(ctx, d.health.server.CoreV1(), podsToEvict(now.machine.GPUs, held))
 	if wrote {
 		d.Log.Debug("zones published", "pods", len(held.Pods))
 	}
-	return errors.Join(labelErr, eventErr, err)
+	return errors.Join(labelErr, eventErr, evictionErr, err)
 }
 
 // readPolicies rereads the kubelet's configuration if the kubelet has restarted. The configuration cannot change

@@ -8,12 +8,10 @@ import (
 	"time"
 
 	v1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/pod/podclass"
@@ -37,8 +35,6 @@ const (
 	classDelay, classResync = 50 * time.Millisecond, 10 * time.Second
 	// classBatch limits the time that one query takes from the decision loop.
 	classBatch = 1000
-	// lentGraceSeconds limits how long an evicted pod can keep the memory of a service.
-	lentGraceSeconds = 30
 )
 
 func (e *Effects) runColocation(ctx context.Context) {
@@ -107,14 +103,6 @@ func (e *Effects) returnLentCapacity(ctx context.Context) {
 		}
 		reason := fmt.Sprintf("node %s has taken back lent capacity, because its other pods need the %s",
 			p.Spec.NodeName, resource.Nouns(string(lacking)))
-		err := e.evictions.remove(ctx, p, reason, metav1.DeleteOptions{
-			Preconditions:      metav1.NewUIDPreconditions(string(p.UID)),
-			GracePeriodSeconds: ptr.To(min(ptr.Deref(p.Spec.TerminationGracePeriodSeconds, lentGraceSeconds), lentGraceSeconds)),
-		})
-		if err == nil {
-			e.evictions.recordEviction(ctx, p, reason)
-		} else if !apierrors.IsNotFound(err) && ctx.Err() == nil {
-			klog.FromContext(ctx).Error(err, "Cannot evict a pod from lent capacity", "pod", klog.KObj(p))
-		}
+		e.evictForNode(ctx, p, reason)
 	}
 }

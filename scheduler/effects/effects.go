@@ -16,11 +16,13 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/klog/v2"
 	"k8s.io/utils/clock"
 
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -56,6 +58,8 @@ type Config struct {
 	ExpectedPod func(id gang.ID, role string) *v1.Pod
 	// Colocation is nil unless workload classes are enabled.
 	Colocation *Colocation
+	// NodeEvictions returns the pods that node daemons ask to evict. It can be nil.
+	NodeEvictions func() map[gang.PodID]nodeeviction.Reason
 	// Autoscaling configures how cluster autoscalers are notified of gangs that lack capacity.
 	Autoscaling Autoscaling
 	Clock       clock.WithTicker
@@ -201,6 +205,9 @@ func (e *Effects) Run(ctx context.Context) {
 	}
 	if e.cfg.Colocation != nil {
 		running.Go(func() { e.runColocation(ctx) })
+	}
+	if e.cfg.NodeEvictions != nil {
+		running.Go(func() { wait.UntilWithContext(ctx, e.evictReportedPods, time.Second) })
 	}
 	drain(ctx, e.queue, workers, e.next)
 	running.Wait()

@@ -37,6 +37,8 @@ type API struct {
 	PodsOf func(namespace, kind, name string) ([]gang.PodID, []gang.ID)
 	// PrePull returns the progress of a gang's image pre-pull, or nil if the gang has none. PrePull may be nil.
 	PrePull func(gang.ID) *v1.PrePull
+	// Quarantine returns why a node is quarantined, or "". Quarantine may be nil.
+	Quarantine func(node string) string
 	// Admits reports whether the caller is within the rate limit.
 	Admits func(r *http.Request) bool
 

@@ -28,7 +28,7 @@ func (a *API) Nodes(r *http.Request) (*v1.NodeList, error) {
 	}
 	sees := a.accessChecker(r)
 	for i := range records {
-		n, err := nodeOf(&records[i], sees)
+		n, err := a.nodeOf(&records[i], sees)
 		if err != nil {
 			return nil, err
 		}
@@ -50,12 +50,18 @@ func (a *API) Node(r *http.Request) (*v1.Node, error) {
 	if !found {
 		return nil, &v1.Problem{Title: "node " + name + " not found", Status: http.StatusNotFound, Detail: "list nodes with: kubectl get nodes"}
 	}
-	n, err := nodeOf(&record, a.accessChecker(r))
+	n, err := a.nodeOf(&record, a.accessChecker(r))
 	return &n, err
 }
 
-func nodeOf(r *core.NodeRecord, sees func(namespace string) (bool, error)) (v1.Node, error) {
+func (a *API) nodeOf(r *core.NodeRecord, sees func(namespace string) (bool, error)) (v1.Node, error) {
 	n := v1.Node{Name: r.Name, State: stateOf(r), GPU: modelOf(r.Labels), Allocatable: amountsOf(r.Allocatable), Free: amountsOf(r.Available)}
+	if a.Quarantine != nil {
+		n.Quarantine = a.Quarantine(r.Name)
+	}
+	if n.Quarantine != "" && n.State == v1.NodeReady {
+		n.State = v1.NodeQuarantined
+	}
 	system := r.Allocatable.Sub(r.Available)
 	var others resource.Vector
 	hidden := 0

@@ -186,6 +186,9 @@ func (c Constraint) Describe() string {
 		}
 		return "not enough " + resource.Noun(name)
 	}
+	if c == tainted+"muster.sh/quarantine" {
+		return "quarantined after job failures"
+	}
 	if key, ok := strings.CutPrefix(string(c), tainted); ok {
 		return "taint " + key + " not tolerated"
 	}

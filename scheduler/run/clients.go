@@ -99,13 +99,14 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 		Client: on.Kubernetes, Dynamic: on.Dynamic, SchedulerName: c.SchedulerName,
 		Post: e.loop.Post, Pod: in.Pod, Ended: in.Ended, Queues: e.queueRecords, Unbound: unbound, Autoscaling: autoscaling(&c.Autoscaling),
 		Learned: e.learned, LearnedIn: learnedIn, ImageNeeds: imageNeeds, ExpectedPod: in.ExpectedPod,
-		Colocation: e.colocation(c.Colocation, in),
+		Colocation: e.colocation(c.Colocation, in), NodeEvictions: in.NodeEvictions,
 	})
 	if err != nil {
 		return err
 	}
 	e.feed, e.writes, e.podsOf, e.uncharged = in, out, in.PodsOf, in.Uncharged
 	e.imagePullStatus = out.ImagePullStatus
+	e.quarantine = in.Quarantine
 	e.pod, e.withNodeGroups, e.expectedShape, e.priority = in.Pod, in.WithNodeGroups, in.ExpectedShape, in.Priority
 	return nil
 }

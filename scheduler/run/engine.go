@@ -62,6 +62,8 @@ type engine struct {
 	podsOf func(namespace, kind, name string) ([]gang.PodID, []gang.ID)
 	// imagePullStatus returns the progress of a gang's image pre-pull, or nil.
 	imagePullStatus func(gang.ID) *v1alpha1.ImagePullStatus
+	// quarantine returns why a node is quarantined, or "".
+	quarantine func(node string) string
 	// uncharged counts pods that are charged to no queue, by namespace.
 	uncharged func() map[string]core.Singles
 	// pod returns a pod in the form that kube-scheduler's plugins would receive, or nil if the pod is unknown.

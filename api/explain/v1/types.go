@@ -403,14 +403,18 @@ const (
 	NodeNotReady = "NotReady"
 	// NodeCordoned means that the node accepts no new pods.
 	NodeCordoned = "Cordoned"
+	// NodeQuarantined means that the node accepts no new pods, because jobs failed on it.
+	NodeQuarantined = "Quarantined"
 )
 
 // Node describes the capacity of a node and the gangs that use it.
 type Node struct {
 	// Name is the node's name.
 	Name string `json:"name"`
-	// State is Ready, NotReady or Cordoned.
+	// State is Ready, NotReady, Cordoned or Quarantined.
 	State string `json:"state"`
+	// Quarantine describes why the node is quarantined. It names no tenants.
+	Quarantine string `json:"quarantine,omitempty"`
 	// GPU is the node's GPU model, taken from a node label.
 	GPU string `json:"gpu,omitempty"`
 	// Allocatable is the capacity that the node provides for pods.

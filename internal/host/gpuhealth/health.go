@@ -29,6 +29,8 @@ type Health struct {
 	State State `json:"state,omitempty"`
 	// Reason explains why the device is not healthy.
 	Reason string `json:"reason,omitempty"`
+	// Lost is true if the GPU has fallen off the bus, so that the programs that use it cannot continue.
+	Lost bool `json:"lost,omitempty"`
 	// XID is the last error that the driver reported. Errors counts the errors by XID.
 	XID    uint64         `json:"xid,omitempty"`
 	Errors map[uint64]int `json:"errors,omitempty"`
@@ -41,6 +43,8 @@ func (h Health) Usable() bool { return h.State != Unhealthy && h.State != Recove
 type Check struct {
 	// Problem describes the query that the GPU failed. It is empty if all queries succeeded.
 	Problem string
+	// Lost is true if the driver reports that the GPU has fallen off the bus.
+	Lost bool
 	// Needs is the recovery action that the driver requests, such as "a reset". It is empty if no action is needed.
 	Needs string
 	// Silent is true if the driver cannot report recovery actions. With such a driver, a health check cannot confirm
@@ -59,6 +63,7 @@ const (
 	// checksToForget is the number of consecutive passed checks after which earlier failures are forgotten. At one
 	// check every five seconds, this takes an hour.
 	checksToForget = 720
+	xidOffTheBus   = 79
 )
 
 // Record is the health history of a GPU or a MIG device.
@@ -79,6 +84,7 @@ func (r *Record) Fail(xid uint64) {
 		counted[known] += n
 	}
 	r.XID, r.Errors = xid, counted
+	r.Lost = r.Lost || xid == xidOffTheBus
 	text, harmless := Explain(xid)
 	switch {
 	case !harmless:
@@ -92,6 +98,7 @@ func (r *Record) Fail(xid uint64) {
 // RecordCheck updates the state with the result of a health check.
 func (r *Record) RecordCheck(c Check) {
 	if !c.Passed() {
+		r.Lost = r.Lost || c.Lost
 		r.markUnhealthy(c.explain(r.cause))
 		return
 	}
@@ -99,7 +106,7 @@ func (r *Record) RecordCheck(c Check) {
 	switch {
 	case r.State == Unhealthy && c.Silent && r.cause != "":
 	case r.State == Unhealthy:
-		r.State, r.passed = Recovering, 1
+		r.State, r.passed, r.Lost = Recovering, 1, false
 	case r.State == Recovering && r.passed < checksToRecover<<(r.failures-1):
 	default:
 		r.State, r.Reason, r.cause = Healthy, "", ""

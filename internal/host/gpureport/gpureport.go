@@ -30,6 +30,8 @@ type Report struct {
 	GPUs    []GPU  `json:"gpus"`
 	// CDI is the CDI spec for the GPUs. The devices in the spec are named by UUID.
 	CDI *cdi.Spec `json:"cdi,omitempty"`
+	// Lost lists the indexes of the GPUs that have fallen off the bus. Other processes read the health of each GPU instead.
+	Lost []int `json:"-"`
 }
 
 // GPU describes one GPU.
