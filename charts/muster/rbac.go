@@ -60,6 +60,9 @@ func OperatorsRules(c *config.OperatorsConfiguration) []rbacv1.PolicyRule {
 	if c.PrePull.Enabled {
 		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsPrePullRules)...)
 	}
+	if c.Quarantine.Enabled {
+		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsQuarantineRules)...)
+	}
 	return rules
 }
 

@@ -45,6 +45,12 @@ func typed() map[string]valueSchema {
 		"colocation.batch.readIOPS":  {"type": "integer", "minimum": 0},
 		"colocation.batch.writeIOPS": {"type": "integer", "minimum": 0},
 
+		"quarantine.minNamespaces": {"type": "integer", "minimum": 2},
+		"quarantine.maxPercent":    {"type": "integer", "minimum": 1, "maximum": 50},
+		"quarantine.window":        matching(`^([0-9]+[hms])+$`),
+		"quarantine.probe.after":   matching(`^([0-9]+[hms])+$`),
+		"quarantine.probe.command": listOf(valueSchema{"type": "string"}),
+
 		"registry.caches": {
 			"type":                 []string{"object", "null"},
 			"additionalProperties": object(map[string]any{"url": matching(`^https?://`), "secretName": anything()}),

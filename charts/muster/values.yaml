@@ -17,6 +17,26 @@ prePull:
   # The maximum number of pulls that the gangs of one queue run at the same time.
   maxPullsPerQueue: 16
 
+# Keep new pods off nodes on which jobs fail. Requires the operators. See docs/admin/bad-nodes.md.
+quarantine:
+  enabled: false
+  # The number of namespaces whose jobs must fail on a node and then run on other nodes. At least 2.
+  minNamespaces: 3
+  # How long a failure counts as evidence.
+  window: 6h
+  # The highest percentage of nodes in quarantine, from 1 to 50. One node is always allowed.
+  maxPercent: 5
+  # The pod that tests a quarantined node. The node is released if the pod succeeds.
+  probe:
+    # The time before each probe. It doubles each time that a released node is quarantined again.
+    after: 30m
+    # The image of the probe. Defaults to Muster's image.
+    image: ""
+    # The default command shows only that the node can start a container. With [], only an administrator releases nodes.
+    command: [muster-operators, --version]
+    # The resource limits of the probe, such as nvidia.com/gpu. Resources that a node lacks are omitted.
+    limits: {}
+
 # The CustomResourceDefinitions (CRDs) for Muster's own kinds, Volcano's Queues and Kubeflow's jobs. The chart does not
 # change CRDs that were installed by other software.
 crds:
@@ -826,4 +846,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-d3d73e03d19b
+valuesDigest: sha256-5926b96c84b4

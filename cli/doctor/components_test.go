@@ -78,7 +78,7 @@ func parse(text string) *unstructured.Unstructured {
 
 // componentChecks leaves out the slow checks of CRDs and RBAC.
 var componentChecks = []string{
-	"Scheduler", "LogStore", "NodeDaemons", "Colocation", "PodSecurity", "Platforms", "GPUs", "VMRuntime", "Storage", "Gateways",
+	"Scheduler", "LogStore", "NodeDaemons", "Colocation", "Quarantine", "PodSecurity", "Platforms", "GPUs", "VMRuntime", "Storage", "Gateways",
 	"LoadBalancers", "SetupJobs", "Ingress", "Monitoring",
 }
 

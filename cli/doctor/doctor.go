@@ -115,6 +115,7 @@ var checks = []struct {
 	{"Visibility", (*examination).visibility},
 	{"NodeDaemons", (*examination).daemons},
 	{"Colocation", (*examination).colocation},
+	{"Quarantine", (*examination).quarantine},
 	{"PodSecurity", (*examination).podSecurity},
 	{"Platforms", (*examination).platforms},
 	{"GPUs", (*examination).gpus},

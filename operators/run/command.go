@@ -45,6 +45,7 @@ restarts them when they fail, and cleans up after them. Controllers:
   lightvm      LightVM of muster.sh/v1alpha1
   alerts       AlertRule of muster.sh/v1alpha1, and the series that relate pods to workloads
   prepull      ImagePull of muster.sh/v1alpha1, if prePull.enabled is set
+  quarantine   taints nodes on which jobs fail, if quarantine.enabled is set
 
 It is configured by a file (apiVersion config.muster.sh/v1alpha1, kind
 OperatorsConfiguration); flags override the file.`,

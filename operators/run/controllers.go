@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/operators/microservice"
 	"muster.sh/muster/operators/notebook"
 	"muster.sh/muster/operators/prepull"
+	"muster.sh/muster/operators/quarantine"
 	"muster.sh/muster/operators/spark"
 	"muster.sh/muster/operators/tensorflow"
 	"muster.sh/muster/operators/view"
@@ -49,8 +50,9 @@ var controllers = map[config.Controller]func(ctrl.Manager, *config.OperatorsConf
 	config.LightVMController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return lightvm.AddToManager(mgr, &c.LightVMs, c.Namespaces)
 	},
-	config.AlertsController:  alerts.AddToManager,
-	config.PrePullController: prepull.AddToManager,
+	config.AlertsController:     alerts.AddToManager,
+	config.PrePullController:    prepull.AddToManager,
+	config.QuarantineController: quarantine.AddToManager,
 }
 
 // requiredKinds lists the custom resources without which a controller cannot start.

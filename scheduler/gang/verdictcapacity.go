@@ -10,6 +10,9 @@ import (
 	"muster.sh/muster/internal/resource"
 )
 
+// quarantined is the constraint for the taint of a node on which jobs have failed.
+const quarantined Constraint = tainted + "muster.sh/quarantine"
+
 // tooBig explains that the gang would not fit even in an empty cluster.
 func (v Verdict) tooBig() Words {
 	w := Words{Evidence: v.found("fit"), Fix: "Ask for fewer or smaller pods, or add nodes."}
@@ -46,6 +49,9 @@ func (v Verdict) tooBig() Words {
 	}
 	if v.RuledOut[Unschedulable]+v.RuledOut[NotReady] > 0 {
 		w.Fix = strings.TrimSuffix(w.Fix, ".") + ", or wait for those that are cordoned or not ready."
+	}
+	if v.RuledOut[quarantined] > 0 {
+		w.Fix += " If the job needs a quarantined node, it waits until the node is released."
 	}
 	return w
 }
@@ -186,7 +192,7 @@ func (c Constraint) Describe() string {
 		}
 		return "not enough " + resource.Noun(name)
 	}
-	if c == tainted+"muster.sh/quarantine" {
+	if c == quarantined {
 		return "quarantined after job failures"
 	}
 	if key, ok := strings.CutPrefix(string(c), tainted); ok {

@@ -49,6 +49,8 @@ type OperatorsConfiguration struct {
 	Alerts Alerts `json:"alerts,omitzero"`
 	// PrePull configures the ImagePull controller.
 	PrePull ImagePulls `json:"prePull,omitzero"`
+	// Quarantine configures the quarantine of nodes on which jobs fail.
+	Quarantine Quarantine `json:"quarantine,omitzero"`
 }
 
 // Controller is the name of a controller.
@@ -72,12 +74,14 @@ const (
 	AlertsController Controller = "alerts"
 	// PrePullController pulls the images of ImagePulls, if prePull.enabled is set.
 	PrePullController Controller = "prepull"
+	// QuarantineController taints nodes on which jobs fail, if quarantine.enabled is set.
+	QuarantineController Controller = "quarantine"
 )
 
 // Controllers lists all controllers.
 var Controllers = []Controller{
 	SparkController, TensorFlowController, LifecycleController, NotebookController, MicroserviceController, LightVMController,
-	AlertsController, PrePullController,
+	AlertsController, PrePullController, QuarantineController,
 }
 
 // SparkApplications configures the SparkApplication controller.

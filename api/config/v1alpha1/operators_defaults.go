@@ -31,6 +31,7 @@ func (c *OperatorsConfiguration) Default() {
 	c.LightVMs.setDefaults()
 	c.Alerts.setDefaults()
 	c.PrePull.setDefaults()
+	c.Quarantine.setDefaults()
 	orString(&c.Microservices.Image, c.LightVMs.Image)
 }
 

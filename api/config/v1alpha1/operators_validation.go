@@ -45,6 +45,7 @@ func (c *OperatorsConfiguration) Validate() field.ErrorList {
 	errs = append(errs, c.Notifications.validate(field.NewPath("notifications"))...)
 	errs = append(errs, c.validateAlerts()...)
 	errs = append(errs, c.PrePull.validate(field.NewPath("prePull"))...)
+	errs = append(errs, c.Quarantine.validate(field.NewPath("quarantine"))...)
 	return append(errs, c.TensorFlow.validate(field.NewPath("tensorFlow"))...)
 }
 

@@ -326,6 +326,18 @@ prePull:
   enabled: false
   maxPullsPerQueue: 16
 priorityClassName: system-cluster-critical
+quarantine:
+  enabled: false
+  maxPercent: 5
+  minNamespaces: 3
+  probe:
+    after: 30m
+    command:
+    - muster-operators
+    - --version
+    image: ""
+    limits: {}
+  window: 6h
 registry:
   auditURL: ""
   caBundle: ""
@@ -376,7 +388,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-d3d73e03d19b
+valuesDigest: sha256-5926b96c84b4
 visibility:
   annotations: {}
   certificate:

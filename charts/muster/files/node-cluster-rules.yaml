@@ -1,5 +1,5 @@
-# muster-node labels its Node, which also owns the report of its NUMA zones. An admission policy denies all other
-# changes to nodes.
+# muster-node labels its Node, which also owns the report of its NUMA zones, and requests evictions in an annotation.
+# An admission policy denies changes to other nodes, to other labels and to the spec.
 - apiGroups: [""]
   resources: [nodes]
   verbs: [get, patch]

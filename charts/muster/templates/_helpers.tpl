@@ -80,7 +80,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- /* The controllers that the configuration enables. All controllers if it lists none or if --controllers is set. */ -}}
 {{- define "muster.controllers" -}}
-{{- $all := list "spark" "tensorflow" "lifecycle" "notebook" "microservice" "lightvm" "alerts" "prepull" -}}
+{{- $all := list "spark" "tensorflow" "lifecycle" "notebook" "microservice" "lightvm" "alerts" "prepull" "quarantine" -}}
 {{- $given := dig "controllers" list .Values.operators.config -}}
 {{- if contains "--controllers" (join " " .Values.operators.extraArgs) -}}
 {{- $given = $all -}}

@@ -65,6 +65,10 @@
 {{- if .Values.prePull.enabled }}
 {{- $_ := set $fixed "prePull" .Values.prePull }}
 {{- end -}}
+{{- if dig "quarantine" "enabled" .Values.quarantine.enabled .Values.operators.config }}
+{{- $_ := set $fixed "quarantine" (deepCopy .Values.quarantine) }}
+{{- $_ := merge $fixed.quarantine.probe (dict "image" (include "muster.ownImage" .) "imagePullSecrets" .Values.imagePullSecrets) }}
+{{- end -}}
 {{- if .Values.historyServer.enabled }}
 {{- $_ := set $fixed.spark "historyServer" (include "muster.sparkHistoryURL" .) }}
 {{- end -}}

@@ -1,6 +1,7 @@
 {{- include "muster.defaults" . -}}
 {{- if .Values.operators.enabled }}
 {{- $namespaces := include "muster.jobNamespaces" . | fromJsonArray }}
+{{- $quarantine := dig "quarantine" "enabled" .Values.quarantine.enabled .Values.operators.config }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -56,6 +57,9 @@ rules:
 {{- if dig "prePull" "enabled" .Values.prePull.enabled .Values.operators.config }}
 {{ .Files.Get "files/operators-pre-pull-rules.yaml" }}
 {{- end }}
+{{- if $quarantine }}
+{{ .Files.Get "files/operators-quarantine-rules.yaml" }}
+{{- end }}
 {{- with include "muster.outdated" . }}
 # An earlier chart installed these CRDs. After they are updated, the next upgrade removes this permission.
 - apiGroups: [apiextensions.k8s.io]
@@ -105,6 +109,9 @@ metadata:
   labels: {{- include "muster.operatorsLabels" . | nindent 4 }}
 rules:
 {{ .Files.Get "files/operators-namespace-rules.yaml" }}
+{{- if $quarantine }}
+{{ .Files.Get "files/operators-quarantine-namespace-rules.yaml" }}
+{{- end }}
 {{- if ((.Values.alerts).prometheusRule).enabled }}
 - apiGroups: [monitoring.coreos.com]
   resources: [prometheusrules]

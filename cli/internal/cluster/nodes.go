@@ -25,17 +25,19 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/kube/nodequarantine"
 )
 
 // NewNodesCommand returns the command "muster nodes".
 func NewNodesCommand(c *apiclient.Caller) *cobra.Command {
-	return &cobra.Command{
+	nodes := &cobra.Command{
 		Use: "nodes [NAME]", Short: "Show the capacity and usage of nodes", Args: cobra.MaximumNArgs(1),
 		Long: `List nodes with their requested and allocatable resources.
 
 With NAME, show the details of one node. If muster-node runs on the node, the details include its NUMA
 zones, GPUs and virtual functions, the pods that use these devices, and the settings of its network devices.
-With colocation, they also include workload classes, lent capacity and settings that the node cannot apply.`,
+With colocation, they also include workload classes, lent capacity and settings that the node cannot apply.
+For a quarantined node, they include the evidence and the time of the next probe.`,
 		Example: "  muster nodes\n  muster nodes worker-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := c.Connect()
@@ -60,6 +62,8 @@ With colocation, they also include workload classes, lent capacity and settings 
 			return err
 		},
 	}
+	nodes.AddCommand(newReleaseCommand(c))
+	return nodes
 }
 
 // visiblePods holds the scheduled pods that the user may list.
@@ -169,7 +173,7 @@ func share(n *corev1.Node, used corev1.ResourceList, name corev1.ResourceName) s
 		u.number(allocatable.AsApproximateFloat64())
 }
 
-const nodeReady = "ready"
+const nodeReady, nodeQuarantined = "ready", "quarantined"
 
 func stateOf(n *corev1.Node) string {
 	for _, condition := range n.Status.Conditions {
@@ -181,6 +185,14 @@ func stateOf(n *corev1.Node) string {
 		return "cordoned"
 	}
 	state := nodeReady
+	switch q := nodequarantine.Read(n); {
+	case q.Effect == nodequarantine.Quarantined && q.IsOpen():
+		return fmt.Sprintf("%s: %d jobs of %d namespaces failed", nodeQuarantined, q.Jobs, q.Namespaces)
+	case q.Effect == nodequarantine.Quarantined:
+		return nodeQuarantined
+	case q.Effect == nodequarantine.Suspected:
+		state += ", suspected after job failures"
+	}
 	for _, taint := range n.Spec.Taints {
 		if taint.Effect != corev1.TaintEffectPreferNoSchedule {
 			state += ", tainted " + taint.ToString()
@@ -200,7 +212,7 @@ func stateOf(n *corev1.Node) string {
 const noGPUsOffered = "no GPU offered: the device plugin has stopped, or all GPUs are unhealthy"
 
 func toneOfNode(state string) output.Tone {
-	if strings.HasPrefix(state, "not ready") || strings.HasSuffix(state, "unhealthy") {
+	if strings.HasPrefix(state, "not ready") || strings.HasPrefix(state, nodeQuarantined) || strings.HasSuffix(state, "unhealthy") {
 		return output.ToneAction
 	}
 	return output.ToneNormal
@@ -231,6 +243,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	used := pods.used(name)
 	about := &output.Details{}
 	about.Add("State", stateOf(n))
+	about.Add("Quarantine", nodequarantine.Read(n).Describe())
 	about.Add("CPUs", share(n, used, "cpu"))
 	about.Add("GiB of memory", share(n, used, "memory"))
 	about.Add("GPUs", strings.Trim(devices.share(n, used, workload.GPUResource), "-"))

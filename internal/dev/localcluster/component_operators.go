@@ -59,7 +59,7 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 			config = simulatedDrivers
 		}
 	}
-	overrides := []string{b.spec.prePullConfig()}
+	overrides := []string{b.spec.prePullConfig(), b.spec.quarantineConfig()}
 	if b.spec.Gateway {
 		overrides = append(overrides, gatewayConfig)
 	}

@@ -61,11 +61,11 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 		}
 		notebookRole, driverRole := chart.NotebookSparkRole(), chart.SparkDriverRole()
 		objects = append(objects, &notebookRole, &driverRole)
-		rules, err := operatorsRules(spec.Operators.Config, spec.PrePull)
+		c, err := operatorsConfig(spec.Operators.Config, spec)
 		if err != nil {
 			return nil, err
 		}
-		objects = append(objects, rbacObjects(OperatorsComponent, rules, chart.OperatorsNamespaceRules())...)
+		objects = append(objects, operatorsAccess(c)...)
 	}
 	if spec.runsAgent() {
 		for _, definition := range append(chart.NodeDefinitions(), chart.NetworkAttachmentDefinition()) {
@@ -109,16 +109,29 @@ func schedulerRules(configuration string, spec *Spec) (rules []rbacv1.PolicyRule
 	return chart.SchedulerRules(c), nil
 }
 
-// operatorsRules returns the RBAC rules that the chart grants to operators with this configuration.
-func operatorsRules(configuration string, prePull bool) (rules []rbacv1.PolicyRule, err error) {
-	c := config.NewOperatorsConfiguration()
+// operatorsConfig returns the configuration that determines the permissions of the operators.
+func operatorsConfig(configuration string, spec *Spec) (c *config.OperatorsConfiguration, err error) {
+	c = config.NewOperatorsConfiguration()
 	if configuration != "" {
 		if c, err = config.ParseOperators([]byte(configuration)); err != nil {
 			return nil, fmt.Errorf("configuration of %s: %w", OperatorsComponent, err)
 		}
 	}
-	c.PrePull.Enabled = c.PrePull.Enabled || prePull
-	return chart.OperatorsRules(c), nil
+	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
+	c.Quarantine.Enabled = c.Quarantine.Enabled || spec.Quarantine
+	return c, nil
+}
+
+// operatorsAccess returns the objects with which the chart grants and limits the permissions of the operators.
+func operatorsAccess(c *config.OperatorsConfiguration) (objects []any) {
+	namespaceRules := chart.OperatorsNamespaceRules()
+	if c.Quarantine.Enabled {
+		namespaceRules = append(namespaceRules, chart.QuarantineNamespaceRules()...)
+		for _, object := range chart.QuarantinePolicy(OperatorsComponent) {
+			objects = append(objects, object)
+		}
+	}
+	return append(objects, rbacObjects(OperatorsComponent, chart.OperatorsRules(c), namespaceRules)...)
 }
 
 // schedulerRBAC returns the RBAC objects that give user the permissions of Muster's scheduler.

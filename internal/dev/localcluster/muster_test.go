@@ -47,14 +47,14 @@ func TestOperatorsLackPermissionsForDisabledFeatures(t *testing.T) {
 		header + "controllers: [spark]\nspark: {ingress: {ofPorts: true, urlFormat: '{{$appName}}.a.b'}}\n": slices.Concat(jobs, chart.OperatorsIngressRules(), global),
 		header + "controllers: [sparks]\n": nil,
 	} {
-		got, err := operatorsRules(configuration, false)
+		got, err := operatorsConfig(configuration, &Spec{})
 		if want == nil {
 			if err == nil {
 				t.Errorf("%q was accepted", configuration)
 			}
 			continue
 		}
-		if err != nil || !reflect.DeepEqual(any(got), want) {
+		if err != nil || !reflect.DeepEqual(any(chart.OperatorsRules(got)), want) {
 			t.Errorf("%q: %v, error %v", configuration, got, err)
 		}
 	}

@@ -70,6 +70,8 @@ type Spec struct {
 	ColocationArgs []string `json:"colocationArgs,omitempty"`
 	// PrePull enables image pre-pull in Muster's scheduler and in the operators.
 	PrePull bool `json:"prePull,omitempty"`
+	// Quarantine enables node quarantine in the operators.
+	Quarantine bool `json:"quarantine,omitempty"`
 	// API, if not nil, runs muster-api on a port of 127.0.0.1.
 	API *APISpec `json:"api,omitempty"`
 	// Logs stores the logs of pods on real nodes, including deleted pods, in a VictoriaLogs instance that muster-api
@@ -213,7 +215,7 @@ func (s *Spec) setDefaults() {
 }
 
 func (s *Spec) validate() error {
-	errs := []error{s.validateKubernetes(), s.validateRealNodes(), s.validatePrePull()}
+	errs := []error{s.validateKubernetes(), s.validateRealNodes(), s.validatePrePull(), s.validateQuarantine()}
 	if s.Nodes < 0 || s.Nodes > maxRealNodes {
 		errs = append(errs, fmt.Errorf("nodes: %d must be from 0 to %d", s.Nodes, maxRealNodes))
 	}

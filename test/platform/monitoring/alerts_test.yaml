@@ -87,6 +87,8 @@ tests:
       - {series: 'muster_scheduler_gangs{instance="a",phase="Started"}', values: 0x180}
       - {series: 'muster_gpu_health{Hostname="n",gpu="3",state="Unhealthy"}', values: 1x180}
       - {series: 'muster_gpu_health{Hostname="n",gpu="4",state="Unhealthy"}', values: 0x180}
+      - {series: 'muster_quarantine_nodes{state="quarantined"}', values: 1x180}
+      - {series: 'muster_quarantine_nodes{state="over_limit"}', values: 1x180}
       - {series: 'DCGM_FI_DEV_GPU_UTIL{Hostname="n",gpu="0",namespace="team-a",pod="left-open"}', values: 0x180}
       - {series: 'DCGM_FI_DEV_GPU_UTIL{Hostname="n",gpu="1",namespace="team-a",pod="busy"}', values: 50x180}
     promql_expr_test:
@@ -94,4 +96,6 @@ tests:
         eval_time: 3h
         exp_samples:
           - {labels: 'ALERTS{alertname="MusterGPUUnhealthy",alertstate="firing",Hostname="n",gpu="3",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterNodesQuarantined",alertstate="firing",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterQuarantineLimitReached",alertstate="firing",severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterGPUNotUsed",alertstate="firing",namespace="team-a",pod="left-open",severity="info"}', value: 1}

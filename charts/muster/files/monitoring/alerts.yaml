@@ -82,6 +82,20 @@ groups:
         annotations:
           summary: muster-api cannot write the history of jobs and usage.
           description: Jobs keep running, and changes are kept in memory until they can be written. Check the log of muster-api for the cause. The database may be down, or its volume may be full.
+      - alert: MusterNodesQuarantined
+        expr: max(muster_quarantine_nodes{state="quarantined"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Nodes are quarantined, because jobs failed on them and ran on other nodes.
+          description: Run "muster doctor" to see the nodes and the evidence. After a repair, run "muster nodes release NAME".
+      - alert: MusterQuarantineLimitReached
+        expr: max(muster_quarantine_nodes{state="over_limit"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Nodes on which jobs fail stay in use, because too many nodes are quarantined.
+          description: Look for a common cause, such as a driver upgrade. Repair and release nodes, or raise quarantine.maxPercent.
       - alert: MusterGPUUnhealthy
         expr: max by (Hostname, gpu, GPU_I_ID) (muster_gpu_health{state="Unhealthy"}) == 1
         for: 5m

@@ -106,6 +106,7 @@ its objects, ports and certificates, and resized to match the flags.`,
 	f.BoolVar(&flags.spec.Mirror, "mirror", false, "run the image mirror, with which real nodes share the layers that they pull")
 	f.BoolVar(&flags.spec.PrePull, "pre-pull", false, "pull the images of waiting jobs on their planned nodes; starts one real node "+
 		"unless --nodes is set")
+	f.BoolVar(&flags.spec.Quarantine, "quarantine", false, "quarantine nodes on which the jobs of several namespaces fail")
 	f.BoolVar(&flags.spec.AuditLog, "audit-log", false, "record every write request in audit.log in the state directory")
 	f.BoolVar(&flags.spec.SeparateProcesses, "separate-processes", false, "run etcd, API server and controller manager as three processes")
 	f.StringSliceVar(&flags.spec.Manifests, "manifest", nil, "YAML file or directory to apply before the schedulers start (repeatable)")

@@ -1,0 +1,57 @@
+package badnodes
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/kube/nodeeviction"
+	"muster.sh/muster/test/testcluster"
+)
+
+const gpuGang = `
+apiVersion: batch/v1
+kind: Job
+metadata: {namespace: default, name: gang, annotations: {muster.sh/infrastructure-retries: "3"}}
+spec:
+  parallelism: 2
+  completions: 2
+  backoffLimit: 0
+  podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: DisruptionTarget}]}]}
+  template:
+    metadata: {annotations: {muster.sh/gang-members: "2"}}
+    spec:
+      schedulerName: muster
+      restartPolicy: Never
+      containers: [{name: main, image: "` + image + `", args: [wait], resources: {limits: {nvidia.com/gpu: 1}}}]
+`
+
+func (f fixture) lostGPU(t *testing.T) {
+	awaitGang := func(except string) string {
+		runs := func(p *corev1.Pod) bool {
+			return p.Labels[batchv1.JobNameLabel] == "gang" && testcluster.Running(p) && p.Spec.NodeName != except
+		}
+		must(t, f.Pods.Await(f.ctx, "the gang runs", func(pods []*corev1.Pod) bool { return testcluster.Count(pods, runs) == 2 }))
+		return f.Pods.List(runs)[0].Spec.NodeName
+	}
+	f.apply(t, gpuGang)
+	bad := awaitGang("")
+	must(t, f.FailGPU(bad, "0", "xid 79"))
+	must(t, f.FailGPU(bad, "1", "lost"))
+	awaitGang(bad)
+	must(t, f.Await(f.ctx, batchv1.SchemeGroupVersion.WithResource("jobs"), "gang", "the loss is recorded", func(u *unstructured.Unstructured) bool {
+		return len(podloss.LossesOf(u).Times) > 0
+	}))
+	must(t, f.AwaitAll(f.ctx, corev1.SchemeGroupVersion.WithResource("events"), "an event explains the eviction", func(events []unstructured.Unstructured) bool {
+		return slices.ContainsFunc(events, func(e unstructured.Unstructured) bool {
+			message, _ := e.Object["message"].(string)
+			return e.Object["reason"] == "Evicted" && strings.Contains(message, nodeeviction.GPULost.Describe())
+		})
+	}))
+	f.awaitNode(t, bad, "the requests are withdrawn", func(n *corev1.Node) bool { return n.Annotations[nodeeviction.Annotation] == "" })
+}
