@@ -103,6 +103,16 @@ test('the nodes page shows and highlights the jobs on each node', async ({ page 
   await expectAccessible(page)
 })
 
+test('the nodes page shows the evidence for a quarantine', async ({ page }) => {
+  const node = { name: 'worker-1', state: 'Quarantined', quarantine: '4 jobs of 3 namespaces failed on this node.', allocatable: { cpu: '8' }, free: { cpu: '8' } }
+  await page.route('**/v1/nodes', (route) => route.fulfill({ json: { items: [node] } }))
+  await signIn(page, '/console/nodes')
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('0 of 8 CPUs are free')
+  await expect(page.getByText('worker-1 is quarantined.')).toBeVisible()
+  await expect(page.getByText(node.quarantine)).toBeVisible()
+  await expectAccessible(page)
+})
+
 test('a user gets a start estimate and views queue usage', async ({ page }) => {
   await signIn(page, '/console/what-if?workers=2&cpus=1&memory=1')
   await expect(page.getByRole('heading', { level: 1 })).toContainText('would start now')

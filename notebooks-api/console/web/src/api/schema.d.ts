@@ -2452,6 +2452,7 @@ export interface components {
             slots?: components["schemas"]["GangSlot"][] | null;
             start?: components["schemas"]["StartPlan"];
             verdict: components["schemas"]["Verdict"];
+            waitsForLent?: boolean;
             workload?: components["schemas"]["WorkloadStatus"];
         };
         GangAllocation: {
@@ -3186,6 +3187,7 @@ export interface components {
             holders?: components["schemas"]["GangAllocation"][] | null;
             name: string;
             others?: components["schemas"]["NodeAllocation"];
+            quarantine?: string;
             state: string;
             system?: {
                 [key: string]: string;

@@ -69,6 +69,7 @@ function health(machines: Machine[]): string {
   const problems = [
     ...describe(machines.filter(({ state }) => state === 'NotReady'), 'not ready'),
     ...describe(machines.filter(({ state }) => state === 'Cordoned'), 'cordoned'),
+    ...describe(machines.filter(({ state }) => state === 'Quarantined'), 'quarantined'),
     ...machines.filter((m) => m.unhealthyGPUs > 0).slice(0, 3).map((m) => `${count(m.unhealthyGPUs, 'GPU')} on ${m.name} can’t be used`),
   ]
   return problems.length === 0 ? `${machines.length === 1 ? 'The node' : `All ${count(machines.length, 'node')}`} can accept pods.` : `${problems.join('; ')}.`
@@ -80,6 +81,7 @@ function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder:
   return (
     <>
       <div className="head"><h2 className="m">{machine.name}</h2><span className="q">{machine.model}</span></div>
+      {node.quarantine && <Note title="Quarantined">{node.quarantine}</Note>}
       {machine.gpus > 0 && <p className="gpus"><span className="roll">{cellsOf(machine, holder).map((mark, i) => <Cell key={i} mark={mark} />)}</span></p>}
       <Holders holders={machine.held} holder={holder} highlight={highlight} />
       <ul className="held">
