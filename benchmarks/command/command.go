@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster.sh/muster/benchmarks/alerts"
+	"muster.sh/muster/benchmarks/badnodes"
 	"muster.sh/muster/benchmarks/colocation"
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/fairness"
@@ -39,7 +40,7 @@ the API server's audit log and the CPU time of every process.`,
 	version.AddFlag(root)
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
-		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand())
+		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand())
 	return root
 }
 
