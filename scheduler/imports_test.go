@@ -43,8 +43,8 @@ var rules = map[string]rule{
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "ordered resource gang queue core api/explain/v1"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podclass", objects: true},
-	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/lenient internal/pod/podclass", objects: true},
+	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podclass", objects: true},
+	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
 	"hold":       {knows: "gang core", objects: true, framework: true},

@@ -17,7 +17,7 @@ const nodeGraceSeconds = 30
 // evictReportedPods evicts the pods that node daemons report.
 func (e *Effects) evictReportedPods(ctx context.Context) {
 	for id, reason := range e.cfg.NodeEvictions() {
-		if p := e.cfg.Pod(id); p != nil && p.Status.Phase != v1.PodSucceeded && p.Status.Phase != v1.PodFailed {
+		if p := e.cfg.Pod(id); p != nil {
 			e.evictForNode(ctx, p, fmt.Sprintf("node %s reports that %s", p.Spec.NodeName, reason.Describe()))
 		}
 	}

@@ -26,6 +26,7 @@ func TestANodeCanReportOnlyItsOwnMembers(t *testing.T) {
 		"invalid JSON":               {`{"p"`, "n1", "muster", ""},
 	} {
 		c := newCollector(settings{schedulerNames: []string{"muster"}})
+		c.replay = nil
 		c.setNode(&v1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n1", Annotations: map[string]string{nodeeviction.Annotation: row.requests}}})
 		c.setPod(&v1.Pod{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "p", UID: "p", Labels: map[string]string{v1alpha1.QueueLabel: "default"}},
