@@ -24,7 +24,7 @@ A blind probe releases every node. An exact probe releases only healthy nodes.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if s.Nodes < 8 || s.Bad < 0 || s.Bad > s.Nodes || s.Load <= 0 || s.Load > 2 || s.Duration <= 0 || seeds == 0 {
-				return errors.New("use at least 8 --nodes, --bad from 0 to --nodes, a --load above 0 and up to 2, and a positive --duration and --seeds")
+				return errors.New("use at least 8 --nodes, --bad from 0 to --nodes, a --load up to 2, and a positive --load, --duration and --seeds")
 			}
 			w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', tabwriter.AlignRight)
 			fmt.Fprintln(w, "quarantine\tjobs\tvalid jobs failed\tfewer\tall jobs failed\tfewer\tquarantines of bad nodes\tof healthy nodes\t")
