@@ -2426,6 +2426,10 @@ export interface components {
             /** @example service/shop */
             workload: string;
         };
+        FlavorStart: {
+            flavor: string;
+            prediction: components["schemas"]["PlacementForecast"];
+        };
         Gang: {
             alternatives?: components["schemas"]["GangAlternative"][] | null;
             /** Format: int64 */
@@ -2435,6 +2439,7 @@ export interface components {
             /** Format: date-time */
             ends?: string;
             extra?: components["schemas"]["ElasticPods"];
+            flavors?: components["schemas"]["FlavorStart"][] | null;
             forecast?: components["schemas"]["RuntimeForecast"];
             kind: string;
             /** Format: int64 */
@@ -2483,6 +2488,7 @@ export interface components {
         };
         GangSlot: {
             elastic?: boolean;
+            flavor?: string;
             node: string;
             pod?: string;
             request: {
@@ -3180,6 +3186,7 @@ export interface components {
             allocatable: {
                 [key: string]: string;
             };
+            flavor?: string;
             free?: {
                 [key: string]: string;
             };

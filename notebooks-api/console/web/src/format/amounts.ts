@@ -55,7 +55,14 @@ const known: Resource[] = [
 export function resourcesIn(keys: Iterable<string>): Resource[] {
   const present = new Set(keys)
   const others = [...present].filter((key) => !known.some((k) => k.key === key) && key !== 'pods').sort()
-  return [...known.filter((k) => present.has(k.key)), ...others.map((key) => ({ key, name: key, show: formatNumber }))]
+  return [...known.filter((k) => present.has(k.key)), ...others.map(otherResource)]
+}
+
+// otherResource returns a resource that is not in the known list. A known resource in a flavor keeps its unit.
+function otherResource(key: string): Resource {
+  const [name, flavor] = key.split('@')
+  const plain = known.find((k) => k.key === name)
+  return plain && flavor ? { key, name: `${plain.name} in ${flavor}`, show: plain.show } : { key, name: key, show: formatNumber }
 }
 
 // withUnit returns an amount with its unit, such as "1 CPU" or "0.5 CPUs".

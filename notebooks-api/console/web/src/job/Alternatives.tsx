@@ -11,14 +11,14 @@ import { shortTime, startTimeOf } from '../whatif/forecast'
 import { nounOf } from './lanes'
 
 // The verdict is part of the key, because the alternatives change with the reason for the wait.
-const alternativesQuery = (id: string, verdict: string) =>
+export const alternativesQuery = (id: string, verdict: string) =>
   queryOptions({
     queryKey: ['alternatives', id, verdict],
     queryFn: async ({ signal }) => {
       try {
-        return dataOf(await api.GET('/v1/jobs/{id}/explain', { params: { path: { id }, query: { alternatives: true } }, signal })).alternatives ?? []
+        return dataOf(await api.GET('/v1/jobs/{id}/explain', { params: { path: { id }, query: { alternatives: true } }, signal }))
       } catch (error) {
-        if (error instanceof Problem) return []
+        if (error instanceof Problem) return null
         throw error
       }
     },
@@ -31,7 +31,7 @@ export function Alternatives({ job, gang }: { job: Job; gang: Gang }) {
   const id = job.id ?? ''
   const reshaping = useReshaping(id)
   const { may } = usePermissions(job.namespace)
-  const all = useQuery(alternativesQuery(id, gang.verdict.code)).data ?? []
+  const all = useQuery(alternativesQuery(id, gang.verdict.code)).data?.alternatives ?? []
   if (all.length === 0) return null
   const helpful = all.filter(({ sooner }) => sooner).toSorted((a, b) => Number(b.foretold.starts) - Number(a.foretold.starts))
   const behind = helpful[0]?.behind ?? 0

@@ -2,6 +2,7 @@ import type { Gang, Job } from '../api/client'
 import { count } from '../format/text'
 import { Cells } from '../ui/Cell'
 import { Alternatives } from './Alternatives'
+import { FlavorStarts } from './FlavorStarts'
 import { Fragments } from './Fragments'
 import { Lanes } from './Lanes'
 import { nounOf } from './lanes'
@@ -21,6 +22,7 @@ export function Waiting({ job, gang }: { job: Job; gang: Gang }) {
       {verdict.wanted ? (verdict.needsAction ? <EmptyClusterFit verdict={verdict} /> : <Lanes job={job} gang={gang} />) : null}
       <div className="two">
         <div>
+          <FlavorStarts job={job} gang={gang} />
           <Alternatives job={job} gang={gang} />
           {verdict.code === 'NoRoom' && <Fragments gang={gang} />}
         </div>
