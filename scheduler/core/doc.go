@@ -57,6 +57,8 @@
 // preemption has failed (whyPreemptionFailed) depends on the last attempt to place the gang. Whether a
 // terminating pod frees capacity (terminatingPods) depends on whether its gang replaces that pod.
 //
+// A victim whose queue grants a notice period is evicted only after its notice: see notice.go.
+//
 // # Explanations for users
 //
 // verdictCode returns a gang's state and reason returns the cause, using the messages of package gang.
@@ -72,6 +74,7 @@
 //   - Slot: capacity on a node that is held for one member. A slot is claimed by the member's pod, and
 //     is unclaimed while that pod does not exist. See package ledger.
 //   - Placeholder: capacity that is held for a gang's MinResources, for members of unknown shape.
+//   - Pool: the nodes of one flavor and GPU model. Members are assigned to a pool before they are planned: see pools.go.
 //   - Hold: where members wait, outside kube-scheduler's queue, until they are released.
 //   - Latch: where released members wait for each other before they are bound.
 //   - Roam: a member roams if its own scheduling cycle chooses its node. Members roam if the planner

@@ -91,6 +91,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	for v := range m.evictable(func(other *group) bool { return other != g && m.isStable(other) && mayHelp(other) && mayLose(other) }) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
+		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
+			v.Loss.AboveMinimum = m.demand(other, m.claim(other)).All
+		}
 		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
 	}
