@@ -24,7 +24,11 @@ the cluster. The column "at least" shows the loss if each tier starts on arrival
 the lowest tier is evicted first.
 
 In "training", training gangs fill a cluster for half a day, and urgent gangs arrive
-every few minutes. Two thirds of the training gangs checkpoint periodically.`,
+every few minutes. Two thirds of the training gangs checkpoint periodically.
+
+The second table repeats "training" with checkpoints that take 30 to 300 seconds, with
+and without a preemption notice. The loss to preemption is the repeated work plus the
+checkpoints on notice. The total loss also includes the periodic checkpoints.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if days < 1 {
@@ -35,12 +39,9 @@ every few minutes. Two thirds of the training gangs checkpoint periodically.`,
 			o := Tiers(simulation.Options())
 			fmt.Fprintf(w, "tiers\t%.0f GPU-seconds\t%.0f\t%d\t%s\t\n",
 				o.Lost.Seconds(), LeastOfTiers().Seconds(), o.Evicted, o.Wait.Round(100*time.Millisecond))
-			o = Outcome{}
-			for seed := range days {
-				day := Training(simulation.Options(), uint64(seed+1))
-				o.Lost, o.Evicted, o.Wait = o.Lost+day.Lost/time.Duration(days), o.Evicted+day.Evicted, o.Wait+day.Wait/time.Duration(days)
-			}
-			fmt.Fprintf(w, "training\t%.1f GPU-hours\t\t%d\t%s\t\n", o.Lost.Hours(), o.Evicted/days, o.Wait.Round(100*time.Millisecond))
+			o = mean(days, func(seed uint64) Outcome { return Training(simulation.Options(), seed) })
+			fmt.Fprintf(w, "training\t%.1f GPU-hours\t\t%d\t%s\t\n", o.Lost.Hours(), o.Evicted, o.Wait.Round(100*time.Millisecond))
+			reportNotices(w, days)
 			return w.Flush()
 		},
 	}

@@ -12,12 +12,15 @@ import (
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/benchmarks/simulation"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // Outcome holds the cost and the benefit of evictions.
 type Outcome struct {
 	// Lost is the GPU time that evicted pods used since their last checkpoint.
 	Lost time.Duration
+	// PeriodicSaves and NoticeSaves are the GPU time that checkpoints took.
+	PeriodicSaves, NoticeSaves time.Duration
 	// Evicted counts evicted gangs. Wait is the mean time until a gang of the highest priority started.
 	Evicted int
 	Wait    time.Duration
@@ -41,6 +44,19 @@ func play(s *simulation.Simulation, awaited int64, duration time.Duration) Outco
 	}
 	s.RunUntil(simulation.Epoch.Add(duration), func(time.Duration) {})
 	o.Lost, o.Wait = s.Lost, sum/time.Duration(max(n, 1))
+	o.PeriodicSaves, o.NoticeSaves = s.PeriodicSaves, s.NoticeSaves
+	return o
+}
+
+// mean returns the mean outcome of a simulation with the seeds from 1 to days.
+func mean(days int, simulate func(seed uint64) Outcome) (o Outcome) {
+	n := time.Duration(days)
+	for seed := range days {
+		day := simulate(uint64(seed + 1))
+		o.Lost, o.Evicted, o.Wait = o.Lost+day.Lost/n, o.Evicted+day.Evicted, o.Wait+day.Wait/n
+		o.PeriodicSaves, o.NoticeSaves = o.PeriodicSaves+day.PeriodicSaves/n, o.NoticeSaves+day.NoticeSaves/n
+	}
+	o.Evicted /= days
 	return o
 }
 
@@ -97,7 +113,13 @@ const (
 // Training simulates half a day in which training gangs fill a cluster and are evicted for urgent gangs. Two thirds of
 // the training gangs checkpoint periodically, and half report their expected run time to the scheduler.
 func Training(options core.Options, seed uint64) Outcome {
+	return playTraining(options, seed, 0, func(*simulation.Job) {})
+}
+
+// playTraining is [Training] with a notice period. It calls change on each training gang before the submission.
+func playTraining(options core.Options, seed uint64, notice time.Duration, change func(*simulation.Job)) Outcome {
 	s := simulation.New(trainingNodes, options, 30*time.Second)
+	s.Tell(core.QueueSet{Queue: queue.Spec{Name: queue.Root, Weight: 1, Notice: &notice}})
 	random := rand.New(rand.NewPCG(seed, 0)) //nolint:gosec // equal seeds must give equal days
 	s.Tell(core.Synced{})
 	between := func(least, most time.Duration) time.Duration {
@@ -116,6 +138,7 @@ func Training(options core.Options, seed uint64) Outcome {
 		if random.IntN(2) > 0 {
 			j.Declares = declared
 		}
+		change(j)
 		s.Submit(j)
 	}
 	s.Started = func(j *simulation.Job) {

@@ -42,6 +42,8 @@ type Job struct {
 	// Saves is the interval at which the job writes a checkpoint and reports the checkpoint to the scheduler. Zero
 	// means no checkpoints. An evicted job resumes from its last checkpoint.
 	Saves time.Duration
+	// SaveTime is how long each checkpoint interrupts the job. A job also writes a checkpoint on a preemption notice.
+	SaveTime time.Duration
 
 	Submitted time.Time
 	// Attempt is the number of the current attempt, starting at 1.
@@ -59,6 +61,8 @@ type Job struct {
 	// done is the amount of checkpointed work, and savedAt is the time of the last checkpoint.
 	done    time.Duration
 	savedAt time.Time
+	// workingSince is the start of the job's unsaved work. It is zero during a checkpoint.
+	workingSince time.Time
 }
 
 // Simulation is a cluster with its scheduler.
@@ -71,6 +75,8 @@ type Simulation struct {
 	Used map[string]int
 	// Lost and LostCPU are the GPU time and CPU time that evicted and lost pods used since their last checkpoint.
 	Lost, LostCPU time.Duration
+	// PeriodicSaves and NoticeSaves are the GPU time of completed checkpoints. An interrupted checkpoint counts in Lost.
+	PeriodicSaves, NoticeSaves time.Duration
 	// Pods counts the bound pods, and MilliCPU is the sum of their CPU requests.
 	Pods     int
 	MilliCPU int64
@@ -175,6 +181,8 @@ func (s *Simulation) apply(d core.Decision) {
 		}
 	case core.Evict:
 		s.evict(d)
+	case core.SetNotice:
+		s.saveOnNotice(d)
 	}
 }
 
@@ -191,14 +199,7 @@ func (s *Simulation) bind(pod gang.PodID) {
 		s.Lacked = max(s.Lacked, s.Now.Sub(j.lacks))
 	default:
 		j.running = true
-		if attempt := j.Attempt; !j.Forever {
-			s.At(s.Now.Add(j.Runs-j.done), func() {
-				if j.Attempt == attempt && !j.evicted {
-					s.end(j)
-				}
-			})
-			s.saveLater(j, attempt)
-		}
+		s.work(j)
 		s.Started(j)
 	}
 }
@@ -209,23 +210,6 @@ func (s *Simulation) count(j *Job, m *core.Member, n int) {
 	s.Pods += n
 	s.MilliCPU += int64(n) * m.Shape.Request.MilliCPU
 	j.bound += n
-}
-
-// saveLater schedules the job's next checkpoint, which is skipped if this attempt has ended.
-func (s *Simulation) saveLater(j *Job, attempt int) {
-	if j.Saves == 0 || j.done+j.Saves >= j.Runs {
-		return
-	}
-	s.At(s.Now.Add(j.Saves), func() {
-		if j.Attempt != attempt || j.evicted {
-			return
-		}
-		j.done, j.savedAt = j.done+j.Saves, s.Now
-		m := s.members[j.members[0]]
-		m.Saved = s.Now
-		s.Tell(s.podSet(m, s.placed[m.ID].node, false))
-		s.saveLater(j, attempt)
-	})
 }
 
 func (s *Simulation) podSet(m *core.Member, node string, terminating bool) core.PodSet {
