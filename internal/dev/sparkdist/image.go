@@ -18,6 +18,8 @@ const (
 	workDir        = sparkHome + "/work-dir"
 	entrypointPath = "/opt/entrypoint.sh"
 	sparkUID       = 185 // the UID in Spark's official images
+
+	decommissionPath = "/opt/decom.sh" // the default of spark.kubernetes.decommission.script
 )
 
 // imageConfig is the container configuration of the image.

@@ -70,7 +70,7 @@ func TestSparkLayer(t *testing.T) {
 	files := readTar(t, spark)
 	for name, mode := range map[string]int64{
 		"opt/spark/bin/spark-submit": 0o755, "opt/spark/jars/spark-core.jar": 0o644, "opt/spark/python/lib/pyspark.zip": 0o644,
-		"opt/spark/LICENSE": 0o644, "opt/entrypoint.sh": 0o755, "opt/spark/work-dir/": 0o1777, "etc/passwd": 0o644,
+		"opt/spark/LICENSE": 0o644, "opt/entrypoint.sh": 0o755, "opt/decom.sh": 0o755, "opt/spark/work-dir/": 0o1777, "etc/passwd": 0o644,
 	} {
 		if f, ok := files[name]; !ok || f.header.Mode != mode {
 			t.Errorf("%s: in the layer %v, mode %o; want mode %o", name, ok, f.header.Mode, mode)

@@ -29,6 +29,11 @@ const debianSuite = "bookworm"
 //go:embed entrypoint.sh
 var entrypoint []byte
 
+// decommission is the preStop hook of executors.
+//
+//go:embed decom.sh
+var decommission []byte
+
 // rootfsRecipe holds the mmdebstrap arguments for the base layer: a minimal Debian without documentation, plus Python,
 // tini as the init process, and ps for Spark's process metrics.
 var rootfsRecipe = []string{
@@ -113,6 +118,9 @@ func buildSpark(ctx context.Context, home, rootfs string, drop []string, dest st
 			return err
 		}
 		if err := t.File(strings.TrimPrefix(entrypointPath, "/"), entrypoint, 0o755); err != nil {
+			return err
+		}
+		if err := t.File(strings.TrimPrefix(decommissionPath, "/"), decommission, 0o755); err != nil {
 			return err
 		}
 		return t.File("etc/passwd", passwd, 0o644)
