@@ -60,6 +60,8 @@ type PodStatus struct {
 	unclaimed bool
 	// unready reports whether the pod runs and is not ready.
 	unready bool
+	// notice describes the preemption notice of the pod, if it has one.
+	notice string
 	// readySince is when the pod became ready, or zero.
 	readySince time.Time
 	// template is the hash of the pod template, if the pod belongs to a Deployment.
@@ -110,7 +112,7 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	s := PodStatus{
 		Name: pod.Name, Role: k.Role(pod), Node: pod.Spec.NodeName, Phase: cmp.Or(pod.Status.Phase, corev1.PodPending),
 		uid: pod.UID, created: pod.CreationTimestamp.Time, queue: PodQueue(pod), coscheduled: pod.Labels[coschedulingGroup] != "",
-		started: startOf(pod), namespace: pod.Namespace, Lent: podclass.IsLent(&pod.Spec),
+		started: startOf(pod), namespace: pod.Namespace, Lent: podclass.IsLent(&pod.Spec), notice: describeNotice(pod),
 	}
 	if class := podclass.Of(pod); class != v1alpha1.ClassStandard {
 		s.Class = class

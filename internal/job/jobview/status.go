@@ -98,7 +98,7 @@ func (j *Job) Status(seen Observed) Status {
 	case Scheduled:
 		f = cmp.Or(j.refusedRun(&seen), f)
 	case PhaseRunning:
-		f = seen.withProbes(j.withRestarts(j.whyUnhealthy(&seen), &seen))
+		f = seen.withNotice(seen.withProbes(j.withRestarts(j.whyUnhealthy(&seen), &seen)))
 	}
 	// A failure, or another problem that needs user action, is more urgent than an invalid annotation. Status.Reason
 	// still reports why the job waits.

@@ -1,0 +1,32 @@
+package jobview
+
+import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/api/v1alpha1"
+)
+
+// describeNotice returns a message about the preemption notice of a pod, or "".
+func describeNotice(pod *corev1.Pod) string {
+	c := conditionOf(pod, v1alpha1.NoticePodCondition)
+	if c == nil || c.Status != corev1.ConditionTrue {
+		return ""
+	}
+	message := fmt.Sprintf("stopping by %s: %s", c.LastProbeTime.UTC().Format("15:04 UTC"), c.Message)
+	if c.Reason == v1alpha1.NoticeForPod {
+		return "pod " + pod.Name + " is " + message
+	}
+	return message
+}
+
+// withNotice replaces a finding with the preemption notice of a running pod, unless the finding needs action. This also
+// hides the failed readiness probes that report a checkpoint.
+func (seen *Observed) withNotice(f Finding) Finding {
+	pod := first(seen.Pods, func(p *PodStatus) bool { return p.notice != "" && p.Phase == corev1.PodRunning })
+	if pod == nil || f.Cause.NeedsAction() {
+		return f
+	}
+	return Finding{Message: pod.notice}
+}
