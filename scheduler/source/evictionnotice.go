@@ -64,9 +64,10 @@ func checkpointSignalNotes(annotations map[string]string) []string {
 // exitedOnNotice is a request for an event about a pod that succeeded after it got a notice.
 type exitedOnNotice struct{ notice }
 
-// warnOfEarlyExit reports a pod that exited with code 0 after a notice, because its job may count as complete.
+// warnOfEarlyExit reports a pod that exited with code 0 after a notice, because its job may count as complete. The exit
+// code of a Spark executor does not complete its application.
 func (c *collector) warnOfEarlyExit(p *v1.Pod) {
-	if p.Status.Phase == v1.PodSucceeded && !evictionNotice(p).IsZero() {
+	if p.Status.Phase == v1.PodSucceeded && !evictionNotice(p).IsZero() && classify(p).role != RoleExecutor {
 		c.request(exitedOnNotice{notice{about: workloadOf(p).owner, note: "Pod " + p.Name + " exited with code 0 after a preemption notice, " +
 			"so it counts as complete. To run again, a program must keep running until it is evicted, and then exit with another code."}})
 	}
