@@ -31,7 +31,7 @@ func (m *Machine) budgetsHoldUntil(since time.Time) time.Time {
 func (m *Machine) evictMember(mem *member, why string, since time.Time) {
 	if !mem.notice.IsZero() {
 		mem.evicting, mem.deleting = true, true
-		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: graceAfterNotice})
+		m.decide(Evict{Gang: mem.Gang, Pod: mem.ID, Reason: why, Delete: true, Grace: GraceAfterNotice})
 		return
 	}
 	mem.evicting, mem.deleting = true, m.haveBudgetsExpired(since)

@@ -97,6 +97,9 @@ func (m *Machine) report(g *group) {
 		return
 	}
 	now := Status{Gang: g.decl.ID, Owner: g.decl.Owner, Phase: g.phase, Members: len(g.members), Bound: g.all[bound], Min: g.minimumInAll()}
+	if g.isOnNotice() {
+		now.Phase = Started
+	}
 	old := g.reported
 	noneLeft := old.Bound > 0 && now.Bound == 0
 	if old.Phase == now.Phase && old.whole() == now.whole() && old.empty() == now.empty() && !noneLeft && !m.recount(g, now.Bound) {

@@ -117,6 +117,7 @@ func (m *Machine) podSet(e PodSet) {
 // its slot even though the pod might still exist for a while.
 func (m *Machine) terminate(g *group, mem *member) {
 	g.setTerminating(mem)
+	m.limitTermination(mem)
 	g.attempt.invalidate()
 	m.touch(g)
 	if mem.state != bound {

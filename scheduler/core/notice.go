@@ -28,6 +28,7 @@ type Notice struct {
 func (n Notice) IsZero() bool { return n.Until.IsZero() }
 
 // SetNotice stores a notice on a pod, or removes it if Notice is zero. A later Evict of the pod replaces the decision.
+// For a terminating pod, it ends the grace period no later than GraceAfterNotice after the notice.
 type SetNotice struct {
 	Gang   gang.ID
 	Pod    gang.PodID
@@ -37,8 +38,8 @@ type SetNotice struct {
 func (SetNotice) isDecision() {}
 
 const (
-	// graceAfterNotice limits the termination grace period of a pod whose notice has ended.
-	graceAfterNotice = 30 * time.Second
+	// GraceAfterNotice limits the termination grace period of a pod whose notice has ended.
+	GraceAfterNotice = 30 * time.Second
 	// adoptionTime is how long a new leader keeps notices that no preemption needs, beyond the delay of its first search.
 	// Preemptions are not stored, so the waiting gangs must first find their victims again.
 	adoptionTime = 15 * time.Second
@@ -92,6 +93,25 @@ func (m *Machine) setNotice(mem *member, n Notice) {
 	}
 	m.decide(SetNotice{Gang: mem.Gang, Pod: mem.ID, Notice: n})
 	m.reviewed[mem.Gang], m.nothingToOffer = true, false
+}
+
+// limitTermination repeats the notice of a member that its owner has deleted, so that a long grace period is shortened.
+func (m *Machine) limitTermination(mem *member) {
+	if m.synced && mem.terminating && !mem.evicting && !mem.notice.IsZero() {
+		m.decide(SetNotice{Gang: mem.Gang, Pod: mem.ID, Notice: mem.notice})
+	}
+}
+
+// adoptNotices takes over the notices of a previous leader.
+func (m *Machine) adoptNotices() {
+	for _, id := range ordered.Keys(m.notices.gangs) {
+		m.notices.keptUntil = m.now.Add(m.opts.Reclaim.After + adoptionTime)
+		if g := m.groups[id]; g != nil {
+			for _, mem := range g.order {
+				m.limitTermination(mem)
+			}
+		}
+	}
 }
 
 // noteStoredNotice handles the notice that a pod has. A new leader adopts it, and a running leader removes a notice that

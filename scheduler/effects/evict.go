@@ -140,12 +140,15 @@ func refusal(err error) string {
 }
 
 // send evicts a pod through the Eviction API, which respects disruption budgets, or deletes it if the decision requires
-// that. It skips pods that have ended or are terminating, because evicting them would delete their status and logs. A
+// that. It skips pods that have ended, because evicting them would delete their status and logs. A
 // conflict is retried: the next attempt shows whether the pod was replaced by another with the same name.
 func (e *evictions) send(ctx context.Context, w *eviction) error {
 	p := e.cfg.Pod(w.Pod)
-	if p == nil || p.DeletionTimestamp != nil || p.Status.Phase == v1.PodSucceeded || p.Status.Phase == v1.PodFailed {
+	if p == nil || p.Status.Phase == v1.PodSucceeded || p.Status.Phase == v1.PodFailed {
 		return nil
+	}
+	if p.DeletionTimestamp != nil {
+		return e.cfg.shortenGracePeriod(ctx, p, w)
 	}
 	if w.notice != nil {
 		return e.cfg.storeNotice(ctx, p, w.notice)
