@@ -66,6 +66,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		return gang.Verdict{Code: gang.Behind, Queue: name, HasRuntime: g.decl.Runtime > 0}
 	}
 	if big, tooBig := m.exceedsEmptyCluster(r); tooBig {
+		big.Elastic = true
 		return big
 	}
 	return g.preferBorrower(g.blameVetoes(v)).Add(g.describePreemptionFailure()...)

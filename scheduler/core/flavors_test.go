@@ -139,3 +139,22 @@ func TestEachFlavorHasAStartTime(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
+	s := newFleet(t, "a:x", "b:y")
+	elastic := train("elastic", "", 1, "a")
+	elastic.elasticFlavors, elastic.replicas = []string{"b"}, 2
+	for want, w := range map[string]workload{
+		"can't start: no node has the flavor typo":                                                       train("typo", "", 1, "typo"),
+		"can't start: no accepted flavor has enough suitable nodes":                                      train("wide", "", 5),
+		"running, but another pod can't start: no accepted flavor has the GPU model of the running pods": elastic,
+	} {
+		r, _ := s.Machine.Record(s.submit(w).id())
+		if r.Extra != nil {
+			r.Verdict = r.Extra.Verdict
+		}
+		if got := r.Verdict.Describe().Summary; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

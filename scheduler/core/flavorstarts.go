@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
 )
 
 // FlavorStart is the predicted outcome for a waiting gang if it accepted only one flavor.
@@ -65,4 +66,32 @@ func (m *Machine) describeUnknownFlavors(g *group) []string {
 	}
 	slices.Sort(unknown)
 	return []string{"No node has the flavor " + strings.Join(slices.Compact(unknown), " or ") + ". To list the flavors, run: muster flavors."}
+}
+
+// whyNoPool returns the cause for a request that does not fit the empty cluster, if it would fit without its pools.
+func (m *Machine) whyNoPool(r planner.Request) gang.Words {
+	r = r.Unvetoed()
+	r.Wants = slices.Clone(r.Wants)
+	var pool *gang.Pool
+	for i := range r.Wants {
+		if own := r.Wants[i].Shape.Pool; own != nil && (pool == nil || len(m.poolIndex.rows[*own]) == 0) {
+			pool = own
+		}
+		r.Wants[i].Shape.Pool = nil
+	}
+	if pool == nil || !m.poolIndex.fitsEmpty(r, m.book) {
+		return gang.Words{}
+	}
+	w := gang.Words{Fix: "Submit the job again with other flavors, or add nodes."}
+	switch {
+	case len(m.poolIndex.rows[gang.Pool{Flavor: pool.Flavor}]) == 0 && pool.Flavor != "":
+		w.Summary = "can't start: no node has the flavor " + pool.Flavor
+	case len(m.poolIndex.rows[*pool]) == 0:
+		w.Summary = "can't start: no accepted flavor has the GPU model of the running pods"
+	default:
+		w.Summary = "can't start: no accepted flavor has enough suitable nodes"
+		w.Evidence = []string{"The required pods of a role start in one flavor, on one GPU model."}
+		w.Fix = "Ask for fewer pods or for other flavors, check the tolerations, or add nodes."
+	}
+	return w
 }

@@ -215,6 +215,7 @@ func (m *Machine) memberBound(g *group, mem *member, node string) {
 		moved := *s
 		moved.Node = node
 		m.book.Adopt(moved)
+		m.slotMoved(g)
 	}
 	m.openIfReady(g)
 	if s == nil || g.phase != Started {

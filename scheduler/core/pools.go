@@ -114,6 +114,13 @@ func (m *Machine) runningPool(g *group, p part) (gang.Pool, bool) {
 	return gang.Pool{}, false
 }
 
+// slotMoved reevaluates a gang whose result of runningPool may have changed.
+func (m *Machine) slotMoved(g *group) {
+	if m.usesPools(g) {
+		m.touch(g)
+	}
+}
+
 // poolOf returns the pool to which members are assigned, or nil if they need no pool.
 func (m *Machine) poolOf(g *group, role string, s *gang.Shape, elastic bool) *gang.Pool {
 	if !m.usesPools(g) {

@@ -33,11 +33,12 @@ func (m *Machine) QueueRecords() []QueueRecord {
 // its existing and expected members, and with at least its MinResources. The totals include the waiting members of
 // running gangs.
 func (m *Machine) Pending() map[string]resource.Vector {
+	defer m.poolIndex.keepSelectors()()
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
 		switch name := m.queueOf(g); g.phase {
 		case Waiting:
-			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
+			out[name] = out[name].Add(g.withMinResources(m.requestInAll(g)))
 		case Started:
 			out[name] = out[name].Add(m.queues.Pending(g.decl.ID))
 		}
@@ -48,27 +49,28 @@ func (m *Machine) Pending() map[string]resource.Vector {
 // Blocked returns, for each queue, the part of Pending that belongs to gangs that cannot start until a person changes
 // something.
 func (m *Machine) Blocked() map[string]resource.Vector {
+	defer m.poolIndex.keepSelectors()()
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
 		if g.phase == Waiting && cannotStart(g, m.verdictCode(g)) {
 			name := m.queueOf(g)
-			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
+			out[name] = out[name].Add(g.withMinResources(m.requestInAll(g)))
 		}
 	}
 	return out
 }
 
-func (g *group) requestInAll() resource.Vector {
-	var v resource.Vector
+func (m *Machine) requestInAll(g *group) resource.Vector {
+	var n need
 	for _, mem := range g.order {
 		if mem.state != bound && mem.isPresent() {
-			v = v.Add(mem.Shape.Request)
+			n.members = append(n.members, mem)
 		}
 	}
 	for _, r := range g.decl.Roles {
 		if r.Expected {
-			v = v.Add(r.Shape.Request.Scale(int64(max(g.minimum(r)-g.waiting[r.Name], 0))))
+			n.expected = append(n.expected, expectation{r, max(g.minimum(r)-g.waiting[r.Name], 0)})
 		}
 	}
-	return v
+	return m.quotaFor(g, n)
 }

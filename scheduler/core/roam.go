@@ -77,6 +77,7 @@ func (m *Machine) followChoice(g *group, mem *member, node string) {
 	moved.Node, moved.Shape = node, mem.Shape // the member's shape can be smaller than the slot's
 	moved.Shape.Pool = m.poolOfSlot(g, mem, s)
 	s = m.book.Adopt(moved)
+	m.slotMoved(g)
 	m.updatePlacement(g, mem)
 	for !m.canServe(node, s) && m.moveAway(g, node) {
 	}

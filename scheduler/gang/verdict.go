@@ -3,6 +3,7 @@ package gang
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"muster.sh/muster/internal/resource"
 )
@@ -125,6 +126,8 @@ type Verdict struct {
 	Detail string `json:"detail,omitempty"`
 	// Words holds text that cannot be derived from the other fields.
 	Words Words `json:"words,omitzero"`
+	// Elastic is true if the verdict is about the members above the minimum of a running gang.
+	Elastic bool `json:"elastic,omitempty"`
 }
 
 // Holder is a kind of workload that occupies capacity and keeps that capacity indefinitely.
@@ -178,6 +181,9 @@ func (v Verdict) Describe() Words {
 		w.Evidence = slices.Concat(w.Evidence, v.Words.Evidence)
 	} else { // list the evidence for the custom summary before the other evidence
 		w.Summary, w.Evidence = v.Words.Summary, slices.Concat(v.Words.Evidence, w.Evidence)
+	}
+	if v.Elastic {
+		w.Summary = "running, but another pod " + strings.Replace(w.Summary, "waiting for", "waits for", 1)
 	}
 	w.Fix = cmp.Or(v.Words.Fix, w.Fix)
 	return w.fit()

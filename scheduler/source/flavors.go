@@ -4,12 +4,15 @@ import (
 	"maps"
 	"slices"
 
+	batchv1 "k8s.io/api/batch/v1"
+	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -71,4 +74,16 @@ func (c *collector) countFlavors() {
 		c.counted = counted
 		c.emitNodes()
 	}
+}
+
+// noticeJobFlavors warns about a list of flavors that a Job has, but its pods do not.
+func (c *collector) noticeJobFlavors(job *batchv1.Job, template *v1.Pod) {
+	var notes []string
+	for _, key := range []string{v1alpha1.FlavorsAnnotation, v1alpha1.ElasticFlavorsAnnotation} {
+		if list := job.Annotations[key]; list != "" && list != template.Annotations[key] && c.ours(template) {
+			notes = append(notes, "annotation "+key+" has no effect on a Job; create the Job again with the annotation in its pod template")
+		}
+	}
+	about := gang.Object{APIVersion: "batch/v1", Kind: "Job", Namespace: job.Namespace, Name: job.Name, UID: string(job.UID)}
+	c.notice(about, job.ResourceVersion, notes)
 }

@@ -107,6 +107,7 @@ func (j *job) share(minimum int) int {
 func (c *collector) setJob(obj *batchv1.Job) {
 	j, state := c.jobs[obj.UID], stateOf(obj)
 	template := &v1.Pod{ObjectMeta: obj.Spec.Template.ObjectMeta, Spec: obj.Spec.Template.Spec}
+	c.noticeJobFlavors(obj, template)
 	if j == nil {
 		j = &job{}
 		c.jobs[obj.UID] = j

@@ -107,7 +107,8 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	}
 	scarcest, most := "cpu", 0.0
 	for _, name := range names {
-		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most {
+		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most &&
+			!strings.Contains(name, "@") {
 			scarcest, most = name, part
 		}
 	}

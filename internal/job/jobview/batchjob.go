@@ -92,6 +92,11 @@ func completeJob(o *unstructured.Unstructured, schedulerName string, path ...str
 		setDefault(schedulerName, "template", "spec", "schedulerName"),
 		setDefault(strconv.FormatInt(defaultGangSize(spec), 10), "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation),
 	)
+	for _, key := range []string{v1alpha1.FlavorsAnnotation, v1alpha1.ElasticFlavorsAnnotation} { // The scheduler reads only pods.
+		if list := cmp.Or(stringAt(o, "spec", "jobTemplate", "metadata", "annotations", key), o.GetAnnotations()[key]); list != "" {
+			err = cmp.Or(err, setDefault(list, "template", "metadata", "annotations", key))
+		}
+	}
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,9 @@ func TestQueuesHaveQuotasForFlavors(t *testing.T) {
 	for i, node := range []int{1, 0} {
 		job := testcluster.Examples(t, flavorsGuide, "Job")[0]
 		job.SetName(fmt.Sprint("tune", i))
+		job.SetAnnotations(map[string]string{v1alpha1.FlavorsAnnotation: "spot"})
 		s.must(c.Apply(ctx, job))
+		s.awaitEvent(job.GetName(), "SettingIgnored", "in its pod template")
 		runsOn(job.GetName()+"-", 2, node)
 	}
 	s.applyText(`{apiVersion: v1, kind: Pod, metadata: {name: selecting, namespace: default, labels: {muster.sh/queue: vision}},
