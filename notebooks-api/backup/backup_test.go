@@ -90,7 +90,7 @@ func jobEntries() []history.Entry {
 		&history.Change{ID: uuid.NewString(), At: start, Job: id, Status: 201},
 		&history.Log{Job: id, Pod: "p", Archived: end},
 		&history.Wait{Job: id, Since: start},
-		&history.Pod{ID: id, Namespace: "team-a", Queue: "q", CPU: 1500, Memory: 1<<53 + 1, LentCPU: 500, Started: start, Ended: end},
+		&history.Pod{ID: id, Namespace: "team-a", Queue: "q", CPU: 1500, Memory: 1<<53 + 1, LentCPU: 500, Flavor: "h100", Started: start, Ended: end},
 	}
 }
 
@@ -319,7 +319,7 @@ func TestBackupAndRestoreRunBesideAWriter(t *testing.T) {
 					rows[strings.Fields(line)[0]]++
 				}
 				n := rows["jobs"]
-				want := map[string]int{"jobs": n, "states": n, "changes": n, "logs": n, "waits": n, "pods": n, "pods_lent": n}
+				want := map[string]int{"jobs": n, "states": n, "changes": n, "logs": n, "waits": n, "pods": n, "pods_lent": n, "pods_flavor": n}
 				if n == 0 || !reflect.DeepEqual(rows, want) {
 					t.Errorf("the snapshot is inconsistent: %v", rows)
 				}
@@ -449,11 +449,11 @@ func TestCommands(t *testing.T) {
 	check(t, err)
 	t.Setenv(databaseVariable, target.database)
 	t.Setenv(artifactsVariable, target.Uploads.dir)
-	if _, summary, err := execute(t, archive, "restore", "--verify-only"); err != nil || !strings.Contains(summary, "history rows: 11, uploaded files: 3") {
+	if _, summary, err := execute(t, archive, "restore", "--verify-only"); err != nil || !strings.Contains(summary, "history rows: 12, uploaded files: 3") {
 		t.Errorf("--verify-only prints %q: %v", summary, err)
 	}
 	target.requireContents(nil)
-	for part, want := range map[string]string{"history": "rows: 11, uploaded files: 0", "uploads": "rows: 0, uploaded files: 3"} {
+	for part, want := range map[string]string{"history": "rows: 12, uploaded files: 0", "uploads": "rows: 0, uploaded files: 3"} {
 		if _, summary, err := execute(t, archive, "restore", "--only="+part); err != nil || !strings.Contains(summary, want) {
 			t.Errorf("--only=%s prints %q: %v", part, summary, err)
 		}

@@ -42,8 +42,9 @@ type IdleDay struct {
 }
 
 // Idle returns the idle GPU hours that match q. Each day with measurements has a row, even if no GPU was idle.
+// Idle hours are not stored by flavor, so a query that groups or filters by flavor has no rows.
 func (s *Store) Idle(ctx context.Context, q *UsageQuery) ([]IdleDay, error) {
-	if len(q.Periods) == 0 || q.In != nil && len(q.In) == 0 {
+	if q.usesFlavors() || len(q.Periods) == 0 || q.In != nil && len(q.In) == 0 {
 		return nil, nil
 	}
 	w := &where{}

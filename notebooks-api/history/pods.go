@@ -16,6 +16,8 @@ import (
 // Pod records the resources that a pod holds on its node.
 type Pod struct {
 	ID, Namespace, Queue, Submitter string
+	// Flavor is the flavor of the pod's node, if any.
+	Flavor string
 	// CPU is in millicores, and Memory in bytes.
 	CPU, Memory, GPU int64
 	// LentCPU and LentMemory are the requests for lent capacity, in the same units. They never change.
@@ -27,7 +29,7 @@ type Pod struct {
 	Sized time.Time
 }
 
-// A pod's queue and submitter may become known after the pod is first stored. Once stored, these values never change,
+// A pod's queue, submitter and flavor may become known after the pod is first stored. Once stored, these values never change,
 // even if the pod's labels change. The GPU count never decreases, because a pod's resource claims can be deleted before
 // the pod's last update is seen. If two end times are reported, the earlier time is kept.
 const (
@@ -54,20 +56,24 @@ func (p *Pod) write(ctx context.Context, tx *sql.Tx) error {
 		_, err = tx.ExecContext(ctx, `INSERT INTO pods_lent (pod, lent_cpu, lent_memory) VALUES ($1, $2, $3) `+keepStored,
 			id, max(0, p.LentCPU), max(0, p.LentMemory))
 	}
+	if err == nil && p.Flavor != "" {
+		_, err = tx.ExecContext(ctx, `INSERT INTO pods_flavor (pod, flavor) VALUES ($1, $2) `+keepStored, id, name(p.Flavor))
+	}
 	if err != nil || cpu == max(0, p.CPU) && memory == max(0, p.Memory) {
 		return err
 	}
 	return p.resize(ctx, tx, id)
 }
 
-// By is the column by which usage is grouped.
+// By is the SQL expression by which usage is grouped.
 type By string
 
-// The columns by which usage can be grouped.
+// The expressions by which usage can be grouped.
 const (
 	ByNamespace By = "namespace"
 	ByQueue     By = "queue"
 	ByUser      By = "submitter"
+	ByFlavor    By = "COALESCE(flavor, '')"
 )
 
 // Period is the half-open time interval [Since, Until).
@@ -77,13 +83,15 @@ type Period struct{ Since, Until time.Time }
 type UsageQuery struct {
 	By By
 	// Periods must be contiguous, with their boundaries at midnight UTC.
-	Periods                     []Period
-	Namespace, Queue, Submitter string
+	Periods                             []Period
+	Namespace, Queue, Submitter, Flavor string
 	// In restricts the query to these namespaces. Nil means no restriction.
 	In []string
 }
 
-// Usage is the usage of one namespace, queue or user in one period: its pods' requests multiplied by the hours for
+func (q *UsageQuery) usesFlavors() bool { return q.By == ByFlavor || q.Flavor != "" }
+
+// Usage is the usage of one namespace, queue, user or flavor in one period: its pods' requests multiplied by the hours for
 // which they held their nodes.
 type Usage struct {
 	Period int // index into UsageQuery.Periods
@@ -110,7 +118,7 @@ var billedEnd = fmt.Sprintf(
 // group's usage in any period follows from the sums of its requests, of requests times start time, and of requests
 // times end time.
 func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
-	if !slices.Contains([]By{ByNamespace, ByQueue, ByUser}, q.By) {
+	if !slices.Contains([]By{ByNamespace, ByQueue, ByUser, ByFlavor}, q.By) {
 		return nil, errors.New("the usage query has an invalid grouping")
 	}
 	if len(q.Periods) == 0 || q.In != nil && len(q.In) == 0 {
@@ -124,6 +132,7 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 	w.is("namespace", q.Namespace)
 	w.is("queue", q.Queue)
 	w.is("submitter", q.Submitter)
+	w.is("flavor", q.Flavor)
 	if q.In != nil {
 		w.in("namespace", q.In)
 	}
@@ -134,13 +143,16 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 	}
 	each := strconv.FormatInt(day, 10)
 	held := func(count, table, end string) string {
+		if q.usesFlavors() {
+			table += " LEFT JOIN pods_flavor ON pods_flavor.pod = id"
+		}
 		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, gpu, lent_cpu, lent_memory,
     CASE WHEN started < ` + from + ` THEN ` + from + ` ELSE started END - ` + base + ` AS came,
     CASE WHEN ` + end + ` > ` + to + ` THEN ` + to + ` ELSE ` + end + ` END - ` + base + ` AS went
   FROM ` + table + w.String()
 	}
 	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, SUM(counted), ` +
-		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods LEFT JOIN pods_lent ON pod = id", billedEnd) + ` UNION ALL ` +
+		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods LEFT JOIN pods_lent ON pods_lent.pod = id", billedEnd) + ` UNION ALL ` +
 		held("0", corrections, `CASE WHEN resized < `+billedEnd+` THEN resized ELSE `+billedEnd+` END`) +
 		` AND resized > started AND resized > ` + from + `) AS held GROUP BY name, first_day, last_day`
 	found, err := rows(ctx, s, query, w.args, func(row *sql.Rows, g *group) error {

@@ -48,7 +48,7 @@ WHERE excluded.version >= jobs.version`},
 		{"job", idColumn}, {"pod", nameColumn}, {"container", nameColumn}, {"run", intColumn}, {"role", nameColumn}, {"location", messageColumn},
 		{"size", intColumn}, {"archived", intColumn},
 	}, keepStored},
-	// The dump recorded a running pod earlier than this database did, so the queue and submitter from the dump take
+	// The dump recorded a running pod earlier than this database did, so the queue, submitter and flavor from the dump take
 	// precedence.
 	{"pods", 1, []column{
 		{"id", idColumn}, {"namespace", nameColumn}, {"queue", nameColumn}, {"submitter", nameColumn}, {"cpu", intColumn}, {"memory", intColumn},
@@ -56,6 +56,7 @@ WHERE excluded.version >= jobs.version`},
 	}, `ON CONFLICT (id) DO UPDATE SET queue = CASE WHEN excluded.queue = '' THEN pods.queue ELSE excluded.queue END,
   submitter = CASE WHEN excluded.submitter = '' THEN pods.submitter ELSE excluded.submitter END, ` + mergeGPUAndEnd},
 	{"pods_lent", 6, []column{{"pod", idColumn}, {"lent_cpu", intColumn}, {"lent_memory", intColumn}}, keepStored},
+	{"pods_flavor", 7, []column{{"pod", idColumn}, {"flavor", nameColumn}}, `ON CONFLICT (pod) DO UPDATE SET flavor = excluded.flavor`},
 	{"resizes", 5, []column{{"pod", idColumn}, {"resized", intColumn}, {"cpu", intColumn}, {"memory", intColumn}}, keepStored},
 	{"samples", 2, []column{{"at", intColumn}, {"figures", jsonColumn}}, keepStored},
 	// The tables shares and idle hold daily sums. Adding the imported sum to the stored sum would count a repeated
@@ -75,4 +76,4 @@ WHERE excluded.minutes >= shares.minutes`},
 }
 
 // schemaVersion is the number of the last migration that is reflected in the variable tables.
-const schemaVersion = 6
+const schemaVersion = 7
