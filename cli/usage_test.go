@@ -37,7 +37,7 @@ func TestUsageShowsTheServersReport(t *testing.T) {
 	if out := usage("--by", "queue", "--per", "month", "-n", "team", "--since", "2030-01-01"); out != want || asked != "by=queue&namespace=team&per=month&since=2030-01-01" {
 		t.Errorf("query %s: got\n%s", asked, out)
 	}
-	if out := usage("-o", "csv"); out != "queue,since\n'=1,2\n" || asked != "by=namespace&format=csv" {
+	if out := usage("-o", "csv", "--flavor", "h100"); out != "queue,since\n'=1,2\n" || asked != "by=namespace&flavor=h100&format=csv" {
 		t.Errorf("query %s: got\n%s", asked, out)
 	}
 	if out := usage("-o", "json"); !strings.Contains(out, `"cpuHours": 1234.56`) {

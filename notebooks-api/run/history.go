@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
@@ -40,7 +41,8 @@ type historyService struct {
 }
 
 // newHistoryService opens the configured database, and records everything that the watcher observes.
-func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.Index, watcher *jobs.Watcher) (*historyService, error) {
+func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.Index, watcher *jobs.Watcher,
+	metadataClient metadata.Interface) (*historyService, error) {
 	store, err := openDatabase(o)
 	if err != nil || store == nil {
 		return &historyService{}, err
@@ -53,7 +55,7 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 		return usage.Owner{User: job.User, Queue: job.Queue}, known
 	}, o.BindNamespaces)
 	p.ready = func() bool { return watcher.Ready() && pods.Started() }
-	p.follow = func(ctx context.Context) { pods.Run(ctx, watcher.Client(), watcher.Ready, o.Log) }
+	p.follow = func(ctx context.Context) { pods.Run(ctx, watcher.Client(), metadataClient, watcher.Ready, o.Log) }
 	p.sampler = &capacity.Sampler{Recorder: p.recorder, Log: o.Log, Kinds: func() map[string]history.Pod {
 		return pods.Sums(func(namespace string, labels map[string]string) string {
 			kind, _ := workloadOf(index, namespace, labels)

@@ -123,7 +123,7 @@ func (p *platform) setupJobs(config *rest.Config) error {
 	}
 	index := jobs.NewIndex()
 	p.watcher = jobs.NewWatcher(index, objects, cluster, p.Log)
-	if p.history, err = newHistoryService(&p.Options, p.metrics, index, p.watcher); err != nil {
+	if p.history, err = newHistoryService(&p.Options, p.metrics, index, p.watcher, p.ownNames); err != nil {
 		return err
 	}
 	p.jobs, err = jobs.New(index, p.callerClients, p.access, joblog.Cluster{Cluster: p.callerClients.Cluster},

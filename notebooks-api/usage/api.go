@@ -32,27 +32,28 @@ func New(store *history.Store, recorder *history.Recorder, access *auth.Access) 
 
 // Request selects and groups the usage to report.
 type Request struct {
-	By        string `query:"by" enum:"namespace,queue,user" default:"namespace" doc:"Group the usage by namespace, queue or user."`
+	By        string `query:"by" enum:"namespace,queue,user,flavor" default:"namespace" doc:"Group the usage by namespace, queue, user or flavor."`
 	Per       string `query:"per" enum:"day,month" doc:"Report each day or month separately."`
 	Since     string `query:"since" maxLength:"40" example:"2030-01-01" doc:"The start of the report: a date, a timestamp, or a duration before now such as 7d. Dates are in UTC. Defaults to the first day of this month."`
 	Until     string `query:"until" maxLength:"40" example:"2030-01-31" doc:"The end of the report: a date, which is included in full, or a timestamp. Defaults to now."`
 	Namespace string `query:"namespace" doc:"Count only pods in this namespace. Defaults to all namespaces in which you may list pods."`
 	Queue     string `query:"queue" doc:"Count only pods that are charged to this queue."`
 	User      string `query:"user" doc:"Count only pods of jobs that this user submitted through this API."`
+	Flavor    string `query:"flavor" doc:"Count only pods on nodes of this flavor. A report that is filtered or grouped by flavor has no idle or deserved hours."`
 	Format    string `query:"format" enum:"json,csv,excel" default:"json" doc:"csv is plain CSV for programs. excel is CSV for Excel: it has a byte order mark, and keeps names such as 00123 as text."`
 }
 
 // Report is a usage report.
 type Report struct {
-	By    string    `json:"by" enum:"namespace,queue,user"`
+	By    string    `json:"by" enum:"namespace,queue,user,flavor"`
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until"`
 	Items []Item    `json:"items"`
 }
 
-// Item is the usage of one namespace, queue or user in one period.
+// Item is the usage of one namespace, queue, user or flavor in one period.
 type Item struct {
-	Name           string    `json:"name" doc:"The name of the namespace, queue or user. It is empty for pods that are charged to no queue, or that were not submitted through this API."`
+	Name           string    `json:"name" doc:"The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, that were not submitted through this API, or whose node had no flavor."`
 	Since          time.Time `json:"since"`
 	Until          time.Time `json:"until"`
 	Pods           int64     `json:"pods" doc:"The number of pods that held resources on a node."`
@@ -87,7 +88,7 @@ func (a *API) Register(api huma.API) {
 	}
 	huma.Register(api, huma.Operation{
 		OperationID: "get-usage", Method: http.MethodGet, Path: "/v1/usage", Tags: []string{"usage"},
-		Summary: "Get the resource usage of namespaces, queues or users",
+		Summary: "Get the resource usage of namespaces, queues, users or flavors",
 		Description: "Usage is measured in CPU, memory and GPU hours: the requests of pods, multiplied by the hours for which they are " +
 			"bound to a node.",
 		Responses: map[string]*huma.Response{"200": {Description: "OK", Content: content}},
@@ -105,8 +106,10 @@ func (a *API) report(ctx context.Context, r *Request) (*Response, error) {
 		return nil, err
 	}
 	q := &history.UsageQuery{
-		By:        map[string]history.By{"namespace": history.ByNamespace, "queue": history.ByQueue, "user": history.ByUser}[r.By],
-		Namespace: r.Namespace, Queue: r.Queue, Submitter: r.User,
+		By: map[string]history.By{
+			"namespace": history.ByNamespace, "queue": history.ByQueue, "user": history.ByUser, "flavor": history.ByFlavor,
+		}[r.By],
+		Namespace: r.Namespace, Queue: r.Queue, Submitter: r.User, Flavor: r.Flavor,
 	}
 	if q.Periods, err = divide(whole, r.Per); err != nil {
 		return nil, err
@@ -133,7 +136,7 @@ func (a *API) report(ctx context.Context, r *Request) (*Response, error) {
 		return nil, databaseUnavailable(err)
 	}
 	report.addIdle(idle, time.Now())
-	if q.By == history.ByQueue {
+	if q.By == history.ByQueue && q.Flavor == "" { // Shares are not stored by flavor.
 		shares, err := a.store.Shares(ctx, whole)
 		if err != nil {
 			return nil, databaseUnavailable(err)

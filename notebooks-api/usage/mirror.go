@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
 )
 
@@ -26,17 +27,36 @@ type mirror struct {
 	remove   func(types.NamespacedName)
 	// listed is called with true after each complete list, and with false while the resource is unavailable.
 	listed func(available bool)
+	// labelsOnly reduces each object to its name and labels. A list of complete nodes would need too much memory.
+	labelsOnly bool
 
 	names map[types.NamespacedName]bool
 }
 
 var _ cache.ReflectorStore = (*mirror)(nil)
 
-// run watches the resource until the context ends.
-func (m *mirror) run(ctx context.Context, client dynamic.Interface, log *slog.Logger) {
+// source returns the functions that list and watch the resource.
+func (m *mirror) source(client dynamic.Interface, metadataClient metadata.Interface) *cache.ListWatch {
+	if m.labelsOnly {
+		objects := metadataClient.Resource(m.resource)
+		return listWatch(objects.List, objects.Watch)
+	}
 	objects := client.Resource(m.resource)
+	return listWatch(objects.List, objects.Watch)
+}
+
+func listWatch[L runtime.Object](list func(context.Context, metav1.ListOptions) (L, error),
+	watch cache.WatchFuncWithContext) *cache.ListWatch {
+	return &cache.ListWatch{
+		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) },
+		WatchFuncWithContext: watch,
+	}
+}
+
+// run watches the resource until the context ends.
+func (m *mirror) run(ctx context.Context, source *cache.ListWatch, log *slog.Logger) {
 	for warned := false; ; {
-		_, err := objects.List(ctx, metav1.ListOptions{Limit: 1})
+		_, err := source.ListWithContext(ctx, metav1.ListOptions{Limit: 1})
 		if err == nil {
 			break
 		}
@@ -55,12 +75,8 @@ func (m *mirror) run(ctx context.Context, client dynamic.Interface, log *slog.Lo
 		case <-time.After(delay):
 		}
 	}
-	source := listThenWatch{&cache.ListWatch{
-		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return objects.List(ctx, o) },
-		WatchFuncWithContext: objects.Watch,
-	}}
 	options := cache.ReflectorOptions{Name: "usage " + m.resource.GroupResource().String()}
-	cache.NewReflectorWithOptions(source, &unstructured.Unstructured{}, m, options).RunWithContext(ctx)
+	cache.NewReflectorWithOptions(listThenWatch{source}, nil, m, options).RunWithContext(ctx)
 }
 
 // listThenWatch turns off streaming lists, whose end the API server reports up to 1.25 seconds late.
@@ -75,6 +91,13 @@ func nameOf(o metav1.Object) types.NamespacedName {
 
 // Add passes on a new object.
 func (m *mirror) Add(object any) error {
+	if partial, ok := object.(*metav1.PartialObjectMetadata); ok {
+		o := &unstructured.Unstructured{}
+		o.SetNamespace(partial.Namespace)
+		o.SetName(partial.Name)
+		o.SetLabels(partial.Labels)
+		object = o
+	}
 	if o, ok := object.(*unstructured.Unstructured); ok {
 		m.names[nameOf(o)] = true
 		m.set(o)
@@ -87,7 +110,7 @@ func (m *mirror) Update(object any) error { return m.Add(object) }
 
 // Delete passes on a deletion.
 func (m *mirror) Delete(object any) error {
-	if o, ok := object.(*unstructured.Unstructured); ok {
+	if o, ok := object.(metav1.Object); ok {
 		delete(m.names, nameOf(o))
 		m.remove(nameOf(o))
 	}

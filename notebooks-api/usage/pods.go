@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
+	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -41,6 +42,9 @@ type Pods struct {
 	devices *deviceclaims.Inventory
 	// creators holds the creator of each notebook, VM and service.
 	creators map[serverKey]string
+	// flavors and nodeLabels determine the flavor of each node.
+	flavors    flavors.Set
+	nodeLabels map[string]map[string]string
 }
 
 // holder is a pod that is bound to a node. Pods.mu guards it.
@@ -67,6 +71,7 @@ type holder struct {
 // amounts is the part of a pod's record that can change.
 type amounts struct {
 	cpu, memory, gpu int64
+	flavor           string
 	ended            bool
 }
 
@@ -76,8 +81,8 @@ var _ cache.ReflectorStore = (*Pods)(nil)
 func NewPods(recorder *history.Recorder, owners Owners, bindNamespaces bool) *Pods {
 	return &Pods{
 		recorder: recorder, owners: owners, holding: map[string]*holder{}, gangs: map[gangKey]string{}, devices: deviceclaims.NewInventory(),
-		creators: map[serverKey]string{},
-		rules:    queueRules{bound: bindNamespaces, queues: map[string]queueAccess{}, homes: map[string]string{}},
+		creators: map[serverKey]string{}, flavors: flavors.Set{}, nodeLabels: map[string]map[string]string{},
+		rules: queueRules{bound: bindNamespaces, queues: map[string]queueAccess{}, homes: map[string]string{}},
 	}
 }
 
@@ -212,7 +217,10 @@ func (p *Pods) record(h *holder, now time.Time) {
 	}
 	p.countClaims(h, now)
 	p.attribute(h, false)
-	if current := (amounts{h.CPU, h.Memory, h.GPU, !h.Ended.IsZero()}); !h.recorded || current != h.last {
+	if h.Flavor == "" {
+		h.Flavor = p.flavorOf(h.node)
+	}
+	if current := (amounts{h.CPU, h.Memory, h.GPU, h.Flavor, !h.Ended.IsZero()}); !h.recorded || current != h.last {
 		h.last, h.recorded = current, true
 		p.recorder.Add(p.note(h))
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/metadata"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 )
 
@@ -26,9 +27,10 @@ var (
 // resource that cannot be listed must not stop all billing.
 const maxStartDelay = time.Minute
 
-// Run watches the objects that decide a pod's queue, user and GPUs, until the context ends. Pods are
+// Run watches the objects that decide a pod's queue, user, flavor and GPUs, until the context ends. Pods are
 // recorded only after these objects are listed and jobsListed returns true, because a pod's first record is final.
-func (p *Pods) Run(ctx context.Context, client dynamic.Interface, jobsListed func() bool, log *slog.Logger) {
+func (p *Pods) Run(ctx context.Context, client dynamic.Interface, metadataClient metadata.Interface, jobsListed func() bool,
+	log *slog.Logger) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	p.locked(func() { p.queuesUnknown = true })
@@ -42,7 +44,7 @@ func (p *Pods) Run(ctx context.Context, client dynamic.Interface, jobsListed fun
 			}
 			done()
 		}
-		running.Go(func() { m.run(ctx, client, log) })
+		running.Go(func() { m.run(ctx, m.source(client, metadataClient), log) })
 	}
 	deadline := time.Now().Add(maxStartDelay)
 	listed := func(context.Context) (bool, error) {
@@ -90,5 +92,5 @@ func (p *Pods) mirrors() []*mirror {
 			},
 			func(n types.NamespacedName) { delete(p.gangs, gangKey{groups.Group, n.Namespace, n.Name}) }))
 	}
-	return slices.Concat(all, p.deviceMirrors(), p.creatorMirrors())
+	return slices.Concat(all, p.deviceMirrors(), p.creatorMirrors(), p.flavorMirrors())
 }

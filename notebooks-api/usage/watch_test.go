@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic/fake"
+	metadatafake "k8s.io/client-go/metadata/fake"
 	clienttesting "k8s.io/client-go/testing"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -37,8 +38,10 @@ func TestPodsAreRecordedIfOtherResourcesCannotBeListed(t *testing.T) {
 				}
 				client := fake.NewSimpleDynamicClientWithCustomListKinds(runtime.NewScheme(), lists)
 				client.PrependReactor("list", "*", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, c.err })
+				metadataClient := metadatafake.NewSimpleMetadataClient(runtime.NewScheme())
+				metadataClient.ReactionChain = client.ReactionChain
 				pods.observe(pod(uuid.NewString(), "team-a", map[string]string{v1alpha1.QueueLabel: "named"}), false)
-				go pods.Run(t.Context(), client, func() bool { return true }, log)
+				go pods.Run(t.Context(), client, metadataClient, func() bool { return true }, log)
 				time.Sleep(c.delay + time.Second) // The clock is fake.
 				if !pods.Started() {
 					t.Fatal("pods are not recorded")

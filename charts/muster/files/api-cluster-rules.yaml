@@ -36,3 +36,10 @@
 - apiGroups: [muster.sh]
   resources: [notebooks, lightvms, microservices]
   verbs: [list, watch]
+# Usage is billed to the flavor that matches the labels of a pod's node.
+- apiGroups: [muster.sh]
+  resources: [flavors]
+  verbs: [list, watch]
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list, watch]

@@ -31,19 +31,20 @@ type usageReport struct {
 
 // NewUsageCommand returns the command "muster usage".
 func NewUsageCommand(c *apiclient.Caller) *cobra.Command {
-	var by, per, since, until, queue, format string
+	var by, per, since, until, queue, flavor, format string
 	cmd := &cobra.Command{
-		Use: "usage", Short: "Show resource usage by namespace, queue or user", Args: cobra.NoArgs,
+		Use: "usage", Short: "Show resource usage by namespace, queue, user or flavor", Args: cobra.NoArgs,
 		Long: `Show CPU, memory and GPU hours: the requests of each pod, multiplied by the hours that it was on a node.
 
 By default, the report covers the current month and all namespaces in which you may list pods. Days are in
 UTC. The command needs Muster's server, which keeps records of deleted pods.`,
 		Example: `  muster usage --by queue
+  muster usage --by queue --flavor h100
   muster usage --by user --since 2026-01-01 --until 2026-01-31 --namespace team-a
   muster usage --per month --since 2026-01-01 -o csv > usage.csv`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := url.Values{"by": {by}}
-			for name, value := range map[string]string{"per": per, "since": since, "until": until, "queue": queue} {
+			for name, value := range map[string]string{"per": per, "since": since, "until": until, "queue": queue, "flavor": flavor} {
 				if value != "" {
 					query.Set(name, value)
 				}
@@ -55,12 +56,13 @@ UTC. The command needs Muster's server, which keeps records of deleted pods.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&by, "by", "namespace", "group by namespace, queue or user")
+	f.StringVar(&by, "by", "namespace", "group by namespace, queue, user or flavor")
 	f.StringVar(&per, "per", "", "break usage down by day or month")
 	f.StringVar(&since, "since", "", "first day, such as 2026-01-01, or a duration before now, such as 7d (default: the start of "+
 		"this month)")
 	f.StringVar(&until, "until", "", "last day, inclusive (default: now)")
 	f.StringVar(&queue, "queue", "", "show only usage that was charged to this queue")
+	f.StringVar(&flavor, "flavor", "", "show only usage on nodes of this flavor")
 	f.StringVarP(&format, "output", "o", "", "output format: json, yaml, csv or excel (CSV for Excel)")
 	return cmd
 }
