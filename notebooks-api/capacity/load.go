@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"muster.sh/muster/api/visibility/v1alpha1"
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -33,7 +34,7 @@ type Load struct {
 	Used     []float64   `json:"used"`
 	Pending  []float64   `json:"pending" doc:"The total requests of waiting jobs, without jobs that cannot start."`
 	Queues   []Line      `json:"queues" doc:"One series for each queue, sorted by name. A queue's usage includes its child queues."`
-	Kinds    []Line      `json:"kinds" doc:"One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage."`
+	Kinds    []Line      `json:"kinds" doc:"One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage. Empty for a resource in a flavor."`
 }
 
 // Line is the time series of one queue or job kind.
@@ -81,9 +82,9 @@ type builder struct {
 	queues, kinds map[string]*Line
 }
 
-func newBuilder(resource string, length int) *builder {
+func newBuilder(name string, length int) *builder {
 	b := &builder{queues: map[string]*Line{}, kinds: map[string]*Line{}}
-	b.Resource, b.Times = resource, make([]time.Time, length)
+	b.Resource, b.Times = name, make([]time.Time, length)
 	b.Total, b.Used, b.Pending = make([]float64, length), make([]float64, length), make([]float64, length)
 	return b
 }
@@ -103,6 +104,9 @@ func (b *builder) add(i int, at time.Time, f *figures) {
 			b.Used[i] += q.Used[b.Resource]
 		}
 		b.Pending[i] += q.Pending[b.Resource]
+	}
+	if resource.HasFlavor(b.Resource) { // Kinds are not sampled by flavor.
+		return
 	}
 	key := b.Resource
 	if strings.HasSuffix(key, "/gpu") {

@@ -37,3 +37,16 @@ func TestSamplesAreGroupedByQueueAndKind(t *testing.T) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
 }
+
+func TestAmountsInAFlavorAreCountedOnce(t *testing.T) {
+	used := amounts{"x/gpu": 5, "x/gpu@h100": 3, "cpu": 2, "cpu@spot": 1}
+	f := &figures{Queues: map[string]tally{"a": {Used: used, Deserved: used}}, Kinds: map[string]amounts{"TFJob": {gpu: 5}}}
+	if got := f.deserved()["a"]; got.GPU != 5 || got.CPU != 2 {
+		t.Errorf("the queue deserves %+v, want 5 GPUs and 2 CPUs", got)
+	}
+	b := newBuilder("x/gpu@h100", 1)
+	b.add(0, time.Time{}, f)
+	if got := b.build(); got.Used[0] != 3 || len(got.Kinds) > 0 {
+		t.Errorf("got %+v, want 3 used GPUs and no kinds", got)
+	}
+}
