@@ -31,18 +31,26 @@ func TestPeopleSeeWhyTheirJobsWaitInABrowser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cordon := []byte(`{"spec": {"unschedulable": true}}`)
+	cordon := []byte(`{"metadata": {"labels": {"model": "a100"}}, "spec": {"unschedulable": true}}`)
 	if _, err := c.Client().CoreV1().Nodes().Patch(ctx, "sim-00004", types.MergePatchType, cordon, metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	for name, spec := range map[string]map[string]any{
-		"team": {"capability": map[string]any{"nvidia.com/gpu": "12"}}, "vision": {"parent": "team"}, "speech": {"parent": "team"}, "foreign": {},
+		"team": {"capability": map[string]any{"nvidia.com/gpu": "12"}}, "vision": {"parent": "team"}, "speech": {"parent": "team"},
+		"foreign": {"capability": map[string]any{"nvidia.com/gpu@h100": "0"}},
 	} {
 		queue := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": "Queue", "spec": spec}}
 		if queue.SetName(name); name == "foreign" {
 			queue.SetAnnotations(map[string]string{v1alpha1.QueueNamespacesAnnotation: "b"})
 		}
 		if err := c.Apply(ctx, queue); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, labels := range map[string]map[string]any{"a100": {"model": "a100"}, "h100": {}} {
+		if err := c.Apply(ctx, &unstructured.Unstructured{Object: map[string]any{
+			"apiVersion": "muster.sh/v1alpha1", "kind": "Flavor", "metadata": map[string]any{"name": name}, "spec": map[string]any{"nodeLabels": labels},
+		}}); err != nil {
 			t.Fatal(err)
 		}
 	}

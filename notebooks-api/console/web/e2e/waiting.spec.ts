@@ -3,21 +3,23 @@ import { type Page, expect, test } from '@playwright/test'
 import { type Role, create, expectAccessible, expectFits, headersOf, signIn } from './support'
 
 // The cluster has five nodes with 4 GPUs each, and one of the nodes is cordoned. The queues vision and speech share the
-// quota of their parent, which is 12 GPUs. Only the other tenant may use the queue foreign.
+// quota of their parent, which is 12 GPUs. Only the other tenant may use the queue foreign. The cordoned node has the
+// flavor a100, and the other nodes have the flavor h100.
 
 interface Options {
   pods?: number
   gpus?: number
   queue?: string
   runtime?: string
+  flavors?: string
   role?: Role
 }
 
 const resourcesWith = (gpus: number) => ({ requests: { cpu: '1' }, limits: gpus > 0 ? { 'nvidia.com/gpu': String(gpus) } : {} })
 
-async function submit(page: Page, name: string, { pods = 1, gpus = 4, queue, runtime, role }: Options = {}): Promise<string> {
+async function submit(page: Page, name: string, { pods = 1, gpus = 4, queue, runtime, flavors, role }: Options = {}): Promise<string> {
   const template = {
-    metadata: { labels: queue ? { 'muster.sh/queue': queue } : {}, annotations: runtime ? { 'muster.sh/runtime': runtime } : {} },
+    metadata: { labels: queue ? { 'muster.sh/queue': queue } : {}, annotations: { 'muster.sh/runtime': runtime, 'muster.sh/flavors': flavors } },
     spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'none', resources: resourcesWith(gpus) }] },
   }
   return create(page, '/v1/jobs', { apiVersion: 'batch/v1', kind: 'Job', metadata: { name }, spec: { parallelism: pods, completions: pods, template } }, role)
@@ -34,6 +36,8 @@ async function expectRunning(page: Page, id: string, role?: Role) {
 async function run(page: Page, name: string, options: Options = {}) {
   await expectRunning(page, await submit(page, name, options), options.role)
 }
+
+const rowsUnder = (page: Page, name: string) => page.locator('section', { has: page.getByRole('heading', { name }) }).locator('tbody tr')
 
 // useQuota leaves 4 of the 12 GPUs of the quota.
 async function useQuota(page: Page) {
@@ -65,7 +69,7 @@ test('a user sees who uses the quota, and asks for the quota that is left', asyn
   await expect(page.locator('.quota-holders li')).toHaveText([/^sweep4ends about/, /^another tenant4ends about/, /^left4this job requests 8/])
   await expect(page.getByRole('main')).not.toContainText('confidential')
   await expect(page.locator('.when')).toContainText(/estimated start, in (1 h 0\d|5\d min|60 min)/)
-  await expect(page.locator('table.compact tbody tr')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^about .*you changed nothing/])
+  await expect(rowsUnder(page, 'Ways to start sooner')).toHaveText([/^now4 pods had 1 GPU each/, /^nowthere were 2 pods instead of 4/, /^about .*you changed nothing/])
   await expectAccessible(page)
   await expectFits(page)
 
@@ -105,6 +109,37 @@ test('a job gets a start time although one running job declares no runtime', asy
   await expect(page.locator('.when')).toContainText(/^by .*start at the latest, in (4 h 0\d|3 h 5\d)/)
   await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
   await expectAccessible(page)
+})
+
+test('a user sees starts, nodes and usage by flavor', async ({ page }) => {
+  await run(page, 'full', { pods: 4, runtime: '2h' })
+  await signIn(page, `/console/jobs/${await submit(page, 'tune', { flavors: 'h100,t4' })}`)
+  await expect(rowsUnder(page, 'Flavors')).toHaveText([/^h100.*\d\d:\d\d/, /^t4never/])
+  await expectAccessible(page)
+  await expectFits(page)
+
+  await page.goto('/console/what-if?workers=1&cpus=1&memory=1')
+  await expect(page.locator('.when')).toContainText(/^now/)
+  await page.getByLabel('Flavors').pressSequentially('t4, l4')
+  await expect(page.locator('.when')).toContainText(/^never/)
+  await expect(page.getByText('--flavors t4,l4')).toBeVisible()
+
+  await page.goto('/console/nodes?node=sim-00004')
+  await expect(page.getByRole('listitem').filter({ hasText: 'flavor' })).toHaveText('flavora100')
+
+  await page.goto('/console/?resource=nvidia.com/gpu@h100')
+  await expect(page.getByRole('heading', { level: 1 })).toContainText('100% of the GPUs in h100 are in use.')
+  await page.goto('/console/queues?resource=nvidia.com/gpu@h100')
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Queues are using 16 GPUs in h100, and none has borrowed any.')
+  await expect(page.getByRole('row', { name: /^foreign/ }).getByRole('cell').nth(-2)).toHaveText('0') // A quota of 0 forbids the flavor.
+
+  await page.goto('/console/usage?by=flavor&flavor=a100')
+  await expect(page.getByText('No usage in this month')).toBeVisible()
+  await page.getByLabel('Flavor').selectOption('h100')
+  await expect(rowsUnder(page, 'Usage breakdown')).toHaveText([/^h100/])
+  const csv = await page.request.get((await page.getByRole('link', { name: 'CSV' }).getAttribute('href')) ?? '', { headers: headersOf() })
+  expect(await csv.text()).toMatch(/flavor,since,.*\r\n.*h100/)
+  await expectFits(page)
 })
 
 test('a viewer sees the explanation, but no actions', async ({ page }) => {

@@ -50,12 +50,12 @@ export const pool = queryOptions({
 
 export const allQueues = queryOptions({ ...pool, select: ({ items }: Pool) => items })
 
-export type By = 'namespace' | 'queue' | 'user'
+export type By = Report['by']
 
-export const usageQuery = (by: By, since: string, until: string) =>
+export const usageQuery = (by: By, since: string, until: string, flavor = '') =>
   queryOptions({
-    queryKey: ['usage', by, since, until],
+    queryKey: ['usage', by, since, until, flavor],
     // The response is a string only when CSV is requested.
-    queryFn: async ({ signal }) => dataOf(await api.GET('/v1/usage', { params: { query: { by, since, until } }, signal })) as Report,
+    queryFn: async ({ signal }) => dataOf(await api.GET('/v1/usage', { params: { query: { by, since, until, ...(flavor && { flavor }) } }, signal })) as Report,
     staleTime: 60_000,
   })

@@ -1744,7 +1744,7 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Get the resource usage of namespaces, queues or users
+         * Get the resource usage of namespaces, queues, users or flavors
          * @description Usage is measured in CPU, memory and GPU hours: the requests of pods, multiplied by the hours for which they are bound to a node.
          */
         get: operations["get-usage"];
@@ -2250,7 +2250,7 @@ export interface components {
             queue?: string;
         };
         ClusterLoad: {
-            /** @description One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage. */
+            /** @description One series for each job kind, and for Notebook, LightVM and Microservice. The series without a name is all other usage. Empty for a resource in a flavor. */
             kinds: components["schemas"]["LoadSeries"][] | null;
             /** @description The total requests of waiting jobs, without jobs that cannot start. */
             pending: number[] | null;
@@ -4198,7 +4198,7 @@ export interface components {
             lentMemoryGiBHours?: number;
             /** Format: double */
             memoryGiBHours: number;
-            /** @description The name of the namespace, queue or user. It is empty for pods that are charged to no queue, or that were not submitted through this API. */
+            /** @description The name of the namespace, queue, user or flavor. It is empty for pods that are charged to no queue, that were not submitted through this API, or whose node had no flavor. */
             name: string;
             /**
              * Format: int64
@@ -4212,7 +4212,7 @@ export interface components {
         };
         UsageReport: {
             /** @enum {string} */
-            by: "namespace" | "queue" | "user";
+            by: "namespace" | "queue" | "user" | "flavor";
             items: components["schemas"]["UsageItem"][] | null;
             /** Format: date-time */
             since: string;
@@ -16321,8 +16321,8 @@ export interface operations {
     "get-usage": {
         parameters: {
             query?: {
-                /** @description Group the usage by namespace, queue or user. */
-                by?: "namespace" | "queue" | "user";
+                /** @description Group the usage by namespace, queue, user or flavor. */
+                by?: "namespace" | "queue" | "user" | "flavor";
                 /** @description Report each day or month separately. */
                 per?: "day" | "month";
                 /** @description The start of the report: a date, a timestamp, or a duration before now such as 7d. Dates are in UTC. Defaults to the first day of this month. */
@@ -16335,6 +16335,8 @@ export interface operations {
                 queue?: string;
                 /** @description Count only pods of jobs that this user submitted through this API. */
                 user?: string;
+                /** @description Count only pods on nodes of this flavor. A report that is filtered or grouped by flavor has no idle or deserved hours. */
+                flavor?: string;
                 /** @description csv is plain CSV for programs. excel is CSV for Excel: it has a byte order mark, and keeps names such as 00123 as text. */
                 format?: "json" | "csv" | "excel";
             };

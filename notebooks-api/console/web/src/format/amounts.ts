@@ -42,6 +42,9 @@ export const lentMemory = 'muster.sh/lent-memory'
 
 export const isLent = (key: string) => key === lentCPU || key === lentMemory
 
+// hasFlavor reports whether a key names a resource in a flavor, such as nvidia.com/gpu@h100.
+export const hasFlavor = (key: string) => key.includes('@')
+
 const known: Resource[] = [
   { key: 'nvidia.com/gpu', name: 'GPUs', show: formatNumber },
   { key: 'cpu', name: 'CPUs', show: formatNumber },
@@ -67,7 +70,7 @@ function otherResource(key: string): Resource {
 
 // withUnit returns an amount with its unit, such as "1 CPU" or "0.5 CPUs".
 export function withUnit({ name, show }: Omit<Resource, 'key'>, n: number): string {
-  return `${show(n)} ${show(n) === '1' ? name.replace(/PUs$/, 'PU') : name}`
+  return `${show(n)} ${show(n) === '1' ? name.replace(/PUs\b/, 'PU') : name}`
 }
 
 // describeAmounts lists resources in words, such as "1 GPU, 0.25 CPUs, 512 MiB of memory".
@@ -76,6 +79,6 @@ export function describeAmounts(amounts: Record<string, string> | undefined): st
     const n = amount(amounts?.[key])
     if (name.startsWith('GiB') && n < 2 ** 30) return `${formatNumber(n / 2 ** 20)} ${name.replace('GiB', 'MiB')}`
     const scaled = key === lentCPU ? n / 1000 : n
-    return `${name.endsWith('CPUs') && scaled < 10 ? Number(scaled.toFixed(3)) : show(n)} ${scaled === 1 ? name.replace(/PUs$/, 'PU') : name}`
+    return `${name.includes('CPUs') && scaled < 10 ? Number(scaled.toFixed(3)) : show(n)} ${scaled === 1 ? name.replace(/PUs\b/, 'PU') : name}`
   }).join(', ')
 }

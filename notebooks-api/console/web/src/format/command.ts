@@ -2,7 +2,7 @@
 export type Argument = (string | number)[]
 
 // plain matches the words that no shell interprets.
-const plain = /^[A-Za-z0-9_./:+-]+$/
+const plain = /^[A-Za-z0-9_./:+,-]+$/
 
 // commandLine appends arguments to a command, and leaves out each argument that has an empty or unsafe word. Values can
 // come from a link from another user. Quoting is not enough: shells differ, and terminals act on control characters.

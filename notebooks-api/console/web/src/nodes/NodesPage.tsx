@@ -85,6 +85,7 @@ function NodeDetails({ machine, holder, highlight }: { machine: Machine; holder:
       {machine.gpus > 0 && <p className="gpus"><span className="roll">{cellsOf(machine, holder).map((mark, i) => <Cell key={i} mark={mark} />)}</span></p>}
       <Holders holders={machine.held} holder={holder} highlight={highlight} />
       <ul className="held">
+        {node.flavor && <li className="q">flavor<span>{node.flavor}</span></li>}
         {resources.map(({ key, name, show }) => <li key={key} className="q">{machine.state === 'Ready' ? 'free' : 'unused'}<span>{show(amount(node.free?.[key]))} of {show(amount(node.allocatable[key]))} {name}</span></li>)}
         {(node.zones ?? []).map((zone) => (
           <li key={zone.id} className="q">

@@ -9,7 +9,7 @@ import { demandOf, keysOf } from '../queues/tree'
 import { Segments } from '../ui/Segments'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
-import { type Resource, amount, isLent, resourcesIn, withUnit } from '../format/amounts'
+import { type Resource, amount, hasFlavor, isLent, resourcesIn, withUnit } from '../format/amounts'
 import { count, list } from '../format/text'
 import { formatTime, useNow } from '../format/time'
 import { type By, loadQuery, sumOf } from './load'
@@ -31,7 +31,8 @@ export default function OverviewPage() {
   const resources = resourcesIn(keysOf(queues.data?.items ?? []))
     .filter(({ key }) => key !== 'ephemeral-storage' && !isLent(key) && amount(queues.data?.total[key]) > 0)
   const resource = resources.find(({ key }) => key === query.get('resource')) ?? resources[0]
-  const by = groupings.find(({ value }) => value === query.get('by'))?.value ?? 'queue'
+  const hasKinds = !hasFlavor(resource?.key ?? '')
+  const by = groupings.find(({ value }) => hasKinds && value === query.get('by'))?.value ?? 'queue'
   const now = useNow()
   const change = (name: string, value: string) => set((old) => (old.set(name, value), old), { replace: true })
   const stuckJobs = jobs.data?.needsAction ? (firstInLine.data ?? []).filter(isStuck).map((job): Status => ({ ...job, path: `/jobs/${job.id ?? ''}` })) : []
@@ -55,7 +56,7 @@ export default function OverviewPage() {
           {resource ? (
             <UsageHistory resource={resource} by={by}>
               <Segments label="Resource" value={resource.key} options={resources.map(({ key, name }) => ({ value: key, label: name }))} onChange={(value) => change('resource', value)} />
-              <Segments label="Grouping" value={by} options={groupings} onChange={(value) => change('by', value)} />
+              {hasKinds && <Segments label="Grouping" value={by} options={groupings} onChange={(value) => change('by', value)} />}
             </UsageHistory>
           ) : queues.isPending && <Loading label="cluster capacity" />}
         </section>

@@ -1,7 +1,7 @@
 import { queryOptions } from '@tanstack/react-query'
 
 import { type Load, api, dataOf } from '../api/client'
-import { amount } from '../format/amounts'
+import { amount, hasFlavor } from '../format/amounts'
 
 export const loadQuery = (resource: string) =>
   queryOptions({
@@ -25,9 +25,11 @@ export type By = 'queue' | 'kind'
 export function seriesOf(load: Load, by: By): Series[] {
   if (by === 'kind') return (load.kinds ?? []).map(({ name, used }) => ({ name, used: used ?? [] }))
   const queues = load.queues ?? []
+  // Siblings without a share of a flavor may all use the whole flavor, so their usage is not borrowed.
+  const hasShares = (parent: string | undefined) => !hasFlavor(load.resource) || queues.some((queue) => queue.parent === parent && queue.deserved?.some((n) => n > 0))
   return queues
     .filter(({ name }) => !queues.some(({ parent }) => parent === name))
-    .map(({ name, used, deserved, pending }) => ({ name, used: used ?? [], deserved: deserved ?? [], pending: pending ?? [] }))
+    .map(({ name, parent, used, deserved, pending }) => ({ name, used: used ?? [], deserved: hasShares(parent) ? (deserved ?? []) : [], pending: pending ?? [] }))
 }
 
 export function sumOf(queues: { parent?: string; used?: Record<string, string> }[], resource: string): number {

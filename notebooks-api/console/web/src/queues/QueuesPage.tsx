@@ -78,7 +78,7 @@ function summary(rows: Row[], { name, show }: Resource): string {
   return `Queues are using ${withUnit({ name, show }, used)}, and none has borrowed any.`
 }
 
-function Table({ rows, resource: { show, name } }: { rows: Row[]; resource: Resource }) {
+function Table({ rows, resource: { key, show, name } }: { rows: Row[]; resource: Resource }) {
   const scale = Math.max(1e-9, ...rows.map((row) => Math.max(row.used + row.pending, row.deserved, row.capability))) * 1.01
   const cell = (n: number) => (n > 0 ? show(n) : '')
   return (
@@ -101,7 +101,7 @@ function Table({ rows, resource: { show, name } }: { rows: Row[]; resource: Reso
             <td className="n">{cell(row.deserved)}</td>
             <td className="n x">{cell(row.borrowed)}</td>
             <td className="n q x">{cell(row.guaranteed)}</td>
-            <td className="n q x">{cell(row.capability)}</td>
+            <td className="n q x">{row.queue.capability?.[key] === undefined ? '' : show(row.capability)}</td>
             <td className="n wants">{cell(row.pending)}</td>
           </tr>
         ))}

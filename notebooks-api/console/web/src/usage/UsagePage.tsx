@@ -7,6 +7,7 @@ import { Segments } from '../ui/Segments'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
 import { useNow } from '../format/time'
+import { FlavorFilter } from './FlavorFilter'
 
 type Hours = 'gpuHours' | 'cpuHours' | 'memoryGiBHours' | 'lentCpuHours' | 'lentMemoryGiBHours'
 type Item = NonNullable<Report['items']>[number]
@@ -24,17 +25,19 @@ const groupings: { value: By; label: string }[] = [
   { value: 'namespace', label: 'by namespace' },
   { value: 'queue', label: 'by queue' },
   { value: 'user', label: 'by user' },
+  { value: 'flavor', label: 'by flavor' },
 ]
 const monthsBack = 12
 
-// UsagePage shows one month's resource usage by namespace, queue or user.
+// UsagePage shows one month's resource usage by namespace, queue, user or flavor.
 export default function UsagePage() {
   const [query, set] = useSearchParams()
   const now = useNow(60_000)
   const monthsAgo = Math.min(Math.max(Math.round(Number(query.get('back'))), 0), monthsBack - 1) || 0
   const by = groupings.find(({ value }) => value === query.get('by'))?.value ?? 'namespace'
   const [since, until] = daysOf(now, monthsAgo)
-  const usage = useQuery(usageQuery(by, since, until))
+  const flavor = query.get('flavor') ?? ''
+  const usage = useQuery(usageQuery(by, since, until, flavor))
   const items = (usage.data?.items ?? []).map((item) => ({ lentCpuHours: 0, lentMemoryGiBHours: 0, ...item }))
   const resources = [...standardResources, ...lentResources.filter(({ value }) => items.some((item) => item[value] > 0))]
   const resource = resources.find(({ value }) => value === query.get('resource')) ?? resources.find(({ value }) => items.some((item) => item[value] > 0)) ?? resources[0]
@@ -52,7 +55,7 @@ export default function UsagePage() {
     <>
       <title>Usage · Muster</title>
       <h1 className="headline">
-        {first && all > 0 ? `${first.name === '' ? 'Others' : first.name} used ${Math.round((100 * first[resource.value]) / all)}% of the ${hours(all)} ${resource.label} in ${monthName(now, monthsAgo)}.` : 'Usage'}
+        {first && all > 0 ? `${first.name === '' ? 'Others' : first.name} used ${Math.round((100 * first[resource.value]) / all)}% of the ${hours(all)} ${resource.label}${flavor && ` on ${flavor}`} in ${monthName(now, monthsAgo)}.` : 'Usage'}
       </h1>
       {all > 0 && idle !== undefined && <p className="subhead">{idle < all / 1000 ? 'None of these hours were idle.' : `${Math.round((100 * idle) / all)}% of these hours (${hours(idle)}) were allocated but idle.`}</p>}
       <Failed of={usage} />
@@ -63,9 +66,10 @@ export default function UsagePage() {
             <select aria-label="Month" value={monthsAgo} onChange={(event) => change('back', event.target.value)}>
               {Array.from({ length: monthsBack }, (_, i) => <option key={i} value={i}>{monthName(now, i)}</option>)}
             </select>
+            <FlavorFilter since={since} until={until} value={flavor} onChange={(value) => change('flavor', value)} />
             <Segments label="Resource" value={resource.value} options={resources} onChange={(value) => change('resource', value)} />
             <Segments label="Grouping" value={by} options={groupings} onChange={(value) => change('by', value)} />
-            <a className="btn" href={`/v1/usage?${new URLSearchParams({ by, since, until, format: 'excel' }).toString()}`} download={`usage-${since}.csv`}>CSV</a>
+            <a className="btn" href={`/v1/usage?${new URLSearchParams({ by, since, until, ...(flavor && { flavor }), format: 'excel' }).toString()}`} download={`usage-${since}.csv`}>CSV</a>
           </span>
         </div>
         {usage.isPending && <Loading label="usage" />}
@@ -94,7 +98,7 @@ export default function UsagePage() {
           </table>
         )}
       </section>
-      <Terminal command="muster usage" args={[['--by', by], ['--since', since], ['--until', until]]} />
+      <Terminal command="muster usage" args={[['--by', by], ['--flavor', flavor], ['--since', since], ['--until', until]]} />
     </>
   )
 }

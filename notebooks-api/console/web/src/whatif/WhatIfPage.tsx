@@ -10,10 +10,11 @@ import { useNow } from '../format/time'
 import { useDebounced } from '../ui/debounce'
 import { Failed, Loading, Note } from '../ui/states'
 import { Terminal } from '../ui/Terminal'
+import { FlavorsInput } from './FlavorsInput'
 import { shortTime, startTimeOf, summarizeForecast } from './forecast'
 import { type Question, fetchForecast, shapes } from './question'
 
-const defaultQuestion: Question = { workers: 10, gpus: 0, cpus: 4, memory: 16, queue: '', namespace: '' }
+const defaultQuestion: Question = { workers: 10, gpus: 0, cpus: 4, memory: 16, queue: '', namespace: '', flavors: '' }
 
 // WhatIfPage estimates when a hypothetical job would start. The inputs are stored in the URL.
 export default function WhatIfPage() {
@@ -59,8 +60,8 @@ function Estimate({ namespaces, home }: { namespaces: string[]; home: string }) 
 }
 
 // argumentsOf returns the arguments that ask the same question in a terminal.
-function argumentsOf({ workers, gpus, cpus, memory, queue, namespace }: Question): Argument[] {
-  return [[workers], ['--gpus', gpus || ''], ['--cpus', cpus], ['--memory', `${memory}Gi`], ['--queue', queue], ['--namespace', namespace]]
+function argumentsOf({ workers, gpus, cpus, memory, queue, namespace, flavors }: Question): Argument[] {
+  return [[workers], ['--gpus', gpus || ''], ['--cpus', cpus], ['--memory', `${memory}Gi`], ['--flavors', flavors], ['--queue', queue], ['--namespace', namespace]]
 }
 
 // useQuestion reads the question from the URL. It ignores a namespace or queue that the user may not use.
@@ -75,7 +76,7 @@ function useQuestion(namespaces: string[], home: string): [Question, (question: 
   const queue = query.get('queue') ?? ''
   const question: Question = {
     workers: Math.max(1, Math.round(number('workers'))), gpus: Math.round(number('gpus')), cpus: number('cpus'), memory: number('memory'),
-    queue: !loaded || queues.includes(queue) ? queue : '', namespace,
+    queue: !loaded || queues.includes(queue) ? queue : '', namespace, flavors: query.get('flavors') ?? '',
   }
   return [question, (next) => set(Object.entries(next).map(([key, value]) => [key, String(value)] as [string, string]), { replace: true })]
 }
@@ -96,7 +97,8 @@ function QuestionForm({ question, namespaces, change }: { question: Question; na
       <select aria-label="Queue" value={question.queue} onChange={(event) => change({ ...question, queue: event.target.value })}>
         <option value="">{defaultQueue ? `queue ${defaultQueue}` : 'the namespace’s queue'}</option>
         {queues.filter((name) => name !== defaultQueue).map((name) => <option key={name} value={name}>queue {name}</option>)}
-      </select>
+      </select>{' '}
+      on <FlavorsInput value={question.flavors} onChange={(flavors) => change({ ...question, flavors })} />
     </form>
   )
 }

@@ -8,11 +8,14 @@ export interface Question {
   memory: number
   queue: string
   namespace: string
+  // flavors lists the accepted flavors in order, separated by commas. An empty list accepts all nodes.
+  flavors: string
 }
 
 // fetchForecast submits the job as a dry run and returns its start estimate. Nothing is created.
 export async function fetchForecast(q: Question, signal: AbortSignal): Promise<Forecast | undefined> {
   const amounts = { cpu: String(q.cpus), memory: `${q.memory}Gi`, ...(q.gpus > 0 && { 'nvidia.com/gpu': String(q.gpus) }) }
+  const annotations = { 'muster.sh/gang-members': String(q.workers), ...(q.flavors && { 'muster.sh/flavors': q.flavors }) }
   const job = {
     apiVersion: 'batch/v1',
     kind: 'Job',
@@ -21,7 +24,7 @@ export async function fetchForecast(q: Question, signal: AbortSignal): Promise<F
       parallelism: q.workers,
       completions: q.workers,
       template: {
-        metadata: { annotations: { 'muster.sh/gang-members': String(q.workers) }, ...(q.queue && { labels: { 'muster.sh/queue': q.queue } }) },
+        metadata: { annotations, ...(q.queue && { labels: { 'muster.sh/queue': q.queue } }) },
         spec: { restartPolicy: 'Never', containers: [{ name: 'main', image: 'none', resources: { requests: amounts, limits: amounts } }] },
       },
     },

@@ -1,1 +1,0 @@
-import{h as e,yt as t}from"./index-CbN7gIUS.js";var n=t();function r({namespace:t,emptyLabel:r}){let{queues:i,defaultQueue:a,loaded:o}=e(t),s=!o||i.includes(a);return(0,n.jsxs)(n.Fragment,{children:[(0,n.jsx)(`option`,{value:``,disabled:!s,children:s?r??`Namespace default${a&&` (${a})`}`:`Choose a queue`}),i.map(e=>(0,n.jsx)(`option`,{children:e},e))]})}export{r as t};
