@@ -30,34 +30,34 @@ type rule struct {
 // rules holds the rule for every package. A new package must be added here.
 var rules = map[string]rule{
 	"ordered":    {pure: true},
-	"gang":       {pure: true, knows: "resource numa internal/job/cause"},
+	"gang":       {pure: true, knows: "resource numa internal/job/cause internal/gpushare"},
 	"numa":       {pure: true, knows: "resource"},
-	"cluster":    {pure: true, knows: "ordered resource numa gang", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
+	"cluster":    {pure: true, knows: "ordered resource numa gang internal/gpushare", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
 	"ledger":     {pure: true, knows: "resource numa gang cluster ordered"},
-	"planner":    {pure: true, knows: "resource numa gang cluster ordered"},
-	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue"},
+	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare"},
+	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpushare"},
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking queue"},
+	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking queue internal/gpushare"},
 	"journal":    {pure: true, knows: "resource core"},
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
-	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors"},
+	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity"},
 	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podclass", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
 	"hold":       {knows: "gang core", objects: true, framework: true},
-	"plugin":     {knows: "resource numa gang cluster core", objects: true, framework: true},
+	"plugin":     {knows: "resource numa gang cluster core internal/kube/deviceclaims", objects: true, framework: true},
 	"dryrun":     {knows: "gang preemption core", objects: true, framework: true},
 	"run": {
-		knows:   "ordered resource gang planner preemption queue core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/version",
+		knows:   "ordered resource gang planner preemption queue core journal source effects hold plugin dryrun explain visibility api/v1alpha1 api/explain/v1 api/config/v1alpha1 internal/input/configflags internal/input/quantity internal/version",
 		objects: true, framework: true,
 	},
 
 	// Test builders, next to the packages that they support.
 	"gang/gangtest": {pure: true, knows: "resource gang"},
-	"core/coretest": {pure: true, knows: "ordered resource numa gang gang/gangtest cluster preemption queue core"},
+	"core/coretest": {pure: true, knows: "ordered resource numa gang gang/gangtest cluster preemption queue core internal/gpushare"},
 }
 
 // impure lists the standard packages that pure packages must not import. Pure packages only receive events and return

@@ -11,7 +11,6 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/benchmarks/simulation"
 	"muster.sh/muster/internal/kube/nodequarantine"
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/operators/quarantine/plan"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
@@ -84,7 +83,7 @@ func (o *Outcome) Simulate(s Scenario, mode Mode) {
 func (w *world) publish(n plan.Node) {
 	node := cluster.Node{
 		Name: n.Name, Ready: true,
-		Allocatable: resource.Vector{MilliCPU: 64_000, Memory: 512 << 30, Pods: 110}.With("nvidia.com/gpu", simulation.GPUsPerNode),
+		Allocatable: simulation.GPUNode,
 	}
 	if n.Effect != "" {
 		node.Taints = []gang.Taint{{Key: nodequarantine.Key, Effect: gang.Effect(n.Effect)}}

@@ -67,10 +67,10 @@ func run(nodes int, load float64, flavored bool) (submitted, ended int) {
 	s, limits := simulation.New(0, simulation.Options(), time.Second), map[string]int64{}
 	for i := range nodes {
 		n := cluster.Node{Name: fmt.Sprintf("node-%05d", i), Ready: true}
-		n.Allocatable = resource.Vector{MilliCPU: 64_000, Memory: 512 << 30, Pods: 110}.With(gpu, simulation.GPUsPerNode)
+		n.Allocatable = simulation.GPUNode
 		if flavored {
 			n.Flavor = fmt.Sprint("flavor-", i%flavors)
-			limits[resource.InFlavor(gpu, n.Flavor)] += simulation.GPUsPerNode / 2
+			limits[resource.InFlavor(gpu, n.Flavor)] += n.Allocatable.Get(gpu) / 2
 		}
 		s.Tell(core.NodeSet{Node: n})
 	}

@@ -8,7 +8,7 @@ const offered = 1.5
 
 // Result is the result of one pod stream.
 type Result struct {
-	// Allocated is the fraction of GPUs in use at the end.
+	// Allocated is the fraction of GPUs in use at the end, or of GPU memory in a mix with shares by memory.
 	Allocated float64
 	// Placed and Refused are the numbers of pods that did and did not fit on a node.
 	Placed, Refused int
@@ -18,7 +18,7 @@ type Result struct {
 // produces the same cluster and stream for every policy.
 func Fill(p Policy, m Mix, nodes int, seed uint64) Result {
 	random := rand.New(rand.NewPCG(seed, uint64(nodes))) //nolint:gosec // equal seeds must give equal streams
-	rows := newCluster(random, nodes)
+	rows := newCluster(random, nodes, m.byMemory)
 	workload := m.draw(random)
 	next := stream(random, workload)
 
@@ -27,20 +27,18 @@ func Fill(p Policy, m Mix, nodes int, seed uint64) Result {
 		all += gpus(rows[i].Free)
 	}
 	var r Result
-	used := 0.0
+	capacity := unallocated(rows)
 	for asked := 0.0; asked < offered*all; {
 		s := next()
-		wanted := gpus(s.Request)
-		asked += wanted
+		asked += gpus(s.Request)
 		i := p.place(rows, s, workload)
 		if i < 0 {
 			r.Refused++
 			continue
 		}
-		rows[i].Free = rows[i].Free.Sub(s.Request)
-		used += wanted
+		rows[i] = with(rows[i], s)
 		r.Placed++
 	}
-	r.Allocated = used / all
+	r.Allocated = 1 - unallocated(rows)/capacity
 	return r
 }

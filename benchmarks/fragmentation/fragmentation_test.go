@@ -41,14 +41,14 @@ func TestNoPolicyExceedsCapacity(t *testing.T) {
 
 func TestPoliciesChooseAsDescribed(t *testing.T) {
 	node := func(cores, gpus int64) cluster.Row {
-		all := resource.Vector{MilliCPU: 64_000, Memory: 256 << 30, Pods: 110}.With(wholeGPU, 8)
-		free := resource.Vector{MilliCPU: cores * 1000, Memory: 128 << 30, Pods: 110}.With(wholeGPU, gpus)
+		all := resource.Vector{MilliCPU: 64_000, Memory: 256 << 30, Pods: 110}.With(wholeGPU, 8*resource.WholeGPU)
+		free := resource.Vector{MilliCPU: cores * 1000, Memory: 128 << 30, Pods: 110}.With(wholeGPU, gpus*resource.WholeGPU)
 		return cluster.NewRow(&cluster.Node{Ready: true, Allocatable: all}, free)
 	}
 	// The nodes are mostly free, nearly out of GPUs, and short of cores for their GPUs.
 	rows := []cluster.Row{node(64, 8), node(32, 1), node(6, 6)}
-	pod := &gang.Shape{Request: needs(4, 8).With(wholeGPU, 1)}
-	workload := []planner.Sample{{Shape: gang.Shape{Request: needs(4, 8).With(wholeGPU, 1)}, Weight: 1}}
+	pod := &gang.Shape{Request: needs(4, 8).With(wholeGPU, resource.WholeGPU)}
+	workload := []planner.Sample{{Shape: gang.Shape{Request: needs(4, 8).With(wholeGPU, resource.WholeGPU)}, Weight: 1}}
 	for name, want := range map[string]int{"first-fit": 0, "best-fit": 1, "dot-product": 1, "fgd": 0} {
 		for _, p := range Policies {
 			if p.Name != name {

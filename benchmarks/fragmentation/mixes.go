@@ -14,6 +14,8 @@ type Mix struct {
 	Name                              string
 	none, part, one, two, four, eight int
 	choosy                            int
+	// byMemory is true if all nodes share their GPUs, and fractions are amounts of memory.
+	byMemory bool
 }
 
 // Mixes lists the distributions of pod sizes with which the placement policies are compared.
@@ -23,6 +25,7 @@ var Mixes = []Mix{
 	{Name: "fractional", none: 10, part: 50, one: 30, two: 5, four: 3, eight: 2, choosy: 10},
 	{Name: "with-cpu", none: 45, part: 10, one: 30, two: 7, four: 5, eight: 3, choosy: 10},
 	{Name: "choosy", none: 15, part: 10, one: 50, two: 10, four: 10, eight: 5, choosy: 60},
+	{Name: "memory", none: 10, part: 50, one: 30, two: 5, four: 3, eight: 2, choosy: 10, byMemory: true},
 }
 
 // kindsOfPods is the number of pod shapes in a workload.
@@ -42,6 +45,8 @@ func (m Mix) shape(random *rand.Rand) gang.Shape {
 	case n < m.none:
 		cores := oneOf(random, 1, 2, 4, 8, 16)
 		return gang.Shape{Request: needs(cores, cores*oneOf(random, 2, 4, 8))}
+	case n < m.none+m.part && m.byMemory:
+		return memoryShare(random)
 	case n < m.none+m.part:
 		request := needs(oneOf(random, 1, 2, 4, 6, 8), oneOf(random, 4, 8, 16, 32))
 		return gang.Shape{Request: request.With([]string{quarterGPU, sliceGPU}[random.IntN(2)], oneOf(random, 1, 1, 2, 3))}
@@ -61,7 +66,8 @@ func (m Mix) whole(random *rand.Rand, n int) gang.Shape {
 	case n < m.one+m.two+m.four:
 		count = 4
 	}
-	s := gang.Shape{Request: needs(count*oneOf(random, 2, 4, 6, 8, 12, 16, 24), count*oneOf(random, 8, 16, 32, 48, 64)).With(wholeGPU, count)}
+	s := gang.Shape{Request: needs(count*oneOf(random, 2, 4, 6, 8, 12, 16, 24), count*oneOf(random, 8, 16, 32, 48, 64))}
+	s.Request = s.Request.With(wholeGPU, count*resource.WholeGPU)
 	if random.IntN(100) < m.choosy {
 		s.Affinity = []gang.Term{{{Key: modelLabel, Operator: gang.In, Values: modelsWith(random, count)}}}
 	}

@@ -29,7 +29,7 @@ var Policies = []Policy{
 }
 
 func takes(row *cluster.Row, s *gang.Shape) bool {
-	return s.Request.Fits(row.Free) && cluster.Takes(row.Node, s)
+	return row.Times(s, 1) > 0
 }
 
 func firstFit(rows []cluster.Row, s *gang.Shape, _ []planner.Sample) int {
@@ -61,7 +61,7 @@ func lowest(
 // bestFit scores a node by its remaining CPU, memory and GPUs, each relative to the largest node (Protean, OSDI 2020,
 // as interpreted by the FGD paper).
 func bestFit(row *cluster.Row, s *gang.Shape, _ []planner.Sample) float64 {
-	left := row.Free.Sub(s.Request)
+	left := with(*row, s).Free
 	return parts(left, func(_ int, part float64) float64 { return part })
 }
 
@@ -79,21 +79,23 @@ func parts(v resource.Vector, f func(i int, part float64) float64) float64 {
 }
 
 // fgd is fragmentation gradient descent (Weng et al., USENIX ATC 2023). It scores a node by the increase in the
-// expected number of GPUs that a pod of the workload cannot use. Devices are allocated whole, so a pod can use either
-// all or none of a node's free devices.
+// expected number of GPUs that a pod of the workload cannot use. A pod that fits on a node can use all of its free
+// GPUs, except for pieces of shared GPUs that are too small.
 func fgd(row *cluster.Row, s *gang.Shape, workload []planner.Sample) float64 {
-	return fragments(row.Node, row.Free.Sub(s.Request), workload) - fragments(row.Node, row.Free, workload)
+	return fragments(with(*row, s), workload) - fragments(*row, workload)
 }
 
-func fragments(n *cluster.Node, free resource.Vector, workload []planner.Sample) float64 {
-	sum, all := 0.0, gpus(free)
+func fragments(row cluster.Row, workload []planner.Sample) float64 {
+	sum, all := 0.0, gpus(row.Free)
 	if all == 0 {
 		return 0
 	}
 	for i := range workload {
 		w := &workload[i]
-		if len(w.Shape.Request.Extra) == 0 || !w.Shape.Request.Fits(free) || !cluster.Takes(n, &w.Shape) {
+		if len(w.Shape.Request.Extra) == 0 || !takes(&row, &w.Shape) {
 			sum += float64(w.Weight) * all
+		} else {
+			sum += float64(w.Weight) * tooSmall(row.GPUs, &w.Shape)
 		}
 	}
 	return sum

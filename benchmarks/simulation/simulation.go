@@ -116,10 +116,13 @@ func Options() core.Options {
 	return options
 }
 
+// GPUNode is the capacity of a simulated node with GPUs.
+var GPUNode = resource.Vector{MilliCPU: 64_000, Memory: 512 << 30, Pods: 110}.With(gpu, GPUsPerNode*resource.WholeGPU)
+
 // New returns a simulation with the given number of nodes. The caller must still send core.Synced. Evicted pods
 // terminate after grace.
 func New(nodes int, options core.Options, grace time.Duration) *Simulation {
-	return NewOf(nodes, resource.Vector{MilliCPU: 64_000, Memory: 512 << 30, Pods: 110}.With(gpu, GPUsPerNode), options, grace)
+	return NewOf(nodes, GPUNode, options, grace)
 }
 
 // NewOf is like New, but each node has the given resources.
@@ -291,7 +294,7 @@ func (s *Simulation) deletePods(j *Job) {
 func (s *Simulation) createPod(j *Job, k int, name string) {
 	request := j.Request
 	if request.IsZero() {
-		request = resource.Vector{MilliCPU: 1000, Memory: 4 << 30, Pods: 1}.With(gpu, int64(j.GPUs))
+		request = resource.Vector{MilliCPU: 1000, Memory: 4 << 30, Pods: 1}.With(gpu, int64(j.GPUs)*resource.WholeGPU)
 	}
 	m := &core.Member{ID: gang.PodID(name), Name: name, Gang: j.id, Shape: gang.Shape{Request: request}, Created: s.Now, Priority: j.Priority}
 	s.members[m.ID], j.members[k] = m, m.ID

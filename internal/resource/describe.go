@@ -20,7 +20,7 @@ func Describe(name string, value int64) string {
 
 // IsSingular reports whether an amount takes a singular verb: "0.5 CPU is", but "2 CPUs are".
 func IsSingular(name string, value int64) bool {
-	if name = plainName(name); name == CPU || name == LentCPU {
+	if name = plainName(name); name == CPU || name == LentCPU || name == GPU {
 		return value > 0 && value <= 1000
 	}
 	return value == 1 || isBytes(name)
@@ -29,7 +29,7 @@ func IsSingular(name string, value int64) bool {
 // Number formats an amount without the resource name, such as "12", "40 GiB" or "0.5".
 func Number(name string, value int64) string {
 	switch name = plainName(name); {
-	case name == CPU, name == LentCPU:
+	case name == CPU, name == LentCPU, name == GPU:
 		return decimal(float64(value)/1000, 3)
 	case isBytes(name):
 		return describeBytes(value)
@@ -50,6 +50,8 @@ func Noun(name string) string {
 		return "lent CPU"
 	case name == LentMemory:
 		return "lent memory"
+	case name == GPUMemory:
+		return "GPU memory"
 	case name == Storage:
 		return "ephemeral storage"
 	case name == Pods:
@@ -73,7 +75,7 @@ func (v Vector) Describe() string {
 
 func isBytes(name string) bool {
 	name = plainName(name)
-	return name == Memory || name == LentMemory || name == Storage || strings.HasPrefix(name, "hugepages-")
+	return name == Memory || name == LentMemory || name == Storage || strings.HasPrefix(name, "hugepages-") || IsDeviceMemory(name)
 }
 
 // describeBytes formats a size in the largest unit in which the number is at least 1.

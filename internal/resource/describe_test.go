@@ -25,8 +25,9 @@ func TestDescribe(t *testing.T) {
 		{"pods", 1, "1 pod"},
 		{"pods", 110, "110 pods"},
 		{"hugepages-2Mi", 4 << 20, "4 MiB of hugepages-2Mi"},
-		{gpu, 1, "1 GPU"},
-		{gpu, 12, "12 GPUs"},
+		{gpu, 250, "0.25 GPU"},
+		{gpu, 1000, "1 GPU"},
+		{gpu, 12_000, "12 GPUs"},
 		{"amd.com/gpu", 2, "2 GPUs"},
 		{"example.com/fpga", 2, "2 of example.com/fpga"},
 	} {
@@ -34,7 +35,7 @@ func TestDescribe(t *testing.T) {
 			t.Errorf("%d of %s: got %q, want %q", c.value, c.name, got, c.want)
 		}
 	}
-	all := v(map[string]int64{gpu: 12, "cpu": 500, "memory": 40 << 30, "pods": 3})
+	all := v(map[string]int64{gpu: 12_000, "cpu": 500, "memory": 40 << 30, "pods": 3})
 	if got, want := all.Describe(), "12 GPUs, 40 GiB of memory, 0.5 CPU"; got != want {
 		t.Errorf("%s: got %q, want %q", all, got, want)
 	}

@@ -1,5 +1,5 @@
 // Package resource provides integer resource vectors for pod requests, node capacity and free capacity. It uses no
-// Kubernetes types. The units are the same as kube-scheduler's, so the two schedulers' accounting agrees exactly.
+// Kubernetes types. The units are the same as kube-scheduler's, except for [GPU], so that both count exactly alike.
 package resource
 
 import (
@@ -282,6 +282,8 @@ func Format(name string, value int64) string {
 		return fmt.Sprint(value / 1000)
 	case name == CPU:
 		return fmt.Sprintf("%dm", value)
+	case name == GPU:
+		return Number(name, value)
 	case isBytes(name):
 		return formatBytes(value)
 	default:

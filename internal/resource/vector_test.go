@@ -72,7 +72,7 @@ func TestVectorString(t *testing.T) {
 		"memory=1025":                    {Memory: 1025},
 		"memory=2Ki":                     {Memory: 2048},
 		"ephemeral-storage=1Gi pods=110": {Storage: 1 << 30, Pods: 110},
-		"hugepages-2Mi=6Mi nvidia.com/gpu=8 openshift.io/vf=1": v(map[string]int64{gpu: 8, "hugepages-2Mi": 6 << 20, "openshift.io/vf": 1}),
+		"hugepages-2Mi=6Mi nvidia.com/gpu=8 openshift.io/vf=1": v(map[string]int64{gpu: 8000, "hugepages-2Mi": 6 << 20, "openshift.io/vf": 1}),
 	} {
 		if got := in.String(); got != want {
 			t.Errorf("%#v is shown as %q, want %q", in, got, want)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/kube/deviceclaims"
+	"muster.sh/muster/internal/resource"
 )
 
 // claimLag is the maximum delay between a pod's start and the first observation of its ResourceClaim. A claim that is
@@ -66,7 +67,7 @@ func (c *podClaims) gpus(devices *deviceclaims.Inventory) int64 {
 			byClass = max(byClass, count) // One device can belong to several classes.
 		}
 	}
-	devices.Held(c.pod).Each(add)
+	devices.Held(c.pod).Each(func(name string, amount int64) { add(name, amount/resource.Unit(name)) })
 	for name, count := range c.classRequests {
 		add(devices.Canonical(name), count)
 	}

@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/numa"
@@ -28,6 +29,16 @@ type Node struct {
 	Counted []string `json:"counted,omitempty"`
 	// GPUModel is empty if the node has no label with its GPU model.
 	GPUModel string `json:"gpuModel,omitempty"`
+	// GPUMemory is the size of each GPU if pods can share the GPUs by memory, and otherwise 0.
+	GPUMemory int64 `json:"gpuMemory,omitempty"`
+}
+
+// PodQuota is like Quota, for a pod that may have shares of GPUs.
+func (n *Node) PodQuota(request resource.Vector, gpus *gpushare.Demand) resource.Vector {
+	if n == nil {
+		return request
+	}
+	return n.Quota(gpus.Charge(request, n.GPUMemory))
 }
 
 // Quota returns the quota that a request uses on the node. The node can be nil.
@@ -65,6 +76,9 @@ type Pod struct {
 	HostPorts []string        `json:"hostPorts,omitempty"`
 	// Aligned is the pod's demand for NUMA-aligned resources, or nil if it has none.
 	Aligned *numa.Demand `json:"aligned,omitempty"`
+	// GPUs is set if the pod has shares of GPUs. OnGPUs holds their memory by device, once they are allocated.
+	GPUs   *gpushare.Demand `json:"gpus,omitempty"`
+	OnGPUs map[string]int64 `json:"onGPUs,omitempty"`
 	// Started is true once the kubelet has admitted the pod.
 	Started bool `json:"started,omitempty"`
 	// Gang is empty if the pod does not belong to a gang.

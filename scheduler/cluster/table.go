@@ -182,7 +182,7 @@ func (t *Table) Row(name string) (Row, bool) {
 	if !ok || s.spec == nil {
 		return Row{}, false
 	}
-	return s.row(s.spec.Allocatable.Sub(s.used), s.ports(nil), s.zoning.zones()), true
+	return s.row(s.spec.Allocatable.Sub(s.used), nil, s.zoning.zones()), true
 }
 
 // RowWithout returns the capacity that would be free on a node without the given pods and without all pods of the given
@@ -202,7 +202,7 @@ func (t *Table) RowWithout(name string, gone map[gang.PodID]bool, gangs map[gang
 			free = free.Add(p.Request)
 		}
 	}
-	return s.row(free, s.ports(isGone), s.zonesWithout(isGone)), true
+	return s.row(free, isGone, s.zonesWithout(isGone)), true
 }
 
 // GangsOn returns the gangs that have pods on a node, in unspecified order.
@@ -240,7 +240,7 @@ func (t *Table) Without(gone func(gang.ID) bool, on map[string]bool) View {
 	return t.view(on, func(s *state) Row {
 		free := s.spec.Allocatable.Sub(s.used).Add(s.partOf(gone))
 		others := func(p Pod) bool { return p.Gang != "" && gone(p.Gang) }
-		return s.row(free, s.ports(others), s.zonesWithout(others))
+		return s.row(free, others, s.zonesWithout(others))
 	})
 }
 
@@ -248,7 +248,7 @@ func (t *Table) Without(gone func(gang.ID) bool, on map[string]bool) View {
 func (t *Table) Empty() View {
 	allPods := func(Pod) bool { return true }
 	return t.view(nil, func(s *state) Row {
-		return s.row(s.spec.Allocatable, nil, s.zonesWithout(allPods))
+		return s.row(s.spec.Allocatable, allPods, s.zonesWithout(allPods))
 	})
 }
 
@@ -288,9 +288,9 @@ func (t *Table) statesOf(names map[string]bool) []*state {
 	return out
 }
 
-func (s *state) row(free resource.Vector, ports map[string]bool, zones *Zones) Row {
+func (s *state) row(free resource.Vector, gone func(Pod) bool, zones *Zones) Row {
 	r := NewRow(s.spec, free)
-	r.Ports, r.Zones = ports, zones
+	r.Ports, r.Zones, r.GPUs = s.ports(gone), zones, s.gpus(gone)
 	return r
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"sync"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -29,6 +30,8 @@ type Row struct {
 	// Zones is the state of the node's NUMA zones. It is nil if the node's kubelet never rejects pods because of NUMA
 	// alignment.
 	Zones *Zones
+	// GPUs is the free memory of each GPU. It is nil if the node does not share its GPUs.
+	GPUs *gpushare.State
 
 	// These fields cache the node properties that most plans read. On large clusters, dereferencing each Node would
 	// dominate the planning time.
@@ -48,7 +51,7 @@ func NewRow(n *Node, free resource.Vector) Row {
 // Takes reports whether a pod of the given shape may run on the row's node. It does not check free resources.
 func (r *Row) Takes(s *gang.Shape) bool {
 	switch {
-	case s.Pool != nil && !s.Pool.Has(r.Node.Flavor, r.Node.GPUModel):
+	case s.Pool != nil && !s.Pool.Has(r.Node.Flavor, r.Node.GPUModel), !hasGPUsFor(r.Node, s):
 		return false
 	case r.open && len(s.Affinity) == 0:
 		return true
@@ -77,7 +80,10 @@ func (r Row) Times(s *gang.Shape, limit int) int {
 			return 0
 		}
 	}
-	return r.Zones.Times(s.Aligned, nil, int(s.Request.Times(&r.Free, int64(limit))))
+	if limit = int(s.Request.Times(&r.Free, int64(limit))); r.GPUs != nil {
+		limit = r.GPUs.Times(s.GPUDemand(), limit)
+	}
+	return r.Zones.Times(s.Aligned, nil, limit)
 }
 
 // Summed returns a copy of the view that caches the result of Total on first use. The cached total is valid only for
@@ -124,13 +130,26 @@ func Suits(n *Node, s *gang.Shape) []gang.Constraint {
 	if !s.Admits(n.Name, n.Labels) {
 		out = append(out, gang.NodeAffinity)
 	}
+	switch {
+	case hasGPUsFor(n, s):
+	case n.GPUMemory == 0:
+		out = append(out, gang.NoSharedGPUs)
+	default:
+		out = append(out, gang.SmallGPUs)
+	}
 	return out
+}
+
+// hasGPUsFor reports whether each share of a shape fits on an empty GPU of a node.
+func hasGPUsFor(n *Node, s *gang.Shape) bool {
+	return s.GPUs == nil || s.GPUs.Largest() <= n.GPUMemory
 }
 
 // Takes reports whether a pod of the given shape may run on a node, that is, whether Suits returns no constraints. It
 // does not check free resources.
 func Takes(n *Node, s *gang.Shape) bool {
-	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels) && s.Pool.Has(n.Flavor, n.GPUModel)
+	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels) &&
+		s.Pool.Has(n.Flavor, n.GPUModel) && hasGPUsFor(n, s)
 }
 
 func cordoned(n *Node, s *gang.Shape) bool {

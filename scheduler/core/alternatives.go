@@ -216,10 +216,10 @@ func (v *variants) sharingCapacity() (planner.Want, bool) {
 	name, unit := resource.CPU, int64(1000)
 	for _, extra := range w.Shape.Request.Extra {
 		if resource.IsDevice(extra.Name) {
-			name, unit = extra.Name, 1
+			name, unit = extra.Name, resource.Unit(extra.Name)
 		}
 	}
-	if w.Shape.Aligned != nil && len(w.Shape.Aligned.Containers) != 1 {
+	if w.Shape.GPUs != nil || w.Shape.Aligned != nil && len(w.Shape.Aligned.Containers) != 1 {
 		return w, false
 	}
 	smallerSizes := int(min((w.Shape.Request.Get(name)-1)/unit, maxSmallerSizes))
@@ -236,10 +236,8 @@ func withAtMost(w planner.Want, name string, most int64) planner.Want {
 // sharingQuota returns the same number of members, with the remaining quota divided among them in whole devices or
 // CPUs. It returns false for other resources, because a program fails if it gets too little memory or storage.
 func sharingQuota(w planner.Want, lacks *queue.Refusal) (planner.Want, bool) {
-	name, unit := lacks.Resource, int64(1)
-	if name == resource.CPU {
-		unit = 1000
-	} else if !resource.IsDevice(name) {
+	name, unit := lacks.Resource, resource.Unit(lacks.Resource)
+	if name != resource.CPU && !resource.IsDevice(name) || w.Shape.GPUs != nil {
 		return w, false
 	}
 	count := int64(w.Count)
@@ -262,7 +260,7 @@ func rolesOf(wants []planner.Want) []gang.Role {
 // shape returns the shape of a member after its role is split or merged. It returns false if the shape cannot be
 // divided, for example into fractions of a device.
 func (c cut) shape(s gang.Shape) (gang.Shape, bool) {
-	if len(s.HostPorts) > 0 {
+	if len(s.HostPorts) > 0 || s.GPUs != nil {
 		return s, false
 	}
 	whole := true
@@ -272,8 +270,9 @@ func (c cut) shape(s gang.Shape) (gang.Shape, bool) {
 			if name == resource.Pods {
 				return
 			}
-			whole = whole && (value*int64(c.fewer)%int64(c.more) == 0 || name == resource.Memory)
-			out = out.With(name, value*int64(c.fewer)/int64(c.more))
+			part := resource.RoundGPUs(name, value*int64(c.fewer)/int64(c.more))
+			whole = whole && (part*int64(c.more) == value*int64(c.fewer) || name == resource.Memory)
+			out = out.With(name, part)
 		})
 		return out
 	}

@@ -50,7 +50,7 @@ func (h *history) fillFlavors() {
 	}
 }
 
-// SetNode also gives the node a random flavor, in histories with flavors.
+// SetNode also gives the node a random flavor or shared GPUs, in histories with these features.
 func (h *history) SetNode(n cluster.Node) {
 	if h.flavors {
 		n.Flavor = rapid.SampledFrom([]string{"x", "y", ""}).Draw(h.t, "flavor")
@@ -58,6 +58,9 @@ func (h *history) SetNode(n cluster.Node) {
 		if n.Counted = nil; n.Flavor == "y" {
 			n.Counted = []string{resource.CPU}
 		}
+	}
+	if index := int64(n.Name[1] - '0'); h.gpuShares {
+		n = withSharedGPUs(n, int64(3-h.number("shared GPUs", 1, 2)), 40+index%2*40)
 	}
 	h.World.SetNode(n)
 }
@@ -71,7 +74,7 @@ func (h *history) Declare(g gang.Gang) {
 	h.World.Declare(g)
 }
 
-// SetQueue also gives the queue random quotas for flavors and a notice period, in histories with these features.
+// SetQueue also gives the queue random quotas for flavors or GPUs and a notice period, in histories with these features.
 func (h *history) SetQueue(s queue.Spec) {
 	if h.flavors {
 		limits := map[string]int64{}
@@ -87,6 +90,9 @@ func (h *history) SetQueue(s queue.Spec) {
 		if h.chance("is guaranteed a flavor", 4) {
 			s.Guarantee = s.Guarantee.With(gpu+"@y", 1)
 		}
+	}
+	if h.gpuShares && h.chance("limits GPUs", 1) {
+		s.Capability = append(s.Capability, resource.Amount{Name: resource.GPU, Value: int64(6-h.number("halves", 0, 5)) * 500})
 	}
 	if h.notices && !h.chance("no notice", 4) {
 		period := time.Duration(h.number("notice", 1, 10)) * 30 * time.Second

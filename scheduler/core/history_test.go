@@ -47,6 +47,8 @@ type history struct {
 	tenants bool
 	// flavors is true if nodes, gangs and queues get random flavors. notices is true if queues get notice periods.
 	flavors, notices bool
+	// gpuShares is true if nodes share their GPUs by memory.
+	gpuShares bool
 	// budget refuses evictions temporarily, and forbidden refuses them permanently.
 	budget, forbidden bool
 
@@ -293,6 +295,9 @@ func (h *history) shape() gang.Shape {
 	}
 	if h.chance("with devices", 9) || h.flavors && h.chance("with GPUs", 1) {
 		s.Request = s.Request.With("example.com/gpu", int64(h.number("gpus", 1, 2)))
+	}
+	if h.gpuShares && h.chance("with shares", 1) {
+		s = h.withSomeGPUs(s)
 	}
 	if h.chance("aligned", 6) {
 		s.Aligned = &numa.Demand{Pinned: true, Containers: []numa.Claim{{Asks: s.Request.With(resource.Pods, 0)}}}

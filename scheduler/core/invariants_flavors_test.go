@@ -87,7 +87,7 @@ func (m *Machine) PoolAllows(id gang.PodID, n *cluster.Node) bool {
 	g := m.groups[mem.Gang]
 	pools := m.options(g, partOf(mem.Role, &mem.Shape, false), &mem.Shape)
 	return (len(pools) == 0 || slices.ContainsFunc(pools, func(p gang.Pool) bool { return p.Has(n.Flavor, n.GPUModel) })) &&
-		(!g.needsQuota || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: n.Quota(mem.Shape.Request)}) == nil)
+		(!g.needsQuota || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: n.PodQuota(mem.Shape.Request, mem.Shape.GPUs)}) == nil)
 }
 
 // inSomePool reports whether a condition holds for the gang's assignment, or for any other assignment.

@@ -159,6 +159,13 @@ func (s Seen) fitsWithout(units []preemption.Unit) bool {
 		for _, id := range u.Slots { // these slots were released
 			txn.Hold(*s.Before.slots[id])
 		}
+		for _, own := range s.Before.preemptions { // A gang that stays also keeps the capacity that was promised to it.
+			if u.Whole && own.For == u.Gang {
+				for node, shape := range own.Takes {
+					txn.Hold(ledger.Slot{KeptFor: own.For, Node: node, Shape: shape})
+				}
+			}
+		}
 	}
 	g := m.groups[pre.For]
 	if !enter(txn, m.request(g, m.claim(g)).Request) {

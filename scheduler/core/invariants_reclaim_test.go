@@ -38,7 +38,7 @@ func takesByRight(s Seen) error {
 		}
 		own, theirs := apart(own, theirs), apart(theirs, own)
 		top := own[len(own)-1]
-		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, "example.com/gpu", "example.com/gpu@x", "example.com/gpu@y", "cpu@y"}, func(name string) bool {
+		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, resource.GPU, resource.GPUMemory, "example.com/gpu", "example.com/gpu@x", "example.com/gpu@y", "cpu@y"}, func(name string) bool {
 			_, share := s.shareRange(top, name)
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {

@@ -41,7 +41,13 @@ func quotasAreKept(s Seen) error {
 		if b := s.Machine.backoffs[g.decl.Owner.Namespace]; g.decl.Expects() && b.until.After(s.Machine.now) {
 			return fmt.Errorf("%s starts with expected members, although members failed to arrive %d times in its namespace", g.decl.ID, b.times)
 		}
-		if err := s.Machine.isWithinQuota(g, s.Machine.book.Charge(g.decl.ID)); err != nil {
+		granted := s.Machine.book.Charge(g.decl.ID)
+		for _, mem := range g.order { // A pod that is being called back from an earlier start is still charged.
+			if p, charged := s.Machine.book.Pod(mem.ID); charged && mem.stray {
+				granted = granted.Sub(s.Machine.book.PodQuota(&p))
+			}
+		}
+		if err := s.Machine.isWithinQuota(g, granted); err != nil {
 			return err
 		}
 	}

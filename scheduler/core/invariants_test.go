@@ -266,7 +266,7 @@ func phasesAreTrue(s Seen) error {
 func boardIsFresh(s Seen) error {
 	held, places := map[string][]Held{}, map[gang.PodID]Placement{}
 	for _, slot := range s.Machine.slotsByID() {
-		held[slot.Node] = append(held[slot.Node], Held{Gang: slot.Gang, Role: slot.Role, Claimant: slot.Claimant, Request: slot.Shape.Request})
+		held[slot.Node] = append(held[slot.Node], Held{Gang: slot.Gang, Role: slot.Role, Claimant: slot.Claimant, Request: slot.Shape.Request, GPUs: slot.Shape.GPUs})
 		mem := s.Machine.members[slot.Claimant]
 		if mem == nil || !mem.isOut() {
 			continue

@@ -120,7 +120,11 @@ func (s Seen) wasPromised(id gang.ID) bool {
 
 // isWithinShare reports whether the queue of a new slot is within its fair share for one of the slot's resources.
 func (s Seen) isWithinShare(slot *ledger.Slot) bool {
-	q := s.Machine.chain(s.Machine.groups[slot.Gang])[0]
+	chain := s.Machine.chain(s.Machine.groups[slot.Gang])
+	if len(chain) == 0 { // The queue does not exist.
+		return false
+	}
+	q := chain[0]
 	return q.Used.MilliCPU <= q.FairShare.MilliCPU || q.Used.Memory <= q.FairShare.Memory
 }
 

@@ -77,7 +77,8 @@ func (m *Machine) canServe(name string, s *ledger.Slot) bool {
 		return false
 	}
 	free, _ := m.book.Free(name)
-	return s.Shape.Request.Fits(free.Add(s.Shape.Request)) && (s.Shape.Aligned == nil || m.book.Aligned(name))
+	return s.Shape.Request.Fits(free.Add(s.Shape.Request)) && (s.Shape.Aligned == nil || m.book.Aligned(name)) &&
+		(node.GPUMemory == 0 || !s.NeedsGPUs() || m.book.GPUsFit(name))
 }
 
 // loseSlot releases one slot. A gang that has not started is planned again, and a started gang gets the slot again on

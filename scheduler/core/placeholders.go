@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -157,6 +158,7 @@ func (m *Machine) worstPenalty(g *group, v cluster.View) (worst int) {
 
 func placeholder(g *group, n *cluster.Node, request resource.Vector) ledger.Slot {
 	s := ledger.Slot{Gang: g.decl.ID, Node: n.Name, Placeholder: true, Shape: gang.Shape{Request: request}}
+	s.Shape.GPUs = &gpushare.Demand{} // A placeholder reserves an amount, and no particular GPUs.
 	for _, t := range n.Taints {
 		s.Shape.Tolerations = append(s.Shape.Tolerations, gang.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}
@@ -172,6 +174,12 @@ func partThatFits(amount, free resource.Vector) float64 {
 
 func scaled(v resource.Vector, part float64) resource.Vector {
 	var out resource.Vector
-	v.Each(func(name string, value int64) { out = out.With(name, int64(math.Round(float64(value)*part))) })
+	v.Each(func(name string, value int64) {
+		rounded := int64(math.Round(float64(value) * part))
+		if name == resource.GPU {
+			rounded = min(resource.RoundGPUs(name, rounded+resource.WholeGPU/2), value)
+		}
+		out = out.With(name, rounded)
+	})
 	return out
 }

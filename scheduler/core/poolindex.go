@@ -6,15 +6,16 @@ import (
 	"maps"
 	"slices"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 )
 
-// poolIndex groups the nodes into pools. It is empty unless some node has a flavor.
+// poolIndex groups the nodes into pools. It is empty unless some node has a flavor or shares its GPUs.
 type poolIndex struct {
-	// flavored counts the nodes that have a flavor. stale is true if the index must be rebuilt.
+	// flavored counts the nodes on which the quota of a pod can differ from its request. stale is true if the index must be rebuilt.
 	flavored int
 	stale    bool
 	// pools is sorted, and rows holds the positions of each pool's nodes in a view of all nodes.
@@ -22,6 +23,8 @@ type poolIndex struct {
 	rows  map[gang.Pool][]int
 	// counted holds the resources other than GPUs that queues count in each flavor.
 	counted map[string][]string
+	// gpuSizes holds the sizes of the shared GPUs in each pool, in ascending order.
+	gpuSizes map[gang.Pool][]int64
 	// matching caches poolsMatching, and names caches nodesInPool.
 	matching map[selector]matchingPools
 	names    map[gang.Pool][]string
@@ -47,14 +50,14 @@ const maxSelectors = 4096
 // notePools marks the index as stale if the change of a node affects it. Either version of the node can be nil.
 func (m *Machine) notePools(old, n *cluster.Node) {
 	x, was := &m.poolIndex, m.poolIndex.flavored
-	if old != nil && old.Flavor != "" {
+	if old != nil && (old.Flavor != "" || old.GPUMemory > 0) {
 		x.flavored--
 	}
-	if n != nil && n.Flavor != "" {
+	if n != nil && (n.Flavor != "" || n.GPUMemory > 0) {
 		x.flavored++
 	}
 	if was+x.flavored == 0 || old != nil && n != nil && old.Pool(true) == n.Pool(true) && slices.Equal(old.Counted, n.Counted) &&
-		maps.Equal(old.Labels, n.Labels) && old.Allocatable.HasGPUs() == n.Allocatable.HasGPUs() {
+		maps.Equal(old.Labels, n.Labels) && old.Allocatable.HasGPUs() == n.Allocatable.HasGPUs() && old.GPUMemory == n.GPUMemory {
 		return
 	}
 	x.stale = true
@@ -74,7 +77,8 @@ func (m *Machine) refreshPools() {
 		return
 	}
 	m.indexPools()
-	same := len(old.matching) <= maxSelectors && maps.EqualFunc(old.counted, m.poolIndex.counted, slices.Equal)
+	same := len(old.matching) <= maxSelectors && maps.EqualFunc(old.counted, m.poolIndex.counted, slices.Equal) &&
+		maps.EqualFunc(old.gpuSizes, m.poolIndex.gpuSizes, slices.Equal)
 	for key, was := range old.matching {
 		same = same && slices.Equal(was.pools, m.poolsMatching(key, was.affinity))
 	}
@@ -92,7 +96,7 @@ func (m *Machine) indexPools() {
 	if *x = (poolIndex{flavored: x.flavored}); x.flavored == 0 {
 		return
 	}
-	x.rows, x.counted = map[gang.Pool][]int{}, map[string][]string{}
+	x.rows, x.counted, x.gpuSizes = map[gang.Pool][]int{}, map[string][]string{}, map[gang.Pool][]int64{}
 	x.matching, x.names = map[selector]matchingPools{}, map[gang.Pool][]string{}
 	m.book.Read(func(v cluster.View) {
 		for i := range v.Rows {
@@ -100,6 +104,9 @@ func (m *Machine) indexPools() {
 			x.rows[n.Pool(false)] = append(x.rows[n.Pool(false)], i)
 			if n.Allocatable.HasGPUs() {
 				x.rows[n.Pool(true)] = append(x.rows[n.Pool(true)], i)
+			}
+			if at, known := slices.BinarySearch(x.gpuSizes[n.Pool(true)], n.GPUMemory); n.GPUMemory > 0 && !known {
+				x.gpuSizes[n.Pool(true)] = slices.Insert(x.gpuSizes[n.Pool(true)], at, n.GPUMemory)
 			}
 			counted := x.counted[n.Flavor]
 			for _, name := range n.Counted { // Nodes differ only while an update is in progress.
@@ -113,6 +120,16 @@ func (m *Machine) indexPools() {
 	x.pools = slices.SortedFunc(maps.Keys(x.rows), func(a, b gang.Pool) int {
 		return cmp.Or(cmp.Compare(a.Flavor, b.Flavor), cmp.Compare(a.GPUModel, b.GPUModel))
 	})
+}
+
+// smallestGPU returns the size of the GPUs of a pool on which a pod's shares use the most quota, or 0 if there are none.
+func (x *poolIndex) smallestGPU(p gang.Pool, d *gpushare.Demand) int64 {
+	if d != nil {
+		if i, _ := slices.BinarySearch(x.gpuSizes[p], d.Largest()); i < len(x.gpuSizes[p]) {
+			return x.gpuSizes[p][i]
+		}
+	}
+	return 0
 }
 
 // poolsMatching returns the pools that have a node for a selector, whose node affinity is given. The result is shared.

@@ -142,7 +142,7 @@ func (m *Machine) quotaOf(s *gang.Shape) resource.Vector {
 	if s.Pool == nil {
 		return s.Request
 	}
-	return s.Request.WithFlavor(s.Pool.Flavor, m.poolIndex.counted[s.Pool.Flavor])
+	return s.GPUs.Charge(s.Request, m.poolIndex.smallestGPU(*s.Pool, s.GPUs)).WithFlavor(s.Pool.Flavor, m.poolIndex.counted[s.Pool.Flavor])
 }
 
 // quotaFor returns the quota that the needed members use in their pools.

@@ -14,7 +14,7 @@ func (m *Machine) Publish(b *Board) {
 		slots := m.book.OnNode(node)
 		held := make([]Held, len(slots))
 		for i, s := range slots {
-			held[i] = Held{Gang: s.Gang, Role: s.Role, Claimant: s.Claimant, Request: s.Shape.Request}
+			held[i] = Held{Gang: s.Gang, Role: s.Role, Claimant: s.Claimant, Request: s.Shape.Request, GPUs: s.Shape.GPUs}
 		}
 		b.setHeld(node, held)
 	}

@@ -23,6 +23,7 @@ func (m *Machine) lacksQuota(g *group, e queue.Entry) bool {
 // missing quota is withheld from later gangs, unless the gang could not use that quota.
 func (m *Machine) requestQuota(g *group, e queue.Entry) *queue.Refusal {
 	more := m.demand(g, m.need(g))
+	more.Flexible = m.usesPools(g) && m.choices(g, m.need(g)) != nil
 	if g.isUnplaceable() {
 		if lacks := m.queues.CheckLimits(e.Queue, more); lacks != nil {
 			return lacks

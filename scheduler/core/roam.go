@@ -19,9 +19,10 @@ import (
 // Members are bound only after all of them have a node. If one member's choice leaves no node for another member, the
 // whole start is undone. Members with a required topology choose within their planned domain: see domain.go.
 
-// mayRoam reports whether a member would be free to choose its own node if it were released to kube-scheduler now.
+// mayRoam reports whether a member would be free to choose its own node if it were released to kube-scheduler now. A
+// single pod with shares of GPUs keeps to its plan, because kube-scheduler would not pack them.
 func (g *group) mayRoam(mem *member) bool {
-	return g.allRoam || g.decl.SinglePod || g.roaming[mem.want()] || g.roamsByPreference(mem)
+	return g.allRoam || g.decl.SinglePod && mem.Shape.GPUs == nil || g.roaming[mem.want()] || g.roamsByPreference(mem)
 }
 
 // roamsByPreference reports whether a member chooses its own node only because it has preferred pod affinity or

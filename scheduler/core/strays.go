@@ -37,7 +37,7 @@ func (m *Machine) callBackStrays(g *group) {
 		if free, known := m.book.Free(mem.sentTo); known && mem.Shape.Request.Fits(free) {
 			m.book.SetPod(cluster.Pod{
 				ID: mem.ID, Namespace: mem.Namespace, Name: mem.Name, Node: mem.sentTo,
-				Request: mem.Shape.Request, HostPorts: mem.Shape.HostPorts, Gang: mem.Gang,
+				Request: mem.Shape.Request, HostPorts: mem.Shape.HostPorts, GPUs: mem.Shape.GPUs, Gang: mem.Gang,
 			})
 		}
 		m.decide(CallBack{Gang: mem.Gang, Pod: mem.ID, Reason: "its place was taken back"})

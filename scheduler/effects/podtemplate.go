@@ -68,7 +68,8 @@ func onHost(in []v1.ContainerPort) (out []v1.ContainerPort) {
 
 // needsOfShape returns a single-container pod spec with the requirements of a shape.
 func needsOfShape(s *gang.Shape) v1.PodSpec {
-	c := v1.Container{Name: "member", Image: noImage, Resources: resourcesOf(s.Request)}
+	whole := s.Request.With(own.GPU, int64(s.GPUDemand().Whole)*own.WholeGPU) // Shares are claims, which are omitted.
+	c := v1.Container{Name: "member", Image: noImage, Resources: resourcesOf(whole)}
 	for _, port := range s.HostPorts {
 		c.Ports = append(c.Ports, hostPort(port))
 	}
@@ -107,10 +108,10 @@ func amounts(v own.Vector) v1.ResourceList {
 	list := v1.ResourceList{}
 	v.Each(func(name string, value int64) {
 		amount := resource.NewQuantity(value, resource.DecimalSI)
-		switch name {
-		case own.CPU:
+		switch {
+		case own.Unit(name) > 1:
 			amount = resource.NewMilliQuantity(value, resource.DecimalSI)
-		case own.Memory, own.Storage:
+		case name == own.Memory, name == own.Storage, own.IsDeviceMemory(name):
 			amount = resource.NewQuantity(value, resource.BinarySI)
 		}
 		list[v1.ResourceName(name)] = *amount

@@ -108,7 +108,7 @@ func limitsOf(l queue.Limits) v1.Amounts {
 
 // formatExact formats an amount without the rounding that human-readable output uses.
 func formatExact(name string, value int64) string {
-	if plain, _ := resource.CutFlavor(name); plain == resource.CPU {
+	if resource.Unit(name) > 1 {
 		return resource.Format(name, value)
 	}
 	return strconv.FormatInt(value, 10)

@@ -7,6 +7,7 @@ import (
 
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
@@ -128,6 +129,9 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 		}
 		if len(m.Template.Spec.Containers) == 0 {
 			return g, invalid("members[%d].template.spec.containers is empty; add a container with resource requests", i)
+		}
+		if memory, err := quantity.Parse(m.GPUMemory); m.GPUMemory != "" && (err != nil || memory.CmpInt64(1<<20) < 0) {
+			return g, invalid("members[%d].gpuMemory=%.64q must be an amount of at least 1Mi, such as 10Gi", i, m.GPUMemory)
 		}
 		shape := a.Shape(q, m)
 		negative := ""

@@ -22,5 +22,5 @@ func (p *Pool) Outside(flavor string) Constraint {
 	case "":
 		return "another flavor"
 	}
-	return Constraint("not of flavor " + p.Flavor)
+	return Constraint(notOfFlavor + p.Flavor)
 }

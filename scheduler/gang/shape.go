@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/numa"
 )
@@ -21,6 +22,8 @@ type Shape struct {
 	HostPorts []string `json:"hostPorts,omitempty"`
 	// Aligned is the member's demand for NUMA-aligned resources, or nil if it has none.
 	Aligned *numa.Demand `json:"aligned,omitempty"`
+	// GPUs is set if the member has shares of GPUs. Request then has the least fraction that the shares can count as.
+	GPUs *gpushare.Demand `json:"gpus,omitempty"`
 	// Preferred holds the member's preferred node affinity terms.
 	Preferred []Preference `json:"preferred,omitempty"`
 	// Images lists the pod's container images, sorted. The pod starts sooner on nodes that already have these images.
@@ -39,6 +42,9 @@ type Shape struct {
 	// part of the Signature.
 	Pool *Pool `json:"pool,omitempty"`
 }
+
+// GPUDemand returns the whole GPUs and the shares that a pod of the shape needs.
+func (s *Shape) GPUDemand() gpushare.Demand { return s.GPUs.Or(&s.Request) }
 
 // Term is a set of requirements that must all be met.
 type Term []Requirement
@@ -163,6 +169,6 @@ func (s *Shape) Signature() string {
 // Covers reports whether a pod of shape s requests no more than the shape held, and can therefore use capacity that was
 // reserved for held. It does not check whether the pod may run on the reserved node.
 func (s *Shape) Covers(held *Shape) bool {
-	return s.Request.Fits(held.Request) &&
+	return s.Request.Fits(held.Request) && s.GPUs.Equal(held.GPUs) &&
 		!slices.ContainsFunc(s.HostPorts, func(port string) bool { return !slices.Contains(held.HostPorts, port) })
 }

@@ -68,6 +68,11 @@ const (
 	Unaligned     Constraint = "no NUMA zone with enough of all"
 	ZonesUnknown  Constraint = "NUMA zones not reported yet"
 	Excluded      Constraint = "vetoed by the member's own cycle"
+
+	NoSharedGPUs       Constraint = "no shared GPUs"
+	SmallGPUs          Constraint = "GPUs smaller than the share"
+	PartlyUsedGPUs     Constraint = "GPUs partly used by shares"
+	ScatteredGPUMemory Constraint = "too few GPUs with enough free memory"
 )
 
 // Lacks returns the constraint for a resource of which a node has too little free.
@@ -77,8 +82,9 @@ func Lacks(resourceName string) Constraint { return Constraint(lacks + resourceN
 func Tainted(t Taint) Constraint { return Constraint(tainted + t.Key) }
 
 const (
-	lacks   = "resource/"
-	tainted = "taint/"
+	lacks       = "resource/"
+	tainted     = "taint/"
+	notOfFlavor = "not of flavor "
 )
 
 // Verdict explains a gang's current state. The code that makes a decision creates the verdict; other code only displays

@@ -16,7 +16,7 @@ import (
 const gpu = "nvidia.com/gpu"
 
 func TestVerdictsReadLikeSentences(t *testing.T) {
-	cores, gpus := resource.Vector{MilliCPU: 4000}, resource.Of(map[string]int64{gpu: 12})
+	cores, gpus := resource.Vector{MilliCPU: 4000}, resource.Of(map[string]int64{gpu: 12_000})
 	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for want, v := range map[string]gang.Verdict{
 		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Set parallelism to at least 4. For other causes, run kubectl describe job train -n team": {

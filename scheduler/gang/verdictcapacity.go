@@ -41,9 +41,14 @@ func (v Verdict) tooBig() Words {
 	case v.Wanted == 0:
 		w.Summary = "can't start: the cluster has less than minResources"
 		w.Evidence = append(w.Evidence, v.Missing.Describe()+" more would be needed.")
+	case v.unsuited() && v.RuledOut[SmallGPUs] > 0:
+		w.Summary, w.Fix = "can't start: no GPU has the requested memory", "Request less GPU memory, or add nodes with larger GPUs."
 	case v.unsuited():
 		w.Summary = "can't start: no node accepts a " + noun(v.Role, 1)
 		w.Fix = "Correct its node selector, its tolerations or the affinity of its queue, or add nodes."
+		if v.hasNoFlavor() {
+			w.Fix = "Correct its flavors (muster.sh/flavors), or add nodes of these flavors."
+		}
 	default:
 		w.Summary = fmt.Sprintf("can't start: %s%s %s fit, even on empty nodes", Count(v.Wanted, v.Role), v.each(), verb)
 	}
@@ -54,6 +59,16 @@ func (v Verdict) tooBig() Words {
 		w.Fix += " If the job needs a quarantined node, it waits until the node is released."
 	}
 	return w
+}
+
+// hasNoFlavor reports whether every node is excluded because of its flavor.
+func (v Verdict) hasNoFlavor() bool {
+	for c := range v.RuledOut {
+		if !strings.HasPrefix(string(c), notOfFlavor) {
+			return false
+		}
+	}
+	return true
 }
 
 // lacksLent reports whether a node was excluded because it lends too little. Such a gang can fit later without any action.
@@ -152,6 +167,9 @@ func (v Verdict) each() string {
 			name, most = n, lack
 		}
 	})
+	if v.Missing.Get(resource.GPUMemory) > 0 && v.RuledOut[ScatteredGPUMemory] >= most {
+		name = resource.GPUMemory
+	}
 	if name == "" || name == resource.Pods || absent <= 0 {
 		return ""
 	}
@@ -165,7 +183,7 @@ func (v Verdict) each() string {
 // unsuited reports whether all nodes reject the gang's pods for reasons other than insufficient resources.
 func (v Verdict) unsuited() bool {
 	for c := range v.RuledOut {
-		if strings.HasPrefix(string(c), lacks) {
+		if strings.HasPrefix(string(c), lacks) || c == ScatteredGPUMemory {
 			return false
 		}
 	}

@@ -88,8 +88,8 @@ func (b *Book) RemoveNode(name string) {
 }
 
 // HasRoomFor reports whether the pod's request fits in the capacity that the pod already uses, or in the slot that is
-// reserved for the pod. It returns false if the kubelet aligns the pod to NUMA zones, because the result would be
-// uncertain.
+// reserved for the pod. It returns false if the kubelet aligns the pod to NUMA zones or the pod has shares of GPUs,
+// because the result would be uncertain.
 func (b *Book) HasRoomFor(p *cluster.Pod) bool {
 	old, _ := b.table.Pod(p.ID)
 	has, on := gang.Shape{Request: old.Request, HostPorts: old.HostPorts}, old.Node
@@ -97,19 +97,19 @@ func (b *Book) HasRoomFor(p *cluster.Pod) bool {
 		has, on = s.Shape, s.Node
 	}
 	takes := gang.Shape{Request: p.Request, HostPorts: p.HostPorts}
-	return on == p.Node && (p.Aligned == nil || !b.table.HasZones(p.Node)) && takes.Covers(&has)
+	return on == p.Node && p.GPUs == nil && (p.Aligned == nil || !b.table.HasZones(p.Node)) && takes.Covers(&has)
 }
 
 // SetPod records that a pod takes capacity.
 func (b *Book) SetPod(p cluster.Pod) {
 	old, known := b.table.Pod(p.ID)
 	known = known && old.Node == p.Node
-	if s := b.claims[p.ID]; s != nil && b.Counts(s) && !s.Shape.Covers(&gang.Shape{Request: p.Request, HostPorts: p.HostPorts}) {
+	if s := b.claims[p.ID]; s != nil && b.Counts(s) && !s.Shape.Covers(&gang.Shape{Request: p.Request, HostPorts: p.HostPorts, GPUs: p.GPUs}) {
 		b.changes.Freed++ // the pod uses less than its slot reserved
 	}
 	if old.Node != "" {
 		b.changed(old.Node)
-		if !known || !old.Request.Fits(p.Request) {
+		if !known || !old.Request.Fits(p.Request) || !old.GPUs.Equal(p.GPUs) {
 			b.changes.Freed++
 		}
 	}

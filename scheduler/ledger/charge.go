@@ -138,14 +138,16 @@ func (b *Book) stake(id gang.PodID, s *Slot) (owner gang.ID, takes, held resourc
 }
 
 // PodQuota returns the quota that a pod uses on its node.
-func (b *Book) PodQuota(p *cluster.Pod) resource.Vector { return b.table.Node(p.Node).Quota(p.Request) }
+func (b *Book) PodQuota(p *cluster.Pod) resource.Vector {
+	return b.table.Node(p.Node).PodQuota(p.Request, p.GPUs)
+}
 
 // SlotQuota returns the quota that a slot uses on its node. A placeholder has no flavor, because its pods are unknown.
 func (b *Book) SlotQuota(s *Slot) resource.Vector {
 	if s.Placeholder {
 		return s.Shape.Request
 	}
-	return b.table.Node(s.Node).Quota(s.Shape.Request)
+	return b.table.Node(s.Node).PodQuota(s.Shape.Request, s.Shape.GPUs)
 }
 
 // recountNode applies a change to a node, and updates the total capacity and the charges that depend on the node's
@@ -154,7 +156,7 @@ func (b *Book) recountNode(name string, after *cluster.Node, change func()) {
 	before := cmp.Or(b.table.Node(name), &cluster.Node{})
 	count := func(n *cluster.Node, sign int64) {
 		b.charges.nodes = b.charges.nodes.Add(n.Quota(n.Allocatable).Scale(sign))
-		if before.Flavor == after.Flavor && slices.Equal(before.Counted, after.Counted) {
+		if before.Flavor == after.Flavor && slices.Equal(before.Counted, after.Counted) && before.GPUMemory == after.GPUMemory {
 			return
 		}
 		for p := range b.table.PodsOn(name) {

@@ -34,6 +34,11 @@ type Slot struct {
 	Elastic bool
 }
 
+// NeedsGPUs reports whether the slot is for one pod that needs GPUs or shares of them.
+func (s *Slot) NeedsGPUs() bool {
+	return s.KeptFor == "" && !s.Shape.GPUDemand().IsZero()
+}
+
 // OverdrawnError indicates that a transaction requested more capacity than a node has free.
 type OverdrawnError struct {
 	Node string

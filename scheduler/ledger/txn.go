@@ -31,11 +31,12 @@ func (t *Txn) Commit() ([]*Slot, error) {
 
 func (t *Txn) check(node string, indices []int) error {
 	row, ok := t.Row(node)
+	gpusFit := row.GPUs.Fits()
 	for _, i := range indices {
 		s := &t.hold[i]
 		// The slot's request is already subtracted from row.Free, so the slot fits if none of the requested resources
 		// is negative in row.Free.
-		if !ok || (t.book.Counts(s) && !s.Shape.Request.Fits(row.Free.Add(s.Shape.Request))) {
+		if !ok || t.book.Counts(s) && (!s.Shape.Request.Fits(row.Free.Add(s.Shape.Request)) || !gpusFit && s.NeedsGPUs()) {
 			return &OverdrawnError{Node: node, Slot: *s}
 		}
 	}

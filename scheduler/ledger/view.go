@@ -85,6 +85,9 @@ func (b *Book) row(name string) (cluster.Row, bool) {
 func minusSlot(row cluster.Row, s *Slot) cluster.Row {
 	row.Free = row.Free.Sub(s.Shape.Request)
 	row.Zones = row.Zones.With(s.Shape.Aligned)
+	if row.GPUs != nil {
+		row.GPUs = row.GPUs.With(s.Shape.GPUDemand(), 1)
+	}
 	for _, p := range s.Shape.HostPorts {
 		if row.Ports == nil {
 			row.Ports = map[string]bool{}
@@ -136,6 +139,18 @@ func (b *Book) Aligned(name string) bool {
 	b.refresh()
 	i, ok := find(b.rows.list, name)
 	return !ok || b.rows.list[i].Zones.Admits()
+}
+
+// GPUsFit reports whether the shared GPUs of a node can hold all of its pods and slots. It ignores the capacity that is
+// kept for preemptors, which victims may still use.
+func (b *Book) GPUsFit(name string) bool {
+	row, _ := b.table.Row(name)
+	for _, s := range b.byNode[name] {
+		if s.KeptFor == "" && b.Counts(s) {
+			row = minusSlot(row, s)
+		}
+	}
+	return row.GPUs.Fits()
 }
 
 // Zones returns the state of a node's NUMA zones for planning, and the pods on the node that use aligned resources.

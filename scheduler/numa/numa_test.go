@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	gpu = "nvidia.com/gpu"
+	gpu = "vendor.com/gpu"
 	nic = "openshift.io/vf"
 	// license is a device resource that belongs to no zone.
 	license = "example.com/license"

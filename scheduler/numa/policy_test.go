@@ -19,9 +19,9 @@ func TestPolicies(t *testing.T) {
 	both := pinned(app(amounts{"cpu": 15000, "memory": 20 * gi}))
 	runScenarios(t, map[string]scenario{
 		"single-numa-node takes all from the lowest zone that has all": {
-			single, nil, small, "cpu=2@0 nvidia.com/gpu=1@0 memory=1Gi@0"},
+			single, nil, small, "cpu=2@0 vendor.com/gpu=1@0 memory=1Gi@0"},
 		"single-numa-node passes over a zone that lacks one thing": {
-			single, []amounts{{gpu: 2}}, small, "cpu=2@1 nvidia.com/gpu=1@1 memory=1Gi@1"},
+			single, []amounts{{gpu: 2}}, small, "cpu=2@1 vendor.com/gpu=1@1 memory=1Gi@1"},
 		"single-numa-node refuses a request that no zone has free": {
 			single, []amounts{{"cpu": 6000}, {"cpu": 7000}}, small, "no zones have enough cpu under policy single-numa-node"},
 		"single-numa-node refuses a request larger than any zone": {
@@ -49,17 +49,17 @@ func TestPolicies(t *testing.T) {
 			"no zones have all that is asked for together under policy restricted"},
 
 		"best-effort takes from one zone if it can": {
-			bestEffort, nil, small, "cpu=2@0 nvidia.com/gpu=1@0 memory=1Gi@0"},
+			bestEffort, nil, small, "cpu=2@0 vendor.com/gpu=1@0 memory=1Gi@0"},
 		"best-effort takes as many zones as the widest need": {
 			bestEffort, []amounts{{"cpu": 6000}, {"cpu": 7000}}, pinned(app(amounts{"cpu": 2000, "memory": gi})),
 			"cpu=1@0 cpu=1@1 memory=1Gi@0+1"},
 		"best-effort refuses a request larger than the node": {
-			bestEffort, []amounts{{gpu: 2}, {gpu: 2}}, small, "no zones have enough nvidia.com/gpu under policy best-effort"},
+			bestEffort, []amounts{{gpu: 2}, {gpu: 2}}, small, "no zones have enough vendor.com/gpu under policy best-effort"},
 
 		"no policy takes from anywhere": {
-			none, nil, small, "cpu=2@0 nvidia.com/gpu=1@0 memory=1Gi@0 or elsewhere"},
+			none, nil, small, "cpu=2@0 vendor.com/gpu=1@0 memory=1Gi@0 or elsewhere"},
 		"no policy leaves no doubt where only one zone has any": {
-			none, []amounts{{gpu: 2, "cpu": 7000}}, small, "cpu=2@1 nvidia.com/gpu=1@1 memory=1Gi@0"},
+			none, []amounts{{gpu: 2, "cpu": 7000}}, small, "cpu=2@1 vendor.com/gpu=1@1 memory=1Gi@0"},
 	})
 }
 

@@ -16,13 +16,13 @@ func TestAlignedResources(t *testing.T) {
 	asks := app(amounts{"cpu": 2000, "memory": gi, gpu: 1, pages: gi})
 	runScenarios(t, map[string]scenario{
 		"of a Guaranteed pod CPUs, memory, huge pages and devices": {
-			single, nil, pinned(asks), "cpu=2@0 nvidia.com/gpu=1@0 memory=1Gi@0 hugepages-2Mi=1Gi@0"},
+			single, nil, pinned(asks), "cpu=2@0 vendor.com/gpu=1@0 memory=1Gi@0 hugepages-2Mi=1Gi@0"},
 		"of any other pod devices": {
-			single, nil, &numa.Demand{Containers: []numa.Claim{asks}}, "nvidia.com/gpu=1@0"},
+			single, nil, &numa.Demand{Containers: []numa.Claim{asks}}, "vendor.com/gpu=1@0"},
 		"fractions of CPUs are shared": {
 			single, nil, pinned(app(amounts{"cpu": 1500, "memory": gi})), "memory=1Gi@0"},
 		"without the static policies only devices": {
-			&plain, nil, pinned(asks), "nvidia.com/gpu=1@0"},
+			&plain, nil, pinned(asks), "vendor.com/gpu=1@0"},
 		"devices of no zone do not matter": {
 			single, nil, pinned(app(amounts{"memory": gi, license: 1})), "memory=1Gi@0"},
 		"neither do local storage and the number of pods": {
@@ -78,9 +78,9 @@ func TestInitContainerResourcesAreReused(t *testing.T) {
 		"a sidecar reuses init container CPUs": {
 			single, nil, pinned(initial(cpu(4)), sidecar(cpu(4)), app(cpu(3))), "cpu=4@0 cpu=3@0"},
 		"devices are used again": {
-			single, nil, pinned(initial(gpus(1)), app(gpus(2))), "nvidia.com/gpu=1@0 nvidia.com/gpu=1@0"},
+			single, nil, pinned(initial(gpus(1)), app(gpus(2))), "vendor.com/gpu=1@0 vendor.com/gpu=1@0"},
 		"devices are used again one by one": {
-			single, nil, pinned(initial(gpus(2)), app(gpus(1)), app(gpus(1)), app(gpus(1))), "nvidia.com/gpu=2@0 nvidia.com/gpu=1@1"},
+			single, nil, pinned(initial(gpus(2)), app(gpus(1)), app(gpus(1)), app(gpus(1))), "vendor.com/gpu=2@0 vendor.com/gpu=1@1"},
 		"memory is used again, in a block of its own": {
 			single, nil, pinned(initial(memory(4)), app(memory(6)), app(memory(1))), "memory=4Gi@0 memory=2Gi@0 memory=1Gi@0"},
 	})

@@ -36,7 +36,7 @@ func (p *plan) emptiness(w, i int) int {
 func freeDevices(free, all *resource.Vector, asked []resource.Amount) int64 {
 	most, asks := int64(0), false
 	for _, a := range asked {
-		if resource.IsDevice(a.Name) {
+		if resource.IsDevice(a.Name) && a.Name != resource.GPUMemory {
 			most, asks = max(most, part(free.Get(a.Name), all.Get(a.Name), deviceLevels)), true
 		}
 	}
@@ -44,7 +44,7 @@ func freeDevices(free, all *resource.Vector, asked []resource.Amount) int64 {
 		return most
 	}
 	for _, a := range all.Extra {
-		if resource.IsDevice(a.Name) {
+		if resource.IsDevice(a.Name) && a.Name != resource.GPUMemory {
 			most = max(most, part(free.Get(a.Name), a.Value, deviceLevels))
 		}
 	}

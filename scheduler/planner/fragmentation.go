@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -34,14 +35,16 @@ func (f Fragmentation) cost(p *plan, w, i int) cost {
 	c := cost{second: int64(p.emptiness(w, i))}
 	if free := p.free(i); hasDevices(free) {
 		node := p.view.Rows[i].Node
-		after := free.Sub(p.wants[w].Shape.Request)
-		c.first = f.useless(node, &after) - f.useless(node, free)
+		s := &p.wants[w].Shape
+		after := free.Sub(s.GPUs.Charge(s.Request, node.GPUMemory))
+		gpus, gpusAfter := p.settledGPUs(w, i)
+		c.first = f.useless(node, &after, gpusAfter) - f.useless(node, free, gpus)
 	}
 	return c
 }
 
-// useless returns the weighted number of a node's free devices that the typical workload cannot use.
-func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector) int64 {
+// useless returns the weighted number of a node's free devices that the typical workload cannot use, in thousandths.
+func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector, gpus *gpushare.State) int64 {
 	sum := int64(0)
 	for s := range f.Workload {
 		sample := &f.Workload[s]
@@ -49,9 +52,12 @@ func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector) int64 {
 		if cluster.Takes(n, &sample.Shape) {
 			pods = sample.Shape.Request.Times(free, manyPods)
 		}
-		for _, a := range sample.Shape.Request.Extra {
-			if resource.IsDevice(a.Name) {
-				sum += sample.Weight * (max(free.Get(a.Name), 0) - pods*a.Value)
+		if gpus != nil {
+			pods = int64(gpus.Times(sample.Shape.GPUDemand(), int(pods)))
+		}
+		for _, a := range sample.Shape.GPUs.Charge(sample.Shape.Request, n.GPUMemory).Extra {
+			if resource.IsDevice(a.Name) && !resource.IsDeviceMemory(a.Name) {
+				sum += sample.Weight * (max(free.Get(a.Name), 0) - pods*a.Value) * (1000 / resource.Unit(a.Name))
 			}
 		}
 	}

@@ -46,7 +46,8 @@ type lacks []lack
 func (p *plan) lacksOf(w int) lacks {
 	var out lacks
 	p.wants[w].Shape.Request.Each(func(name string, asked int64) {
-		if asked > 0 {
+		// The state of the shared GPUs explains a lack of shares better than the sums do.
+		if asked > 0 && name != resource.GPUMemory && (name != resource.GPU || p.wants[w].Shape.GPUs == nil) {
 			out = append(out, lack{name: name, asked: asked})
 		}
 	})
@@ -68,6 +69,9 @@ func (l lacks) count(free *resource.Vector) (short bool) {
 // insufficient on at least one node.
 func missing(w *Want, members int, short lacks) resource.Vector {
 	all := w.Shape.Request.Scale(int64(members)).With(resource.Pods, 0)
+	if w.Shape.GPUs == nil {
+		all = all.With(resource.GPUMemory, 0)
+	}
 	for _, l := range short {
 		if l.nodes == 0 {
 			all = all.With(l.name, 0)
@@ -81,6 +85,10 @@ func missing(w *Want, members int, short lacks) resource.Vector {
 func (p *plan) otherLack(w, i int) gang.Constraint {
 	s, zones := &p.wants[w].Shape, p.view.Rows[i].Zones
 	switch {
+	case p.gpusOn(i).Times(s.GPUDemand(), 1) == 0 && s.GPUs == nil:
+		return gang.PartlyUsedGPUs
+	case p.gpusOn(i).Times(s.GPUDemand(), 1) == 0, !s.Request.Fits(*p.free(i)):
+		return gang.ScatteredGPUMemory
 	case s.Aligned == nil || zones.Times(s.Aligned, p.aligned[i], 1) > 0:
 		return gang.HostPort
 	case zones.State == nil:

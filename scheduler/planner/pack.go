@@ -4,10 +4,13 @@ import "slices"
 
 // Pack is a strategy that fills the fullest nodes first, with as many pods as fit on each node, so that other nodes
 // keep large amounts of free capacity (best fit decreasing by node). Pods that request devices all go to one node, if a
-// node has capacity for all of them.
+// node has capacity for all of them. Shares go to the fullest GPUs.
 type Pack struct{}
 
 func (Pack) fill(p *plan, w, count int) int {
+	if p.wants[w].Shape.GPUs != nil {
+		return p.placeByCost(w, count)
+	}
 	if i := p.together(w, count); i >= 0 {
 		p.take(w, i, count)
 		return count
@@ -32,4 +35,9 @@ func (Pack) fill(p *plan, w, count int) int {
 	return placed
 }
 
-func (Pack) cost(p *plan, w, i int) cost { return cost{first: int64(p.emptiness(w, i))} }
+func (Pack) cost(p *plan, w, i int) cost {
+	if p.wants[w].Shape.GPUs != nil {
+		return cost{p.slack(w, i), int64(p.emptiness(w, i))}
+	}
+	return cost{first: int64(p.emptiness(w, i))}
+}

@@ -4,6 +4,7 @@
 package planner
 
 import (
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/numa"
@@ -56,8 +57,9 @@ type plan struct {
 	wants    []Want
 	excluded func(s *gang.Shape, node string) bool
 	strategy Strategy
-	ports    map[int]map[string]bool // by row: host ports that this plan takes
-	aligned  map[int][]*numa.Demand  // by row: NUMA demands that this plan adds
+	ports    map[int]map[string]bool   // by row: host ports that this plan takes
+	aligned  map[int][]*numa.Demand    // by row: NUMA demands that this plan adds
+	gpus     map[int][]*gpushare.State // by row: the state of shared GPUs after each placement
 	shares   []Share
 	rows     []int // for each entry of shares, the index of its node in the view
 }
@@ -83,6 +85,7 @@ func (p *plan) reset() {
 	p.attempt++
 	clear(p.ports)
 	clear(p.aligned)
+	clear(p.gpus)
 	p.shares, p.rows = nil, nil
 }
 
@@ -191,7 +194,10 @@ func (p *plan) fits(w, i, limit int) int {
 			}
 		}
 	}
-	return int(s.Request.Times(p.free(i), int64(limit)))
+	if limit = int(s.Request.Times(p.free(i), int64(limit))); limit > 0 && p.view.Rows[i].GPUs != nil {
+		return p.gpusOn(i).Times(s.GPUDemand(), limit)
+	}
+	return limit
 }
 
 func (p *plan) take(w, i, count int) {
@@ -209,9 +215,10 @@ func (p *plan) take(w, i, count int) {
 	p.rows = append(p.rows, i)
 }
 
-// align adds the NUMA demands of count pods of shape s to node i. A negative count removes the most recently added
+// align adds the NUMA and GPU demands of count pods of shape s to node i. A negative count removes the most recently added
 // demands.
 func (p *plan) align(s *gang.Shape, i, count int) {
+	p.takeGPUs(s, i, count)
 	if s.Aligned == nil || p.view.Rows[i].Zones == nil {
 		return
 	}

@@ -20,7 +20,7 @@ func podRequestOf(pod *v1.Pod) podRequest {
 	r := framework.NewResource(podresource.PodRequests(pod, podresource.PodResourcesOptions{}))
 	v := resource.Vector{MilliCPU: r.MilliCPU, Memory: r.Memory, Storage: r.EphemeralStorage, Pods: 1}
 	for name, value := range r.ScalarResources {
-		v = v.With(string(name), value)
+		v = v.With(string(name), resource.FromWhole(string(name), value))
 	}
 	return podRequest{request: v}
 }
@@ -107,5 +107,5 @@ func free(info fwk.NodeInfo, name string) int64 {
 	case resource.Pods:
 		return int64(total.GetAllowedPodNumber() - len(info.GetPods()))
 	}
-	return total.GetScalarResources()[v1.ResourceName(name)] - used.GetScalarResources()[v1.ResourceName(name)]
+	return resource.FromWhole(name, total.GetScalarResources()[v1.ResourceName(name)]-used.GetScalarResources()[v1.ResourceName(name)])
 }

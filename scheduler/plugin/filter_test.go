@@ -65,7 +65,7 @@ func TestPromisedCapacityIsTaken(t *testing.T) {
 }
 
 func gpuSlot() core.Held {
-	return core.Held{Request: vector.Vector{Extra: []vector.Amount{{Name: "nvidia.com/gpu", Value: 1}}}}
+	return core.Held{Request: vector.Vector{Extra: []vector.Amount{{Name: vector.GPU, Value: vector.WholeGPU}}}}
 }
 
 func withGPU(p *v1.Pod) *v1.Pod {

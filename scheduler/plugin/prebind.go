@@ -21,16 +21,17 @@ import (
 type guarded struct {
 	framework.Framework
 	latch *Latch
+	board Board
 }
 
 // Guard wraps all profiles so that their PreBind plugins run only after all required pods of a gang have nodes. Guard
 // must be called before the informers start.
-func Guard(profiles profile.Map, latch *Latch) error {
+func Guard(profiles profile.Map, latch *Latch, board Board) error {
 	for name, p := range profiles {
 		if err := indexClaims(p.SharedInformerFactory()); err != nil {
 			return err
 		}
-		profiles[name] = guarded{p, latch}
+		profiles[name] = guarded{p, latch, board}
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func guardedBy(t *testing.T, g *gate, prebinds *volumes, pods ...*v1.Pod) framew
 		t.Fatal(err)
 	}
 	profiles := profile.Map{"muster": f, "default-scheduler": f}
-	if err := Guard(profiles, g.Latch); err != nil {
+	if err := Guard(profiles, g.Latch, &core.Board{}); err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range pods {

@@ -62,9 +62,9 @@ func (a *arrivals) untracked(node string, z *core.Zones, isOnNode func(gang.PodI
 // on returns a function that reports whether a pod is on the given node in kube-scheduler's snapshot. kube-scheduler
 // adds a pod to that snapshot before calling Reserve. The NodeInfo that Filter receives is unsuitable for this check,
 // because a preemption simulation may have removed pods from that NodeInfo.
-func (p *Plugin) on(node string) func(gang.PodID) bool {
+func on(handle fwk.Handle, node string) func(gang.PodID) bool {
 	return func(pod gang.PodID) bool {
-		info, err := p.handle.SnapshotSharedLister().NodeInfos().Get(node)
+		info, err := handle.SnapshotSharedLister().NodeInfos().Get(node)
 		return err == nil && slices.ContainsFunc(info.GetPods(), func(o fwk.PodInfo) bool { return idOf(o.GetPod()) == pod })
 	}
 }
@@ -75,7 +75,7 @@ func (p *Plugin) unaligned(c *cycle, self gang.PodID, node string, z *core.Zones
 	if z == nil || c.aligned == nil || c.place != nil && !c.place.Roams {
 		return ""
 	}
-	isOnNode := p.on(node)
+	isOnNode := on(p.handle, node)
 	yields := func(other gang.PodID) bool {
 		return other == self || c.place != nil && p.roams(c.place.Gang, other) && !isOnNode(other)
 	}

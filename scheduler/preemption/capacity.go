@@ -3,6 +3,7 @@ package preemption
 import (
 	"slices"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -34,7 +35,9 @@ func newCapacity(id gang.ID, wants []planner.Want, shares []planner.Share) *Capa
 	c.Layout = planner.Layout{Wants: wants, Shares: shares}
 	for _, share := range shares {
 		want, has := &wants[share.Want].Shape, c.Takes[share.Node]
+		gpus := has.GPUDemand().Plus(want.GPUDemand(), share.Count)
 		c.Takes[share.Node] = gang.Shape{
+			GPUs:      &gpus,
 			Request:   has.Request.Add(want.Request.Scale(int64(share.Count))),
 			HostPorts: slices.Concat(has.HostPorts, want.HostPorts),
 			Affinity:  want.Affinity, Tolerations: want.Tolerations,
@@ -66,6 +69,7 @@ func (c *Capacity) Keep(book *ledger.Book, node string, ended *gang.Shape) (held
 		return false, false
 	}
 	s := ledger.Slot{KeptFor: c.For, Node: node, Shape: c.Takes[node]}
+	s.Shape.GPUs = c.owedGPUs(book, node)
 	if s.Shape.Request = owed.Sub(short); s.Shape.Request.IsZero() && len(s.Shape.HostPorts) == 0 {
 		return false, false
 	}
@@ -89,11 +93,24 @@ func (c *Capacity) owed(book *ledger.Book, node string) resource.Vector {
 	return owed
 }
 
+// owedGPUs returns the demand for shared GPUs that the gang's next slot on a node must have. A share cannot be reserved in
+// pieces, so the first slot has the whole demand. No other gang gets GPUs on the node until that demand fits.
+func (c *Capacity) owedGPUs(book *ledger.Book, node string) *gpushare.Demand {
+	if n := book.Node(node); n == nil || n.GPUMemory == 0 {
+		return nil
+	}
+	all := c.Takes[node].GPUs
+	if slices.ContainsFunc(book.OnNode(node), func(s *ledger.Slot) bool { return s.KeptFor == c.For && s.Shape.GPUs.Equal(all) }) {
+		return &gpushare.Demand{}
+	}
+	return all
+}
+
 // Promised returns the capacity that is promised to the waiting gang but not reserved yet, in the form of ledger slots.
 func (c *Capacity) Promised(book *ledger.Book) []ledger.Slot {
 	var out []ledger.Slot
 	for _, node := range ordered.Keys(c.Incomplete) {
-		out = append(out, ledger.Slot{KeptFor: c.For, Node: node, Shape: gang.Shape{Request: c.owed(book, node)}})
+		out = append(out, ledger.Slot{KeptFor: c.For, Node: node, Shape: gang.Shape{Request: c.owed(book, node), GPUs: c.owedGPUs(book, node)}})
 	}
 	return out
 }

@@ -2,6 +2,7 @@ package preemption
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"muster.sh/muster/scheduler/cluster"
@@ -176,7 +177,7 @@ func (s *search) alike(a, b *unit) bool {
 	p, _ := s.book.Pod(a.Pods[0].ID)
 	q, _ := s.book.Pod(b.Pods[0].ID)
 	return p.Request.Equal(q.Request) && slices.Equal(p.HostPorts, q.HostPorts) && p.Aligned == nil && q.Aligned == nil &&
-		sameWants(a.Elsewhere.Wants, b.Elsewhere.Wants)
+		p.GPUs.Equal(q.GPUs) && maps.Equal(p.OnGPUs, q.OnGPUs) && sameWants(a.Elsewhere.Wants, b.Elsewhere.Wants)
 }
 
 func sameWants(a, b []planner.Want) bool {

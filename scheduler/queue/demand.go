@@ -10,6 +10,8 @@ type Demand struct {
 	Expected resource.Vector
 	// NonPreemptible is the part of All that cannot be preempted.
 	NonPreemptible resource.Vector
+	// Flexible is true if the gang could also run in other pools, where it would use other quota.
+	Flexible bool
 }
 
 // Part names a part of a Demand, such as the non-preemptible capacity. Queues limit each part separately.
@@ -43,11 +45,11 @@ func (d *Demand) of(p Part) resource.Vector {
 func (d *Demand) hasParts() bool { return !d.Expected.IsZero() || !d.NonPreemptible.IsZero() }
 
 func (d Demand) plus(o Demand) Demand {
-	return Demand{d.All.Add(o.All), d.Expected.Add(o.Expected), d.NonPreemptible.Add(o.NonPreemptible)}
+	return Demand{All: d.All.Add(o.All), Expected: d.Expected.Add(o.Expected), NonPreemptible: d.NonPreemptible.Add(o.NonPreemptible)}
 }
 
 func (d Demand) negative() Demand {
-	return Demand{d.All.Scale(-1), d.Expected.Scale(-1), d.NonPreemptible.Scale(-1)}
+	return Demand{All: d.All.Scale(-1), Expected: d.Expected.Scale(-1), NonPreemptible: d.NonPreemptible.Scale(-1)}
 }
 
 func (d Demand) equal(o Demand) bool {

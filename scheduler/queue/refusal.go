@@ -34,6 +34,8 @@ type Refusal struct {
 	// asks lists the separately limited parts of the demand (expected and non-preemptible capacity), if one of these
 	// parts was refused.
 	asks []awaited
+	// avoidable is true if the gang might start in another pool while the queue still lacks Resource.
+	avoidable bool
 }
 
 // OfPart reports whether the refusal comes from the separate limit for expected or non-preemptible capacity. Such a
@@ -51,7 +53,11 @@ func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
 		never.Never = true
 		return never
 	}
-	return n.refuses(more, total, (*node).now)
+	r := n.refuses(more, total, (*node).now)
+	if r != nil && more.Flexible {
+		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()
+	}
+	return r
 }
 
 func (n *node) now() tally      { return n.tally }

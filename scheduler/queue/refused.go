@@ -69,7 +69,7 @@ func (t *Turn) note(n *node, id gang.ID, r *Refusal) {
 	for i := range s.refusals {
 		o := &s.refusals[i]
 		if o.at == r.at && o.version == r.version && o.parts == r.parts && o.Part == r.Part && o.Resource == r.Resource && o.Never == r.Never {
-			o.Asked = min(o.Asked, r.Asked)
+			o.Asked, o.avoidable = min(o.Asked, r.Asked), o.avoidable || r.avoidable
 			return
 		}
 	}
@@ -98,9 +98,9 @@ func (n *node) isIndependent(refusals []Refusal) bool {
 }
 
 // isByCapability reports whether a queue other than the root refused a gang because of the queue's Capability, and the
-// gang requests no expected or non-preemptible capacity.
+// gang requests no expected or non-preemptible capacity and cannot avoid the limit in another pool.
 func (r *Refusal) isByCapability() bool {
-	return r.Part == Whole && !r.Reserved && !r.Behind && r.parts == 0 && r.at != nil && r.at.parent != nil
+	return r.Part == Whole && !r.Reserved && !r.Behind && !r.avoidable && r.parts == 0 && r.at != nil && r.at.parent != nil
 }
 
 // isStillRefused reports whether all unchanged gangs of a queue would be refused as before.

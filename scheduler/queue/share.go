@@ -22,7 +22,7 @@ func (t *Tree) entitle(n *node) {
 			if n.isUndivided(name) && c.weight() > 0 {
 				c.entitled = c.entitled.With(name, value)
 			} else if _, named := c.deserved(name); !named && c.weight() > 0 && c.mayUse(name) {
-				c.entitled = c.entitled.With(name, part(value, c.weight(), weights[name]))
+				c.entitled = c.entitled.With(name, usable(name, part(value, c.weight(), weights[name]), t.nominal))
 			}
 		})
 		for _, d := range c.Deserved {
@@ -33,6 +33,14 @@ func (t *Tree) entitle(n *node) {
 		c.entitled = most(c.entitled, c.guarantee())
 		t.entitle(c)
 	}
+}
+
+// usable rounds a queue's share down to whole GPUs, unless the divided resources show that pods use parts of GPUs.
+func usable(name string, share int64, divided resource.Vector) int64 {
+	if divided.HasDeviceMemory() {
+		return share
+	}
+	return resource.RoundGPUs(name, share)
 }
 
 // rest returns, for each resource, the capacity that is left for the children that do not list the resource in

@@ -71,7 +71,7 @@ type Spec struct {
 // amount.
 type Limits []resource.Amount
 
-// LimitsOf builds Limits from a map of resource names to amounts. CPU is in millicores.
+// LimitsOf builds Limits from a map of resource names to amounts. The units are those of resource.Vector.
 func LimitsOf(amounts map[string]int64) Limits {
 	var l Limits
 	for name, value := range amounts {

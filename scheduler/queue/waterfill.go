@@ -16,7 +16,7 @@ type vessel struct {
 // divide sets a queue's fair share of one resource, given in parts of 1/scale, and divides it among the
 // queue's children.
 func (n *node) divide(name string, share, scale int64) {
-	n.fair = n.fair.With(name, share/scale)
+	n.fair = n.fair.With(name, usable(name, share/scale, n.demand))
 	// Cap each amount just above the share: larger amounts give the same result, and could overflow.
 	scaled := func(amount int64) int64 { return min(amount, share/scale+1) * scale }
 	vessels, demand, unnamed := make([]vessel, 0, len(n.children)), int64(0), share

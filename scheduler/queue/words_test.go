@@ -25,7 +25,7 @@ func TestRefusalNamesResourceQueueAndFix(t *testing.T) {
 	const gpu = "nvidia.com/gpu"
 	for want, r := range map[string]queue.Refusal{
 		"waiting for quota: 16 GPUs in queue vision. 40 of the queue's 48 are in use. The job can start once 8 are released. To start sooner, ask for less, or raise capability.": {
-			Queue: "vision", Resource: gpu, Asked: 16, Used: 40, Limit: 48},
+			Queue: "vision", Resource: gpu, Asked: 16_000, Used: 40_000, Limit: 48_000},
 		"waiting for quota: 0.5 CPU in queue a. 1 of the queue's 1 is in use or guaranteed to others. The job can start once 0.5 is released. To start sooner, ask for less, or raise capability.": {
 			Queue: "a", Resource: "cpu", Asked: 500, Used: 1000, Limit: 1000, Reserved: true},
 		"waiting for quota: 8 GiB of memory not guaranteed to other queues. 60 GiB of the 64 GiB of memory in the cluster is in use or guaranteed to others. The job can start once 4 GiB is released. To start sooner, add nodes.": {
@@ -35,7 +35,7 @@ func TestRefusalNamesResourceQueueAndFix(t *testing.T) {
 		"waiting for quota: an earlier job needs GPUs in queue a. Wait until the earlier job has started, or reduce its request.": {
 			Queue: "a", Resource: gpu, Behind: true},
 		"can't start: it needs 16 GPUs, and queue vision may have at most 8. Request less, or ask an administrator to raise capability.": {
-			Queue: "vision", Resource: gpu, Asked: 16, Limit: 8, Never: true},
+			Queue: "vision", Resource: gpu, Asked: 16_000, Limit: 8_000, Never: true},
 		"can't start: it needs 3 CPUs, non-preemptible, and queue a may have at most 2. Request less, or ask an administrator to raise deserved.": {
 			Queue: "a", Part: queue.NonPreemptible, Resource: "cpu", Asked: 3000, Limit: 2000, Never: true, Entitled: true},
 	} {

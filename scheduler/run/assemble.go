@@ -67,7 +67,7 @@ func assemble(ctx context.Context, c *config.SchedulerConfiguration, on cluster)
 	if err != nil {
 		return nil, err
 	}
-	if err := plugin.Guard(e.kube.Profiles, e.latch); err != nil {
+	if err := plugin.Guard(e.kube.Profiles, e.latch, board); err != nil {
 		return nil, err
 	}
 	pod := func(id gang.PodID) *v1.Pod { return e.pod(id) } // set by connect

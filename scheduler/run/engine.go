@@ -9,6 +9,7 @@ import (
 	"time"
 
 	v1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/klog/v2"
@@ -72,7 +73,7 @@ type engine struct {
 	withNodeGroups func(*v1.Pod) *v1.Pod
 	// expectedShape returns the requests and placement constraints that a future pod would have in a gang that names
 	// the given queue.
-	expectedShape func(pod *v1.Pod, queue string) gang.Shape
+	expectedShape func(pod *v1.Pod, queue string, gpuMemory apiresource.Quantity) gang.Shape
 	// priority returns the value of a PriorityClass, and whether the class exists.
 	priority func(class string) (int64, bool)
 }

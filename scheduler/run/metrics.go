@@ -145,8 +145,5 @@ func (gauges) Collect(ch chan<- prometheus.Metric) {
 
 // amount converts a resource value to its base unit, such as cores or bytes.
 func amount(name string, value int64) float64 {
-	if plain, _ := resource.CutFlavor(name); plain == resource.CPU {
-		return float64(value) / 1000
-	}
-	return float64(value)
+	return float64(value) / float64(resource.Unit(name))
 }

@@ -7,6 +7,7 @@ import (
 	defaults "k8s.io/kubernetes/pkg/apis/core/v1"
 
 	explain "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/source"
 )
@@ -17,7 +18,8 @@ func (e *engine) shapeOf(q *explain.WhatIf, m *explain.Members) gang.Shape {
 	pod := &v1.Pod{ObjectMeta: m.Template.ObjectMeta, Spec: m.Template.Spec}
 	pod.Namespace = q.Namespace
 	defaults.SetObjectDefaults_Pod(pod)
-	return e.expectedShape(pod, q.Queue)
+	memory, _ := quantity.Parse(m.GPUMemory) // The API has validated it.
+	return e.expectedShape(pod, q.Queue, memory)
 }
 
 func runtimeOf(m *explain.Members) time.Duration {

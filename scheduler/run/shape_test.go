@@ -17,7 +17,7 @@ func TestHypotheticalPodRequestsDefaultToLimits(t *testing.T) {
 		{Name: "a", Resources: v1.ResourceRequirements{Limits: v1.ResourceList{"cpu": resource.MustParse("2"), "example.com/gpu": resource.MustParse("1")}}},
 		{Name: "b", Resources: v1.ResourceRequirements{Requests: v1.ResourceList{"cpu": resource.MustParse("500m")}}},
 	}
-	e := &engine{expectedShape: func(pod *v1.Pod, _ string) gang.Shape { return source.ShapeOf(pod) }}
+	e := &engine{expectedShape: func(pod *v1.Pod, _ string, _ resource.Quantity) gang.Shape { return source.ShapeOf(pod) }}
 	if r := e.shapeOf(&explain.WhatIf{}, m).Request; r.MilliCPU != 2500 || r.Get("example.com/gpu") != 1 || r.Pods != 1 {
 		t.Errorf("it requests %s", r)
 	}

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/kube/deviceclaims"
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 )
@@ -157,18 +156,17 @@ func (c *collector) awaitsClaims(p *v1.Pod) bool {
 // claimed returns the devices from ResourceClaims that count as part of a pod's request. For a waiting pod, the amounts
 // come from the claim specs, even if the claims are already allocated. The reason is that kube-scheduler allocates
 // claims while the gang is starting, and a change to the pod's request would abort the start.
-func (c *collector) claimed(p *pod) resource.Vector {
+func (c *collector) claimed(p *pod) (demand deviceclaims.Demand) {
 	if len(p.claims) == 0 {
-		return resource.Vector{}
+		return demand
 	}
-	var demand deviceclaims.Demand
 	for _, name := range p.claims {
 		claim := c.devices.Claim(p.obj.Namespace, name)
 		if claim == nil || !slices.Contains(c.devices.users[types.NamespacedName{Namespace: p.obj.Namespace, Name: name}].charged, p) {
 			continue
 		}
-		if held, allocated := c.devices.Allocated(claim); allocated && p.isBound() {
-			demand = demand.Add(deviceclaims.Demand{Least: held, Most: held})
+		if held, allocated := c.devices.AllocatedDemand(claim); allocated && p.isBound() {
+			demand = demand.Add(held)
 		} else {
 			demand = demand.Add(c.devices.Demand(&claim.Spec))
 		}
@@ -178,7 +176,7 @@ func (c *collector) claimed(p *pod) resource.Vector {
 
 // expectedClaims returns the devices that a pod will claim once it is created. Claims that exist already are left
 // out, because several pods can share them.
-func (c *collector) expectedClaims(p *v1.Pod, queue string) resource.Vector {
+func (c *collector) expectedClaims(p *v1.Pod, queue string) deviceclaims.Demand {
 	var demand deviceclaims.Demand
 	for _, claim := range p.Spec.ResourceClaims {
 		if name := claim.ResourceClaimTemplateName; name != nil {
@@ -193,25 +191,26 @@ func (c *collector) expectedClaims(p *v1.Pod, queue string) resource.Vector {
 // amountsOf converts a device demand that can be met in several ways into fixed amounts. For a resource that the
 // queue's capability limits, it uses the largest possible amount, so that the limit is never exceeded. For other
 // resources it uses the smallest amount, so that the planner considers every node on which the pod could run.
-func (c *collector) amountsOf(d deviceclaims.Demand, queue string) resource.Vector {
-	amounts := d.Least
+func (c *collector) amountsOf(d deviceclaims.Demand, queue string) deviceclaims.Demand {
 	if d.Least.Equal(d.Most) {
-		return amounts
+		return d
 	}
 	for name := range c.ancestry(queue) {
 		for _, limit := range c.devices.canonicalLimits(c.queues[name].Capability) {
-			amounts = amounts.With(limit.Name, d.Most.Get(limit.Name))
+			d.Least = d.Least.With(limit.Name, d.Most.Get(limit.Name))
 		}
 	}
-	return amounts
+	d.Most = d.Least
+	return d
 }
 
 // withDevices adds claimed devices to a shape, and marks the shape if kube-scheduler may create a claim for
 // its extended resources.
-func (c *collector) withDevices(s gang.Shape, claimed resource.Vector) gang.Shape {
+func (c *collector) withDevices(s gang.Shape, claimed deviceclaims.Demand) gang.Shape {
 	for _, a := range s.Request.Extra {
 		s.NeedsFullCycle = s.NeedsFullCycle || c.devices.Provides(a.Name)
 	}
-	s.Request = c.devices.Resolve(s.Request).Add(claimed)
+	s.Request = c.devices.Resolve(s.Request).Add(claimed.Least)
+	s.GPUs = claimed.GPUs(s.Request)
 	return s
 }

@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/internal/kube/flavors"
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -199,6 +200,9 @@ func (c *collector) setNode(n *v1.Node) {
 // emitNode emits a node, combined with data from other objects.
 func (c *collector) emitNode(n *v1.Node) {
 	e := core.NodeSet{Node: node(n)}
+	if e.Node.Allocatable.Get(resource.GPU) == 0 {
+		e.Node.GPUMemory = c.devices.GPUMemory(n.Name)
+	}
 	e.Node.Allocatable = c.devices.addTo(n.Name, e.Node.Allocatable).Add(c.lentBy(n.Name))
 	if z := c.zonesOf(n.Name); z != nil {
 		e.Node.NUMA = z.topology
@@ -330,7 +334,9 @@ func (c *collector) emitPod(p *pod) {
 	if !p.isBound() && (p.gang == "" || gated(p.obj) || c.awaitsClaims(p.obj)) {
 		return
 	}
-	e := podSet(p.obj, c.withDevices(ShapeOf(c.constrain(p)), c.claimed(p)), p.gang, p.role)
+	claimed := c.claimed(p)
+	e := podSet(p.obj, c.withDevices(ShapeOf(c.constrain(p)), claimed), p.gang, p.role)
+	e.Pod.OnGPUs = claimed.OnGPUs()
 	if e.Member != nil {
 		e.Member.Budgets = c.budgetsOf(p)
 	}

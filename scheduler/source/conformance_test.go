@@ -71,7 +71,7 @@ func TestPodTakesTheCapacityThatKubeSchedulerCounts(t *testing.T) {
 		theirs := info.CalculateResource().Resource
 		want := resource.Vector{MilliCPU: theirs.GetMilliCPU(), Memory: theirs.GetMemory(), Storage: theirs.GetEphemeralStorage(), Pods: 1}
 		for name, value := range theirs.GetScalarResources() {
-			want = want.With(string(name), value)
+			want = want.With(string(name), resource.FromWhole(string(name), value))
 		}
 		if got := podRequest(p); !got.Equal(want) {
 			t.Fatalf("we count %s, kube-scheduler %s", got, want)

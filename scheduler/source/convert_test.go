@@ -43,7 +43,7 @@ func TestNodeKeepsPlacementFields(t *testing.T) {
 		Images: sorted([]gang.Image{imageNamed("registry/spark@sha256:1"), imageNamed("registry/spark")}),
 	}
 	want.Allocatable.MilliCPU, want.Allocatable.Memory, want.Allocatable.Storage, want.Allocatable.Pods = 3500, 8<<30, 10<<30, 110
-	want.Allocatable = want.Allocatable.With("nvidia.com/gpu", 8).With("hugepages-2Mi", 4<<20)
+	want.Allocatable = want.Allocatable.With("nvidia.com/gpu", 8000).With("hugepages-2Mi", 4<<20)
 	if diff := cmp.Diff(want, node(n)); diff != "" {
 		t.Fatal(diff)
 	}

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"cmp"
 	"slices"
 
 	resourcev1 "k8s.io/api/resource/v1"
@@ -22,6 +23,7 @@ type devices struct {
 	// onNode holds the device capacity in the last event about each node. Devices that are not local to one node are
 	// stored under the empty node name.
 	onNode    map[string]resource.Vector
+	gpuMemory map[string]int64
 	templates map[types.NamespacedName]*resourcev1.ResourceClaimSpec
 	// users are the pods that name each claim, whether or not the claim exists.
 	users map[types.NamespacedName]*claimUsers
@@ -29,7 +31,7 @@ type devices struct {
 
 func newDevices() devices {
 	return devices{
-		Inventory: deviceclaims.NewInventory(), onNode: map[string]resource.Vector{},
+		Inventory: deviceclaims.NewInventory(), onNode: map[string]resource.Vector{}, gpuMemory: map[string]int64{},
 		templates: map[types.NamespacedName]*resourcev1.ResourceClaimSpec{}, users: map[types.NamespacedName]*claimUsers{},
 	}
 }
@@ -61,18 +63,36 @@ func (c *collector) countDevices(nodes []string) {
 		c.renameDevices()
 	}
 	for _, node := range nodes {
-		now := c.devices.Capacity(node)
-		if now.Equal(c.devices.onNode[node]) {
+		now, memory := c.devices.Capacity(node), c.devices.GPUMemory(node)
+		if now.Equal(c.devices.onNode[node]) && memory == c.devices.gpuMemory[node] {
 			continue
 		}
-		if c.devices.onNode[node] = now; now.IsZero() {
+		if memory != c.devices.gpuMemory[node] {
+			c.recountClaimsOn(node)
+		}
+		if c.devices.onNode[node], c.devices.gpuMemory[node] = now, memory; now.IsZero() {
 			delete(c.devices.onNode, node)
+			delete(c.devices.gpuMemory, node)
 		}
 		if node == "" {
 			c.emitNodes()
 		} else if n := c.nodes[node]; n != nil {
 			c.emitNode(n)
 		}
+	}
+}
+
+// recountClaimsOn emits new events for the pods with claims on a node, whose shares depend on the node's GPUs.
+func (c *collector) recountClaimsOn(node string) {
+	var pods []*pod
+	for _, users := range c.devices.users {
+		if len(users.charged) == 1 && users.charged[0].obj.Spec.NodeName == node && users.charged[0].emitted != nil {
+			pods = append(pods, users.charged[0])
+		}
+	}
+	slices.SortFunc(pods, func(a, b *pod) int { return cmp.Compare(a.obj.UID, b.obj.UID) })
+	for _, p := range pods {
+		c.emitPod(p)
 	}
 }
 
@@ -116,6 +136,9 @@ func (d *devices) canonicalLimits(l queue.Limits) queue.Limits {
 	for _, a := range l {
 		plain, _ := resource.CutFlavor(a.Name)
 		name := d.Canonical(plain) + a.Name[len(plain):]
+		if name != a.Name {
+			a.Value = resource.FromWhole(name, a.Value)
+		}
 		if other, twice := amounts[name]; !twice || a.Value < other {
 			amounts[name] = a.Value
 		}

@@ -194,6 +194,9 @@ func limits(field string, list v1.ResourceList) (queue.Limits, error) {
 		plain, flavor := resource.CutFlavor(string(name))
 		q := list[name]
 		value := vector(v1.ResourceList{v1.ResourceName(plain): q}).Get(plain)
+		if plain == resource.GPU && q.CmpInt64(resource.MaxWhole) < 0 && value > 0 {
+			value = q.MilliValue() // Unlike a request, a quota can be a fraction.
+		}
 		switch {
 		case strings.HasPrefix(plain, "muster.sh/lent") && !resource.IsLent(string(name)):
 			return nil, fmt.Errorf("%s[%s] is not a resource; use %s or %s", field, name, resource.LentCPU, resource.LentMemory)

@@ -51,7 +51,7 @@ func TestQueuesAreRead(t *testing.T) {
 				Parent: "research", Weight: 3, Priority: 7, Backfill: true, Closed: true,
 				Namespaces: []string{"a", "b"}, Listed: true, MaxPriority: ptr.To[int64](-5), Guarantee: resource.Vector{MilliCPU: 1500},
 				Deserved:   queue.LimitsOf(map[string]int64{"cpu": 2000, "nvidia.com/gpu": 0}),
-				Capability: queue.LimitsOf(map[string]int64{"memory": 1 << 30, "nvidia.com/gpu": 8, "pods": 10}),
+				Capability: queue.LimitsOf(map[string]int64{"memory": 1 << 30, "nvidia.com/gpu": 8000, "pods": 10}),
 
 				MaxExpected:       queue.LimitsOf(map[string]int64{"cpu": 10_000, "memory": 40 << 30}),
 				MaxNonPreemptible: queue.LimitsOf(map[string]int64{"cpu": 500, "nvidia.com/gpu": 0}),

@@ -7,8 +7,10 @@ import (
 	"strings"
 
 	v1 "k8s.io/api/core/v1"
+	apiresource "k8s.io/apimachinery/pkg/api/resource"
 
 	"muster.sh/muster/internal/pod/podclass"
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
@@ -62,10 +64,17 @@ func (c *collector) expectedShape(p *v1.Pod, named string) gang.Shape {
 }
 
 // ExpectedShape returns the shape that a pod would have if it were created in a gang that names the given queue.
-func (s *Source) ExpectedShape(p *v1.Pod, queue string) gang.Shape {
+// Unless gpuMemory is zero, the pod claims shares of that size instead of its whole GPUs.
+func (s *Source) ExpectedShape(p *v1.Pod, queue string, gpuMemory apiresource.Quantity) gang.Shape {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.collector.expectedShape(p, queue)
+	shape := s.collector.expectedShape(p, queue)
+	if gpuMemory.IsZero() {
+		return shape
+	}
+	shares := s.collector.devices.DemandOfShares(podRequest(p).Get(resource.GPU)/resource.WholeGPU, gpuMemory)
+	shape.Request = shape.Request.With(resource.GPU, 0).With(resource.GPUMemory, 0)
+	return s.collector.withDevices(shape, shares)
 }
 
 // queuesChanged recomputes the shapes (requests and placement constraints) of pods after a queue, or a namespace's

@@ -10,7 +10,7 @@ import (
 	"muster.sh/muster/internal/resource"
 )
 
-// vector converts a resource list to kube-scheduler's units. It omits the resources that kube-scheduler does not count.
+// vector converts a resource list to a vector. It omits the resources that kube-scheduler does not count.
 func vector(list v1.ResourceList) resource.Vector {
 	var v resource.Vector
 	for name, quantity := range list {
@@ -25,7 +25,7 @@ func vector(list v1.ResourceList) resource.Vector {
 			v.Pods = quantity.Value()
 		default:
 			if counted(name) {
-				v = v.With(string(name), quantity.Value())
+				v = v.With(string(name), resource.FromWhole(string(name), quantity.Value()))
 			}
 		}
 	}

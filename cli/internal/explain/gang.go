@@ -217,7 +217,7 @@ func holdersText(q *explainv1.QuotaUse) string {
 		}
 		if parsed, err := quantity.Parse(h.Amount); err == nil {
 			value := parsed.Value()
-			if q.Resource == resource.CPU {
+			if resource.Unit(q.Resource) > 1 {
 				value = parsed.MilliValue()
 			}
 			amount = resource.Describe(q.Resource, value)

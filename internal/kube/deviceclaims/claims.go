@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -55,7 +56,7 @@ func (inv *Inventory) countClaim(claim *resourcev1.ResourceClaim, sign int) (nod
 		if inv.allocated[id] += sign; inv.allocated[id] == 0 {
 			delete(inv.allocated, id)
 		}
-		if s, i := inv.find(id); s != nil && isTainted(&s.Spec.Devices[i]) {
+		if s, i := inv.find(id); s != nil && IsTainted(&s.Spec.Devices[i]) {
 			nodes = append(nodes, s.node())
 		}
 	}
@@ -86,11 +87,21 @@ func alternatives(r *resourcev1.DeviceRequest) []resourcev1.DeviceSubRequest {
 
 // Demand is the smallest and the largest amount of devices that ResourceClaims can use once they are allocated. Least
 // and Most differ for requests with allocationMode All or with firstAvailable.
-type Demand struct{ Least, Most resource.Vector }
+type Demand struct {
+	Least, Most resource.Vector
+	// shares holds the shares of GPUs, and shared is their part of the amounts. Until a share is allocated, it counts as a
+	// fraction of the largest GPU. devices holds the GPUs of the allocated shares, in order.
+	shares  []gpushare.Share
+	shared  int64
+	devices []string
+}
 
 // Add returns the sum of two demands.
 func (d Demand) Add(other Demand) Demand {
-	return Demand{d.Least.Add(other.Least), d.Most.Add(other.Most)}
+	return Demand{
+		Least: d.Least.Add(other.Least), Most: d.Most.Add(other.Most),
+		shares: slices.Concat(d.shares, other.shares), shared: d.shared + other.shared, devices: slices.Concat(d.devices, other.devices),
+	}
 }
 
 // Demand returns the range of device amounts that a ResourceClaim or a ResourceClaimTemplate needs, based only on the
@@ -103,7 +114,7 @@ func (inv *Inventory) Demand(spec *resourcev1.ResourceClaimSpec) Demand {
 		for j, a := range alternatives(&spec.Devices.Requests[i]) {
 			one := inv.demandOf(&a)
 			if j > 0 {
-				one = Demand{lower(d.Least, one.Least), upper(d.Most, one.Most)}
+				one = Demand{Least: lower(d.Least, one.Least), Most: upper(d.asWhole(), one.asWhole())}
 			}
 			d = one
 		}
@@ -122,17 +133,29 @@ func (inv *Inventory) demandOf(r *resourcev1.DeviceSubRequest) Demand {
 		requested = r.Capacity.Requests
 	}
 	each := inv.cheapest(r.DeviceClassName, requested)
-	if r.AllocationMode == resourcev1.DeviceAllocationModeAll {
-		return Demand{each, each.Scale(max(inv.mostOnANode(r.DeviceClassName), 1))}
+	count := min(max(r.Count, 1), maxCount)
+	d := Demand{Least: each.Scale(count), Most: each.Scale(count)}
+	if memory := inv.shareOf(r.DeviceClassName, requested); memory > 0 {
+		d.shares, d.shared = []gpushare.Share{{Count: int(count), Memory: memory}}, d.Least.Get(resource.GPU)
 	}
-	all := each.Scale(min(max(r.Count, 1), maxCount))
-	return Demand{all, all}
+	if r.AllocationMode == resourcev1.DeviceAllocationModeAll {
+		return Demand{Least: each, Most: d.asWhole().Scale(max(inv.mostOnANode(r.DeviceClassName), 1))}
+	}
+	return d
+}
+
+// asWhole returns the most that one request can use on GPUs of any size.
+func (d Demand) asWhole() resource.Vector {
+	if len(d.shares) == 0 {
+		return d.Most
+	}
+	return d.Most.With(resource.GPU, int64(d.shares[0].Count)*resource.WholeGPU)
 }
 
 // cheapest returns the minimum resource amounts that the allocation of one device of a DeviceClass uses. If all devices
 // of the class also belong to another class, the result includes the resource names of both classes.
 func (inv *Inventory) cheapest(class string, requested quantities) resource.Vector {
-	least, found := resource.Vector{}.With(inv.nameOf(class), 1), false
+	least, found := resource.Vector{}.With(inv.nameOf(class), resource.Unit(inv.nameOf(class))), false
 	for _, p := range inv.profiles {
 		if !slices.Contains(p.classes, class) || !p.satisfies(requested) {
 			continue

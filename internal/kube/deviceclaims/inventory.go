@@ -4,7 +4,8 @@
 // The devices of a DeviceClass are counted under the class's extended resource name, or under deviceclass/<class> if
 // the class has no such name. A device that matches several classes is counted under each name. If a class has devices
 // that several claims can share, each capacity of the devices, such as memory, is also counted, under
-// <capacity>.deviceclass/<class>. Volcano's queues use the same two name formats.
+// <capacity>.deviceclass/<class>. Volcano's queues use the same two name formats. A share of a GPU's memory counts as that
+// fraction of nvidia.com/gpu.
 //
 // The amounts that this package computes for a node are upper bounds, and [Demand.Least] is a lower bound. If a pod
 // does not fit according to these amounts, the pod's devices therefore cannot be allocated. A pod that fits may still
@@ -244,8 +245,8 @@ func (inv *Inventory) Capacity(node string) resource.Vector {
 	}
 	for p := range counts {
 		for _, class := range p.classes {
-			if p.shareable || node == "" {
-				sum = sum.With(inv.nameOf(class), Unlimited)
+			if name := inv.nameOf(class); node == "" || p.shareable && (name != resource.GPU || inv.gpuMemory(p) == nil) {
+				sum = sum.With(name, resource.FromWhole(name, Unlimited))
 			}
 		}
 	}
@@ -271,10 +272,11 @@ func (inv *Inventory) isCurrent(s *slice) bool {
 // the device, because the claim's pod is charged for the device. A tainted device also counts while any claim has
 // tolerations.
 func (inv *Inventory) isUsable(s *slice, d *resourcev1.Device) bool {
-	return !isTainted(d) || inv.tolerant > 0 || inv.allocated[deviceID{s.pool(), d.Name}] > 0
+	return !IsTainted(d) || inv.tolerant > 0 || inv.allocated[deviceID{s.pool(), d.Name}] > 0
 }
 
-func isTainted(d *resourcev1.Device) bool {
+// IsTainted reports whether only claims with tolerations can get a device.
+func IsTainted(d *resourcev1.Device) bool {
 	return slices.ContainsFunc(d.Taints, func(t resourcev1.DeviceTaint) bool {
 		return t.Effect == resourcev1.DeviceTaintEffectNoSchedule || t.Effect == resourcev1.DeviceTaintEffectNoExecute
 	})

@@ -12,6 +12,7 @@ import (
 	"k8s.io/dynamic-resource-allocation/cel"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -34,6 +35,18 @@ type capacity struct {
 	// byDefault is the amount of this capacity that a claim for a shared device consumes if the claim does not request
 	// an amount.
 	byDefault int64
+	// A request is rounded up to least plus a multiple of step.
+	least, step int64
+}
+
+// requested returns the amount that a claim consumes from a shared device, and whether the claim names the capacity.
+func (c *capacity) requested(all quantities) (int64, bool) {
+	for name, q := range all {
+		if unqualified(name) == c.name {
+			return c.least + (max(floor(q)-c.least, 0)+c.step-1)/c.step*c.step, true
+		}
+	}
+	return c.byDefault, false
 }
 
 // classify matches the devices of new ResourceSlices against the DeviceClasses. It runs only when the inventory is next
@@ -73,7 +86,11 @@ func (inv *Inventory) profileOf(driver string, d *resourcev1.Device) *profile {
 	slices.Sort(p.classes)
 	for name, c := range d.Capacity {
 		total := min(c.Value.Value(), maxAmount)
-		one := capacity{name: unqualified(name), total: total, byDefault: floor(c.Value)}
+		one := capacity{name: unqualified(name), total: total, byDefault: floor(c.Value), step: 1}
+		if c.RequestPolicy != nil && c.RequestPolicy.ValidRange != nil {
+			valid, zero := c.RequestPolicy.ValidRange, apiresource.Quantity{}
+			one.least, one.step = floor(ptr.Deref(valid.Min, zero)), max(floor(ptr.Deref(valid.Step, zero)), 1)
+		}
 		if c.RequestPolicy != nil && c.RequestPolicy.Default != nil {
 			one.byDefault = floor(*c.RequestPolicy.Default)
 		}
@@ -115,12 +132,15 @@ func (inv *Inventory) matches(class *resourcev1.DeviceClass, driver string, d *r
 func (inv *Inventory) amounts(p *profile, amount func(capacity) int64) resource.Vector {
 	var v resource.Vector
 	for _, class := range p.classes {
-		v = v.With(inv.nameOf(class), 1)
+		v = v.With(inv.nameOf(class), resource.Unit(inv.nameOf(class)))
 		if inv.hasShareable(class) {
 			for _, c := range p.capacities {
 				v = v.With(c.name+"."+ClassPrefix+class, amount(c))
 			}
 		}
+	}
+	if memory := inv.gpuMemory(p); memory != nil {
+		v = v.With(resource.GPU, gpushare.Fraction(amount(*memory), memory.total))
 	}
 	return v
 }
@@ -144,12 +164,8 @@ func (inv *Inventory) consumed(p *profile, requested quantities) resource.Vector
 		if !p.shareable {
 			return c.total
 		}
-		for name, q := range requested {
-			if unqualified(name) == c.name {
-				return floor(q)
-			}
-		}
-		return c.byDefault
+		amount, _ := c.requested(requested)
+		return amount
 	})
 }
 

@@ -144,7 +144,7 @@ func (w *World) PodEvent(id gang.PodID) core.PodSet {
 		Pod: cluster.Pod{
 			ID: id, Namespace: mem.Namespace, Name: mem.Name, Node: w.Bound[id],
 			Request: mem.Shape.Request, HostPorts: mem.Shape.HostPorts, Gang: mem.Gang,
-			Aligned: mem.Shape.Aligned, Started: w.Started[id],
+			Aligned: mem.Shape.Aligned, Started: w.Started[id], GPUs: mem.Shape.GPUs, OnGPUs: w.OnGPUs[id],
 		},
 		Member:      &mem,
 		Terminating: w.Dying[id],

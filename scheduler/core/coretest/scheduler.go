@@ -115,6 +115,7 @@ func (w *World) schedule(id gang.PodID, epoch core.Epoch) {
 		w.park(mem.ID, core.Parked{Veto: true, Node: node, Plugin: "Test", Reason: why, Passing: w.Passing || strings.HasPrefix(why, noRoom)})
 		return
 	}
+	w.OnGPUs[id], _ = w.allocateGPUs(mem, place.Node)
 	c.node = place.Node
 	if place.Roams {
 		w.send("ack/"+string(mem.ID), func() { w.Step(core.NodeChosen{ID: mem.ID, Epoch: epoch, Node: place.Node}) })
@@ -216,6 +217,9 @@ func (w *World) refusesPlanned(mem *core.Member, name string) string {
 	if free, _ := w.Free(name, mem.ID); !mem.Shape.Request.Fits(free) {
 		return noRoom + name
 	}
+	if _, fits := w.allocateGPUs(mem, name); !fits {
+		return noRoom + name + " on any GPU"
+	}
 	if place, _ := w.Board.Placement(mem.ID); place.Roams && w.unaligned(mem, name) {
 		return noRoom + name + " in any zone"
 	}
@@ -316,6 +320,7 @@ func (w *World) On(node string) []cluster.Pod {
 		if on == node {
 			out = append(out, cluster.Pod{
 				ID: id, Node: node, Request: mem.Shape.Request, HostPorts: mem.Shape.HostPorts, Aligned: mem.Shape.Aligned, Gang: mem.Gang,
+				GPUs: mem.Shape.GPUs,
 			})
 		}
 	}

@@ -35,6 +35,8 @@ type World struct {
 	Started map[gang.PodID]bool
 	// Others are bound pods that belong to no gang.
 	Others map[gang.PodID]cluster.Pod
+	// OnGPUs holds the memory that the shares of each member got on each GPU in its last cycle.
+	OnGPUs map[gang.PodID]map[string]int64
 	// Budgets holds the number of evictions that each disruption budget still allows.
 	Budgets map[string]int
 	// Queues holds the declared queues, and Homes the default queue of each namespace.
@@ -112,6 +114,7 @@ func NewWith(o core.Options) *World {
 		Nodes: map[string]cluster.Node{}, Gangs: map[gang.ID]gang.Gang{}, Refused: map[gang.ID]core.GangRefused{},
 		Members: map[gang.PodID]*core.Member{}, Bound: map[gang.PodID]string{}, Dying: map[gang.PodID]bool{},
 		Started: map[gang.PodID]bool{}, kubelets: map[string]*kubelet{},
+		OnGPUs: map[gang.PodID]map[string]int64{},
 		Others: map[gang.PodID]cluster.Pod{}, Stored: map[gang.ID][]core.ReservedSlot{},
 		Leaving: map[gang.ID]bool{}, Lost: map[gang.ID]int{}, Since: map[gang.ID]time.Time{},
 		Asked: map[gang.ID][]core.Lack{}, Budgets: map[string]int{}, Queues: map[string]queue.Spec{}, Homes: map[string]string{},
