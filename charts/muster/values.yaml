@@ -757,6 +757,9 @@ node:
   # The nodes that offer their GPUs through Dynamic Resource Allocation (DRA) instead of as nvidia.com/gpu: none,
   # labelled (nodes with the label muster.sh/dra=true) or all. Requires Kubernetes 1.34.
   dra: none
+  # Let pods request a share of a GPU's memory on the nodes that node.dra selects. A pod that exceeds its share is
+  # evicted, but the memory is not isolated. Requires Kubernetes 1.36, or the feature gate DRAConsumableCapacity.
+  gpuShares: false
   # Also offer SR-IOV virtual functions through DRA instead of as extended resources, on the nodes that node.dra
   # selects.
   draVFs: false
@@ -846,4 +849,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-5926b96c84b4
+valuesDigest: sha256-105d6006e361

@@ -135,6 +135,8 @@ type Options struct {
 	MIG gpu.Strategy
 	// DRA advertises GPUs through DRA instead of a device plugin.
 	DRA bool
+	// GPUShares lets several claims share a GPU by memory, on the nodes that advertise GPUs through DRA.
+	GPUShares bool
 	// DRAVFs advertises SR-IOV virtual functions through DRA on the nodes that advertise GPUs through DRA.
 	DRAVFs bool
 	// VFs is the directory with the SR-IOV network device plugin's ConfigMap, which selects the virtual functions to
@@ -206,6 +208,7 @@ func newRun() *cobra.Command {
 	fs.StringVar(&mig, "mig-strategy", string(gpu.Whole), "how to advertise MIG devices: none, single or mixed, as in NVIDIA's device plugin")
 	fs.BoolVar(&o.DRA, "dra", false, "advertise GPUs through dynamic resource allocation (DRA) instead of a device plugin; the switch "+
 		"waits until no pod uses a GPU")
+	fs.BoolVar(&o.GPUShares, "gpu-shares", false, "let several claims share a GPU by memory if --dra or the node's label enables DRA")
 	fs.BoolVar(&o.DRAVFs, "dra-vfs", false, "also advertise virtual functions through DRA if --dra or the node's label enables "+
 		"DRA for GPUs")
 	fs.StringVar(&o.VFs, "vfs", "", "advertise the virtual functions selected by config.json in this directory, in the format of the "+

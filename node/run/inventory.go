@@ -168,7 +168,13 @@ func (i *inventory) scan(ctx context.Context, group *errgroup.Group) error {
 	}
 	refused, err := i.offer.replace(ctx, group, supply{
 		plugins: func() (map[string][]deviceplugin.Device, error) { return i.gpus.Update(found.GPUs) },
-		claims:  func() []dra.Device { return gpu.Claimable(report, found.GPUs) },
+		claims: func() []dra.Device {
+			offered := gpu.Claimable(report, found.GPUs)
+			if i.GPUShares {
+				gpu.AllowShares(offered)
+			}
+			return offered
+		},
 	})
 	i.warn(report, refused)
 	return errors.Join(problem, err)

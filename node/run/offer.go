@@ -43,6 +43,7 @@ type deviceType struct {
 	// claims is the DRA driver name. claimable is true if the devices can be advertised through DRA.
 	claims    string
 	claimable bool
+	shares    dra.Shares
 	kind      func(resource string) deviceplugin.Kind
 	// isResource reports whether a resource name refers to these devices. claimed returns the devices that a container
 	// is allocated through claims.
@@ -167,7 +168,9 @@ func (o *offer) offerClaims(group *errgroup.Group, devices []dra.Device) {
 		return
 	}
 	if !serves {
-		driver = &dra.Driver{Name: o.claims, Node: o.Node, Server: o.server, Log: o.Log, Folder: o.Drivers, Registry: o.Plugins, Pod: o.Pod}
+		driver = &dra.Driver{
+			Name: o.claims, Node: o.Node, Server: o.server, Log: o.Log, Folder: o.Drivers, Registry: o.Plugins, Pod: o.Pod, Shares: o.shares,
+		}
 		o.driver = driver
 	}
 	driver.Offer(devices)

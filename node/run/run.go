@@ -47,7 +47,7 @@ func Run(ctx context.Context, credentials *rest.Config, o Options) error {
 		Options: o, changed: changed, gpus: gpus, functions: newFunctions(o, offerOf),
 		offer: offerOf(deviceType{
 			name: "GPUs", byName: "as " + gpu.Resource, claims: gpu.Driver, claimable: true, kind: gpus.Kind, isResource: gpu.IsResource,
-			claimed: claimedGPUs,
+			claimed: claimedGPUs, shares: gpu.ShareSpecs{Dir: o.CDI},
 		}),
 	}
 	group, ctx := errgroup.WithContext(ctx)

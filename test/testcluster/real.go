@@ -16,6 +16,8 @@ type RealSpec struct {
 	SharedFolders []string // host directories, mounted at the same path on every node
 	CPUs          int      // the CPUs of each node; zero means the host's CPUs
 	GPUs          int      // the mocked GPUs of each node
+	// GPUShares offers the GPUs through DRA, with shares by memory.
+	GPUShares bool
 	// FixedAddresses enables fixed IP addresses for LightVMs.
 	FixedAddresses bool
 	// Kubelet is an optional function that changes the configuration of all kubelets.
@@ -62,7 +64,8 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 	}
 	local := localcluster.Spec{
 		Dir: dir, Nodes: spec.Nodes, NodeCPUs: spec.CPUs, SharedFolders: spec.SharedFolders, Programs: spec.Programs,
-		NodeGPUs: spec.GPUs, FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
+		NodeGPUs: spec.GPUs, GPUShares: spec.GPUShares,
+		FixedAddresses: spec.FixedAddresses, NodeKubelet: spec.Kubelet, Logs: spec.Logs, Gateway: spec.Gateway,
 		Metrics: spec.Metrics, Mirror: spec.Mirror, Schedulers: []localcluster.SchedulerSpec{localcluster.DefaultScheduler()},
 		ImageRegistry: spec.ImageRegistry, DefaultStorageClass: spec.ImageRegistry,
 		Colocation: spec.Colocation, ColocationArgs: spec.ColocationArgs,

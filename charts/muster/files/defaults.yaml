@@ -283,6 +283,7 @@ node:
   enabled: false
   extraArgs: []
   gpuReplicas: 1
+  gpuShares: false
   gpus: true
   hookDir: /var/lib/muster
   kubeletDir: /var/lib/kubelet
@@ -388,7 +389,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-5926b96c84b4
+valuesDigest: sha256-105d6006e361
 visibility:
   annotations: {}
   certificate:

@@ -7,6 +7,9 @@
 {{- if not (has $dra (list "none" "labelled" "all")) }}
 {{- fail (printf "invalid node.dra %q: use none, labelled or all" $dra) }}
 {{- end }}
+{{- if and $node.gpuShares (or (not $node.gpus) (eq $dra "none")) }}
+{{- fail "node.gpuShares requires GPUs that are offered through DRA: set node.gpus to true, and node.dra to labelled or all" }}
+{{- end }}
 {{- $claimedVFs := and $node.vfs $node.draVFs }}
 {{- $claims := and (or $node.gpus $claimedVFs) (ne $dra "none") }}
 {{- $offers := or $node.gpus $node.vfs }}
@@ -185,6 +188,9 @@ spec:
             {{- end }}
             {{- if and $claims (eq $dra "all") }}
             - --dra
+            {{- end }}
+            {{- if $node.gpuShares }}
+            - --gpu-shares
             {{- end }}
             {{- if and $claims $claimedVFs }}
             - --dra-vfs

@@ -6,6 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"time"
+
+	resourceapi "k8s.io/api/resource/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
 	"muster.sh/muster/internal/dev/localcluster/node"
@@ -43,7 +48,23 @@ func (c *Cluster) gpus() *node.GPUs {
 	if !c.spec.mocksGPUs() {
 		return nil
 	}
-	return &node.GPUs{Number: c.spec.NodeGPUs, NVML: c.nvml, CNI: c.cni, Kubeconfig: c.paths.kubeconfig(nodeUser)}
+	return &node.GPUs{Number: c.spec.NodeGPUs, Shares: c.spec.GPUShares, NVML: c.nvml, CNI: c.cni, Kubeconfig: c.paths.kubeconfig(nodeUser)}
+}
+
+// awaitSharedGPUs waits until a node has published its GPUs in a ResourceSlice, if GPU shares are enabled.
+func (c *Cluster) awaitSharedGPUs(ctx context.Context, name, logs string) error {
+	if !c.spec.GPUShares {
+		return nil
+	}
+	selector := resourceapi.ResourceSliceSelectorDriver + "=gpu.nvidia.com," + resourceapi.ResourceSliceSelectorNodeName + "=" + name
+	err := wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		list, err := c.client.ResourceV1().ResourceSlices().List(ctx, metav1.ListOptions{FieldSelector: selector})
+		return err == nil && len(list.Items) > 0, err
+	})
+	if err != nil {
+		return fmt.Errorf("node %s has not published its GPUs: %w (its logs are in %s)", name, err, logs)
+	}
+	return nil
 }
 
 // findDevicePrograms finds the additional binaries that nodes need for GPUs and fixed IP addresses.

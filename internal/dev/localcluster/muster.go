@@ -75,6 +75,11 @@ func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
 			chart.NetworkClusterRules(), chart.NetworkEvictionRules())
 		objects = append(objects, rbacObjects(nodeUser, rules, nil)...)
 	}
+	if spec.GPUShares {
+		for _, class := range chart.DeviceClasses() {
+			objects = append(objects, class)
+		}
+	}
 	if spec.API != nil {
 		objects = append(objects, apiObjects()...)
 	}

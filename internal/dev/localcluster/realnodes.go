@@ -132,7 +132,7 @@ func (c *Cluster) awaitNodeReady(ctx context.Context, name, logs string, started
 			// host.
 			ready, condition = false, "it has the taint "+found.Spec.Taints[0].Key
 		}
-		if gpus := found.Status.Allocatable[GPUResource]; ready && gpus.Value() < int64(c.spec.NodeGPUs) {
+		if gpus := found.Status.Allocatable[GPUResource]; ready && !c.spec.GPUShares && gpus.Value() < int64(c.spec.NodeGPUs) {
 			ready, condition = false, "muster-node has not advertised its GPUs"
 		}
 		return ready, nil
@@ -140,7 +140,7 @@ func (c *Cluster) awaitNodeReady(ctx context.Context, name, logs string, started
 	if err != nil {
 		return fmt.Errorf("node %s is not ready: %w (%s; its logs are in %s)", name, errors.Join(context.Cause(ctx), err), condition, logs)
 	}
-	return nil
+	return c.awaitSharedGPUs(ctx, name, logs)
 }
 
 func readyCondition(n *corev1.Node, since time.Time) (ready bool, why string) {

@@ -37,6 +37,8 @@ type Spec struct {
 	NodeMemory resource.Quantity `json:"nodeMemory,omitzero"`
 	// NodeGPUs is the number of mock GPUs per real node, which muster-node advertises as nvidia.com/gpu.
 	NodeGPUs int `json:"nodeGPUs,omitempty"`
+	// GPUShares advertises the mock GPUs through DRA, and lets claims request a share of a GPU's memory.
+	GPUShares bool `json:"gpuShares,omitempty"`
 	// Guests must be true if the caller will start nodes in virtual machines with StartGuest. NodeGPUs also applies to
 	// these nodes.
 	Guests bool `json:"-"`
@@ -262,6 +264,9 @@ func (s *Spec) validate() error {
 func (s *Spec) validateRealNodes() error {
 	if s.ImageRegistry && !s.provisionsVolumes() {
 		return errors.New("image registry: the registry needs a volume; add real nodes and the default StorageClass")
+	}
+	if s.GPUShares && !s.mocksGPUs() {
+		return errors.New("GPU shares: only the mock GPUs of real nodes can be shared; add real nodes with GPUs")
 	}
 	if s.Nodes > 0 {
 		return nil

@@ -29,7 +29,7 @@ func Describe(devices *cdi.Spec, dir string) error {
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(dir, strings.ReplaceAll(devices.Kind, "/", "-")+".json")
+	file := specFile(devices.Kind, dir)
 	if existing, err := os.ReadFile(file); err == nil && bytes.Equal(existing, data) {
 		return nil
 	}
@@ -40,4 +40,16 @@ func Describe(devices *cdi.Spec, dir string) error {
 		return fmt.Errorf("write the CDI spec: %w", err)
 	}
 	return nil
+}
+
+// RemoveSpec removes the CDI spec that Describe wrote for a kind, if the spec exists.
+func RemoveSpec(kind, dir string) error {
+	if err := os.Remove(specFile(kind, dir)); err != nil && !os.IsNotExist(err) {
+		return fmt.Errorf("remove the CDI spec: %w", err)
+	}
+	return nil
+}
+
+func specFile(kind, dir string) string {
+	return filepath.Join(dir, strings.ReplaceAll(kind, "/", "-")+".json")
 }

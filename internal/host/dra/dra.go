@@ -1,7 +1,7 @@
 // Package dra advertises a node's devices through dynamic resource allocation (DRA). Pods request the devices with
 // claims, and the scheduler selects them by their attributes.
 //
-// The driver stores no state about prepared claims, because devices have stable CDI names. A restart therefore loses
+// The driver keeps no prepared claims in memory, because devices have stable CDI names. A restart therefore loses
 // nothing, and two versions can run side by side.
 package dra
 
@@ -33,6 +33,14 @@ type Device struct {
 	Problem string
 }
 
+// Shares prepares the claims that consume a part of a device's capacity. Prepare and Unprepare must be idempotent.
+type Shares interface {
+	// Prepare returns the name of an additional CDI device for each share, keyed by the index in results.
+	Prepare(claim types.UID, results []resourceapi.DeviceRequestAllocationResult) (map[int]string, error)
+	// Unprepare removes the CDI devices of a claim.
+	Unprepare(claim types.UID) error
+}
+
 // Driver is the DRA driver for one kind of device.
 type Driver struct {
 	// Name is the driver name that device classes select, and Node is the node's name.
@@ -44,6 +52,8 @@ type Driver struct {
 	// Pod is the UID of this process's pod. The UID lets two versions of the driver run on the same node during an
 	// update.
 	Pod string
+	// Shares is nil if the devices cannot be shared.
+	Shares Shares
 
 	mu      sync.Mutex
 	devices []Device
@@ -170,8 +180,15 @@ func (d *Driver) prepare(claim *resourceapi.ResourceClaim) ([]kubeletplugin.Devi
 	for _, device := range offered {
 		known[device.Name] = device.CDI
 	}
+	var shares map[int]string
+	if d.Shares != nil {
+		var err error
+		if shares, err = d.Shares.Prepare(claim.UID, allocated.Results); err != nil {
+			return nil, err
+		}
+	}
 	var devices []kubeletplugin.Device
-	for _, r := range allocated.Results {
+	for i, r := range allocated.Results {
 		if r.Driver != d.Name {
 			continue
 		}
@@ -179,27 +196,46 @@ func (d *Driver) prepare(claim *resourceapi.ResourceClaim) ([]kubeletplugin.Devi
 		if name == "" || r.Pool != d.Node {
 			return nil, fmt.Errorf("%s of %s is no longer there", r.Device, r.Pool)
 		}
+		names := []string{name}
+		if share, shared := shares[i]; shared {
+			names = append(names, share)
+		}
 		devices = append(devices, kubeletplugin.Device{
-			Requests: []string{r.Request}, PoolName: r.Pool, DeviceName: r.Device, CDIDeviceIDs: []string{name}, ShareID: r.ShareID,
+			Requests: []string{r.Request}, PoolName: r.Pool, DeviceName: r.Device, CDIDeviceIDs: names, ShareID: r.ShareID,
 		})
 	}
 	return devices, nil
 }
 
-// UnprepareResourceClaims does nothing, because preparing a claim changes no state.
+// UnprepareResourceClaims removes the CDI devices of the claims' shares.
 func (d *Driver) UnprepareResourceClaims(_ context.Context, claims []kubeletplugin.NamespacedObject) (map[types.UID]error, error) {
 	results := map[types.UID]error{}
 	for _, claim := range claims {
 		results[claim.UID] = nil
+		if d.Shares != nil {
+			results[claim.UID] = d.Shares.Unprepare(claim.UID)
+		}
 	}
 	return results, nil
+}
+
+// handleDisabledFeatures reacts to disabled feature gates of the API server, and reports whether it recognized any.
+func (d *Driver) handleDisabledFeatures(gates []string) bool {
+	taints, shares := slices.Contains(gates, "DRADeviceTaints"), slices.Contains(gates, "DRAConsumableCapacity")
+	if taints {
+		d.omitTaintedDevices()
+	}
+	if shares {
+		d.Log.Error("devices cannot be shared, because the feature gate DRAConsumableCapacity is off: each claim gets a whole device; "+
+			"enable the gate or upgrade to Kubernetes 1.36, and then restart muster-node", "driver", d.Name)
+	}
+	return taints || shares
 }
 
 // HandleError logs an error, and stops Serve if the error is not recoverable.
 func (d *Driver) HandleError(_ context.Context, err error, msg string) {
 	var dropped *resourceslice.DroppedFieldsError
-	if errors.As(err, &dropped) && slices.Contains(dropped.DisabledFeatures(), "DRADeviceTaints") {
-		d.omitTaintedDevices()
+	if errors.As(err, &dropped) && d.handleDisabledFeatures(dropped.DisabledFeatures()) {
 		return
 	}
 	d.Log.Error(msg, "driver", d.Name, "error", err)

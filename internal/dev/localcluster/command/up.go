@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,6 +77,8 @@ its objects, ports and certificates, and resized to match the flags.`,
 		fmt.Sprintf("number of CPUs that each real node reports (default: the host's %d)", runtime.NumCPU()))
 	f.StringVar(&flags.nodeMemory, "node-memory", "", "memory that each real node reports, such as 8Gi (default: the host's memory)")
 	f.IntVar(&flags.spec.NodeGPUs, "gpus", 0, "number of mock GPUs per node, which pods request as nvidia.com/gpu")
+	f.BoolVar(&flags.spec.GPUShares, "gpu-shares", false, "offer the mock GPUs of real nodes through DRA, with shares by memory; starts "+
+		"one real node unless --nodes is set, with two GPUs unless --gpus is set")
 	f.BoolVar(&flags.spec.FixedAddresses, "fixed-addresses", false, "enable fixed IP addresses from an IPPool for light VMs on real nodes")
 	f.BoolVar(&flags.spec.DefaultStorageClass, "default-storage-class", true, "create a default StorageClass if there are real nodes")
 	f.IntVar(&flags.spec.SimNodes, "sim-nodes", 0, "number of simulated nodes, whose pods run no containers")
@@ -125,6 +128,9 @@ func (f *upFlags) complete() (localcluster.Spec, error) {
 	var err error
 	if spec.Metrics, err = f.metricsSpec(); err != nil {
 		return spec, err
+	}
+	if spec.GPUShares {
+		spec.Nodes, spec.NodeGPUs = cmp.Or(spec.Nodes, 1), cmp.Or(spec.NodeGPUs, 2)
 	}
 	if needsRealNodes(&spec) && spec.Nodes == 0 {
 		spec.Nodes = 1
@@ -191,7 +197,7 @@ func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
 // needsRealNodes reports whether the cluster has a feature that cannot be simulated.
 func needsRealNodes(spec *localcluster.Spec) bool {
 	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull || spec.ImageRegistry ||
-		spec.Colocation
+		spec.Colocation || spec.GPUShares
 }
 
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.

@@ -15,6 +15,8 @@ import (
 // virtual functions pods can request.
 type GPUs struct {
 	Number int
+	// Shares advertises the GPUs through DRA, with shares by memory.
+	Shares bool
 	// MIG lists the MIG profiles into which each GPU is partitioned, such as 3g.20gb,2g.10gb. The partitions are
 	// advertised under these names. An empty list disables MIG.
 	MIG string
@@ -71,6 +73,7 @@ func (c *Config) daemons() []inside.Daemon {
 		}},
 		{Name: "muster-node", Args: []string{
 			inside.Binary, "muster-node", "run", "--node-name", c.Name, "--root", root, "--gpus", gpuFile, "--mig-strategy=mixed",
+			fmt.Sprint("--dra=", c.GPUs.Shares), fmt.Sprint("--gpu-shares=", c.GPUs.Shares),
 			"--dra-vfs", "--vfs", inside.ConfigDir, "--networks", networks.Socket, "--multus", "/var/run/k8s.cni.cncf.io/devinfo/dp",
 			"--kubeconfig", inConfig(nodeKubeconfig), "--logging-format", "text",
 		}},
