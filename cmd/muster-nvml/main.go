@@ -39,6 +39,7 @@ func main() {
 	flag.StringVar(&o.Name, "name", host, "machine name, which makes the UUIDs of mock GPUs unique")
 	watch := flag.Bool("watch", false, "keep running, and print a new report after every change")
 	usage := flag.Bool("usage", false, "with --watch, also print GPU usage at each interval")
+	podMemory := flag.Bool("pod-memory", false, "with --usage, print the GPU memory of each pod every second; needs the host's PID namespace")
 	interval := flag.Duration("interval", 5*time.Second, "polling interval for --watch")
 	flag.Usage = func() {
 		fmt.Fprintln(flag.CommandLine.Output(), "muster-nvml prints this machine's GPUs as JSON for muster-node.\n\nFlags:")
@@ -46,13 +47,13 @@ func main() {
 	}
 	flag.Parse()
 	o.MIG = strings.FieldsFunc(*parts, func(r rune) bool { return r == ',' })
-	if err := run(nvml.Open(o), *watch, *usage, *interval); err != nil {
+	if err := run(nvml.Open(o), *watch, *usage, *podMemory, *interval); err != nil {
 		fmt.Fprintln(os.Stderr, "muster-nvml:", err)
 		os.Exit(1)
 	}
 }
 
-func run(machine nvml.Machine, watch, usage bool, interval time.Duration) error {
+func run(machine nvml.Machine, watch, usage, podMemory bool, interval time.Duration) error {
 	var last []byte
 	printReport := func(r *gpureport.Report) error {
 		data, err := json.MarshalIndent(r, "", "  ")
@@ -66,7 +67,7 @@ func run(machine nvml.Machine, watch, usage bool, interval time.Duration) error 
 	if !watch {
 		return printReport(machine.Look())
 	}
-	listener := nvml.Listener{Report: printReport}
+	listener := nvml.Listener{Report: printReport, PodMemory: podMemory}
 	if usage {
 		listener.Usage = func(all []gpureport.Usage) error {
 			return json.NewEncoder(os.Stdout).Encode(gpureport.Usages{Usage: all})

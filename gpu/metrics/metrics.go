@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"muster.sh/muster/gpu"
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpuhealth"
 	"muster.sh/muster/internal/host/gpureport"
@@ -21,7 +22,8 @@ type Holder struct{ Namespace, Pod, Container string }
 type View struct {
 	GPUs    []devices.GPU
 	Usage   []gpureport.Usage
-	Holders map[string][]Holder // keyed by the UUID of the GPU or MIG device
+	Holders map[string][]Holder         // keyed by the UUID of the GPU or MIG device
+	Shares  map[string][]gpu.SharingPod // keyed by the UUID of the GPU
 }
 
 // Collector collects the metrics of a node's GPUs.
@@ -71,6 +73,7 @@ func (c *Collector) Describe(ch chan<- *prometheus.Desc) {
 type unit struct {
 	labels []string
 	health gpuhealth.Health
+	shares []gpu.SharingPod
 }
 
 // Collect implements prometheus.Collector.
@@ -79,9 +82,9 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 	units := map[string]unit{}
 	for _, g := range v.GPUs {
 		base := []string{strconv.Itoa(g.Index), g.UUID, fmt.Sprint("nvidia", g.Index), g.Name, c.Node}
-		units[g.UUID] = unit{slices.Concat(base, []string{"", ""}), g.Health}
+		units[g.UUID] = unit{slices.Concat(base, []string{"", ""}), g.Health, partialShares(v.Shares[g.UUID], g.Memory)}
 		for _, part := range g.Parts {
-			units[part.UUID] = unit{slices.Concat(base, []string{strconv.Itoa(part.GPUInstance), part.Profile}), part.Health}
+			units[part.UUID] = unit{slices.Concat(base, []string{strconv.Itoa(part.GPUInstance), part.Profile}), part.Health, nil}
 		}
 	}
 	for id, u := range units {
@@ -94,7 +97,11 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 		}
 		labels := slices.Concat(u.labels, exclusiveHolderLabels(v.Holders[usage.UUID]))
 		for _, m := range gpureport.Measures {
-			if value, ok := usage.Values[m.Name]; ok {
+			switch value, ok := usage.Values[m.Name]; {
+			case !ok:
+			case len(u.shares) > 0 && (m.Name == gpureport.MemoryUsed || m.Name == gpureport.MemoryFree):
+				u.collectSharedMemory(ch, m.Name, value)
+			default:
 				ch <- prometheus.MustNewConstMetric(measures[m.Name], typeOf(m), value, labels...)
 			}
 		}

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
 
+	"muster.sh/muster/gpu"
 	"muster.sh/muster/internal/dev/metricsdoc"
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpuhealth"
@@ -53,5 +55,26 @@ func TestMetricsNameThePodThatHasAGPU(t *testing.T) {
 `
 	if err := testutil.CollectAndCompare(c, strings.NewReader(want), gpureport.MemoryUsed, "muster_gpu_holders"); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestTheMemoryOfASharedGPUIsSplitByPod(t *testing.T) {
+	v := example()
+	v.GPUs[0].Memory, v.Shares = 100*mebibyte, map[string][]gpu.SharingPod{}
+	v.Usage = []gpureport.Usage{{UUID: "GPU-a", Values: map[string]float64{gpureport.MemoryUsed: 16, gpureport.MemoryFree: 84}}}
+	for name, used := range map[string]uint64{"a": 3, "b": 12} {
+		pod := gpu.SharingPod{Used: used * mebibyte, Shares: map[string]uint64{name: 10 * mebibyte}}
+		pod.Name = name
+		v.Shares["GPU-a"] = append(v.Shares["GPU-a"], pod)
+	}
+	for metric, want := range map[string][]string{
+		gpureport.MemoryUsed: {`""} 1`, `"a"} 3`, `"b"} 12`}, gpureport.MemoryFree: {`""} 77`, `"a"} 7`, `"b"} 0`},
+	} {
+		text, err := testutil.CollectAndFormat(&Collector{Look: func() View { return v }}, expfmt.TypeTextPlain, metric)
+		for _, series := range want {
+			if err != nil || strings.Count(string(text), "pod=") != len(want) || !strings.Contains(string(text), "pod="+series+"\n") {
+				t.Errorf("want pod=%s, got %v:\n%s", series, err, text)
+			}
+		}
 	}
 }

@@ -74,9 +74,7 @@ func complete(fake *server.Device) {
 
 // idle makes a mock GPU report idle usage values. Values that cannot be simulated are reported as unsupported.
 func idle(fake *server.Device) {
-	total := fake.MemoryInfo.Total
-	fake.MemoryInfo.Free = total
-	fake.GetMemoryInfo_v2Func = func() (nvml.Memory_v2, nvml.Return) { return nvml.Memory_v2{Total: total, Free: total}, nvml.SUCCESS }
+	fake.MemoryInfo.Free = fake.MemoryInfo.Total
 	fake.GetUtilizationRatesFunc = func() (nvml.Utilization, nvml.Return) { return nvml.Utilization{}, nvml.SUCCESS }
 	fake.GetTemperatureFunc = func(nvml.TemperatureSensors) (uint32, nvml.Return) { return 30, nvml.SUCCESS }
 	fake.GetPowerUsageFunc = func() (uint32, nvml.Return) { return 50_000, nvml.SUCCESS }

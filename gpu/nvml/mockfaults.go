@@ -35,6 +35,8 @@ type faultyDevice struct {
 	*server.Device
 	lost  bool
 	needs nvml.DeviceGpuRecoveryAction
+	// podMemory holds the simulated memory usage in bytes, by pod UID.
+	podMemory map[string]uint64
 }
 
 func newFaultInjector(file string) *faultInjector {
@@ -43,7 +45,8 @@ func newFaultInjector(file string) *faultInjector {
 
 // register makes a mock GPU report its injected faults.
 func (w *faultInjector) register(fake *server.Device) {
-	p := &faultyDevice{Device: fake}
+	p := &faultyDevice{Device: fake, podMemory: map[string]uint64{}}
+	w.simulateMemory(p)
 	w.devices[fmt.Sprint(fake.Index)], w.devices[fake.UUID] = p, p
 	fake.GetUUIDFunc = func() (string, nvml.Return) {
 		w.mu.Lock()
@@ -70,9 +73,9 @@ func (w *faultInjector) register(fake *server.Device) {
 
 // applyLine applies one line of the fault file. It ignores faults that are not listed in Faults.
 func (w *faultInjector) applyLine(line string) {
-	var name, fault string
-	var xid uint64
-	fields, _ := fmt.Sscan(line, &name, &fault, &xid)
+	var name, fault, pod string
+	var number uint64
+	fields, _ := fmt.Sscan(line, &name, &fault, &number, &pod)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.devices[name]
@@ -82,10 +85,13 @@ func (w *faultInjector) applyLine(line string) {
 	event := nvml.EventData{Device: p, EventType: nvml.EventTypeGpuRecoveryAction, GpuInstanceId: noInstance, ComputeInstanceId: noInstance}
 	switch fault {
 	case "xid":
-		event.EventType, event.EventData = nvml.EventTypeXidCriticalError, xid
-		if _, harmless := gpuhealth.Explain(xid); !harmless { // the fault lasts until the fault file has the line "well"
+		event.EventType, event.EventData = nvml.EventTypeXidCriticalError, number
+		if _, harmless := gpuhealth.Explain(number); !harmless { // the fault lasts until the fault file has the line "well"
 			p.needs = nvml.GPU_RECOVERY_ACTION_NODE_REBOOT
 		}
+	case "memory":
+		p.podMemory[pod] = number * mib
+		return // the driver sends no event for an allocation
 	case "lost":
 		p.lost = true
 	case "reset":

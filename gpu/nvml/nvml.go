@@ -22,10 +22,12 @@ type Listener struct {
 	Report func(*gpureport.Report) error
 	// Usage receives the GPU usage at each interval. If it is nil, usage is not collected.
 	Usage func([]gpureport.Usage) error
+	// PodMemory adds the memory of each pod to the usage, and updates the memory values every second.
+	PodMemory bool
 }
 
 // Faults lists the faults that can be injected into mock GPUs.
-var Faults = []string{"xid NUMBER", "lost", "reset", "well"}
+var Faults = []string{"xid NUMBER", "lost", "reset", "well", "memory MIB POD_UID"}
 
 // Options configures which GPUs are read.
 type Options struct {

@@ -4,6 +4,7 @@ package nvml
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,7 @@ type watcher struct {
 	// records holds the health history by the UUID of the GPU or MIG device.
 	records map[string]*gpuhealth.Record
 	last    *gpureport.Report
+	usage   []gpureport.Usage // from the last scan
 }
 
 const (
@@ -31,6 +33,8 @@ const (
 	batchWindow = 100 * time.Millisecond
 	// reopenInterval is the interval at which NVML is reopened to find a GPU that has stopped responding.
 	reopenInterval = time.Minute
+	// podMemoryInterval is the interval at which the memory of pods is measured.
+	podMemoryInterval = time.Second
 )
 
 // Watch keeps NVML open, because the driver reports errors only to active subscribers. While a GPU needs a reset, Watch
@@ -66,7 +70,8 @@ func (w *watcher) session() (pause bool, err error) {
 		next := w.examine(found, devices)
 		err := w.publish(next)
 		if err == nil && w.Usage != nil {
-			err = w.Usage(usages(next, devices))
+			w.usage = usages(next, devices)
+			err = w.publishUsage(devices)
 		}
 		switch {
 		case err != nil:
@@ -75,14 +80,44 @@ func (w *watcher) session() (pause bool, err error) {
 			return true, nil
 		case len(devices) < len(next.GPUs) && time.Since(began) > reopenInterval, !slices.Equal(served, boundGPUs(w.root)):
 			return false, nil
-		case !listens:
-			time.Sleep(w.interval)
-		default:
-			if broken, err := w.processEvents(events); broken || err != nil {
-				return true, err
-			}
+		}
+		if broken, err := w.awaitScan(events, listens, devices); broken || err != nil {
+			return true, err
 		}
 	}
+}
+
+// awaitScan reports errors and the memory of pods until the next scan is due. The health checks keep their own interval,
+// because the number of checks determines when a GPU has recovered.
+func (w *watcher) awaitScan(events nvml.EventSet, listens bool, devices map[string]nvml.Device) (broken bool, err error) {
+	steps := time.Duration(1)
+	if w.PodMemory && w.Usage != nil {
+		steps = max(w.interval/podMemoryInterval, 1)
+	}
+	for step := range steps {
+		if step > 0 {
+			if err := w.publishUsage(devices); err != nil {
+				return false, err
+			}
+		}
+		if !listens {
+			time.Sleep(w.interval / steps)
+		} else if rescan, broken, err := w.processEvents(events, w.interval/steps); rescan || broken || err != nil {
+			return broken, err
+		}
+	}
+	return false, nil
+}
+
+// publishUsage sends the usage from the last scan. With PodMemory, it first measures the memory again.
+func (w *watcher) publishUsage(devices map[string]nvml.Device) error {
+	for i, u := range w.usage {
+		if device := devices[u.UUID]; w.PodMemory && device != nil {
+			maps.Copy(u.Values, usage(u.UUID, device, queryMemory).Values)
+			w.usage[i].Pods = memoryByPod(device, podOfProcess)
+		}
+	}
+	return w.Usage(w.usage)
 }
 
 // boundGPUs returns the sysfs paths of the devices that are bound to the driver. NVML sees only the GPUs that were
@@ -115,18 +150,17 @@ func listen(lib nvml.Interface) (nvml.EventSet, bool) {
 	return set, listens
 }
 
-// processEvents reports errors until the next scan is due or an event requires an immediate scan. broken is true if the
+// processEvents reports errors for a duration, or until an event requires an immediate scan. broken is true if the
 // driver has stopped delivering events.
-func (w *watcher) processEvents(events nvml.EventSet) (broken bool, err error) {
-	for until := time.Now().Add(w.interval); time.Now().Before(until); {
+func (w *watcher) processEvents(events nvml.EventSet, duration time.Duration) (rescan, broken bool, err error) {
+	for until := time.Now().Add(duration); time.Now().Before(until); {
 		event, ret := events.Wait(milliseconds(until))
 		if ret == nvml.ERROR_TIMEOUT {
-			return false, nil
+			return false, false, nil
 		}
 		if ret != nvml.SUCCESS {
-			return true, nil
+			return false, true, nil
 		}
-		rescan := false
 		for end := time.Now().Add(batchWindow); ret == nvml.SUCCESS; event, ret = events.Wait(milliseconds(end)) {
 			rescan = !w.recordEvent(event) || rescan
 			if time.Now().After(end) {
@@ -134,13 +168,13 @@ func (w *watcher) processEvents(events nvml.EventSet) (broken bool, err error) {
 			}
 		}
 		if rescan {
-			return false, nil
+			return true, false, nil
 		}
 		if err := w.publish(w.withHealth(w.last)); err != nil {
-			return false, err
+			return false, false, err
 		}
 	}
-	return false, nil
+	return false, false, nil
 }
 
 func milliseconds(until time.Time) uint32 { return uint32(max(time.Until(until).Milliseconds(), 1)) }

@@ -28,9 +28,13 @@ func podsToEvict(gpus []devices.GPU, held kubelet.Holdings) map[types.Namespaced
 	return reasons
 }
 
-// RequestEvictions asks the scheduler to evict the given pods, and withdraws all other requests of this node.
-func (n *ownNode) RequestEvictions(ctx context.Context, api corev1.PodsGetter, pods map[types.NamespacedName]nodeeviction.Reason) error {
+// RequestEvictions asks the scheduler to evict the pods that are given by name or by UID, and withdraws all other requests
+// of this node.
+func (n *ownNode) RequestEvictions(
+	ctx context.Context, api corev1.PodsGetter, pods map[types.NamespacedName]nodeeviction.Reason, byUID nodeeviction.Requests,
+) error {
 	requests := nodeeviction.Requests{}
+	maps.Copy(requests, byUID)
 	for name, reason := range pods {
 		switch pod, err := api.Pods(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{}); {
 		case apierrors.IsNotFound(err):

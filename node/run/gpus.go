@@ -34,6 +34,7 @@ type watcher struct {
 func newGPUs() *cobra.Command {
 	w := watcher{}
 	var parts, faults string
+	var podMemory bool
 	cmd := &cobra.Command{
 		Use:   "gpus",
 		Short: "Write the node's GPUs to a file for muster-node run",
@@ -45,6 +46,9 @@ to call chroot.`,
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 			defer stop()
 			w.flags = []string{fmt.Sprintf("--mock-gpus=%d", w.mockGPUs), "--mock-mig=" + parts, "--mock-faults=" + faults}
+			if podMemory {
+				w.flags = append(w.flags, "--pod-memory")
+			}
 			return w.run(ctx)
 		},
 	}
@@ -54,6 +58,7 @@ to call chroot.`,
 	cmd.Flags().StringVar(&w.file, "file", "/run/muster/gpus.json", "the file to write")
 	cmd.Flags().StringVar(&w.hooks, "hooks", "", "host directory for the CDI hook binary, mounted at the same path in this container "+
 		"(default: use the hook of the NVIDIA Container Toolkit)")
+	cmd.Flags().BoolVar(&podMemory, "pod-memory", false, "measure the GPU memory of each pod, for GPU shares; needs the host's PID namespace")
 	cmd.Flags().IntVar(&w.mockGPUs, "mock-gpus", 0, "simulate this many GPUs, to try Muster without GPUs")
 	cmd.Flags().StringVar(&parts, "mock-mig", "", "partition mock GPUs into these MIG profiles, such as 3g.20gb,2g.10gb")
 	cmd.Flags().StringVar(&faults, "mock-faults", "", "host file for injecting faults into mock GPUs; see muster-nvml --help")

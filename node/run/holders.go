@@ -30,16 +30,25 @@ func pluginGPUs(c *podresources.ContainerResources) []string {
 
 func claimedGPUs(c *podresources.ContainerResources) []string {
 	var ids []string
-	for _, claim := range c.DynamicResources {
-		for _, r := range claim.ClaimResources {
-			for _, d := range r.CdiDevices {
-				if id, is := strings.CutPrefix(d.Name, gpureport.Kind+"="); is {
-					ids = append(ids, id)
-				}
-			}
+	for _, name := range claimedCDINames(c) {
+		if id, is := strings.CutPrefix(name, gpureport.Kind+"="); is {
+			ids = append(ids, id)
 		}
 	}
 	return ids
+}
+
+// claimedCDINames returns the CDI devices of a container's claims. The kubelet can list a device several times.
+func claimedCDINames(c *podresources.ContainerResources) []string {
+	var names []string
+	for _, claim := range c.DynamicResources {
+		for _, r := range claim.ClaimResources {
+			for _, d := range r.CdiDevices {
+				names = append(names, d.Name)
+			}
+		}
+	}
+	return names
 }
 
 // containersOf returns the containers that use each GPU or MIG device, keyed by UUID.

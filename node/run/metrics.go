@@ -51,11 +51,15 @@ func (d *daemon) view() metrics.View {
 	if held := d.held.Load(); held != nil {
 		v.Holders = containersOf(*held)
 	}
-	if data, err := os.ReadFile(usageFile(d.GPUs)); err == nil { // without the file, no usage is reported
-		var usages gpureport.Usages
-		if err := json.Unmarshal(data, &usages); err == nil {
-			v.Usage = usages.Usage
-		}
-	}
+	v.Usage, v.Shares = d.readUsage(), d.shares.pods()
 	return v
+}
+
+// readUsage returns the last measurements of muster-nvml, or nil if there are none.
+func (d *daemon) readUsage() []gpureport.Usage {
+	var usages gpureport.Usages
+	if data, err := os.ReadFile(usageFile(d.GPUs)); err != nil || json.Unmarshal(data, &usages) != nil {
+		return nil
+	}
+	return usages.Usage
 }

@@ -56,6 +56,7 @@ func Run(ctx context.Context, credentials *rest.Config, o Options) error {
 		health:    healthReporter{node: o.Node, server: server, known: map[string]gpuhealth.Health{}},
 		publisher: zones.Publisher{Objects: objects.TopologyV1alpha2().NodeResourceTopologies(), Nodes: nodes},
 	}
+	d.shares.events = &d.health
 	if o.MetricsPort > 0 {
 		served, err := newMetrics(o, credentials, d.view)
 		if err != nil {
@@ -85,6 +86,7 @@ type daemon struct {
 	publisher zones.Publisher
 	node      *ownNode
 	health    healthReporter
+	shares    shareMonitor
 	held      atomic.Pointer[kubelet.Holdings] // result of the last poll
 
 	// policies is the kubelet's configuration. started is the modification time of the kubelet's socket, which changes
@@ -133,8 +135,13 @@ func (d *daemon) publish(ctx context.Context, now *state) error {
 	}
 	d.held.Store(&held)
 	eventErr := d.health.report(ctx, now.machine.GPUs, held)
-	wrote, err := d.publisher.Publish(ctx, zones.Topology(d.Node, now.machine, d.policies, held))
-	evictionErr := d.node.RequestEvictions(ctx, d.health.server.CoreV1(), podsToEvict(now.machine.GPUs, held))
+	report := zones.Topology(d.Node, now.machine, d.policies, held)
+	if d.GPUShares {
+		eventErr = errors.Join(eventErr, d.shares.update(ctx, held, d.readUsage()))
+		report.Attributes = append(report.Attributes, d.shares.attributes(now.machine.GPUs, held)...)
+	}
+	wrote, err := d.publisher.Publish(ctx, report)
+	evictionErr := d.node.RequestEvictions(ctx, d.health.server.CoreV1(), podsToEvict(now.machine.GPUs, held), d.shares.exceeded)
 	if wrote {
 		d.Log.Debug("zones published", "pods", len(held.Pods))
 	}

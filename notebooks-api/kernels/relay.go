@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/notebook/jupyter"
 	"muster.sh/muster/internal/notebook/jupyter/link"
 	"muster.sh/muster/notebooks-api/budget"
@@ -143,6 +144,9 @@ func podEndCause(pod *corev1.Pod) string {
 	const deleted = ", which was deleted"
 	if pod == nil {
 		return deleted
+	}
+	if exceeded := nodeeviction.ExceededShare(pod); exceeded != nil {
+		return ", which was evicted: " + exceeded.Message
 	}
 	if how := podloss.DescribeDisruption(pod); how != "" {
 		return ", which was " + how

@@ -42,11 +42,11 @@ type failure struct {
 	evictedByAPI bool
 }
 
-// putFailure records a failure of a job, unless a later failure is already recorded.
+// putFailure records a failure of a job, unless the recorded failure supersedes it.
 func (w *lossWatcher) putFailure(job types.NamespacedName, f failure) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !w.failures[job].At.After(f.At) {
+	if !w.failures[job].Supersedes(f.LastFailure) {
 		w.failures[job] = f
 	}
 }
@@ -74,13 +74,14 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		return r.lost.start()
 	}
 	job, previous := o.(*batchv1.Job), jobview.StoredFailure(o)
-	evicted, keepsPod := seen.Cause == cause.Evicted, job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyNever
+	evicted := seen.Cause == cause.Evicted
+	keepsPod := !seen.Cause.IsEviction() && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyNever
 	switch state := jobview.BatchJob.Of(job); {
-	case jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || !evicted && keepsPod):
+	case jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || keepsPod):
 		return nil // A JobSet has one record for all its Jobs, so it stores only failures that count and whose pods are deleted.
-	case previous.At.After(seen.At), previous.ByScheduler && seen.evictedByAPI && previous.At.Equal(seen.At):
+	case previous.Supersedes(seen.LastFailure), previous.ByScheduler && seen.evictedByAPI && previous.At.Equal(seen.At):
 		return nil
-	case !evicted && keepsPod && !state.Failed && job.Annotations[v1alpha1.NotifyURLAnnotation] == "":
+	case keepsPod && !state.Failed && job.Annotations[v1alpha1.NotifyURLAnnotation] == "":
 		// A Job can retry thousands of pods, and only the failure that ends the Job is worth a write. A Job with a
 		// notification does not wait, because a write during the delivery would make the Notifier send a duplicate.
 		if !state.Ended {

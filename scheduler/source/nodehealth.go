@@ -9,7 +9,7 @@ import (
 )
 
 // NodeEvictions returns the pods that node daemons ask to evict. A node can name only its own pods, and only members of
-// this scheduler's gangs.
+// this scheduler's gangs. A pod of this scheduler that exceeds its GPU share does not have to be a member.
 func (s *Source) NodeEvictions() map[gang.PodID]nodeeviction.Reason {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -20,7 +20,8 @@ func (s *Source) NodeEvictions() map[gang.PodID]nodeeviction.Reason {
 			if p == nil || p.deletion || p.obj.Spec.NodeName != name || reason.Describe() == "" {
 				continue
 			}
-			if _, _, isMember := GangOf(p.obj); isMember && slices.Contains(c.schedulerNames, p.obj.Spec.SchedulerName) {
+			_, _, isMember := GangOf(p.obj)
+			if (isMember || reason.IsShareExceeded()) && slices.Contains(c.schedulerNames, p.obj.Spec.SchedulerName) {
 				evictions[podID(p.obj)] = reason
 			}
 		}

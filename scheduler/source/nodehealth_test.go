@@ -21,6 +21,8 @@ func TestANodeCanReportOnlyItsOwnMembers(t *testing.T) {
 		"its own member":             {`{"p":"GPULost"}`, "n1", "muster", nodeeviction.GPULost},
 		"a pod of another node":      {`{"p":"GPULost"}`, "n2", "muster", ""},
 		"a pod of another scheduler": {`{"p":"GPULost"}`, "n1", "other", ""},
+		"an exceeded share":          {`{"p":"GPUShareExceeded:2/1"}`, "n1", "muster", nodeeviction.ShareExceeded(2<<20, 1<<20)},
+		"invalid sizes":              {`{"p":"GPUShareExceeded:x"}`, "n1", "muster", ""},
 		"an unknown pod":             {`{"q":"GPULost"}`, "n1", "muster", ""},
 		"an unknown reason":          {`{"p":"Other"}`, "n1", "muster", ""},
 		"invalid JSON":               {`{"p"`, "n1", "muster", ""},

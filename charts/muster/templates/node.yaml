@@ -158,6 +158,10 @@ spec:
       automountServiceAccountToken: false
       priorityClassName: system-node-critical
       terminationGracePeriodSeconds: 5
+      {{- if $node.gpuShares }}
+      # The NVIDIA driver reports memory usage by the host's process IDs.
+      hostPID: true
+      {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -258,6 +262,9 @@ spec:
             - --driver-root={{ $node.driverRoot | default "/" }}
             - --file=/run/muster/gpus.json
             - {{ printf "--hooks=%s" $hookDir | quote }}
+            {{- if $node.gpuShares }}
+            - --pod-memory
+            {{- end }}
             {{- with $node.mockGPUs }}
             - --mock-gpus={{ . }}
             {{- end }}

@@ -150,3 +150,25 @@ func TestTaintsThatKeepPodsAwayAreShown(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestNodeShowsAllPodsOfASharedGPU(t *testing.T) {
+	topology := &v1alpha2.NodeResourceTopology{Attributes: v1alpha2.AttributeList{
+		{Name: "nvidia.com/gpu.unhealthy", Value: `{"b":"XID 79"}`},
+		{Name: "nvidia.com/gpu.shares", Value: `{"a":{"memory":4194304,"allocated":3145728,"pods":{"1":1048576,"2":2097152}},
+			"b":{"pods":{"1":1048576}},"c":{"memory":4194304}}`},
+	}}
+	pod := holder("team-a", "train", "")
+	pod.UID = "1"
+	got := ""
+	for _, row := range gpuTable(topology, &visiblePods{pods: []corev1.Pod{pod}}).Rows {
+		got += "\n" + strings.Join(row.Cells[2:], "|")
+	}
+	const want = `
+a|-|ready, 1Mi of 4Mi free|another tenant (2Mi)
+a|-|ready, 1Mi of 4Mi free|team-a/train (1Mi)
+b|-|unhealthy: XID 79|team-a/train (1Mi)
+c|-|ready, 4Mi of 4Mi free|-`
+	if got != want {
+		t.Errorf("got%s\nwant%s", got, want)
+	}
+}

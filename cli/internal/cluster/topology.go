@@ -97,6 +97,7 @@ func gpuTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.Table
 		add(zone.Name, zone.Attributes)
 	}
 	add("", t.Attributes)
+	addSharedGPUs(tab, t, pods, cells)
 	slices.SortStableFunc(tab.Rows, func(a, b output.Row) int {
 		// Sort by GPU index, then by the remaining cells. Comparing the string lengths first puts "10" after "9".
 		return cmp.Or(cmp.Compare(len(a.Cells[0]), len(b.Cells[0])), slices.Compare(a.Cells, b.Cells))
@@ -107,10 +108,15 @@ func gpuTable(t *v1alpha2.NodeResourceTopology, pods *visiblePods) *output.Table
 // holder returns the pod that a device is allocated to, a description if that pod is not visible, or "" if the device
 // is free.
 func (g *visiblePods) holder(id string, holders map[string]string, taken []string) string {
-	switch {
-	case holders[id] != "" || !slices.Contains(taken, id):
+	if holders[id] != "" || !slices.Contains(taken, id) {
 		return holders[id]
-	case g.all:
+	}
+	return g.describeHidden()
+}
+
+// describeHidden describes a pod that has a device but is not visible.
+func (g *visiblePods) describeHidden() string {
+	if g.all {
 		return "a pod that is starting or ending"
 	}
 	return "another tenant"

@@ -5,6 +5,8 @@ type Usage struct {
 	UUID string `json:"uuid"`
 	// Values holds the values that the driver reported, keyed by the names in Measures.
 	Values map[string]float64 `json:"values"`
+	// Pods holds the bytes of a GPU's memory that each pod uses, keyed by UID. It is set only with --pod-memory.
+	Pods map[string]uint64 `json:"pods,omitempty"`
 }
 
 // Usages is the document in which muster-nvml reports the usage of all GPUs.

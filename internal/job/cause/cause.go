@@ -60,6 +60,7 @@ const (
 	RolledBack             Code = "RolledBack"
 
 	OOMKilled        Code = "OOMKilled"
+	GPUShareExceeded Code = "GPUShareExceeded"
 	ProgramFailed    Code = "ProgramFailed"
 	CrashLoop        Code = "CrashLoop"
 	PodsFailed       Code = "PodsFailed"
@@ -116,6 +117,7 @@ var All = []Info{
 	{RolledBack, ReasonCannotStart, "", true, "The latest version of a service failed its checks."},
 
 	{OOMKilled, ReasonStarting, ReasonOutOfMemory, true, "A container or the JVM ran out of memory."},
+	{GPUShareExceeded, ReasonStarting, ReasonOutOfMemory, true, "A pod used more GPU memory than its share."},
 	{ProgramFailed, ReasonStarting, ReasonProgramFailed, false, "A program exited with an error."},
 	{CrashLoop, ReasonStarting, ReasonProgramFailed, true, "A container fails and is restarted in a loop."},
 	{PodsFailed, ReasonStarting, ReasonProgramFailed, false, "Its pods failed, and no longer exist."},
@@ -149,6 +151,9 @@ func Of(reason Reason) Code {
 
 // IsKnown reports whether this release has the code.
 func (c Code) IsKnown() bool { return byCode[c].Code != "" }
+
+// IsEviction reports whether the code describes an eviction, after which the pod may no longer exist.
+func (c Code) IsEviction() bool { return c == Evicted || c == GPUShareExceeded }
 
 // IsFailure reports whether the code describes the end of a pod or a job.
 func (c Code) IsFailure() bool { return byCode[c].Failed != "" }

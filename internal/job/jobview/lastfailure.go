@@ -33,7 +33,7 @@ func LastFailureOf(pod *corev1.Pod) LastFailure {
 	var s PodStatus
 	switch {
 	case pod.DeletionTimestamp != nil:
-		if s.inspectEnd(pod); s.Cause != cause.Evicted || pod.Status.Phase == corev1.PodSucceeded {
+		if s.inspectEnd(pod); !s.Cause.IsEviction() || pod.Status.Phase == corev1.PodSucceeded {
 			return LastFailure{}
 		}
 	case pod.Spec.RestartPolicy == corev1.RestartPolicyOnFailure:
@@ -75,3 +75,13 @@ func fatalFailure(o metav1.Object, failed time.Time) Finding {
 	}
 	return Finding{f.Cause, f.Message}
 }
+
+// Supersedes reports whether f explains the state of a job better than next. The later failure is usually more useful. But
+// after a pod has exceeded its GPU share, the other pods of its gang fail or are evicted as a consequence.
+func (f LastFailure) Supersedes(next LastFailure) bool {
+	return f.At.After(next.At) ||
+		f.Job == next.Job && f.Cause == cause.GPUShareExceeded && next.Cause != f.Cause && next.At.Sub(f.At) < consequenceWindow
+}
+
+// consequenceWindow is the time after an eviction in which other pod failures count as its consequence.
+const consequenceWindow = time.Minute

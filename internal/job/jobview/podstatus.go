@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/pod/imageerror"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podclass"
@@ -141,7 +142,7 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 		s.inspectSparkExit()
 	}
 	if pod.DeletionTimestamp != nil {
-		if s.Phase, s.creating, s.silentScheduler = Terminating, false, ""; s.Cause != cause.Evicted {
+		if s.Phase, s.creating, s.silentScheduler = Terminating, false, ""; !s.Cause.IsEviction() {
 			s.Cause, s.Message = "", "" // The containers fail only because the pod is being deleted.
 		}
 	}
@@ -303,7 +304,10 @@ func (s *PodStatus) inspectEnd(pod *corev1.Pod) {
 	disruption := conditionOf(pod, corev1.DisruptionTarget)
 	why := strings.TrimPrefix(pod.Status.Reason+": "+logtail.Printable(pod.Status.Message), ": ")
 	s.lost = podloss.Rejected(pod) || disruption != nil && disruption.Status == corev1.ConditionTrue
-	switch {
+	switch exceeded := nodeeviction.ExceededShare(pod); {
+	case exceeded != nil:
+		s.set(cause.GPUShareExceeded, "pod %s was evicted: %s", pod.Name, logtail.Printable(exceeded.Message))
+		s.since = exceeded.LastTransitionTime.Time
 	case s.Phase == corev1.PodSucceeded:
 	case disruption != nil && disruption.Status == corev1.ConditionTrue && (s.hasEnded() || pod.DeletionTimestamp != nil):
 		s.set(cause.Evicted, "pod %s was %s", pod.Name, podloss.DescribeDisruption(pod))

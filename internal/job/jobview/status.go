@@ -131,6 +131,9 @@ func joinSentences(a, b string) string {
 func (j *Job) whyFailed(seen *Observed) Finding {
 	if j.Cause == cause.PodsFailed || j.Cause == "" {
 		detail := cmp.Or(j.reported, j.Message)
+		if f := j.lastFailure; f.Cause == cause.GPUShareExceeded { // The remaining pods show only the consequences.
+			return Finding{f.Cause, joinSentences(f.Message, detail)}
+		}
 		failed := func(p *PodStatus) bool { return p.Cause.IsFailure() && (!p.lost || !j.survivedLosses) }
 		if pod := first(seen.Pods, failed); pod != nil {
 			return Finding{pod.Cause, joinSentences(j.describeFailure(pod), detail)}
@@ -171,7 +174,10 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	if !slices.ContainsFunc(seen.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) {
 		pod := last(seen.Pods, func(p *PodStatus) bool { return p.Cause.IsFailure() })
 		evicted := !j.evicted.IsZero() && seen.Now.Sub(j.evicted) < maxReplacementDelay
-		switch {
+		switch stored := StoredFailure(j.Object); {
+		case stored.Cause == cause.GPUShareExceeded && seen.Now.Sub(stored.At) < maxReplacementDelay &&
+			(pod == nil || pod.since.Sub(stored.At) < consequenceWindow):
+			return Finding{stored.Cause, "waiting to retry: " + stored.Message}
 		case pod != nil && (!evicted || !pod.since.Before(j.evicted)):
 			return Finding{pod.Cause, "waiting to retry: " + j.describeFailure(pod)}
 		case evicted:

@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/notebook/notebookpod"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podexit"
@@ -60,6 +61,8 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 			step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "its pod is being created")
 		}
 		step.Create = true
+	case nodeeviction.ExceededShare(pod) != nil:
+		return exceededShare(step, pod, now)
 	case pod.DeletionTimestamp != nil:
 		step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "waiting for the previous pod to terminate")
 	case pod.Status.Phase == corev1.PodSucceeded:
@@ -163,6 +166,24 @@ func failed(step Step, pod *corev1.Pod, now time.Time) Step {
 	step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
 	step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
 	step.Delete = true
+	return step
+}
+
+// exceededShare returns the step for a Notebook whose pod the scheduler evicts for exceeding its GPU share. The restart
+// frees the memory of the kernels, so the Notebook fails only if its server was never ready.
+func exceededShare(step Step, pod *corev1.Pod, now time.Time) Step {
+	why := jobview.Notebook.FailureOf(pod).Message
+	if last := step.Status.LastRestart; last == nil || last.PodUID != pod.UID {
+		if step.Status.StartedAt == nil {
+			return giveUp(step, cause.GPUShareExceeded, why)
+		}
+		step.Status.LastRestart = &v1alpha1.NotebookRestart{
+			At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: v1alpha1.NotebookOutOfMemory, Message: why,
+		}
+		step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
+	}
+	step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
+	step.Delete = pod.DeletionTimestamp == nil
 	return step
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/notebook/notebookpod"
 )
 
@@ -198,6 +199,22 @@ func TestProblemsOfARunningServerAreReportedOnce(t *testing.T) {
 			if !strings.Contains(previous.Message, want) || (previous.Reason == "") != (want == "") || (step.Event != nil) != isNew {
 				t.Errorf("%+v: got %+v", activity, step)
 			}
+		}
+	}
+}
+
+func TestANotebookRestartsAfterExceedingItsGPUShare(t *testing.T) {
+	pod := podIn(corev1.PodRunning, corev1.PodCondition{Type: nodeeviction.ShareExceededCondition, Status: corev1.ConditionTrue})
+	pod.DeletionTimestamp = &metav1.Time{Time: now}
+	nb := &v1alpha1.Notebook{}
+	if step := Next(nb, pod, now); !step.Stop {
+		t.Errorf("a server that was never ready gets %+v", step)
+	}
+	nb.Status.StartedAt = &metav1.Time{Time: now}
+	for i := range 2 {
+		step := Next(nb, pod, now)
+		if nb.Status = step.Status; step.Stop || step.Status.LastRestart == nil || (step.Event != nil) != (i == 0) {
+			t.Errorf("step %d is %+v", i, step)
 		}
 	}
 }

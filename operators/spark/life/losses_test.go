@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/kube/nodeeviction"
 )
 
 func disrupted(pod *corev1.Pod) {
@@ -31,6 +32,10 @@ func TestLostDriverIsRecordedOnce(t *testing.T) {
 		}), Losses{}, &Losses{Count: 1, Last: "this", DroppedByNode: true}},
 		"it has filled its own disk": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			pod.Status.Reason, pod.Status.Message = "Evicted", `Usage of EmptyDir volume "scratch" exceeds the limit "10Mi". `
+		}), Losses{}, nil},
+		"it exceeds its GPU share": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
+			pod.Status.Conditions = []corev1.PodCondition{{Type: nodeeviction.ShareExceededCondition, Status: corev1.ConditionTrue}}
+			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
 		}), Losses{}, nil},
 		"it is deleted while it runs": {driverIn(corev1.PodFailed, func(pod *corev1.Pod) {
 			exited(143)(pod)

@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -22,6 +24,10 @@ func (l *life) watch() {
 	if driver == nil {
 		l.fail(cause.Evicted, "driver pod is gone")
 		l.lose(driver)
+		return
+	}
+	if nodeeviction.ExceededShare(driver) != nil { // The pod is about to disappear, which must not count as a loss.
+		l.fail(cause.GPUShareExceeded, "driver "+jobview.Spark.FailureOf(driver).Message)
 		return
 	}
 	wait, overdue := l.terminationWait(driver)

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/nodeeviction"
 )
 
 func TestFailureIsExplainedWithoutPods(t *testing.T) {
@@ -38,6 +39,11 @@ func TestFailureIsExplainedWithoutPods(t *testing.T) {
 			w.set("worker-0", status(corev1.PodFailed, corev1.ContainerStatus{State: ended(1, "Error", 2*time.Second)}))
 			w.set("worker-1", status(corev1.PodFailed, corev1.ContainerStatus{State: ended(137, "OOMKilled", time.Second)}))
 		}, cause.OOMKilled, "2 workers failed. First, pod train-worker-1 ran out of memory (OOMKilled) at its limit of 64Mi"},
+		"GPU share exceeded": {newJob("Worker=1"), func(w *world) {
+			conditions := []corev1.PodCondition{{Type: nodeeviction.ShareExceededCondition, Status: corev1.ConditionTrue}}
+			w.set("worker-0", corev1.PodStatus{Phase: corev1.PodRunning, Conditions: conditions})
+			w.pods["train-worker-0"].DeletionTimestamp = &metav1.Time{Time: start}
+		}, cause.GPUShareExceeded, "pod train-worker-0 was evicted"},
 		"no restart left": {newJob("Worker=1", restarts(kubeflow.RestartPolicyExitCode), backoffLimit(0)), func(w *world) { w.exit("worker-0", 130) },
 			cause.ProgramFailed, "no restart: pod train-worker-0 failed with exit code 130"},
 		"restarted in place": {newJob("Worker=1", restarts(kubeflow.RestartPolicyOnFailure), backoffLimit(2)), func(w *world) {

@@ -80,7 +80,11 @@ func (p *planner) replace() {
 			p.DeletePods = append(p.DeletePods, pod)
 		}
 	}
-	p.DeletePods = append(p.DeletePods, all...)
+	for _, pod := range all {
+		if pod.DeletionTimestamp == nil {
+			p.DeletePods = append(p.DeletePods, pod)
+		}
+	}
 	if len(all) == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/kube/nodeeviction"
 )
 
 // replicaTypes lists all replica types, the most essential first. If a job may start with only some of its replicas,
@@ -121,6 +122,8 @@ func stateOf(pod *corev1.Pod) podState {
 	switch {
 	case pod == nil:
 		return absent
+	case nodeeviction.ExceededShare(pod) != nil:
+		return failed
 	case pod.DeletionTimestamp != nil:
 		return leaving
 	case pod.Status.Phase == corev1.PodSucceeded:
@@ -155,7 +158,7 @@ func (r *role) retries(pod *corev1.Pod) bool {
 	case kubeflow.RestartPolicyAlways, kubeflow.RestartPolicyOnFailure:
 		return true
 	case kubeflow.RestartPolicyExitCode:
-		return exitCode(pod) >= 128
+		return exitCode(pod) >= 128 || nodeeviction.ExceededShare(pod) != nil
 	default:
 		return false
 	}

@@ -69,7 +69,7 @@ func (c *Config) daemons() []inside.Daemon {
 		{Name: "muster-node-gpus", Args: []string{
 			inside.Binary, "muster-node", "gpus", "--program", nvmlBinary, "--root", "/", "--file", gpuFile,
 			"--mock-gpus", fmt.Sprint(c.GPUs.Number), "--mock-faults", filepath.Join(inside.LogDir, faultsFile),
-			"--mock-mig", c.GPUs.MIG, "--node-name", c.Name,
+			"--mock-mig", c.GPUs.MIG, "--node-name", c.Name, fmt.Sprint("--pod-memory=", c.GPUs.Shares),
 		}},
 		{Name: "muster-node", Args: []string{
 			inside.Binary, "muster-node", "run", "--node-name", c.Name, "--root", root, "--gpus", gpuFile, "--mig-strategy=mixed",
