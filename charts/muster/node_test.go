@@ -187,3 +187,13 @@ func TestNodeDirectoriesAndSELinux(t *testing.T) {
 		t.Errorf("a relative path: %v", err)
 	}
 }
+
+func TestGPUSharesNeedDRAAndHostProcessIDs(t *testing.T) {
+	pod := renderPart(t, "node", `node.enabled=true`, `node.gpuShares=true`, `node.dra="all"`).daemons.Spec.Template.Spec
+	if !pod.HostPID || !slices.Contains(pod.Containers[0].Args, "--gpu-shares") || !slices.Contains(pod.Containers[1].Args, "--pod-memory") {
+		t.Errorf("got %+v", pod)
+	}
+	if _, err := helm(t, image, `node.enabled=true`, `node.gpuShares=true`); err == nil {
+		t.Error("the chart accepts node.gpuShares without node.dra")
+	}
+}

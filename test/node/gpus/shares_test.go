@@ -28,8 +28,8 @@ func TestGPUShares(t *testing.T) {
 	s := suite{ctx, testcluster.StartReal(ctx, t, testcluster.RealSpec{Nodes: 1, GPUs: 1, GPUShares: true, Operators: true})}
 	on, pods := s.RealNodes()[0], s.Client().CoreV1().Pods(metav1.NamespaceDefault)
 	greedy, modest := s.startShare(t, "greedy", "10Gi", "10240"), s.startShare(t, "modest", "1G", "954")
-	must(t, s.KillDaemon(on, "muster-node run"))
 	zero := s.startShare(t, "zero", "0", "1")
+	must(t, s.KillDaemon(on, "muster-node run"))
 
 	must(t, s.FailGPU(on, "0", fmt.Sprint("memory 954 ", modest.UID)))
 	must(t, s.FailGPU(on, "0", fmt.Sprint("memory 12000 ", greedy.UID)))
