@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"embed"
 	"fmt"
+	"strings"
 
 	admission "k8s.io/api/admissionregistration/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -47,3 +48,12 @@ var submittedByPolicy string
 // SubmittedByPolicy returns the admission policy, and its bindings, that keeps users from naming another user in the
 // annotation muster.sh/submitted-by. The chart installs it with muster-api.
 func SubmittedByPolicy() []*unstructured.Unstructured { return objectsOf(submittedByPolicy) }
+
+//go:embed files/grace-period-policy.yaml
+var gracePeriodPolicy string
+
+// GracePeriodPolicies returns the admission policies, and their bindings, that keep tenants from delaying a preemption with a
+// long grace period. user is the scheduler's user.
+func GracePeriodPolicies(user string) []*unstructured.Unstructured {
+	return objectsOf(strings.NewReplacer("POLICY_NAME", "muster-scheduler", "SCHEDULER_USER", user).Replace(gracePeriodPolicy))
+}

@@ -117,7 +117,6 @@ func (m *Machine) podSet(e PodSet) {
 // its slot even though the pod might still exist for a while.
 func (m *Machine) terminate(g *group, mem *member) {
 	g.setTerminating(mem)
-	m.limitTermination(mem)
 	g.attempt.invalidate()
 	m.touch(g)
 	if mem.state != bound {

@@ -28,7 +28,6 @@ type Notice struct {
 func (n Notice) IsZero() bool { return n.Until.IsZero() }
 
 // SetNotice stores a notice on a pod, or removes it if Notice is zero. A later Evict of the pod replaces the decision.
-// For a terminating pod, it ends the grace period no later than GraceAfterNotice after the notice.
 type SetNotice struct {
 	Gang   gang.ID
 	Pod    gang.PodID
@@ -95,22 +94,10 @@ func (m *Machine) setNotice(mem *member, n Notice) {
 	m.reviewed[mem.Gang], m.nothingToOffer = true, false
 }
 
-// limitTermination repeats the notice of a member that its owner has deleted, so that a long grace period is shortened.
-func (m *Machine) limitTermination(mem *member) {
-	if m.synced && mem.terminating && !mem.evicting && !mem.notice.IsZero() {
-		m.decide(SetNotice{Gang: mem.Gang, Pod: mem.ID, Notice: mem.notice})
-	}
-}
-
 // adoptNotices takes over the notices of a previous leader.
 func (m *Machine) adoptNotices() {
-	for _, id := range ordered.Keys(m.notices.gangs) {
+	if len(m.notices.gangs) > 0 {
 		m.notices.keptUntil = m.now.Add(m.opts.Reclaim.After + adoptionTime)
-		if g := m.groups[id]; g != nil {
-			for _, mem := range g.order {
-				m.limitTermination(mem)
-			}
-		}
 	}
 }
 

@@ -123,13 +123,3 @@ func (h *history) hasNotice(id gang.ID) bool {
 	}
 	return true
 }
-
-func TestTheNoticeOfADeletedPodIsRepeated(t *testing.T) {
-	s, first, _ := newNoticed(t, 2, one)
-	id := s.pods(first, true)[0]
-	deleted := s.PodEvent(id)
-	deleted.Terminating = true
-	if out := s.Step(deleted); len(out) == 0 || out[0] != (core.SetNotice{Gang: first.id(), Pod: id, Notice: s.Members[id].Notice}) {
-		t.Errorf("got %+v, want the pod's notice", out)
-	}
-}

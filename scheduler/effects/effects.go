@@ -60,6 +60,8 @@ type Config struct {
 	Colocation *Colocation
 	// NodeEvictions returns the pods that node daemons ask to evict. It can be nil.
 	NodeEvictions func() map[gang.PodID]nodeeviction.Reason
+	// Dependents returns the pods that cannot continue without a pod that NodeEvictions returns.
+	Dependents func(gang.PodID) []*v1.Pod
 	// Autoscaling configures how cluster autoscalers are notified of gangs that lack capacity.
 	Autoscaling Autoscaling
 	Clock       clock.WithTicker
@@ -209,7 +211,7 @@ func (e *Effects) Run(ctx context.Context) {
 		running.Go(func() { e.runColocation(ctx) })
 	}
 	if e.cfg.NodeEvictions != nil {
-		running.Go(func() { wait.UntilWithContext(ctx, e.evictReportedPods, time.Second) })
+		running.Go(func() { wait.UntilWithContext(ctx, e.evictReportedPods, nodeEvictionInterval) })
 	}
 	drain(ctx, e.queue, workers, e.next)
 	running.Wait()

@@ -148,7 +148,7 @@ func (e *evictions) send(ctx context.Context, w *eviction) error {
 		return nil
 	}
 	if p.DeletionTimestamp != nil {
-		return e.cfg.shortenGracePeriod(ctx, p, w)
+		return nil // The kubelet ignores a shorter grace period once it has begun to stop the containers.
 	}
 	if w.notice != nil {
 		return e.cfg.storeNotice(ctx, p, w.notice)
@@ -175,14 +175,17 @@ func (e *evictions) send(ctx context.Context, w *eviction) error {
 // remove deletes a pod regardless of disruption budgets, as kube-scheduler does during preemption. It first sets the
 // DisruptionTarget condition, so that a Job can exclude the pod from its failure count.
 func (e *evictions) remove(ctx context.Context, p *v1.Pod, reason string, options metav1.DeleteOptions) error {
-	condition := v1.PodCondition{
-		Type: v1.DisruptionTarget, Status: v1.ConditionTrue, Reason: v1.PodReasonPreemptionByScheduler, Message: eventnote.Fit(reason),
-		LastTransitionTime: metav1.NewTime(e.cfg.Clock.Now()),
-	}
-	if err := e.cfg.setCondition(ctx, p, condition); err != nil {
+	if err := e.markDisrupted(ctx, p, reason); err != nil {
 		return err
 	}
 	return e.cfg.Client.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options)
+}
+
+func (e *evictions) markDisrupted(ctx context.Context, p *v1.Pod, reason string) error {
+	return e.cfg.setCondition(ctx, p, v1.PodCondition{
+		Type: v1.DisruptionTarget, Status: v1.ConditionTrue, Reason: v1.PodReasonPreemptionByScheduler, Message: eventnote.Fit(reason),
+		LastTransitionTime: metav1.NewTime(e.cfg.Clock.Now()),
+	})
 }
 
 // recordEviction creates an event that explains why a pod was evicted. It does not retry, because the pod is gone

@@ -59,26 +59,3 @@ func gracePeriod(p *v1.Pod, e *core.Evict) *int64 {
 	}
 	return &seconds
 }
-
-// shortenGracePeriod applies the time limit of a notice or an eviction to a pod that is already terminating.
-func (c *Config) shortenGracePeriod(ctx context.Context, p *v1.Pod, w *eviction) error {
-	end := c.Clock.Now().Add(w.Grace)
-	if w.notice != nil && !w.notice.IsZero() {
-		end = w.notice.Until.Add(core.GraceAfterNotice)
-	} else if w.Grace == 0 {
-		return nil
-	}
-	// The period counts from the first deletion, which has usually just happened. The deletionTimestamp is not used, because
-	// it overflows for huge periods.
-	seconds := int64(max(end.Sub(c.Clock.Now()), core.GraceAfterNotice).Seconds())
-	if own := p.DeletionGracePeriodSeconds; own == nil || *own <= seconds {
-		return nil
-	}
-	err := c.Client.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, metav1.DeleteOptions{
-		Preconditions: metav1.NewUIDPreconditions(string(p.UID)), GracePeriodSeconds: &seconds,
-	})
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	return err
-}

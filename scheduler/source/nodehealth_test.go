@@ -6,10 +6,13 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/kube/nodequarantine"
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -44,5 +47,38 @@ func TestANodeCanReportOnlyItsOwnMembers(t *testing.T) {
 func TestVerdictsDescribeTheQuarantineTaint(t *testing.T) {
 	if got := gang.Tainted(gang.Taint{Key: nodequarantine.Key}).Describe(); !strings.HasPrefix(got, "quarantined") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAGangRestartsOnlyIfItNeedsTheLostPod(t *testing.T) {
+	for name, row := range map[string]struct {
+		gang            gang.Gang
+		owner, requests string
+		want            int
+	}{
+		"all pods are required": {gang.Gang{MinMember: 3}, "Job", "", 2},
+		"the role is required":  {gang.Gang{Roles: []gang.Role{{Name: "a", Min: 1}}}, "TFJob", "", 2},
+		"an elastic member":     {gang.Gang{MinMember: 2}, "Job", "", 0},
+		"two losses":            {gang.Gang{MinMember: 2}, "Job", `{"b":"GPULost"}`, 2},
+		"the policy continue":   {gang.Gang{MinMember: 3, BelowMinimum: gang.BelowMinimum{Policy: gang.Continue}}, "Job", "", 0},
+		"a service":             {gang.Gang{MinMember: 3, RunsForever: true}, "ReplicaSet", "", 0},
+		"Ray":                   {gang.Gang{MinMember: 3}, "RayCluster", "", 0},
+		"no controller":         {gang.Gang{MinMember: 3}, "", "", 0},
+	} {
+		c := newCollector(settings{schedulerNames: []string{"muster"}})
+		c.nodes["n1"] = &v1.Node{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{nodeeviction.Annotation: row.requests}}}
+		for _, uid := range []types.UID{"a", "b", "c"} {
+			c.pods[uid] = &pod{gang: "g", role: string(uid), obj: &v1.Pod{
+				ObjectMeta: metav1.ObjectMeta{
+					UID: uid, Labels: map[string]string{v1alpha1.QueueLabel: "default"},
+					OwnerReferences: []metav1.OwnerReference{{Kind: row.owner, Controller: ptr.To(row.owner != "")}},
+				},
+				Spec: v1.PodSpec{NodeName: "n1", SchedulerName: "muster"},
+			}}
+		}
+		c.groups["g"] = &group{members: c.pods, emitted: core.GangSet{Gang: row.gang}}
+		if got := len((&Source{collector: c}).Dependents("a")); got != row.want {
+			t.Errorf("%s: got %d dependents, want %d", name, got, row.want)
+		}
 	}
 }

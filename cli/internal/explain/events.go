@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -14,6 +15,7 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -37,6 +39,9 @@ func eventsOf(ctx context.Context, c *apiclient.Cluster, j *workload.Job, pods [
 	events := slices.DeleteFunc(list.Items, func(e corev1.Event) bool {
 		if e.InvolvedObject.Kind == jobview.Schedule.API && e.Reason == "UnexpectedJob" {
 			return true // Kubernetes reports each manual run and each retry as a warning.
+		}
+		if e.InvolvedObject.Kind == jobview.BatchJob.API && e.Reason == batchv1.JobReasonDeadlineExceeded && j.Cause == cause.Evicted {
+			return true // The operators set a past deadline to end a Job that has lost too many pods.
 		}
 		return !uids[e.InvolvedObject.UID] && (e.InvolvedObject.Kind != "PodGroup" || !groups[e.InvolvedObject.Name])
 	})

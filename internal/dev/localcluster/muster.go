@@ -139,10 +139,13 @@ func operatorsAccess(c *config.OperatorsConfiguration) (objects []any) {
 	return append(objects, rbacObjects(OperatorsComponent, chart.OperatorsRules(c), namespaceRules)...)
 }
 
-// schedulerRBAC returns the RBAC objects that give user the permissions of Muster's scheduler.
+// schedulerRBAC returns the RBAC objects that give user the permissions of Muster's scheduler, and the policies that exempt user.
 func schedulerRBAC(user string, rules []rbacv1.PolicyRule) []any {
 	const reader = "extension-apiserver-authentication-reader"
 	objects := rbacObjects(user, rules, chart.SchedulerNamespaceRules())
+	for _, object := range chart.GracePeriodPolicies(user) {
+		objects = append(objects, object)
+	}
 	// The scheduler needs this role to authenticate requests for its metrics.
 	return append(objects, &rbacv1.RoleBinding{
 		TypeMeta: rbacKind("RoleBinding"), ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: roleName(user) + ":" + reader},

@@ -221,7 +221,7 @@ func readBatchJob(job *batchv1.Job) Job {
 					j.Message = c.Reason + ": it ran longer than its time limit of " + timeLimitOf(job)
 				}
 				if why := podloss.TooMany(job); why != "" { // Muster's operators end this Job by setting a past deadline.
-					j.Cause, j.Message = cause.Evicted, "failed: "+why
+					j.Cause, j.Message = cause.Evicted, joinSentences("failed: "+why, j.eviction.Message)
 				}
 			}
 			j.Finished, j.evicted = c.LastTransitionTime.Time, podloss.Fatal(job)

@@ -40,3 +40,11 @@ func (j *Job) withEviction(f Finding, seen *Observed) Finding {
 	}
 	return Finding{f.Cause, strings.TrimRight(j.eviction.Message, ". ") + "; " + f.Message}
 }
+
+// withRecentEviction explains why a healthy, running job has new pods.
+func (j *Job) withRecentEviction(f Finding, seen *Observed) Finding {
+	if f != (Finding{}) || j.eviction.Cause == "" || seen.Now.Sub(j.eviction.At) > recentRestart {
+		return f
+	}
+	return Finding{Message: "running. Recently, " + j.eviction.Message}
+}

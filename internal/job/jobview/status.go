@@ -99,6 +99,7 @@ func (j *Job) Status(seen Observed) Status {
 		f = cmp.Or(j.refusedRun(&seen), f)
 	case PhaseRunning:
 		f = seen.withNotice(seen.withProbes(j.withRestarts(j.whyUnhealthy(&seen), &seen)))
+		f = j.withRecentEviction(f, &seen)
 	}
 	// A failure, or another problem that needs user action, is more urgent than an invalid annotation. Status.Reason
 	// still reports why the job waits.

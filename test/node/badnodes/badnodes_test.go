@@ -41,7 +41,7 @@ func TestBadNodes(t *testing.T) {
 	must(t, f.LoadProgram(ctx, image, program))
 	t.Run("a node is quarantined, probed and released", f.quarantine)
 	t.Run("the operators may change only the quarantine of a node", f.policy)
-	t.Run("a gang that loses a GPU continues without using a retry", f.lostGPU)
+	t.Run("a gang that loses a GPU restarts without using a retry", f.lostGPU)
 }
 
 func must(t *testing.T, err error) {

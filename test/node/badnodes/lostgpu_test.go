@@ -32,20 +32,25 @@ spec:
 `
 
 func (f fixture) lostGPU(t *testing.T) {
-	awaitGang := func(except string) string {
+	awaitGang := func(except []*corev1.Pod) []*corev1.Pod {
 		runs := func(p *corev1.Pod) bool {
-			return p.Labels[batchv1.JobNameLabel] == "gang" && testcluster.Running(p) && p.Spec.NodeName != except
+			return p.Labels[batchv1.JobNameLabel] == "gang" && testcluster.Running(p) &&
+				!slices.ContainsFunc(except, func(old *corev1.Pod) bool { return old.UID == p.UID })
 		}
 		must(t, f.Pods.Await(f.ctx, "the gang runs", func(pods []*corev1.Pod) bool { return testcluster.Count(pods, runs) == 2 }))
-		return f.Pods.List(runs)[0].Spec.NodeName
+		return f.Pods.List(runs)
 	}
 	f.apply(t, gpuGang)
-	bad := awaitGang("")
+	first := awaitGang(nil)
+	bad := first[0].Spec.NodeName
 	must(t, f.FailGPU(bad, "0", "xid 79"))
-	must(t, f.FailGPU(bad, "1", "lost"))
-	awaitGang(bad)
+	if first[1].Spec.NodeName != bad { // The pod can have either GPU.
+		must(t, f.FailGPU(bad, "1", "lost"))
+	}
+	awaitGang(first)
+	f.requireOutput(t, "fallen", "status", "gang")
 	must(t, f.Await(f.ctx, batchv1.SchemeGroupVersion.WithResource("jobs"), "gang", "the loss is recorded", func(u *unstructured.Unstructured) bool {
-		return len(podloss.LossesOf(u).Times) > 0
+		return len(podloss.LossesOf(u).Times) == 1
 	}))
 	must(t, f.AwaitAll(f.ctx, corev1.SchemeGroupVersion.WithResource("events"), "an event explains the eviction", func(events []unstructured.Unstructured) bool {
 		return slices.ContainsFunc(events, func(e unstructured.Unstructured) bool {

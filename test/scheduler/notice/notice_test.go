@@ -37,7 +37,7 @@ func TestPreemptionWithNotice(t *testing.T) {
 		{"a notice is withdrawn if other capacity is free", "1h", true, otherCapacity},
 		{"a scheduler restart keeps the deadline and the freed capacity", "50s", true, restart},
 		{"a tenant cannot extend the period", "5s", true, extension},
-		{"a pod that its owner deletes keeps the deadline", "1h", true, ownDeletion},
+		{"long grace periods are refused", "1h", false, longGracePeriods},
 		{"exit code 0 is reported", "1h", false, earlyExit},
 	} {
 		if !t.Run(tc.name, func(t *testing.T) {
