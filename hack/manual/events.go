@@ -33,6 +33,7 @@ func writeEvents(s *strings.Builder, root string) error {
 		{"LightVMs", "operators/lightvm"},
 		{"Jobs of any kind", "operators/lifecycle"},
 		{"Workloads with a start timeout", "operators/starttimeout"},
+		{"Nodes on which jobs fail", "operators/quarantine"},
 		{"Nodes with GPUs, and pods that use GPUs", "node"},
 	} {
 		found, err := events(root, program.dir)

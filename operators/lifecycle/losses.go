@@ -188,7 +188,7 @@ func (r *Reconciler) countLosses(ctx context.Context, o client.Object) (changed 
 			"pods were lost more often than %s allows, so the job fails", v1alpha1.InfrastructureRetriesAnnotation)
 	} else {
 		r.Events.Eventf(o, nil, corev1.EventTypeWarning, "PodsLost", "Reconcile",
-			"pods were lost: loss %d of %d that do not count as retries", n, limit)
+			"pods were lost: using infrastructure retry %d of %d", n, limit)
 	}
 	return true, nil
 }

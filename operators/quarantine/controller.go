@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,6 +28,7 @@ type controller struct {
 	config *config.Quarantine
 	cache  client.Reader
 	client client.Client
+	events events.EventRecorder
 	runs   *runLog
 	store  store
 	prober prober
@@ -45,9 +48,12 @@ func (c *controller) sync(ctx context.Context, now time.Time) error {
 		if c.replaced[n.Name] == n.ResourceVersion {
 			return nil // A decision with a stale cache could exceed the limit.
 		}
-		nodes[i], objects[n.Name] = plan.Node{Name: n.Name, Created: n.CreationTimestamp.Time, State: nodequarantine.Read(n)}, n
+		nodes[i], objects[n.Name] = *nodeOf(n), n
 		tainted[nodes[i].Effect]++
 	}
+	c.store.failures = slices.DeleteFunc(c.store.failures, func(f plan.Failure) bool {
+		return objects[f.Node] != nil && !nodeOf(objects[f.Node]).Counts(&f)
+	})
 	c.replaced = map[string]string{}
 	errs := []error{c.store.save(ctx), c.prober.sync(ctx, nodes, objects, now)}
 	p := plan.Decide(c.config, nodes, c.store.failures, now)
@@ -71,6 +77,26 @@ func (c *controller) write(ctx context.Context, old *corev1.Node, state nodequar
 	if n.ResourceVersion != old.ResourceVersion {
 		c.replaced[n.Name] = old.ResourceVersion
 	}
+	c.recordChange(n, nodequarantine.Read(old), state)
 	ctrl.LoggerFrom(ctx).Info("Updated the quarantine", "node", n.Name, "taint", state.Effect, "record", n.Annotations[nodequarantine.Key])
 	return nil
+}
+
+func nodeOf(n *corev1.Node) *plan.Node {
+	return &plan.Node{Name: n.Name, Created: n.CreationTimestamp.Time, State: nodequarantine.Read(n)}
+}
+
+// recordChange creates a Node event for a change of state.
+func (c *controller) recordChange(n *corev1.Node, before, after nodequarantine.State) {
+	record := func(kind, reason, note string) { c.events.Eventf(n, nil, kind, reason, "Quarantine", "%s", note) }
+	switch {
+	case after.IsOpen() && !before.IsOpen():
+		record(corev1.EventTypeWarning, "NodeQuarantined", after.Describe())
+	case before.IsOpen() && !after.IsOpen():
+		record(corev1.EventTypeNormal, "NodeReleased", "The quarantine has ended.")
+	case after.OverLimit && !before.OverLimit:
+		record(corev1.EventTypeWarning, "QuarantineLimitReached", after.DescribeSuspicion())
+	case after.Effect == nodequarantine.Suspected && before.Effect != after.Effect:
+		record(corev1.EventTypeWarning, "NodeSuspected", after.DescribeSuspicion())
+	}
 }

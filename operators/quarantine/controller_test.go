@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -56,6 +57,7 @@ func TestEvidenceAndProbesSurviveRestarts(t *testing.T) {
 		t.Helper()
 		c := &controller{
 			config: &settings, cache: api, client: api, runs: runs, store: store{client: api, namespace: "muster"},
+			events: &events.FakeRecorder{},
 			prober: prober{config: &settings.Probe, namespace: "muster", cache: api, client: api},
 		}
 		must(t, c.sync(t.Context(), now))

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/quarantine/plan"
 	"muster.sh/muster/operators/view"
 )
@@ -53,6 +54,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	}
 	q := &controller{
 		config: &c.Quarantine, cache: jobs.GetCache(), client: live, runs: &runLog{runs: map[types.UID]*plan.Run{}},
+		events: mgr.GetEventRecorder(jobview.Operator),
 		store:  store{client: live, namespace: namespace},
 		prober: prober{config: &c.Quarantine.Probe, namespace: namespace, cache: probes.GetCache(), client: live},
 	}

@@ -190,6 +190,8 @@ func stateOf(n *corev1.Node) string {
 		return fmt.Sprintf("%s: %d jobs of %d namespaces failed", nodeQuarantined, q.Jobs, q.Namespaces)
 	case q.Effect == nodequarantine.Quarantined:
 		return nodeQuarantined
+	case q.OverLimit:
+		state += ", fails jobs, but the quarantine limit is reached"
 	case q.Effect == nodequarantine.Suspected:
 		state += ", suspected after job failures"
 	}
@@ -244,6 +246,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	about := &output.Details{}
 	about.Add("State", stateOf(n))
 	about.Add("Quarantine", nodequarantine.Read(n).Describe())
+	about.Add("Suspected", nodequarantine.Read(n).DescribeSuspicion())
 	about.Add("CPUs", share(n, used, "cpu"))
 	about.Add("GiB of memory", share(n, used, "memory"))
 	about.Add("GPUs", strings.Trim(devices.share(n, used, workload.GPUResource), "-"))

@@ -58,6 +58,8 @@ type Record struct {
 	Relapses  int         `json:"relapses,omitempty"`
 	NextProbe time.Time   `json:"nextProbe,omitzero"`
 	LastProbe ProbeResult `json:"lastProbe,omitempty"`
+	// OverLimit is true while only quarantine.maxPercent prevents a new quarantine.
+	OverLimit bool `json:"overLimit,omitempty"`
 }
 
 // IsOpen reports whether the operators have quarantined the node, and have not recorded a release.
@@ -87,7 +89,7 @@ func (s State) Write(n *corev1.Node) error {
 	if s.Effect != "" {
 		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: Key, Effect: s.Effect})
 	}
-	if s.Since.IsZero() {
+	if s.Since.IsZero() && !s.OverLimit {
 		delete(n.Annotations, Key)
 		return nil
 	}
@@ -114,4 +116,17 @@ func (s State) Describe() string {
 		text += " A probe is due at " + s.NextProbe.UTC().Format(layout) + "."
 	}
 	return text
+}
+
+// DescribeSuspicion returns the evidence against a node that is not quarantined, or "".
+func (s State) DescribeSuspicion() string {
+	switch {
+	case s.Effect == Quarantined:
+	case s.OverLimit:
+		return "Jobs of several namespaces failed on this node and then ran on other nodes. " +
+			"The node is not quarantined, because the limit quarantine.maxPercent is reached."
+	case s.Effect == Suspected:
+		return "Jobs of at least two namespaces failed on this node, most recently in the last five minutes. New pods prefer other nodes."
+	}
+	return ""
 }

@@ -40,6 +40,9 @@ func (n *Node) NeedsProbe(now time.Time) bool {
 	return n.Effect == nodequarantine.Quarantined && n.IsOpen() && !n.NextProbe.IsZero() && !now.Before(n.NextProbe)
 }
 
+// Counts reports whether a failure on the node happened after the node's creation and its last release.
+func (n *Node) Counts(f *Failure) bool { return f.End.After(n.Released) && !f.End.Before(n.Created) }
+
 // Plan is the result of Decide.
 type Plan struct {
 	// Changes lists the nodes whose state must change, with the new state.
@@ -59,7 +62,7 @@ type tally struct {
 func tallyOf(n *Node, failures []*Failure, now time.Time) tally {
 	t, all, confirmed, isRecent := tally{node: n}, sets.New[string](), sets.New[string](), false
 	for _, f := range failures {
-		if f.End.After(n.Released) && !f.End.Before(n.Created) {
+		if n.Counts(f) {
 			all.Insert(f.Namespace)
 			isRecent = isRecent || now.Sub(f.End) < suspicionTime
 			if f.RanOn != "" {
@@ -83,7 +86,7 @@ func Decide(c *config.Quarantine, nodes []Node, evidence []Failure, now time.Tim
 	tainted := map[corev1.TaintEffect]int{}
 	var tallies []tally
 	for i := range nodes {
-		if n := &nodes[i]; n.Effect != "" || !n.Since.IsZero() || len(byNode[n.Name]) > 0 {
+		if n := &nodes[i]; n.Effect != "" || n.OverLimit || !n.Since.IsZero() || len(byNode[n.Name]) > 0 {
 			tainted[n.Effect]++
 			tallies = append(tallies, tallyOf(n, byNode[n.Name], now))
 		}
@@ -107,6 +110,7 @@ func Decide(c *config.Quarantine, nodes []Node, evidence []Failure, now time.Tim
 				p.OverLimit++
 			}
 			next.watch(t.isSuspect && (next.Effect == nodequarantine.Suspected || admit(nodequarantine.Suspected)), c.Window.Duration, now)
+			next.OverLimit = isBad
 		}
 		if next.State != t.node.State {
 			p.Changes = append(p.Changes, next)

@@ -80,8 +80,11 @@ func TestReleaseAndRelapse(t *testing.T) {
 
 func TestTheLimitPrefersStrongerEvidence(t *testing.T) {
 	p := Decide(settings(), []Node{{Name: "a"}, {Name: "b"}}, append(failures("a", "abc", "m", 1), failures("b", "abcd", "m", 1)...), at(999))
-	if len(p.Changes) != 1 || p.Changes[0].Name != "b" || p.OverLimit != 1 {
-		t.Errorf("got %+v", p)
+	if len(p.Changes) != 2 || p.Changes[0].Name != "b" || p.OverLimit != 1 || !p.Changes[1].OverLimit || p.Changes[1].Effect != "" {
+		t.Fatalf("got %+v", p)
+	}
+	if n := decide(p.Changes[1], nil, 1000); n.OverLimit {
+		t.Errorf("without evidence: %+v", n)
 	}
 }
 

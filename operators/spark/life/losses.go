@@ -117,7 +117,7 @@ func (l *life) ownRuns() int32 {
 // runAgainAfterLoss adds an event that reports that the cluster ended the run, and begins another run.
 func (l *life) runAgainAfterLoss() {
 	l.step.Events = append(l.step.Events, Event{corev1.EventTypeWarning, "SparkApplicationLost", fmt.Sprintf(
-		"restarting: %s. Loss %d of %d that do not count as retries",
+		"restarting: %s. Using infrastructure retry %d of %d",
 		l.step.Status.AppState.ErrorMessage, losses(l.App).Count, l.infrastructureRetries())})
 	l.rerun()
 }

@@ -111,7 +111,7 @@ func TestALossCostsNoRetry(t *testing.T) {
 			}
 			reported := false
 			for _, event := range step.Events {
-				reported = reported || strings.Contains(event.Message, "that do not count as retries")
+				reported = reported || strings.Contains(event.Message, "Using infrastructure retry")
 			}
 			if spared := tc.state == "PENDING_RERUN" && tc.policy != "Always"; reported != spared {
 				t.Errorf("got events %v", step.Events)

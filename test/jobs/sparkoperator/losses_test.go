@@ -36,7 +36,7 @@ func (s *fixture) sparesLosses(ctx context.Context, t *testing.T) {
 		return slices.ContainsFunc(all, func(event unstructured.Unstructured) bool {
 			of, _, _ := unstructured.NestedString(event.Object, "involvedObject", "uid")
 			message, _, _ := unstructured.NestedString(event.Object, "message")
-			return of == string(app.UID) && strings.Contains(message, "Loss 1 of 3 that do not count as retries")
+			return of == string(app.UID) && strings.Contains(message, "Using infrastructure retry 1 of 3")
 		})
 	})
 	if err != nil {

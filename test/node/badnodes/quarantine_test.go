@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -59,6 +60,9 @@ func (f fixture) quarantine(t *testing.T) {
 	f.requireOutput(t, "Released node", "nodes", "release", bad)
 	f.awaitNode(t, bad, "the release is recorded", isReleased)
 	f.requireOutput(t, "is not quarantined", "nodes", "release", bad)
+	must(t, f.AwaitAll(f.ctx, corev1.SchemeGroupVersion.WithResource("events"), "the release has an event", func(all []unstructured.Unstructured) bool {
+		return slices.ContainsFunc(all, func(e unstructured.Unstructured) bool { return e.Object["reason"] == "NodeReleased" })
+	}))
 
 	n := failJobs("team-c", "team-d")
 	state, base := nodequarantine.Read(n), client.MergeFrom(n.DeepCopy())
