@@ -935,3 +935,80 @@ metadata:
     app.kubernetes.io/component: jobs
     app.kubernetes.io/instance: muster
 handler: lightvm
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: muster-scheduler-notice
+  labels: {app.kubernetes.io/component: scheduler}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods]}
+  matchConditions:
+    - name: has-notice
+      expression: oldObject.?status.?conditions.orValue([]).exists(c, c.type == 'muster.sh/PreemptionNotice')
+    - name: is-running
+      expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.?status.?phase.orValue('') in ['Succeeded', 'Failed'])"
+    - name: not-the-scheduler
+      expression: request.userInfo.username != 'system:serviceaccount:muster:muster-scheduler'
+  validations:
+    - expression: request.?options.?gracePeriodSeconds.orValue(oldObject.spec.terminationGracePeriodSeconds) <= 30
+      message: "the pod has a preemption notice, so its grace period must be at most 30 seconds: use --grace-period=30"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: muster-scheduler-grace-period
+  labels: {app.kubernetes.io/component: scheduler}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    namespaceSelector:
+      matchExpressions: [{key: muster.sh/max-grace-period-seconds, operator: Exists}]
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, DELETE], resources: [pods, pods/eviction]}
+  matchConditions:
+    - name: not-the-scheduler
+      expression: request.userInfo.username != 'system:serviceaccount:muster:muster-scheduler'
+  variables:
+    - name: label
+      expression: namespaceObject.metadata.labels['muster.sh/max-grace-period-seconds']
+    - name: limit
+      expression: "variables.label.matches('^[0-9]{1,9}$') && int(variables.label) > 30 ? int(variables.label) : 30"
+    - name: containers
+      expression: object.spec.containers + object.spec.?initContainers.orValue([])
+  validations:
+    - expression: >-
+        request.operation == 'DELETE' ?
+          has(oldObject.metadata.deletionTimestamp) || request.?options.?gracePeriodSeconds.orValue(0) <= variables.limit ||
+          request.options.gracePeriodSeconds <= oldObject.spec.terminationGracePeriodSeconds :
+        request.kind.kind == 'Eviction' ?
+          dyn(object).?deleteOptions.?gracePeriodSeconds.orValue(0) <= variables.limit :
+        object.spec.terminationGracePeriodSeconds <= variables.limit && variables.containers.all(c,
+          c.?livenessProbe.?terminationGracePeriodSeconds.orValue(0) <= variables.limit &&
+          c.?startupProbe.?terminationGracePeriodSeconds.orValue(0) <= variables.limit)
+      messageExpression: >-
+        'the grace period must be at most ' + string(variables.limit) + ' seconds in this namespace ' +
+        '(muster.sh/max-grace-period-seconds): lower terminationGracePeriodSeconds or --grace-period'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: muster-scheduler-notice
+  labels: {app.kubernetes.io/component: scheduler}
+spec:
+  policyName: muster-scheduler-notice
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: muster-scheduler-grace-period
+  labels: {app.kubernetes.io/component: scheduler}
+spec:
+  policyName: muster-scheduler-grace-period
+  validationActions: [Deny]

@@ -60,7 +60,8 @@ func (f fixture) quarantine(t *testing.T) {
 	f.requireOutput(t, "Released node", "nodes", "release", bad)
 	f.awaitNode(t, bad, "the release is recorded", isReleased)
 	f.requireOutput(t, "is not quarantined", "nodes", "release", bad)
-	must(t, f.AwaitAll(f.ctx, corev1.SchemeGroupVersion.WithResource("events"), "the release has an event", func(all []unstructured.Unstructured) bool {
+	events := corev1.SchemeGroupVersion.WithResource("events")
+	must(t, f.AwaitAll(f.ctx, events, "the release has an event", func(all []unstructured.Unstructured) bool {
 		return slices.ContainsFunc(all, func(e unstructured.Unstructured) bool { return e.Object["reason"] == "NodeReleased" })
 	}))
 

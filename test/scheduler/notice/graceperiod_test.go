@@ -29,7 +29,8 @@ func longGracePeriods(s *scenario, job, tfJob []*corev1.Pod) {
 		})
 	}
 	create := func(like *corev1.Pod) error {
-		_, err := pods.Create(s.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: like.Spec}, metav1.CreateOptions{DryRun: dryRun})
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: like.Spec}
+		_, err := pods.Create(s.ctx, pod, metav1.CreateOptions{DryRun: dryRun})
 		return err
 	}
 
