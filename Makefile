@@ -125,7 +125,7 @@ histories: ## run the scheduler's property tests on 10,000 random histories with
 	go test -c -vet=off -o $(CACHE)/core.test ./scheduler/core
 	cd scheduler/core && printf '%s\n' 1 2 | xargs -P 2 -I {} \
 		$(CACHE)/core.test -test.run '^TestHistories$$' -test.timeout 2h -rapid.seed {} -rapid.checks $$(( $(HISTORIES) / 2 ))
-	cd scheduler/core && printf '%s\n' Convergence Consolidation Reclaim Bookings Forecasts Parts Shares Pools Flavors Notices | xargs -P 2 -I {} \
+	cd scheduler/core && printf '%s\n' Convergence Consolidation Reclaim Bookings Forecasts Parts Shares Pools Flavors Notices GPUShares | xargs -P 2 -I {} \
 		$(CACHE)/core.test -test.run '^TestHistoriesOf{}$$' -test.timeout 2h -rapid.seed 1 -rapid.checks $$(( $(HISTORIES) / 10 ))
 	go test -vet=off -count 1 -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
 

@@ -60,9 +60,14 @@ func (d *Demand) Charge(request resource.Vector, device int64) resource.Vector {
 	if d == nil || device == 0 {
 		return request
 	}
+	return request.With(resource.GPU, d.Amount(device))
+}
+
+// Amount returns the amount of resource.GPU that a demand uses on GPUs with the given memory.
+func (d Demand) Amount(device int64) int64 {
 	sum := int64(d.Whole) * resource.WholeGPU
 	for _, s := range d.Shares {
 		sum += int64(s.Count) * Fraction(s.Memory, device)
 	}
-	return request.With(resource.GPU, sum)
+	return sum
 }

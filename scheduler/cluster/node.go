@@ -17,6 +17,8 @@ type Node struct {
 	Unschedulable bool              `json:"unschedulable,omitempty"`
 	Ready         bool              `json:"ready"`
 	Allocatable   resource.Vector   `json:"allocatable"`
+	// Unhealthy holds the GPUs that the node has in addition to Allocatable.
+	Unhealthy resource.Vector `json:"unhealthy,omitzero"`
 	// Tiers maps network topology levels to the node's domains, for levels that are not node labels.
 	Tiers map[string]string `json:"tiers,omitempty"`
 	// NUMA describes how the node's kubelet aligns pods to NUMA zones. It is nil if no topology was reported.

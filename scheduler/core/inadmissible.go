@@ -113,7 +113,7 @@ func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
 	if big {
-		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(m.whyNoPool(r))
+		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(m.whyNoPool(r)).OrBetter(whyUnhealthy(empty, r))
 	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {
 		return v, big

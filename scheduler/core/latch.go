@@ -13,7 +13,7 @@ import (
 func (m *Machine) releaseMember(mem *member, s *ledger.Slot, epoch Epoch, check []string) {
 	m.groups[mem.Gang].set(mem, released)
 	mem.epoch, mem.roams, mem.hasChosen = epoch, m.groups[mem.Gang].mayRoam(mem), false
-	if m.groups[mem.Gang].decl.SinglePod {
+	if m.groups[mem.Gang].decl.SinglePod && mem.roams {
 		m.choosing[mem.ID] = true
 	}
 	m.publishPlacement(mem, s, check)

@@ -27,7 +27,7 @@ var mutants = []mutant{
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++\n\tb.changes.Freed++",
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++"},
 	{"a plan takes one member more than there is capacity for", "../planner/plan.go",
-		"return int(s.Request.Times(p.free(i), int64(limit)))", "return min(int(s.Request.Times(p.free(i), int64(limit)))+1, limit)"},
+		"limit = int(s.Request.Times(p.free(i), int64(limit)))", "limit = min(int(s.Request.Times(p.free(i), int64(limit)))+1, limit)"},
 	{"the youngest gang starts first", "../queue/fifo.go",
 		"a.Created.Compare(b.Created)", "b.Created.Compare(a.Created)"},
 	{"priority does not count", "../queue/fifo.go",

@@ -272,7 +272,7 @@ func (m *Machine) awaitNotices() {
 func (m *Machine) describeNotices(g *group) (notes []string) {
 	if g.preempts != nil {
 		if end := m.noticesEnd(g.preempts); end.After(m.now) {
-			notes = append(notes, "The preempted pods can save their work until "+gang.Clock(end)+".")
+			notes = append(notes, "The preempted pods can save their work until "+gang.ExactClock(end)+".")
 		}
 	}
 	if !m.notices.gangs[g.decl.ID] || g.phase != Started {
@@ -285,7 +285,7 @@ func (m *Machine) describeNotices(g *group) (notes []string) {
 		}
 	}
 	if count > 0 {
-		notes = append(notes, gang.Count(count, "")+" above the minimum will be preempted by "+gang.Clock(end)+".")
+		notes = append(notes, gang.Count(count, "")+" above the minimum will be preempted by "+gang.ExactClock(end)+".")
 	}
 	return notes
 }

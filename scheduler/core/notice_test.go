@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -131,5 +132,15 @@ func TestTheNoticeOfADeletedPodIsRepeated(t *testing.T) {
 	deleted.Terminating = true
 	if out := s.Step(deleted); len(out) == 0 || out[0] != (core.SetNotice{Gang: first.id(), Pod: id, Notice: s.Members[id].Notice}) {
 		t.Errorf("got %+v, want the pod's notice", out)
+	}
+}
+
+func TestWhatIfInPlaceOfAPreemptorNamesTheNotice(t *testing.T) {
+	s, _, _ := newNoticed(t, 2, one)
+	for pods, want := range map[int]bool{4: true, 5: false} {
+		f, _ := s.Machine.WhatIfInstead(gangtest.Group("urgent", 4).ID, "", []gang.Role{{Min: pods, Max: pods, Expected: true, Shape: one}})
+		if got := f.Verdict.String(); strings.Contains(got, "can save their work") != want {
+			t.Errorf("%d pods: %s", pods, got)
+		}
 	}
 }

@@ -141,7 +141,7 @@ func (h *history) checkStranded(id gang.PodID) {
 			continue // its zones might be full or unknown
 		}
 		free, _ := h.Free(node.Name, id)
-		if h.Machine.PoolAllows(id, &node) && h.isNear(r, mem.Role, node) && len(cluster.Suits(&node, &mem.Shape)) == 0 && mem.Shape.Request.Fits(free) && !h.portsTaken(node.Name, mem) {
+		if h.Machine.PoolAllows(id, &node) && h.isNear(r, mem.Role, node) && len(cluster.Suits(&node, &mem.Shape)) == 0 && mem.Shape.Request.Fits(free) && !h.portsTaken(node.Name, mem) && h.HasGPUsFor(mem, node.Name) {
 			h.fail("no gang is stranded: %s of %s waits below the minimum, and there is capacity on %s", id, mem.Gang, node.Name)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -42,7 +43,7 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	e.Priority = m.queues.Priority(e.Queue, priority)
 	f := m.predict(g, e)
 	if f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota {
-		f.Evicted = m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota)
+		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
 	f.Start = m.estimate(g, e, f.Verdict.Code, maxLine)
 	return f
@@ -62,7 +63,27 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 	if len(flavors) > 0 {
 		g.decl.Flavors = flavors
 	}
-	return m.predictVariant(old, g, maxLine), true
+	f := m.predictVariant(old, g, maxLine)
+	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.fitsPromise(old, g) {
+		f.Verdict = m.verdict(old)
+	}
+	return f, true
+}
+
+// fitsPromise reports whether the hypothetical gang g could use the capacity that a preemption frees for old.
+func (m *Machine) fitsPromise(old, g *group) bool {
+	after := m.book.Suppose()
+	after.Release(m.keptSlots(old.preempts)...)
+	after.Evict(ordered.Keys(old.preempts.Departing)...)
+	_, v := planner.Plan(after.View(), m.request(g, m.need(g)).Request)
+	return v.Code == "" && m.queueOf(g) == m.queueOf(old) && m.need(g).sum().Fits(m.need(old).sum())
+}
+
+// setEvicted records the victims of a predicted preemption, if there are any.
+func (f *Prediction) setEvicted(victims string) {
+	if f.Evicted = victims; victims != "" {
+		f.Verdict.Words.Fix = "No action is needed: Muster would evict " + victims + "."
+	}
 }
 
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
@@ -75,7 +96,7 @@ func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 		f = m.predictFirst(g, f) // the quota that the last pass over the queues withheld was withheld for this same gang
 	}
 	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
-		f.Evicted = m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota)
+		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
 	f.Start = m.estimate(g, e, f.Verdict.Code, line)
 	return f

@@ -78,6 +78,9 @@ func NeverCame(namespace string, times int, until time.Time, driver Object) Word
 // Clock formats a time of day in UTC.
 func Clock(t time.Time) string { return t.UTC().Format("15:04 UTC") }
 
+// ExactClock is like Clock, with seconds.
+func ExactClock(t time.Time) string { return t.UTC().Format("15:04:05 UTC") }
+
 // Duration formats a duration without trailing zero units, such as "1h" instead of "1h0m0s".
 func Duration(d time.Duration) string {
 	text := d.String()
@@ -139,7 +142,7 @@ func Stopping(why string, bound int) Words {
 // OnNotice explains that a gang will be evicted at the given time.
 func OnNotice(why string, until time.Time) Words {
 	return Words{
-		Summary:  "stopping by " + Clock(until) + ": " + why,
+		Summary:  "stopping by " + ExactClock(until) + ": " + why,
 		Evidence: []string{"The job can save its work until then, and returns to its queue afterward."},
 	}
 }

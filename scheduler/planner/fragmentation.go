@@ -52,13 +52,19 @@ func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector, gpus *gpu
 		if cluster.Takes(n, &sample.Shape) {
 			pods = sample.Shape.Request.Times(free, manyPods)
 		}
-		if gpus != nil {
-			pods = int64(gpus.Times(sample.Shape.GPUDemand(), int(pods)))
-		}
-		for _, a := range sample.Shape.GPUs.Charge(sample.Shape.Request, n.GPUMemory).Extra {
-			if resource.IsDevice(a.Name) && !resource.IsDeviceMemory(a.Name) {
-				sum += sample.Weight * (max(free.Get(a.Name), 0) - pods*a.Value) * (1000 / resource.Unit(a.Name))
+		for _, a := range sample.Shape.Request.Extra {
+			weight := sample.Weight
+			switch {
+			case a.Name == resource.GPU && gpus != nil && pods > 0:
+				demand := sample.Shape.GPUDemand()
+				pods, a.Value = int64(gpus.Times(demand, int(pods))), demand.Amount(gpus.Memory)
+			case a.Name == resource.GPU:
+			case resource.IsDevice(a.Name) && !resource.IsDeviceMemory(a.Name):
+				weight *= resource.WholeGPU
+			default:
+				continue
 			}
+			sum += weight * (max(free.Get(a.Name), 0) - pods*a.Value)
 		}
 	}
 	return sum

@@ -30,18 +30,18 @@ func (g guarded) RunPreFilterPlugins(
 ) (*fwk.PreFilterResult, *fwk.Status, sets.Set[string]) {
 	if hidden := g.gpusToHide(pod); len(hidden) > 0 {
 		claim, claims := &resourcev1.ResourceClaim{}, g.SharedDRAManager().ResourceClaims()
-		claim.UID = hidingClaim
+		// The tracker needs the name of a claim that exists.
+		claim.UID, claim.Namespace, claim.Name = hidingClaim, pod.Namespace, deviceclaims.ClaimNames(pod)[0]
 		claim.Status.Allocation = &resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{Results: hidden}}
-		if err := claims.SignalClaimPendingAllocation(hidingClaim, claim); err != nil {
-			return nil, fwk.AsStatus(err), nil
+		if claims.SignalClaimPendingAllocation(hidingClaim, claim) == nil { // Otherwise PreFilter reports the missing claim.
+			defer claims.MaybeRemoveClaimPendingAllocation(hidingClaim, true)
 		}
-		defer claims.MaybeRemoveClaimPendingAllocation(hidingClaim, true)
 	}
 	return g.Framework.RunPreFilterPlugins(ctx, state, pod)
 }
 
 func (g guarded) gpusToHide(pod *v1.Pod) []resourcev1.DeviceRequestAllocationResult {
-	if len(pod.Spec.ResourceClaims) == 0 {
+	if len(deviceclaims.ClaimNames(pod)) == 0 {
 		return nil
 	}
 	place, planned := g.board.Placement(idOf(pod))

@@ -202,6 +202,7 @@ func (c *collector) emitNode(n *v1.Node) {
 	e := core.NodeSet{Node: node(n)}
 	if e.Node.Allocatable.Get(resource.GPU) == 0 {
 		e.Node.GPUMemory = c.devices.GPUMemory(n.Name)
+		e.Node.Unhealthy = e.Node.Unhealthy.Add(c.devices.UnhealthyGPUs(n.Name))
 	}
 	e.Node.Allocatable = c.devices.addTo(n.Name, e.Node.Allocatable).Add(c.lentBy(n.Name))
 	if z := c.zonesOf(n.Name); z != nil {

@@ -5,6 +5,7 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -22,6 +23,11 @@ func node(n *v1.Node) cluster.Node {
 		Ready:         true,
 		Allocatable:   vector(n.Status.Allocatable),
 		Images:        imagesOn(&n.Status),
+	}
+	for name, capacity := range n.Status.Capacity {
+		if name := string(name); resource.IsGPU(name) {
+			out.Unhealthy = out.Unhealthy.With(name, max(resource.FromWhole(name, capacity.Value())-out.Allocatable.Get(name), 0))
+		}
 	}
 	for _, t := range n.Spec.Taints {
 		out.Taints = append(out.Taints, gang.Taint{Key: t.Key, Value: t.Value, Effect: gang.Effect(t.Effect)})

@@ -44,7 +44,11 @@ var queues = customAPI{
 // setQueue handles a new or changed queue. It ignores updates that leave the spec unchanged, such as this scheduler's
 // own status writes.
 func (c *collector) setQueue(s queue.Spec) {
-	if previous, known := c.queues[s.Name]; known && reflect.DeepEqual(previous, s) {
+	previous, known := c.queues[s.Name]
+	if s.Refused != "" && s.Notice == nil { // Running gangs keep their notice period while the queue is invalid.
+		s.Notice = previous.Notice
+	}
+	if known && reflect.DeepEqual(previous, s) {
 		return
 	}
 	c.queues[s.Name] = s
@@ -99,7 +103,7 @@ func queueSpec(u *unstructured.Unstructured) (queue.Spec, *nodeGroups) {
 		return s, nil
 	}
 	groups, err := nodeGroupsOf(q.Spec.Affinity)
-	if err = cmp.Or(readQueue(&q, &s), err); err != nil {
+	if err = cmp.Or(readQueue(&q, &s), readNoticePeriod(q.Annotations, &s), err); err != nil {
 		s.Refused = err.Error()
 	}
 	return s, groups
@@ -123,7 +127,7 @@ func readQueue(q *volcano.Queue, s *queue.Spec) error {
 		}
 		s.MaxPriority = &n
 	}
-	err := cmp.Or(readGrants(q.Annotations, s), readNoticePeriod(q.Annotations, s))
+	err := readGrants(q.Annotations, s)
 	if err != nil {
 		return err
 	}

@@ -3,10 +3,12 @@ package source
 import (
 	"reflect"
 	"testing"
+	"time"
 
 	v1 "k8s.io/api/core/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
@@ -170,6 +172,22 @@ func TestWhichQueueAnObjectNames(t *testing.T) {
 	} {
 		if got := queueNamed(newPod("p", c.options...)); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
+		}
+	}
+}
+
+func TestAnInvalidQueueKeepsItsNoticePeriod(t *testing.T) {
+	s := newScenario(t)
+	for _, annotations := range []map[string]string{
+		{v1alpha1.QueueNoticeAnnotation: "5m", v1alpha1.QueueMaxPriorityAnnotation: "high"}, {v1alpha1.QueueNoticeAnnotation: "2h"},
+	} {
+		u := &unstructured.Unstructured{}
+		u.SetName("q")
+		u.SetAnnotations(annotations)
+		spec, _ := queueSpec(u)
+		s.setQueue(spec)
+		if got := s.queues["q"]; got.Refused == "" || got.Notice == nil || *got.Notice != 5*time.Minute {
+			t.Errorf("%v gives %+v, want an invalid queue with a notice of 5m", annotations, got)
 		}
 	}
 }

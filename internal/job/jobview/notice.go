@@ -14,7 +14,7 @@ func describeNotice(pod *corev1.Pod) string {
 	if c == nil || c.Status != corev1.ConditionTrue {
 		return ""
 	}
-	message := fmt.Sprintf("stopping by %s: %s", c.LastProbeTime.UTC().Format("15:04 UTC"), c.Message)
+	message := fmt.Sprintf("stopping by %s: %s", c.LastProbeTime.UTC().Format("15:04:05 UTC"), c.Message)
 	if c.Reason == v1alpha1.NoticeForPod {
 		return "pod " + pod.Name + " is " + message
 	}

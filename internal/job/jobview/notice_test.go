@@ -15,8 +15,8 @@ func TestOnlyRunningPodsShowTheirNotice(t *testing.T) {
 		phase        corev1.PodPhase
 		reason, want string
 	}{
-		{corev1.PodRunning, v1alpha1.NoticeForGang, "stopping by 12:05 UTC: preempted"},
-		{corev1.PodRunning, v1alpha1.NoticeForPod, "pod a is stopping by 12:05 UTC: preempted"},
+		{corev1.PodRunning, v1alpha1.NoticeForGang, "stopping by 12:05:00 UTC: preempted"},
+		{corev1.PodRunning, v1alpha1.NoticeForPod, "pod a is stopping by 12:05:00 UTC: preempted"},
 		{corev1.PodSucceeded, v1alpha1.NoticeForGang, ""},
 	} {
 		pod := corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "main"}}}}

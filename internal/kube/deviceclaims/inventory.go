@@ -253,6 +253,22 @@ func (inv *Inventory) Capacity(node string) resource.Vector {
 	return sum
 }
 
+// UnhealthyGPUs returns the amounts of the GPUs that Capacity omits because they are tainted.
+func (inv *Inventory) UnhealthyGPUs(node string) (sum resource.Vector) {
+	inv.classify()
+	for s := range inv.byNode[node] {
+		for i, p := range s.profiles {
+			if inv.isUsable(s, &s.Spec.Devices[i]) || !inv.isCurrent(s) {
+				continue
+			}
+			if one := inv.amounts(p, func(c capacity) int64 { return c.total }); one.HasGPUs() {
+				sum = sum.Add(one)
+			}
+		}
+	}
+	return sum
+}
+
 // isCurrent reports whether a ResourceSlice belongs to the newest generation of its pool, and the driver has published
 // all slices of that generation. kube-scheduler allocates devices only from such slices.
 func (inv *Inventory) isCurrent(s *slice) bool {

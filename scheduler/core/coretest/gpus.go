@@ -39,6 +39,18 @@ func (w *World) allocateGPUs(mem *core.Member, node string) (map[string]int64, b
 	return used, true
 }
 
+// HasGPUsFor reports whether a member without a slot fits on the shared GPUs of a node, beside all reservations.
+func (w *World) HasGPUsFor(mem *core.Member, node string) bool {
+	size, demand := w.Nodes[node].GPUMemory, mem.Shape.GPUDemand()
+	var reserved gpushare.Demand
+	for _, h := range w.Board.Held(node) {
+		if w.Bound[h.Claimant] != node {
+			reserved = reserved.Plus(h.GPUs.Or(&h.Request), 1)
+		}
+	}
+	return size == 0 || demand.IsZero() || gpushare.Choose(size, w.freeGPUMemory(node), demand, reserved) != nil
+}
+
 func (w *World) freeGPUMemory(node string) []int64 {
 	n, whole := w.Nodes[node], 0
 	free := slices.Repeat([]int64{n.GPUMemory}, int(n.Allocatable.Get(resource.GPU)/resource.WholeGPU))
