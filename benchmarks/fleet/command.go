@@ -9,6 +9,8 @@ import (
 	"muster.sh/muster/benchmarks/simulation"
 )
 
+const maxNodes = 20_000
+
 // NewCommand returns the fleet command.
 func NewCommand() *cobra.Command {
 	d := Day{Nodes: 500, Speed: 24}
@@ -23,8 +25,8 @@ simulation is much faster. The scheduler's state machine runs on a simulated clo
 --speed accelerates everything except the scheduler's own timers, such as timeouts.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if d.Nodes < 1 || d.Nodes > fullSize || d.Speed < 1 {
-				return fmt.Errorf("--nodes=%d must be from 1 to %d, and --speed=%g 1 or more", d.Nodes, fullSize, d.Speed)
+			if d.Nodes < 1 || d.Nodes > maxNodes || d.Speed < 1 {
+				return fmt.Errorf("--nodes=%d must be from 1 to %d, and --speed=%g 1 or more", d.Nodes, maxNodes, d.Speed)
 			}
 			began := time.Now()
 			o := Simulate(d, simulation.Options())

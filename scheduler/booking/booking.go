@@ -59,15 +59,21 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 		shares = found
 		return true
 	}
-	if len(f.Endings) == 0 || !fits(len(f.Endings)) {
+	if len(f.Endings) == 0 {
 		return Booking{}, false
 	}
-	// A request usually fits as soon as the total free capacity is enough, so the search starts there. The last
-	// successful attempt uses the smallest number of ended gangs, so shares matches the result.
-	ended := f.least(&r)
-	if ended < len(f.Endings) && !fits(ended) {
-		ended += 1 + sort.Search(len(f.Endings)-ended-1, func(k int) bool { return fits(ended + 1 + k) })
+	// A request usually fits soon after the total free capacity is enough, and an attempt costs more the more gangs have
+	// ended. The search therefore starts there, and doubles its step. The last successful attempt uses the smallest number
+	// of ended gangs, so shares matches the result.
+	low := f.least(&r)
+	high := low
+	for step := 1; !fits(high); step *= 2 {
+		if high == len(f.Endings) {
+			return Booking{}, false
+		}
+		low, high = high+1, min(high+step, len(f.Endings))
 	}
+	ended := low + sort.Search(high-low, func(k int) bool { return fits(low + k) })
 	b := Booking{At: f.Endings[ended-1].At, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
 	for _, s := range shares {
 		b.On = append(b.On, s.Node)

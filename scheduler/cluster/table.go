@@ -19,6 +19,8 @@ type Table struct {
 	states []*state
 	byName map[string]*state
 	pods   map[gang.PodID]Pod
+	// nodesOf counts the pods of each gang on each node.
+	nodesOf map[gang.ID][]podsOn
 	// soft counts the nodes with PreferNoSchedule taints.
 	soft   int
 	images Images
@@ -38,9 +40,35 @@ type state struct {
 	zoning *zoning
 }
 
+type podsOn struct {
+	node  string
+	count int
+}
+
+// countPod adds a pod to the nodes of its gang, or removes it if by is -1. The nodes are sorted by name.
+func (t *Table) countPod(p *Pod, by int) {
+	if p.Gang == "" {
+		return
+	}
+	nodes := t.nodesOf[p.Gang]
+	i, found := slices.BinarySearchFunc(nodes, p.Node, func(on podsOn, name string) int { return strings.Compare(on.node, name) })
+	if !found {
+		nodes = slices.Insert(nodes, i, podsOn{node: p.Node})
+	}
+	if nodes[i].count += by; nodes[i].count == 0 {
+		nodes = slices.Delete(nodes, i, i+1)
+	}
+	if t.nodesOf[p.Gang] = nodes; len(nodes) == 0 {
+		delete(t.nodesOf, p.Gang)
+	}
+}
+
 // NewTable returns an empty table.
 func NewTable() *Table {
-	return &Table{byName: map[string]*state{}, pods: map[gang.PodID]Pod{}, images: Images{on: map[gang.Image]int{}}}
+	return &Table{
+		nodesOf: map[gang.ID][]podsOn{},
+		byName:  map[string]*state{}, pods: map[gang.PodID]Pod{}, images: Images{on: map[gang.Image]int{}},
+	}
 }
 
 // SetNode adds or replaces a node.
@@ -85,11 +113,13 @@ func (t *Table) Images() *Images { return &t.images }
 func (t *Table) SetPod(pod Pod) bool {
 	if old, known := t.pods[pod.ID]; known && old.Node == pod.Node {
 		t.byName[pod.Node].remove(old)
+		t.countPod(&old, -1)
 	} else if known {
 		t.RemovePod(pod.ID)
 	}
 	s := t.state(pod.Node)
 	s.add(pod)
+	t.countPod(&pod, 1)
 	t.pods[pod.ID] = pod
 	if s.zoning == nil {
 		return false
@@ -106,6 +136,7 @@ func (t *Table) RemovePod(id gang.PodID) (Pod, bool) {
 	}
 	s := t.byName[pod.Node]
 	s.remove(pod)
+	t.countPod(&pod, -1)
 	delete(t.pods, id)
 	if s.zoning != nil {
 		s.zoning.remove(id)
@@ -214,12 +245,14 @@ func (t *Table) GangsOn(name string) iter.Seq[gang.ID] {
 	return maps.Keys(usage)
 }
 
-// NodesOf returns the nodes that run pods of the given gangs.
+// NodesOf returns the nodes that run pods of the given gangs, in unspecified order and once for each gang.
 func (t *Table) NodesOf(gangs map[gang.ID]bool) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for _, s := range t.states {
-			if s.hasAny(gangs) && !yield(s.name) {
-				return
+		for id := range gangs {
+			for _, on := range t.nodesOf[id] {
+				if !yield(on.node) {
+					return
+				}
 			}
 		}
 	}

@@ -44,10 +44,7 @@ func (m *Machine) keptSlots(pre *preemption.Preemption) []ledger.SlotID {
 // terminatingPods returns the terminating members that free capacity because they will not be replaced.
 func (m *Machine) terminatingPods() []gang.PodID {
 	var out []gang.PodID
-	for _, g := range m.groups {
-		if g.present[bound] == g.all[bound] {
-			continue // the common case, which must be fast with thousands of gangs
-		}
+	for g := range m.gangsIn(func(c cohort) bool { return c.terminating }) {
 		for _, mem := range g.order {
 			s := m.book.ClaimedBy(mem.ID)
 			if mem.terminating && mem.state == bound && (s == nil || s.Elastic || g.phase == Leaving) {

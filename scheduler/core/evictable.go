@@ -2,6 +2,7 @@ package core
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 // addConsolidatable adds to q all units (sets of pods that are evicted together) that can be moved to other nodes now.
 // It skips gangs with a notice period, because no other gang starts during a consolidation.
 func (m *Machine) addConsolidatable(q *preemption.Query) {
-	for v := range m.evictable(func(g *group) bool { return g.phase == Started && m.noticePeriod(g) == 0 }) {
+	for v := range m.evictable(maps.Values(m.groups), func(g *group) bool { return g.phase == Started && m.noticePeriod(g) == 0 }) {
 		q.Units = append(q.Units, v.Consolidatable(&m.opts.Consolidation, m.book.ForGangs(), m.placedAgain)...)
 	}
 }
@@ -88,7 +89,8 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		}
 		return !rights.RulesOut(l)
 	}
-	for v := range m.evictable(func(other *group) bool { return other != g && m.isStable(other) && mayHelp(other) && mayLose(other) }) {
+	isCandidate := func(other *group) bool { return other != g && m.isStable(other) && mayHelp(other) && mayLose(other) }
+	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
@@ -100,6 +102,14 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	preemption.RankByPriority(q.Units)
 	rights.Weigh(q.Units)
 	q.Rights = rights
+}
+
+// notRuledOut yields at least the gangs that a gang's rights allow it to evict.
+func (m *Machine) notRuledOut(g *group, rights *preemption.ReclaimRights) iter.Seq[*group] {
+	return m.gangsIn(func(c cohort) bool {
+		late := m.isBooked(g) && (c.backfilled || len(m.booked.overrunning) > 0)
+		return !rights.RulesOut(queue.Loss{Queue: c.charged, Priority: m.queues.Priority(c.queue, c.priority), Elastic: c.elastic, Late: late})
+	})
 }
 
 // replacesAdmitted reports whether a gang claims capacity for members that its queue has admitted before.
@@ -122,12 +132,12 @@ func (m *Machine) isStable(g *group) bool {
 
 // evictable yields the matching gangs in ID order, in the form that package preemption uses. Each value is valid only
 // until the next iteration.
-func (m *Machine) evictable(matches func(*group) bool) iter.Seq[*preemption.Gang] {
+func (m *Machine) evictable(gangs iter.Seq[*group], matches func(*group) bool) iter.Seq[*preemption.Gang] {
 	return func(yield func(*preemption.Gang) bool) {
 		var ids []gang.ID // usually few
-		for id, g := range m.groups {
+		for g := range gangs {
 			if matches(g) {
-				ids = append(ids, id)
+				ids = append(ids, g.decl.ID)
 			}
 		}
 		slices.Sort(ids)

@@ -103,7 +103,7 @@ func (m *Machine) growWithinShares(beforeWaiting bool) {
 func (m *Machine) fitsOnceOthersEnd(g *group) bool {
 	if f := &g.fillResults; !f.known || f.fitsLaterIn != m.book.Changes() {
 		others := func(id gang.ID) bool { return id != g.decl.ID && m.endsByItself(id) }
-		_, v := planner.Plan(m.book.Without(others, nil), m.request(g, m.need(g)).Request)
+		_, v := m.planWithout(m.request(g, m.need(g)).Request, others)
 		f.fitsLater, f.known, f.fitsLaterIn = v.Code == "", true, m.book.Changes()
 	}
 	return g.fillResults.fitsLater

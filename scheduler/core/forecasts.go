@@ -37,6 +37,7 @@ func (m *Machine) noteBackfilled(g *group) {
 	run, first := m.runOf(g), m.booked.group
 	end := m.history.Ending(&run, m.now)
 	g.backfilled = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs}
+	m.cohorts.note(g)
 	m.notedBackfilled++
 }
 
@@ -96,7 +97,7 @@ func (m *Machine) holdsUp(g, first *group) bool {
 // time if there is none.
 func (m *Machine) nextLate(first *group) time.Time {
 	var next time.Time
-	for _, g := range m.groups {
+	for g := range m.gangsIn(func(c cohort) bool { return c.backfilled }) {
 		if from := m.preemptibleFrom(g); g.hasPassed(first) && g.phase == Started && from.After(m.now) && (next.IsZero() || from.Before(next)) {
 			next = from
 		}

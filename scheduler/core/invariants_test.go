@@ -152,6 +152,7 @@ var Invariants = []Invariant{
 	{"a preemptor gets its promised capacity as soon as it is free", promisesAreKept},
 	{"queues are charged for the usage of their gangs", queuesAreChargedRightly},
 	{"no queue gets more than it may have", quotasAreKept},
+	{"the index of gangs is current", cohortsAreCurrent},
 	{"members run in accepted flavors, on one GPU model, within the limits", flavorsAreRespected},
 	{"no gang gets capacity that is guaranteed to other queues", guaranteesAreKept},
 	{"no gang overtakes a gang that waits for quota", queuesAreInOrder},

@@ -92,6 +92,7 @@ type Machine struct {
 
 	book    *ledger.Book
 	groups  map[gang.ID]*group
+	cohorts cohorts
 	members map[gang.PodID]*member
 	queues  *queue.Tree
 	// totalAt is the version of the ledger at which the total capacity was last reported to the queues.
@@ -200,7 +201,8 @@ func NewMachine(opts Options) *Machine {
 	}
 	m := &Machine{
 		opts: opts, book: ledger.New(), queues: queues, turn: queues.Turn(), inadmissible: map[gang.ID]*group{}, blocking: map[gang.ID]bool{},
-		groups: map[gang.ID]*group{}, members: map[gang.PodID]*member{},
+		cohorts: newCohorts(),
+		groups:  map[gang.ID]*group{}, members: map[gang.PodID]*member{},
 		nodes: map[string]uint64{}, changedNodes: map[string]bool{}, assumed: map[gang.PodID]bool{},
 		backoffs: map[string]backoff{}, budgets: map[string]int{},
 		unsettled: map[gang.ID]bool{}, belowMinimum: queue.NewFIFO(), withUnplaced: queue.NewFIFO(),
@@ -338,6 +340,7 @@ func (m *Machine) decide(d Decision) { m.out = append(m.out, d) }
 
 func (m *Machine) touch(g *group) {
 	m.unsettled[g.decl.ID] = true
+	m.cohorts.note(g)
 	m.recheckNotices(g.decl.ID)
 	g.reserve.triedAt = ledger.Changes{}
 	if g.quota.current {

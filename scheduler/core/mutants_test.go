@@ -143,7 +143,7 @@ var mutantsOfBookings = []mutant{
 	{"gangs of a strict queue are backfilled", "../queue/turn.go",
 		"n := t.tree.ensureQueue(queue); !n.Backfill", "n := t.tree.ensureQueue(queue); false && !n.Backfill"},
 	{"a start is booked before there is enough capacity", "../booking/booking.go",
-		"if ended < len(f.Endings) && !fits(ended) {", "if false {"},
+		"ended := low + sort.Search(high-low, func(k int) bool { return fits(low + k) })", "ended := min(low, f.least(&r))"},
 	{"a booked start relies on gangs that have overrun", "../booking/run.go",
 		"known && at.After(now)", "known"},
 }

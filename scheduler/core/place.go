@@ -130,7 +130,7 @@ func (g *group) blameVetoes(v gang.Verdict) gang.Verdict {
 // fitsWithout reports whether a gang will fit once the gangs selected by gone have ended, and records the nodes that it
 // would use.
 func (m *Machine) fitsWithout(g *group, r planner.Request, gone func(gang.ID) bool) bool {
-	shares, v := planner.Plan(m.book.Without(gone, nil), r)
+	shares, v := m.planWithout(r, gone)
 	if v.Code != "" {
 		return false
 	}
@@ -139,4 +139,28 @@ func (m *Machine) fitsWithout(g *group, r planner.Request, gone func(gang.ID) bo
 		g.attempt.awaitedNodes[s.Node] = true
 	}
 	return true
+}
+
+// sampleNodes is the size of a sample of nodes, in addition to two nodes for each pod.
+const sampleNodes = 64
+
+// planWithout returns some placement for a request once the gangs selected by gone have ended. In a large cluster, it first
+// tries a sample of the nodes, which is usually enough.
+func (m *Machine) planWithout(r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
+	size := sampleNodes
+	for i := range r.Wants {
+		size += 2 * r.Wants[i].Count
+	}
+	if len(m.nodes) >= 2*size && r.Anywhere() {
+		sample := map[string]bool{}
+		m.book.Read(func(v cluster.View) {
+			for i := range size {
+				sample[v.Rows[i*len(v.Rows)/size].Node.Name] = true
+			}
+		})
+		if shares, v := planner.Plan(m.book.Without(gone, sample), r); v.Code == "" {
+			return shares, v
+		}
+	}
+	return planner.Plan(m.book.Without(gone, nil), r)
 }

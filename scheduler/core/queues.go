@@ -57,12 +57,21 @@ func (m *Machine) queueOf(g *group) string {
 
 func (m *Machine) queueEntry(g *group) queue.Entry {
 	e := queue.Entry{Gang: g.decl.ID, Queue: m.queueOf(g), Created: g.decl.Created}
-	if g.decl.Priority != nil {
-		e.Priority = m.queues.Priority(e.Queue, *g.decl.Priority)
-	} else if first := g.topPriority(); first != nil {
-		e.Priority = m.queues.Priority(e.Queue, first.Priority)
+	if priority, known := g.priority(); known {
+		e.Priority = m.queues.Priority(e.Queue, priority)
 	}
 	return e
+}
+
+// priority returns the priority that a gang requests. It returns false if the gang declares none and has no members.
+func (g *group) priority() (int64, bool) {
+	if g.decl.Priority != nil {
+		return *g.decl.Priority, true
+	}
+	if first := g.topPriority(); first != nil {
+		return first.Priority, true
+	}
+	return 0, false
 }
 
 // topPriority returns the member with the highest priority, or nil if the gang has no members.
@@ -115,4 +124,7 @@ func (m *Machine) charge(id gang.ID) {
 		usage.NonPreemptible = g.grant.amount
 	}
 	m.queues.Charge(id, name, usage)
+	if g := m.groups[id]; g != nil {
+		m.cohorts.note(g)
+	}
 }

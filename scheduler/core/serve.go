@@ -37,6 +37,7 @@ func (m *Machine) settleGroup(g *group) {
 		m.awaitBestPools(g)
 	}
 	m.notePending(g)
+	m.cohorts.note(g)
 	m.reviewed[g.decl.ID] = true
 	if len(g.members) == 0 && !g.declared && g.refused.Code == "" {
 		m.dropReservation(g)
@@ -239,6 +240,7 @@ func (m *Machine) forget(id gang.ID) {
 	m.tolerances.countRoles(&m.groups[id].decl, -1)
 	m.queues.SetPending(id, "", resource.Vector{})
 	delete(m.groups, id)
+	m.cohorts.remove(id)
 	delete(m.inadmissible, id)
 	delete(m.vacancies, id)
 	m.belowMinimum.Remove(id)

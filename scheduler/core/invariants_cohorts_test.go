@@ -1,0 +1,17 @@
+package core
+
+import "fmt"
+
+// cohortsAreCurrent checks that a search by cohort finds every gang with running pods that a full scan would find.
+func cohortsAreCurrent(s Seen) error {
+	m := s.Machine
+	m.indexCohorts()
+	for id, g := range m.groups {
+		got, want := m.cohorts.of[id], m.cohortOf(g)
+		want.elastic, want.backfilled, want.terminating = want.elastic || got.elastic, want.backfilled || got.backfilled, want.terminating || got.terminating
+		if got.terminating != want.terminating || g.declared && g.phase == Started && (got != want || m.cohorts.gangs[got][id] != g) {
+			return fmt.Errorf("%s is indexed as %+v, want %+v", id, got, want)
+		}
+	}
+	return nil
+}
