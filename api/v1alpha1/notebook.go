@@ -76,6 +76,12 @@ type NotebookSettings struct {
 	//
 	// +optional
 	Resources corev1.ResourceRequirements `json:"resources,omitzero"`
+	// GPUMemory is the memory that the Notebook may use on each of its GPUs, such as 10Gi. Other pods can share these
+	// GPUs. The number of GPUs is nvidia.com/gpu in resources, or 1. By default, a Notebook gets whole GPUs.
+	//
+	// +kubebuilder:validation:MaxLength=64
+	// +optional
+	GPUMemory string `json:"gpuMemory,omitempty"`
 	// Queue is the name of the queue that this Notebook is charged to. Defaults to the namespace's queue.
 	//
 	// +kubebuilder:validation:MaxLength=63

@@ -90,7 +90,7 @@ func jobEntries() []history.Entry {
 		&history.Change{ID: uuid.NewString(), At: start, Job: id, Status: 201},
 		&history.Log{Job: id, Pod: "p", Archived: end},
 		&history.Wait{Job: id, Since: start},
-		&history.Pod{ID: id, Namespace: "team-a", Queue: "q", CPU: 1500, Memory: 1<<53 + 1, LentCPU: 500, Flavor: "h100", Started: start, Ended: end},
+		&history.Pod{ID: id, Namespace: "team-a", Queue: "q", CPU: 1500, Memory: 1<<53 + 1, GPU: 1.2, LentCPU: 500, Flavor: "h100", Started: start, Ended: end},
 	}
 }
 
@@ -319,7 +319,7 @@ func TestBackupAndRestoreRunBesideAWriter(t *testing.T) {
 					rows[strings.Fields(line)[0]]++
 				}
 				n := rows["jobs"]
-				want := map[string]int{"jobs": n, "states": n, "changes": n, "logs": n, "waits": n, "pods": n, "pods_lent": n, "pods_flavor": n}
+				want := map[string]int{"jobs": n, "states": n, "changes": n, "logs": n, "waits": n, "pods": n, "pods_lent": n, "pods_gpu": n, "pods_flavor": n}
 				if n == 0 || !reflect.DeepEqual(rows, want) {
 					t.Errorf("the snapshot is inconsistent: %v", rows)
 				}

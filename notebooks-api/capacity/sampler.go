@@ -102,7 +102,7 @@ func (s *Sampler) sample(ctx context.Context) error {
 		f.Queues[q.Name] = tally{q.Parent, parseAmounts(q.Used), parseAmounts(q.Deserved), demandOf(q)}
 	}
 	for kind, sum := range s.Kinds() {
-		f.Kinds[kind] = amounts{"cpu": float64(sum.CPU) / 1000, "memory": float64(sum.Memory), gpu: float64(sum.GPU)}
+		f.Kinds[kind] = amounts{"cpu": float64(sum.CPU) / 1000, "memory": float64(sum.Memory), gpu: sum.GPU}
 	}
 	idle, err := s.idle(ctx)
 	s.Recorder.Add(func() []history.Entry {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -93,7 +94,7 @@ func (p *Pod) requests(allocatable explainv1.Amounts) map[string]*resource.Quant
 	}
 	for name := range allocatable {
 		if strings.HasSuffix(name, "/gpu") {
-			all[name] = resource.NewQuantity(p.GPU, resource.DecimalSI)
+			all[name] = resource.NewMilliQuantity(int64(math.Round(p.GPU*1000)), resource.DecimalSI)
 		}
 	}
 	maps.DeleteFunc(all, func(_ string, amount *resource.Quantity) bool { return amount.IsZero() })

@@ -10,6 +10,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pod/gpushare"
 	"muster.sh/muster/internal/vm/vmspec"
 )
 
@@ -103,9 +104,20 @@ func containersOf(w *workload, observed podSamples) []WorkloadContainer {
 			c := &containers[n]
 			all = append(all, WorkloadContainer{
 				Role: specs[i].role, Name: c.Name, Init: n >= len(spec.Containers), Image: c.Image, Command: slices.Concat(c.Command, c.Args),
-				Requests: amounts(c.Resources.Requests), Limits: amounts(c.Resources.Limits),
+				Requests: amounts(containerRequests(spec, c)), Limits: amounts(c.Resources.Limits),
 			})
 		}
 	}
 	return all
+}
+
+// containerRequests returns the requests of a container, including the memory of its GPU shares.
+func containerRequests(spec *corev1.PodSpec, c *corev1.Container) corev1.ResourceList {
+	requests, shares := c.Resources.Requests.DeepCopy(), gpushare.OfPod(spec)
+	for _, claim := range c.Resources.Claims {
+		if share, ok := shares[claim.Name]; ok {
+			requests = share.AddTo(requests)
+		}
+	}
+	return requests
 }

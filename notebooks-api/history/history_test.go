@@ -208,7 +208,7 @@ func TestUsageIsRequestsTimesDuration(t *testing.T) {
 			for range rapid.IntRange(0, 8).Draw(t, "pods") {
 				p := &Pod{
 					ID: uuid.NewString(), Namespace: here, Queue: rapid.SampledFrom([]string{"", "q", "r"}).Draw(t, "queue"), CPU: rapid.Int64Range(0, 1<<20).Draw(t, "cpu"),
-					Memory: rapid.Int64Range(0, 1<<45).Draw(t, "memory"), GPU: rapid.Int64Range(0, 8).Draw(t, "gpu"), Started: at(rapid.IntRange(-seconds, 2*seconds).Draw(t, "start")),
+					Memory: rapid.Int64Range(0, 1<<45).Draw(t, "memory"), GPU: float64(rapid.IntRange(0, 40).Draw(t, "gpu")) / 5, Started: at(rapid.IntRange(-seconds, 2*seconds).Draw(t, "start")),
 				}
 				if rapid.Bool().Draw(t, "ended") {
 					p.Ended = p.Started.Add(time.Duration(rapid.IntRange(0, seconds).Draw(t, "for")) * time.Second)
@@ -245,7 +245,7 @@ func TestUsageIsRequestsTimesDuration(t *testing.T) {
 					expected.Pods++
 					expected.CPU += float64(p.CPU) / 1000 * hours
 					expected.Memory += float64(p.Memory) * hours
-					expected.GPU += float64(p.GPU) * hours
+					expected.GPU += p.GPU * hours
 					want[fmt.Sprint(i, p.Queue)] = expected
 				}
 			}

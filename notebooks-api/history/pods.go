@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sort"
 	"strconv"
@@ -19,9 +20,11 @@ type Pod struct {
 	// Flavor is the flavor of the pod's node, if any.
 	Flavor string
 	// CPU is in millicores, and Memory in bytes.
-	CPU, Memory, GPU int64
+	CPU, Memory int64
 	// LentCPU and LentMemory are the requests for lent capacity, in the same units. They never change.
 	LentCPU, LentMemory int64
+	// GPU is the number of GPUs. A share counts as its fraction of the GPU.
+	GPU float64
 	// Started is when the pod was bound to its node, and Ended is when it released the node. Ended is zero until then.
 	Started, Ended time.Time
 	// Sized is when the server first saw the pod with these amounts of CPU and memory. If other amounts are stored, the
@@ -40,6 +43,7 @@ ON CONFLICT (id) DO UPDATE SET
   ` + mergeGPUAndEnd + ` RETURNING cpu, memory`
 	mergeGPUAndEnd = `gpu = CASE WHEN excluded.gpu > pods.gpu THEN excluded.gpu ELSE pods.gpu END,
   ended = CASE WHEN excluded.ended < pods.ended THEN excluded.ended ELSE pods.ended END`
+	mergeExactGPU = `ON CONFLICT (pod) DO UPDATE SET exact_gpu = excluded.exact_gpu WHERE excluded.exact_gpu > pods_gpu.exact_gpu`
 )
 
 func (p *Pod) row() string { return "pod " + p.ID }
@@ -51,10 +55,13 @@ func (p *Pod) write(ctx context.Context, tx *sql.Tx) error {
 	}
 	var cpu, memory int64
 	err = tx.QueryRowContext(ctx, putPod, id, name(p.Namespace), name(p.Queue), name(p.Submitter),
-		max(0, p.CPU), max(0, p.Memory), max(0, p.GPU), toMillis(p.Started), toMillis(p.Ended)).Scan(&cpu, &memory)
+		max(0, p.CPU), max(0, p.Memory), int64(max(0, p.GPU)), toMillis(p.Started), toMillis(p.Ended)).Scan(&cpu, &memory)
 	if err == nil && (p.LentCPU > 0 || p.LentMemory > 0) {
 		_, err = tx.ExecContext(ctx, `INSERT INTO pods_lent (pod, lent_cpu, lent_memory) VALUES ($1, $2, $3) `+keepStored,
 			id, max(0, p.LentCPU), max(0, p.LentMemory))
+	}
+	if err == nil && p.GPU > math.Trunc(p.GPU) {
+		_, err = tx.ExecContext(ctx, `INSERT INTO pods_gpu (pod, exact_gpu) VALUES ($1, $2) `+mergeExactGPU, id, p.GPU)
 	}
 	if err == nil && p.Flavor != "" {
 		_, err = tx.ExecContext(ctx, `INSERT INTO pods_flavor (pod, flavor) VALUES ($1, $2) `+keepStored, id, name(p.Flavor))
@@ -146,13 +153,15 @@ func (s *Store) Usage(ctx context.Context, q *UsageQuery) ([]Usage, error) {
 		if q.usesFlavors() {
 			table += " LEFT JOIN pods_flavor ON pods_flavor.pod = id"
 		}
-		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, gpu, lent_cpu, lent_memory,
+		return `SELECT ` + string(q.By) + ` AS name, ` + count + ` AS counted, cpu, memory, lent_cpu, lent_memory,
+    CASE WHEN exact_gpu > gpu THEN exact_gpu ELSE gpu END AS gpu,
     CASE WHEN started < ` + from + ` THEN ` + from + ` ELSE started END - ` + base + ` AS came,
     CASE WHEN ` + end + ` > ` + to + ` THEN ` + to + ` ELSE ` + end + ` END - ` + base + ` AS went
   FROM ` + table + w.String()
 	}
+	const pods = "pods LEFT JOIN pods_lent ON pods_lent.pod = id LEFT JOIN pods_gpu ON pods_gpu.pod = id"
 	query := `SELECT name, came / ` + each + ` AS first_day, (went - 1) / ` + each + ` AS last_day, SUM(counted), ` +
-		strings.Join(sums, ", ") + ` FROM (` + held("1", "pods LEFT JOIN pods_lent ON pods_lent.pod = id", billedEnd) + ` UNION ALL ` +
+		strings.Join(sums, ", ") + ` FROM (` + held("1", pods, billedEnd) + ` UNION ALL ` +
 		held("0", corrections, `CASE WHEN resized < `+billedEnd+` THEN resized ELSE `+billedEnd+` END`) +
 		` AND resized > started AND resized > ` + from + `) AS held GROUP BY name, first_day, last_day`
 	found, err := rows(ctx, s, query, w.args, func(row *sql.Rows, g *group) error {

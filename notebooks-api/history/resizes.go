@@ -23,10 +23,11 @@ SELECT id, CAST($2 AS BIGINT), cpu, memory FROM pods WHERE id = $1 `+keepStored,
 	return err
 }
 
-// corrections is a table with the columns of pods and pods_lent, and one row for each resize. Its amounts are the size before the
-// resize minus the size after the resize. A pod's usage is the usage of its latest size from its start to its end, plus
+// corrections is a table with the columns of pods, pods_lent and pods_gpu, and one row for each resize. Its amounts are the size
+// before the resize minus the size after the resize. A pod's usage is the usage of its latest size from its start to its end, plus
 // the usage of each correction from the pod's start to the time in the column resized.
-const corrections = `(SELECT id, namespace, queue, submitter, started, ended, resized, 0 AS gpu, 0 AS lent_cpu, 0 AS lent_memory,
+const corrections = `(SELECT id, namespace, queue, submitter, started, ended, resized,
+  0 AS gpu, 0 AS exact_gpu, 0 AS lent_cpu, 0 AS lent_memory,
   resizes.cpu - COALESCE(LEAD(resizes.cpu) OVER sizes, pods.cpu) AS cpu,
   resizes.memory - COALESCE(LEAD(resizes.memory) OVER sizes, pods.memory) AS memory
 FROM resizes JOIN pods ON id = pod WINDOW sizes AS (PARTITION BY pod ORDER BY resized)) AS pods`

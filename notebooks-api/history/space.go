@@ -57,6 +57,7 @@ func (s *Store) deleteExpired(ctx context.Context, before time.Time) error {
 		{`DELETE FROM changes WHERE id IN (SELECT id FROM changes WHERE at < $1 LIMIT $2)`},
 		{
 			`DELETE FROM pods_lent WHERE pod IN ` + expiredPods,
+			`DELETE FROM pods_gpu WHERE pod IN ` + expiredPods,
 			`DELETE FROM pods_flavor WHERE pod IN ` + expiredPods,
 			`DELETE FROM resizes WHERE pod IN ` + expiredPods,
 			`DELETE FROM pods WHERE id IN ` + expiredPods,

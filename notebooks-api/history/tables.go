@@ -56,6 +56,7 @@ WHERE excluded.version >= jobs.version`},
 	}, `ON CONFLICT (id) DO UPDATE SET queue = CASE WHEN excluded.queue = '' THEN pods.queue ELSE excluded.queue END,
   submitter = CASE WHEN excluded.submitter = '' THEN pods.submitter ELSE excluded.submitter END, ` + mergeGPUAndEnd},
 	{"pods_lent", 6, []column{{"pod", idColumn}, {"lent_cpu", intColumn}, {"lent_memory", intColumn}}, keepStored},
+	{"pods_gpu", 8, []column{{"pod", idColumn}, {"exact_gpu", floatColumn}}, mergeExactGPU},
 	{"pods_flavor", 7, []column{{"pod", idColumn}, {"flavor", nameColumn}}, `ON CONFLICT (pod) DO UPDATE SET flavor = excluded.flavor`},
 	{"resizes", 5, []column{{"pod", idColumn}, {"resized", intColumn}, {"cpu", intColumn}, {"memory", intColumn}}, keepStored},
 	{"samples", 2, []column{{"at", intColumn}, {"figures", jsonColumn}}, keepStored},
@@ -76,4 +77,4 @@ WHERE excluded.minutes >= shares.minutes`},
 }
 
 // schemaVersion is the number of the last migration that is reflected in the variable tables.
-const schemaVersion = 7
+const schemaVersion = 8

@@ -26,6 +26,7 @@ type SubmitOptions struct {
 	Together  bool   `json:",omitempty" query:"together" doc:"Start all pods of the array together as one gang."`
 	Schedule  string `json:",omitempty" query:"schedule" maxLength:"256" example:"0 2 * * *" doc:"A cron expression. Creates a schedule that runs the SparkApplication or Job, instead of running the job now."`
 	TimeZone  string `json:",omitempty" query:"timeZone" maxLength:"64" example:"Europe/Paris" doc:"The time zone of the schedule. Defaults to UTC."`
+	GPUMemory string `json:",omitempty" query:"gpuMemory" maxLength:"64" example:"10Gi" doc:"Use only this much memory of each GPU that the job requests, so that other pods can share the GPU. Defaults to whole GPUs."`
 	Replace   bool   `json:",omitempty" query:"replace" doc:"If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced."`
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"muster.sh/muster/internal/pod/gpushare"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -69,7 +70,7 @@ func (o order) position(j listed) position {
 	case "cpu":
 		p.number = thousandths(j.requests["cpu"])
 	case "gpu":
-		p.number = thousandths(j.requests["nvidia.com/gpu"])
+		p.number = gpuRank(j.requests)
 	case "started":
 		if j.job.State != Queued && !j.job.Started.IsZero() { // A job that has lost its pods can be queued again.
 			p.number = j.job.Started.Unix()
@@ -78,6 +79,12 @@ func (o order) position(j listed) position {
 		p.number = int64(j.job.duration(o.now))
 	}
 	return p
+}
+
+// gpuRank orders jobs by their whole GPUs, and then by the MiB of their GPU shares.
+func gpuRank(requests map[string]string) int64 {
+	const limit = 1 << 30
+	return min(thousandths(requests[gpushare.GPU]), limit)*limit + min(thousandths(requests[gpushare.TotalMemory])/1000>>20, limit)
 }
 
 func thousandths(amount string) int64 {

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -22,6 +23,7 @@ import (
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/kube/schedulerclient"
+	"muster.sh/muster/internal/pod/gpushare"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -62,7 +64,11 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 	if err != nil {
 		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest. A field may be misspelled or at the wrong level.")
 	}
-	s.warnings = append(s.warnings, ignored...)
+	notes, err := gpushare.Set(o, r.GPUMemory)
+	if err != nil {
+		return nil, at("query.gpuMemory", problem.New(http.StatusBadRequest, "gpuMemory: "+err.Error(), "Correct the request."))
+	}
+	s.warnings = slices.Concat(s.warnings, ignored, notes)
 	s.warnings = append(s.warnings, v1alpha1.UnknownAnnotations(o.GetAnnotations())...)
 	if err := checkAnnotations(o.GetAnnotations()); err != nil {
 		return nil, err

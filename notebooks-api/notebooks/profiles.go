@@ -13,6 +13,8 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/userfile"
+	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/operators/notebook/plan"
 )
 
 // Profile is a set of notebook settings that an administrator has defined.
@@ -70,19 +72,23 @@ func (a *API) listProfiles(context.Context, *struct{}) (*Profiles, error) {
 		list.Body.Items = append(list.Body.Items, Profile{
 			Name: name, Description: profile.Description, Server: string(cmp.Or(profile.Server, v1alpha1.JupyterLab)), Image: profile.Image,
 			Spark:     profile.Spark != nil,
-			Resources: requested(&profile.Resources),
+			Resources: requested(&profile.NotebookSettings),
 		})
 	}
 	return list, nil
 }
 
-// requested returns a container's resource requests. A limit without a request counts as the request.
-func requested(resources *corev1.ResourceRequirements) map[string]string {
+// requested returns a notebook's resource requests. A limit without a request counts as the request.
+func requested(s *v1alpha1.NotebookSettings) map[string]string {
 	texts := map[string]string{}
-	for _, list := range []corev1.ResourceList{resources.Limits, resources.Requests} {
+	for _, list := range []corev1.ResourceList{s.Resources.Limits, s.Resources.Requests} {
 		for name, q := range list {
 			texts[string(name)] = q.String()
 		}
+	}
+	if share, ok := plan.GPUShare(s); ok {
+		delete(texts, gpushare.GPU)
+		texts[gpushare.TotalMemory] = share.Total().String()
 	}
 	return texts
 }

@@ -100,7 +100,7 @@ func (a *API) newView(at *Address, nb *v1alpha1.Notebook, profiles map[string]co
 		IdleSince: utcTime(s.IdleSince), StopsAt: utcTime(s.StopsAt),
 	}
 	if settings, err := plan.Settings(&nb.Spec, profiles); err == nil { // On an error, the Notebook's message already describes it.
-		view.Server, view.Resources = string(settings.Server), requested(&settings.Resources)
+		view.Server, view.Resources = string(settings.Server), requested(settings)
 		view.SharedMemorySize = settings.SharedMemorySize
 		for _, v := range settings.Volumes {
 			view.Volumes = append(view.Volumes, notebookspec.NotebookVolume(v))

@@ -235,8 +235,31 @@ func TestGPUsOfResourceClaimsAreBilled(t *testing.T) {
 	})
 }
 
+func TestAGPUShareIsBilledAsAFraction(t *testing.T) {
+	result := func(device, memory string) string {
+		return `{request: gpu, driver: gpu, pool: node, device: ` + device + `, shareID: s, consumedCapacity: {memory: ` + memory + `}},`
+	}
+	for results, want := range map[string]float64{result("a", "10Gi"): 0.25, result("a", "24Gi") + result("b", "24Gi"): 1.2} {
+		s, p := claimsServer(t, "extendedResourceName: nvidia.com/gpu, "), claimPod(time.Hour)
+		s.apply("resourceslices.resource.k8s.io", `
+metadata: {name: gpu}
+spec: {driver: gpu, nodeName: node, pool: {name: node, resourceSliceCount: 1}, devices: [
+  {name: a, allowMultipleAllocations: true, capacity: {memory: {value: 40Gi}}},
+  {name: b, allowMultipleAllocations: true, capacity: {memory: {value: 40Gi}}}]}`)
+		s.apply("resourceclaims.resource.k8s.io", `
+metadata: {namespace: team-a, name: devices}
+status: {reservedFor: [{resource: pods, name: p, uid: "`+string(p.UID)+`"}], allocation: {devices: {results: [`+results+`]}}}`)
+		s.observe(p, false)
+		s.requireGPUsPerCPU(want)
+		s.locked(func() { s.devices.RemoveClaim("team-a", "devices") })
+		s.observe(p, true)
+		s.observe(p, true)
+		s.requireGPUsPerCPU(want)
+	}
+}
+
 func TestASharedClaimIsBilledToThePodThatHeldItLongest(t *testing.T) {
-	for remaining, want := range map[time.Duration]int64{time.Minute: 0, 2 * time.Hour: 2} {
+	for remaining, want := range map[time.Duration]float64{time.Minute: 0, 2 * time.Hour: 2} {
 		s, first, second := claimsServer(t, ""), claimPod(time.Hour), claimPod(time.Hour)
 		s.reserveClaim(first)
 		s.observe(first, false)
@@ -246,7 +269,7 @@ func TestASharedClaimIsBilledToThePodThatHeldItLongest(t *testing.T) {
 		s.locked(func() {
 			h := s.holding[string(second.UID)]
 			if s.release(h, time.Now().Add(remaining)); h.GPU != want {
-				t.Errorf("a pod that inherits the claim after 1h and runs for another %v is billed for %d GPUs, want %d", remaining, h.GPU, want)
+				t.Errorf("a pod that inherits the claim after 1h and runs for another %v is billed for %v GPUs, want %v", remaining, h.GPU, want)
 			}
 		})
 	}

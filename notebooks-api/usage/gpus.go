@@ -52,12 +52,12 @@ func isGPU(name string) bool {
 
 // gpus returns how many GPUs the pod holds now. A device class without an extended resource name counts as a GPU class
 // if its name resembles gpu.nvidia.com, because Kubernetes before 1.36 drops the extended resource name.
-func (c *podClaims) gpus(devices *deviceclaims.Inventory) int64 {
+func (c *podClaims) gpus(devices *deviceclaims.Inventory) float64 {
 	if c == nil {
 		return 0
 	}
-	var byResource, byClass int64
-	add := func(name string, count int64) {
+	var byResource, byClass float64
+	add := func(name string, count float64) {
 		class, isClass := strings.CutPrefix(name, deviceclaims.ClassPrefix)
 		switch {
 		case isGPU(name):
@@ -66,9 +66,9 @@ func (c *podClaims) gpus(devices *deviceclaims.Inventory) int64 {
 			byClass = max(byClass, count) // One device can belong to several classes.
 		}
 	}
-	devices.Held(c.pod).Each(add)
+	devices.Held(c.pod).Each(func(name string, value int64) { add(name, float64(value)) })
 	for name, count := range c.classRequests {
-		add(devices.Canonical(name), count)
+		add(devices.Canonical(name), float64(count))
 	}
 	return max(byResource, byClass)
 }

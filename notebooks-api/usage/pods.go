@@ -59,7 +59,7 @@ type holder struct {
 	attributed bool
 
 	// The pod's GPU count is the sum of requestedGPUs and claimedGPUs. See countClaims for inheritedGPUs.
-	requestedGPUs, claimedGPUs, inheritedGPUs int64
+	requestedGPUs, claimedGPUs, inheritedGPUs float64
 	inherited                                 time.Time
 	claims                                    *podClaims
 
@@ -70,9 +70,10 @@ type holder struct {
 
 // amounts is the part of a pod's record that can change.
 type amounts struct {
-	cpu, memory, gpu int64
-	flavor           string
-	ended            bool
+	cpu, memory int64
+	gpu         float64
+	flavor      string
+	ended       bool
 }
 
 var _ cache.ReflectorStore = (*Pods)(nil)
@@ -158,7 +159,7 @@ func (p *Pods) Idle(byPod map[PodName]float64) []history.Idle {
 	}
 	sums := map[history.Idle]float64{}
 	for _, h := range p.holding {
-		if idle := min(byPod[PodName{h.Namespace, h.name}], float64(h.GPU)); idle > 0 {
+		if idle := min(byPod[PodName{h.Namespace, h.name}], h.GPU); idle > 0 {
 			p.attribute(h, true)
 			sums[history.Idle{Namespace: h.Namespace, Queue: h.Queue, Submitter: h.Submitter}] += idle
 		}
@@ -262,7 +263,7 @@ func (p *Pods) observe(object any, deleted bool) {
 	h.requestedGPUs, h.claims = 0, claimsOf(pod, requests)
 	for name, quantity := range requests {
 		if isGPU(string(name)) {
-			h.requestedGPUs += quantity.Value()
+			h.requestedGPUs += float64(quantity.Value())
 		}
 	}
 	switch {

@@ -7,7 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -19,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
@@ -114,6 +117,24 @@ func TestIdleNotebookStaysStoppedUntilStarted(t *testing.T) {
 	}
 	if nb = r.settle(); nb.Status.Phase != v1alpha1.NotebookWaiting || r.pod() == nil {
 		t.Errorf("the Notebook did not start again: %+v", nb.Status)
+	}
+}
+
+func TestAProfileWithGPUMemoryClaimsAShare(t *testing.T) {
+	spec := v1alpha1.NotebookSpec{Profile: "shared"}
+	spec.Resources.Limits = corev1.ResourceList{"nvidia.com/gpu": resource.MustParse("2")}
+	r := newRig(t, interceptor.Funcs{}, spec)
+	r.Profiles = map[string]config.NotebookProfile{"shared": {NotebookSettings: v1alpha1.NotebookSettings{Image: "lab:1", GPUMemory: "10Gi"}}}
+	r.settle()
+	pod, template := r.pod().Spec, &resourcev1.ResourceClaimTemplate{}
+	if got := pod.Containers[0].Resources; len(got.Limits) != 0 || len(got.Claims) != 1 {
+		t.Fatalf("got %+v, want only a claim", got)
+	}
+	if err := r.Live.Get(t.Context(), client.ObjectKey{Namespace: "team", Name: *pod.ResourceClaims[0].ResourceClaimTemplateName}, template); err != nil {
+		t.Fatal(err)
+	}
+	if got := template.Spec.Spec.Devices.Requests[0].Exactly; got.Count != 2 || !got.Capacity.Requests["memory"].Equal(resource.MustParse("10Gi")) {
+		t.Errorf("got %+v, want 10Gi on each of 2 GPUs", got)
 	}
 }
 

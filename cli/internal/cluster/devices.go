@@ -63,11 +63,11 @@ func (d claimableDevices) share(n *corev1.Node, used corev1.ResourceList, name c
 		return share(n, used, name)
 	}
 	free, _ := resource.ParseQuantity(d[n.Name].Free[string(name)]) // missing if nothing is free
-	taken := total.Value() - free.Value()
+	taken := gpuNumber(total.AsApproximateFloat64() - free.AsApproximateFloat64())
 	if total.Value() >= sharedDevices {
-		return fmt.Sprintf("%d/shared", taken)
+		return taken + "/shared"
 	}
-	return fmt.Sprintf("%d/%d", taken, total.Value())
+	return fmt.Sprintf("%s/%d", taken, total.Value())
 }
 
 // sharedDevices is the threshold for recognizing shareable devices. The scheduler reports at least this amount for

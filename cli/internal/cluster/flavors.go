@@ -61,18 +61,20 @@ func flavorsTable(nodes map[string]explainv1.Node) *output.Table {
 // totalAndFree returns the allocatable and the free amount of the matching resources.
 func totalAndFree(nodes []explainv1.Node, matches func(name string) bool) []string {
 	var total, free float64
+	var u unit
 	for i := range nodes {
 		n := &nodes[i]
 		for name := range n.Allocatable {
 			if !matches(name) {
 				continue
 			}
+			u = unitOf(name)
 			if total += amountOf(n.Allocatable, name); n.State == explainv1.NodeReady {
 				free += max(amountOf(n.Free, name), 0)
 			}
 		}
 	}
-	return []string{unit{size: 1}.number(total), unit{size: 1}.number(free)}
+	return []string{u.number(total), u.number(free)}
 }
 
 // flavorUnits returns the resources in flavors that at least one queue uses or has a quota for.

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -63,12 +64,20 @@ func (u unit) format(amounts explainv1.Amounts) string {
 	return u.number(amountOf(amounts, u.name))
 }
 
-// number formats an amount with at most one decimal place. It returns "-" for zero.
+// number formats an amount with at most one decimal place, or three for GPUs. It returns "-" for zero.
 func (u unit) number(amount float64) string {
 	if amount == 0 {
 		return "-"
 	}
+	if strings.HasSuffix(u.noun, "GPU") {
+		return gpuNumber(amount)
+	}
 	return strings.TrimSuffix(strconv.FormatFloat(amount/u.size, 'f', 1, 64), ".0")
+}
+
+// gpuNumber formats a number of GPUs, in which shares count as thousandths.
+func gpuNumber(amount float64) string {
+	return strconv.FormatFloat(math.Round(amount*1000)/1000, 'f', -1, 64)
 }
 
 func amountOf(amounts explainv1.Amounts, name string) float64 {

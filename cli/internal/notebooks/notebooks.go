@@ -69,6 +69,7 @@ the same name exists, the new notebook uses it.`,
 	fs.StringVar(&w.CPU, "cpu", "", "CPU request, such as 2 or 500m")
 	fs.StringVar(&w.Memory, "memory", "", "memory request and limit, such as 8Gi")
 	fs.Int64Var(&w.GPUs, "gpus", 0, "number of GPUs")
+	fs.StringVar(&w.GPUMemory, "gpu-memory", "", "use only this much memory of each GPU, such as 10Gi (default: whole GPUs)")
 	fs.StringVar(&w.Queue, "queue", "", "queue that the notebook is charged to")
 	fs.StringVar(&w.HomeSize, "home-size", "", "size of the home volume, if a new one is created (default 10Gi)")
 	fs.StringArrayVar(&volumes, "volume", nil, "volume to mount, as pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH; "+

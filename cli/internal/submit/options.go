@@ -20,6 +20,7 @@ type submitOptions struct {
 	jobview.Options
 	after              []string
 	schedule, timeZone string
+	gpuMemory          string
 	replace            bool
 }
 
@@ -32,6 +33,7 @@ func (w *submitOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&w.MaxWait, "max-wait", "", "cancel the job if it has not started within this time, such as 10m")
 	cmd.Flags().StringVar(&w.InfrastructureRetries, "infrastructure-retries", "",
 		"number of times that pods may be evicted, preempted or lost with their nodes, such as 3")
+	cmd.Flags().StringVar(&w.gpuMemory, "gpu-memory", "", "use only this much memory of each GPU, such as 10Gi (default: whole GPUs)")
 	cmd.Flags().StringVar(&w.NotifyURL, "notify-url", "", "URL to notify when the job finishes; an administrator must allow the host")
 }
 

@@ -91,7 +91,11 @@ func (r rerun) create(ctx context.Context, conn *apiclient.Cluster, source *work
 		if err != nil {
 			return nil, err
 		}
-		return o, workload.Objects{Cluster: conn}.Create(ctx, kindOf(o), o, false)
+		objects := workload.Objects{Cluster: conn}
+		if err := request.ProvideGPUShares(ctx, objects, o, false); err != nil {
+			return nil, err
+		}
+		return o, objects.Create(ctx, kindOf(o), o, false)
 	}
 	var created struct {
 		ID                    types.UID

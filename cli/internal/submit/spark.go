@@ -84,7 +84,7 @@ local files are uploaded to the server. Without a login, the only local file tha
 func misplacedFlags(args []string) (warnings []string) {
 	for _, arg := range args {
 		switch flag, _, _ := strings.Cut(arg, "="); flag {
-		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait", "--schedule", "--time-zone", "--replace":
+		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait", "--schedule", "--time-zone", "--replace", "--gpu-memory":
 			warnings = append(warnings, flag+" is passed to the application; to pass it to muster, put it before the application")
 		}
 	}

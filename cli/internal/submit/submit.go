@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
+	"muster.sh/muster/internal/pod/gpushare"
 )
 
 // NewCommand returns the command "muster submit".
@@ -105,7 +106,7 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 	if s.wait && s.options.schedule != "" {
 		return errors.New(`--wait cannot be combined with --schedule, because a schedule never finishes: use "muster run --wait" afterwards`)
 	}
-	if err := s.options.apply(objects); err != nil {
+	if err := s.applyFlags(cmd, objects); err != nil {
 		return err
 	}
 	if s.dryRun {
@@ -141,6 +142,18 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 		return errors.Join(errs...)
 	}
 	return awaitAll(cmd.Context(), conn, out, objects)
+}
+
+// applyFlags applies the flags to the jobs, and prints a warning for each value that it corrects.
+func (s *submission) applyFlags(cmd *cobra.Command, objects []*unstructured.Unstructured) error {
+	for _, o := range objects {
+		notes, err := gpushare.Set(o, s.options.gpuMemory)
+		if err != nil {
+			return fmt.Errorf("--gpu-memory: %w", err)
+		}
+		s.warn(cmd, notes)
+	}
+	return s.options.apply(objects)
 }
 
 // blockingRunWarnings returns a warning if an updated schedule forbids concurrent runs and has an unfinished run.

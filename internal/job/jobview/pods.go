@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/gpushare"
 	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -125,9 +126,18 @@ func requestsOf(sets []PodSet) corev1.ResourceList {
 		spec := sets[i].Template.Spec
 		spec.InitContainers, spec.Containers = withDefaultRequests(spec.InitContainers), withDefaultRequests(spec.Containers)
 		pod := podclass.Admitted(&corev1.Pod{ObjectMeta: sets[i].Template.ObjectMeta, Spec: spec})
-		sum = addRequests(sum, sparkconf.PodRequests(&pod.Spec), sets[i].Count)
+		sum = addRequests(sum, podRequests(&pod.Spec), sets[i].Count)
 	}
 	return sum
+}
+
+// podRequests returns the requests of a pod, including the memory of its GPU shares.
+func podRequests(spec *corev1.PodSpec) corev1.ResourceList {
+	requests := sparkconf.PodRequests(spec)
+	for _, share := range gpushare.OfPod(spec) {
+		requests = share.AddTo(requests)
+	}
+	return requests
 }
 
 // withDefaultRequests returns the containers with each missing request set to the corresponding limit, as the API

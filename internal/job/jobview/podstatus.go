@@ -18,7 +18,6 @@ import (
 	"muster.sh/muster/internal/pod/imageerror"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podclass"
-	"muster.sh/muster/internal/spark/sparkconf"
 )
 
 // PodStatus is the part of a pod that matters for the status of the pod's workload. The struct is small, so that a
@@ -118,7 +117,7 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 		s.Class = class
 	}
 	if k.podSets == nil && !s.hasEnded() {
-		s.requests = sparkconf.PodRequests(&pod.Spec)
+		s.requests = podRequests(&pod.Spec)
 	}
 	s.inspectContainers(pod, k.Container(pod))
 	if s.Node == "" && s.Phase == corev1.PodPending {

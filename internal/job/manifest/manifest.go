@@ -23,6 +23,7 @@ import (
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
+	"muster.sh/muster/internal/pod/gpushare"
 )
 
 // Checker validates manifests against the type of their job kind.
@@ -42,11 +43,16 @@ func NewChecker() (*Checker, error) {
 
 // Check rejects unknown fields and values of the wrong type. Where the CRD accepts any field, as in Spark's pod
 // templates, an unknown field causes only a warning. Check first rewrites sizes such as 512m and durations such as 1d
-// in the job.
+// in the job, and converts GPU shares to resource claims.
 func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (warnings []string, err error) {
 	if warnings, err = normalizeUnits(job); err != nil {
 		return nil, WrapError(job, err)
 	}
+	notes, err := gpushare.Convert(job)
+	if err != nil {
+		return nil, WrapError(job, err)
+	}
+	warnings = append(warnings, notes...)
 	if !kind.HasGoType() { // The API server validates the other fields.
 		return warnings, WrapError(job, cmp.Or(CheckMetadata(job.Object), lenient.Check(job.Object, kind.Fields)))
 	}

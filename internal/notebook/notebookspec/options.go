@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/pod/gpushare"
 )
 
 // Options holds the options for a Notebook. Unset options default to the profile's settings.
@@ -22,6 +23,7 @@ type Options struct {
 	CPU         string `json:"cpu,omitempty" example:"2" doc:"The CPU request of the notebook."`
 	Memory      string `json:"memory,omitempty" example:"8Gi" doc:"The memory request and limit of the notebook."`
 	GPUs        int64  `json:"gpus,omitempty" minimum:"0" doc:"The number of GPUs for the notebook."`
+	GPUMemory   string `json:"gpuMemory,omitempty" example:"10Gi" doc:"The memory that the notebook may use on each GPU. Other pods can share these GPUs."`
 	Queue       string `json:"queue,omitempty" doc:"The queue that the notebook is charged to."`
 	HomeSize    string `json:"homeSize,omitempty" example:"10Gi" doc:"The size of the home volume. Applies only when the volume is created."`
 	IdleTimeout string `json:"idleTimeout,omitempty" example:"2h" doc:"How long the notebook may be idle before it is stopped. 0s disables the timeout."`
@@ -66,6 +68,15 @@ func (w *Options) Normalize() (notes []string, err error) {
 			*field.text, notes = size.String(), append(notes, field.name+": "+note)
 		}
 	}
+	if w.GPUMemory != "" {
+		share, note, err := gpushare.Parse(w.GPUMemory, w.GPUs)
+		if err != nil {
+			return nil, fmt.Errorf("gpuMemory: %w", err)
+		}
+		if w.GPUMemory = share.Memory().String(); note != "" {
+			notes = append(notes, "gpuMemory: "+note)
+		}
+	}
 	w.IdleTimeout = timespan.Normalize(w.IdleTimeout)
 	return notes, nil
 }
@@ -100,6 +111,7 @@ func (w *Options) Set(spec *v1alpha1.NotebookSpec) (notes []string, err error) {
 			spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: name})
 		}
 	}
+	spec.GPUMemory = cmp.Or(w.GPUMemory, spec.GPUMemory)
 	spec.SharedMemorySize = cmp.Or(w.SharedMemorySize, spec.SharedMemorySize)
 	if err := w.setSources(spec); err != nil {
 		return nil, err

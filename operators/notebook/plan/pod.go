@@ -64,6 +64,9 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 		},
 	}
 	addVolumes(&pod.Spec, s)
+	if share, ok := GPUShare(s); ok {
+		share.Claim(&pod.Spec)
+	}
 	if s.Queue != "" {
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}

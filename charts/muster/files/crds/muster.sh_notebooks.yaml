@@ -270,6 +270,12 @@ spec:
                       x-kubernetes-map-type: atomic
                   type: object
                 type: array
+              gpuMemory:
+                description: |-
+                  GPUMemory is the memory that the Notebook may use on each of its GPUs, such as 10Gi. Other pods can share these
+                  GPUs. The number of GPUs is nvidia.com/gpu in resources, or 1. By default, a Notebook gets whole GPUs.
+                maxLength: 64
+                type: string
               home:
                 description: Home configures the volume for the user's home directory.
                 properties:

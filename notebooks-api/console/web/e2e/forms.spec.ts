@@ -143,3 +143,11 @@ test('a limit is raised to a larger request', () => {
     expect(get(edit(manifestOf(container, { [limit]: '2Gi' }), { 'Memory per pod': request }), pathOf(limit))).toBe(want)
   }
 })
+
+test('the GPU share of a clone can be changed and removed, and fractions of GPUs are not rounded', () => {
+  const clone = manifestOf(container, { 'spec template spec containers 0 resources limits muster.sh/memory-per-gpu': '10Gi' })
+  expect(shown(clone, 'GPU memory')).toBe('10Gi')
+  expect(shown(edit(clone, { 'GPU memory': '5Gi' }), 'GPU memory')).toBe('5Gi')
+  expect(edit(clone, { 'GPU memory': '' })).toEqual(container)
+  expect(describeAmounts({ 'nvidia.com/gpu': '250m', 'muster.sh/gpu-memory': '10Gi' })).toBe('0.25 GPUs, 10 GiB of GPU memory')
+})

@@ -36,6 +36,13 @@ export interface Resource {
 // for the fraction 0.25.
 const formatNumber = (n: number) => Number((n % 1 === 0.25 ? n - 0.05 : n).toFixed(1)).toLocaleString('en').replaceAll(',', ' ')
 
+// formatGPUs keeps three decimal places, because shares count as thousandths of a GPU.
+export const formatGPUs = (n: number) => Number(n.toFixed(3)).toLocaleString('en').replaceAll(',', ' ')
+
+// memoryPerGPU requests a GPU share in a manifest, and gpuMemory is the total memory of the shares in a status.
+export const memoryPerGPU = 'muster.sh/memory-per-gpu'
+export const gpuMemory = 'muster.sh/gpu-memory'
+
 // The resources of lent capacity, in millicores and bytes.
 export const lentCPU = 'muster.sh/lent-millicpu'
 export const lentMemory = 'muster.sh/lent-memory'
@@ -46,7 +53,8 @@ export const isLent = (key: string) => key === lentCPU || key === lentMemory
 export const hasFlavor = (key: string) => key.includes('@')
 
 const known: Resource[] = [
-  { key: 'nvidia.com/gpu', name: 'GPUs', show: formatNumber },
+  { key: 'nvidia.com/gpu', name: 'GPUs', show: formatGPUs },
+  { key: gpuMemory, name: 'GiB of GPU memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: 'cpu', name: 'CPUs', show: formatNumber },
   { key: 'memory', name: 'GiB of memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: lentCPU, name: 'lent CPUs', show: (n) => formatNumber(n / 1000) },

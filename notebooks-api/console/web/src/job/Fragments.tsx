@@ -4,7 +4,7 @@ import { Link } from 'react-router'
 import type { Gang } from '../api/client'
 import { type Machine, allNodes } from '../nodes/nodes'
 import { Cells } from '../ui/Cell'
-import { amount, isLent, resourcesIn } from '../format/amounts'
+import { amount, formatGPUs, isLent, resourcesIn } from '../format/amounts'
 import { count } from '../format/text'
 
 const maxNodes = 24
@@ -20,7 +20,7 @@ export function Fragments({ gang }: { gang: Gang }) {
   const free = (machine: Machine) => (lent ? amount(machine.node.free?.[lent.key]) : needsGPUs ? machine.freeGPUs : machine.freeCPUs)
   const share = (machine: Machine) => lent
     ? `${lent.show(free(machine))} of ${lent.show(amount(machine.node.allocatable[lent.key]))}`
-    : `${Math.floor(free(machine))} of ${needsGPUs ? machine.gpus : machine.cpus}`
+    : needsGPUs ? `${formatGPUs(machine.freeGPUs)} of ${machine.gpus}` : `${Math.floor(machine.freeCPUs)} of ${machine.cpus}`
   const shown = machines
     .filter((machine) => reservedPods.has(machine.name) || (machine.state === 'Ready' && free(machine) > 0))
     .sort((a, b) => Number(reservedPods.has(b.name)) - Number(reservedPods.has(a.name)) || free(b) - free(a) || a.name.localeCompare(b.name, 'en', { numeric: true }))
@@ -36,7 +36,7 @@ export function Fragments({ gang }: { gang: Gang }) {
           <li key={machine.name} className={reservedPods.has(machine.name) ? 'reserved' : ''}>
             <Link className="nd" to={`/nodes?node=${encodeURIComponent(machine.name)}`}>
               <span className="nm">{machine.name}</span>
-              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', machine.usedGPUs], ['free', machine.freeGPUs]]} /> : <span>{share(machine)} free</span>}
+              {needsGPUs && machine.gpus <= 16 ? <Cells of={[['by', Math.ceil(machine.usedGPUs)], ['free', Math.floor(machine.freeGPUs)]]} /> : <span>{share(machine)} free</span>}
               {reservedPods.has(machine.name) && <span className="has">will run {count(reservedPods.get(machine.name) ?? 0, 'pod')}</span>}
             </Link>
           </li>

@@ -2,7 +2,7 @@ import { Link } from 'react-router'
 
 import type { Job } from '../api/client'
 import { Cell, type Mark } from '../ui/Cell'
-import { amount, lentCPU } from '../format/amounts'
+import { amount, gpuMemory, lentCPU } from '../format/amounts'
 import { firstSentence, kindName } from '../format/text'
 import { formatDuration, formatMessage, formatTime, shortUserName } from '../format/time'
 import { isStuck } from './groups'
@@ -36,7 +36,7 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
       <td className="x y q">{kindName(job.kind)}</td>
       <td className="x y user" title={job.user}>{shortUserName(job.user ?? '')}</td>
       <td className="n x">{requestedCPUs(job)}</td>
-      <td className="n x">{requested(job, 'nvidia.com/gpu')}</td>
+      <td className="n x">{requestedGPUs(job)}</td>
       <td className="wide" {...(typeof status === 'string' && { title: status })}>{status}</td>
       <td className="n x y q">{job.created && formatTime(new Date(job.created), now)}</td>
       <td className="n x q">{job.started && job.state !== 'Queued' && formatTime(new Date(job.started), now)}</td>
@@ -51,6 +51,11 @@ export function JobRow({ job, now, current, selection, index, measure }: Props) 
 function requestedCPUs(job: Job): string {
   const lent = requested(job, lentCPU, 1000)
   return [requested(job, 'cpu'), lent && `${lent} lent`].filter(Boolean).join(' + ')
+}
+
+function requestedGPUs(job: Job): string {
+  const shares = requested(job, gpuMemory, 2 ** 30)
+  return [requested(job, 'nvidia.com/gpu'), shares && `${shares} GiB`].filter(Boolean).join(' + ')
 }
 
 function requested(job: Job, resource: string, unit = 1): string {

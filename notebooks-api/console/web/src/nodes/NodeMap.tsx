@@ -3,7 +3,7 @@ import { memo, useLayoutEffect, useMemo, useRef, useState } from 'react'
 
 import { Cell, type Mark } from '../ui/Cell'
 import { count } from '../format/text'
-import { type Machine, type Pool, poolsOf, totalOf } from './nodes'
+import { type Machine, type Pool, poolsOf, freeGPUsOf, totalOf } from './nodes'
 
 interface Props {
   machines: Machine[]
@@ -62,7 +62,7 @@ function linesOf(pools: Pool[], width: number): Line[] {
 
 function Head({ pool: { name, machines } }: { pool: Pool }) {
   const sum = (of: (machine: Machine) => number) => totalOf(machines, of)
-  const freeText = name ? `${sum((m) => m.freeGPUs)} of ${sum((m) => m.gpus)} GPUs free` : `${sum((m) => m.freeCPUs)} of ${sum((m) => m.cpus)} CPUs free`
+  const freeText = name ? `${freeGPUsOf(machines)} of ${sum((m) => m.gpus)} GPUs free` : `${sum((m) => m.freeCPUs)} of ${sum((m) => m.cpus)} CPUs free`
   return <div className="head"><h2>{name || 'No GPUs'}</h2><span className="q">{count(machines.length, 'node')}, {freeText}</span></div>
 }
 
@@ -84,8 +84,10 @@ const Tile = memo(function Tile({ machine, holder, selected, choose }: { machine
 })
 
 // cellsOf returns one mark per GPU of a node, in this order: used by the selected workload, used by others, free, unusable.
+// A part of a GPU counts as a used GPU.
 export function cellsOf({ gpus, freeGPUs, usedGPUs, unhealthyGPUs, held }: Machine, holder: string): Mark[] {
-  const selectedUsage = held.find(({ id }) => id !== '' && id === holder)?.gpus ?? 0
-  const marks: [Mark, number][] = [['has', selectedUsage], ['by', usedGPUs - selectedUsage], ['free', freeGPUs], ['error', unhealthyGPUs + gpus - usedGPUs - freeGPUs]]
+  const selectedUsage = Math.ceil(held.find(({ id }) => id !== '' && id === holder)?.gpus ?? 0)
+  const [used, free] = [Math.ceil(usedGPUs), Math.floor(freeGPUs)]
+  const marks: [Mark, number][] = [['has', selectedUsage], ['by', used - selectedUsage], ['free', free], ['error', unhealthyGPUs + gpus - used - free]]
   return marks.flatMap(([mark, n]) => Array.from({ length: Math.max(0, Math.round(n)) }, () => mark))
 }

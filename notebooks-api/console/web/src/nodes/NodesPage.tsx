@@ -8,7 +8,7 @@ import { Terminal } from '../ui/Terminal'
 import { amount, describeAmounts, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
 import { count, list } from '../format/text'
 import { NodeMap, cellsOf } from './NodeMap'
-import { type Held, type Machine, allNodes, holdersOf, totalOf } from './nodes'
+import { type Held, type Machine, allNodes, holdersOf, freeGPUsOf, totalOf } from './nodes'
 
 const maxHolders = 14
 
@@ -58,7 +58,7 @@ function summary(machines: Machine[]): string {
   const sum = (of: (machine: Machine) => number) => totalOf(machines, of)
   if (machines.some(({ gpus }) => gpus > 0)) {
     const fullyFree = machines.filter(({ gpus, freeGPUs }) => gpus > 0 && freeGPUs === gpus).length
-    return `${sum((m) => m.freeGPUs)} of ${sum((m) => m.gpus)} GPUs are free, and ${fullyFree === 0 ? 'no node has' : count(fullyFree, 'node has', 'nodes have')} all GPUs free.`
+    return `${freeGPUsOf(machines)} of ${sum((m) => m.gpus)} GPUs are free, and ${fullyFree === 0 ? 'no node has' : count(fullyFree, 'node has', 'nodes have')} all GPUs free.`
   }
   return `${sum((m) => m.freeCPUs)} of ${sum((m) => m.cpus)} CPUs are free.`
 }

@@ -1,7 +1,7 @@
 import { queryOptions } from '@tanstack/react-query'
 
 import { type Node, api, dataOf } from '../api/client'
-import { amount, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
+import { amount, formatGPUs, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
 
 export const gpuKey = (amounts: Record<string, string> | undefined) => Object.keys(amounts ?? {}).find((key) => key.endsWith('/gpu'))
 
@@ -125,6 +125,9 @@ export function poolsOf(machines: Machine[]): Pool[] {
 export function holdersOf(machines: Machine[]): Held[] {
   return sumByHolder(machines.flatMap(({ held }) => held)).sort((a, b) => b.gpus - a.gpus || b.cpus - a.cpus || b.lentMilliCPUs - a.lentMilliCPUs)
 }
+
+// freeGPUsOf returns the formatted number of free GPUs, including the free parts of shared GPUs.
+export const freeGPUsOf = (machines: Machine[]) => formatGPUs(machines.reduce((all, { freeGPUs }) => all + freeGPUs, 0))
 
 // totalOf sums an amount over nodes. It rounds to one decimal, like the other amounts.
 export function totalOf(machines: Machine[], of: (machine: Machine) => number): number {

@@ -1,4 +1,4 @@
-import { amount, kubernetesSize } from '../format/amounts'
+import { amount, kubernetesSize, memoryPerGPU } from '../format/amounts'
 import { escapeDollars, unescapeDollars } from '../format/command'
 import { type FormField, checkFileNames, checks, fileName, hasReference, isOneLine, splitLines, textField } from './fields'
 import { type Manifest, type Path, listAt, set, textAt } from './manifest'
@@ -89,6 +89,7 @@ export function resourceFields(c: Container, unit: string): FormField[] {
     resourceField(c, `CPUs per ${unit}`, 'cpu', checks.cpu),
     resourceField(c, `Memory per ${unit}`, 'memory', checks.memory),
     resourceField(c, `GPUs per ${unit}`, 'nvidia.com/gpu', checks.countOrZero),
+    { ...resourceField(c, 'GPU memory', memoryPerGPU, checks.memory), hint: 'On each GPU, such as 10Gi. Leave empty for whole GPUs.' },
   ]
 }
 

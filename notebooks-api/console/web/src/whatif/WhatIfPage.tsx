@@ -14,7 +14,7 @@ import { FlavorsInput } from './FlavorsInput'
 import { shortTime, startTimeOf, summarizeForecast } from './forecast'
 import { type Question, fetchForecast, shapes } from './question'
 
-const defaultQuestion: Question = { workers: 10, gpus: 0, cpus: 4, memory: 16, queue: '', namespace: '', flavors: '' }
+const defaultQuestion: Question = { workers: 10, gpus: 0, gpuMemory: 0, cpus: 4, memory: 16, queue: '', namespace: '', flavors: '' }
 
 // WhatIfPage estimates when a hypothetical job would start. The inputs are stored in the URL.
 export default function WhatIfPage() {
@@ -60,8 +60,8 @@ function Estimate({ namespaces, home }: { namespaces: string[]; home: string }) 
 }
 
 // argumentsOf returns the arguments that ask the same question in a terminal.
-function argumentsOf({ workers, gpus, cpus, memory, queue, namespace, flavors }: Question): Argument[] {
-  return [[workers], ['--gpus', gpus || ''], ['--cpus', cpus], ['--memory', `${memory}Gi`], ['--flavors', flavors], ['--queue', queue], ['--namespace', namespace]]
+function argumentsOf({ workers, gpus, gpuMemory, cpus, memory, queue, namespace, flavors }: Question): Argument[] {
+  return [[workers], ['--gpus', gpus || ''], ['--gpu-memory', gpus && gpuMemory ? `${gpuMemory}Gi` : ''], ['--cpus', cpus], ['--memory', `${memory}Gi`], ['--flavors', flavors], ['--queue', queue], ['--namespace', namespace]]
 }
 
 // useQuestion reads the question from the URL. It ignores a namespace or queue that the user may not use.
@@ -75,7 +75,7 @@ function useQuestion(namespaces: string[], home: string): [Question, (question: 
   const { loaded, queues } = usePermissions(namespace)
   const queue = query.get('queue') ?? ''
   const question: Question = {
-    workers: Math.max(1, Math.round(number('workers'))), gpus: Math.round(number('gpus')), cpus: number('cpus'), memory: number('memory'),
+    workers: Math.max(1, Math.round(number('workers'))), gpus: Math.round(number('gpus')), gpuMemory: number('gpuMemory'), cpus: number('cpus'), memory: number('memory'),
     queue: !loaded || queues.includes(queue) ? queue : '', namespace, flavors: query.get('flavors') ?? '',
   }
   return [question, (next) => set(Object.entries(next).map(([key, value]) => [key, String(value)] as [string, string]), { replace: true })]
@@ -88,7 +88,14 @@ function QuestionForm({ question, namespaces, change }: { question: Question; na
   )
   return (
     <form className="ask" aria-label="Job to estimate" onSubmit={(event) => event.preventDefault()}>
-      When would {number('workers', 'Number of workers', 1)} workers start, each with {number('gpus', 'GPUs per worker', 0)} GPUs, {number('cpus', 'CPUs per worker', 0)} CPUs
+      When would {number('workers', 'Number of workers', 1)} workers start, each with {number('gpus', 'GPUs per worker', 0)} GPUs
+      {question.gpus > 0 && (
+        <>
+          {' ('}
+          <input type="number" aria-label="GiB on each GPU" placeholder="all" min={0} max={1024} step="any" defaultValue={question.gpuMemory || ''} onChange={(event) => change({ ...question, gpuMemory: event.target.valueAsNumber || 0 })} />
+          {' GiB of each)'}
+        </>
+      )}, {number('cpus', 'CPUs per worker', 0)} CPUs
       and {number('memory', 'GiB of memory per worker', 0)} GiB, in namespace{' '}
       <select aria-label="Namespace" value={question.namespace} onChange={(event) => change({ ...question, namespace: event.target.value })}>
         {namespaces.map((name) => <option key={name}>{name}</option>)}

@@ -1,9 +1,12 @@
 import { type Forecast, api, dataOf } from '../api/client'
+import { memoryPerGPU } from '../format/amounts'
 
 // Question describes a hypothetical gang.
 export interface Question {
   workers: number
   gpus: number
+  // gpuMemory is the GiB on each GPU, or 0 for whole GPUs.
+  gpuMemory: number
   cpus: number
   memory: number
   queue: string
@@ -14,7 +17,8 @@ export interface Question {
 
 // fetchForecast submits the job as a dry run and returns its start estimate. Nothing is created.
 export async function fetchForecast(q: Question, signal: AbortSignal): Promise<Forecast | undefined> {
-  const amounts = { cpu: String(q.cpus), memory: `${q.memory}Gi`, ...(q.gpus > 0 && { 'nvidia.com/gpu': String(q.gpus) }) }
+  const share = q.gpuMemory > 0 && { [memoryPerGPU]: `${q.gpuMemory}Gi` }
+  const amounts = { cpu: String(q.cpus), memory: `${q.memory}Gi`, ...(q.gpus > 0 && { 'nvidia.com/gpu': String(q.gpus), ...share }) }
   const annotations = { 'muster.sh/gang-members': String(q.workers), ...(q.flavors && { 'muster.sh/flavors': q.flavors }) }
   const job = {
     apiVersion: 'batch/v1',
