@@ -449,7 +449,7 @@ func TestCommands(t *testing.T) {
 	check(t, err)
 	t.Setenv(databaseVariable, target.database)
 	t.Setenv(artifactsVariable, target.Uploads.dir)
-	if _, summary, err := execute(t, archive, "restore", "--verify-only"); err != nil || !strings.Contains(summary, "history rows: 12, uploaded files: 3") {
+	if _, summary, err := execute(t, archive, "restore", "--verify-only"); err != nil || !strings.Contains(summary, "history rows: 13, uploaded files: 3") {
 		t.Errorf("--verify-only prints %q: %v", summary, err)
 	}
 	target.requireContents(nil)

@@ -510,6 +510,9 @@ type Members struct {
 	// Template is the pod template, as in a Job. Kubernetes defaults are applied, but LimitRanges and admission
 	// webhooks are not.
 	Template corev1.PodTemplateSpec `json:"template"`
+	// GPUMemory is an amount such as 10Gi. If it is set, each pod claims that much memory on each GPU that the template
+	// requests as nvidia.com/gpu, or on one GPU if the template requests none.
+	GPUMemory string `json:"gpuMemory,omitempty"`
 }
 
 // Foretold is the response to POST /v1/whatif: the predicted outcome for a hypothetical gang.

@@ -22,15 +22,16 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/pod/gpushare"
 )
 
 // whatIfOptions describes a hypothetical gang.
 type whatIfOptions struct {
-	workers                       int
-	gpus                          int64
-	cpus, memory, flavors         string
-	queue, inPlaceOf, gpuResource string
-	lent                          bool
+	workers                          int
+	gpus                             int64
+	cpus, memory, gpuMemory, flavors string
+	queue, inPlaceOf, gpuResource    string
+	lent                             bool
 }
 
 // NewWhatIfCommand returns the command "muster whatif".
@@ -66,6 +67,7 @@ its position in the queue.`,
 	a.AddFlags(cmd)
 	f := cmd.Flags()
 	f.Int64Var(&s.gpus, "gpus", 0, "number of GPUs for each worker")
+	f.StringVar(&s.gpuMemory, "gpu-memory", "", "use only this much memory of each GPU, such as 10Gi (default: whole GPUs)")
 	f.StringVar(&s.gpuResource, "gpu-resource", workload.GPUResource, "resource name of the GPUs")
 	f.StringVar(&s.cpus, "cpus", "1", "number of CPUs for each worker, such as 4 or 500m")
 	f.StringVar(&s.memory, "memory", "1Gi", "amount of memory for each worker")
@@ -95,10 +97,30 @@ func (s *whatIfOptions) requests(cmd *cobra.Command) (corev1.ResourceList, error
 	if s.gpus < 0 {
 		return nil, fmt.Errorf("--gpus: invalid value %d: must not be negative", s.gpus)
 	}
+	if err := s.normalizeGPUShare(cmd); err != nil {
+		return nil, fmt.Errorf("--gpu-memory: %w", err)
+	}
 	if s.gpus > 0 {
 		all[corev1.ResourceName(s.gpuResource)] = *resource.NewQuantity(s.gpus, resource.DecimalSI)
 	}
 	return all, nil
+}
+
+// normalizeGPUShare validates --gpu-memory, and rewrites it as a Kubernetes quantity.
+func (s *whatIfOptions) normalizeGPUShare(cmd *cobra.Command) error {
+	if s.gpuMemory == "" {
+		return nil
+	}
+	if s.gpuResource != gpushare.GPU {
+		return fmt.Errorf("only %s can be shared: omit --gpu-resource", gpushare.GPU)
+	}
+	share, note, err := gpushare.Parse(s.gpuMemory, s.gpus)
+	if err != nil {
+		return err
+	}
+	output.PrintNotes(cmd, note)
+	s.gpus, s.gpuMemory = share.Count, share.Memory().String()
+	return nil
 }
 
 // forecast is the result of a what-if query, with the number of nodes on which the workers would start.
@@ -143,7 +165,7 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	if remote != nil {
 		return forecastFromServer(cmd.Context(), remote, a.Caller, s, namespace, pod)
 	}
-	query.Members = []explainv1.Members{{Role: "worker", Count: s.workers, Template: pod}}
+	query.Members = []explainv1.Members{{Role: "worker", Count: s.workers, Template: pod, GPUMemory: s.gpuMemory}}
 	client, err := a.Client()
 	if err != nil {
 		return nil, err
@@ -174,6 +196,9 @@ func forecastFromServer(
 		metav1.SetMetaDataLabel(&job.Spec.Template.ObjectMeta, v1alpha1.QueueLabel, options.queue)
 	}
 	query := url.Values{"dryRun": {"All"}}
+	if options.gpuMemory != "" {
+		query.Set("gpuMemory", options.gpuMemory)
+	}
 	if options.inPlaceOf != "" {
 		_, j, _, err := workload.Open(ctx, c, options.inPlaceOf)
 		if err != nil {

@@ -5,7 +5,9 @@
 package gpushare
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -143,4 +145,31 @@ func (s Share) Claim(spec *corev1.PodSpec) {
 	spec.Containers[0].Resources = *r
 	spec.ResourceClaims = append(slices.Clip(spec.ResourceClaims),
 		corev1.PodResourceClaim{Name: claimName, ResourceClaimTemplateName: new(s.TemplateName())})
+}
+
+// Unclaim is the inverse of Claim, for a what-if query, where the ResourceClaimTemplate may not exist. It replaces a pod's
+// share with a request for its number of GPUs, and returns the memory on each GPU, or "" if the pod has no share.
+func Unclaim(spec *corev1.PodSpec) (memory string, err error) {
+	shares := OfPod(spec)
+	if len(shares) == 0 || len(spec.Containers) == 0 {
+		return "", nil
+	}
+	name := slices.Sorted(maps.Keys(shares))[0]
+	*spec = *spec.DeepCopy()
+	spec.ResourceClaims = slices.DeleteFunc(spec.ResourceClaims, func(c corev1.PodResourceClaim) bool { return c.Name == name })
+	for _, list := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
+		for i := range list {
+			r := &list[i].Resources
+			if whole := r.Limits[GPU]; len(shares) > 1 || !whole.IsZero() {
+				return "", errors.New("no estimate is available for pods that have a GPU share and another GPU request")
+			}
+			r.Claims = slices.DeleteFunc(r.Claims, func(c corev1.ResourceClaim) bool { return c.Name == name })
+		}
+	}
+	r := &spec.Containers[0].Resources
+	if r.Limits == nil {
+		r.Limits = corev1.ResourceList{}
+	}
+	r.Limits[GPU] = *resource.NewQuantity(shares[name].Count, resource.DecimalSI)
+	return shares[name].Memory().String(), nil
 }

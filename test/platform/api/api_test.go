@@ -108,6 +108,7 @@ func TestJobsOverHTTP(t *testing.T) {
 	t.Run("no route exposes another tenant's jobs", s.separates)
 	t.Run("responses match the OpenAPI description", s.answersAsDescribed)
 	t.Run("a cancelled run that blocks its CronJob ends", s.endsCancelledRuns)
+	t.Run("jobs with the same GPU share use one template", s.sharesGPUs)
 	s.RequireNoFault(t, 0)
 }
 

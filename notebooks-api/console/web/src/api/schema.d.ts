@@ -2285,6 +2285,11 @@ export interface components {
              */
             executors?: number;
             /**
+             * @description The memory that the notebook may use on each GPU. Other pods can share these GPUs.
+             * @example 10Gi
+             */
+            gpuMemory?: string;
+            /**
              * Format: int64
              * @description The number of GPUs for the notebook.
              */
@@ -2625,7 +2630,7 @@ export interface components {
             reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
             /** @description The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission. */
             replaced?: string;
-            /** @description The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist. */
+            /** @description The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist. muster.sh/gpu-memory is the total memory of GPU shares. */
             requests?: {
                 [key: string]: string;
             };
@@ -3308,6 +3313,11 @@ export interface components {
              * @description The number of executors for each Spark session. They are scheduled together as a gang.
              */
             executors?: number;
+            /**
+             * @description The memory that the notebook may use on each GPU. Other pods can share these GPUs.
+             * @example 10Gi
+             */
+            gpuMemory?: string;
             /**
              * Format: int64
              * @description The number of GPUs for the notebook.
@@ -8055,6 +8065,8 @@ export interface operations {
                 schedule?: string;
                 /** @description The time zone of the schedule. Defaults to UTC. */
                 timeZone?: string;
+                /** @description Use only this much memory of each GPU that the job requests, so that other pods can share the GPU. Defaults to whole GPUs. */
+                gpuMemory?: string;
                 /** @description If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced. */
                 replace?: boolean;
             };
