@@ -46,6 +46,8 @@ func unitOf(name string) unit {
 		return unit{name, "CPU", "CPUs", 1}
 	case name == "memory":
 		return unit{name, "memory", "GiB of memory", gib}
+	case name == "memory.deviceclass/gpu.nvidia.com":
+		return unit{name, "GPU memory", "GiB of GPU memory", gib}
 	case name == "ephemeral-storage":
 		return unit{name, "ephemeral storage", "GiB of ephemeral storage", gib}
 	case strings.HasPrefix(name, "hugepages-"):

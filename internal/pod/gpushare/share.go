@@ -40,7 +40,7 @@ const (
 type Share struct{ Count, MiB int64 }
 
 // Parse returns the share with the given memory on each of count GPUs. A count of zero means one GPU. The memory is
-// rounded up to whole MiB. The note tells the user about a corrected unit or about rounding.
+// rounded up to whole MiB. The note describes a corrected unit or the rounding.
 func Parse(memory string, count int64) (s Share, note string, err error) {
 	if count < 0 || count > maxCount {
 		return s, "", fmt.Errorf("invalid number of GPUs %d: a share can use 1 to %d GPUs", count, maxCount)

@@ -57,6 +57,7 @@ const known: Resource[] = [
   { key: gpuMemory, name: 'GiB of GPU memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: 'cpu', name: 'CPUs', show: formatNumber },
   { key: 'memory', name: 'GiB of memory', show: (n) => formatNumber(n / 2 ** 30) },
+  { key: 'memory.deviceclass/gpu.nvidia.com', name: 'GiB of GPU memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: lentCPU, name: 'lent CPUs', show: (n) => formatNumber(n / 1000) },
   { key: lentMemory, name: 'GiB of lent memory', show: (n) => formatNumber(n / 2 ** 30) },
   { key: 'ephemeral-storage', name: 'GiB of storage', show: (n) => formatNumber(n / 2 ** 30) },
