@@ -15,6 +15,8 @@ import (
 // virtual functions pods can request.
 type GPUs struct {
 	Number int
+	// Shares advertises the GPUs through DRA, with shares by memory.
+	Shares bool
 	// MIG lists the MIG profiles into which each GPU is partitioned, such as 3g.20gb,2g.10gb. The partitions are
 	// advertised under these names. An empty list disables MIG.
 	MIG string
@@ -67,10 +69,11 @@ func (c *Config) daemons() []inside.Daemon {
 		{Name: "muster-node-gpus", Args: []string{
 			inside.Binary, "muster-node", "gpus", "--program", nvmlBinary, "--root", "/", "--file", gpuFile,
 			"--mock-gpus", fmt.Sprint(c.GPUs.Number), "--mock-faults", filepath.Join(inside.LogDir, faultsFile),
-			"--mock-mig", c.GPUs.MIG, "--node-name", c.Name,
+			"--mock-mig", c.GPUs.MIG, "--node-name", c.Name, fmt.Sprint("--pod-memory=", c.GPUs.Shares),
 		}},
 		{Name: "muster-node", Args: []string{
 			inside.Binary, "muster-node", "run", "--node-name", c.Name, "--root", root, "--gpus", gpuFile, "--mig-strategy=mixed",
+			fmt.Sprint("--dra=", c.GPUs.Shares), fmt.Sprint("--gpu-shares=", c.GPUs.Shares),
 			"--dra-vfs", "--vfs", inside.ConfigDir, "--networks", networks.Socket, "--multus", "/var/run/k8s.cni.cncf.io/devinfo/dp",
 			"--kubeconfig", inConfig(nodeKubeconfig), "--logging-format", "text",
 		}},
