@@ -453,7 +453,7 @@ func TestCommands(t *testing.T) {
 		t.Errorf("--verify-only prints %q: %v", summary, err)
 	}
 	target.requireContents(nil)
-	for part, want := range map[string]string{"history": "rows: 12, uploaded files: 0", "uploads": "rows: 0, uploaded files: 3"} {
+	for part, want := range map[string]string{"history": "rows: 13, uploaded files: 0", "uploads": "rows: 0, uploaded files: 3"} {
 		if _, summary, err := execute(t, archive, "restore", "--only="+part); err != nil || !strings.Contains(summary, want) {
 			t.Errorf("--only=%s prints %q: %v", part, summary, err)
 		}

@@ -27,6 +27,9 @@ type unit struct {
 
 const gib = 1 << 30
 
+// gpuMemory is the scheduler's resource name for the memory of shared GPUs.
+const gpuMemory = "memory.deviceclass/gpu.nvidia.com"
+
 // The units of lent capacity.
 var (
 	lentCPU    = unit{string(v1alpha1.ResourceLentMilliCPU), "lent CPU", "lent CPUs", 1000}
@@ -46,7 +49,7 @@ func unitOf(name string) unit {
 		return unit{name, "CPU", "CPUs", 1}
 	case name == "memory":
 		return unit{name, "memory", "GiB of memory", gib}
-	case name == "memory.deviceclass/gpu.nvidia.com":
+	case name == gpuMemory:
 		return unit{name, "GPU memory", "GiB of GPU memory", gib}
 	case name == "ephemeral-storage":
 		return unit{name, "ephemeral storage", "GiB of ephemeral storage", gib}
@@ -119,7 +122,7 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	scarcest, most := "cpu", 0.0
 	for _, name := range names {
 		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most &&
-			!strings.Contains(name, "@") {
+			!strings.Contains(name, "@") && name != gpuMemory {
 			scarcest, most = name, part
 		}
 	}

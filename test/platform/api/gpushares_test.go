@@ -21,7 +21,7 @@ func (s *fixture) sharesGPUs(t *testing.T) {
 	type sharedJob struct {
 		ID       string
 		Requests map[string]string
-		Forecast struct{ Start string }
+		Forecast struct{ Start, Unknown string }
 	}
 	submit := func(path string, body []byte, status, wantTemplates int) sharedJob {
 		t.Helper()
