@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -65,9 +63,9 @@ func (d claimableDevices) share(n *corev1.Node, used corev1.ResourceList, name c
 		return share(n, used, name)
 	}
 	free, _ := resource.ParseQuantity(d[n.Name].Free[string(name)]) // missing if nothing is free
-	taken := strconv.FormatFloat(math.Round(100*(total.AsApproximateFloat64()-free.AsApproximateFloat64()))/100, 'f', -1, 64)
+	taken := gpuNumber(total.AsApproximateFloat64() - free.AsApproximateFloat64())
 	if total.Value() >= sharedDevices {
-		return fmt.Sprintf("%s/shared", taken)
+		return taken + "/shared"
 	}
 	return fmt.Sprintf("%s/%d", taken, total.Value())
 }

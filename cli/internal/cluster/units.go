@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +27,9 @@ type unit struct {
 
 const gib = 1 << 30
 
+// gpuMemory is the scheduler's resource name for the memory of shared GPUs.
+const gpuMemory = "memory.deviceclass/gpu.nvidia.com"
+
 // The units of lent capacity.
 var (
 	lentCPU    = unit{string(v1alpha1.ResourceLentMilliCPU), "lent CPU", "lent CPUs", 1000}
@@ -45,6 +49,8 @@ func unitOf(name string) unit {
 		return unit{name, "CPU", "CPUs", 1}
 	case name == "memory":
 		return unit{name, "memory", "GiB of memory", gib}
+	case name == gpuMemory:
+		return unit{name, "GPU memory", "GiB of GPU memory", gib}
 	case name == "ephemeral-storage":
 		return unit{name, "ephemeral storage", "GiB of ephemeral storage", gib}
 	case strings.HasPrefix(name, "hugepages-"):
@@ -63,12 +69,20 @@ func (u unit) format(amounts explainv1.Amounts) string {
 	return u.number(amountOf(amounts, u.name))
 }
 
-// number formats an amount with at most one decimal place. It returns "-" for zero.
+// number formats an amount with at most one decimal place, or three for GPUs. It returns "-" for zero.
 func (u unit) number(amount float64) string {
 	if amount == 0 {
 		return "-"
 	}
+	if strings.HasSuffix(u.noun, "GPU") {
+		return gpuNumber(amount)
+	}
 	return strings.TrimSuffix(strconv.FormatFloat(amount/u.size, 'f', 1, 64), ".0")
+}
+
+// gpuNumber formats a number of GPUs, in which shares count as thousandths.
+func gpuNumber(amount float64) string {
+	return strconv.FormatFloat(math.Round(amount*1000)/1000, 'f', -1, 64)
 }
 
 func amountOf(amounts explainv1.Amounts, name string) float64 {
@@ -108,7 +122,7 @@ func resourceOf(queues []branch, named string) (unit, error) {
 	scarcest, most := "cpu", 0.0
 	for _, name := range names {
 		if part := scarcity(queues, name); name != "pods" && name != lentCPU.name && name != lentMemory.name && part > most &&
-			!strings.Contains(name, "@") {
+			!strings.Contains(name, "@") && name != gpuMemory {
 			scarcest, most = name, part
 		}
 	}
