@@ -41,6 +41,8 @@ func (v Verdict) tooBig() Words {
 	case v.Wanted == 0:
 		w.Summary = "can't start: the cluster has less than minResources"
 		w.Evidence = append(w.Evidence, v.Missing.Describe()+" more would be needed.")
+	case v.Nodes > 0 && v.RuledOut[NoSharedGPUs] == v.Nodes:
+		w.Summary, w.Fix = "can't start: no node shares its GPUs", "Request whole GPUs, or ask an administrator to enable node.gpuShares."
 	case v.unsuited() && v.RuledOut[SmallGPUs] > 0:
 		w.Summary, w.Fix = "can't start: no GPU has the requested memory", "Request less GPU memory, or add nodes with larger GPUs."
 	case v.unsuited():

@@ -111,7 +111,13 @@ func (q *Queue) hold(ctx context.Context, pod *v1.Pod) {
 	}
 	m := &member{pod: pod}
 	q.members[id] = m
-	if epoch, ok := q.early[id]; ok {
+	q.releaseIfEarly(ctx, m)
+}
+
+// releaseIfEarly carries out a Release decision that arrived before the current version of its pod.
+func (q *Queue) releaseIfEarly(ctx context.Context, m *member) {
+	id := idOf(m.pod)
+	if epoch, ok := q.early[id]; ok && m.state == held {
 		delete(q.early, id)
 		q.release(ctx, m, epoch)
 	}
@@ -136,6 +142,7 @@ func (q *Queue) Update(ctx context.Context, oldPod, newPod *v1.Pod) {
 		if m.state == queued {
 			q.SchedulingQueue.Update(ctx, oldPod, q.forCycle(newPod))
 		}
+		q.releaseIfEarly(ctx, m)
 	case known && m.state == running:
 		m.pod = newPod // the updated pod is used after the current scheduling or binding cycle ends
 	case known:
@@ -221,6 +228,17 @@ func (q *Queue) release(ctx context.Context, m *member, epoch core.Epoch) {
 		q.opts.Post(core.Parked{ID: id, Epoch: epoch, Reason: "the placement was taken back"})
 		return
 	}
+	generated := 0
+	for _, c := range m.pod.Spec.ResourceClaims {
+		if c.ResourceClaimTemplateName != nil {
+			generated++
+		}
+	}
+	// A member is released only after its claims have been generated, so they can be missing only from a stale cache.
+	if len(m.pod.Status.ResourceClaimStatuses) < generated {
+		q.early[id] = epoch
+		return
+	}
 	m.state = queued
 	q.SchedulingQueue.Add(ctx, q.forCycle(m.pod))
 	if plugin := q.gating(m.pod); plugin != "" {
@@ -228,7 +246,10 @@ func (q *Queue) release(ctx context.Context, m *member, epoch core.Epoch) {
 		// canceled.
 		q.SchedulingQueue.Delete(klog.FromContext(ctx), m.pod)
 		m.state = held
-		q.opts.Post(core.Parked{ID: id, Epoch: epoch, Veto: true, Plugin: plugin, Reason: "its resource claims are not there"})
+		stale := generated == len(m.pod.Spec.ResourceClaims)
+		q.opts.Post(core.Parked{
+			ID: id, Epoch: epoch, Veto: true, Passing: stale, ClaimChanged: stale, Plugin: plugin, Reason: "its resource claims are not there",
+		})
 	}
 }
 

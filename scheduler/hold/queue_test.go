@@ -315,3 +315,20 @@ func TestAMemberWithoutItsClaimsIsParkedAtOnce(t *testing.T) {
 		t.Errorf("popped %v, posted %+v", got.UID, r.posted)
 	}
 }
+
+func TestAReleaseWaitsForTheNamesOfGeneratedClaims(t *testing.T) {
+	ctx, name := t.Context(), "share"
+	r, old := newRig(ctx), pod("a", "a1", true)
+	old.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu", ResourceClaimTemplateName: &name}}
+	r.Add(ctx, old)
+	r.release(ctx, "a1", 1)
+	if pending, _ := r.inner.PendingPods(); len(pending)+len(r.posted) > 0 {
+		t.Fatalf("%d pods are in kube-scheduler's queue, posted %+v", len(pending), r.posted)
+	}
+	current := old.DeepCopy()
+	current.Status.ResourceClaimStatuses = []v1.PodResourceClaimStatus{{Name: "gpu", ResourceClaimName: &name}}
+	r.Update(ctx, old, current)
+	if got := r.pop(t); len(got.Status.ResourceClaimStatuses) != 1 {
+		t.Errorf("popped %+v", got.Status)
+	}
+}

@@ -11,7 +11,7 @@ import (
 	"muster.sh/muster/internal/resource"
 )
 
-const memoryCapacity = "memory"
+const gpuClass, memoryCapacity = "gpu.nvidia.com", "memory"
 
 // gpuMemory returns the memory of a profile's devices if they are GPUs that claims share by memory, and otherwise nil. A
 // claim that requests no memory gets such a GPU whole.
@@ -42,6 +42,9 @@ func (inv *Inventory) GPUMemory(node string) (smallest int64) {
 
 // shareOf returns the memory that a request takes from each of its GPUs. It returns 0 if the request is for whole devices.
 func (inv *Inventory) shareOf(class string, requested quantities) (share int64) {
+	if class == gpuClass && inv.mostOnANode(class) == 0 { // The scheduler then reports that no node shares its GPUs.
+		return floor(requested[memoryCapacity])
+	}
 	var fitsShared, fitsWhole bool
 	for _, p := range inv.profiles {
 		switch memory := inv.gpuMemory(p); {
@@ -64,7 +67,7 @@ func (inv *Inventory) shareOf(class string, requested quantities) (share int64) 
 func (inv *Inventory) DemandOfShares(count int64, memory apiresource.Quantity) Demand {
 	inv.classify()
 	return inv.demandOf(&resourcev1.DeviceSubRequest{
-		DeviceClassName: "gpu.nvidia.com", Count: count, Capacity: &resourcev1.CapacityRequirements{Requests: quantities{memoryCapacity: memory}},
+		DeviceClassName: gpuClass, Count: count, Capacity: &resourcev1.CapacityRequirements{Requests: quantities{memoryCapacity: memory}},
 	})
 }
 
