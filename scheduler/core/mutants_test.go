@@ -27,7 +27,7 @@ var mutants = []mutant{
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++\n\tb.changes.Freed++",
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++"},
 	{"a plan takes one member more than there is capacity for", "../planner/plan.go",
-		"return int(s.Request.Times(p.free(i), int64(limit)))", "return min(int(s.Request.Times(p.free(i), int64(limit)))+1, limit)"},
+		"limit = int(s.Request.Times(p.free(i), int64(limit)))", "limit = min(int(s.Request.Times(p.free(i), int64(limit)))+1, limit)"},
 	{"the youngest gang starts first", "../queue/fifo.go",
 		"a.Created.Compare(b.Created)", "b.Created.Compare(a.Created)"},
 	{"priority does not count", "../queue/fifo.go",
@@ -143,7 +143,7 @@ var mutantsOfBookings = []mutant{
 	{"gangs of a strict queue are backfilled", "../queue/turn.go",
 		"n := t.tree.ensureQueue(queue); !n.Backfill", "n := t.tree.ensureQueue(queue); false && !n.Backfill"},
 	{"a start is booked before there is enough capacity", "../booking/booking.go",
-		"if ended < len(f.Endings) && !fits(ended) {", "if false {"},
+		"ended := low + sort.Search(high-low, func(k int) bool { return fits(low + k) })", "ended := min(low, f.least(&r))"},
 	{"a booked start relies on gangs that have overrun", "../booking/run.go",
 		"known && at.After(now)", "known"},
 }
