@@ -159,6 +159,11 @@ const (
 	//
 	// Set on: Queue.
 	QueueNoticeAnnotation = "muster.sh/preemption-notice"
+	// MaxGracePeriodLabel limits the termination grace period of a namespace's pods, in seconds, so that a terminating pod
+	// cannot delay a preemption for long. The minimum is 30.
+	//
+	// Set on: Namespace.
+	MaxGracePeriodLabel = "muster.sh/max-grace-period-seconds"
 	// QueueMaxExpectedAnnotation limits the capacity that the queue and its descendants reserve for pods that are not
 	// created yet, such as "cpu=10, memory=40Gi". Gangs that would exceed the limit wait. Resources that are not listed
 	// have no limit.

@@ -133,6 +133,9 @@ func (n *Node) quarantine(t tally, probe *config.QuarantineProbe, now time.Time)
 	record := nodequarantine.Record{Since: now, Jobs: t.jobs, Namespaces: t.namespaces}
 	if now.Sub(n.Released) <= relapseTime {
 		record.Relapses = n.Relapses + 1
+		if n.LastProbe == nodequarantine.ProbeSucceeded { // The probe does not detect this fault, so each release would fail more jobs.
+			record.NextProbe = now.Add(probe.After.Duration << maxDoublings)
+		}
 	}
 	n.Effect, n.Record, n.Probe = nodequarantine.Quarantined, record, ""
 	n.review(probe, now)

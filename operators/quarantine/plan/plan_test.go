@@ -66,12 +66,15 @@ func TestReleaseAndRelapse(t *testing.T) {
 		t.Fatalf("after a successful probe: %+v", n)
 	}
 	evidence = failures("n", "abc", "m", 4500)
-	if n = decide(n, evidence, 5000); !n.NextProbe.Equal(at(8600)) {
-		t.Fatalf("after a relapse: %+v", n)
+	if n = decide(n, evidence, 5000); !n.NextProbe.Equal(at(5000+32*3600)) {
+		t.Fatalf("after a fault that the probe missed: %+v", n)
 	}
 	n.Effect = ""
 	if n = decide(decide(n, evidence, 5002), evidence, 5004); n.Effect != "" || n.IsOpen() {
 		t.Fatalf("after a release by command: %+v", n)
+	}
+	if again := decide(n, failures("n", "abc", "m", 5500), 6000); !again.NextProbe.Equal(at(6000 + 4*1800)) {
+		t.Fatalf("after the second relapse: %+v", again)
 	}
 	if n = decide(n, nil, 1e6); n.State != (nodequarantine.State{}) {
 		t.Errorf("after more than a week: %+v", n)
