@@ -11,8 +11,8 @@ spec:
       restartPolicy: Never
       containers:
         - name: main
-          image: nvidia/cuda:12.8.1-base-ubuntu24.04
-          command: [nvidia-smi, -L]
+          image: busybox:1.37
+          command: [printenv, MUSTER_GPU_MEMORY_MIB]
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits:

@@ -10,7 +10,7 @@ import (
 )
 
 // confinement describes the nodes that a preempting gang cannot use because of taints or node affinity, although other
-// gangs can use them.
+// gangs can use them. It also covers the pieces of shared GPUs that are too small for the gang.
 type confinement struct {
 	// stranded is the free capacity of the nodes that the gang cannot use.
 	stranded resource.Vector
@@ -29,13 +29,29 @@ func (m *Machine) confinementOf(wants []planner.Want) *confinement {
 			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&
 				!m.book.IsUnusable(row.Node.Name, m.tolerances.tolerate) {
 				c.stranded, c.others = c.stranded.Add(row.Node.Quota(row.Free.Positive())), append(c.others, *row)
+			} else if pieces := strandedPieces(row, wants); !pieces.IsZero() {
+				c.stranded = c.stranded.Add(row.Node.Quota(pieces))
 			}
 		}
 	})
-	if len(c.others) == 0 {
+	if len(c.others) == 0 && c.stranded.IsZero() {
 		return nil
 	}
 	return c
+}
+
+// strandedPieces returns the free parts of a node's shared GPUs that none of the members can use.
+func strandedPieces(row *cluster.Row, wants []planner.Want) resource.Vector {
+	if row.GPUs == nil || !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) && w.Shape.Request.HasGPUs() }) {
+		return resource.Vector{}
+	}
+	var sum int64
+	for _, free := range row.GPUs.Partial {
+		if !slices.ContainsFunc(wants, func(w planner.Want) bool { return w.Shape.GPUs != nil && w.Shape.GPUs.Largest() <= free }) {
+			sum += free * resource.WholeGPU / row.GPUs.Memory
+		}
+	}
+	return resource.Vector{}.With(resource.GPU, sum)
 }
 
 // isSharedBy reports whether all members of g are also unable to use the stranded capacity.

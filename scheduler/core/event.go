@@ -221,6 +221,8 @@ type Parked struct {
 	// the planner also makes, which means that kube-scheduler's cache and Muster's ledger briefly disagree about pods
 	// or nodes. Such a rejection expires quickly.
 	Passing bool
+	// Everywhere is true if the rejection does not depend on the node, as for a volume that is not bound yet.
+	Everywhere bool `json:",omitempty"`
 	// BindFailed is true if the member was allowed to be bound and the binding itself failed.
 	BindFailed bool
 	// ClaimChanged reports that a volume or resource claim changed during the scheduling cycle, usually because another

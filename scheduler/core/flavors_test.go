@@ -158,3 +158,23 @@ func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestAPassingRejectionInAFreeFlavorEvictsNothing(t *testing.T) {
+	for _, everywhere := range []bool{false, true} {
+		s := newFleet(t, "free", "full")
+		s.submit(train("running", "", 4, "full"))
+		until := s.Now.Add(5 * time.Second)
+		reject := func(*core.Member) string { return map[bool]string{true: "unbound volume"}[s.Now.Before(until)] }
+		if everywhere {
+			s.Missing, until = reject, s.Now.Add(100*time.Second)
+		} else {
+			s.Veto = func(mem *core.Member, node string) string { return map[string]string{"n0": reject(mem)}[node] }
+		}
+		w := train("new", "", 1)
+		w.priority, w.shape.NeedsFullCycle = 9, true
+		submitted := s.submit(w)
+		s.run(10 * time.Minute)
+		s.wantFlavors(submitted, podsIn{"free": 1})
+		s.wantEvictions(0)
+	}
+}

@@ -91,7 +91,7 @@ func (m *Machine) whyNoPool(r planner.Request) gang.Words {
 	default:
 		w.Summary = "can't start: no accepted flavor has enough suitable nodes"
 		w.Evidence = []string{"The required pods of a role start in one flavor, on one GPU model."}
-		w.Fix = "Ask for fewer pods or for other flavors, check the tolerations, or add nodes."
+		w.Fix = "Ask for fewer pods or for other flavors, check the node selector and tolerations, or add nodes."
 	}
 	return w
 }

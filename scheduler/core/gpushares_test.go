@@ -111,3 +111,27 @@ func TestUnhealthyGPUsAreNamedAsTheCause(t *testing.T) {
 	s.wantReason("waiting for unhealthy GPUs to recover")
 	s.wantReason("4 pods with 1 GPU each don't fit")
 }
+
+func TestAGuaranteeOfGPUsHoldsAgainstShares(t *testing.T) {
+	for name, c := range map[string]struct {
+		first, second workload
+		guarantee     int64
+		want          []int
+	}{
+		"a share on every GPU":         {sharing("first", "a", 4, 24), wholeGPUs("second", "b", 1), 1000, []int{3, 1}},
+		"pieces that are too small":    {sharing("first", "a", 4, 24), sharing("second", "b", 1, 20), 1000, []int{3, 1}},
+		"more than half of all memory": {sharing("first", "a", 16, 10), sharing("second", "b", 12, 10), 3000, []int{4, 12}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newGPUCluster(t, 40, 40)
+			s.queues(queue.Spec{Name: "a", Deserved: queue.Limits{{Name: resource.GPU, Value: 4000 - c.guarantee}}})
+			c.first.minimum = 1
+			s.submit(c.first)
+			s.queues(queue.Spec{Name: "b", Guarantee: resource.Vector{}.With(resource.GPU, c.guarantee)})
+			s.submit(c.second)
+			s.run(30 * time.Minute)
+			s.want(c.want...)
+			s.wantEvictions(c.first.replicas - c.want[0])
+		})
+	}
+}

@@ -156,13 +156,14 @@ func committedBy(records []queue.Record, of queue.Record, name string) int64 {
 	return max(own+below, of.Guaranteed.Get(name))
 }
 
-// queuesAreInOrder checks that no gang starts before an earlier gang of its queue that waits for quota.
+// queuesAreInOrder checks that no gang starts before an earlier gang of its queue that waits for quota. A gang that no node
+// accepts keeps no quota from later gangs.
 func queuesAreInOrder(s Seen) error {
 	for _, late := range s.served() {
 		e := s.Machine.queueEntry(late)
 		for early := range s.Machine.queues.All() {
 			g := s.Machine.groups[early.Gang]
-			if early.Queue == e.Queue && byTurn(early, e) < 0 && !s.Machine.backfills(e.Queue) && s.Machine.waitsForQuota(g) && s.takesOf(late, g) {
+			if early.Queue == e.Queue && byTurn(early, e) < 0 && !s.Machine.backfills(e.Queue) && s.Machine.waitsForQuota(g) && !g.isUnplaceable() && s.takesOf(late, g) {
 				return fmt.Errorf("%s starts, and %s is before it in queue %s: %s", late.decl.ID, early.Gang, e.Queue, g.quota.lacks)
 			}
 		}

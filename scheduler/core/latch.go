@@ -131,7 +131,7 @@ func (m *Machine) parked(e Parked) {
 		g.allRoam = true
 	case e.Veto && mem.roams && g.phase == Starting && e.Node == "" && m.excludeDomain(g, mem):
 	case e.Veto && mem.roams:
-		g.noteRejectedPool(s.Shape.Pool)
+		m.noteRejectedPool(g, s.Shape.Pool, &e)
 		m.vetoAllNodes(g, mem)
 	case e.Veto && !e.Passing && mem.Shape.NeedsFullCycle:
 		g.roaming[mem.want()] = true

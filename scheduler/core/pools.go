@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
@@ -29,9 +30,13 @@ type pooling struct {
 	assigned assignment
 	// rejectedIn counts how often kube-scheduler found no node for a member in each pool.
 	rejectedIn map[gang.Pool]int
+	// retriesPoolUntil delays preemption in other pools after the first rejection, whose cause might be brief.
+	retriesPoolUntil time.Time
 	// heldIn holds the pools in which the gang would not fit even after all jobs have ended.
 	heldIn map[gang.Pool]bool
 }
+
+const poolRetryTime = 20 * time.Second
 
 // usesPools reports whether any member of a gang might be assigned to a pool.
 func (m *Machine) usesPools(g *group) bool {
@@ -188,12 +193,12 @@ func (m *Machine) withinPool(mem *member, s *ledger.Slot, within []string) []str
 }
 
 // noteRejectedPool makes a gang prefer other pools, because constraints such as volumes can rule out a whole pool.
-func (g *group) noteRejectedPool(pool *gang.Pool) {
-	if pool == nil {
+func (m *Machine) noteRejectedPool(g *group, pool *gang.Pool, e *Parked) {
+	if pool == nil || e.Everywhere {
 		return
 	}
 	if g.rejectedIn == nil {
-		g.rejectedIn = map[gang.Pool]int{}
+		g.rejectedIn, g.retriesPoolUntil = map[gang.Pool]int{}, m.now.Add(poolRetryTime)
 	}
 	g.rejectedIn[*pool]++
 	g.assigned = nil

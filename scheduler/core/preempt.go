@@ -201,6 +201,10 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 		m.alarmAt(g, g.pace[kind].Next)
 		return false
 	}
+	if left := g.retriesPoolUntil.Sub(m.now); left > 0 && m.choices(g, m.nextMembers(g)) != nil {
+		m.searchLater(g, kind, left)
+		return false
+	}
 	if m.searcher != nil && m.searcher != g {
 		m.searchLater(g, kind, pause)
 		return false

@@ -70,7 +70,7 @@ func (m *Machine) Way(id gang.ID) Timeline {
 		}
 	}
 	steps, shares := m.steps(r.Request, f, after)
-	way := Timeline{Steps: steps, Placings: placings(r.Request, shares)}
+	way := Timeline{Steps: steps, Placings: m.placings(r.Request, shares)}
 	if slots := r.slots(b.group, n, shares); len(slots) <= maxPlannedMembers {
 		way.Members = m.plannedMembers(slots, f, steps)
 	}

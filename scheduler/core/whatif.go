@@ -30,6 +30,7 @@ type Prediction struct {
 type Placing struct {
 	Role, Node string
 	Count      int
+	Flavor     string
 }
 
 // WhatIf predicts the outcome for a gang with the given priority whose pods do not exist yet. It changes nothing. The
@@ -136,7 +137,7 @@ func (m *Machine) predictFirst(g *group, f Prediction) Prediction {
 		f.Verdict = m.whyNotPlaced(g, r, v)
 		return f
 	}
-	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(r, shares)
+	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r, shares)
 	return f
 }
 
@@ -181,7 +182,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			shares = others
 		}
 	}
-	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(r.Request, shares)
+	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r.Request, shares)
 	return f
 }
 
@@ -269,10 +270,10 @@ func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	return false
 }
 
-func placings(r planner.Request, shares []planner.Share) []Placing {
+func (m *Machine) placings(r planner.Request, shares []planner.Share) []Placing {
 	var out []Placing
 	for _, s := range shares {
-		out = append(out, Placing{Role: r.Wants[s.Want].Role, Node: s.Node, Count: s.Count})
+		out = append(out, Placing{Role: r.Wants[s.Want].Role, Node: s.Node, Count: s.Count, Flavor: m.book.Node(s.Node).Flavor})
 	}
 	return out
 }

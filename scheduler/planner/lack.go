@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"fmt"
+
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -26,9 +28,14 @@ func (p *plan) explain(w, placed int) gang.Verdict {
 			out[gang.Lacks(l.name)] = l.nodes
 		}
 	}
+	var words gang.Words
+	if d := want.Shape.GPUDemand(); len(d.Shares) == 1 && (out[gang.SmallGPUs] > 0 || d.Shares[0].Count > 1) {
+		words.Evidence = []string{fmt.Sprintf("A pod needs %s with %s free.",
+			gang.Plural(d.Shares[0].Count, "GPU", "GPUs"), resource.Number(resource.GPUMemory, d.Shares[0].Memory))}
+	}
 	return gang.Verdict{
 		Code: gang.NoRoom, Role: want.Role, Placed: placed, Wanted: want.Count, Nodes: len(p.view.Rows),
-		RuledOut: out, Missing: missing(&want, want.Count-placed, short),
+		RuledOut: out, Missing: missing(&want, want.Count-placed, short), Words: words,
 	}
 }
 

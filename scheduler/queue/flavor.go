@@ -1,12 +1,20 @@
 package queue
 
-import "muster.sh/muster/internal/resource"
+import (
+	"slices"
+
+	"muster.sh/muster/internal/resource"
+)
 
 // A resource in a flavor is charged in addition to the plain resource, so limits and guarantees apply to both. Fair
 // shares follow only one of them. Otherwise two queues could reclaim from each other, each for one of the resources.
 
-// isUndivided reports whether each child of a queue may use the queue's whole share of a resource in a flavor.
+// isUndivided reports whether each child of a queue may use the queue's whole share of a resource in a flavor. The same
+// holds for GPU memory, which also counts as GPUs, unless a child names it.
 func (n *node) isUndivided(name string) bool {
+	if name == resource.GPUMemory && n.entitled.Get(resource.GPU) > 0 {
+		return !slices.ContainsFunc(n.children, func(c *node) bool { return c.namedAmount(name) > 0 })
+	}
 	if !resource.HasFlavor(name) || n.divided[name] {
 		return false
 	}

@@ -50,7 +50,7 @@ func (r *Refusal) never(asked string) gang.Words {
 	most := resource.Number(r.Resource, max(r.Limit-r.Used, 0))
 	if r.OfCluster() {
 		return gang.Words{
-			Summary: fmt.Sprintf("can't start: it needs %s, and only %s aren't guaranteed to other queues", asked, most),
+			Summary: fmt.Sprintf("can't start: it needs %s, and the guarantees of other queues leave only %s", asked, most),
 			Fix:     "Request less, or ask an administrator to add nodes or lower the guarantees.",
 		}
 	}

@@ -107,6 +107,7 @@ func explainFailure(ctx context.Context, status *fwk.Status, place core.Placemen
 	case place.Roams && fit != nil:
 		// This pod was not restricted to a planned node, so kube-scheduler tried all nodes.
 		e.Node, e.Plugin, e.Reason = "", strings.Join(sets.List(fit.Diagnosis.UnschedulablePlugins), ", "), reasonOf(&fit.Diagnosis)
+		e.Everywhere = fit.Diagnosis.PreFilterMsg != "" && !fit.Diagnosis.UnschedulablePlugins.Has(plugin.Name)
 	}
 	if e.Reason == "" && err != nil {
 		e.Reason = err.Error()

@@ -541,6 +541,8 @@ type Placing struct {
 	Node string `json:"node"`
 	// Count is the number of members.
 	Count int `json:"count"`
+	// Flavor is the flavor of the node, if any.
+	Flavor string `json:"flavor,omitempty"`
 }
 
 // Problem is an error response in the application/problem+json format (RFC 9457).

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -129,6 +130,15 @@ type forecast struct {
 	Nodes int `json:"nodes,omitempty"`
 }
 
+// flavor returns a phrase with the flavor in which all workers would start, or "".
+func (f *forecast) flavor() string {
+	if len(f.Placings) == 0 || f.Placings[0].Flavor == "" ||
+		slices.ContainsFunc(f.Placings, func(p explainv1.Placing) bool { return p.Flavor != f.Placings[0].Flavor }) {
+		return ""
+	}
+	return " of flavor " + f.Placings[0].Flavor
+}
+
 // getForecast queries the scheduler or, after a login, Muster's server.
 func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (*forecast, error) {
 	requests, err := s.requests(cmd)
@@ -232,7 +242,7 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	}
 	switch {
 	case result.Starts && result.Nodes > 0:
-		return t.Sentence(output.ToneNormal, subject+" would start now, on "+output.Count(result.Nodes, "node"))
+		return t.Sentence(output.ToneNormal, subject+" would start now, on "+output.Count(result.Nodes, "node")+result.flavor())
 	case result.Starts:
 		return t.Sentence(output.ToneNormal, subject+" would start now")
 	case result.Evicted != "":

@@ -136,6 +136,10 @@ func (inv *Inventory) demandOf(r *resourcev1.DeviceSubRequest) Demand {
 	count := min(max(r.Count, 1), maxCount)
 	d := Demand{Least: each.Scale(count), Most: each.Scale(count)}
 	if memory := inv.shareOf(r.DeviceClassName, requested); memory > 0 {
+		if !each.HasDeviceMemory() { // No GPU is large enough. Count the least amount, so that a lack of quota does not hide this cause.
+			least := each.With(resource.GPU, 1)
+			d.Least, d.Most = least, least
+		}
 		d.shares, d.shared = []gpushare.Share{{Count: int(count), Memory: memory}}, d.Least.Get(resource.GPU)
 	}
 	if r.AllocationMode == resourcev1.DeviceAllocationModeAll {

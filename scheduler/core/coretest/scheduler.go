@@ -112,7 +112,10 @@ func (w *World) schedule(id gang.PodID, epoch core.Epoch) {
 		if place.Roams && node == place.Node {
 			node = ""
 		}
-		w.park(mem.ID, core.Parked{Veto: true, Node: node, Plugin: "Test", Reason: why, Passing: w.Passing || strings.HasPrefix(why, noRoom)})
+		w.park(mem.ID, core.Parked{
+			Veto: true, Node: node, Plugin: "Test", Reason: why, Passing: w.Passing || strings.HasPrefix(why, noRoom),
+			Everywhere: w.Missing != nil && w.Missing(mem) != "",
+		})
 		return
 	}
 	w.OnGPUs[id], _ = w.allocateGPUs(mem, place.Node)

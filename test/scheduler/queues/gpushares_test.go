@@ -57,6 +57,8 @@ func TestSharesOfGPUsArePackedAndCharged(t *testing.T) {
 	s.awaitEvent("late", "GangNoRoom", "too few GPUs with enough free memory")
 	s.must(c.Client().CoreV1().Pods("default").Delete(ctx, "packed", metav1.DeleteOptions{}))
 	s.run("late", 1)
+	submit("huge", "team", share(50))
+	s.awaitEvent("huge", "GangTooBig", "no GPU has the requested memory")
 	submit("excess", "team", share(16))
 	s.awaitEvent("excess", "GangOverQuota", "1.7 of the queue's 2")
 }

@@ -3424,6 +3424,7 @@ export interface components {
         PodPlacement: {
             /** Format: int64 */
             count: number;
+            flavor?: string;
             node: string;
             role?: string;
         };
