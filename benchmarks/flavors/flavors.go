@@ -42,16 +42,16 @@ alternate, and each time is the median of five.`,
 				if !(load > 0 && load <= 2) {
 					return fmt.Errorf("--load=%g must be above 0 and at most 2", load)
 				}
-				var times [2][]time.Duration
+				times := map[bool][]time.Duration{}
 				for i := range 2 * rounds {
 					began := time.Now()
 					if submitted, ended := run(nodes, load, i%2 == 1); ended != submitted {
 						return fmt.Errorf("only %d of %d jobs have ended", ended, submitted)
 					}
-					times[i%2] = append(times[i%2], time.Since(began))
-					slices.Sort(times[i%2])
+					times[i%2 == 1] = append(times[i%2 == 1], time.Since(began))
+					slices.Sort(times[i%2 == 1])
 				}
-				plain, flavored := times[0][rounds/2].Seconds(), times[1][rounds/2].Seconds()
+				plain, flavored := times[false][rounds/2].Seconds(), times[true][rounds/2].Seconds()
 				fmt.Fprintf(w, "%.0f %%\t%.2f s\t%.2f s\t%.2f\t\n", 100*load, plain, flavored, flavored/plain)
 			}
 			return w.Flush()
@@ -79,7 +79,7 @@ func run(nodes int, load float64, flavored bool) (submitted, ended int) {
 	}
 	s.Tell(core.Synced{})
 	s.Ended = func(*simulation.Job) { ended++ }
-	random := rand.New(rand.NewPCG(1, 1))
+	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // all runs have the same jobs
 	gap := float64(meanRuntime) * meanGPUs / (load * float64(nodes*simulation.GPUsPerNode))
 	for at := time.Duration(0); at < arrivals; at += time.Duration(gap * random.ExpFloat64()) {
 		job := &simulation.Job{

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// GPU is the resource of NVIDIA GPUs. Pods can share these GPUs, so amounts are in thousandths, like those of CPU.
+// GPU is the resource of NVIDIA GPUs. Pods can share these GPUs, so amounts are in thousandths, as for CPU.
 const GPU = "nvidia.com/gpu"
 
 // GPUMemory is the resource that counts the claimed memory of shared GPUs, in bytes.

@@ -101,7 +101,7 @@ func TestQueuesReclaimSharesAndWholeGPUsFromEachOther(t *testing.T) {
 	}
 }
 
-func TestUnhealthyGPUsAreNamedAsTheCause(t *testing.T) {
+func TestUnhealthyGPUsAndNodesAreNamedAsTheCause(t *testing.T) {
 	s := newGPUCluster(t, 40)
 	n := s.Nodes["n0"]
 	n.Unhealthy = n.Unhealthy.With(resource.GPU, resource.WholeGPU)
@@ -110,6 +110,10 @@ func TestUnhealthyGPUsAreNamedAsTheCause(t *testing.T) {
 	s.submit(wholeGPUs("four", "", 4))
 	s.wantReason("waiting for unhealthy GPUs to recover")
 	s.wantReason("4 pods with 1 GPU each don't fit")
+	n.Taints = []gang.Taint{{Key: gang.QuarantineTaint, Effect: gang.NoSchedule}}
+	s.SetNode(n)
+	s.submit(wholeGPUs("two", "", 2))
+	s.wantReason("waiting for quarantined nodes to be released")
 }
 
 func TestAGuaranteeOfGPUsHoldsAgainstShares(t *testing.T) {

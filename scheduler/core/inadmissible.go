@@ -113,7 +113,8 @@ func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
 	if big {
-		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(m.whyNoPool(r)).OrBetter(whyUnhealthy(empty, r))
+		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(m.whyNoPool(r))
+		v = v.OrBetter(whyUnhealthy(empty, r)).OrBetter(whyQuarantined(empty, r, v.RuledOut))
 	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {
 		return v, big

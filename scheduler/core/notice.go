@@ -79,7 +79,7 @@ func (m *Machine) giveGangNotice(g *group, n Notice) {
 	m.beginEviction(g, n.Reason)
 	g.eviction.notice, m.notices.gangs[g.decl.ID] = n, true
 	for _, mem := range g.order {
-		if mem.runs() && !mem.evicting && !(mem.notice.Whole && mem.notice.Until.Equal(n.Until)) {
+		if mem.runs() && !mem.evicting && (!mem.notice.Whole || !mem.notice.Until.Equal(n.Until)) {
 			m.setNotice(mem, n)
 		}
 	}

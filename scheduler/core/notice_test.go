@@ -128,9 +128,34 @@ func (h *history) hasNotice(id gang.ID) bool {
 func TestWhatIfInPlaceOfAPreemptorNamesTheNotice(t *testing.T) {
 	s, _, _ := newNoticed(t, 2, one)
 	for pods, want := range map[int]bool{4: true, 5: false} {
-		f, _ := s.Machine.WhatIfInstead(gangtest.Group("urgent", 4).ID, "", []gang.Role{{Min: pods, Max: pods, Expected: true, Shape: one}})
+		f, _ := s.Machine.WhatIfInstead(gangtest.Group("urgent", 4).ID, "", []gang.Role{{Min: pods, Max: pods, Expected: true, Shape: gangtest.Shape(1, 2)}})
 		if got := f.Verdict.String(); strings.Contains(got, "can save their work") != want {
 			t.Errorf("%d pods: %s", pods, got)
 		}
+	}
+}
+
+func TestANoticeIsWithdrawnDuringAnUnrelatedPreemption(t *testing.T) {
+	for _, minimum := range []int{1, 2} {
+		s, period := newSteady(t.Fatalf), 10*time.Minute
+		s.nodes(1, 16, 2)
+		s.queues(queue.Spec{Name: queue.Root, Notice: &period}, queue.Spec{Name: "small", Capability: queue.Limits{{Name: "cpu", Value: 2000}}})
+		s.submit(workload{name: "training", minimum: minimum, replicas: 2, shape: withGPUs(1, 1)})
+		s.submit(workload{name: "batch", queue: "small", minimum: 2, replicas: 2, shape: one})
+		cancelled := s.submit(workload{name: "cancelled", minimum: 1, replicas: 1, shape: withGPUs(1, 1), priority: 9})
+		s.submit(workload{name: "urgent", queue: "small", minimum: 1, replicas: 1, shape: one, priority: 9})
+		if got := s.noticed(); got != minimum+2 {
+			t.Fatalf("%d pods have a notice, want %d", got, minimum+2)
+		}
+		other := gangtest.Group("other", 0)
+		other.Created, other.Roles = s.Now, []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: one}}
+		if f := s.Machine.WhatIf(other, 0); f.Verdict.Code != gang.Reserved {
+			t.Errorf("a gang that fits beside the preemptors is %s", f.Verdict)
+		}
+		cancelled.replicas = 0
+		s.end(s.pods(cancelled, false)[0], core.Deleted)
+		s.run(2 * period)
+		s.want(2, 0, 0, 1)
+		s.wantEvictions(2)
 	}
 }

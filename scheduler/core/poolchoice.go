@@ -250,7 +250,8 @@ func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.P
 // sharesFlavors returns a test for the gangs whose eviction might help a request of g. Gangs in other flavors help only
 // by freeing plain quota, or by ending a conflict with pod affinity.
 func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool {
-	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }) ||
+	reachesFurther := func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }
+	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, reachesFurther) ||
 		g.isVetoed() || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: m.claim(g).sum()}) != nil {
 		return func(*group) bool { return true }
 	}

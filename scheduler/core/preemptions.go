@@ -185,6 +185,7 @@ func (m *Machine) endPreemption(pre *preemption.Preemption) {
 	m.queues.Withdraw(pre.For)
 	m.queues.Requeue(pre.For)
 	m.book.Release(pre.Kept(m.book)...)
+	m.releaseVictims(pre)
 	for _, id := range ordered.Keys(pre.Departing) {
 		mem := m.members[id]
 		if !pre.Departing[id] || mem == nil || !m.isEvictedAlone(mem) {

@@ -32,3 +32,22 @@ func whyUnhealthy(empty cluster.View, r planner.Request) gang.Words {
 		Fix:     "Ask an administrator to check the GPUs with muster nodes. To start sooner, request fewer GPUs or allow more nodes.",
 	}
 }
+
+// whyQuarantined is like whyUnhealthy, for a request that would fit with the quarantined nodes.
+func whyQuarantined(empty cluster.View, r planner.Request, ruledOut map[gang.Constraint]int) gang.Words {
+	if ruledOut[gang.Tainted(gang.Taint{Key: gang.QuarantineTaint})] == 0 {
+		return gang.Words{}
+	}
+	r.Wants = slices.Clone(r.Wants)
+	for i := range r.Wants {
+		s := &r.Wants[i].Shape
+		s.Tolerations = append(slices.Clip(s.Tolerations), gang.Toleration{Key: gang.QuarantineTaint, AnyValue: true})
+	}
+	if _, v := planner.Plan(empty, r.Unvetoed()); v.Code != "" {
+		return gang.Words{}
+	}
+	return gang.Words{
+		Summary: "waiting for quarantined nodes to be released",
+		Fix:     "Ask an administrator to check the nodes with muster nodes. To start sooner, request less or allow more nodes.",
+	}
+}

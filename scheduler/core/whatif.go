@@ -65,19 +65,11 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 		g.decl.Flavors = flavors
 	}
 	f := m.predictVariant(old, g, maxLine)
-	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.fitsPromise(old, g) {
+	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) &&
+		m.startsAfter(g, m.request(g, m.need(g)).Request, ordered.Keys(old.preempts.Departing)) {
 		f.Verdict = m.verdict(old)
 	}
 	return f, true
-}
-
-// fitsPromise reports whether the hypothetical gang g could use the capacity that a preemption frees for old.
-func (m *Machine) fitsPromise(old, g *group) bool {
-	after := m.book.Suppose()
-	after.Release(m.keptSlots(old.preempts)...)
-	after.Evict(ordered.Keys(old.preempts.Departing)...)
-	_, v := planner.Plan(after.View(), m.request(g, m.need(g)).Request)
-	return v.Code == "" && m.queueOf(g) == m.queueOf(old) && m.need(g).sum().Fits(m.need(old).sum())
 }
 
 // setEvicted records the victims of a predicted preemption, if there are any.
@@ -259,7 +251,7 @@ func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	more := hypothetical.withMinResources(m.quotaFor(hypothetical, m.need(hypothetical)))
 	for _, g := range m.groups {
-		if g.phase != Waiting || !g.attempt.blocksOthers || g.isNonBlocking() {
+		if g.phase != Waiting || !g.attempt.blocksOthers || g.isNonBlocking() || g.preempts != nil && !g.preempts.Exclusive {
 			continue
 		}
 		if other := m.queueEntry(g); other.Queue == e.Queue && other.Before(e) ||

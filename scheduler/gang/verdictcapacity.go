@@ -10,8 +10,10 @@ import (
 	"muster.sh/muster/internal/resource"
 )
 
-// quarantined is the constraint for the taint of a node on which jobs have failed.
-const quarantined Constraint = tainted + "muster.sh/quarantine"
+// QuarantineTaint is the taint key of a node on which jobs have failed.
+const QuarantineTaint = "muster.sh/quarantine"
+
+const quarantined Constraint = tainted + QuarantineTaint
 
 // tooBig explains that the gang would not fit even in an empty cluster.
 func (v Verdict) tooBig() Words {

@@ -114,7 +114,8 @@ func AtMaximum(most int, role string) Words {
 // Lost explains how many pods a gang has lost, and by when the pods must be replaced. After that deadline, the gang is
 // evicted.
 func Lost(missing int, by time.Time, last Veto) Words {
-	w := Words{Evidence: []string{Plural(missing, "is missing.", "are missing.")}, Fix: "The missing pods get the next capacity that suits them."}
+	w := Words{Evidence: []string{Plural(missing, "is missing.", "are missing.")}}
+	w.Fix = "The missing pods get the next capacity that suits them."
 	if last.Reason != "" {
 		w.Evidence = append(w.Evidence, "Last: "+last.String())
 	}

@@ -71,7 +71,7 @@ type Spec struct {
 // amount.
 type Limits []resource.Amount
 
-// LimitsOf builds Limits from a map of resource names to amounts. The units are those of resource.Vector.
+// LimitsOf builds Limits from a map of resource names to amounts. It uses the same units as resource.Vector.
 func LimitsOf(amounts map[string]int64) Limits {
 	var l Limits
 	for name, value := range amounts {

@@ -66,7 +66,7 @@ func TestReleaseAndRelapse(t *testing.T) {
 		t.Fatalf("after a successful probe: %+v", n)
 	}
 	evidence = failures("n", "abc", "m", 4500)
-	if n = decide(n, evidence, 5000); !n.NextProbe.Equal(at(5000+32*3600)) {
+	if n = decide(n, evidence, 5000); !n.NextProbe.Equal(at(5000 + 32*3600)) {
 		t.Fatalf("after a fault that the probe missed: %+v", n)
 	}
 	n.Effect = ""
