@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -138,4 +139,20 @@ func TestAGuaranteeOfGPUsHoldsAgainstShares(t *testing.T) {
 			s.wantEvictions(c.first.replicas - c.want[0])
 		})
 	}
+}
+
+func TestWhatIfPassesAGangThatWaitsForQuotaInALaterQueue(t *testing.T) {
+	s := newGPUCluster(t, 40)
+	s.queues(queue.Spec{Name: "a"}, queue.Spec{Name: "b", Guarantee: resource.Vector{}.With(resource.GPU, 500)})
+	s.submit(wholeGPUs("first", "a", 1))
+	s.submit(wholeGPUs("second", "a", 1))
+	w, g := sharing("new", "", 1, 20), gangtest.Group("supposed", 0)
+	g.Created, g.Roles = s.Now, []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: w.shape}}
+	for name, want := range map[string]gang.Code{"": gang.Reserved, "a": gang.Behind} {
+		if g.Queue = name; s.Machine.WhatIf(g, 0).Verdict.Code != want {
+			t.Errorf("in queue %q the gang is %s", name, s.Machine.WhatIf(g, 0).Verdict)
+		}
+	}
+	s.submit(w)
+	s.want(1, 0, 1)
 }

@@ -108,8 +108,8 @@ func (m *Machine) isWithinGrants(g *group, more resource.Vector) (err error) {
 		more.Each(func(name string, _ int64) {
 			limit := at.Entitled.Get(name)
 			hasShare := func(q queue.Record) bool { return q.Parent == at.Parent && q.Entitled.Get(name) > 0 }
-			if resource.HasFlavor(name) && !slices.ContainsFunc(m.queues.Records(), hasShare) {
-				return // The flavor is not divided among these queues.
+			if (resource.HasFlavor(name) || name == resource.GPUMemory) && !slices.ContainsFunc(m.queues.Records(), hasShare) {
+				return // The resource is not divided among these queues.
 			}
 			if own, named := at.MaxNonPreemptible.Get(name); named {
 				limit = min(limit, own)

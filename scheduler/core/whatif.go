@@ -148,7 +148,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	n := m.need(g)
 	demand := queue.Demand{All: g.withMinResources(m.quotaFor(g, n))}
 	refusal := m.turn.Predict(f.Queue, demand)
-	if refusal != nil && refusal.Behind && f.Ahead == 0 && m.withholdsQuotaFor(f.Queue) {
+	if refusal != nil && refusal.Behind && !m.withholdsQuotaBefore(g, e, refusal) {
 		refusal = m.queues.CheckLimits(f.Queue, demand) // g would go before the gang for which the quota is withheld
 	}
 	if refusal != nil {
@@ -189,14 +189,12 @@ func (m *Machine) predictBackfill(g *group, f Prediction, n need, r request) []p
 	return shares
 }
 
-// withholdsQuotaFor reports whether a gang of a queue has its turn, and waits for quota.
-func (m *Machine) withholdsQuotaFor(name string) bool {
-	for _, g := range m.groups {
-		if lacks := g.quota.lacks; g.phase == Waiting && lacks != nil && !lacks.Behind && !lacks.Never && m.queueOf(g) == name {
-			return true
-		}
-	}
-	return false
+// withholdsQuotaBefore reports whether a gang ahead of the hypothetical gang waits for the quota that a refusal names.
+func (m *Machine) withholdsQuotaBefore(hypothetical *group, e queue.Entry, r *queue.Refusal) bool {
+	return m.waitsBefore(hypothetical, e, func(g *group) bool {
+		lacks := g.quota.lacks
+		return lacks != nil && !lacks.Never && (m.queueOf(g) == e.Queue || !lacks.Behind && lacks.Queue == r.Queue)
+	})
 }
 
 // predictEvictions describes the pods that would be evicted for a gang that lacks capacity or quota, if it were next in
@@ -249,9 +247,16 @@ func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
 // isBlockedBefore reports whether a gang ahead of e waits for capacity, so that later gangs cannot start. e is the
 // entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
+	return m.waitsBefore(hypothetical, e, func(g *group) bool {
+		return g.attempt.blocksOthers && !g.isNonBlocking() && (g.preempts == nil || g.preempts.Exclusive)
+	})
+}
+
+// waitsBefore reports whether a matching gang would have its turn before the hypothetical gang.
+func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*group) bool) bool {
 	more := hypothetical.withMinResources(m.quotaFor(hypothetical, m.need(hypothetical)))
 	for _, g := range m.groups {
-		if g.phase != Waiting || !g.attempt.blocksOthers || g.isNonBlocking() || g.preempts != nil && !g.preempts.Exclusive {
+		if g.phase != Waiting || !matches(g) {
 			continue
 		}
 		if other := m.queueEntry(g); other.Queue == e.Queue && other.Before(e) ||

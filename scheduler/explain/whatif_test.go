@@ -33,8 +33,8 @@ func ask(h http.Handler, body string) (*httptest.ResponseRecorder, v1.Foretold, 
 // In this world one CPU is free, and a gang waits for two.
 func TestWhatIfPredictsOutcome(t *testing.T) {
 	for _, c := range []struct{ body, want string }{
-		{`{"namespace":"blue","priority":5,` + workers(1, "1") + `}`, "default starts [{worker n1 1}] ahead 0"},
-		{`{"namespace":"blue",` + withClass("high") + `}`, "default starts [{worker n1 1}] ahead 0"},
+		{`{"namespace":"blue","priority":5,` + workers(1, "1") + `}`, "default starts [{worker n1 1 }] ahead 0"},
+		{`{"namespace":"blue",` + withClass("high") + `}`, "default starts [{worker n1 1 }] ahead 0"},
 		{`{"namespace":"blue",` + workers(1, "1") + `}`, "default Behind [] ahead 2"},
 		{`{"namespace":"blue",` + workers(1, "1500m") + `}`, "default NoRoom [] ahead 2"},
 		{`{"namespace":"blue",` + workers(1, "3") + `}`, "default TooBig [] ahead 2"},
