@@ -12,7 +12,7 @@ spec:
       containers:
         - name: main
           image: busybox:1.37
-          command: [printenv, MUSTER_GPU_MEMORY_MIB]
+          command: [sh, -c, 'echo "GPU share: $MUSTER_GPU_MEMORY_MIB MiB"']
           resources:
             requests: {cpu: 100m, memory: 128Mi}
             limits:
