@@ -104,8 +104,9 @@ func (t *tenancy) invalidQueues() []Finding {
 		conditions, _, _ := unstructured.NestedSlice(t.queues[name].Object, "status", "conditions")
 		for _, c := range conditions {
 			if condition, ok := c.(map[string]any); ok && condition["type"] == "Accepted" && condition["status"] == string(metav1.ConditionFalse) {
+				why := strings.TrimPrefix(fmt.Sprint(condition["message"]), "invalid: ")
 				found = append(found, Finding{
-					Level: Fault, Problem: fmt.Sprintf("Queue %s is invalid, so nothing can start in it: %v", name, condition["message"]),
+					Level: Fault, Problem: fmt.Sprintf("Queue %s is invalid, so nothing can start in it: %s", name, why),
 					Fix: "kubectl edit queue " + name,
 				})
 			}

@@ -74,13 +74,19 @@ func totalAndFree(nodes []explainv1.Node, matches func(name string) bool) []stri
 			}
 		}
 	}
+	if total > 0 && free == 0 {
+		return []string{u.number(total), "0"}
+	}
 	return []string{u.number(total), u.number(free)}
 }
 
-// flavorUnits returns the resources in flavors that at least one queue uses or has a quota for.
+// flavorUnits returns the resources in flavors that at least one queue uses or has a quota for. A pending request is not
+// enough, because a job can list a flavor that does not exist.
 func flavorUnits(queues []branch) (units []unit) {
 	for _, name := range resourceNames(queues) {
-		if resource.HasFlavor(name) {
+		if resource.HasFlavor(name) && slices.ContainsFunc(queues, func(q branch) bool {
+			return q.Used[name]+q.Guaranteed[name]+q.Deserved[name]+q.Capability[name] != ""
+		}) {
 			units = append(units, unitOf(name))
 		}
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,7 +68,7 @@ func queuesTable(queues []branch, u unit) *output.Table {
 			state, color = state+": "+b.Problem, output.ToneAction
 		}
 		l.Rows = append(l.Rows, output.Row{
-			Cells: []string{b.label(), u.format(b.Guaranteed), u.format(b.Deserved), u.format(b.Capability), state}, Tone: color,
+			Cells: []string{b.label(), u.format(b.Guaranteed), u.format(b.Deserved), u.limit(b.Capability), state}, Tone: color,
 		})
 	}
 	l.Summary = "All queues are open."
@@ -93,6 +94,13 @@ func topTable(queues []branch, u unit) *output.Table {
 			b.label(), u.format(b.Used), u.format(b.Deserved), u.format(b.Borrowed), u.number(b.pending[u.name]), strconv.Itoa(b.waiting),
 			u.format(b.FairShare),
 		}})
+	}
+	if _, inFlavor := flavorUnit(u.name); inFlavor { // The scheduler does not count waiting jobs by flavor.
+		at := slices.Index(l.Headings, "WAITING")
+		l.Headings, l.Numbers = slices.Delete(l.Headings, at, at+1), l.Numbers-1
+		for i := range l.Rows {
+			l.Rows[i].Cells = slices.Delete(l.Rows[i].Cells, at, at+1)
+		}
 	}
 	l.Summary = "No job is waiting."
 	if waiting > 0 {

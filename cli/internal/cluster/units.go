@@ -69,6 +69,14 @@ func (u unit) format(amounts explainv1.Amounts) string {
 	return u.number(amountOf(amounts, u.name))
 }
 
+// limit is like format, but distinguishes a limit of zero from no limit.
+func (u unit) limit(limits explainv1.Amounts) string {
+	if _, exists := limits[u.name]; exists && amountOf(limits, u.name) == 0 {
+		return "0"
+	}
+	return u.format(limits)
+}
+
 // number formats an amount with at most one decimal place, or three for GPUs. It returns "-" for zero.
 func (u unit) number(amount float64) string {
 	if amount == 0 {

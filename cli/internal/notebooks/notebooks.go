@@ -42,6 +42,9 @@ the same name exists, the new notebook uses it.`,
   muster notebook create lab --image quay.io/jupyter/scipy-notebook:2026-12-01 --cpu 2 --memory 8Gi
   muster notebook create lab --profile small --volume pvc/team-data:/home/notebook/data:ro --env-from secret/bucket`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if w.Profile != "" && w.GPUs == 0 && cmd.Flags().Changed("gpus") {
+				output.PrintNotes(cmd, "--gpus 0 does not remove the GPUs or the GPU share of a profile: use a profile without GPUs")
+			}
 			if err := parseSources(w, volumes, envFrom); err != nil {
 				return err
 			}
