@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"time"
 
@@ -65,6 +66,32 @@ func (c *Cluster) awaitSharedGPUs(ctx context.Context, name, logs string) error 
 		return fmt.Errorf("node %s has not published its GPUs: %w (its logs are in %s)", name, err, logs)
 	}
 	return nil
+}
+
+// awaitGPUDriver waits until the kubelet has registered the DRA driver for GPUs, if GPU shares are enabled. The kubelet
+// retries an earlier pod only after a minute. No API object shows the registration, so this reads the log of muster-node.
+func (c *Cluster) awaitGPUDriver(ctx context.Context, name, logs string, started time.Time) error {
+	if !c.spec.GPUShares {
+		return nil
+	}
+	err := wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(context.Context) (bool, error) {
+		log, err := os.ReadFile(filepath.Join(logs, "muster-node.log"))
+		return registeredSince(log, started), err
+	})
+	if err != nil {
+		return fmt.Errorf("node %s has not registered its GPU driver: %w (its logs are in %s)", name, err, logs)
+	}
+	return nil
+}
+
+var driverRegistration = regexp.MustCompile(`(?m)^time=(\S+) .* registered=gpu\.nvidia\.com$`)
+
+// registeredSince reports whether the log of muster-node has a registration of the GPU driver after the given time.
+func registeredSince(log []byte, since time.Time) bool {
+	return slices.ContainsFunc(driverRegistration.FindAllSubmatch(log, -1), func(match [][]byte) bool {
+		at, err := time.Parse(time.RFC3339, string(match[1]))
+		return err == nil && at.After(since)
+	})
 }
 
 // findDevicePrograms finds the additional binaries that nodes need for GPUs and fixed IP addresses.

@@ -113,7 +113,10 @@ func (c *Cluster) startNode(ctx context.Context, target *realNode) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, nodeReadyTimeout)
 	defer cancel()
-	return c.awaitNodeReady(ctx, target.config.Name, running.LogDir(), started)
+	if err := c.awaitNodeReady(ctx, target.config.Name, running.LogDir(), started); err != nil {
+		return err
+	}
+	return c.awaitGPUDriver(ctx, target.config.Name, running.LogDir(), started)
 }
 
 // awaitNodeReady waits until the node has no taints and has reported Ready at a time later than started. The time check

@@ -253,6 +253,7 @@ const (
 
 // WatchHealthStatus streams device health to the kubelet, which copies it to the status of pods.
 func (d *Driver) WatchHealthStatus(ctx context.Context, reports chan<- kubeletplugin.DeviceHealthReport) error {
+	d.Log.Info("the kubelet has registered the DRA driver", "registered", d.Name) // muster-local waits for this attribute.
 	for {
 		devices, changed := d.offered()
 		select {

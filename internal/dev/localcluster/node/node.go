@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"sync/atomic"
 
@@ -56,6 +57,14 @@ func (n *Node) start(ctx context.Context) error {
 		return err
 	}
 	if err := n.prepare(host); err != nil {
+		return err
+	}
+	// A stale socket makes the kubelet register its plugin late, and then unregister the plugin for a moment.
+	sockets := filepath.Join(n.files.state("kubelet"), "plugins_registry")
+	if err := os.RemoveAll(sockets); err != nil {
+		return err
+	}
+	if err := os.Mkdir(sockets, 0o750); err != nil {
 		return err
 	}
 	group, err := newGroup(ctx, host, n.config)
