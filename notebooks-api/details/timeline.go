@@ -45,8 +45,12 @@ const (
 )
 
 func (a *API) timeline(ctx context.Context, w *workload) (*WorkloadTimeline, error) {
-	t, matcher := &WorkloadTimeline{}, newEventMatcher(w)
-	_, err := a.eachPod(ctx, w, matcher.addPod)
+	var deleted time.Time
+	if w.view != nil {
+		deleted = w.view.Deleted
+	}
+	t, matcher := &WorkloadTimeline{}, w.EventMatcher(deleted)
+	_, err := a.eachPod(ctx, w, matcher.AddPod)
 	if err := t.tolerate("pods", err); err != nil {
 		return nil, err
 	}
@@ -62,7 +66,7 @@ func (a *API) timeline(ctx context.Context, w *workload) (*WorkloadTimeline, err
 		}
 		for i := range page.Items {
 			switch e := &page.Items[i]; {
-			case !matcher.observe(e):
+			case !matcher.Observe(e):
 			case len(candidates) < maxCandidates:
 				candidates = append(candidates, candidate{entryOf(w, e), e.InvolvedObject.UID})
 			default:
@@ -76,7 +80,7 @@ func (a *API) timeline(ctx context.Context, w *workload) (*WorkloadTimeline, err
 	}
 	var events []TimelineEntry
 	for i := range candidates {
-		if matcher.belongs(candidates[i].about) {
+		if matcher.Belongs(candidates[i].about) {
 			events = append(events, candidates[i].TimelineEntry)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 
+	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,11 +27,12 @@ func jobSetOf(o client.Object) *metav1.OwnerReference {
 	return nil
 }
 
-// storesFailures reports whether an object is a Job whose last pod failure is stored in an annotation, because the pod can
+// storesFailures reports whether an object is a Job or a TFJob whose last pod failure is stored in an annotation, because the pod can
 // be deleted. See jobview.LastFailure.
 func storesFailures(o client.Object) bool {
 	_, isJob := o.(*batchv1.Job)
-	return isJob && jobSetOf(o) != nil || isGangJob(o)
+	_, isTFJob := o.(*kubeflow.TFJob)
+	return isTFJob || isJob && jobSetOf(o) != nil || isGangJob(o)
 }
 
 // failure is a pod failure that is not stored yet.
@@ -63,7 +65,7 @@ func (w *lossWatcher) takeFailure(job types.NamespacedName) failure {
 	return f
 }
 
-// storeFailure stores the latest failure of a Job's pods on the Job, or on its JobSet.
+// storeFailure stores the latest failure of a job's pods on the job, or on its JobSet.
 func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	name := client.ObjectKeyFromObject(o)
 	seen := r.lost.takeFailure(name)
@@ -73,11 +75,15 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	if seen.Job != o.GetUID() {
 		return r.lost.start()
 	}
-	job, previous := o.(*batchv1.Job), jobview.StoredFailure(o)
+	job, isJob := o.(*batchv1.Job)
+	if !isJob && !seen.Cause.IsEviction() { // The TFJob controller records other failures as restarts.
+		return nil
+	}
+	previous := jobview.StoredFailure(o)
 	evicted := seen.Cause == cause.Evicted
 	keepsPod := !seen.Cause.IsEviction() && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyNever
-	switch state := jobview.BatchJob.Of(job); {
-	case jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || keepsPod):
+	switch state := r.kind.Of(o); {
+	case isJob && jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || keepsPod):
 		return nil // A JobSet has one record for all its Jobs, so it stores only failures that count and whose pods are deleted.
 	case previous.Supersedes(seen.LastFailure), previous.ByScheduler && seen.evictedByAPI && previous.At.Equal(seen.At):
 		return nil

@@ -33,7 +33,7 @@ const (
 	ReservedAddress = v1alpha1.Prefix + "reserved-address"
 	// UnusedSince records on an IPReservation when its LightVM was found to be missing, in RFC 3339 format.
 	UnusedSince = v1alpha1.Prefix + "unused-since"
-	// LastFailure records the last pod failure on a Job or a JobSet, for failed pods that Kubernetes deletes.
+	// LastFailure records the last pod failure on a Job, a JobSet or a TFJob, for failed pods that Kubernetes deletes.
 	LastFailure = v1alpha1.Prefix + "last-failure"
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
 	// end the Job.

@@ -91,12 +91,8 @@ func completeJob(o *unstructured.Unstructured, schedulerName string, path ...str
 	err = cmp.Or(
 		setDefault(schedulerName, "template", "spec", "schedulerName"),
 		setDefault(strconv.FormatInt(defaultGangSize(spec), 10), "template", "metadata", "annotations", v1alpha1.GangMembersAnnotation),
+		passOnFlavors(spec, o),
 	)
-	for _, key := range []string{v1alpha1.FlavorsAnnotation, v1alpha1.ElasticFlavorsAnnotation} { // The scheduler reads only pods.
-		if list := cmp.Or(stringAt(o, "spec", "jobTemplate", "metadata", "annotations", key), o.GetAnnotations()[key]); list != "" {
-			err = cmp.Or(err, setDefault(list, "template", "metadata", "annotations", key))
-		}
-	}
 	if err != nil {
 		return err
 	}
@@ -195,9 +191,7 @@ func readBatchJob(job *batchv1.Job) Job {
 	}
 	j.Paused, j.Indexes = ptr.Deref(job.Spec.Suspend, false), IndexesOf(job)
 	j.Started, j.Finished = timeOf(job.Status.StartTime), timeOf(job.Status.CompletionTime)
-	if f := StoredFailure(job); f.Cause == cause.Evicted && !f.At.Before(j.Started) {
-		j.eviction = f
-	}
+	j.readEviction(job)
 	j.countsActivePods = job.Status.Active > 0
 	if ptr.Deref(job.Status.Ready, 0) > 0 {
 		j.State = "Running"

@@ -5,8 +5,17 @@ import (
 	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"muster.sh/muster/internal/job/cause"
 )
+
+// readEviction sets the job's stored eviction, unless the eviction belongs to an earlier run.
+func (j *Job) readEviction(o metav1.Object) {
+	if f := StoredFailure(o); f.Cause == cause.Evicted && !f.At.Before(j.Started) {
+		j.eviction = f
+	}
+}
 
 // isStoredEviction reports whether a pod that was lost at the given time is part of the job's stored eviction. The pods
 // of a gang are not evicted at exactly the same time.
@@ -43,8 +52,9 @@ func (j *Job) withEviction(f Finding, seen *Observed) Finding {
 
 // withRecentEviction explains why a healthy, running job has new pods.
 func (j *Job) withRecentEviction(f Finding, seen *Observed) Finding {
-	if f != (Finding{}) || j.eviction.Cause == "" || seen.Now.Sub(j.eviction.At) > recentRestart {
+	stored := StoredFailure(j.Object)
+	if f != (Finding{}) || !stored.Cause.IsEviction() || stored.At.Before(j.Started) || seen.Now.Sub(stored.At) > recentRestart {
 		return f
 	}
-	return Finding{Message: "running. Recently, " + j.eviction.Message}
+	return Finding{Message: "running. Recently, " + stored.Message}
 }

@@ -110,6 +110,7 @@ func (k *Kind) Of(o client.Object) Job {
 	j.Kind, j.Object, j.RunOf = k, o, runOf(o)
 	j.requests = requestsOf(j.LabeledPodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
+	j.noteIgnoredFlavors()
 	j.waitForOthers()
 	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.
 		j.lastFailure = fatalFailure(o, j.Finished)

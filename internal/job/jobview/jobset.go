@@ -184,7 +184,7 @@ func completeJobSet(o *unstructured.Unstructured, schedulerName string) error {
 		}
 		value, _, _ := unstructured.NestedFieldNoCopy(job, "template", "spec")
 		spec, _ := value.(map[string]any)
-		if err = cmp.Or(err, passOnQueue(spec, queue)); err != nil {
+		if err = cmp.Or(err, passOnQueue(spec, queue), passOnFlavors(spec, o)); err != nil {
 			return err
 		}
 	}

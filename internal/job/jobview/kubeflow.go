@@ -42,6 +42,7 @@ func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) train
 		j.Wanted = countPods(t.podSets(replicasField))
 		if !k.External {
 			j.Queue, j.restarts = TFJobQueue(o.(*kubeflow.TFJob)), RestartsOf(o)
+			j.readEviction(o)
 			return j
 		}
 		j.gangSize = j.Wanted

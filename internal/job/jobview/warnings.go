@@ -32,7 +32,7 @@ type Warning struct {
 // warningCauses maps the event reasons that affect a status to causes.
 var warningCauses = map[string]cause.Code{
 	"FailedMount": cause.VolumeUnavailable, "FailedAttachVolume": cause.VolumeUnavailable,
-	"FailedCreatePodSandBox": cause.ContainerCannotStart,
+	"FailedCreatePodSandBox": cause.ContainerCannotStart, "FailedPrepareDynamicResources": cause.ContainerCannotStart,
 	// The Job controller, the training operator and KubeRay each have their own reasons for a refused pod.
 	"FailedCreate": cause.PodRefused, "FailedCreatePod": cause.PodRefused,
 	"FailedToCreateHeadPod": cause.PodRefused, "FailedToCreateWorkerPod": cause.PodRefused,

@@ -78,6 +78,9 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 			},
 		},
 	}
+	if list := vm.Annotations[v1alpha1.FlavorsAnnotation]; list != "" {
+		pod.Annotations[v1alpha1.FlavorsAnnotation] = list
+	}
 	if s.Queue != "" {
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}

@@ -67,6 +67,9 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 	if share, ok := GPUShare(s); ok {
 		share.Claim(&pod.Spec)
 	}
+	if list := nb.Annotations[v1alpha1.FlavorsAnnotation]; list != "" {
+		pod.Annotations[v1alpha1.FlavorsAnnotation] = list
+	}
 	if s.Queue != "" {
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}

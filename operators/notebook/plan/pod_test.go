@@ -93,3 +93,11 @@ func TestThePodAndItsExecutorsGetThePullSecretsOfTheNotebookAndItsProfile(t *tes
 		t.Errorf("the executors lack the pull secrets: %v", args)
 	}
 }
+
+func TestPodHasTheFlavorsOfItsNotebook(t *testing.T) {
+	nb := &v1alpha1.Notebook{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{v1alpha1.FlavorsAnnotation: "h100"}}}
+	settings := &v1alpha1.NotebookSettings{Server: v1alpha1.JupyterLab}
+	if got := Pod(nb, settings, Options{}).Annotations; got[v1alpha1.FlavorsAnnotation] != "h100" {
+		t.Errorf("got annotations %v", got)
+	}
+}

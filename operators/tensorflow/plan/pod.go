@@ -75,7 +75,7 @@ func (p *planner) reportIgnored() {
 		p.addEvent(corev1.EventTypeWarning, "TFJobFieldIgnored",
 			"scheduleTimeoutSeconds has no effect: pods hold no capacity while their gang waits")
 	}
-	for _, unknown := range v1alpha1.UnknownAnnotations(p.job.Annotations) {
+	for _, unknown := range unknownAnnotations(p.job) {
 		p.addEvent(corev1.EventTypeWarning, "TFJobFieldIgnored", unknown)
 	}
 	for _, r := range p.roles {
@@ -94,6 +94,14 @@ func (p *planner) reportIgnored() {
 // stateAnnotations lists the annotations in which the controllers store a job's state.
 var stateAnnotations = map[string]bool{
 	bookkeeping.Restarts: true, bookkeeping.Succeeded: true, bookkeeping.Losses: true, v1alpha1.CauseAnnotation: true,
+	bookkeeping.LastFailure: true,
+}
+
+// unknownAnnotations returns a warning for each unknown annotation that a user has set on the job.
+func unknownAnnotations(job *kubeflow.TFJob) []string {
+	given := maps.Clone(job.Annotations)
+	maps.DeleteFunc(given, func(key, _ string) bool { return stateAnnotations[key] })
+	return v1alpha1.UnknownAnnotations(given)
 }
 
 // gangAnnotations returns the job's annotations that are meant for Muster's scheduler. It omits unknown annotations,

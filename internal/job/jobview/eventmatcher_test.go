@@ -1,4 +1,4 @@
-package details
+package jobview_test
 
 import (
 	"testing"
@@ -15,9 +15,10 @@ import (
 func TestEventsOfOtherWorkloadsAreLeftOut(t *testing.T) {
 	at := func(minute int) metav1.Time { return metav1.NewTime(time.Date(2030, 1, 1, 0, minute, 0, 0, time.UTC)) }
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Name: "sweep", UID: "job", CreationTimestamp: at(10)}}
-	m := newEventMatcher(&workload{Job: jobview.BatchJob.Of(job)})
+	view := jobview.BatchJob.Of(job)
+	m := view.EventMatcher(time.Time{})
 	for pod, owner := range map[types.UID]types.UID{"pod": "job", "left-over pod": "earlier job"} {
-		m.addPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{
+		m.AddPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 			UID: pod, CreationTimestamp: at(10), OwnerReferences: []metav1.OwnerReference{{Kind: "Job", Name: "sweep", UID: owner}},
 		}})
 	}
@@ -41,23 +42,11 @@ func TestEventsOfOtherWorkloadsAreLeftOut(t *testing.T) {
 	candidate := make([]bool, len(events))
 	for i, e := range events {
 		about := corev1.ObjectReference{UID: e.uid, Kind: e.kind, Name: e.name}
-		candidate[i] = m.observe(&corev1.Event{InvolvedObject: about, FirstTimestamp: at(e.minute)})
+		candidate[i] = m.Observe(&corev1.Event{InvolvedObject: about, FirstTimestamp: at(e.minute)})
 	}
 	for i, e := range events {
-		if got := candidate[i] && m.belongs(e.uid); got != e.want {
+		if got := candidate[i] && m.Belongs(e.uid); got != e.want {
 			t.Errorf("the event of the %s at minute %d: got %t, want %t", e.uid, e.minute, got, e.want)
 		}
-	}
-}
-
-func TestALongTimelineKeepsItsWarnings(t *testing.T) {
-	events := make([]TimelineEntry, maxEvents+10)
-	for i := range events {
-		events[i] = TimelineEntry{Time: time.Unix(int64(i), 0), Object: "Pod/a", Warning: i == 0}
-	}
-	var timeline WorkloadTimeline
-	timeline.merge(nil, events)
-	if n := len(timeline.Items); n != maxEvents || timeline.Omitted != 10 || !timeline.Items[n-1].Warning {
-		t.Errorf("got %d entries that end with %+v, and %d omitted entries", n, timeline.Items[n-1], timeline.Omitted)
 	}
 }

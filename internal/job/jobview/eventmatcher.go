@@ -1,4 +1,4 @@
-package details
+package jobview
 
 import (
 	"cmp"
@@ -8,32 +8,30 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
-
-	"muster.sh/muster/internal/job/jobview"
 )
 
 // generated matches the random part of a name that Kubernetes generates.
 const generated = `[bcdfghjklmnpqrstvwxz2456789]`
 
 // childNames matches, for each kind, the kinds and name suffixes of the objects that a workload creates.
-var childNames = map[*jobview.Kind]*regexp.Regexp{
-	jobview.BatchJob:   regexp.MustCompile(`^Pod/(-\d+)?-` + generated + `{5}$`),
-	jobview.Spark:      regexp.MustCompile(`^Pod/-(driver|[0-9a-f]{16}-exec-\d+)$`),
-	jobview.TensorFlow: regexp.MustCompile(`^Pod/-(chief|master|worker|ps|evaluator)-\d+$`),
-	jobview.PyTorch:    regexp.MustCompile(`^Pod/-(master|worker)-\d+$`),
-	jobview.Notebook:   regexp.MustCompile(`^Pod/-notebook$`),
-	jobview.LightVM:    regexp.MustCompile(`^Pod/-vm$`),
-	jobview.Microservice: regexp.MustCompile(
+var childNames = map[*Kind]*regexp.Regexp{
+	BatchJob:   regexp.MustCompile(`^Pod/(-\d+)?-` + generated + `{5}$`),
+	Spark:      regexp.MustCompile(`^Pod/-(driver|[0-9a-f]{16}-exec-\d+)$`),
+	TensorFlow: regexp.MustCompile(`^Pod/-(chief|master|worker|ps|evaluator)-\d+$`),
+	PyTorch:    regexp.MustCompile(`^Pod/-(master|worker)-\d+$`),
+	Notebook:   regexp.MustCompile(`^Pod/-notebook$`),
+	LightVM:    regexp.MustCompile(`^Pod/-vm$`),
+	Microservice: regexp.MustCompile(
 		`^(Deployment/|HorizontalPodAutoscaler/|ReplicaSet/-` + generated + `{6,10}|Pod/-` + generated + `{6,10}-` + generated + `{5})$`),
 }
 
-// eventMatcher decides which events of a namespace belong to a workload.
+// EventMatcher decides which events of a namespace belong to a workload.
 //
 // The workload, its existing pods and their controllers are known by UID. Events do not record the owner of their
 // object, so other objects, such as deleted pods, are recognized by name. Such an object belongs to the workload only
 // if its first event falls within the workload's lifetime, because workloads reuse names.
-type eventMatcher struct {
-	kind             *jobview.Kind
+type EventMatcher struct {
+	kind             *Kind
 	name             string
 	created, deleted time.Time
 	known            map[types.UID]bool
@@ -47,19 +45,16 @@ type namedObject struct {
 	firstEvent time.Time
 }
 
-func newEventMatcher(w *workload) *eventMatcher {
-	m := &eventMatcher{
-		kind: w.Kind, name: w.Object.GetName(), created: w.Object.GetCreationTimestamp().Time,
-		known: map[types.UID]bool{w.Object.GetUID(): true}, named: map[types.UID]namedObject{}, siblings: map[string]bool{},
+// EventMatcher returns a matcher for the events of the workload. deleted is zero if the workload still exists.
+func (j *Job) EventMatcher(deleted time.Time) *EventMatcher {
+	return &EventMatcher{
+		kind: j.Kind, name: j.Object.GetName(), created: j.Object.GetCreationTimestamp().Time, deleted: deleted,
+		known: map[types.UID]bool{j.Object.GetUID(): true}, named: map[types.UID]namedObject{}, siblings: map[string]bool{},
 	}
-	if w.view != nil {
-		m.deleted = w.view.Deleted
-	}
-	return m
 }
 
-// addPod records an existing pod with the workload's labels, unless the pod is left over from an earlier workload.
-func (m *eventMatcher) addPod(pod *corev1.Pod) {
+// AddPod records an existing pod with the workload's labels, unless the pod is left over from an earlier workload.
+func (m *EventMatcher) AddPod(pod *corev1.Pod) {
 	isOwn := !pod.CreationTimestamp.Time.Before(m.created)
 	for _, owner := range pod.OwnerReferences {
 		if owner.Kind == m.kind.API && owner.Name == m.name {
@@ -71,9 +66,9 @@ func (m *eventMatcher) addPod(pod *corev1.Pod) {
 	m.known[pod.UID] = isOwn
 }
 
-// observe records an event, and reports whether the event may belong to the workload. Call belongs to decide after all
+// Observe records an event, and reports whether the event may belong to the workload. Call Belongs to decide after all
 // events have been observed.
-func (m *eventMatcher) observe(e *corev1.Event) bool {
+func (m *EventMatcher) Observe(e *corev1.Event) bool {
 	o := &e.InvolvedObject
 	if isOwn, decided := m.known[o.UID]; decided {
 		return isOwn
@@ -92,8 +87,8 @@ func (m *eventMatcher) observe(e *corev1.Event) bool {
 	return true
 }
 
-// belongs reports whether an object is the workload or one of its parts.
-func (m *eventMatcher) belongs(uid types.UID) bool {
+// Belongs reports whether an object is the workload or one of its parts.
+func (m *EventMatcher) Belongs(uid types.UID) bool {
 	o, found := m.named[uid]
 	if !found {
 		return m.known[uid]
