@@ -64,7 +64,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err := os.RemoveAll(sockets); err != nil {
 		return err
 	}
-	if err := os.Mkdir(sockets, 0o750); err != nil {
+	if err := os.MkdirAll(sockets, 0o750); err != nil {
 		return err
 	}
 	group, err := newGroup(ctx, host, n.config)
