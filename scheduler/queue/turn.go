@@ -143,7 +143,7 @@ func (t *Turn) RequestQuota(e Entry, more Demand) *Refusal {
 func (t *Turn) StillRefused(e Entry, r *Refusal) bool {
 	t.tree.update()
 	n := t.tree.nodes[e.Queue]
-	if n == nil || !t.isUnchanged(r) {
+	if n == nil || !t.isUnchanged(r) || !r.Never && t.withholdsOther(n, r) {
 		return false
 	}
 	t.note(n, e.Gang, r)
@@ -151,6 +151,19 @@ func (t *Turn) StillRefused(e Entry, r *Refusal) bool {
 		t.await(n, r)
 	}
 	return true
+}
+
+// withholdsOther reports whether a queue or an ancestor withholds another resource than a refusal names. The refused gang
+// might then wait behind an earlier gang, and withhold nothing itself.
+func (t *Turn) withholdsOther(n *node, r *Refusal) bool {
+	for at := n; at != nil && len(t.awaited) > 0; at = at.parent {
+		for key := range t.awaited[at] {
+			if key != (awaited{r.Part, r.Resource}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // NoGangAwaitsQuota reports whether no quota is withheld for any gang in this turn.
