@@ -14,7 +14,7 @@ import (
 // describeVictims describes the victims of a preemption, for the status message of the preempting gang.
 func (m *Machine) describeVictims(g *group, units []preemption.Unit) string {
 	if len(units) == 0 {
-		return "none, because pods that are already terminating will free enough capacity"
+		return "the pods that are already terminating or have a notice"
 	}
 	return gang.SayVictims(m.victimsOf(g, units))
 }

@@ -159,3 +159,25 @@ func TestANoticeIsWithdrawnDuringAnUnrelatedPreemption(t *testing.T) {
 		s.wantEvictions(2)
 	}
 }
+
+func TestANoticeIsWithdrawnWhenAnotherFlavorBecomesFree(t *testing.T) {
+	for _, hasClaims := range []bool{false, true} {
+		s, period := newFleet(t, "a", "b"), 10*time.Minute
+		s.queues(queue.Spec{Name: queue.Root, Notice: &period}, queue.Spec{Name: "q", Capability: queue.Limits{{Name: gpu, Value: 8}}})
+		blocking, urgent := train("blocking", "q", 4, "b"), train("urgent", "q", 4, "a", "b")
+		blocking.priority, urgent.priority, urgent.shape.NeedsFullCycle = 9, 9, hasClaims
+		ending := s.submit(blocking)
+		s.submit(train("low", "q", 4, "a"))
+		s.submit(urgent)
+		if got := s.noticed(); got != 4 {
+			t.Fatalf("%d pods have a notice, want 4", got)
+		}
+		ending.replicas = 0
+		for _, id := range s.pods(ending, true) {
+			s.end(id, core.Succeeded)
+		}
+		s.run(2 * period)
+		s.want(0, 4, 4)
+		s.wantEvictions(0)
+	}
+}

@@ -69,23 +69,34 @@ func (m *Machine) startElsewhere(g *group) {
 	switch c := m.checkOf(g); {
 	case c != nil && c.result == nil:
 	case c != nil:
-		pinned := g.pinned
-		g.check, g.pinned = nil, c.members
+		pinned, assigned := g.pinned, g.assigned
+		g.check, g.pinned, g.assigned = nil, c.members, c.assigned
 		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !m.hasQuotaNow(g) || !m.placePinned(g) {
-			g.pinned = pinned
+			g.pinned, g.assigned = pinned, assigned
 		}
 	case len(m.notices.gangs) == 0:
 	case pre.TriedAt.Add(elsewhereInterval).After(m.now):
 		m.alarmAt(g, pre.TriedAt.Add(elsewhereInterval))
 	case m.noticesEnd(pre).After(m.now):
 		pre.TriedAt = m.now
-		n := m.claim(g)
-		r := m.request(g, n)
-		if shares, v := m.plan(g, r.Request); v.Code == "" && m.hasQuotaNow(g) {
-			members := plannedMembers(r.slots(g, n, shares), shares)
-			m.sendCheck(g, &planCheck{members: members}, preemption.Check{Members: members})
+		if assigned := g.assigned; !m.checkFreeNodes(g) && g.phase == Waiting {
+			m.inAnyPoolOfPreemptor(g, func() bool { return m.checkFreeNodes(g) })
+			g.assigned = assigned // The preemption continues until the check has passed.
 		}
 	}
+}
+
+// checkFreeNodes requests a check of a plan without evictions, and reports whether there is such a plan.
+func (m *Machine) checkFreeNodes(g *group) bool {
+	n := m.claim(g)
+	r := m.request(g, n)
+	shares, v := m.plan(g, r.Request)
+	if v.Code != "" || !m.hasQuotaNow(g) {
+		return false
+	}
+	members := plannedMembers(r.slots(g, n, shares), shares)
+	m.sendCheck(g, &planCheck{members: members, assigned: g.assigned}, preemption.Check{Members: members})
+	return true
 }
 
 func (m *Machine) placePinned(g *group) bool {

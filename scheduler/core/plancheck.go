@@ -52,9 +52,11 @@ const (
 // planCheck is a check of a plan by kube-scheduler's filters that is in progress, or whose result has not been used
 // yet.
 type planCheck struct {
-	epoch   Epoch
-	kind    preemption.Kind
-	expires time.Time
+	// assigned holds the pools of a plan that would replace a preemption.
+	assigned assignment
+	epoch    Epoch
+	kind     preemption.Kind
+	expires  time.Time
 	// revision is the gang's revision when the plan was made.
 	revision uint64
 	members  []preemption.PlannedMember

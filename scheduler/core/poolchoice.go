@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -117,6 +118,18 @@ func (m *Machine) nextMembers(g *group) need {
 func (m *Machine) startInAnyPool(g *group, start func() bool) bool {
 	return m.firstAssignment(g, m.mightFitNow, func() bool {
 		return m.turn.Predict(m.queueOf(g), m.demand(g, m.need(g))) == nil && start()
+	})
+}
+
+// inAnyPoolOfPreemptor is like startInAnyPool, for a gang to which the quota of its assignment is already promised.
+func (m *Machine) inAnyPoolOfPreemptor(g *group, try func() bool) bool {
+	var promised resource.Vector
+	if !g.preempts.Exclusive {
+		promised = m.demand(g, m.need(g)).All
+	}
+	return m.firstAssignment(g, m.mightFitNow, func() bool {
+		more := queue.Demand{All: m.demand(g, m.need(g)).All.Short(promised)}
+		return m.hasQuotaNow(g) && m.turn.Predict(m.queueOf(g), more) == nil && try()
 	})
 }
 

@@ -95,7 +95,7 @@ func (m *Machine) startPreemptors() {
 		case g.phase == Waiting && m.wouldFailAgain(g):
 		case next.After(m.now):
 			m.alarmAt(g, next)
-		case g.phase == Waiting && len(pre.Departing) > 0 && m.startInAnyPool(g, func() bool { return m.startsNow(g) }):
+		case g.phase == Waiting && len(pre.Departing) > 0 && m.inAnyPoolOfPreemptor(g, func() bool { return m.startsNow(g) }):
 		default:
 			if pre.TriedAt = m.now; !m.hasQuotaNow(g) {
 				break
