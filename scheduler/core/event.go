@@ -61,6 +61,8 @@ type Member struct {
 	ReplicaType string `json:"replicaType,omitempty"`
 	// Budgets lists the disruption budgets that cover the pod. It is usually empty.
 	Budgets []string `json:"budgets,omitempty"`
+	// RestartsGang is true if the pod has lost its GPU, and is terminating together with the other members.
+	RestartsGang bool `json:"restartsGang,omitempty"`
 }
 
 // PodSet reports a new or changed pod that has not finished. The pod is either bound to a node, by any scheduler, or a

@@ -9,6 +9,7 @@ import (
 	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/gang/gangtest"
@@ -155,4 +156,23 @@ func TestWhatIfPassesAGangThatWaitsForQuotaInALaterQueue(t *testing.T) {
 	}
 	s.submit(w)
 	s.want(1, 0, 1)
+}
+
+func TestAGangThatLostAGPUBindsNoSingleReplacement(t *testing.T) {
+	w, g := coretest.Cluster(1, 4), gangtest.Group("g", 2)
+	w.Declare(g)
+	w.Pod(g.ID, "", "lost", one)
+	w.Pod(g.ID, "", "peer", one)
+	w.Members["lost"].RestartsGang, w.Dying["lost"], w.Dying["peer"] = true, true, true
+	w.SendPod("peer")
+	w.SendPod("lost")
+	w.End("peer", core.Failed)
+	w.Pod(g.ID, "", "first", one)
+	w.End("lost", core.Failed)
+	if len(w.Bound) > 0 {
+		t.Fatalf("%v run without their peer", w.Bound)
+	}
+	if w.Pod(g.ID, "", "second", one); len(w.Bound) != 2 {
+		t.Errorf("%v run, want both replacements", w.Bound)
+	}
 }

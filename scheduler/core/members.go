@@ -149,6 +149,10 @@ func (m *Machine) upsertMember(t Member) *member {
 	}
 	mem.Budgets, mem.Bound, mem.Saved = t.Budgets, t.Bound, t.Saved
 	m.noteStoredNotice(mem, &t)
+	if t.RestartsGang && g.phase == Started { // The replacements must start together.
+		m.beginEviction(g, "a pod has lost its GPU")
+		m.touch(g)
+	}
 	if mem.Starting && !t.Starting {
 		mem.Starting = false
 		m.restartDeadlines(g)

@@ -181,11 +181,11 @@ func (e *evictions) remove(ctx context.Context, p *v1.Pod, reason string, option
 	return e.cfg.Client.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, options)
 }
 
-func (e *evictions) markDisrupted(ctx context.Context, p *v1.Pod, reason string) error {
+func (e *evictions) markDisrupted(ctx context.Context, p *v1.Pod, reason string, more ...v1.PodCondition) error {
 	return e.cfg.setCondition(ctx, p, v1.PodCondition{
 		Type: v1.DisruptionTarget, Status: v1.ConditionTrue, Reason: v1.PodReasonPreemptionByScheduler, Message: eventnote.Fit(reason),
 		LastTransitionTime: metav1.NewTime(e.cfg.Clock.Now()),
-	})
+	}, more...)
 }
 
 // recordEviction creates an event that explains why a pod was evicted. It does not retry, because the pod is gone

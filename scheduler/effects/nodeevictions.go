@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	v1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/klog/v2"
 	"k8s.io/utils/ptr"
@@ -62,7 +64,12 @@ func (e *Effects) evictWithDependents(ctx context.Context, lost *v1.Pod, depende
 		if slices.ContainsFunc(p.Status.Conditions, isDisruption) {
 			return nil
 		}
-		return e.evictions.markDisrupted(ctx, p, reasonFor(p))
+		if p != lost || len(dependents) == 0 {
+			return e.evictions.markDisrupted(ctx, p, reasonFor(p))
+		}
+		return e.evictions.markDisrupted(ctx, p, reason, v1.PodCondition{
+			Type: nodeeviction.RestartsGangCondition, Status: v1.ConditionTrue, LastTransitionTime: metav1.NewTime(e.cfg.Clock.Now()),
+		})
 	}
 	remove := func(p *v1.Pod) error {
 		err := e.cfg.Client.CoreV1().Pods(p.Namespace).Delete(ctx, p.Name, nodeDeleteOptions(p))
@@ -73,13 +80,26 @@ func (e *Effects) evictWithDependents(ctx context.Context, lost *v1.Pod, depende
 	}
 	err := forEachPod(ctx, append([]*v1.Pod{lost}, dependents...), mark)
 	if err == nil {
-		err = forEachPod(ctx, dependents, remove)
+		err = forEachPod(ctx, dependents, func(p *v1.Pod) error { e.untrack(ctx, p); return remove(p) })
 	}
 	if err == nil {
 		err = remove(lost)
 	}
 	if err != nil {
 		e.reportNodeEviction(ctx, lost, reason, err)
+	}
+}
+
+// untrack keeps a Job from counting the end of a pod, as the Job controller does for the pods that it deletes itself. The
+// controller doubles its backoff even for failures that it ignores, so a gang of seven pods would wait for ten minutes.
+func (e *Effects) untrack(ctx context.Context, p *v1.Pod) {
+	if !slices.Contains(p.Finalizers, batchv1.JobTrackingFinalizer) {
+		return
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"$deleteFromPrimitiveList/finalizers":[%q]}}`, p.UID, batchv1.JobTrackingFinalizer)
+	_, err := e.cfg.Client.CoreV1().Pods(p.Namespace).Patch(ctx, p.Name, types.StrategicMergePatchType, patch, metav1.PatchOptions{}, "status")
+	if err != nil && !apierrors.IsNotFound(err) {
+		klog.FromContext(ctx).Error(err, "Cannot exclude a pod from its Job's backoff", "pod", klog.KObj(p))
 	}
 }
 

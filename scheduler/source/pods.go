@@ -7,6 +7,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
@@ -39,6 +40,7 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		} else if hash := p.Labels[podTemplateHash]; by != nil && by.Kind == "ReplicaSet" && hash != "" {
 			e.Member.Deployment, e.Member.Template = cmp.Or(deploymentOf(p, by.Name), by.Name), hash
 		}
+		e.Member.RestartsGang = e.Terminating && !changedAt(p, nodeeviction.RestartsGangCondition, v1.ConditionTrue).IsZero()
 		readEvictionNotice(p, e.Member)
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {

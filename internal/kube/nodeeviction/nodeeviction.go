@@ -13,6 +13,9 @@ import (
 // Annotation holds a node's Requests as JSON.
 const Annotation = "muster.sh/evictions"
 
+// RestartsGangCondition marks the pod whose lost GPU makes its whole gang restart.
+const RestartsGangCondition = "muster.sh/RestartsGang"
+
 // Reason is the code for why a pod must leave its node. It can include numbers, but no free text.
 type Reason string
 

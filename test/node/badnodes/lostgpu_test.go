@@ -7,6 +7,7 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/internal/job/podloss"
@@ -43,11 +44,15 @@ func (f fixture) lostGPU(t *testing.T) {
 	f.apply(t, gpuGang)
 	first := awaitGang(nil)
 	bad := first[0].Spec.NodeName
+	untracked := f.watchUntracked(t)
 	must(t, f.FailGPU(bad, "0", "xid 79"))
 	if first[1].Spec.NodeName != bad { // The pod can have either GPU.
 		must(t, f.FailGPU(bad, "1", "lost"))
 	}
 	awaitGang(first)
+	if !<-untracked {
+		t.Error("the Job counts the peer's eviction toward its backoff")
+	}
 	f.requireOutput(t, "fallen", "status", "gang")
 	must(t, f.Await(f.ctx, batchv1.SchemeGroupVersion.WithResource("jobs"), "gang", "the loss is recorded", func(u *unstructured.Unstructured) bool {
 		return len(podloss.LossesOf(u).Times) == 1
@@ -59,4 +64,22 @@ func (f fixture) lostGPU(t *testing.T) {
 		})
 	}))
 	f.awaitNode(t, bad, "the requests are withdrawn", func(n *corev1.Node) bool { return n.Annotations[nodeeviction.Annotation] == "" })
+}
+
+// watchUntracked reports whether the first pod of the gang that is deleted has already lost its tracking finalizer.
+func (f fixture) watchUntracked(t *testing.T) <-chan bool {
+	w, err := f.Client().CoreV1().Pods("default").Watch(f.ctx, metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=gang"})
+	must(t, err)
+	t.Cleanup(w.Stop)
+	result := make(chan bool, 1)
+	go func() {
+		defer close(result)
+		for e := range w.ResultChan() {
+			if p, ok := e.Object.(*corev1.Pod); ok && p.DeletionTimestamp != nil {
+				result <- len(p.Finalizers) == 0
+				return
+			}
+		}
+	}()
+	return result
 }
