@@ -92,7 +92,9 @@ func Simulate(d Day, options core.Options) Outcome {
 		if minute%10 == 0 {
 			r.scale()
 		}
-		r.loseNode(minute, each)
+		for range minute*d.Nodes/fullSize - (minute-1)*d.Nodes/fullSize {
+			r.loseNode(each)
+		}
 		r.night(minute)
 	})
 	r.RunUntil(r.at(day), r.observe)
@@ -181,10 +183,7 @@ func (r *run) night(minute int) {
 }
 
 // loseNode fails a node and replaces it 30 minutes later.
-func (r *run) loseNode(minute int, each resource.Vector) {
-	if r.Nodes < fullSize && minute%(fullSize/r.Nodes) > 0 {
-		return
-	}
+func (r *run) loseNode(each resource.Vector) {
 	r.LostNodes++
 	name := fmt.Sprintf("node-%04d", r.random.IntN(r.Nodes))
 	r.LoseNode(name)

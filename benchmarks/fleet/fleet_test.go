@@ -17,10 +17,3 @@ func TestASmallFleetLivesForADay(t *testing.T) {
 		t.Errorf("an application lacked a pod for %s", o.Lacked)
 	}
 }
-
-// BenchmarkDay is for profiling. Its size is large enough to reveal superlinear costs.
-func BenchmarkDay(b *testing.B) {
-	for b.Loop() {
-		b.Logf("%+v", Simulate(Day{Nodes: 1500, Speed: 24}, simulation.Options()))
-	}
-}

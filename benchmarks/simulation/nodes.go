@@ -2,12 +2,12 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ordered"
 )
 
 // AddNode adds a node with the given allocatable resources.
@@ -18,13 +18,7 @@ func (s *Simulation) AddNode(name string, allocatable resource.Vector) {
 // LoseNode removes a node and all pods on it.
 func (s *Simulation) LoseNode(name string) {
 	s.Tell(core.NodeGone{Name: name})
-	lost := map[gang.PodID]bool{}
-	for pod, at := range s.placed {
-		if at.node == name {
-			lost[pod] = true
-		}
-	}
-	for _, pod := range ordered.Keys(lost) {
+	for _, pod := range slices.Sorted(slices.Values(s.podsOn[name])) {
 		if m := s.members[pod]; m != nil { // nil if the pod was already removed together with another pod of its job
 			s.losePod(s.jobs[m.Gang], pod)
 		}

@@ -5,6 +5,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -94,6 +95,7 @@ type Simulation struct {
 	latched map[gang.ID][]gang.PodID
 	open    map[gang.ID]core.Epoch
 	placed  map[gang.PodID]place
+	podsOn  map[string][]gang.PodID
 	inbox   []core.Event
 }
 
@@ -131,7 +133,7 @@ func NewOf(nodes int, each resource.Vector, options core.Options, grace time.Dur
 		due: newAgenda(), machine: core.NewMachine(options), Now: Epoch, Used: map[string]int{}, grace: grace,
 		Started: func(*Job) {}, Restarts: func(*Job) {}, Ended: func(*Job) {},
 		jobs: map[gang.ID]*Job{}, members: map[gang.PodID]*core.Member{}, placed: map[gang.PodID]place{},
-		latched: map[gang.ID][]gang.PodID{}, open: map[gang.ID]core.Epoch{},
+		latched: map[gang.ID][]gang.PodID{}, open: map[gang.ID]core.Epoch{}, podsOn: map[string][]gang.PodID{},
 	}
 	for i := range nodes {
 		s.AddNode(fmt.Sprintf("node-%04d", i), each)
@@ -195,6 +197,7 @@ func (s *Simulation) bind(pod gang.PodID) {
 	j := s.jobs[m.Gang]
 	s.count(j, m, 1)
 	s.placed[pod] = place{p.Node, s.Now}
+	s.podsOn[p.Node] = append(s.podsOn[p.Node], pod)
 	s.Tell(s.podSet(m, p.Node, false))
 	switch {
 	case j.bound < j.Pods:
@@ -254,7 +257,8 @@ func (s *Simulation) lose(j *Job, pod gang.PodID) {
 
 // gone removes a pod and reports that to the state machine.
 func (s *Simulation) gone(j *Job, pod gang.PodID, how core.End) {
-	if _, bound := s.placed[pod]; bound {
+	if at, bound := s.placed[pod]; bound {
+		s.podsOn[at.node] = slices.DeleteFunc(s.podsOn[at.node], func(other gang.PodID) bool { return other == pod })
 		s.count(j, s.members[pod], -1)
 	}
 	delete(s.members, pod)

@@ -40,7 +40,7 @@ type Outlook struct {
 	Now     time.Time
 	Book    *ledger.Book
 	History *History
-	// Runs yields the runs of all other gangs that have capacity. Exists reports whether a gang still exists.
+	// Runs yields the runs of all other gangs that have capacity and will end. Exists reports whether a gang still exists.
 	Runs   iter.Seq[Run]
 	Exists func(gang.ID) bool
 	// Leaving, Kept and Promised have the same meaning as the fields of Future.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"sort"
+	"strings"
 	"sync"
 
 	"muster.sh/muster/internal/gpushare"
@@ -17,8 +19,21 @@ type View struct {
 	Soft bool
 	// Images holds the image counts of all nodes, or nil if images have not been counted.
 	Images *Images
+	// Index, if set, is up to date with Rows. A caller that changes rows must create a new View.
+	Index Index
 	// total caches the result of Total. If it is nil, Total recomputes the sum on each call.
 	total func() resource.Vector
+}
+
+// Index is data that is derived from the rows of a View.
+type Index interface {
+	// Count adds a row, or removes it if by is -1.
+	Count(row *Row, by int)
+}
+
+// Find returns the position at which a node's row is or would be, and whether the row exists.
+func (v View) Find(name string) (int, bool) {
+	return sort.Find(len(v.Rows), func(i int) int { return strings.Compare(name, v.Rows[i].Node.Name) })
 }
 
 // Row is one node of a View. Create it with NewRow. Free is negative for a resource that is overcommitted on the node.

@@ -222,7 +222,7 @@ func (p *backfillRound) tryStart(g *group, e queue.Entry) bool {
 // placement relies on a predicted runtime, in which case g is preempted if the prediction is wrong.
 func (p *backfillRound) placeBesideBooked(g *group, n need, r request) (shares []planner.Share, onForecast bool) {
 	m, b := p.m, p.m.booked
-	shares, _ = m.plan(g, r.Request)
+	shares = m.placement(g, r.Request)
 	preemptible := m.mayPassOnForecast(g)
 	if shares == nil || len(b.On) == 0 || !preemptible && m.endsBeforeBooked(g) {
 		return shares, false
@@ -230,7 +230,7 @@ func (p *backfillRound) placeBesideBooked(g *group, n need, r request) (shares [
 	if !r.MinFree.IsZero() && !r.MissingFree(m.unbookedNodes()).IsZero() {
 		return nil, false
 	}
-	if others, _ := m.plan(g, m.avoidBookedNodes(g, r.Request)); others != nil {
+	if others := m.placement(g, m.avoidBookedNodes(g, r.Request)); others != nil {
 		return others, false
 	}
 	switch {

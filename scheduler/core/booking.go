@@ -103,7 +103,7 @@ func (m *Machine) outlook(g *group) *booking.Outlook {
 	return &booking.Outlook{
 		Now: m.now, Book: m.book, History: &m.history,
 		Runs: func(yield func(booking.Run) bool) {
-			for _, other := range m.groups {
+			for other := range m.gangsIn(func(c cohort) bool { return c.ends }) {
 				hasCapacity := other.phase == Started || other.phase == Leaving || other.starting()
 				if hasCapacity && other != g && !yield(m.runOf(other)) {
 					return

@@ -10,8 +10,11 @@ import (
 // application returns the class under which the runtimes of the gang's application are recorded. It returns false if
 // the gang names no application.
 func (g *group) application() (booking.Class, bool) {
+	if g.decl.Application == "" {
+		return booking.Class{}, false
+	}
 	_, namespace, _ := g.decl.ID.Split()
-	return booking.Class{Namespace: namespace, Application: g.decl.Application}, g.decl.Application != ""
+	return booking.Class{Namespace: namespace, Application: g.decl.Application}, true
 }
 
 // classesOf returns the classes of similar gangs that a gang belongs to, most specific first. Earlier runs in these

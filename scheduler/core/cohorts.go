@@ -13,7 +13,7 @@ type cohort struct {
 	charged, queue string
 	priority       int64
 	// Each flag may stay set after the gang has lost the property.
-	elastic, backfilled, terminating bool
+	elastic, backfilled, terminating, ends bool
 }
 
 // cohorts indexes the gangs by cohort. Changed gangs are indexed again at the next search.
@@ -44,6 +44,7 @@ func (m *Machine) cohortOf(g *group) cohort {
 	return cohort{
 		charged: m.queues.ChargedTo(g.decl.ID), queue: m.queueOf(g), priority: priority,
 		elastic: m.hasElastic(g), backfilled: g.backfilled.before != "", terminating: g.present[bound] != g.all[bound],
+		ends: g.endsByItself(),
 	}
 }
 

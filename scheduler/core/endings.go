@@ -38,7 +38,7 @@ func (m *Machine) describeMaxRuntime(g *group) string {
 func (m *Machine) runOf(g *group) booking.Run {
 	r := booking.Run{
 		Gang: g.decl.ID, Launched: g.launched, Start: uint64(g.epoch), Runtime: m.expectedRuntime(g),
-		Classes: m.classesOf(g), RunsForever: !m.endsByItself(g.decl.ID),
+		Classes: m.classesOf(g), RunsForever: !g.endsByItself(),
 	}
 	if class, named := g.application(); named && r.Runtime > m.maxRuntime(g) {
 		r.Samples = m.history.Runs(class)
@@ -65,8 +65,10 @@ func (m *Machine) overruns(g *group) bool {
 // expected to end.
 func (m *Machine) endsByItself(id gang.ID) bool {
 	g := m.groups[id]
-	return g == nil || !g.decl.RunsForever || g.phase == Leaving
+	return g == nil || g.endsByItself()
 }
+
+func (g *group) endsByItself() bool { return !g.decl.RunsForever || g.phase == Leaving }
 
 // noteRun records the runtime of a gang that ended normally, to predict later runtimes.
 func (m *Machine) noteRun(g *group) {

@@ -49,7 +49,7 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 func (m *Machine) supposePools(g *group) {
 	if !m.firstAssignment(g, m.mightFitNow, func() bool {
 		n := m.need(g)
-		shares, _ := m.plan(g, m.request(g, n).Request)
+		shares := m.placement(g, m.request(g, n).Request)
 		return shares != nil && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil
 	}) {
 		m.assignBestPools(g)

@@ -52,7 +52,7 @@ func (m *Machine) Unavailable() resource.Vector {
 func (m *Machine) Nodes(after string, limit int) []NodeRecord {
 	var out []NodeRecord
 	m.book.Read(func(now cluster.View) {
-		at, found := findRow(now.Rows, after)
+		at, found := now.Find(after)
 		if found {
 			at++
 		}
@@ -66,16 +66,12 @@ func (m *Machine) Nodes(after string, limit int) []NodeRecord {
 // Node returns the record of one node.
 func (m *Machine) Node(name string) (r NodeRecord, found bool) {
 	m.book.Read(func(now cluster.View) {
-		i, exists := findRow(now.Rows, name)
+		i, exists := now.Find(name)
 		if found = exists; exists {
 			r = m.nodeRecord(&now.Rows[i])
 		}
 	})
 	return r, found
-}
-
-func findRow(rows []cluster.Row, name string) (int, bool) {
-	return slices.BinarySearchFunc(rows, name, func(r cluster.Row, name string) int { return strings.Compare(r.Node.Name, name) })
 }
 
 func (m *Machine) nodeRecord(row *cluster.Row) NodeRecord {

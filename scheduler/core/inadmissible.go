@@ -110,6 +110,11 @@ func (m *Machine) recheckTooBig(g *group) {
 // case.
 func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
 	empty := m.book.Empty()
+	if sample := sampleRows(empty, &r); sample != nil {
+		if _, v := planner.Plan(cluster.View{Rows: sample}, r); v.Code == "" {
+			return v, false
+		}
+	}
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
 	if big {

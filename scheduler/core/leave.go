@@ -76,6 +76,7 @@ func (m *Machine) beginEviction(g *group, why string) {
 	m.belowMinimum.Remove(g.decl.ID)
 	m.withUnplaced.Remove(g.decl.ID)
 	g.phase = Leaving
+	m.cohorts.note(g)
 	g.eviction = gangEviction{why: why, since: m.now}
 	m.nothingToOffer = false
 }

@@ -213,6 +213,7 @@ func NewMachine(opts Options) *Machine {
 		blocked: map[string]bool{}, cycles: map[string]cycle{}, vacancies: map[gang.ID][]vacancy{},
 		notices: notices{gangs: map[gang.ID]bool{}},
 	}
+	m.book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})
 	queues.KeepCharged(m.recharge)
 	return m
 }

@@ -7,6 +7,9 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
+// minIndexedNodes is the cluster size from which the planner uses an index.
+const minIndexedNodes = 400
+
 // stillFitsLater reports whether a gang will still fit on the nodes that it waits for, once the other gangs on those
 // nodes have ended.
 func (m *Machine) stillFitsLater(g *group, r planner.Request) bool {
@@ -41,8 +44,12 @@ func (m *Machine) startsNow(g *group) bool {
 
 // startIfFits starts a gang, or returns the reason why the gang does not fit.
 func (m *Machine) startIfFits(g *group, n need, r *request) gang.Verdict {
-	shares, verdict := m.plan(g, m.avoidBookedNodes(g, r.Request))
-	if verdict.Code != "" && m.booked != nil {
+	var shares []planner.Share
+	var verdict gang.Verdict
+	if m.booked != nil && !m.isBooked(g) {
+		shares = m.placement(g, m.avoidBookedNodes(g, r.Request))
+	}
+	if shares == nil {
 		shares, verdict = m.plan(g, r.Request)
 	}
 	if verdict.Code == "" {
@@ -73,6 +80,13 @@ func (m *Machine) plan(g *group, r planner.Request) ([]planner.Share, gang.Verdi
 		}
 	}
 	return m.planAnywhere(g, r)
+}
+
+// placement is like plan, but returns only nil if the request does not fit.
+func (m *Machine) placement(g *group, r planner.Request) []planner.Share {
+	r.Unexplained = true
+	shares, _ := m.plan(g, r)
+	return shares
 }
 
 func (m *Machine) planAnywhere(g *group, r planner.Request) (shares []planner.Share, v gang.Verdict) {
@@ -144,20 +158,32 @@ func (m *Machine) fitsWithout(g *group, r planner.Request, gone func(gang.ID) bo
 // sampleNodes is the size of a sample of nodes, in addition to two nodes for each pod.
 const sampleNodes = 64
 
-// planWithout returns some placement for a request once the gangs selected by gone have ended. In a large cluster, it first
-// tries a sample of the nodes, which is usually enough.
-func (m *Machine) planWithout(r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
+// sampleRows returns evenly spaced rows that are usually enough to show that a request can fit. It returns nil if a sample
+// would save little.
+func sampleRows(v cluster.View, r *planner.Request) []cluster.Row {
 	size := sampleNodes
 	for i := range r.Wants {
 		size += 2 * r.Wants[i].Count
 	}
-	if len(m.nodes) >= 2*size && r.Anywhere() {
-		sample := map[string]bool{}
-		m.book.Read(func(v cluster.View) {
-			for i := range size {
-				sample[v.Rows[i*len(v.Rows)/size].Node.Name] = true
-			}
-		})
+	if len(v.Rows) < 2*size || !r.Anywhere() {
+		return nil
+	}
+	rows := make([]cluster.Row, size)
+	for i := range rows {
+		rows[i] = v.Rows[i*len(v.Rows)/size]
+	}
+	return rows
+}
+
+// planWithout returns some placement for a request once the gangs selected by gone have ended.
+func (m *Machine) planWithout(r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
+	sample := map[string]bool{}
+	m.book.Read(func(v cluster.View) {
+		for _, row := range sampleRows(v, &r) {
+			sample[row.Node.Name] = true
+		}
+	})
+	if len(sample) > 0 {
 		if shares, v := planner.Plan(m.book.Without(gone, sample), r); v.Code == "" {
 			return shares, v
 		}

@@ -20,9 +20,9 @@ func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
 		return false
 	}
 	var endings []booking.Ending
-	for id, other := range m.groups {
+	for other := range m.gangsIn(func(c cohort) bool { return c.ends }) {
 		if at, known := m.expectedEnd(other); known && other.phase == Started && at.After(m.now) && !at.After(m.now.Add(spareTime)) {
-			endings = append(endings, booking.Ending{Gang: id, At: at, Known: true})
+			endings = append(endings, booking.Ending{Gang: other.decl.ID, At: at, Known: true})
 		}
 	}
 	slices.SortFunc(endings, func(a, b booking.Ending) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Gang, b.Gang)) })

@@ -170,7 +170,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
 		return f
 	} else if m.booked != nil {
-		if others, _ := m.plan(g, m.avoidBookedNodes(g, r.Request)); others != nil {
+		if others := m.placement(g, m.avoidBookedNodes(g, r.Request)); others != nil {
 			shares = others
 		}
 	}

@@ -92,7 +92,7 @@ func (c *change) Row(node string) (cluster.Row, bool) {
 	if !ok {
 		return row, false
 	}
-	for _, s := range c.book.byNode[node] {
+	for _, s := range c.book.mayCount(node) {
 		if !c.drop[s.ID] && !c.over[s.Gang] && c.book.Counts(s) {
 			row = minusSlot(row, s)
 		}

@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"slices"
-	"strings"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
@@ -18,11 +17,12 @@ type rows struct {
 	view cluster.View
 	// lent is true if a View that was returned to a caller shares the list field. In that case, list must be copied
 	// before it is modified.
-	lent bool
+	lent  bool
+	index cluster.Index
 }
 
 func find(list []cluster.Row, name string) (int, bool) {
-	return slices.BinarySearchFunc(list, name, func(r cluster.Row, n string) int { return strings.Compare(r.Node.Name, n) })
+	return cluster.View{Rows: list}.Find(name)
 }
 
 // View returns the free capacity of every node.
@@ -36,8 +36,13 @@ func (b *Book) View() cluster.View {
 // cheaper than View, because the Book does not have to copy its cached rows at the next change.
 func (b *Book) Read(read func(cluster.View)) {
 	b.refresh()
-	read(b.rows.view)
+	v := b.rows.view
+	v.Index = b.rows.index
+	read(v)
 }
+
+// SetIndex makes the book keep an index up to date, and pass it to the callers of Read.
+func (b *Book) SetIndex(index cluster.Index) { b.rows.index = index }
 
 // refresh brings the cached rows up to date.
 func (b *Book) refresh() {
@@ -57,13 +62,20 @@ func (b *Book) refresh() {
 
 func (r *rows) set(name string, work func(string) (cluster.Row, bool)) {
 	row, exists := work(name)
-	switch i, known := find(r.list, name); {
+	i, known := find(r.list, name)
+	if known && r.index != nil {
+		r.index.Count(&r.list[i], -1)
+	}
+	switch {
 	case exists && known:
 		r.list[i] = row
 	case exists:
 		r.list = slices.Insert(r.list, i, row)
 	case known:
 		r.list = slices.Delete(r.list, i, i+1)
+	}
+	if exists && r.index != nil {
+		r.index.Count(&r.list[i], 1)
 	}
 }
 
@@ -73,12 +85,20 @@ func (b *Book) row(name string) (cluster.Row, bool) {
 	if !ok {
 		return row, false
 	}
-	for _, s := range b.byNode[name] {
+	for _, s := range b.mayCount(name) {
 		if b.Counts(s) {
 			row = minusSlot(row, s)
 		}
 	}
 	return row, true
+}
+
+// mayCount returns the slots on a node, or nil in the common case that all of their pods are bound.
+func (b *Book) mayCount(node string) []*Slot {
+	if b.charges.slots[node] == 0 && len(b.kept) == 0 { // Kept slots are not charged.
+		return nil
+	}
+	return b.byNode[node]
 }
 
 // minusSlot subtracts a slot from a row. It modifies row.Ports, which must not be shared.
@@ -102,11 +122,7 @@ func minusSlot(row cluster.Row, s *Slot) cluster.Row {
 func (b *Book) Without(gone func(gang.ID) bool, on map[string]bool) cluster.View {
 	v := b.table.Without(gone, on)
 	for i := range v.Rows {
-		name := v.Rows[i].Node.Name
-		if b.charges.slots[name] == 0 {
-			continue // the common case: all members with a slot on this node are bound
-		}
-		for _, s := range b.byNode[name] {
+		for _, s := range b.mayCount(v.Rows[i].Node.Name) {
 			if s.KeptFor == "" && !gone(s.Gang) && b.Counts(s) {
 				v.Rows[i] = minusSlot(v.Rows[i], s)
 			}

@@ -10,6 +10,9 @@ import (
 // Fill places as many pods of the request as fit within the request's topology constraints. The request must contain
 // exactly one Want.
 func Fill(v cluster.View, r Request) []Share {
+	if k := rankingFor(v, &r); k != nil {
+		v = k.shortlist(v, &r)
+	}
 	p := newPlan(v, r)
 	defer p.done()
 	nears := []Near{r.Near}

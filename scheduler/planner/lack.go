@@ -2,6 +2,8 @@ package planner
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
@@ -12,17 +14,18 @@ import (
 // nodes by the reason why they cannot accept another pod. Resource shortages are counted only on nodes that meet all
 // other constraints.
 func (p *plan) explain(w, placed int) gang.Verdict {
-	want := p.wants[w]
-	out, short := map[gang.Constraint]int{}, p.lacksOf(w)
-	for i := range p.view.Rows {
-		if !p.suits(w, i) {
-			p.countAgainst(w, i, out)
-			continue
-		}
-		if !short.count(p.free(i)) && p.times(w, i, 1) == 0 {
-			out[p.otherLack(w, i)]++
-		}
+	if p.unexplained {
+		return gang.Verdict{Code: gang.NoRoom}
 	}
+	want := p.wants[w]
+	why := p.newReasons(w)
+	if p.omitted != nil {
+		why = reasons{p.omitted.nodes, maps.Clone(p.omitted.out), slices.Clone(p.omitted.short)}
+	}
+	for i := range p.view.Rows {
+		p.countReasons(w, i, &why, 1)
+	}
+	out, short := why.out, why.short
 	for _, l := range short {
 		if l.nodes > 0 {
 			out[gang.Lacks(l.name)] = l.nodes
@@ -34,8 +37,42 @@ func (p *plan) explain(w, placed int) gang.Verdict {
 			gang.Plural(d.Shares[0].Count, "GPU", "GPUs"), resource.Number(resource.GPUMemory, d.Shares[0].Memory))}
 	}
 	return gang.Verdict{
-		Code: gang.NoRoom, Role: want.Role, Placed: placed, Wanted: want.Count, Nodes: len(p.view.Rows),
+		Code: gang.NoRoom, Role: want.Role, Placed: placed, Wanted: want.Count, Nodes: why.nodes,
 		RuledOut: out, Missing: missing(&want, want.Count-placed, short), Words: words,
+	}
+}
+
+// reasons counts nodes by the reason why they cannot take another pod.
+type reasons struct {
+	nodes int
+	out   map[gang.Constraint]int
+	short lacks
+}
+
+func (p *plan) newReasons(w int) reasons {
+	return reasons{out: map[gang.Constraint]int{}, short: p.lacksOf(w)}
+}
+
+func (r *reasons) count(c gang.Constraint, by int) {
+	if r.out[c] += by; r.out[c] == 0 {
+		delete(r.out, c)
+	}
+}
+
+// countReasons adds node i to the reasons for Want w, or removes it if by is -1.
+func (p *plan) countReasons(w, i int, why *reasons, by int) {
+	why.nodes += by
+	if p.suits(w, i) {
+		if !why.short.count(p.free(i), by) && p.times(w, i, 1) == 0 {
+			why.count(p.otherLack(w, i), by)
+		}
+		return
+	}
+	for _, c := range cluster.Suits(p.view.Rows[i].Node, &p.wants[w].Shape) {
+		why.count(c, by)
+	}
+	if p.vetoed(w, i) {
+		why.count(gang.Excluded, by)
 	}
 }
 
@@ -61,11 +98,11 @@ func (p *plan) lacksOf(w int) lacks {
 	return out
 }
 
-// count adds a node to the counts, and reports whether it is short of any resource.
-func (l lacks) count(free *resource.Vector) (short bool) {
+// count adds a node to the counts or removes it, and reports whether it is short of any resource.
+func (l lacks) count(free *resource.Vector, by int) (short bool) {
 	for i := range l {
 		if free.Get(l[i].name) < l[i].asked {
-			l[i].nodes++
+			l[i].nodes += by
 			short = true
 		}
 	}
@@ -102,15 +139,4 @@ func (p *plan) otherLack(w, i int) gang.Constraint {
 		return gang.ZonesUnknown
 	}
 	return gang.Unaligned
-}
-
-// countAgainst increments the counter in out for each constraint that prevents the pods of Want w from running on node
-// i.
-func (p *plan) countAgainst(w, i int, out map[gang.Constraint]int) {
-	for _, c := range cluster.Suits(p.view.Rows[i].Node, &p.wants[w].Shape) {
-		out[c]++
-	}
-	if p.vetoed(w, i) {
-		out[gang.Excluded]++
-	}
 }

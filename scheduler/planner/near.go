@@ -202,7 +202,7 @@ func (p *plan) lackIn(d *domain, ws []int, level string) gang.Verdict {
 	placed, short := min(capacity, w.Count), p.lacksOf(least)
 	for i := range p.view.Rows {
 		if p.view.Rows[i].Node.Domain(level) == d.name && p.suits(least, i) {
-			short.count(p.free(i))
+			short.count(p.free(i), 1)
 		}
 	}
 	return gang.Verdict{

@@ -17,15 +17,17 @@ func (Pack) fill(p *plan, w, count int) int {
 	}
 	var first [levels]int        // by emptiness level: the head of a linked list of rows, as index plus one
 	untouched := p.shares == nil // if the plan has placed no pods yet, every usable node still has capacity
+	fullest, emptiest := levels, 0
 	for _, i := range slices.Backward(p.usable[w]) {
 		if untouched || p.fits(w, i, 1) > 0 {
 			level := p.emptiness(w, i)
 			p.next[i], first[level] = first[level], i+1
+			fullest, emptiest = min(fullest, level), max(emptiest, level)
 		}
 	}
 	placed := 0
-	for _, row := range first {
-		for ; row > 0 && placed < count; row = p.next[row-1] {
+	for level := fullest; level <= emptiest && placed < count; level++ {
+		for row := first[level]; row > 0 && placed < count; row = p.next[row-1] {
 			if k := p.times(w, row-1, count-placed); k > 0 {
 				p.take(w, row-1, k)
 				placed += k

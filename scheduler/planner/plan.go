@@ -28,8 +28,20 @@ func Plan(v cluster.View, r Request) ([]Share, gang.Verdict) {
 			return nil, gang.Verdict{Code: gang.NoRoom, Missing: short, MinFree: r.MinFree, Nodes: len(v.Rows)}
 		}
 	}
+	if k := rankingFor(v, &r); k != nil {
+		shares, verdict := planOn(k.shortlist(v, &r), r, &k.unusable)
+		if verdict.Code == "" || r.Excluded == nil || r.Unexplained { // A ranking does not count excluded nodes.
+			return shares, verdict
+		}
+	}
+	return planOn(v, r, nil)
+}
+
+// planOn plans on the rows of a view. If the view lacks unusable nodes, omitted holds their reasons.
+func planOn(v cluster.View, r Request, omitted *reasons) ([]Share, gang.Verdict) {
 	p := newPlan(v, r)
 	defer p.done()
+	p.omitted, p.unexplained = omitted, r.Unexplained
 	first, ok := p.placeAll(&r)
 	if _, packs := p.strategy.(Pack); !ok && len(r.Wants) > 1 && (p.clearPreferences() || !packs) {
 		p.strategy = Pack{}
@@ -62,6 +74,9 @@ type plan struct {
 	gpus     map[int][]*gpushare.State // by row: the state of shared GPUs after each placement
 	shares   []Share
 	rows     []int // for each entry of shares, the index of its node in the view
+
+	omitted     *reasons
+	unexplained bool
 }
 
 func newPlan(v cluster.View, r Request) *plan {

@@ -31,6 +31,10 @@ type preferences struct {
 // PreferNoSchedule taints.
 type rawScore struct{ preferred, taints int64 }
 
+func scoreOf(n *cluster.Node, s *gang.Shape) rawScore {
+	return rawScore{preferred: s.PreferredWeight(n.Name, n.Labels), taints: cluster.Discourages(n, s)}
+}
+
 // loadPreferences computes the preference scores of the nodes that the pods of Want w can use.
 func (p *plan) loadPreferences(w int) {
 	prefs, s := &p.preferences[w], &p.wants[w].Shape
@@ -44,8 +48,7 @@ func (p *plan) loadPreferences(w int) {
 	prefs.rows = slices.Grow(prefs.rows, len(p.view.Rows))[:len(p.view.Rows)]
 	differ, first := false, rawScore{}
 	for k, i := range p.usable[w] {
-		n := p.view.Rows[i].Node
-		o := rawScore{preferred: s.PreferredWeight(n.Name, n.Labels), taints: cluster.Discourages(n, s)}
+		o := scoreOf(p.view.Rows[i].Node, s)
 		prefs.rows[i], prefs.highest = o, rawScore{max(prefs.highest.preferred, o.preferred), max(prefs.highest.taints, o.taints)}
 		if k == 0 {
 			first = o

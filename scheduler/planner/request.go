@@ -38,6 +38,8 @@ type Request struct {
 	// Quick is true if the planner should use only its heuristics and skip the exhaustive search. Quick is meant for
 	// callers that plan thousands of times.
 	Quick bool
+	// Unexplained is true if the caller does not need to know why the request does not fit.
+	Unexplained bool
 }
 
 // MissingFree returns how much more capacity must become free to reach MinFree.
