@@ -10,6 +10,9 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // Job is a training job.
@@ -39,11 +42,14 @@ func Of(cluster string) ([]Job, error) {
 	return Read(file)
 }
 
+// maxGPUs limits the size of a job, because a replay needs a cluster that fits the job.
+const maxGPUs = 16_384
+
 var columns = []string{"arrival_s", "gpus", "duration_s", "model"}
 
 // Read parses jobs from CSV with a header line.
 func Read(from io.Reader) ([]Job, error) {
-	r := csv.NewReader(from)
+	r := csv.NewReader(transform.NewReader(from, unicode.BOMOverride(transform.Nop)))
 	head, err := r.Read()
 	if err != nil {
 		return nil, fmt.Errorf("read the names of the columns: %w", err)
@@ -81,6 +87,9 @@ func read(row []string) (Job, error) {
 			return Job{}, fmt.Errorf("%s is %q; it must be an integer of at least %d", columns[i], row[i], least)
 		}
 		numbers[i] = n
+	}
+	if numbers[1] > maxGPUs {
+		return Job{}, fmt.Errorf("gpus is %d; it must be at most %d", numbers[1], maxGPUs)
 	}
 	return Job{
 		At: time.Duration(numbers[0]) * time.Second, GPUs: int(numbers[1]), Runs: time.Duration(numbers[2]) * time.Second, Model: row[3],

@@ -22,13 +22,13 @@ const (
 	spans, apart = 6, 2 * week
 	// load is the demand as a fraction of the cluster's GPU time.
 	load = .97
-	// widest is the number of nodes that the largest job needs.
-	widest = 4
+	// minNodes is the size of the smallest cluster.
+	minNodes = 4
 )
 
 // NewCommand returns the command that replays traces.
 func NewCommand() *cobra.Command {
-	speed, options := 60.0, simulation.Options()
+	speed, options, traces := 60.0, simulation.Options(), trace.Clusters()
 	c := &cobra.Command{
 		Use:   "waits",
 		Short: "Replay job traces of real clusters in memory and report wait times",
@@ -43,9 +43,19 @@ windows, which start two weeks apart.`,
 				return fmt.Errorf("--speed=%g must be 1 or more, --depth=%d and --grace=%s must not be negative",
 					speed, options.Backfill, options.ForecastGrace)
 			}
-			return write(c.Context(), c.OutOrStdout(), speed, options)
+			var workloads []workload
+			for _, name := range traces {
+				w, err := loadWorkload(name)
+				if err != nil {
+					return err
+				}
+				workloads = append(workloads, w)
+			}
+			return write(c.Context(), c.OutOrStdout(), workloads, speed, options)
 		},
 	}
+	c.Flags().StringSliceVar(&traces, "trace", traces, "embedded traces, generated workloads (large-short, independent, large-long), "+
+		"or .csv files with the columns arrival_s, gpus, duration_s and model")
 	c.Flags().Float64Var(&speed, "speed", speed, "factor by which arrivals and runtimes are accelerated")
 	c.Flags().DurationVar(&options.ForecastGrace, "grace", options.ForecastGrace, "how long a gang that was backfilled on a predicted "+
 		"runtime may delay the first waiting gang")
@@ -54,17 +64,13 @@ windows, which start two weeks apart.`,
 	return c
 }
 
-func write(ctx context.Context, out io.Writer, speed float64, options core.Options) error {
+func write(ctx context.Context, out io.Writer, workloads []workload, speed float64, options core.Options) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(w, "cluster\tjobs declare\tmean\tmedian\tp99\tlarge gangs\t")
-	for _, cluster := range trace.Clusters() {
-		jobs, err := trace.Of(cluster)
-		if err != nil {
-			return err
-		}
-		replayed := windows(jobs, speed)
+	for _, cluster := range workloads {
+		replayed := windows(cluster.jobs, speed)
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
-			fmt.Fprintf(w, "%s\t%s\t", cluster, hint)
+			fmt.Fprintf(w, "%s\t%s\t", cluster.name, hint)
 			for _, d := range means(ctx, replayed, speed, hint, options) {
 				fmt.Fprintf(w, "%s\t", d.Round(100*time.Millisecond))
 			}
@@ -95,13 +101,19 @@ func means(ctx context.Context, replayed [][]trace.Job, speed float64, hint Hint
 func windows(jobs []trace.Job, speed float64) (out [][]trace.Job) {
 	in := time.Duration(float64(week) / speed)
 	f := trace.Fold{Spans: spans, Span: week, In: in, Least: time.Second, Most: in / 2}
-	for from := time.Duration(0); from+spans*week <= jobs[len(jobs)-1].At+week; from += apart {
-		out = append(out, f.Window(jobs, from))
+	for from := jobs[0].At; len(out) == 0 || from+spans*week <= jobs[len(jobs)-1].At+week; from += apart {
+		if window := f.Window(jobs, from); len(window) > 0 {
+			out = append(out, window)
+		}
 	}
 	return out
 }
 
 func nodes(jobs []trace.Job, speed float64) int {
 	in := float64(week) / speed
+	widest := minNodes
+	for _, j := range jobs {
+		widest = max(widest, (j.GPUs-1)/simulation.GPUsPerNode+1)
+	}
 	return max(widest, int(math.Round(float64(trace.Work(jobs))/in/simulation.GPUsPerNode/load)))
 }

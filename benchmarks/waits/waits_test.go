@@ -1,7 +1,10 @@
 package waits
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"muster.sh/muster/benchmarks/trace"
@@ -34,5 +37,26 @@ func TestKnowingMoreMakesWaitsShorter(t *testing.T) {
 	again := Replay(folded, nodes(folded, speed), Nothing, core.DefaultOptions())
 	if !slices.Equal(again.All, waits[1].All) {
 		t.Error("a second replay of the same jobs gave different waits")
+	}
+}
+
+func TestTraceFiles(t *testing.T) {
+	const header = "arrival_s,gpus,duration_s,model\r\n"
+	for name, c := range map[string]struct{ text, want string }{
+		// The second job needs the whole cluster, and waits for the first.
+		"short, wide and saved on Windows": {"\ufeff" + header + "1700000000,64,1200,a\r\n1700000000,64,1200,a\r\n", "nothing 10s"},
+		"empty":                            {header, "has no jobs"},
+		"too wide":                         {header + "0,1000000,1,a", "line 2: gpus"},
+	} {
+		path, out, command := filepath.Join(t.TempDir(), "jobs.csv"), &strings.Builder{}, NewCommand()
+		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		command.SetOut(out)
+		command.SetErr(out)
+		command.SetArgs([]string{"--trace", path})
+		if err := command.Execute(); !strings.Contains(strings.Join(strings.Fields(out.String()), " "), c.want) {
+			t.Errorf("%s: got %q and error %v, want %q", name, out, err, c.want)
+		}
 	}
 }

@@ -18,6 +18,8 @@ type bookedStart struct {
 	serial uint64
 	// overrunning holds the gangs that had to end before the booked start, but have exceeded their declared runtime.
 	overrunning map[gang.ID]bool
+	// drains is true if the gang has waited for several gangs on several nodes.
+	drains bool
 }
 
 // isBooked reports whether g is the booked gang.
@@ -82,6 +84,7 @@ func (m *Machine) renewBooking(b *bookedStart, why string) {
 	found := b.Renew(m.request(b.group, m.need(b.group)).Request, m.outlook(b.group), why)
 	m.bookings++
 	b.serial = m.bookings
+	b.drains = b.drains || len(b.On) > 1 && len(b.After) > 1
 	b.group.startsAt = time.Time{}
 	if found {
 		m.queues.Pin(b.group.decl.ID)

@@ -58,6 +58,8 @@ type group struct {
 
 	// backfilled is set if the gang was backfilled because of its predicted runtime.
 	backfilled backfilled
+	// batched is set while the gang waits as part of a batch.
+	batched *batched
 	// eviction is the progress of the eviction of the whole gang.
 	eviction gangEviction
 	// grant is the non-preemptible capacity that the gang's queue has granted.

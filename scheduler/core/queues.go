@@ -57,6 +57,9 @@ func (m *Machine) queueOf(g *group) string {
 
 func (m *Machine) queueEntry(g *group) queue.Entry {
 	e := queue.Entry{Gang: g.decl.ID, Queue: m.queueOf(g), Created: g.decl.Created}
+	if g.batched != nil {
+		e.Created = g.batched.created
+	}
 	if priority, known := g.priority(); known {
 		e.Priority = m.queues.Priority(e.Queue, priority)
 	}

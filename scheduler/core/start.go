@@ -9,6 +9,7 @@ import (
 // start begins to start a gang whose slots are already in the ledger.
 func (m *Machine) start(g *group) {
 	m.starts++
+	m.updateBatch(g)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}
 	m.classesOf(g) // cache the classes while all members exist
