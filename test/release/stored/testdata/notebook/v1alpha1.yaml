@@ -15,6 +15,7 @@ spec:
     requests:
       cpu: "2"
       memory: 8Gi
+  gpuMemory: 10Gi
   queue: research
   priorityClassName: high
   idleTimeout: 4h0m0s
