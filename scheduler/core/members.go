@@ -144,6 +144,8 @@ func (m *Machine) upsertMember(t Member) *member {
 		}
 		if g.phase == Waiting && g.hasOtherTemplate(mem) {
 			m.forgetOldTemplate(g)
+		} else if g.starting() && g.hasOtherTemplate(mem) {
+			g.attempts = 0 // If the old pods fail again, the new pods must not back off.
 		}
 		m.touch(g)
 	}

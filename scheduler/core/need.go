@@ -97,15 +97,15 @@ func supersededLast(members []*member) []*member {
 	if !slices.ContainsFunc(members, func(mem *member) bool { return mem.Deployment != "" }) {
 		return members
 	}
-	newest := map[string]string{}
-	for _, mem := range members {
-		if !mem.terminating {
-			newest[mem.Deployment] = mem.Template
+	newest := map[string]*member{}
+	for _, mem := range members { // Creation times have a resolution of one second.
+		if last := newest[mem.Deployment]; !mem.terminating && (last == nil || mem.Created.After(last.Created) || mem.arrival > last.arrival) {
+			newest[mem.Deployment] = mem
 		}
 	}
 	var current, superseded []*member
 	for _, mem := range members {
-		if mem.Template == newest[mem.Deployment] {
+		if last := newest[mem.Deployment]; mem.Deployment == "" || last != nil && mem.Template == last.Template {
 			current = append(current, mem)
 		} else {
 			superseded = append(superseded, mem)

@@ -467,3 +467,17 @@ func TestASmallGangReclaimsFromLargePodsOnSeveralNodes(t *testing.T) {
 	s.wantEvictions(3)
 	s.want(5, 3)
 }
+
+// Creation times have a resolution of one second.
+func TestADeploymentThatIsCorrectedWithinASecondStarts(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	web := s.submit(workload{name: "web", minimum: 1, replicas: 1, shape: cores(100), template: "old"})
+	corrected := *s.Members[s.pods(web, false)[0]]
+	corrected.ID, corrected.Name, corrected.Shape, corrected.Template = "a", "a", cores(1), "new"
+	s.Members["a"] = &corrected
+	s.SendPod("a")
+	if s.run(time.Second); s.Bound["a"] == "" {
+		t.Error("the corrected pod does not run")
+	}
+}

@@ -11,6 +11,8 @@ import (
 // member is a pod of a gang.
 type member struct {
 	Member
+	// arrival numbers the members of a gang in the order in which the scheduler saw them.
+	arrival int
 	// key caches the result of the want method.
 	key   string
 	state memberState
@@ -87,6 +89,7 @@ type roster struct {
 	running map[string]int
 	// withGPUs counts the members that request GPUs.
 	withGPUs int
+	arrivals int
 }
 
 func newRoster() roster {
@@ -95,6 +98,8 @@ func newRoster() roster {
 
 // join adds a member, and reports whether it is the youngest.
 func (r *roster) join(mem *member) bool {
+	r.arrivals++
+	mem.arrival = r.arrivals
 	i, _ := slices.BinarySearchFunc(r.order, mem, byAge)
 	r.order = slices.Insert(r.order, i, mem)
 	r.members[mem.ID] = mem
