@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -49,6 +50,9 @@ type notices struct {
 	gangs map[gang.ID]bool
 	// keptUntil is the time until which the notices of a previous leader are kept.
 	keptUntil time.Time
+	// checkedIn and queuesChanged tell what has changed since the preemptions were last checked.
+	checkedIn     ledger.Changes
+	queuesChanged bool
 }
 
 // isOnNotice reports whether a member has a notice and has not been evicted yet.

@@ -13,6 +13,7 @@ func (m *Machine) offer() {
 	m.dropPinHolds()
 	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Version() {
 		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Version()
+		m.endObsoletePreemptions()
 		m.reviewNotices()
 		m.reviewReserves()
 		short := m.repairStarted()

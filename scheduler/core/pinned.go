@@ -73,6 +73,7 @@ func (m *Machine) startElsewhere(g *group) {
 		g.check, g.pinned, g.assigned = nil, c.members, c.assigned
 		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !m.hasQuotaNow(g) || !m.placePinned(g) {
 			g.pinned, g.assigned = pinned, assigned
+			m.alarmAt(g, m.now.Add(elsewhereInterval)) // The filters can lag behind, such as after a device recovers.
 		}
 	case len(m.notices.gangs) == 0:
 	case pre.TriedAt.Add(elsewhereInterval).After(m.now):

@@ -27,9 +27,13 @@ func (m *Machine) namespaceSet(e NamespaceSet) {
 // quotasChanged reevaluates all gangs and charges each gang to its current queue. The cost is acceptable because queues
 // rarely change.
 func (m *Machine) quotasChanged() {
+	m.notices.queuesChanged = true
 	for _, id := range ordered.Keys(m.groups) {
 		m.charge(id)
-		m.touch(m.groups[id])
+		g := m.groups[id]
+		if m.touch(g); g.preempts != nil { // The gang might have quota in another flavor now.
+			g.attempt.invalidate()
+		}
 	}
 }
 

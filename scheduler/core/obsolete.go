@@ -1,0 +1,105 @@
+package core
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// A notice can last an hour, in which nodes and queues change. This file checks that the announced evictions are still
+// useful and allowed.
+
+// endObsoletePreemptions ends the preemptions that a change has invalidated, which withdraws their notices. Their gangs search
+// for victims again without a cooldown.
+func (m *Machine) endObsoletePreemptions() {
+	now := m.book.Changes()
+	now.Freed = 0
+	nodes, queues := m.notices.checkedIn != now, m.notices.queuesChanged
+	if m.notices.checkedIn, m.notices.queuesChanged = now, false; len(m.notices.gangs) == 0 || !nodes && !queues {
+		return
+	}
+	var protected []gang.PodID
+	for _, pre := range slices.Clone(m.preemptions) {
+		noticed := slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {
+			return m.members[id] == nil || !m.members[id].isOnNotice()
+		})
+		if len(noticed) == 0 || !m.stillWaits(pre) {
+			continue
+		}
+		g := m.groups[pre.For]
+		switch own := m.ownVictims(pre, noticed); {
+		case slices.ContainsFunc(protected, func(id gang.PodID) bool { _, counts := pre.Departing[id]; return counts }):
+		case queues && !m.queuesStillAllow(g, own):
+			protected = append(protected, own...)
+		case m.nodesStillFit(pre):
+			continue
+		}
+		g.futile.evictedFor = ""
+		g.attempt.invalidate()
+		m.endClaim(g)
+		m.touch(g)
+	}
+}
+
+// ownVictims returns those of the pods that no earlier preemption waits for.
+func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) []gang.PodID {
+	return slices.DeleteFunc(pods, func(id gang.PodID) bool { return m.preemptions.CountsOn(id, nil) != pre })
+}
+
+// nodesStillFit reports whether the planned nodes can take the preemptor once the departing pods have ended.
+func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
+	after := m.book.Suppose()
+	after.Evict(m.departingPods()...)
+	for _, s := range m.book.Kept() {
+		after.Release(s.ID)
+	}
+	for _, share := range pre.Layout.Shares {
+		row, exists := after.Row(share.Node)
+		if takes := pre.Takes[share.Node].Request; !exists || !row.Takes(&pre.Layout.Wants[share.Want].Shape) || !takes.Fits(row.Free) {
+			return false
+		}
+	}
+	return true
+}
+
+// queuesStillAllow reports whether a preemptor may still evict the given pods, and has quota afterward. It grants the
+// widest rights that a search can use, so that an unrelated change does not end a valid preemption.
+func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
+	m.recharge()
+	demand := m.demand(g, m.claim(g))
+	if !g.preempts.Exclusive {
+		m.queues.Withdraw(g.decl.ID)
+		defer m.queues.Promise(g.decl.ID, m.queueOf(g), demand)
+	}
+	confined := m.confinementOf(g.preempts.Layout.Wants)
+	var leaving, losses []queue.Loss
+	whole := map[gang.ID]int{}
+	for _, id := range m.departingPods() {
+		pod, _ := m.book.Pod(id)
+		l := queue.Loss{Queue: m.queues.ChargedTo(pod.Gang), Of: m.book.PodQuota(&pod)}
+		if _, own := slices.BinarySearch(victims, id); !own {
+			leaving = append(leaving, l)
+			continue
+		}
+		if i, listed := whole[pod.Gang]; listed {
+			losses[i].Of = losses[i].Of.Add(l.Of)
+			continue
+		}
+		other := m.groups[pod.Gang]
+		l.Priority, l.Elastic, l.Confined = m.queueEntry(other).Priority, !other.isOnNotice(), confined.isSharedBy(other)
+		l.Late = slices.ContainsFunc(g.preempts.Victims, func(u preemption.Unit) bool { return u.Gang == pod.Gang && u.Loss.Late })
+		if !l.Elastic {
+			whole[pod.Gang] = len(losses)
+		}
+		losses = append(losses, l)
+	}
+	rights := m.queues.ReclaimRights(m.queueEntry(g), demand.All, false, leaving)
+	if confined != nil {
+		rights.Confine(confined.stranded)
+	}
+	rights.AllowOvershoot()
+	return rights.Allows(losses) && (g.replacesAdmitted() || rights.MissingQuota(losses) == 0)
+}

@@ -1,0 +1,62 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+func TestChangesDuringANotice(t *testing.T) {
+	const inA, inB = gpu + "@a", gpu + "@b"
+	deserved := queue.Limits{{Name: inA, Value: 4}}
+	setQueue := func(spec queue.Spec) func(*steady, string) { return func(s *steady, _ string) { s.queues(spec) } }
+	setNode := func(change func(*cluster.Node)) func(*steady, string) {
+		return func(s *steady, name string) {
+			n := s.Nodes[name]
+			change(&n)
+			s.Nodes[name] = n
+			s.Send(core.NodeSet{Node: n})
+		}
+	}
+	for name, c := range map[string]struct {
+		change            func(s *steady, node string)
+		victim, preemptor int
+	}{
+		"unrelated queue":       {setQueue(queue.Spec{Name: "other"}), 0, 4},
+		"unrelated node change": {setNode(func(n *cluster.Node) { n.Allocatable.Pods++ }), 0, 4},
+		"other flavor allowed":  {setQueue(queue.Spec{Name: "owner", Deserved: deserved}), 4, 4},
+		"no quota":              {setQueue(queue.Spec{Name: "owner", Capability: queue.Limits{{Name: gpu}}}), 4, 0},
+		"guarantee":             {setQueue(queue.Spec{Name: "borrower", Guarantee: resource.Vector{}.With(inA, 4)}), 4, 0},
+		"not reclaimable":       {setQueue(queue.Spec{Name: "borrower", NotReclaimable: true}), 4, 0},
+		"cordon":                {setNode(func(n *cluster.Node) { n.Unschedulable = true }), 4, 0},
+		"fewer GPUs":            {setNode(func(n *cluster.Node) { n.Allocatable = n.Allocatable.With(gpu, 3) }), 4, 0},
+	} {
+		for _, variant := range []string{"plain", "claims", "restart"} {
+			t.Run(fmt.Sprint(name, " ", variant), func(t *testing.T) {
+				s, period := newFleet(t, "a", "b"), 10*time.Minute
+				s.queues(queue.Spec{Name: queue.Root, Notice: &period}, queue.Spec{Name: "borrower", Deserved: queue.Limits{{Name: inA}}},
+					queue.Spec{Name: "owner", Deserved: deserved, Capability: queue.Limits{{Name: inB}}})
+				victim, preemptor := s.submit(train("victim", "borrower", 4, "a")), train("preemptor", "owner", 4, "a", "b")
+				preemptor.shape.NeedsFullCycle = variant == "claims"
+				if s.submit(preemptor); variant == "restart" {
+					s.Restart()
+				}
+				if s.run(period / 2); s.noticed() != 4 {
+					t.Fatalf("%d pods have a notice, want 4", s.noticed())
+				}
+				c.change(s, s.Bound[s.pods(victim, true)[0]])
+				if s.run(10 * time.Second); s.noticed() != 4-c.victim {
+					t.Errorf("%d pods have a notice after the change", s.noticed())
+				}
+				s.run(period / 2)
+				s.want(c.victim, c.preemptor)
+				s.wantEvictions(4 - c.victim)
+			})
+		}
+	}
+}
