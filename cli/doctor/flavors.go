@@ -66,18 +66,20 @@ func unclearFlavors(set flavors.Set, nodes []corev1.Node) (found []Finding) {
 	return found
 }
 
-func unknownFlavors(set flavors.Set, queue *unstructured.Unstructured) []Finding {
+func unknownFlavors(set flavors.Set, queue *unstructured.Unstructured) (found []Finding) {
+	reported := map[string]bool{}
 	for _, path := range [][]string{{"spec", "capability"}, {"spec", "deserved"}, {"spec", "guarantee", "resource"}} {
 		amounts, _, _ := unstructured.NestedMap(queue.Object, path...)
 		for _, name := range slices.Sorted(maps.Keys(amounts)) {
 			_, flavor := resource.CutFlavor(name)
-			if _, exists := set[flavor]; flavor != "" && !exists {
-				return []Finding{{
+			if _, exists := set[flavor]; flavor != "" && !exists && !reported[name] {
+				reported[name] = true
+				found = append(found, Finding{
 					Level: Warning, Fix: "Correct the name, or create the Flavor.",
 					Problem: fmt.Sprintf("The quota for %q in queue %s has no effect, because the flavor does not exist.", name, queue.GetName()),
-				}}
+				})
 			}
 		}
 	}
-	return nil
+	return found
 }

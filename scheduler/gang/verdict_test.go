@@ -19,7 +19,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 	cores, gpus := resource.Vector{MilliCPU: 4000}, resource.Of(map[string]int64{gpu: 12_000})
 	noon := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 	for want, v := range map[string]gang.Verdict{
-		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Set parallelism to at least 4. For other causes, run kubectl describe job train -n team": {
+		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Check that parallelism is at least 4. A Job replaces lost pods after a delay. For details, run kubectl describe job train -n team": {
 			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Namespace: "team", Name: "train"})},
 		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or correct the group name in the pod template.": {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},

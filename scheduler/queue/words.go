@@ -20,8 +20,12 @@ func (r *Refusal) Words() gang.Words {
 	case r.Never:
 		return r.never(asked)
 	case r.Behind:
+		where := "queue " + r.Queue
+		if r.Queue == Root {
+			where = "the cluster"
+		}
 		return gang.Words{
-			Summary: fmt.Sprintf("waiting for quota: an earlier job needs %s in queue %s%s", resource.Nouns(r.Resource), r.Queue, r.part()),
+			Summary: fmt.Sprintf("waiting for quota: an earlier job needs %s in %s%s", resource.Nouns(r.Resource), where, r.part()),
 			Fix:     "Wait until the earlier job has started, or reduce its request.",
 		}
 	}
