@@ -40,6 +40,7 @@ func (m *Machine) endObsoletePreemptions() {
 		g.futile.evictedFor = ""
 		g.attempt.invalidate()
 		m.endClaim(g)
+		g.preemptionFailure = "queues or nodes changed during the notice"
 		m.touch(g)
 	}
 }

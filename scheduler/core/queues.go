@@ -30,8 +30,8 @@ func (m *Machine) quotasChanged() {
 	m.notices.queuesChanged = true
 	for _, id := range ordered.Keys(m.groups) {
 		m.charge(id)
-		g := m.groups[id]
-		if m.touch(g); g.preempts != nil { // The gang might have quota in another flavor now.
+		m.touch(m.groups[id])
+		if g := m.groups[id]; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
 		}
 	}
