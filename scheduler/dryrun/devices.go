@@ -10,6 +10,8 @@ import (
 	"k8s.io/dynamic-resource-allocation/structured"
 	fwk "k8s.io/kube-scheduler/framework"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/scheduler/gang"
 )
 
 // devices is the state of dynamic resource allocation in a dry run. A resource claim counts as deallocated if the dry
@@ -18,6 +20,8 @@ type devices struct {
 	fwk.SharedDRAManager
 	removed   map[types.UID]bool
 	allocated map[types.UID]*resourceapi.ResourceClaim
+	// ended reports whether a pod counts as removed from the start.
+	ended func(gang.PodID) bool
 }
 
 func newDevices(live fwk.SharedDRAManager) *devices {
@@ -42,7 +46,9 @@ func (c claims) simulated(claim *resourceapi.ResourceClaim) *resourceapi.Resourc
 		return own
 	}
 	users, changed := claim.Status.ReservedFor, *claim
-	stays := func(user resourceapi.ResourceClaimConsumerReference) bool { return !c.removed[user.UID] }
+	stays := func(user resourceapi.ResourceClaimConsumerReference) bool {
+		return user.Resource != "pods" || !c.removed[user.UID] && !c.ended(gang.PodID(user.UID))
+	}
 	switch {
 	case claim.Status.Allocation == nil:
 		changed.Status.Allocation = c.SharedDRAManager.ResourceClaims().GetPendingAllocation(claim.UID)

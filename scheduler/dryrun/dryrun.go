@@ -141,9 +141,25 @@ func (c *Checker) run(ctx context.Context, d *core.CheckPlan) core.PlanChecked {
 	// kube-scheduler already uses that snapshot.
 	c.cluster.load(ctx, c.kube.Cache.Dump().Nodes, members)
 	defer c.cluster.load(ctx, nil, nil)
+	c.cluster.devices.ended = c.endedPods(&d.Check)
 	result := d.Run(c.cluster)
 	if d.Probe != nil && ctx.Err() != nil {
 		result = preemption.Result{} // inconclusive
 	}
 	return core.PlanChecked{Gang: d.Gang, Epoch: d.Epoch, Result: result}
+}
+
+// endedPods returns a test for the pods whose resource claims count as free in a check. Kubernetes deallocates a claim some
+// time after its pod has ended, and no pod must be evicted for that delay. A check for an immediate start waits for the
+// deallocation.
+func (c *Checker) endedPods(check *preemption.Check) func(gang.PodID) bool {
+	if check.Alternatives == nil && check.Probe == nil && len(check.Victims)+len(check.Leaving) == 0 {
+		return func(gang.PodID) bool { return false }
+	}
+	return func(id gang.PodID) bool {
+		if p := c.pod(id); p != nil {
+			return p.Status.Phase == v1.PodSucceeded || p.Status.Phase == v1.PodFailed
+		}
+		return c.cluster.running[id] == nil
+	}
 }
