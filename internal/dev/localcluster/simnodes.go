@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -128,7 +129,7 @@ func (c *Cluster) createSimNodes(ctx context.Context, from, to int, shape Shape)
 	return c.awaitSchedulable(ctx, to)
 }
 
-// awaitSchedulable waits until the given number of simulated nodes are free of taints.
+// awaitSchedulable waits until the given number of simulated nodes are ready. It ignores the cordons and taints of users.
 func (c *Cluster) awaitSchedulable(ctx context.Context, want int) error {
 	ctx, cancel := context.WithTimeout(ctx, simNodesTimeout)
 	defer cancel()
@@ -136,7 +137,9 @@ func (c *Cluster) awaitSchedulable(ctx context.Context, want int) error {
 		func(options *metav1.ListOptions) { options.LabelSelector = SimulatedLabel + "=true" })
 	schedulable := map[string]bool{}
 	note := func(node *corev1.Node) {
-		if len(node.Spec.Taints) == 0 {
+		if !slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool {
+			return t.Key == corev1.TaintNodeNotReady || t.Key == corev1.TaintNodeUnreachable
+		}) {
 			schedulable[node.Name] = true
 		}
 	}
