@@ -28,6 +28,7 @@ func (m *Machine) releaseVictims(ended *preemption.Preemption) {
 			units[string(id)] = []gang.PodID{id}
 		}
 	}
+	m.notices.checkRights = m.notices.checkRights || len(units) > 0
 	for _, pre := range m.preemptions {
 		for _, key := range ordered.Keys(units) {
 			m.releaseIfUnneeded(pre, units[key])

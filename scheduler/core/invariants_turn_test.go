@@ -77,6 +77,11 @@ func firstComeFirstServed(s Seen) error {
 		own := s.Machine.queueEntry(late)
 		for e := range s.Machine.queues.All() {
 			early := s.Machine.groups[e.Gang]
+			// A preemption can begin and start its gang in one step. The earlier gang was then still served by its own preemption.
+			if checked, _ := s.Event.(PlanChecked); checked.Gang == late.decl.ID &&
+				slices.ContainsFunc(s.Before.preemptions, func(pre *preemption.Preemption) bool { return pre.For == e.Gang && !pre.Exclusive }) {
+				continue
+			}
 			// In a backfill queue, a gang that had no quota on its turn might have quota now.
 			if e.Queue == own.Queue && byTurn(e, own) < 0 && !s.Machine.backfills(e.Queue) && s.Machine.waitsForCapacityUncached(early) {
 				return fmt.Errorf("%s starts, and %s waits for capacity", late.decl.ID, early.decl.ID)

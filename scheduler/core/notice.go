@@ -50,9 +50,10 @@ type notices struct {
 	gangs map[gang.ID]bool
 	// keptUntil is the time until which the notices of a previous leader are kept.
 	keptUntil time.Time
-	// checkedIn and queuesChanged tell what has changed since the preemptions were last checked.
-	checkedIn     ledger.Changes
-	queuesChanged bool
+	// checkedIn is the state of the nodes when the preemptions were last checked. checkRights is true if queues have changed since,
+	// or if a preemption might have taken over victims that it did not choose.
+	checkedIn   ledger.Changes
+	checkRights bool
 }
 
 // isOnNotice reports whether a member has a notice and has not been evicted yet.

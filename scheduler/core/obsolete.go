@@ -17,11 +17,10 @@ import (
 func (m *Machine) endObsoletePreemptions() {
 	now := m.book.Changes()
 	now.Freed = 0
-	nodes, queues := m.notices.checkedIn != now, m.notices.queuesChanged
-	if m.notices.checkedIn, m.notices.queuesChanged = now, false; len(m.notices.gangs) == 0 || !nodes && !queues {
+	nodes, queues := m.notices.checkedIn != now, m.notices.checkRights
+	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 || !nodes && !queues {
 		return
 	}
-	var protected []gang.PodID
 	for _, pre := range slices.Clone(m.preemptions) {
 		noticed := slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {
 			return m.members[id] == nil || !m.members[id].isOnNotice()
@@ -30,17 +29,15 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		g := m.groups[pre.For]
-		switch own := m.ownVictims(pre, noticed); {
-		case slices.ContainsFunc(protected, func(id gang.PodID) bool { _, counts := pre.Departing[id]; return counts }):
-		case queues && !m.queuesStillAllow(g, own):
-			protected = append(protected, own...)
-		case m.nodesStillFit(pre):
+		if (!queues || m.queuesStillAllow(g, m.ownVictims(pre, noticed))) && m.nodesStillFit(pre) {
 			continue
 		}
+		queues = true // A later preemption might inherit the victims.
 		g.futile.evictedFor = ""
 		g.attempt.invalidate()
 		m.endClaim(g)
 		g.preemptionFailure = "queues or nodes changed during the notice"
+		m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil.Sub(m.now)))
 		m.touch(g)
 	}
 }
@@ -91,7 +88,8 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		}
 		other := m.groups[pod.Gang]
 		l.Priority, l.Elastic, l.Confined = m.queueEntry(other).Priority, !other.isOnNotice(), confined.isSharedBy(other)
-		l.Late = slices.ContainsFunc(g.preempts.Victims, func(u preemption.Unit) bool { return u.Gang == pod.Gang && u.Loss.Late })
+		l.Late = m.holdsUp(other, g) ||
+			slices.ContainsFunc(g.preempts.Victims, func(u preemption.Unit) bool { return u.Gang == pod.Gang && u.Loss.Late })
 		if !l.Elastic {
 			whole[pod.Gang] = len(losses)
 		}

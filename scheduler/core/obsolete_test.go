@@ -60,3 +60,19 @@ func TestChangesDuringANotice(t *testing.T) {
 		}
 	}
 }
+
+func TestANewLeaderWithdrawsANoticeThatIsNoLongerAllowed(t *testing.T) {
+	s, period := newSteady(t.Fatalf), 10*time.Minute
+	s.nodes(1, 4, 0)
+	s.queues(queue.Spec{Name: "borrower", Notice: &period}, queue.Spec{Name: "owner"})
+	s.submit(workload{name: "victim", queue: "borrower", minimum: 4, replicas: 4, shape: one})
+	s.submit(workload{name: "preemptor", queue: "owner", minimum: 1, replicas: 1, shape: one})
+	if s.noticed() != 4 {
+		t.Fatalf("%d pods have a notice, want 4", s.noticed())
+	}
+	s.Queues["borrower"] = queue.Spec{Name: "borrower", Notice: &period, NotReclaimable: true} // The old leader misses the change.
+	s.Restart()
+	s.run(2 * period)
+	s.want(4, 0)
+	s.wantEvictions(0)
+}

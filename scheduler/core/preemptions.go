@@ -50,6 +50,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		m.evictVictim(g, &pre.Victims[i])
 	}
 	m.awaitNotices()
+	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil.After(m.now)
 	m.reviewed[g.decl.ID] = true
 }
 
@@ -141,7 +142,7 @@ func (m *Machine) cancelFailedPreemptions() {
 
 func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 	if !m.stillWaits(pre) {
-		return "the gang doesn't wait any more"
+		return "the job or its queue changed"
 	}
 	g := m.groups[pre.For]
 	planned, ended := g.phase == Waiting && g.pinned == nil, len(pre.Departing) == 0

@@ -27,7 +27,7 @@ func (m *Machine) namespaceSet(e NamespaceSet) {
 // quotasChanged reevaluates all gangs and charges each gang to its current queue. The cost is acceptable because queues
 // rarely change.
 func (m *Machine) quotasChanged() {
-	m.notices.queuesChanged = true
+	m.notices.checkRights = true
 	for _, id := range ordered.Keys(m.groups) {
 		m.charge(id)
 		m.touch(m.groups[id])
