@@ -1,7 +1,7 @@
 # As Kueue's own configuration has it, but for: groups of plain pods; all or
 # nothing; addresses; no limit to its client; no leader election. Its server for
 # reading queues is off: it needs a Service.
-apiVersion: config.kueue.x-k8s.io/v1beta1
+apiVersion: config.kueue.x-k8s.io/v1beta2
 kind: Configuration
 health: {healthProbeBindAddress: "$HOST:$HEALTH"}
 metrics: {bindAddress: "0"}
@@ -18,7 +18,6 @@ controller:
     ResourceFlavor.kueue.x-k8s.io: 1
 clientConnection: {qps: 5000, burst: 5000}
 waitForPodsReady:
-  enable: true
   timeout: 5m
   # One gang after the other is safer, and much slower.
   blockAdmission: false

@@ -1,8 +1,8 @@
-apiVersion: kueue.x-k8s.io/v1beta1
+apiVersion: kueue.x-k8s.io/v1beta2
 kind: ClusterQueue
 metadata: {name: $NAME}
 spec:
-  cohort: tenants
+  cohortName: tenants
   namespaceSelector: {}
   preemption: {withinClusterQueue: LowerPriority, reclaimWithinCohort: Any}
   resourceGroups:
@@ -13,7 +13,7 @@ spec:
       - {name: cpu, nominalQuota: $CPU}
       - {name: memory, nominalQuota: $MEMORY}
 ---
-apiVersion: kueue.x-k8s.io/v1beta1
+apiVersion: kueue.x-k8s.io/v1beta2
 kind: LocalQueue
 metadata: {name: $NAME, namespace: $NAMESPACE}
 spec: {clusterQueue: $NAME}

@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
@@ -37,7 +39,7 @@ func kueue() Contender {
 	const name = "kueue"
 	scheduler := localcluster.DefaultScheduler()
 	return Contender{
-		Name: name, About: "Kueue v0.14.0 (groups of plain pods, waitForPodsReady without blockAdmission) with kube-scheduler 1.37",
+		Name: name, About: "Kueue v0.17.8 (groups of plain pods, waitForPodsReady without blockAdmission) with kube-scheduler 1.37",
 		Tool:       toolchain.Kueue,
 		Components: []string{name, scheduler.Name}, Users: []string{name, kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
 		Setup: func(ctx context.Context, cluster *localcluster.Spec, dir string) error {
@@ -47,7 +49,7 @@ func kueue() Contender {
 			}
 			cluster.Schedulers = append(cluster.Schedulers, scheduler)
 			cluster.Programs = append(cluster.Programs, program)
-			if err := kueueDefinitions(ctx, cluster); err != nil {
+			if err := kueueDefinitions(ctx, cluster, dir); err != nil {
 				return err
 			}
 			return writeManifest(cluster, dir, "kueue.yaml", []byte(kueueQueue(cluster)))
@@ -93,14 +95,51 @@ func kueueProgram(ctx context.Context, name, dir string) (localcluster.ProgramSp
 }
 
 // kueueDefinitions adds Kueue's CRDs and RBAC role to the cluster.
-func kueueDefinitions(ctx context.Context, cluster *localcluster.Spec) error {
+func kueueDefinitions(ctx context.Context, cluster *localcluster.Spec, dir string) error {
 	source, err := toolchain.ModuleDir(ctx, toolchain.Kueue, "sigs.k8s.io/kueue")
 	if err != nil {
 		return err
 	}
 	parts := filepath.Join(source, "config", "components")
-	cluster.Manifests = append(cluster.Manifests, filepath.Join(parts, "crd", "bases"), filepath.Join(parts, "rbac", "role.yaml"))
+	cluster.Manifests = append(cluster.Manifests, filepath.Join(parts, "rbac", "role.yaml"))
+	bases := filepath.Join(parts, "crd", "bases")
+	files, err := os.ReadDir(bases)
+	if err != nil {
+		return fmt.Errorf("list Kueue's CRDs: %w", err)
+	}
+	for _, file := range files {
+		manifest, err := os.ReadFile(filepath.Join(bases, file.Name()))
+		if err == nil {
+			manifest, err = kueueCRD(manifest)
+		}
+		if err != nil {
+			return fmt.Errorf("read Kueue's CRD %s: %w", file.Name(), err)
+		}
+		if err := writeManifest(cluster, dir, file.Name(), manifest); err != nil {
+			return err
+		}
+	}
 	return nil
+}
+
+// kueueCRD adds a conversion webhook to a CRD, because Kueue does not start until it has written its CA certificate
+// there. Only the storage version is kept, so the API server never calls the webhook.
+func kueueCRD(manifest []byte) ([]byte, error) {
+	var crd apiextensionsv1.CustomResourceDefinition
+	if err := yaml.Unmarshal(manifest, &crd); err != nil {
+		return nil, err
+	}
+	crd.Spec.Versions = slices.DeleteFunc(crd.Spec.Versions, func(v apiextensionsv1.CustomResourceDefinitionVersion) bool { return !v.Storage })
+	crd.Spec.Conversion = &apiextensionsv1.CustomResourceConversion{
+		Strategy: apiextensionsv1.WebhookConverter,
+		Webhook: &apiextensionsv1.WebhookConversion{
+			ConversionReviewVersions: []string{"v1"},
+			ClientConfig: &apiextensionsv1.WebhookClientConfig{
+				Service: &apiextensionsv1.ServiceReference{Namespace: "kueue-system", Name: "kueue-webhook-service"},
+			},
+		},
+	}
+	return yaml.Marshal(crd)
 }
 
 // kueueQueue returns the manifests of a queue whose quota is the whole cluster.
