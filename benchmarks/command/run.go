@@ -48,6 +48,7 @@ the output directory are skipped, so an interrupted command resumes where it sto
 	f.StringVar(&o.out, "out", "bench-results", "directory for the results")
 	f.StringVar(&o.folders.Volcano, "volcano-dir", "", "checkout of Volcano after make vc-scheduler vc-controller-manager")
 	f.StringVar(&o.folders.YuniKorn, "yunikorn-dir", "", "checkout of yunikorn-k8shim after make scheduler")
+	f.StringVar(&o.folders.KAI, "kai-dir", "", "checkout of KAI Scheduler with the binaries bin/scheduler and bin/binder")
 	f.DurationVar(&o.timeout, "timeout", 10*time.Minute, "time limit for each run")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "print every startup step of every cluster")
 	return c

@@ -37,8 +37,9 @@ type Contender struct {
 	Name string
 	// About describes the scheduler and its version in one sentence.
 	About string
-	// Setup adds the scheduler's components and manifests to a cluster spec. It writes any files to dir.
-	Setup func(ctx context.Context, spec *localcluster.Spec, dir string) error
+	// Setup adds the scheduler's components and manifests to a cluster spec, configured for the scenario. It writes
+	// any files to dir.
+	Setup func(ctx context.Context, spec *localcluster.Spec, s scenario.Scenario, dir string) error
 	// Tool is the name of the toolchain tool that builds the scheduler, if one is needed.
 	Tool string
 	// Components lists the cluster components whose resource usage is attributed to the scheduler.
@@ -59,6 +60,8 @@ type Contender struct {
 	Tenants func(part corev1.ResourceList, names []string) []*unstructured.Unstructured
 	// PlainOnly is true if the scheduler does not support gangs.
 	PlainOnly bool
+	// GangsOnly is true if the scheduler, as the benchmark runs it, ignores pods that belong to no gang.
+	GangsOnly bool
 	// Runtimes is true if the scheduler uses the expected run times that gangs specify.
 	Runtimes bool
 	// Spark is true if the scheduler accepts unmodified Spark applications.
@@ -88,7 +91,10 @@ func (c Contender) Does(s scenario.Scenario) bool {
 	case scenario.Trace:
 		return !c.PlainOnly && !c.Blind && (c.Runtimes || !s.Declared)
 	}
-	return s.Plain || !c.PlainOnly
+	if s.Plain {
+		return !c.GangsOnly
+	}
+	return !c.PlainOnly
 }
 
 // writeManifest writes a manifest to dir and adds it to the cluster spec.
@@ -114,13 +120,13 @@ func mustExist(flag, description string, files ...string) error {
 // Folders holds the build directories of schedulers that cannot be built from their Go modules. An empty field means
 // that the scheduler is unavailable.
 type Folders struct {
-	Volcano, YuniKorn string
+	Volcano, YuniKorn, KAI string
 }
 
 // All lists the contenders in the order of reports.
 func All(f Folders) []Contender {
 	return []Contender{
-		floorScheduler(), muster(), native(), coscheduling(), kueue(), volcanoAt(f.Volcano), yunikornAt(f.YuniKorn), plain(),
+		floorScheduler(), muster(), native(), coscheduling(), kueue(), volcanoAt(f.Volcano), yunikornAt(f.YuniKorn), kaiAt(f.KAI), plain(),
 	}
 }
 

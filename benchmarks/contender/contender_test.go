@@ -11,18 +11,20 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
-var folders = Folders{Volcano: "/volcano", YuniKorn: "/yunikorn"}
+var folders = Folders{Volcano: "/volcano", YuniKorn: "/yunikorn", KAI: "/kai"}
 
 // sizeAt maps each scheduler to the path of the field that holds a gang's minimum size.
 var sizeAt = map[string][]string{
 	"muster":              {"spec", "minMember"},
 	"volcano":             {"spec", "minMember"},
+	"kai":                 {"spec", "minMember"},
 	"coscheduling":        {"spec", "minMember"},
 	"kube-scheduler-gang": {"spec", "schedulingPolicy", "gang", "minCount"},
 }
@@ -77,8 +79,10 @@ func TestAContenderIsFoundByItsName(t *testing.T) {
 	if _, err := Find("no-such", folders); err == nil {
 		t.Error("an unknown contender was found")
 	}
-	if _, err := Find("volcano", Folders{}); err == nil || !strings.Contains(err.Error(), "--volcano-dir") {
-		t.Errorf("a contender without binaries: %v", err)
+	for _, name := range []string{"volcano", "yunikorn", "kai"} {
+		if _, err := Find(name, Folders{}); err == nil || !strings.Contains(err.Error(), "--"+name+"-dir") {
+			t.Errorf("%s without binaries: %v", name, err)
+		}
 	}
 }
 
@@ -96,8 +100,12 @@ func TestTenantsHaveQueuesOfTheirNamesAndParts(t *testing.T) {
 			}
 			named[u.GetName()] += string(text)
 		}
+		cpu, memory := "7", "9Gi"
+		if c.Name == "kai" {
+			cpu, memory = `"quota":7000}`, `"quota":9664}` // millicores and megabytes
+		}
 		for _, name := range []string{"day", "night"} {
-			if text := named[name]; !strings.Contains(text, "7") || !strings.Contains(text, "9Gi") {
+			if text := named[name]; !strings.Contains(text, cpu) || !strings.Contains(text, memory) {
 				t.Errorf("%s: %s has %s", c.Name, name, text)
 			}
 		}
@@ -167,6 +175,52 @@ func TestKueueHasAllGPUsOfTheCluster(t *testing.T) {
 		objects := kueueQueue(&localcluster.Spec{SimNodes: 11, SimNodeShape: parsed})
 		if !strings.Contains(objects, want) || !strings.Contains(objects, "coveredResources: [cpu, memory, nvidia.com/gpu]") {
 			t.Errorf("on nodes of %s there is no %q in\n%s", shape, want, objects)
+		}
+	}
+}
+
+func TestKueueCRDsNeedNoConversion(t *testing.T) {
+	manifest, err := kueueCRD([]byte("spec: {versions: [{name: v1beta1}, {name: v1beta2, storage: true}]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := string(manifest); strings.Contains(text, "v1beta1") || !strings.Contains(text, "v1beta2") || !strings.Contains(text, "clientConfig") {
+		t.Errorf("want only v1beta2 and a conversion webhook, got\n%s", text)
+	}
+}
+
+func TestVolcanoEvictsAndPacksOnlyWhereNeeded(t *testing.T) {
+	for _, s := range scenario.All() {
+		text := volcanoConfig(s)
+		var config struct{ Actions string }
+		if err := yaml.Unmarshal([]byte(text), &config); err != nil {
+			t.Fatalf("%s: %v", s.Name, err)
+		}
+		for _, action := range []string{"preempt", "reclaim"} {
+			if strings.Contains(config.Actions, action) != (s.Mode == scenario.Contention) {
+				t.Errorf("%s: the actions are %q", s.Name, config.Actions)
+			}
+		}
+		if packs := strings.Contains(text, "binpack.resources: "+scenario.GPU); packs != (s.Mode == scenario.Trace) {
+			t.Errorf("%s: packs GPUs: %t", s.Name, packs)
+		}
+	}
+}
+
+func TestKAIRunsGangsButNotPlainPods(t *testing.T) {
+	for _, s := range scenario.All() {
+		want := !s.Plain && !s.Declared && s.Mode != scenario.Burst && s.Mode != scenario.Loop
+		if got := kaiAt("/kai").Does(s); got != want {
+			t.Errorf("%s: got %t, want %t", s.Name, got, want)
+		}
+	}
+}
+
+func TestKAIGangsArePreemptibleAtAnyPriority(t *testing.T) {
+	group := declareKAI(Gang{Name: "g", Size: 2, Priority: "high"})
+	for field, want := range map[string]string{"preemptibility": "preemptible", "priorityClassName": "high", "queue": "default"} {
+		if got, _, _ := unstructured.NestedString(group.Object, "spec", field); got != want {
+			t.Errorf("spec.%s is %q, want %q", field, got, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
@@ -29,7 +30,7 @@ func coscheduling() Contender {
 		Name: name, About: "kube-scheduler 1.33 with the coscheduling plugin of scheduler-plugins v0.33.5",
 		Tool:       toolchain.Coscheduling,
 		Components: []string{name}, Users: []string{kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
-		Setup: func(ctx context.Context, cluster *localcluster.Spec, dir string) error {
+		Setup: func(ctx context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
 			paths, err := toolchain.Build(ctx, nil, toolchain.Coscheduling)
 			if err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/benchmarks/floor"
+	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
@@ -20,7 +21,7 @@ func floorScheduler() Contender {
 	return Contender{
 		Name: Floor, About: "baseline that binds each pod to a precomputed node",
 		Components: []string{floor.Name}, Users: []string{kubeScheduler}, SchedulerName: floor.Name, Blind: true,
-		Setup: func(_ context.Context, cluster *localcluster.Spec, _ string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, _ string) error {
 			self, err := os.Executable()
 			if err != nil {
 				return fmt.Errorf("find the current executable: %w", err)

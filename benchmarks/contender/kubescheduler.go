@@ -7,6 +7,7 @@ import (
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
@@ -19,7 +20,7 @@ func plain() Contender {
 	return Contender{
 		Name: "kube-scheduler", About: "kube-scheduler 1.37 with default settings; plain pods only",
 		Components: []string{spec.Name}, Users: []string{kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName, PlainOnly: true, Spark: true,
-		Setup: func(_ context.Context, cluster *localcluster.Spec, _ string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, _ string) error {
 			cluster.Schedulers = append(cluster.Schedulers, spec)
 			return nil
 		},
@@ -32,7 +33,7 @@ func native() Contender {
 	return Contender{
 		Name: "kube-scheduler-gang", About: "kube-scheduler 1.37 with its own gang scheduling (feature gate GenericWorkload)",
 		Components: []string{spec.Name}, Users: []string{kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
-		Setup: func(_ context.Context, cluster *localcluster.Spec, _ string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, _ string) error {
 			cluster.Schedulers = append(cluster.Schedulers, spec)
 			cluster.FeatureGates = map[string]bool{"GenericWorkload": true}
 			cluster.RuntimeConfig = map[string]string{schedulingv1beta1.SchemeGroupVersion.String(): "true"}

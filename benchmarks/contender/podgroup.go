@@ -27,3 +27,20 @@ func declareVolcano(g Gang) *unstructured.Unstructured {
 func joinVolcano(p *corev1.Pod, g Gang) {
 	p.Annotations = map[string]string{volcanov1beta1.KubeGroupNameAnnotationKey: g.Name}
 }
+
+// volcanoTenants returns one Volcano Queue per tenant, all with the same spec.deserved quota. Queues are reclaimable by
+// default.
+func volcanoTenants(part corev1.ResourceList, names []string) []*unstructured.Unstructured {
+	deserved := map[string]any{}
+	for name, n := range part {
+		deserved[string(name)] = n.String()
+	}
+	var queues []*unstructured.Unstructured
+	for _, name := range names {
+		u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"deserved": deserved}}}
+		u.SetGroupVersionKind(volcanov1beta1.SchemeGroupVersion.WithKind("Queue"))
+		u.SetName(name)
+		queues = append(queues, u)
+	}
+	return queues
+}

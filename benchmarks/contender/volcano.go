@@ -5,12 +5,17 @@ import (
 	_ "embed"
 	"path/filepath"
 
+	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/dev/localcluster"
 )
 
 var (
 	//go:embed volcano-scheduler.yaml
-	volcanoConfig string
+	volcanoDefaultConfig string
+	//go:embed volcano-contention.yaml
+	volcanoContentionConfig string
+	//go:embed volcano-trace.yaml
+	volcanoTraceConfig string
 	//go:embed volcano.yaml
 	volcanoRBAC []byte
 )
@@ -23,7 +28,7 @@ func volcanoAt(source string) Contender {
 	c := Contender{
 		Name: "volcano", About: "Volcano from the binaries in --volcano-dir",
 		Components: []string{scheduler, controllers}, Users: []string{user}, SchedulerName: "volcano",
-		Setup: func(_ context.Context, cluster *localcluster.Spec, dir string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			binaries := filepath.Join(source, "_output", "bin")
 			definitions := filepath.Join(source, "config", "crd")
 			files := []string{
@@ -36,7 +41,7 @@ func volcanoAt(source string) Contender {
 			cluster.Manifests = append(cluster.Manifests, files[2], files[3])
 			cluster.Programs = append(cluster.Programs,
 				localcluster.ProgramSpec{
-					Name: scheduler, User: user, Binary: files[0], Config: volcanoConfig,
+					Name: scheduler, User: user, Binary: files[0], Config: volcanoConfig(s),
 					Args: append(volcanoFlags(), "--scheduler-conf=$CONFIG", "--kube-api-qps=10000", "--kube-api-burst=10000",
 						"--schedule-period=200ms", "--node-worker-threads=200"),
 					Ports: []string{"HEALTH", "METRICS"}, Ready: "http://$HOST:$HEALTH/healthz",
@@ -49,12 +54,25 @@ func volcanoAt(source string) Contender {
 				})
 			return writeManifest(cluster, dir, "volcano.yaml", volcanoRBAC)
 		},
-		Groups: volcanoGroups, Declare: declareVolcano, Join: joinVolcano,
+		Groups: volcanoGroups, Declare: declareVolcano, Join: joinVolcano, Tenants: volcanoTenants,
 	}
 	if source == "" {
 		c.Lacks = "--volcano-dir"
 	}
 	return c
+}
+
+// volcanoConfig returns the scheduler configuration for a scenario. Volcano's default configuration neither evicts pods
+// nor packs GPUs. These features are enabled only where they are useful, so that they do not reduce Volcano's throughput.
+func volcanoConfig(s scenario.Scenario) string {
+	switch s.Mode {
+	case scenario.Contention:
+		return volcanoContentionConfig
+	case scenario.Trace:
+		return volcanoTraceConfig
+	default:
+		return volcanoDefaultConfig
+	}
 }
 
 // volcanoFlags returns the flags that both Volcano binaries share.

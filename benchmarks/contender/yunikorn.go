@@ -25,7 +25,7 @@ func yunikornAt(source string) Contender {
 		Name:       name,
 		About:      "YuniKorn from --yunikorn-dir, with gang scheduling style Hard; its web UI listens on port 9080 of all addresses",
 		Components: []string{name}, Users: []string{name}, SchedulerName: "yunikorn",
-		Setup: func(_ context.Context, cluster *localcluster.Spec, dir string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
 			binary := filepath.Join(source, "build", "bin", "yunikorn-scheduler")
 			if err := mustExist("--yunikorn-dir", "a checkout of yunikorn-k8shim after make scheduler", binary); err != nil {
 				return err

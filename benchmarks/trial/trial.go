@@ -70,7 +70,7 @@ func (t Trial) up(ctx context.Context, dir string) (*localcluster.Cluster, error
 		Dir: filepath.Join(dir, "cluster"), SimNodes: t.Scenario.Nodes, SimNodeShape: shape,
 		Schedulers: []localcluster.SchedulerSpec{}, AuditLog: true, SeparateProcesses: true, Progress: t.Progress,
 	}
-	if err := t.Contender.Setup(ctx, &spec, dir); err != nil {
+	if err := t.Contender.Setup(ctx, &spec, t.Scenario, dir); err != nil {
 		return nil, fmt.Errorf("set up %s: %w", t.Contender.Name, err)
 	}
 	return localcluster.Up(ctx, spec)
