@@ -43,7 +43,7 @@ func TestShortLargeGangsShareDrainedNodes(t *testing.T) {
 			}
 			blockers := []string{"x", "y"}[:c.blockers]
 			for _, name := range blockers {
-				submit(name, 8/c.blockers, 11*time.Minute)
+				submit(name, 8/c.blockers, 0)
 			}
 			submit("a", 8, c.declared)
 			submit("small", 1, 24*time.Hour)

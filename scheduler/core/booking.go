@@ -18,7 +18,8 @@ type bookedStart struct {
 	serial uint64
 	// overrunning holds the gangs that had to end before the booked start, but have exceeded their declared runtime.
 	overrunning map[gang.ID]bool
-	// drains is true if the gang has waited for several gangs on several nodes.
+	// drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
+	// start time, backfill keeps the nodes in use.
 	drains bool
 }
 
@@ -84,7 +85,7 @@ func (m *Machine) renewBooking(b *bookedStart, why string) {
 	found := b.Renew(m.request(b.group, m.need(b.group)).Request, m.outlook(b.group), why)
 	m.bookings++
 	b.serial = m.bookings
-	b.drains = b.drains || len(b.On) > 1 && len(b.After) > 1
+	b.drains = b.drains || !b.Known && len(b.On) > 1 && len(b.After) > 1
 	b.group.startsAt = time.Time{}
 	if found {
 		m.queues.Pin(b.group.decl.ID)
