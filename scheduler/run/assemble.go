@@ -82,7 +82,7 @@ func assemble(ctx context.Context, c *config.SchedulerConfiguration, on cluster)
 	e.kube.NextEntity = e.queue.Pop
 	handler := &failures{
 		stock: e.kube.FailureHandler, member: member, queue: e.queue, placement: board.Placement,
-		post: e.loop.Post, vetoed: e.metrics.vetoed, after: time.AfterFunc,
+		post: e.loop.Post, vetoed: e.metrics.vetoed, after: time.AfterFunc, pod: pod, running: ctx,
 	}
 	e.kube.FailureHandler = handler.handle
 	return e, nil

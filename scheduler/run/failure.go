@@ -29,10 +29,13 @@ import (
 // a single cause. Gang members therefore return to Muster's hold queue instead, and the reason is reported to the
 // decision loop.
 type failures struct {
+	// running ends when the scheduler stops. The context of a failure ends with its scheduling cycle.
+	running   context.Context
 	stock     kubescheduler.FailureHandlerFn
 	member    func(*v1.Pod) bool
 	queue     *hold.Queue
 	placement func(gang.PodID) (core.Placement, bool)
+	pod       func(gang.PodID) *v1.Pod
 	post      func(core.Event)
 	vetoed    func(plugin string)
 	after     func(time.Duration, func()) *time.Timer
@@ -62,6 +65,15 @@ func (f *failures) handle(
 	}
 	logger.V(2).Info("A member is back in the hold", "pod", klog.KObj(pod), "gang", place.Gang, "epoch", epoch,
 		"node", e.Node, "veto", e.Veto, "bindFailed", e.BindFailed, "plugin", e.Plugin, "reason", e.Reason)
+	if fit := (*framework.FitError)(nil); errors.As(status.AsError(), &fit) && fit.Diagnosis.UnschedulablePlugins.Has(names.DynamicResources) {
+		go func() {
+			if f.awaitDeallocation(f.running, profile.SharedDRAManager().ResourceClaims(), place.Node) {
+				e.Passing, e.ClaimChanged = true, true
+			}
+			f.report(e, place)
+		}()
+		return
+	}
 	f.report(e, place)
 }
 

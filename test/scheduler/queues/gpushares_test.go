@@ -61,4 +61,21 @@ func TestSharesOfGPUsArePackedAndCharged(t *testing.T) {
 	s.awaitEvent("huge", "GangTooBig", "no GPU has the requested memory")
 	submit("excess", "team", share(16))
 	s.awaitEvent("excess", "GangOverQuota", "1.7 of the queue's 2")
+
+	// Each pod gets the GPUs of its predecessor, although the claim is deallocated only after the predecessor has ended.
+	remove := func(name string) {
+		s.must(c.Client().CoreV1().Pods("default").Delete(ctx, name, metav1.DeleteOptions{}))
+	}
+	turns := []string{"turn-a", "turn-b", "turn-c", "turn-d"}
+	remove("excess")
+	remove("late")
+	for _, name := range turns {
+		submit(name, "team", "count: 2, "+share(40))
+		s.awaitEvent(name, "GangOverQuota", "quota")
+	}
+	remove("double")
+	for _, name := range turns {
+		s.run(name, 1)
+		remove(name)
+	}
 }
