@@ -42,9 +42,27 @@ func (m *Machine) endObsoletePreemptions() {
 	}
 }
 
-// ownVictims returns those of the pods that no earlier preemption waits for.
-func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) []gang.PodID {
-	return slices.DeleteFunc(pods, func(id gang.PodID) bool { return m.preemptions.CountsOn(id, nil) != pre })
+// ownVictims returns the sorted pods that are evicted for a preemption and for no earlier one. A gang counts as a whole, even if
+// the preemption waits for only some of its pods.
+func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) (own []gang.PodID) {
+	seen := map[*group]bool{}
+	for _, id := range pods {
+		unit := []*member{m.members[id]}
+		if g := m.groups[unit[0].Gang]; seen[g] {
+			continue
+		} else if g.isOnNotice() {
+			unit, seen[g] = g.order, true
+		}
+		earlier := m.preemptions[:slices.Index(m.preemptions, pre)]
+		if slices.ContainsFunc(unit, func(mem *member) bool { return earlier.CountsOn(mem.ID, nil) != nil }) {
+			continue
+		}
+		for _, mem := range unit {
+			own = append(own, mem.ID)
+		}
+	}
+	slices.Sort(own)
+	return own
 }
 
 // nodesStillFit reports whether the planned nodes can take the preemptor once the departing pods have ended.

@@ -76,3 +76,15 @@ func TestANewLeaderWithdrawsANoticeThatIsNoLongerAllowed(t *testing.T) {
 	s.want(4, 0)
 	s.wantEvictions(0)
 }
+
+func TestANewLeaderKeepsTheNoticeOfAGangOnSeveralNodes(t *testing.T) {
+	s, period := newSteady(t.Fatalf), 10*time.Minute
+	s.nodes(4, 8, 1)
+	s.queues(queue.Spec{Name: "borrower", Notice: &period}, queue.Spec{Name: "owner"})
+	s.submit(workload{name: "victim", queue: "borrower", minimum: 4, replicas: 4, shape: withGPUs(1, 1)})
+	s.submit(workload{name: "preemptor", queue: "owner", minimum: 1, replicas: 1, shape: withGPUs(1, 1)})
+	s.run(period / 2)
+	s.Restart()
+	s.run(period / 2)
+	s.want(0, 1)
+}
