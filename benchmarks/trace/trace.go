@@ -88,10 +88,11 @@ func read(row []string) (Job, error) {
 		}
 		numbers[i] = n
 	}
-	if numbers[1] > maxGPUs {
-		return Job{}, fmt.Errorf("gpus is %d; it must be at most %d", numbers[1], maxGPUs)
-	}
-	return Job{
+	job := Job{
 		At: time.Duration(numbers[0]) * time.Second, GPUs: int(numbers[1]), Runs: time.Duration(numbers[2]) * time.Second, Model: row[3],
-	}, nil
+	}
+	if job.GPUs > maxGPUs {
+		return Job{}, fmt.Errorf("gpus is %d; it must be at most %d", job.GPUs, maxGPUs)
+	}
+	return job, nil
 }

@@ -36,7 +36,8 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 	case "StatefulSet":
 		w.Fix = "Set podManagementPolicy to Parallel. For other causes, run " + command
 	case "Job":
-		w.Fix = fmt.Sprintf("Check that parallelism is at least %d. A Job replaces lost pods after a delay. For details, run %s", minimum, command)
+		w.Fix = fmt.Sprintf("Check that parallelism is at least %d. A Job replaces lost pods after a delay. For details, run %s",
+			minimum, command)
 	default:
 		w.Fix = "To find the cause, run " + command
 	}
