@@ -141,6 +141,7 @@ func (m *Machine) endClaim(g *group) {
 		m.endPreemption(g.preempts)
 	}
 	g.pace, g.hasSpared, g.check, g.growth = [preemption.Kinds]preemption.Pace{}, false, nil, 0
+	g.sparesUntil = time.Time{}
 	if g.phase == Started {
 		g.blockedSince = time.Time{}
 	}

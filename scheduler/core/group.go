@@ -148,6 +148,8 @@ type searches struct {
 	pace [preemption.Kinds]preemption.Pace
 	// hasSpared is true once the gang has waited for other gangs to end instead of evicting them.
 	hasSpared bool
+	// sparesUntil is the end of the period in which the gang waits for possible victims to be bound.
+	sparesUntil time.Time
 	// preemptionFailure is the reason why the last preemption failed.
 	preemptionFailure string
 	// borrower describes the queue that uses the capacity to which the gang's queue is entitled, if the gang waits for

@@ -93,7 +93,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		}
 		m.noteVainSearch(g, q)
 	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q):
-	case m.interferes(g, &q.Request, found.Shares):
+	case m.interferes(g, &q.Request, found.Shares), kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
 	case m.opts.CheckPlans && len(m.claim(g).members) > 0 && (len(found.Units) > 0 || c.alternatives || m.claim(g).hasPodAffinity()):
 		m.requestCheck(g, q, &found, c)

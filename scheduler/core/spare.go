@@ -33,3 +33,26 @@ func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
 	}
 	return fits
 }
+
+// bindTime is how long a gang waits for possible victims that are being bound.
+const bindTime = 5 * time.Second
+
+// awaitsNewerVictim postpones evictions while a gang of a victim's queue is being bound. That gang cannot be evicted yet, but
+// would lose less work. A gang waits for this reason during only one period.
+func (m *Machine) awaitsNewerVictim(g *group, victims []preemption.Unit) bool {
+	if len(victims) == 0 || !g.sparesUntil.IsZero() && !g.sparesUntil.After(m.now) {
+		return false
+	}
+	losing := func(c cohort) bool {
+		return slices.ContainsFunc(victims, func(u preemption.Unit) bool {
+			return u.Whole && u.Loss.Queue == c.queue && m.queues.Priority(c.queue, c.priority) <= u.Loss.Priority
+		})
+	}
+	for other := range m.gangsIn(losing) {
+		if other != g && (other.starting() || other.inFlight()) && other.launched.Add(bindTime).After(m.now) {
+			g.sparesUntil = cmp.Or(g.sparesUntil, m.now.Add(bindTime))
+			return true
+		}
+	}
+	return false
+}

@@ -89,7 +89,7 @@ func Unplaceable(v Veto, placed int) Verdict {
 func WaitingForVictims(victims []Victims, moved bool) Words {
 	switch {
 	case len(victims) == 0:
-		return Words{Summary: "waiting for pods that are already ending"}
+		return Words{Summary: "waiting for pods that are already ending or have a notice"}
 	case moved:
 		return Words{Summary: "waiting for pods to move to other nodes", Evidence: []string{SayVictims(victims) + "."}}
 	}
