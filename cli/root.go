@@ -67,6 +67,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	completer{c}.addCompletions(root)
 	apiclient.UnwrapAuthErrors(root)
 	explainArgumentErrors(root)
+	acceptLinesInLists(root)
 	subcommand.RejectUnknown(root)
 	return root
 }
