@@ -130,5 +130,5 @@ func (in *inventory) whyMissing(w *workload, m *wm.Metric, step time.Duration) *
 			"that are not hostPath volumes")
 	}
 	return missing(metricsapi.NotCollected, "the metrics store has no values of "+m.Title+
-		" for these pods: their containers did not run, their nodes do not report this metric, or the store does not scrape it")
+		` for these pods; check with "muster status" that their containers ran, or else ask an administrator whether the store scrapes it`)
 }

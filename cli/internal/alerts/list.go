@@ -133,8 +133,12 @@ func ruleDetails(rule *v1alpha1.AlertRule) *output.Table {
 	f.Add("Value", rule.Status.Value)
 	f.Add("Message", messageOf(rule))
 	f.Add("Silenced until", timeText(alertspec.SilencedUntil(rule)))
+	label := "Firing for"
+	if rule.Status.State != v1alpha1.AlertFiring {
+		label = "Last fired for" // A rule keeps its alerts while it cannot be evaluated.
+	}
 	for _, a := range rule.Status.Alerts {
-		f.Add("Firing for", a.Workload+" since "+timeText(a.Since.Time))
+		f.Add(label, a.Workload+" since "+timeText(a.Since.Time))
 	}
 	return &f.Table
 }

@@ -231,6 +231,14 @@ func TestWebhookThroughAProxyMatchesTheManual(t *testing.T) {
 	}
 }
 
+func TestWebhookHasTheCauseOfAFailedJob(t *testing.T) {
+	m := firing()
+	m.Alerts[0].Cause = "OOMKilled"
+	if body, err := json.Marshal(webhookBody(&linkedMessage{Message: m})); err != nil || !strings.Contains(string(body), `"cause":"OOMKilled"`) {
+		t.Errorf("got %s, %v", body, err)
+	}
+}
+
 func TestErrorsNameTheCauseButNotTheURL(t *testing.T) {
 	const secret = "/services/s3cret?key=s3cret"
 	fixed := func(status int, body string) string {

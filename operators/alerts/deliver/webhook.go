@@ -22,8 +22,9 @@ type webhookMessage struct {
 
 type webhookAlert struct {
 	v1alpha1.Alert
-	URL  string `json:"url,omitempty"`
-	Pods []Pod  `json:"pods,omitempty"`
+	Cause string `json:"cause,omitempty"`
+	URL   string `json:"url,omitempty"`
+	Pods  []Pod  `json:"pods,omitempty"`
 }
 
 func webhookBody(m *linkedMessage) any {
@@ -33,7 +34,7 @@ func webhookBody(m *linkedMessage) any {
 		Text: m.text(mailLimit, unescaped),
 	}
 	for _, a := range m.Alerts {
-		body.Alerts = append(body.Alerts, webhookAlert{a.Alert, m.link(&a), a.Pods[:min(len(a.Pods), maxPods)]})
+		body.Alerts = append(body.Alerts, webhookAlert{a.Alert, a.Cause, m.link(&a), a.Pods[:min(len(a.Pods), maxPods)]})
 	}
 	return body
 }

@@ -372,7 +372,7 @@ func TestNoDataNamesTheReason(t *testing.T) {
 		{"memory", Observation{TargetMissing: true}, "service/shop does not exist"},
 		{"rolloutAborted", Observation{TargetMissing: true}, "service/shop does not exist"},
 		{"memory", Observation{Workloads: one(Workload{Idle: true})}, "service/shop has no running pods"},
-		{"memory", Observation{Workloads: one(Workload{})}, "a percentage requires running containers with a memory limit or request"},
+		{"memory", Observation{Workloads: one(Workload{})}, "no container is running, or the containers have no memory limit or request"},
 		{"memory", Observation{Workloads: one(Workload{Outdated: true})}, startupMessage},
 		{"requestRate", Observation{Workloads: one(Workload{})}, "after the service's first request"},
 		{"errorRate", Observation{Workloads: one(Workload{Idle: true})}, "no requests"},

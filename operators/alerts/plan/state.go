@@ -107,7 +107,7 @@ func (s *Step) noDataReason(o *Observation) string {
 	case !m.IsPerPod():
 		return "the gateway reports no requests; to detect a service without a ready pod, use the event serviceDown"
 	case s.Rule.Relative && m.Resource != "":
-		return fmt.Sprintf("no value for the %s; a percentage requires running containers with a %s limit or request", m.Title, m.Resource)
+		return fmt.Sprintf("no value for the %s: no container is running, or the containers have no %s limit or request", m.Title, m.Resource)
 	case m == workloadmetrics.CPUThrottling:
 		return "no value for the CPU throttling, which requires pods with a CPU limit"
 	case m == workloadmetrics.GPU || m == workloadmetrics.GPUMemory:
