@@ -1,7 +1,6 @@
 package lightvm
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -85,7 +85,7 @@ func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, statu
 		return onepod.Hindrance(err.Error())
 	}
 	if disk != nil {
-		err = r.grow(ctx, vm, disk)
+		err = r.grow(ctx, disk, vm.Name, status)
 	}
 	if err == nil {
 		status.DiskSize = vm.Spec.Disk.Size
@@ -93,20 +93,29 @@ func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, statu
 	return err
 }
 
-func (r *Reconciler) grow(ctx context.Context, vm *v1alpha1.LightVM, disk *corev1.PersistentVolumeClaim) error {
+// grow sets the size of a claim. If the size is rejected, grow records its actual size in status, because a disk that was
+// kept from a deleted VM has no recorded size.
+func (r *Reconciler) grow(ctx context.Context, disk *corev1.PersistentVolumeClaim, vmName string, status *v1alpha1.LightVMStatus) error {
 	size := disk.Spec.Resources.Requests[corev1.ResourceStorage]
 	before := disk.DeepCopy()
 	before.Spec.Resources.Requests[corev1.ResourceStorage] = resource.Quantity{}
 	err := r.Client.Patch(ctx, disk, client.MergeFrom(before))
-	switch {
-	case apierrors.IsInvalid(err) && strings.Contains(err.Error(), "can not be less than"):
-		return onepod.Hindrance(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; increase "+
-			"or remove spec.disk.size", disk.Name, size.String()))
-	case apierrors.IsForbidden(err), apierrors.IsInvalid(err):
-		return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, run: muster vm resize %s --disk %s -n %s",
-			size.String(), err, vm.Name, cmp.Or(vm.Status.DiskSize, "CURRENT_SIZE"), vm.Namespace))
+	if !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) {
+		return err
 	}
-	return err
+	// The operators lack permission to get claims, but an empty patch returns the claim.
+	if status.DiskSize == "" && r.Client.Patch(ctx, before, client.RawPatch(types.MergePatchType, []byte("{}"))) == nil {
+		status.DiskSize = before.Spec.Resources.Requests.Storage().String()
+	}
+	fix := "remove spec.disk.size"
+	if status.DiskSize != "" {
+		fix = fmt.Sprintf("run: muster vm resize %s --disk %s -n %s", vmName, status.DiskSize, disk.Namespace)
+	}
+	if strings.Contains(err.Error(), "can not be less than") {
+		return onepod.Hindrance(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; to keep "+
+			"its size, %s", disk.Name, size.String(), fix))
+	}
+	return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, %s", size.String(), err, fix))
 }
 
 // adjust applies the changes that are possible while a VM has a pod: its resources, disk size, ports and disruption

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -232,7 +233,8 @@ func TestACorrectedStorageClassNamesTheFix(t *testing.T) {
 func TestAMachineStartsIfItsDiskCannotGrow(t *testing.T) {
 	r := newRig(t, interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, options ...client.PatchOption) error {
-			if _, isClaim := o.(*corev1.PersistentVolumeClaim); isClaim {
+			patch, _ := p.Data(o)
+			if _, isClaim := o.(*corev1.PersistentVolumeClaim); isClaim && strings.Contains(string(patch), "20Gi") {
 				return apierrors.NewForbidden(corev1.Resource("persistentvolumeclaims"), o.GetName(), errors.New("no expansion"))
 			}
 			return c.Patch(ctx, o, p, options...)
@@ -240,8 +242,11 @@ func TestAMachineStartsIfItsDiskCannotGrow(t *testing.T) {
 	}, v1alpha1.LightVMSpec{Image: "debian", Disk: v1alpha1.LightVMDisk{Size: "20Gi"}},
 		&corev1.PersistentVolumeClaim{
 			ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-disk"}, Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimBound},
+			Spec: corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{
+				Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1G")},
+			}},
 		})
-	if s := r.settle().Status; !r.has(&corev1.Pod{}, "t1-vm") || s.DiskSize != "" || !strings.Contains(s.Message, "can't grow") {
+	if s := r.settle().Status; !r.has(&corev1.Pod{}, "t1-vm") || s.DiskSize != "1G" || !strings.Contains(s.Message, "t1 --disk 1G -n") {
 		t.Errorf("got the status %+v", s)
 	}
 }
