@@ -110,6 +110,8 @@ func crash(pod *corev1.Pod) string {
 		case end == nil || container.RestartCount == 0 && container.State.Terminated == nil:
 		case end.Reason == "OOMKilled":
 			return "the container needed more memory than spec.resources.limits.memory; increase the limit"
+		case end.Reason == "Unknown", end.Reason == "ContainerStatusUnknown": // The reasons of containerd and of the kubelet
+			return "the container was lost, probably because its node restarted"
 		case end.Message == "":
 			return fmt.Sprintf("the container exits with code %d (%s), without output", end.ExitCode, end.Reason)
 		default:
