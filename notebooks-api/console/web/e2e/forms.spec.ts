@@ -53,6 +53,30 @@ for (const [base, label, path, old, typed] of overrides) {
   })
 }
 
+const podDeadlines: [Manifest, string, string][] = [
+  [container, 'pod', 'spec template spec'],
+  [cronJob, 'pod', 'spec jobTemplate spec template spec'],
+  [tensorflow, 'Worker', 'spec tfReplicaSpecs Worker template spec'],
+  [spark, 'executor', 'spec executor template spec'],
+]
+
+for (const [base, unit, pod] of podDeadlines) {
+  test(`a ${String(base.kind)} shows the deadline of its pods`, () => {
+    const [label, path] = [`Time limit per ${unit}`, `${pod} activeDeadlineSeconds`]
+    const original = manifestOf(base, { [path]: 10 })
+    expect([shown(base, label), shown(original, label)]).toEqual([undefined, '10'])
+    expect(['7200', ''].map((text) => get(edit(original, { [label]: text }), pathOf(path)))).toEqual([7200, undefined])
+  })
+}
+
+test('each container has its own fields, and the resources of the pod take precedence', () => {
+  const pod = 'spec template spec'
+  const original = manifestOf(container, { [`${pod} containers`]: [{ name: 'side', image: 'a' }, { name: 'main', image: 'b' }] })
+  expect(get(edit(original, { 'Image (main)': 'c', 'CPUs (side)': '2' }), pathOf(`${pod} containers`)))
+    .toMatchObject([{ name: 'side', image: 'a', resources: { requests: { cpu: '2' } } }, { name: 'main', image: 'c' }])
+  expect(shown(manifestOf(container, { [`${pod} resources requests cpu`]: '1' }), 'CPUs per pod')).toBeUndefined()
+})
+
 test('the settings that depend on a count follow it', () => {
   expect(edit(manifestOf(container, { 'spec parallelism': 4, 'spec completions': 2 }), { Pods: '8' }).spec).toMatchObject({ parallelism: 8, completions: 8 })
   expect(problems(manifestOf(container, { 'spec completions': 5 }), { Pods: '8' }).Pods).toContain('at most 5')
@@ -102,6 +126,7 @@ test('amounts of CPUs are decimal numbers', () => {
 test('amounts are rounded as in the CLI', () => {
   const show = (cpu: string) => resourcesIn(['cpu'])[0]?.show(amount(cpu))
   expect(['2650m', '2666m', '250m', '2750m', '150m', '1999m', '1200'].map(show)).toEqual(['2.6', '2.7', '0.2', '2.8', '0.1', '2', '1 200'])
+  expect(show('20m')).toBe('0.02')
 })
 
 test('a size that the server rewrites has a note', () => {

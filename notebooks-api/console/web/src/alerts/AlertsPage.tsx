@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useSearchParams } from 'react-router'
 
 import { visibleNamespaces } from '../api/permissions'
+import { me } from '../api/queries'
 import { count, list } from '../format/text'
 import { useNamespace } from '../ui/Namespace'
 import { Failed, Loading } from '../ui/states'
@@ -15,6 +16,7 @@ export default function AlertsPage() {
   const [parameters, setParameters] = useSearchParams()
   const chosen = parameters.get('namespace') ?? ''
   const namespace = useNamespace()
+  const everywhere = useQuery(me).data?.everywhere
   const visible = [...new Set([...(useQuery(visibleNamespaces).data ?? []), namespace])].filter(Boolean)
   const shown = chosen ? [chosen] : visible
   const query = useQuery({ ...rulesIn(shown), enabled: namespace !== '' })
@@ -37,7 +39,7 @@ export default function AlertsPage() {
         <RuleList rules={rules} showNamespace={shown.length > 1} />
         {forbidden.length > 0 && <p className="q none">You do not have permission to list the alert rules of {forbidden.length > 5 ? count(forbidden.length, 'namespace') : list(forbidden)}.</p>}
       </section>
-      {namespace && <Terminal command="muster alert list" args={[['-n', namespace]]} />}
+      {namespace && <Terminal command="muster alert list" args={[everywhere && !chosen ? ['--all-namespaces'] : ['-n', namespace]]} />}
     </>
   )
 }

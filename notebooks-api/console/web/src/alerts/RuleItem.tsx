@@ -68,9 +68,11 @@ function TargetName({ rule: { namespace, target: { kind = '', name, selector } =
 
 const firstAlerts = 5
 
-function FiringAlerts({ rule: { namespace, alerts }, now }: { rule: Rule; now: Date }) {
+function FiringAlerts({ rule: { namespace, alerts, state }, now }: { rule: Rule; now: Date }) {
+  // A rule keeps its alerts while it cannot be evaluated.
+  const label = state === 'Firing' ? 'Firing for' : 'Last fired for'
   const items = (alerts ?? []).map(({ workload, uid, since, value }) => (
-    <li key={uid}>Firing for <WorkloadLink {...{ namespace, workload, uid }} /> since {formatTime(new Date(since), now)}{value && ` (${value})`}</li>
+    <li key={uid}>{label} <WorkloadLink {...{ namespace, workload, uid }} /> since {formatTime(new Date(since), now)}{value && ` (${value})`}</li>
   ))
   return (
     <>

@@ -39,7 +39,7 @@ export function NewRule({ namespace, target = {}, rules }: { namespace: string; 
   return (
     <>
       <button className="btn go" onClick={start}>New rule</button>
-      <span className="q" role="status">{created && `Rule ${created} was created.`}</span>
+      <span className="q" role="status">{rules.some(({ name }) => name === created) && `Rule ${created} was created.`}</span>
       {open && <RuleForm namespace={namespace} target={target} knownChannels={channelsOf(rules, namespace)} onCreated={setCreated} onClose={() => setOpen(false)} />}
     </>
   )

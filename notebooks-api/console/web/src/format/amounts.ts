@@ -33,8 +33,8 @@ export interface Resource {
 }
 
 // formatNumber rounds to one decimal place like the CLI, which rounds an exact tie to the even digit. toFixed differs only
-// for the fraction 0.25.
-const formatNumber = (n: number) => Number((n % 1 === 0.25 ? n - 0.05 : n).toFixed(1)).toLocaleString('en').replaceAll(',', ' ')
+// for the fraction 0.25. An amount that would round to 0 keeps three decimal places.
+export const formatNumber = (n: number) => Number((n % 1 === 0.25 ? n - 0.05 : n).toFixed(Math.abs(n) < 0.05 ? 3 : 1)).toLocaleString('en').replaceAll(',', ' ')
 
 // formatGPUs keeps three decimal places, because shares count as thousandths of a GPU.
 export const formatGPUs = (n: number) => Number(n.toFixed(3)).toLocaleString('en').replaceAll(',', ' ')

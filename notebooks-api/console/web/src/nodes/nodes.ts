@@ -1,7 +1,7 @@
 import { queryOptions } from '@tanstack/react-query'
 
 import { type Node, api, dataOf } from '../api/client'
-import { amount, formatGPUs, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
+import { amount, formatGPUs, formatNumber, lentCPU, lentMemory, resourcesIn } from '../format/amounts'
 
 export const gpuKey = (amounts: Record<string, string> | undefined) => Object.keys(amounts ?? {}).find((key) => key.endsWith('/gpu'))
 
@@ -129,7 +129,7 @@ export function holdersOf(machines: Machine[]): Held[] {
 // freeGPUsOf returns the formatted number of free GPUs, including the free parts of shared GPUs.
 export const freeGPUsOf = (machines: Machine[]) => formatGPUs(machines.reduce((all, { freeGPUs }) => all + freeGPUs, 0))
 
-// totalOf sums an amount over nodes. It rounds to one decimal, like the other amounts.
-export function totalOf(machines: Machine[], of: (machine: Machine) => number): number {
-  return Math.round(machines.reduce((all, machine) => all + of(machine), 0) * 10) / 10
+// totalOf sums an amount over nodes, and formats the sum like the other amounts.
+export function totalOf(machines: Machine[], of: (machine: Machine) => number): string {
+  return formatNumber(machines.reduce((all, machine) => all + of(machine), 0))
 }

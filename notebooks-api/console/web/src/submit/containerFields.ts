@@ -73,9 +73,11 @@ export function environmentField(c: Container): FormField {
 }
 
 // resourceField edits a request. A limit that equals the request changes with it, and a limit that is too low is raised.
+// The field is read-only if the pod's own resources take precedence.
 function resourceField(c: Container, label: string, resource: string, check: (text: string) => string | undefined): FormField {
   const [request, limit] = [pathOf(c, 'resources', 'requests', resource), pathOf(c, 'resources', 'limits', resource)]
-  const read = (m: Manifest) => textAt(m, request) || textAt(m, limit)
+  const isSetForPod = (m: Manifest) => ['requests', 'limits'].some((list) => textAt(m, [...c.pod, 'resources', list, resource]))
+  const read = (m: Manifest) => (isSetForPod(m) ? undefined : textAt(m, request) || textAt(m, limit))
   const write = (m: Manifest, text: string) => {
     const [wanted, most] = [text === '0' ? '' : text, textAt(m, limit)]
     if (most === read(m) || (most && amount(most) < amount(resource === 'memory' ? kubernetesSize(wanted) : wanted))) set(m, limit, wanted)

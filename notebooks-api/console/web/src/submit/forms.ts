@@ -28,6 +28,14 @@ const timeLimitAnnotation: Path = ['metadata', 'annotations', 'muster.sh/time-li
 // timeLimit replaces the given places. A deadline in seconds is also a valid time limit.
 const timeLimit = (...places: Path[]) => replacing(textField('Time limit', timeLimitAnnotation, { hint: 'Such as 90m or 1d' }), ...places)
 
+// podTimeLimit returns a field for the deadline of a pod's spec, if the source has a deadline. That deadline starts again for each
+// new pod, so the job's time limit cannot replace it.
+function podTimeLimit(source: Manifest, pod: Path, unit: string): FormField[] {
+  const path = [...pod, 'activeDeadlineSeconds']
+  const check = matching(/^[1-9]\d{0,8}$/, 'Enter a number of seconds, or leave the field empty.')
+  return textAt(source, path) ? [countField(`Time limit per ${unit}`, path, { hint: 'In seconds. The shorter of the two limits applies.', check })] : []
+}
+
 // runtime edits the annotation on the object or template that declares the gang.
 const runtime = (...object: Path) =>
   textField('Expected runtime', [...object, 'metadata', 'annotations', 'muster.sh/runtime'], {
@@ -55,14 +63,26 @@ function podCount(spec: Path): FormField {
 
 const programFields = [imageField, commandField, filesField, environmentField]
 
-function containerForm(job: Path): Form {
+// withContainerName adds the container's name to the labels of fields, if the pod has several containers.
+function withContainerName(source: Manifest, { pod, index }: Container, fields: FormField[]): FormField[] {
+  const containers = listAt<{ name?: string }>(source, [...pod, 'containers'])
+  if (containers.length < 2) return fields
+  return fields.map((field) => ({ ...field, label: `${field.label.replace(/ per \w+$/, '')} (${containers[index]?.name ?? index + 1})` }))
+}
+
+function containerForm(m: Manifest, job: Path): Form {
   const spec = [...job, 'spec']
-  const container = { pod: [...spec, 'template', 'spec'], index: 0 }
-  const deadline = [...spec, 'activeDeadlineSeconds']
+  const pod = [...spec, 'template', 'spec']
+  const containers = Array.from({ length: listAt(m, [...pod, 'containers']).length || 1 }, (_, index) => ({ pod, index }))
+  // Uploaded files are mounted only in the first container.
+  const programOf = (c: Container) => programFields.filter((field) => c.index === 0 || field !== filesField).map((field) => field(c))
   return {
     job: [name, queueFieldOf([], [[...spec, 'template'], job, []])],
-    program: programFields.map((field) => field(container)),
-    resources: [podCount(spec), ...resourceFields(container, 'pod'), timeLimit(deadline, [...job, ...timeLimitAnnotation]), runtime(...spec, 'template')],
+    program: containers.flatMap((c) => withContainerName(m, c, programOf(c))),
+    resources: [
+      podCount(spec), ...containers.flatMap((c) => withContainerName(m, c, resourceFields(c, 'pod'))),
+      timeLimit([...spec, 'activeDeadlineSeconds'], [...job, ...timeLimitAnnotation]), ...podTimeLimit(m, pod, 'pod'), runtime(...spec, 'template'),
+    ],
   }
 }
 
@@ -93,7 +113,10 @@ function tensorFlowForm(m: Manifest): Form | undefined {
   return {
     job: [name, queueFieldOf([['spec', 'runPolicy', 'schedulingPolicy', 'queue']], [[], ...templates])],
     program: programFields.flatMap((field) => byRole(m, field(worker), others.map((role) => [role, field(containerOf(role))]))),
-    resources: [workerCount(roles, allRoles), ...resourceFields(worker, 'worker'), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']), runtime()],
+    resources: [
+      workerCount(roles, allRoles), ...withContainerName(m, worker, resourceFields(worker, 'worker')), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']),
+      ...allRoles.flatMap((role) => podTimeLimit(m, containerOf(role).pod, role)), runtime(),
+    ],
   }
 }
 
@@ -179,7 +202,10 @@ function sparkForm(m: Manifest, spec: Path): Form {
       argumentsField([...spec, 'arguments']),
       sparkDependencies(spec),
     ],
-    resources: [sparkExecutors(spec), ...role('executor'), ...role('driver'), timeLimit([...driver, 'template', 'spec', 'activeDeadlineSeconds'])],
+    resources: [
+      sparkExecutors(spec), ...role('executor'), ...role('driver'), timeLimit([...driver, 'template', 'spec', 'activeDeadlineSeconds']),
+      ...podTimeLimit(m, [...spec, 'executor', 'template', 'spec'], 'executor'),
+    ],
   }
 }
 
@@ -191,8 +217,8 @@ function scheduled(form: Form): Form {
 // formOf returns the form for a manifest, or undefined if the manifest can be edited only as text.
 export function formOf(m: Manifest): Form | undefined {
   switch (m.kind) {
-    case 'Job': return containerForm([])
-    case 'CronJob': return scheduled(containerForm(['spec', 'jobTemplate']))
+    case 'Job': return containerForm(m, [])
+    case 'CronJob': return scheduled(containerForm(m, ['spec', 'jobTemplate']))
     case 'SparkApplication': return sparkForm(m, ['spec'])
     case 'ScheduledSparkApplication': return scheduled(sparkForm(m, ['spec', 'template']))
     case 'TFJob': return tensorFlowForm(m)
