@@ -34,7 +34,7 @@ var rules = map[string]rule{
 	"numa":       {pure: true, knows: "resource"},
 	"cluster":    {pure: true, knows: "ordered resource numa gang internal/gpushare", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
 	"ledger":     {pure: true, knows: "resource numa gang cluster ordered"},
-	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare"},
+	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare", library: "github.com/google/btree"},
 	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpushare"},
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
