@@ -62,6 +62,8 @@ func TestImageCommands(t *testing.T) {
 			{"registry login", "r.test:5000 as ann until 2030-06-1", ""},
 			{"image list -n team a", "\na@" + digest + " ", ""},
 			{"image list -n team r.test:5000/team/a", digest, ""},
+			{"image list -n team a@" + digest, "\na@" + digest + " ", ""},
+			{"image list -n team a:v1 -o json", `"images": []`, ""},
 			{"image list -n team b -o json", `"images": []`, ""},
 			{"image list -n team -o yaml", "quotaBytes: 9", ""},
 			{"image delete -n team a@" + digest, "team a:" + digest + " false", ""},

@@ -73,7 +73,8 @@ func (p *Project) checkDeletion(policy Policy, d Deletion, tags []string, remove
 	}
 	namesTag := slices.ContainsFunc(d.Uses, func(u Use) bool { return slices.Contains(u, d.Image) })
 	if namesTag || removesImage && p.podsByManifest(d.Uses)[k] > 0 {
-		return conflict("pods use %s: stop them, or run muster image delete %[1]s -n %s --force", d.Image, p.name)
+		return conflict("pods use %s, in this namespace or in a namespace that may pull it: "+
+			"stop them, or run muster image delete %[1]s -n %s --force", d.Image, p.name)
 	}
 	return nil
 }

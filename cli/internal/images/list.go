@@ -18,7 +18,7 @@ import (
 func newListCommand(c *apiclient.Caller) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
-		Use: "list [REPOSITORY]", Aliases: []string{"ls"}, Args: cobra.MaximumNArgs(1),
+		Use: "list [REPOSITORY[:TAG]]", Aliases: []string{"ls"}, Args: cobra.MaximumNArgs(1),
 		Short:   "List the images of a namespace, with its usage and quota",
 		Example: "  muster image list\n  muster image list trainer -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -33,10 +33,10 @@ func newListCommand(c *apiclient.Caller) *cobra.Command {
 			output.PrintNotes(cmd, project.Warning)
 			summary := summarize(project)
 			if len(args) > 0 {
-				repository := strings.TrimPrefix(args[0], project.Host+"/"+namespace+"/")
-				project.Images = slices.DeleteFunc(project.Images, func(i registryapi.RegistryImage) bool { return i.Repository != repository })
+				name := strings.TrimPrefix(args[0], project.Host+"/"+namespace+"/")
+				project.Images = slices.DeleteFunc(project.Images, func(i registryapi.RegistryImage) bool { return !matches(&i, name) })
 				if len(project.Images) == 0 {
-					c.Note.Printf("namespace %s has no repository %q", namespace, repository)
+					c.Note.Printf("namespace %s has no repository or image %q", namespace, name)
 				}
 			}
 			if format != "" {
@@ -49,6 +49,15 @@ func newListCommand(c *apiclient.Caller) *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml")
 	return cmd
+}
+
+// matches reports whether name is the repository of an image, alone or with a tag or the digest of the image.
+func matches(image *registryapi.RegistryImage, name string) bool {
+	reference, err := registryapi.ParseReference(name)
+	if err != nil {
+		return image.Repository == name
+	}
+	return image.Repository == reference.Repository && (image.Digest == reference.Version || slices.Contains(image.Tags, reference.Version))
 }
 
 func summarize(p *registryapi.ImageProject) string {
