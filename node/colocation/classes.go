@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	minShares, maxShares = 2, 262144
+	minShares, idleShares, maxShares = 2, 3, 262144
 	// period is the kubelet's default period of CPU limits, in microseconds.
 	period = 100_000
 	mib    = 1 << 20
@@ -48,7 +48,7 @@ func newPlan(fs cgroup.FS, pods []*pod, d guard.Decision) *plan {
 			p.problems["cpu.idle"] = errors.New("idle scheduling needs Linux 5.15, so batch pods get the lowest CPU weight instead")
 		}
 		if pod.class == v1alpha1.ClassBatch {
-			p.demote(pod, hasIdle && !pod.isResizing())
+			p.demote(pod, hasIdle && !pod.isResizing() && !p.idleRaisesRequest(pod))
 		}
 		p.throttle(pod, d)
 		for group := pod.cgroup; fs.V2 && pod.class == v1alpha1.ClassLatencySensitive && group != "/"; group = path.Dir(group) {
@@ -71,6 +71,28 @@ func (p *plan) weight(shares int64) (file string, value int64) {
 		return "cpu.weight", 1 + (shares-minShares)*9999/(maxShares-minShares)
 	}
 	return "cpu.shares", shares
+}
+
+// idleRaisesRequest reports whether cpu.idle could make a pod count as larger than it is, and records that problem. Recent
+// kubelets read the weight of a running pod's cgroup into status.resources, and schedulers count the higher of that value and
+// the request. An idle cgroup has 3 shares. On cgroup v2, older kernels print them as the weight 0, for which the kubelet's
+// conversion underflows.
+func (p *plan) idleRaisesRequest(pod *pod) bool {
+	var problem string
+	switch {
+	case p.V2 && !p.ClampsWeight:
+		problem = "with this kubelet, idle scheduling needs Linux 6.12, so batch pods get the lowest CPU weight instead"
+	case !p.V2 && shares(pod.requests) < idleShares:
+		problem = "with this kubelet, idle scheduling of pods without a CPU request needs cgroup v2, so these pods get the lowest " +
+			"CPU weight instead"
+	default:
+		return false
+	}
+	if pod.Status.Resources == nil {
+		return pod.Status.Phase != corev1.PodRunning // Only a running pod shows that its kubelet does not report the weight.
+	}
+	p.problems["cpu.idle"] = errors.New(problem)
+	return true
 }
 
 // demote gives a batch pod only the CPU time that other pods leave. The weights of services are never raised instead, because

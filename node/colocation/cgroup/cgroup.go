@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"k8s.io/apimachinery/pkg/util/version"
 )
 
 // FS is the cgroup file system of a node.
@@ -16,13 +18,22 @@ type FS struct {
 	dir string
 	// V2 is true if the controllers are in the unified hierarchy.
 	V2 bool
+	// ClampsWeight is true if the kernel prints the cpu.weight of an idle cgroup as 1, and not as 0.
+	ClampsWeight bool
 }
 
 // Open returns the cgroup file system of the host whose root directory is root.
 func Open(root string) FS {
 	dir := filepath.Join(root, "sys/fs/cgroup")
 	_, err := os.Stat(filepath.Join(dir, "cgroup.controllers"))
-	return FS{dir, err == nil}
+	// All mounts of /proc show the same kernel. An unknown version counts as old.
+	release, _ := read("/proc/sys/kernel/osrelease", "")
+	return FS{dir: dir, V2: err == nil, ClampsWeight: clampsWeight(release)}
+}
+
+func clampsWeight(kernelRelease string) bool {
+	v, err := version.ParseGeneric(kernelRelease)
+	return err == nil && v.AtLeast(version.MajorMinor(6, 12))
 }
 
 // Path returns the path of a cgroup's file, such as cpu.idle.

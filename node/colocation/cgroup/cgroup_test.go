@@ -79,3 +79,11 @@ func TestAJournalOfAnEarlierVersionIsRestored(t *testing.T) {
 		t.Errorf("got cpu.idle=%s, cpu.weight=%s and %v", idle, weight, errs)
 	}
 }
+
+func TestKernelsFrom612ClampTheWeight(t *testing.T) {
+	for release, want := range map[string]bool{"5.15.0-1051-aws": false, "6.8.0-40-generic": false, "6.12.57+deb13-amd64": true, "7.0": true, "": false} {
+		if got := clampsWeight(release); got != want {
+			t.Errorf("%q: got %t", release, got)
+		}
+	}
+}

@@ -103,7 +103,10 @@ func TestANodeAppliesClassesAndTakesBackLentCapacity(t *testing.T) {
 		return p.Status.ContainerStatuses[0].Resources.Requests.Cpu().MilliValue() == 500
 	})
 	f.awaitCgroup(job, idle, "1")
-	f.await("guest", testcluster.Running)
+	// The restarted kubelet has read the weight of the pod's cgroup again.
+	if status := f.await("guest", testcluster.Running).Status; !status.Resources.Requests.Cpu().IsZero() {
+		t.Errorf("the pod on lent capacity is charged %v of regular CPU", status.Resources.Requests.Cpu())
+	}
 
 	t.Log("the service gets busy")
 	_, err = f.shell("shop", "echo > /go")
