@@ -7,15 +7,18 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
 )
 
 // colocation reports nodes without a colocation agent, and agents that have no service to protect.
 func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
-	daemons, _ := e.daemonSets() // The NodeDaemons check reports the error, and agents that do not run.
-	if !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels["app.kubernetes.io/component"] == "colocation" }) {
-		return nil, nil
+	switch daemons, err := e.daemonSets(); {
+	case err != nil:
+		return nil, nil // The NodeDaemons check reports the error, and agents that do not run.
+	case !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels["app.kubernetes.io/component"] == "colocation" }):
+		return e.lendingWithoutAgent(ctx), nil
 	}
 	states, err := e.Objects.Resource(v1alpha1.ColocationStateResource).List(ctx, metav1.ListOptions{})
 	if err != nil || len(states.Items) == 0 {
@@ -48,4 +51,26 @@ func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 		})
 	}
 	return found, err
+}
+
+// lendingWithoutAgent reports the queues that allow lent capacity in a cluster without a colocation agent.
+func (e *examination) lendingWithoutAgent(ctx context.Context) []Finding {
+	queues, err := e.Objects.Resource(volcano.SchemeGroupVersion.WithResource("queues")).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil // The Queues check reports the error.
+	}
+	var names []string
+	for _, queue := range queues.Items {
+		if queue.GetAnnotations()[v1alpha1.QueueLentCapacityAnnotation] == "true" {
+			names = append(names, queue.GetName())
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []Finding{{
+		Level: Warning, Problem: "The colocation agent is not installed, so jobs on lent capacity cannot start in " + list(names) + ".",
+		Fix: "Set the chart values colocation.enabled and colocation.lending.enabled, or remove the queue annotation " +
+			v1alpha1.QueueLentCapacityAnnotation + ".",
+	}}
 }

@@ -19,7 +19,11 @@ func TestColocation(t *testing.T) {
 		}
 	}
 	scenarios{
-		"a service":  {reporting("latency-sensitive: 1"), nil},
+		"a service": {reporting("latency-sensitive: 1"), nil},
+		"lending without an agent": {func(w *world) {
+			w.objects = append(w.objects, parse(`{apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue,
+				metadata: {name: default, annotations: {muster.sh/allow-lent-capacity: "true"}}}`))
+		}, []string{"Warning Colocation: The colocation agent is not installed"}},
 		"no service": {reporting("standard: 8"), []string{"Warning Colocation: No latency-sensitive pod runs"}},
 		"a node without an agent": {func(w *world) { reporting("latency-sensitive: 1")(w); w.kube = append(w.kube, node("n9")) },
 			[]string{"Warning Colocation: The colocation agent does not run on n9"}},
