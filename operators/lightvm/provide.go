@@ -125,6 +125,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		step.Hold("LightVMHindered", "can't be changed: "+problem)
 		return nil
 	}
+	hindered := false
 	for _, change := range []func() error{
 		func() error { return r.resize(ctx, vm, pod, step) },
 		func() error { return r.resizeDisk(ctx, vm, &step.Status) },
@@ -140,11 +141,11 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 			return err
 		}
 		why = strings.Replace(why, "can't start", "can't be changed", 1)
-		if step.Status.Reason == string(jobview.WaitingForQuota) { // Keep the reason and the shorter interval of the resize.
+		if hindered || step.Status.Reason == string(jobview.WaitingForQuota) { // Keep the earlier reason and its interval.
 			step.Status.Message = why + ". Also: " + step.Status.Message
 			continue
 		}
-		step.Status.Message, step.After = why, onepod.Recheck
+		step.Status.Message, step.After, hindered = why, onepod.Recheck, true
 	}
 	return nil
 }

@@ -189,7 +189,7 @@ func ResizeWaits(pod *corev1.Pod) string {
 	return ""
 }
 
-const tooLargeFix = `choose a smaller size, or stop and start the VM if another node is large enough ("muster nodes" lists the nodes)`
+const tooLargeFix = "choose a smaller size, or stop and start the VM if another node is large enough"
 
 // TooLarge returns the status message for a resized pod that requests more than its node's allocatable resources.
 func TooLarge(resized *corev1.Pod) string {
