@@ -36,6 +36,8 @@ type PodStatus struct {
 	Cause       cause.Code      `json:"cause,omitempty" doc:"A code for why the pod is not running. The codes are the same as for the cause of a job."`
 	Message     string          `json:"message,omitempty"`
 
+	FailedContainer string `json:"failedContainer,omitempty" doc:"The name of the container that failed. Omitted if it is the main container."`
+
 	Class v1alpha1.WorkloadClass `json:"class,omitempty" example:"batch" doc:"The workload class of the pod. Omitted if it is standard."`
 	Lent  bool                   `json:"lent,omitempty" doc:"Whether the pod requests lent capacity."`
 
@@ -271,6 +273,9 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, end *corev1.ContainerStateTerminated, isMain bool) {
 	s.OOMKilled, s.LastError = end.Reason == "OOMKilled", strings.TrimRight(logtail.In(end.Message), ".")
 	s.failed = end.FinishedAt.Time
+	if !isMain {
+		s.FailedContainer = c.Name
+	}
 	if s.OOMKilled {
 		s.MemoryLimit = memoryLimit(pod, c.Name)
 	}

@@ -12,6 +12,7 @@ import { applyEdits, inspect } from '../src/submit/draft'
 import { addFiles } from '../src/submit/fields'
 import { fieldsOf, formOf } from '../src/submit/forms'
 import { type Manifest, get, set } from '../src/submit/manifest'
+import { logsLink } from '../src/workload/logsLink'
 
 const pathOf = (text: string) => text.split(' ').map((step) => (/^\d+$/.test(step) ? Number(step) : step))
 
@@ -175,4 +176,9 @@ test('the GPU share of a clone can be changed and removed, and fractions of GPUs
   expect(shown(edit(clone, { 'GPU memory': '5Gi' }), 'GPU memory')).toBe('5Gi')
   expect(edit(clone, { 'GPU memory': '' })).toEqual(container)
   expect(describeAmounts({ 'nvidia.com/gpu': '250m', 'muster.sh/gpu-memory': '10Gi' })).toBe('0.25 GPUs, 10 GiB of GPU memory')
+})
+
+test('the link to the log of a failed pod selects the container that failed', () => {
+  expect(logsLink({ role: 'w', cause: 'ProgramFailed', failedContainer: 'b' })).toBe('?tab=logs&role=w&container=b')
+  expect(logsLink({ role: 'w', failedContainer: 'b' })).toBe('?tab=logs&role=w')
 })

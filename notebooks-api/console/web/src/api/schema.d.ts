@@ -3441,6 +3441,8 @@ export interface components {
              * @description The last exit code of the container that failed, or else of the main container.
              */
             exitCode?: number;
+            /** @description The name of the container that failed. Omitted if it is the main container. */
+            failedContainer?: string;
             /** @description The error line in the termination message of the failed container. */
             lastError?: string;
             /** @description Whether the pod requests lent capacity. */
@@ -4453,6 +4455,8 @@ export interface components {
              * @description The last exit code of the container that failed, or else of the main container.
              */
             exitCode?: number;
+            /** @description The name of the container that failed. Omitted if it is the main container. */
+            failedContainer?: string;
             /** @description The error line in the termination message of the failed container. */
             lastError?: string;
             /** @description Whether the pod requests lent capacity. */

@@ -5,6 +5,7 @@ export function sentence(text: string): string {
 }
 
 export function capitalize(text: string): string {
+  if (/^[\w.-]+\.[a-z]+\//.test(text)) return text // The text starts with a key such as muster.sh/queue.
   return text.charAt(0).toUpperCase() + text.slice(1)
 }
 

@@ -5,17 +5,18 @@ import { api } from '../api/client'
 import { usePermissions } from '../api/permissions'
 import { plainLine } from '../format/log'
 import { capitalize } from '../format/text'
+import { logFilterOf, logsLink } from './logsLink'
 import type { Pod } from './queries'
-import { type Workload, logsLink } from './workload'
+import type { Workload } from './workload'
 
 const tail = 15
 
 // lastLines queries the end of a pod's log. Without a pod, the server chooses the workload's main pod.
 const lastLines = ({ collection, id }: Workload, pod: Pod | undefined) =>
   queryOptions({
-    queryKey: ['workload', collection, id, 'last-lines', pod?.name, pod?.restarts],
+    queryKey: ['workload', collection, id, 'last-lines', pod?.name, pod?.restarts, pod?.failedContainer],
     queryFn: async ({ signal }) => {
-      const params = { path: { id }, query: { tail, ...(pod?.role && { role: pod.role }) } }
+      const params = { path: { id }, query: { tail, ...logFilterOf(pod) } }
       const { data = '' } = await api.GET(`/v1/${collection}/{id}/logs`, { params, parseAs: 'text', signal })
       return data.trimEnd().split('\n').map(plainLine).join('\n')
     },
@@ -32,7 +33,7 @@ export function Failure({ workload, pod }: { workload: Workload; pod: Pod | unde
   return (
     <section>
       <div className="head">
-        <h2>Last log lines{pod && <> of <span className="m">{pod.name}</span></>}</h2>
+        <h2>Last log lines{pod && <> of <span className="m">{pod.name}</span></>}{pod?.failedContainer && <>, container <span className="m">{pod.failedContainer}</span></>}</h2>
         {lines.data && <Link className="link" to={logsLink(pod)}>Open the full log</Link>}
       </div>
       {/* The headline of a failed workload already has the cause. */}

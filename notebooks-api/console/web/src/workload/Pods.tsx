@@ -5,7 +5,8 @@ import { formatMessage, useNow } from '../format/time'
 import { Cell, type Mark } from '../ui/Cell'
 import { useQueryParameter } from '../ui/useQueryParameter'
 import type { Pod } from './queries'
-import { type Workload, logsLink } from './workload'
+import { logsLink } from './logsLink'
+import type { Workload } from './workload'
 
 const pageSize = 25
 

@@ -23,11 +23,6 @@ export function apiPath({ collection, id }: Workload): string {
   return `/v1/${collection}/${encodeURIComponent(id)}`
 }
 
-// logsLink returns the address of the tab with a pod's log, relative to the workload's page.
-export function logsLink(pod?: { role?: string }): string {
-  return `?${new URLSearchParams({ tab: 'logs', ...(pod?.role && { role: pod.role }) }).toString()}`
-}
-
 export function isSchedule({ kind }: Pick<Workload, 'kind'>): boolean {
   return kind === 'CronJob' || kind === 'ScheduledSparkApplication'
 }
