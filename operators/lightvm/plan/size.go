@@ -168,8 +168,9 @@ func ResizeWaits(pod *corev1.Pod) string {
 			return fmt.Sprintf("node %s is too small for %s, or cannot resize this VM while it runs; %s",
 				pod.Spec.NodeName, describeRequests(pod), tooLargeFix)
 		}
-		return fmt.Sprintf("waiting for the resize: node %s does not have enough free capacity for %s; wait, choose a smaller size, "+
-			"or stop and start the VM to move it to another node", pod.Spec.NodeName, describeRequests(pod))
+		return fmt.Sprintf("waiting for the resize: node %s does not have enough free capacity for %s; Kubernetes already "+
+			"counts the new size, so other jobs may have to wait too; wait, choose a smaller size, or stop and start the VM to move it to "+
+			"another node", pod.Spec.NodeName, describeRequests(pod))
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizeInProgress && c.Status == corev1.ConditionTrue && c.Reason == corev1.PodReasonError {

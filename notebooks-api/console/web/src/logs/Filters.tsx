@@ -34,7 +34,7 @@ export function Filters({ workload, lines, filter, zone, onChange }: Props) {
         onChange={(event) => onChange({ grep: event.target.value })} />
       <Choice label="Pod" value={filter.role} onChange={(role) => onChange({ role })}
         options={[['', 'All pods'], ...groups.map((group): Option => [group, `All ${group} pods`]), ...named(roles)]} />
-      <Choice label="Container" value={filter.container} onChange={setContainer} options={[['', 'Main container'], ...named(containers)]} />
+      <Choice label="Container" value={filter.container} onChange={setContainer} options={[['', 'Default container'], ...named(containers)]} />
       <Choice label="Source" value={filter.source} onChange={setSource}
         options={[['', 'stdout and stderr'], ...named([...outputs, ...sources])]} />
       <Choice label="Level" value={filter.level} onChange={(level) => onChange({ level })}
