@@ -140,6 +140,27 @@ func TestEachFlavorHasAStartTime(t *testing.T) {
 	}
 }
 
+func TestAnotherFlavorNeverDelaysThePredictedStart(t *testing.T) {
+	s := newFleet(t, "a", "a", "b")
+	s.queues(queue.Spec{Name: "q", Capability: gpusIn("a", 4)})
+	for i, flavor := range []string{"a", "b"} { // Flavor a has quota after one hour, and flavor b has capacity after two.
+		g := s.Gangs[s.submit(train(flavor, "q", 4, flavor)).id()]
+		g.Runtime = time.Duration(1+i) * time.Hour
+		s.Declare(g)
+	}
+	roles := []gang.Role{{Name: "worker", Min: 4, Max: 4, Expected: true, Shape: withGPUs(1, 1)}}
+	check := func(name string, f core.Prediction) {
+		if wait := f.Start.At.Sub(s.Now).Round(time.Hour); wait != time.Hour {
+			t.Errorf("%s: got a wait of %s, want 1h", name, wait)
+		}
+	}
+	for _, flavors := range [][]string{{"a"}, {"a", "b"}, {"b", "a"}, nil} {
+		check(fmt.Sprint(flavors), s.Machine.WhatIf(gang.Gang{ID: "new", Queue: "q", Created: s.Now, Flavors: flavors, Roles: roles}, 0))
+	}
+	f, _ := s.Machine.WhatIfInstead(s.submit(train("w", "q", 4, "a", "b")).id(), "", roles)
+	check("in place of a waiting gang", f)
+}
+
 func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 	s := newFleet(t, "a:x", "b:y")
 	elastic := train("elastic", "", 1, "a")

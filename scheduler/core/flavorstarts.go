@@ -6,6 +6,7 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // FlavorStart is the predicted outcome for a waiting gang if it accepted only one flavor.
@@ -20,7 +21,44 @@ const maxFlavorStarts = 16
 // FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference.
 func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting || !m.usesPools(g) {
+	if g == nil || g.phase != Waiting {
+		return nil
+	}
+	var starts []FlavorStart
+	for _, flavor := range m.usableFlavors(g) {
+		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
+	}
+	return starts
+}
+
+// earliestStart returns the earliest estimate in any flavor for the hypothetical gang g, whose prediction is f. A gang waits in
+// one flavor, but starts in the first flavor that becomes free.
+func (m *Machine) earliestStart(g *group, e queue.Entry, f *Prediction) Estimate {
+	best := f.Start
+	if f.Evicted != "" || !waitsForTurn(f.Verdict.Code) || len(g.decl.Flavors) == 1 {
+		return best
+	}
+	for _, flavor := range m.usableFlavors(g) {
+		variant := g.inFlavor(flavor)
+		start := m.estimate(variant, e, m.predict(variant, e).Verdict.Code, maxLine)
+		if !start.At.IsZero() && (best.At.IsZero() || start.At.Before(best.At)) {
+			best = Estimate{At: start.At, Partial: start.Partial || f.Start.At.IsZero()}
+		}
+	}
+	return best
+}
+
+// inFlavor returns a hypothetical copy of a waiting gang that accepts only one flavor.
+func (g *group) inFlavor(flavor string) *group {
+	variant := g.withRoles(nil)
+	variant.decl, variant.roster, variant.minimumKept = g.decl, g.roster, g.minimumKept
+	variant.decl.Flavors = []string{flavor}
+	return variant
+}
+
+// usableFlavors returns the first flavors that a waiting gang can use, in order of preference.
+func (m *Machine) usableFlavors(g *group) []string {
+	if !m.usesPools(g) {
 		return nil
 	}
 	wants, _ := m.wants(g, m.need(g))
@@ -35,14 +73,7 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 			}
 		}
 	}
-	var starts []FlavorStart
-	for _, flavor := range flavors[:min(len(flavors), maxFlavorStarts)] {
-		variant := g.withRoles(nil)
-		variant.decl, variant.roster, variant.minimumKept = g.decl, g.roster, g.minimumKept
-		variant.decl.Flavors = []string{flavor}
-		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, variant, maxLine)})
-	}
-	return starts
+	return flavors[:min(len(flavors), maxFlavorStarts)]
 }
 
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.

@@ -47,6 +47,7 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
 	f.Start = m.estimate(g, e, f.Verdict.Code, maxLine)
+	f.Start = m.earliestStart(g, e, &f)
 	return f
 }
 
@@ -65,6 +66,9 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 		g.decl.Flavors = flavors
 	}
 	f := m.predictVariant(old, g, maxLine)
+	restore := m.setAside(old)
+	f.Start = m.earliestStart(g, m.queueEntry(g), &f)
+	restore()
 	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) &&
 		m.startsAfter(g, m.request(g, m.need(g)).Request, ordered.Keys(old.preempts.Departing)) {
 		f.Verdict = m.verdict(old)

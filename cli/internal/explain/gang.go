@@ -161,6 +161,9 @@ func startOf(g *explainv1.Gang) string {
 	if s.Moved != "" {
 		text += "; later than previously estimated: " + s.Moved
 	}
+	if sooner := soonerFlavorText(g); sooner != "" {
+		return sooner + "; otherwise " + text
+	}
 	return text
 }
 
