@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -76,10 +77,7 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 
 // expectedStart returns the booked or estimated start of a waiting gang, or the zero time if it is unknown.
 func (m *Machine) expectedStart(g *group) time.Time {
-	if m.isBooked(g) && m.booked.Known {
-		return m.booked.At
-	}
-	return m.Later(g.decl.ID).At
+	return cmp.Or(m.Later(g.decl.ID).At, g.startsAt)
 }
 
 // waitingBehind returns the number of gangs that wait behind g, but would be ahead of g if it were created now.

@@ -160,6 +160,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return nil
 	case g.isUnplaceable():
 		return &Start{Unknown: "its constraints cannot be met"}
+	case !m.victimsGoneBy(g).IsZero():
+		return &Start{At: m.victimsGoneBy(g), Nodes: len(g.preempts.Takes)}
 	case g.preempts != nil && (!m.isBooked(g) || !b.Known):
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case !m.isBooked(g):

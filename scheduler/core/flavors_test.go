@@ -161,6 +161,56 @@ func TestAnotherFlavorNeverDelaysThePredictedStart(t *testing.T) {
 	check("in place of a waiting gang", f)
 }
 
+// submitFor submits a gang of four GPUs that declares its runtime.
+func (s *steady) submitFor(runtime time.Duration, name string, flavors ...string) gang.ID {
+	g := s.Gangs[s.submit(train(name, "q", 4, flavors...)).id()]
+	g.Runtime = runtime
+	s.Declare(g)
+	s.run(time.Second)
+	return g.ID
+}
+
+func TestEstimatesStartEachGangInItsEarliestFlavor(t *testing.T) {
+	s := newFleet(t, "spot", "h100", "a100")
+	s.queues(queue.Spec{Name: "q", Backfill: true})
+	s.submitFor(10*time.Hour, "on-spot", "spot")
+	s.submitFor(2*time.Hour, "on-h100", "h100")
+	s.submitFor(time.Hour, "on-a100", "a100")
+	for _, c := range []struct {
+		id   gang.ID
+		want time.Duration
+	}{
+		{s.submitFor(time.Hour, "booked-on-spot", "spot", "h100"), 2 * time.Hour},
+		{s.submitFor(time.Hour, "behind", "h100"), 3 * time.Hour},
+		{s.submitFor(time.Hour, "late", "spot"), 10 * time.Hour},
+		{s.submitFor(time.Hour, "passes", "a100"), time.Hour},
+	} {
+		if got := s.Machine.Later(c.id).At.Sub(s.Now).Round(time.Hour); got != c.want {
+			t.Errorf("%s: got a wait of %s, want %s", c.id, got, c.want)
+		}
+	}
+}
+
+func TestTheStartOfAPreemptorIsTheEndOfTheNotice(t *testing.T) {
+	s, period := newFleet(t, "a", "b"), 10*time.Minute
+	s.queues(queue.Spec{Name: "q", Notice: &period, Capability: gpusIn("a", 4)})
+	s.submitFor(10*time.Hour, "victim", "a")
+	urgent := train("urgent", "q", 4, "a")
+	urgent.priority = 9
+	id := s.submit(urgent).id()
+	record, _ := s.Machine.Record(id)
+	instead, _ := s.Machine.WhatIfInstead(id, "", []gang.Role{{Name: "worker", Min: 4, Max: 4, Expected: true, Shape: withGPUs(1, 1)}})
+	flavor := s.Machine.FlavorStarts(id)[0]
+	for name, at := range map[string]time.Time{"record": record.Start.At, "what-if": instead.Start.At, "flavor": flavor.Start.At} {
+		if got := at.Sub(s.Now).Round(period); got != period {
+			t.Errorf("%s: got a wait of %s, want %s", name, got, period)
+		}
+	}
+	if flavor.Verdict.Code != record.Verdict.Code {
+		t.Errorf("the flavor has the verdict %s, want %s", flavor.Verdict.Code, record.Verdict.Code)
+	}
+}
+
 func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 	s := newFleet(t, "a:x", "b:y")
 	elastic := train("elastic", "", 1, "a")

@@ -6,7 +6,6 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
-	"muster.sh/muster/scheduler/queue"
 )
 
 // FlavorStart is the predicted outcome for a waiting gang if it accepted only one flavor.
@@ -29,23 +28,6 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
 	}
 	return starts
-}
-
-// earliestStart returns the earliest estimate in any flavor for the hypothetical gang g, whose prediction is f. A gang waits in
-// one flavor, but starts in the first flavor that becomes free.
-func (m *Machine) earliestStart(g *group, e queue.Entry, f *Prediction) Estimate {
-	best := f.Start
-	if f.Evicted != "" || !waitsForTurn(f.Verdict.Code) || len(g.decl.Flavors) == 1 {
-		return best
-	}
-	for _, flavor := range m.usableFlavors(g) {
-		variant := g.inFlavor(flavor)
-		start := m.estimate(variant, e, m.predict(variant, e).Verdict.Code, maxLine)
-		if !start.At.IsZero() && (best.At.IsZero() || start.At.Before(best.At)) {
-			best = Estimate{At: start.At, Partial: start.Partial || f.Start.At.IsZero()}
-		}
-	}
-	return best
 }
 
 // inFlavor returns a hypothetical copy of a waiting gang that accepts only one flavor.

@@ -1,10 +1,8 @@
 package core
 
 import (
-	"sort"
 	"time"
 
-	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -12,7 +10,7 @@ import (
 // maxLine limits the number of consecutive starts that an estimate simulates.
 const maxLine = 8
 
-// Estimate is the expected start of a gang that has no booked start time. No scheduling decision depends on it.
+// Estimate is the expected start of a waiting gang. No scheduling decision depends on it.
 type Estimate struct {
 	// At is zero if no estimate is possible.
 	At time.Time
@@ -21,15 +19,23 @@ type Estimate struct {
 	Partial bool
 }
 
-// Later estimates the start of a waiting gang that has no booked start time. It assumes that each earlier gang starts
-// as soon as it has quota and fits, that only gangs with a known runtime end, and that no gang of another queue goes
-// first, except for the booked gang.
+// Later estimates the start of a waiting gang that has no booked start time, or that can start before that time in
+// another flavor. It assumes that each earlier gang starts as soon as it has quota and fits, that only gangs with a known
+// runtime end, and that no gang of another queue goes first, except for the booked gang.
 func (m *Machine) Later(id gang.ID) Estimate {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting || m.isBooked(g) && m.booked.Known {
+	if g == nil || g.phase != Waiting {
 		return Estimate{}
 	}
-	return m.estimate(g, m.queueEntry(g), m.verdictCode(g), maxLine)
+	hasTime := m.isBooked(g) && m.booked.Known
+	if hasTime && !m.usesPools(g) {
+		return Estimate{}
+	}
+	estimate := m.estimate(g, m.queueEntry(g), m.verdictCode(g), maxLine)
+	if hasTime && !estimate.At.Before(m.booked.At) {
+		return Estimate{}
+	}
+	return estimate
 }
 
 // estimate simulates the starts of the gangs ahead of g, and then the start of g, whose verdict has the given code. It
@@ -42,20 +48,19 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	if len(line) == 0 || len(line) > limit {
 		return Estimate{}
 	}
-	estimate := Estimate{At: m.now}
-	if m.isBooked(line[0]) && m.booked.Known {
-		estimate.At = m.booked.At
-	} else {
-		estimate.Partial = m.isBooked(line[0]) || m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)
-	}
-	capacity, quota := m.outlook(line[0]).KnownFuture(), m.queues.Future()
+	starts := supposedStarts{m: m, capacity: m.outlook(line[0]).KnownFuture(), quota: m.queues.Future()}
+	var at time.Time
 	for _, next := range line {
-		var starts bool
-		if estimate.At, starts = m.supposeStart(next, capacity, quota, estimate.At); !starts {
-			return Estimate{}
-		}
+		at = starts.add(next)
 	}
-	return estimate
+	if at.IsZero() {
+		return Estimate{}
+	}
+	booked := m.isBooked(line[0])
+	if booked && (!m.booked.Known || !m.usesPools(g)) { // With flavors, a booking says nothing about the jobs in other flavors.
+		return Estimate{At: at, Partial: !m.booked.Known}
+	}
+	return Estimate{At: at, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
 }
 
 // waitsForTurn reports whether a gang with the given verdict starts by itself when other gangs end.
@@ -122,23 +127,4 @@ func (m *Machine) knownEnd(g *group) time.Time {
 		return at
 	}
 	return time.Time{}
-}
-
-// supposeStart simulates the start of a gang at the earliest time at which it has quota and fits, beginning at from.
-func (m *Machine) supposeStart(g *group, capacity *booking.Future, quota *queue.Future, from time.Time) (time.Time, bool) {
-	n := m.need(g)
-	name, demand := m.queueOf(g), m.demand(g, n)
-	ending := make([]gang.ID, len(capacity.Endings))
-	for i, e := range capacity.Endings {
-		ending[i] = e.Gang
-	}
-	ended := sort.Search(len(ending)+1, func(k int) bool { return quota.HasQuota(name, demand, ending[:k]) })
-	if ended > len(ending) {
-		return from, false
-	}
-	if ended > 0 && capacity.Endings[ended-1].At.After(from) {
-		from = capacity.Endings[ended-1].At
-	}
-	quota.Start(g.decl.ID, name, demand)
-	return capacity.Suppose(&booking.Coming{Gang: g.decl.ID, Request: m.request(g, n).Request, Runtime: m.expectedRuntime(g)}, from)
 }

@@ -250,6 +250,16 @@ func (m *Machine) noticesEnd(pre *preemption.Preemption) (end time.Time) {
 	return end
 }
 
+// victimsGoneBy returns the time by which the victims of a gang will have ended, or the zero time if none has a notice.
+func (m *Machine) victimsGoneBy(g *group) time.Time {
+	if g.preempts != nil {
+		if end := m.noticesEnd(g.preempts).Add(GraceAfterNotice); end.After(m.now) {
+			return end
+		}
+	}
+	return time.Time{}
+}
+
 // awaitNotices starts the timeout of each preemption at the end of its notices.
 func (m *Machine) awaitNotices() {
 	for _, pre := range m.preemptions {

@@ -47,7 +47,6 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
 	f.Start = m.estimate(g, e, f.Verdict.Code, maxLine)
-	f.Start = m.earliestStart(g, e, &f)
 	return f
 }
 
@@ -65,15 +64,7 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 	if len(flavors) > 0 {
 		g.decl.Flavors = flavors
 	}
-	f := m.predictVariant(old, g, maxLine)
-	restore := m.setAside(old)
-	f.Start = m.earliestStart(g, m.queueEntry(g), &f)
-	restore()
-	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) &&
-		m.startsAfter(g, m.request(g, m.need(g)).Request, ordered.Keys(old.preempts.Departing)) {
-		f.Verdict = m.verdict(old)
-	}
-	return f, true
+	return m.predictVariant(old, g, maxLine), true
 }
 
 // setEvicted records the victims of a predicted preemption, if there are any.
@@ -86,6 +77,18 @@ func (f *Prediction) setEvicted(victims string) {
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
 // simulates at most line starts.
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
+	f := m.predictWithout(old, g, line)
+	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) {
+		profits := func() bool { return m.startsAfter(g, m.request(g, m.need(g)).Request, ordered.Keys(old.preempts.Departing)) }
+		if profits() || m.firstAssignment(g, m.mightFitLater, profits) {
+			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old), Partial: true}
+		}
+	}
+	return f
+}
+
+// predictWithout predicts the outcome for the hypothetical gang g, as if the waiting gang old blocked no other gang.
+func (m *Machine) predictWithout(old, g *group, line int) Prediction {
 	defer m.setAside(old)()
 	e := m.queueEntry(g)
 	f := m.predict(g, e)

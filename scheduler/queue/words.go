@@ -64,6 +64,7 @@ func (r *Refusal) never(asked string) gang.Words {
 	}
 	if r.Used > 0 {
 		w.Evidence = []string{fmt.Sprintf("The rest of the queue's %s is guaranteed to other queues.", resource.Number(r.Resource, r.Limit))}
+		w.Fix = fmt.Sprintf("Request less, or ask an administrator to lower these guarantees or to raise %s of queue %s.", r.field(), r.Queue)
 	}
 	return w
 }

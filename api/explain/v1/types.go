@@ -241,7 +241,8 @@ type Start struct {
 	Moved string `json:"moved,omitempty"`
 	// Supposed is the estimated start of a gang that waits for quota or behind other gangs. It assumes that the gangs
 	// ahead start as soon as they fit, that all gangs run for their declared runtime, and that no gang from another
-	// queue goes first. It is set only in responses for a single gang.
+	// queue goes first. It is set together with At if the gang can start sooner in another flavor. It is set only in
+	// responses for a single gang.
 	Supposed time.Time `json:"supposed,omitzero"`
 	// By replaces Supposed if the gang also waits for gangs with an unknown runtime. It is the estimated start if those
 	// gangs keep running, so the gang can start earlier.

@@ -1,10 +1,8 @@
 package explain
 
 import (
-	"cmp"
 	"maps"
 	"slices"
-	"time"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
@@ -23,18 +21,6 @@ func addFlavors(f *output.Details, g *explainv1.Gang) {
 	for _, flavor := range slices.Sorted(maps.Keys(pods)) {
 		f.Add("Flavor "+flavor, output.Count(pods[flavor], "pod"))
 	}
-}
-
-// soonerFlavorText returns the earliest start in any flavor, or "" if it is not before the start that the gang waits for.
-func soonerFlavorText(g *explainv1.Gang) string {
-	timeOf := func(s *explainv1.Start) time.Time { return cmp.Or(s.At, s.Supposed, s.By).Truncate(time.Minute) }
-	text, earliest := "", timeOf(g.Start)
-	for i := range g.Flavors {
-		if s := g.Flavors[i].Prediction.Estimate; s != nil && timeOf(s).Add(time.Minute).Before(earliest) {
-			text, earliest = estimateText(s)+" in flavor "+g.Flavors[i].Flavor, timeOf(s)
-		}
-	}
-	return text
 }
 
 func predictionText(p *explainv1.Foretold) string {

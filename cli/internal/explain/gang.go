@@ -161,8 +161,8 @@ func startOf(g *explainv1.Gang) string {
 	if s.Moved != "" {
 		text += "; later than previously estimated: " + s.Moved
 	}
-	if sooner := soonerFlavorText(g); sooner != "" {
-		return sooner + "; otherwise " + text
+	if sooner := cmp.Or(s.Supposed, s.By); !sooner.IsZero() && !s.At.IsZero() && clock(sooner) != clock(s.At) {
+		return estimateText(s) + " in another flavor; otherwise " + text
 	}
 	return text
 }

@@ -12,9 +12,10 @@ export interface StartTime {
 }
 
 export function startTimeOf(start: Start | undefined): StartTime | undefined {
-  if (start?.at) return { at: new Date(start.at), basis: 'reserved' }
+  // A job has both an estimate and a reserved time only if it can start sooner in another flavor.
   if (start?.supposed) return { at: new Date(start.supposed), basis: 'estimated' }
-  return start?.by ? { at: new Date(start.by), basis: 'partial' } : undefined
+  if (start?.by) return { at: new Date(start.by), basis: 'partial' }
+  return start?.at ? { at: new Date(start.at), basis: 'reserved' } : undefined
 }
 
 // shortTime returns a start time for a table or a chart, such as "by 14:30".
