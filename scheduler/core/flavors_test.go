@@ -211,6 +211,47 @@ func TestTheStartOfAPreemptorIsTheEndOfTheNotice(t *testing.T) {
 	}
 }
 
+func TestNoTimeIsPromisedIfAnEarlierGangGetsQuotaFirst(t *testing.T) {
+	s := newFleet(t, "h100", "h100", "a100", "a100")
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: append(gpusIn("h100", 4), queue.Limits{{Name: gpu, Value: 12}}...)})
+	s.submitFor(6*time.Hour, "long", "h100")
+	s.submitFor(time.Hour, "short", "a100")
+	var ids []gang.ID
+	for _, w := range []workload{train("other", "", 4, "a100"), train("big", "q", 8, "h100", "a100"), train("small", "q", 4, "h100", "a100")} {
+		g := s.Gangs[s.submit(w).id()]
+		g.Runtime, ids = 2*time.Hour, append(ids, g.ID)
+		s.Declare(g)
+		s.run(time.Second)
+	}
+	if booked, start, _ := s.Machine.Booked(); booked != ids[2] || start.At.IsZero() {
+		t.Fatalf("%s is booked with %+v, want a time for the small gang", booked, start)
+	}
+	if r, _ := s.Machine.Record(ids[2]); !r.Start.At.IsZero() {
+		t.Errorf("the small gang is promised a start at %s", r.Start.At)
+	}
+	for id, want := range map[gang.ID]time.Duration{ids[1]: 2 * time.Hour, ids[2]: 4 * time.Hour} {
+		if got := s.Machine.Later(id).At.Sub(s.Now).Round(time.Hour); got != want {
+			t.Errorf("%s: got a wait of %s, want %s", id, got, want)
+		}
+	}
+}
+
+func TestARestartKeepsANoticeInAnyFlavor(t *testing.T) {
+	for _, flavors := range [][]string{{"a", "b"}, {"b", "a"}} {
+		s, period := newFleet(t, "a", "b"), 10*time.Minute
+		s.queues(queue.Spec{Name: "q", Notice: &period})
+		victim, kept, urgent := train("victim", "q", 4, "b"), train("kept", "q", 4, "a"), train("urgent", "q", 4, flavors...)
+		kept.priority, urgent.priority = 9, 9
+		for _, w := range []workload{victim, kept, urgent} {
+			s.submit(w)
+		}
+		s.run(5 * time.Minute)
+		s.Restart()
+		s.run(5*time.Minute + 10*time.Second)
+		s.want(0, 4, 4)
+	}
+}
+
 func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 	s := newFleet(t, "a:x", "b:y")
 	elastic := train("elastic", "", 1, "a")

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
@@ -27,7 +28,7 @@ func (m *Machine) Later(id gang.ID) Estimate {
 	if g == nil || g.phase != Waiting {
 		return Estimate{}
 	}
-	hasTime := m.isBooked(g) && m.booked.Known
+	hasTime := m.isBooked(g) && m.booked.Known && !m.losesBooking(g)
 	if hasTime && !m.usesPools(g) {
 		return Estimate{}
 	}
@@ -48,7 +49,7 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	if len(line) == 0 || len(line) > limit {
 		return Estimate{}
 	}
-	starts := supposedStarts{m: m, capacity: m.outlook(line[0]).KnownFuture(), quota: m.queues.Future()}
+	starts := m.supposeStarts(line[0])
 	var at time.Time
 	for _, next := range line {
 		at = starts.add(next)
@@ -76,10 +77,13 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 		if m.booked.group.phase != Waiting {
 			return nil
 		}
-		line = append(line, m.booked.group)
+		line = append(m.aheadOfBooked(), m.booked.group)
 	}
-	if m.isBooked(g) {
-		return line
+	position := func(other *group) int {
+		return slices.IndexFunc(line, func(first *group) bool { return first.decl.ID == other.decl.ID })
+	}
+	if i := position(g); i >= 0 {
+		return append(line[:i], g)
 	}
 	ahead := m.queues.Ahead(e)
 	if ahead > maxLine {
@@ -91,7 +95,7 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	for _, before := range m.queues.Before(e, maxLine) {
 		other := m.groups[before.Gang]
 		switch code := m.verdictCode(other); {
-		case m.isBooked(other), other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff:
+		case position(other) >= 0, other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff:
 		case waitsForTurn(code):
 			line = append(line, other)
 		default:
@@ -99,6 +103,32 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 		}
 	}
 	return append(line, g)
+}
+
+// aheadOfBooked returns the earlier gangs of the booked gang's queue that lack quota now, but will have quota by the booked
+// time. These gangs then go first.
+func (m *Machine) aheadOfBooked() (ahead []*group) {
+	b := m.booked
+	if !b.Known {
+		return nil
+	}
+	var starts *supposedStarts
+	for _, e := range m.queues.Before(m.queueEntry(b.group), maxLine) {
+		if g := m.groups[e.Gang]; m.verdictCode(g) == gang.OverQuota && !g.isUnplaceable() {
+			if starts == nil {
+				starts = m.supposeStarts(b.group)
+			}
+			if starts.blocksBy(g, b.Layout.Wants, b.At) {
+				ahead = append(ahead, g)
+			}
+		}
+	}
+	return ahead
+}
+
+// losesBooking reports whether g is the booked gang, and an earlier gang will take its place before it starts.
+func (m *Machine) losesBooking(g *group) bool {
+	return m.isBooked(g) && g.phase == Waiting && g.preempts == nil && len(m.aheadOfBooked()) > 0
 }
 
 // cannotStart reports whether a waiting gang with the given verdict starts only after a person changes something.

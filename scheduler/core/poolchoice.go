@@ -247,7 +247,8 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		}
 		m.notePending(g)
 		other, victims, exist := m.search(g, kind, c)
-		if exist = exist && len(victims.Units) > 0; exist {
+		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
+		if exist = exist && len(victims.Units)+len(m.notices.gangs) > 0; exist {
 			q, found = other, victims
 		}
 		return exist

@@ -106,6 +106,9 @@ func (m *Machine) brief(g *group) Record {
 		r.Since = g.since.at
 	}
 	r.Start, r.Forecast = m.startOf(g), m.forecastOf(g)
+	if m.losesBooking(g) {
+		r.Start = &Start{Unknown: "an earlier job gets quota before this job can start, and then goes first"}
+	}
 	if g.phase == Started {
 		if at, known := m.expectedEnd(g); known {
 			r.Ends = at

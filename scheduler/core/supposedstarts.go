@@ -27,33 +27,52 @@ type supposedStart struct {
 	at time.Time
 }
 
+// supposeStarts begins a simulation in which the given gang is the first to start.
+func (m *Machine) supposeStarts(first *group) *supposedStarts {
+	return &supposedStarts{m: m, capacity: m.outlook(first).KnownFuture(), quota: m.queues.Future()}
+}
+
+// inEachAssignment calls visit for each assignment of a waiting gang to pools, or once if the gang has no choice.
+func (m *Machine) inEachAssignment(g *group, visit func()) {
+	if m.usesPools(g) && m.choices(g, m.need(g)) != nil {
+		m.firstAssignment(g, m.mightFitLater, func() bool { visit(); return false })
+	} else {
+		visit()
+	}
+}
+
+// blocksBy reports whether a gang will have quota by the given time, in pools that other members need.
+func (s *supposedStarts) blocksBy(g *group, others []planner.Want, by time.Time) (blocks bool) {
+	m, n := s.m, s.m.need(g)
+	m.inEachAssignment(g, func() {
+		at := s.hasQuotaAt(m.queueOf(g), m.demand(g, n), m.now)
+		blocks = blocks || !at.IsZero() && !at.After(by) && !useOtherFlavors(m.request(g, n).Wants, others)
+	})
+	return blocks
+}
+
 // add simulates the start of a gang in the pools that become available first. It returns the start time, or the zero time
 // if that time is unknown.
 func (s *supposedStarts) add(g *group) time.Time {
 	m, n := s.m, s.m.need(g)
 	awaited, demand := m.request(g, n).Wants, m.demand(g, n)
 	best, capacity := supposedStart{queue: m.queueOf(g), wants: awaited}, s.capacity
-	try := func() bool {
+	try := func() {
 		r, after := m.request(g, n).Request, *s.capacity
 		from := s.turnOf(best.queue, r.Wants)
-		if m.isBooked(g) && m.booked.Known && slices.EqualFunc(r.Wants, awaited, samePool) {
+		if len(s.earlier) == 0 && m.isBooked(g) && m.booked.Known && slices.EqualFunc(r.Wants, awaited, samePool) {
 			from = m.booked.At
 		}
 		if from = s.hasQuotaAt(best.queue, m.demand(g, n), from); from.IsZero() {
-			return false
+			return
 		}
 		at, fits := after.Suppose(&booking.Coming{Gang: g.decl.ID, Request: r, Runtime: m.expectedRuntime(g)}, from)
 		if fits && (best.at.IsZero() || at.Before(best.at)) {
 			best.at, best.wants, capacity, demand = at, slices.Concat(awaited, r.Wants), &after, m.demand(g, n)
 		}
-		return false
 	}
-	switch {
-	case g.preempts != nil && g == m.groups[g.decl.ID]: // The victims end before their expected times.
-	case m.usesPools(g) && m.choices(g, n) != nil:
-		m.firstAssignment(g, m.mightFitLater, try)
-	default:
-		try()
+	if g.preempts == nil || g != m.groups[g.decl.ID] { // The victims of a real preemptor end before their expected times.
+		m.inEachAssignment(g, try)
 	}
 	s.quota.Start(g.decl.ID, best.queue, demand)
 	s.capacity, s.earlier = capacity, append(s.earlier, best)

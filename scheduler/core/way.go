@@ -58,7 +58,7 @@ const (
 // runtime free enough capacity, the timeline follows those gangs. The result is empty for any other gang.
 func (m *Machine) Way(id gang.ID) Timeline {
 	b := m.booked
-	if b == nil || b.group.decl.ID != id || b.group.phase != Waiting || len(b.On) == 0 {
+	if b == nil || b.group.decl.ID != id || b.group.phase != Waiting || len(b.On) == 0 || m.losesBooking(b.group) {
 		return Timeline{}
 	}
 	n, outlook := m.need(b.group), m.outlook(b.group)
