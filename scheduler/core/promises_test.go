@@ -1,0 +1,70 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// All gangs of one queue are submitted at once, and run for their declared runtimes. The oracle is the actual start.
+func TestAGangStartsByItsReservedTime(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		s := newFleet(t, "a", "a", "b", "b")
+		s.fail = r.Fatalf
+		limits := queue.Limits{{Name: gpu, Value: rapid.Int64Range(8, 16).Draw(r, "limit")}}
+		s.queues(queue.Spec{Name: "q", Backfill: true, Capability: append(limits, gpusIn("a", rapid.Int64Range(4, 8).Draw(r, "in a"))...)})
+		for i := range rapid.IntRange(4, 8).Draw(r, "gangs") {
+			flavors := rapid.SampledFrom([][]string{{"a"}, {"b"}, {"a", "b"}, {"b", "a"}}).Draw(r, "flavors")
+			w := train(fmt.Sprint("g", i), "q", rapid.SampledFrom([]int{2, 4, 8}).Draw(r, "pods"), flavors...)
+			g := s.Gangs[s.submit(w).id()]
+			g.Runtime = time.Duration(rapid.IntRange(1, 5).Draw(r, "hours")) * time.Hour
+			s.Declare(g)
+		}
+		s.run(time.Minute)
+		promised := map[gang.ID]time.Time{}
+		for _, record := range s.Machine.Records() {
+			if record.Start != nil && !record.Start.At.IsZero() {
+				promised[record.Gang] = record.Start.At
+			}
+		}
+		for len(promised) > 0 && s.finishNext() {
+			for id, at := range promised {
+				if record, _ := s.Machine.Record(id); record.Phase == core.Started {
+					delete(promised, id)
+				} else if s.Now.After(at) {
+					r.Fatalf("%s still waits at %s, after its reserved time %s", id, s.Now, at)
+				}
+			}
+		}
+		if len(promised) > 0 {
+			r.Fatalf("these gangs never started: %v", promised)
+		}
+	})
+}
+
+// finishNext lets the next gang succeed just before its expected end. It reports whether any gang was running.
+func (s *steady) finishNext() bool {
+	var next *workload
+	var at time.Time
+	for _, w := range s.workloads {
+		if record, _ := s.Machine.Record(w.id()); s.running(w) > 0 && (next == nil || record.Ends.Before(at)) {
+			next, at = w, record.Ends
+		}
+	}
+	if next == nil {
+		return false
+	}
+	s.run(at.Sub(s.Now) - 5*time.Second)
+	next.replicas = 0
+	for _, id := range s.pods(next, true) {
+		s.end(id, core.Succeeded)
+	}
+	s.run(time.Second)
+	return true
+}
