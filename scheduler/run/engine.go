@@ -3,7 +3,6 @@ package run
 import (
 	"context"
 	"fmt"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -132,7 +131,6 @@ func (e *engine) observe(ctx context.Context, event core.Stamped, decisions []co
 // act schedules pods until ctx is canceled. It is called once, when the replica becomes the leader. The scheduler
 // writes nothing before act is called.
 func (e *engine) act(ctx context.Context) error {
-	defer runtime.KeepAlive(ballast())
 	context.AfterFunc(ctx, e.latch.Close)
 	if err := e.broadcast.StartRecordingToSinkWithContext(ctx); err != nil {
 		return fmt.Errorf("start to record events: %w", err)
