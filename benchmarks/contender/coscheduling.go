@@ -30,7 +30,7 @@ func coscheduling() Contender {
 		Name: name, About: "kube-scheduler 1.33 with the coscheduling plugin of scheduler-plugins v0.33.5",
 		Tool:       toolchain.Coscheduling,
 		Components: []string{name}, Users: []string{kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
-		Setup: func(ctx context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
+		Setup: func(ctx context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			paths, err := toolchain.Build(ctx, nil, toolchain.Coscheduling)
 			if err != nil {
 				return err
@@ -39,8 +39,12 @@ func coscheduling() Contender {
 			if err != nil {
 				return err
 			}
+			config := coschedulingConfig
+			if s.Mode == scenario.Trace {
+				config += binPacking
+			}
 			cluster.Schedulers = append(cluster.Schedulers, localcluster.SchedulerSpec{
-				Name: name, Binary: paths.Program(toolchain.Coscheduling, "scheduler"), Config: coschedulingConfig,
+				Name: name, Binary: paths.Program(toolchain.Coscheduling, "scheduler"), Config: config,
 			})
 			cluster.Manifests = append(cluster.Manifests, filepath.Join(source, "manifests", "coscheduling", "crd.yaml"))
 			return writeManifest(cluster, dir, "coscheduling.yaml", coschedulingRBAC)

@@ -14,6 +14,29 @@ import (
 // kubeScheduler is the default user name of schedulers in a local cluster.
 const kubeScheduler = "system:kube-scheduler"
 
+const (
+	kubeSchedulerConfig = `apiVersion: kubescheduler.config.k8s.io/v1
+kind: KubeSchedulerConfiguration
+leaderElection: {leaderElect: false}
+profiles:
+- schedulerName: default-scheduler
+`
+	// binPacking continues a profile. By default, kube-scheduler prefers empty nodes, which leaves none for large gangs.
+	binPacking = `  pluginConfig:
+  - name: NodeResourcesFit
+    args: {scoringStrategy: {type: MostAllocated, resources: [{name: ` + scenario.GPU + `, weight: 1}]}}
+`
+)
+
+// kubeSchedulerFor returns a kube-scheduler that packs GPUs if the scenario has any.
+func kubeSchedulerFor(s scenario.Scenario) localcluster.SchedulerSpec {
+	spec := localcluster.DefaultScheduler()
+	if s.Mode == scenario.Trace {
+		spec.Config = kubeSchedulerConfig + binPacking
+	}
+	return spec
+}
+
 // plain returns an unmodified kube-scheduler, without gang scheduling.
 func plain() Contender {
 	spec := localcluster.DefaultScheduler()
@@ -33,8 +56,8 @@ func native() Contender {
 	return Contender{
 		Name: "kube-scheduler-gang", About: "kube-scheduler 1.37 with its own gang scheduling (feature gate GenericWorkload)",
 		Components: []string{spec.Name}, Users: []string{kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
-		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, _ string) error {
-			cluster.Schedulers = append(cluster.Schedulers, spec)
+		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, _ string) error {
+			cluster.Schedulers = append(cluster.Schedulers, kubeSchedulerFor(s))
 			cluster.FeatureGates = map[string]bool{"GenericWorkload": true}
 			cluster.RuntimeConfig = map[string]string{schedulingv1beta1.SchemeGroupVersion.String(): "true"}
 			return nil

@@ -42,12 +42,12 @@ func kueue() Contender {
 		Name: name, About: "Kueue v0.17.8 (groups of plain pods, waitForPodsReady without blockAdmission) with kube-scheduler 1.37",
 		Tool:       toolchain.Kueue,
 		Components: []string{name, scheduler.Name}, Users: []string{name, kubeScheduler}, SchedulerName: corev1.DefaultSchedulerName,
-		Setup: func(ctx context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
+		Setup: func(ctx context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			program, err := kueueProgram(ctx, name, dir)
 			if err != nil {
 				return err
 			}
-			cluster.Schedulers = append(cluster.Schedulers, scheduler)
+			cluster.Schedulers = append(cluster.Schedulers, kubeSchedulerFor(s))
 			cluster.Programs = append(cluster.Programs, program)
 			if err := kueueDefinitions(ctx, cluster, dir); err != nil {
 				return err

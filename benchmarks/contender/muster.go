@@ -2,6 +2,9 @@ package contender
 
 import (
 	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -14,6 +17,10 @@ import (
 // muster returns this repository's scheduler. Gangs are declared as Volcano PodGroups.
 func muster() Contender {
 	spec := localcluster.MusterScheduler()
+	if self, err := os.Executable(); err == nil {
+		// "make build" puts the scheduler's own binary here. Otherwise, the cluster runs the subcommand of muster-local.
+		spec.Standalone, _ = exec.LookPath(filepath.Join(filepath.Dir(self), spec.Program))
+	}
 	return Contender{
 		Name: "muster", About: "Muster built from this checkout, with default settings",
 		Components: []string{spec.Name}, Users: []string{spec.User}, SchedulerName: "muster", Spark: true, Loop: true, Runtimes: true,

@@ -14,7 +14,10 @@ import (
 )
 
 //go:embed yunikorn.yaml
-var yunikornObjects []byte
+var yunikornObjects string
+
+// yunikornBinPacking continues the partition in yunikornObjects. By default, YuniKorn prefers empty nodes.
+const yunikornBinPacking = "      nodesortpolicy: {type: binpacking, resourceweights: {" + scenario.GPU + ": 1}}\n"
 
 // yunikornAt returns YuniKorn's scheduler with one queue. Join sets the application metadata that YuniKorn's admission
 // controller would set. The user must build YuniKorn with its Makefile, because the YuniKorn module is not available
@@ -25,7 +28,7 @@ func yunikornAt(source string) Contender {
 		Name:       name,
 		About:      "YuniKorn from --yunikorn-dir, with gang scheduling style Hard; its web UI listens on port 9080 of all addresses",
 		Components: []string{name}, Users: []string{name}, SchedulerName: "yunikorn",
-		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
+		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
 			binary := filepath.Join(source, "build", "bin", "yunikorn-scheduler")
 			if err := mustExist("--yunikorn-dir", "a checkout of yunikorn-k8shim after make scheduler", binary); err != nil {
 				return err
@@ -33,7 +36,11 @@ func yunikornAt(source string) Contender {
 			cluster.Programs = append(cluster.Programs, localcluster.ProgramSpec{
 				Name: name, User: name, Binary: binary, Env: []string{"KUBECONFIG=$KUBECONFIG", "NAMESPACE=yunikorn"},
 			})
-			return writeManifest(cluster, dir, "yunikorn.yaml", yunikornObjects)
+			objects := yunikornObjects
+			if s.Mode == scenario.Trace {
+				objects += yunikornBinPacking
+			}
+			return writeManifest(cluster, dir, "yunikorn.yaml", []byte(objects))
 		},
 		Join: joinYuniKorn,
 	}

@@ -23,6 +23,9 @@ func (b *blueprint) scheduler(spec SchedulerSpec) ([]component, error) {
 	if spec.program() == defaultProgram {
 		binary, command = b.kubernetes(defaultProgram)
 	}
+	if spec.Standalone != "" {
+		binary, command = spec.Standalone, nil
+	}
 	if spec.Binary != "" {
 		binary, command = spec.Binary, nil
 		if spec.Program != "" {

@@ -127,6 +127,9 @@ type SchedulerSpec struct {
 	// Binary is the path of a binary to run instead of muster-local. If Program is set, Program is passed to this
 	// binary as a subcommand.
 	Binary string `json:"binary,omitempty"`
+	// Standalone is the path of a binary that contains only Program. Unlike muster-local, it uses no memory for other
+	// components.
+	Standalone string `json:"standalone,omitempty"`
 	// Config is the content of the scheduler's optional configuration file. In a KubeSchedulerConfiguration, unset
 	// clientConnection fields are filled in.
 	Config string `json:"config,omitempty"`
