@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/benchmarks/mirror"
 	"muster.sh/muster/benchmarks/operator"
 	"muster.sh/muster/benchmarks/scenario"
+	"muster.sh/muster/benchmarks/sparkjobs"
 	"muster.sh/muster/benchmarks/waits"
 	"muster.sh/muster/internal/version"
 )
@@ -42,7 +43,7 @@ the API server's audit log and the CPU time of every process.`,
 	root.AddCommand(newRun(), newReport(), newList(), newFloor(), newLoop(), fragmentation.NewCommand(), fairness.NewCommand(),
 		flavors.NewCommand(),
 		waits.NewCommand(), losses.NewCommand(), fleet.NewCommand(), operator.NewCommand(), longlog.NewCommand(), gateway.NewCommand(),
-		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand())
+		alerts.NewCommand(), mirror.NewCommand(), colocation.NewCommand(), badnodes.NewCommand(), sparkjobs.NewCommand())
 	return root
 }
 

@@ -54,7 +54,7 @@ func (o *options) compare(ctx context.Context, out io.Writer) error {
 	log.SetLogger(klog.Background()) // for the informers
 	var chosen []Operator
 	for _, name := range o.operators {
-		operator, err := find(name, o.sparkHome)
+		operator, err := Find(name, o.sparkHome)
 		if err != nil {
 			return fmt.Errorf("--operator: %w", err)
 		}

@@ -33,7 +33,8 @@ func all(sparkHome string) []Operator {
 	return []Operator{muster(), sparkOperator(sparkHome)}
 }
 
-func find(name, sparkHome string) (Operator, error) {
+// Find returns the named operator. sparkHome is where spark-operator finds spark-submit.
+func Find(name, sparkHome string) (Operator, error) {
 	var names []string
 	for _, o := range all(sparkHome) {
 		if o.Name == name {

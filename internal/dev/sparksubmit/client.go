@@ -78,16 +78,21 @@ func (c *Client) Submit(ctx context.Context, app Application) error {
 func (c *Client) Command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, filepath.Join(c.Dist.Home, "bin", "spark-submit"), args...)
 	cmd.Dir = c.Dir
-	cmd.Env = []string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + c.Dir, "KUBECONFIG=" + os.DevNull,
-		"SPARK_HOME=" + c.Dist.Home, "JAVA_HOME=" + c.Dist.JavaHome,
+	cmd.Env = append(JavaEnv(c.Dist),
+		"PATH="+os.Getenv("PATH"), "HOME="+c.Dir, "KUBECONFIG="+os.DevNull, "SPARK_HOME="+c.Dist.Home,
 		// A fixed local IP address lets spark-submit run even if the host's name does not resolve.
-		"SPARK_LOCAL_IP=127.0.0.1",
-		"SPARK_LAUNCHER_OPTS=" + lowCPUOptions, "SPARK_SUBMIT_OPTS=" + lowCPUOptions + archived(c.Dist.ClientArchive),
-	}
+		"SPARK_LOCAL_IP=127.0.0.1")
 	// The scripts start Java as a child, so signal the whole process group.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = 5 * time.Second
 	return cmd
+}
+
+// JavaEnv returns the environment variables that select Java for spark-submit, and that reduce its CPU usage.
+func JavaEnv(dist sparkdist.Dist) []string {
+	return []string{
+		"JAVA_HOME=" + dist.JavaHome,
+		"SPARK_LAUNCHER_OPTS=" + lowCPUOptions, "SPARK_SUBMIT_OPTS=" + lowCPUOptions + archived(dist.ClientArchive),
+	}
 }
