@@ -63,6 +63,10 @@ func (m *Machine) growOtherMembers(g *group) {
 	}
 }
 
+// growthWindow is how long after a reclaim a gang can reclaim for optional members without waiting for Reclaim.After
+// again. A Spark application requests its executors in several steps, and would otherwise wait before each step.
+const growthWindow = time.Minute
+
 // reclaimForRunning preempts pods on behalf of the running gangs that need more capacity.
 func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 	if !m.opts.RunningGangsReclaim || m.opts.Reclaim.MaxPods == 0 {
@@ -80,7 +84,8 @@ func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 		if !grows {
 			g.growth = 0
 		}
-		if g.pace[preemption.Reclaim].Next.IsZero() {
+		continuesWait := grows && m.now.Before(g.reclaimEnded.Add(growthWindow))
+		if g.pace[preemption.Reclaim].Next.IsZero() && !continuesWait {
 			g.waitsSince = m.now
 		}
 		m.tryPreempt(g, preemption.Reclaim)

@@ -146,6 +146,8 @@ type searches struct {
 	futile   futility
 	// pace schedules the next search for victims, for each kind of preemption.
 	pace [preemption.Kinds]preemption.Pace
+	// reclaimEnded is the time at which the gang's last reclaim ended.
+	reclaimEnded time.Time
 	// hasSpared is true once the gang has waited for other gangs to end instead of evicting them.
 	hasSpared bool
 	// sparesUntil is the end of the period in which the gang waits for possible victims to be bound.

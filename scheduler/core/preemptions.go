@@ -181,6 +181,9 @@ func (m *Machine) endPreemption(pre *preemption.Preemption) {
 	m.preemptions = slices.DeleteFunc(m.preemptions, func(o *preemption.Preemption) bool { return o == pre })
 	if g := m.groups[pre.For]; g != nil && g.preempts == pre {
 		g.preempts, g.pinned, g.check, g.growth = nil, nil, nil, 0
+		if pre.Kind == preemption.Reclaim {
+			g.reclaimEnded = m.now
+		}
 	}
 	m.nothingToOffer = m.nothingToOffer && len(m.notices.gangs) == 0
 	m.queues.Withdraw(pre.For)
