@@ -58,7 +58,7 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 		return Estimate{}
 	}
 	booked := m.isBooked(line[0])
-	if booked && (!m.booked.Known || !m.usesPools(g)) { // With flavors, a booking says nothing about the jobs in other flavors.
+	if booked && (!m.booked.Known || !m.usesPools(g)) { // With flavors, the booking does not cover the jobs in other flavors.
 		return Estimate{At: at, Partial: !m.booked.Known}
 	}
 	return Estimate{At: at, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
@@ -103,32 +103,6 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 		}
 	}
 	return append(line, g)
-}
-
-// aheadOfBooked returns the earlier gangs of the booked gang's queue that lack quota now, but will have quota by the booked
-// time. These gangs then go first.
-func (m *Machine) aheadOfBooked() (ahead []*group) {
-	b := m.booked
-	if !b.Known {
-		return nil
-	}
-	var starts *supposedStarts
-	for _, e := range m.queues.Before(m.queueEntry(b.group), maxLine) {
-		if g := m.groups[e.Gang]; m.verdictCode(g) == gang.OverQuota && !g.isUnplaceable() {
-			if starts == nil {
-				starts = m.supposeStarts(b.group)
-			}
-			if starts.blocksBy(g, b.Layout.Wants, b.At) {
-				ahead = append(ahead, g)
-			}
-		}
-	}
-	return ahead
-}
-
-// losesBooking reports whether g is the booked gang, and an earlier gang will take its place before it starts.
-func (m *Machine) losesBooking(g *group) bool {
-	return m.isBooked(g) && g.phase == Waiting && g.preempts == nil && len(m.aheadOfBooked()) > 0
 }
 
 // cannotStart reports whether a waiting gang with the given verdict starts only after a person changes something.

@@ -68,3 +68,27 @@ func (s *steady) finishNext() bool {
 	s.run(time.Second)
 	return true
 }
+
+func TestNoTimeIsPromisedIfAnotherQueueWillGoFirst(t *testing.T) {
+	for _, limits := range []queue.Limits{nil, gpusIn("h100", 4)} {
+		s := newFleet(t, "h100", "h100", "a100") // The static share of each queue, including the default queue, is four GPUs.
+		s.queues(queue.Spec{Name: "v", Capability: limits}, queue.Spec{Name: "w"})
+		for i, name := range []string{"v1", "w1", "w2", "v2"} {
+			g := s.Gangs[s.submit(train(name, name[:1], 4, "h100")).id()]
+			g.Runtime = time.Duration(1+2*i) * time.Hour
+			s.Declare(g)
+		}
+		s.run(time.Minute)
+		w2, v2 := s.workloads[2].id(), s.workloads[3].id()
+		if record, _ := s.Machine.Record(w2); !record.Start.At.IsZero() {
+			t.Errorf("w2 is promised a start at %s", record.Start.At)
+		}
+		for id, want := range map[gang.ID]time.Duration{v2: time.Hour, w2: 3 * time.Hour} {
+			if got := s.Machine.Later(id).At.Sub(s.Now).Round(time.Hour); got != want {
+				t.Errorf("%s: got a wait of %s, want %s", id, got, want)
+			}
+		}
+		s.finishNext()
+		s.want(0, 4, 0, 4)
+	}
+}

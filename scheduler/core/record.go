@@ -107,7 +107,7 @@ func (m *Machine) brief(g *group) Record {
 	}
 	r.Start, r.Forecast = m.startOf(g), m.forecastOf(g)
 	if m.losesBooking(g) {
-		r.Start = &Start{Unknown: "an earlier job gets quota before this job can start, and then goes first"}
+		r.Start = &Start{Unknown: "another job will go first when its queue has quota or is below its share"}
 	}
 	if g.phase == Started {
 		if at, known := m.expectedEnd(g); known {

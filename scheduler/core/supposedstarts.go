@@ -41,16 +41,6 @@ func (m *Machine) inEachAssignment(g *group, visit func()) {
 	}
 }
 
-// blocksBy reports whether a gang will have quota by the given time, in pools that other members need.
-func (s *supposedStarts) blocksBy(g *group, others []planner.Want, by time.Time) (blocks bool) {
-	m, n := s.m, s.m.need(g)
-	m.inEachAssignment(g, func() {
-		at := s.hasQuotaAt(m.queueOf(g), m.demand(g, n), m.now)
-		blocks = blocks || !at.IsZero() && !at.After(by) && !useOtherFlavors(m.request(g, n).Wants, others)
-	})
-	return blocks
-}
-
 // add simulates the start of a gang in the pools that become available first. It returns the start time, or the zero time
 // if that time is unknown.
 func (s *supposedStarts) add(g *group) time.Time {

@@ -2,6 +2,7 @@ package queue
 
 import (
 	"iter"
+	"slices"
 	"strings"
 
 	"muster.sh/muster/scheduler/gang"
@@ -27,6 +28,28 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 	if n == nil {
 		return true // The queue is not declared and has no gangs, so it has no limits.
 	}
+	defer f.suppose(ended)()
+	return n.refusal(more, t.total) == nil
+}
+
+// Overtaking returns the next gangs of other queues that may go before the pinned gang after the given gangs have ended.
+func (f *Future) Overtaking(pinned Entry, ended []gang.ID) []Entry {
+	t := f.tree
+	t.update()
+	own, next := t.nodes[pinned.Queue], t.NextGangs()
+	defer f.suppose(ended)()
+	rights := func(child *node, e Entry) *candidate {
+		return &candidate{child: child, entitled: child.isEntitledTo(child.forShares(t.requests[e.Gang]))}
+	}
+	return slices.DeleteFunc(next, func(e Entry) bool {
+		other := t.nodes[e.Queue]
+		return own == nil || own.isAbove(other) || other.isAbove(own) ||
+			!rights(other.below(own), e).overridesPin(rights(own.below(other), pinned))
+	})
+}
+
+// suppose applies the starts and the given ends to the tree, until restore is called.
+func (f *Future) suppose(ended []gang.ID) (restore func()) {
 	var changes []account
 	for _, a := range f.started {
 		changes = append(changes, a)
@@ -34,12 +57,11 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 	for _, id := range ended {
 		a, started := f.started[id]
 		if !started {
-			a = t.accounts[id]
+			a = f.tree.accounts[id]
 		}
 		changes = append(changes, account{a.queue, a.charge.negative()})
 	}
-	defer t.suppose(changes)()
-	return n.refusal(more, t.total) == nil
+	return f.tree.suppose(changes)
 }
 
 // Holders returns the gangs that count toward the limit that caused a refusal, each with its amount, in unspecified
