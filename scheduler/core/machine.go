@@ -215,6 +215,7 @@ func NewMachine(opts Options) *Machine {
 	}
 	m.book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})
 	queues.KeepCharged(m.recharge)
+	queues.SetReclaims(opts.Reclaim.MaxPods > 0)
 	return m
 }
 

@@ -71,7 +71,7 @@ func (s *steady) finishNext() bool {
 
 func TestNoTimeIsPromisedIfAnotherQueueWillGoFirst(t *testing.T) {
 	for _, limits := range []queue.Limits{nil, gpusIn("h100", 4)} {
-		s := newFleet(t, "h100", "h100", "a100") // The static share of each queue, including the default queue, is four GPUs.
+		s := newFleet(t, "h100", "h100") // Four GPUs are the fair share of each queue, but more than its static share.
 		s.queues(queue.Spec{Name: "v", Capability: limits}, queue.Spec{Name: "w"})
 		for i, name := range []string{"v1", "w1", "w2", "v2"} {
 			g := s.Gangs[s.submit(train(name, name[:1], 4, "h100")).id()]
@@ -89,6 +89,8 @@ func TestNoTimeIsPromisedIfAnotherQueueWillGoFirst(t *testing.T) {
 			}
 		}
 		s.finishNext()
+		s.run(time.Minute)
 		s.want(0, 4, 0, 4)
+		s.wantEvictions(0)
 	}
 }

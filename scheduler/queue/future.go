@@ -36,15 +36,12 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 func (f *Future) Overtaking(pinned Entry, ended []gang.ID) []Entry {
 	t := f.tree
 	t.update()
-	own, next := t.nodes[pinned.Queue], t.NextGangs()
+	own, next, turn := t.nodes[pinned.Queue], t.NextGangs(), t.Turn()
 	defer f.suppose(ended)()
-	rights := func(child *node, e Entry) *candidate {
-		return &candidate{child: child, entitled: child.isEntitledTo(child.forShares(t.requests[e.Gang]))}
-	}
+	t.dividedAt = 0 // The fair shares depend on the usage.
+	defer func() { t.dividedAt = 0 }()
 	return slices.DeleteFunc(next, func(e Entry) bool {
-		other := t.nodes[e.Queue]
-		return own == nil || own.isAbove(other) || other.isAbove(own) ||
-			!rights(other.below(own), e).overridesPin(rights(own.below(other), pinned))
+		return own == nil || e.Queue == pinned.Queue || !turn.yields(own, pinned, &candidate{leaf: t.nodes[e.Queue], next: e})
 	})
 }
 

@@ -7,13 +7,16 @@ import "muster.sh/muster/scheduler/gang"
 // removes the pin.
 //
 // Earlier gangs of the same queue, and queues of higher priority, still go before the pinned gang. If the gang's queue
-// would have to borrow, queues that do not need to borrow also go first.
+// would have to borrow, queues that do not need to borrow also go first: see overridesPin.
 func (t *Tree) Pin(id gang.ID) {
 	if t.pinned != id {
 		t.pinned = id
 		t.version++
 	}
 }
+
+// SetReclaims sets whether queues reclaim their fair shares from each other.
+func (t *Tree) SetReclaims(reclaims bool) { t.reclaims = reclaims }
 
 // pinned returns the gang that Pin moved to the front, if that gang goes ahead of the candidate that would otherwise be
 // next (first). It returns nil if that candidate stays next or belongs to the same queue as the pinned gang.
@@ -47,11 +50,13 @@ func (t *Turn) yields(n *node, e Entry, to *candidate) bool {
 		return true
 	}
 	own, other := t.candidate(n.below(to.leaf), n, e), t.candidate(to.leaf.below(n), to.leaf, to.next)
-	return other.overridesPin(own)
+	return t.tree.overridesPin(other, own)
 }
 
 // overridesPin reports whether a candidate may go before the candidate of the pinned gang. The queues of the two
-// candidates must be siblings.
-func (c *candidate) overridesPin(pinned *candidate) bool {
-	return c.child.Priority > pinned.child.Priority || compareRights(c, pinned) < 0
+// candidates must be siblings. A fair share counts only if the candidate would otherwise reclaim the capacity as soon as
+// the pinned gang has started.
+func (t *Tree) overridesPin(c, pinned *candidate) bool {
+	return c.child.Priority > pinned.child.Priority || compareRights(c, pinned) < 0 ||
+		t.reclaims && c.fair && !pinned.fair && !pinned.child.NotReclaimable && !pinned.leaf.NotReclaimable
 }

@@ -41,7 +41,7 @@ func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 	}
 	branch, other := mine.below(theirs), t.candidate(theirs.below(mine), theirs, waiting)
 	goesFirst := func(c *candidate) bool {
-		return before(c, other) < 0 && (waiting.Gang != t.tree.pinned || c.overridesPin(other))
+		return before(c, other) < 0 && (waiting.Gang != t.tree.pinned || t.tree.overridesPin(c, other))
 	}
 	for ahead := range mine.admissible.All() {
 		if !ahead.Before(e) {

@@ -39,6 +39,8 @@ type Tree struct {
 	version uint64
 	// pinned is the gang that Pin has moved to the front of the order.
 	pinned gang.ID
+	// reclaims is true if queues reclaim their fair shares from each other.
+	reclaims bool
 	// arrivals changes when a gang starts or stops waiting.
 	arrivals uint64
 	// parts is a version counter that changes with the limits and the usage of expected and non-preemptible capacity.
