@@ -81,7 +81,7 @@ type sharedDir string
 
 // create creates the directory. It is world-writable, because Spark runs as a different user in pods.
 func (d sharedDir) create() error {
-	return errors.Join(os.Mkdir(string(d), 0o755), os.Chmod(string(d), 0o777), //nolint:gosec // The parent directory is private.
+	return errors.Join(os.Mkdir(string(d), 0o755), os.Chmod(string(d), 0o777), // The parent directory is private.
 		os.WriteFile(d.file(programFile), program, 0o644), os.WriteFile(d.file(gateFile), nil, 0o644))
 }
 

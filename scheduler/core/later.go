@@ -22,7 +22,7 @@ type Estimate struct {
 
 // Later estimates the start of a waiting gang that has no booked start time, or that can start before that time in
 // another flavor. It assumes that each earlier gang starts as soon as it has quota and fits, that only gangs with a known
-// runtime end, and that no gang of another queue goes first, except for the booked gang.
+// runtime end, and that no gang of another queue goes first, except for the booked gang and the gangs that will pass it.
 func (m *Machine) Later(id gang.ID) Estimate {
 	g := m.groups[id]
 	if g == nil || g.phase != Waiting {

@@ -79,8 +79,9 @@ func (f *Prediction) setEvicted(victims string) {
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 	f := m.predictWithout(old, g, line)
 	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) {
-		profits := func() bool { return m.startsAfter(g, m.request(g, m.need(g)).Request, ordered.Keys(old.preempts.Departing)) }
-		if profits() || m.firstAssignment(g, m.mightFitLater, profits) {
+		departing := ordered.Keys(old.preempts.Departing)
+		starts := func() bool { return m.startsAfter(g, m.request(g, m.need(g)).Request, departing) }
+		if starts() || m.firstAssignment(g, m.mightFitLater, starts) {
 			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old), Partial: true}
 		}
 	}
