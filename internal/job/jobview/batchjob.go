@@ -214,9 +214,11 @@ func readBatchJob(job *batchv1.Job) Job {
 				if j.Cause = cause.DeadlineExceeded; job.Spec.ActiveDeadlineSeconds != nil {
 					j.Message = c.Reason + ": it ran longer than its time limit of " + timeLimitOf(job)
 				}
-				if why := podloss.TooMany(job); why != "" { // Muster's operators end this Job by setting a past deadline.
-					j.Cause, j.Message = cause.Evicted, joinSentences("failed: "+why, j.eviction.Message)
-				}
+			}
+			// Muster's operators end this Job by setting a past deadline. The Job controller can still report another reason:
+			// if its status update conflicts, its next sync counts the pods that it deleted for the deadline as failed.
+			if why := podloss.TooMany(job); why != "" {
+				j.Cause, j.Message = cause.Evicted, joinSentences("failed: "+why, j.eviction.Message)
 			}
 			j.Finished, j.evicted = c.LastTransitionTime.Time, podloss.Fatal(job)
 			j.survivedLosses = c.Reason == batchv1.JobReasonPodFailurePolicy && !podloss.CountsAsFailure(job)

@@ -325,6 +325,17 @@ func TestEventsExplainRefusedPods(t *testing.T) {
 	}
 }
 
+func TestTooManyLossesExplainEveryFailureOfAJob(t *testing.T) {
+	const metadata = `metadata: {uid: j, annotations: {muster.sh/infrastructure-retries: "0", muster.sh/losses: '{"job": "j", "times": [1]}'}}, `
+	pods := podsOf(t, jobview.BatchJob, "{status: {phase: Failed, containerStatuses: [{name: main, state: {terminated: {exitCode: 143}}}]}}")
+	for _, reason := range []string{"DeadlineExceeded", "BackoffLimitExceeded", "PodFailurePolicy"} {
+		j := jobview.BatchJob.Stored(manifest(t, jobview.BatchJob, metadata+condition("Failed", "reason: "+reason)))
+		if s := j.Status(jobview.Observed{Pods: pods}); s.Reason != jobview.EndedByCluster || !strings.Contains(s.Message, "nodes once") {
+			t.Errorf("%s: got %s: %s", reason, s.Reason, s.Message)
+		}
+	}
+}
+
 func TestMessagesNameTheCause(t *testing.T) {
 	deadline := "spec: {activeDeadlineSeconds: 95}, " + condition("Failed", "reason: DeadlineExceeded")
 	warnings := jobview.Warnings{}

@@ -205,16 +205,20 @@ func (s *stream) until(state string) string {
 
 func (s *stream) untilThat(what string, holds func(job) bool) (id string) {
 	s.t.Helper()
+	var last string
 	for s.lines.Scan() {
 		name, value, _ := strings.Cut(s.lines.Text(), ": ")
-		if name == "id" {
+		switch name {
+		case "id":
 			id = value
+		case "data":
+			last = value
 		}
 		var j job
 		if name == "data" && json.Unmarshal([]byte(value), &j) == nil && holds(j) {
 			return id
 		}
 	}
-	s.t.Fatalf("the event stream ended before %s: %v", what, s.lines.Err())
+	s.t.Fatalf("the event stream ended before %s: %v\nlast event: %s", what, s.lines.Err(), last)
 	return ""
 }
