@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/kubernetes/pkg/scheduler/apis/config"
+	"k8s.io/kubernetes/pkg/scheduler/apis/config/scheme"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -221,6 +223,21 @@ func TestKAIGangsArePreemptibleAtAnyPriority(t *testing.T) {
 	for field, want := range map[string]string{"preemptibility": "preemptible", "priorityClassName": "high", "queue": "default"} {
 		if got, _, _ := unstructured.NestedString(group.Object, "spec", field); got != want {
 			t.Errorf("spec.%s is %q, want %q", field, got, want)
+		}
+	}
+}
+
+func TestKubeSchedulerPacksGPUsWithAndWithoutCoscheduling(t *testing.T) {
+	for _, plugins := range []string{"", coschedulingPlugins} {
+		var c config.KubeSchedulerConfiguration
+		if _, _, err := scheme.Codecs.UniversalDecoder().Decode([]byte(kubeSchedulerConfig+plugins+binPacking), nil, &c); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.ContainsFunc(c.Profiles[0].PluginConfig, func(p config.PluginConfig) bool {
+			fit, ok := p.Args.(*config.NodeResourcesFitArgs)
+			return ok && fit.ScoringStrategy.Type == config.MostAllocated && fit.ScoringStrategy.Resources[0].Name == scenario.GPU
+		}) {
+			t.Errorf("the profile does not pack GPUs: %+v", c.Profiles[0].PluginConfig)
 		}
 	}
 }

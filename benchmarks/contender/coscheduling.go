@@ -14,8 +14,14 @@ import (
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
-//go:embed coscheduling-config.yaml
-var coschedulingConfig string
+// coschedulingPlugins continues a profile with the configuration from the plugin's README.
+const coschedulingPlugins = `  plugins:
+    multiPoint:
+      enabled: [{name: Coscheduling}]
+    queueSort:
+      enabled: [{name: Coscheduling}]
+      disabled: [{name: "*"}]
+`
 
 //go:embed coscheduling.yaml
 var coschedulingRBAC []byte
@@ -39,7 +45,7 @@ func coscheduling() Contender {
 			if err != nil {
 				return err
 			}
-			config := coschedulingConfig
+			config := kubeSchedulerConfig + coschedulingPlugins
 			if s.Mode == scenario.Trace {
 				config += binPacking
 			}

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/scenario"
 )
 
@@ -63,10 +64,10 @@ func (m *measured) watchBinds(ctx context.Context, client kubernetes.Interface, 
 	return nil
 }
 
-// noteBound records a pod if it is bound. In a Restart scenario, it also records the scheduler's CPU time until the
-// first pod was bound.
+// noteBound records a pod of the workload if it is bound. Placeholder pods, which YuniKorn creates, do not count. In a
+// Restart scenario, noteBound also records the scheduler's CPU time until the first pod was bound.
 func (m *measured) noteBound(p *corev1.Pod, bound map[string]bool) (err error) {
-	if p.Spec.NodeName == "" {
+	if p.Spec.NodeName == "" || p.Labels[contender.GangLabel] == "" {
 		return nil
 	}
 	if len(bound) == 0 && m.Scenario.Mode == scenario.Restart {

@@ -27,8 +27,10 @@ func (m *measured) measureStart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if m.result.Start, err = m.idle(ctx); err != nil {
-		return err
+	limited, cancel := context.WithTimeout(ctx, m.Timeout)
+	defer cancel()
+	if m.result.Start, err = m.pollCPU(limited, hasStarted); err != nil {
+		return fmt.Errorf("wait until the scheduler has read all nodes (--timeout %s): %w", m.Timeout, err)
 	}
 	return m.each((*localcluster.Cluster).Kill)
 }
@@ -37,20 +39,49 @@ const (
 	idlePoll = 500 * time.Millisecond
 	// idlePart is the fraction of a CPU below which a process counts as idle.
 	idlePart = .05
+	// A scheduler with periodic cycles, such as Volcano, is never idle in a large cluster. Its startup has ended when it
+	// has used less than periodicPart of a CPU for periodicPolls polls.
+	periodicPart, periodicPolls = .3, 6
 )
 
-// idle waits until the scheduler is idle, and returns its CPU time.
-func (m *measured) idle(ctx context.Context) (time.Duration, error) {
-	last := time.Duration(-1)
-	var used time.Duration
-	err := wait.PollUntilContextCancel(ctx, idlePoll, true, func(context.Context) (bool, error) {
-		var err error
-		if used, err = m.used(); err != nil {
-			return false, err
+// A cpuCondition examines the scheduler's cumulative CPU times at intervals of idlePoll. If the condition holds, it returns the
+// CPU time at which the awaited state began.
+type cpuCondition func(samples []time.Duration) (time.Duration, bool)
+
+// usesLess returns the condition that the scheduler has used at most a part of a CPU during each of the last polls.
+func usesLess(part float64, polls int) cpuCondition {
+	return func(samples []time.Duration) (time.Duration, bool) {
+		first := len(samples) - 1 - polls
+		if first < 0 {
+			return 0, false
 		}
-		quiet := last >= 0 && (used-last).Seconds() <= idlePart*idlePoll.Seconds()
-		last = used
-		return quiet, nil
+		for i := first; i < len(samples)-1; i++ {
+			if (samples[i+1] - samples[i]).Seconds() > part*idlePoll.Seconds() {
+				return 0, false
+			}
+		}
+		return samples[first+1], true
+	}
+}
+
+func isIdle(samples []time.Duration) (time.Duration, bool) { return usesLess(idlePart, 1)(samples) }
+
+func hasStarted(samples []time.Duration) (time.Duration, bool) {
+	if used, idle := isIdle(samples); idle {
+		return used, true
+	}
+	return usesLess(periodicPart, periodicPolls)(samples)
+}
+
+// pollCPU waits until a condition holds, and returns the condition's CPU time.
+func (m *measured) pollCPU(ctx context.Context, holds cpuCondition) (used time.Duration, err error) {
+	var samples []time.Duration
+	err = wait.PollUntilContextCancel(ctx, idlePoll, true, func(context.Context) (done bool, err error) {
+		if used, err = m.used(); err == nil {
+			samples = append(samples, used)
+			used, done = holds(samples)
+		}
+		return done, err
 	})
 	return used, err
 }

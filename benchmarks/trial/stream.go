@@ -62,7 +62,7 @@ func (m *measured) calm(ctx context.Context) error {
 		before = m.repeated
 		err := sleepUntil(calming, time.Now().Add(calmPoll))
 		if err == nil {
-			_, err = m.idle(calming)
+			_, err = m.pollCPU(calming, isIdle)
 		}
 		if calming.Err() != nil {
 			return ctx.Err()

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/scenario"
 	"muster.sh/muster/internal/audit"
@@ -39,6 +41,40 @@ func TestTimesAreFromTheStartOrThePodsCreation(t *testing.T) {
 	}
 	if r.GangLatency.Max != 2 || r.GangLatency.P50 != 2 {
 		t.Errorf("latency of gangs: %+v", r.GangLatency)
+	}
+}
+
+func TestStartupEndsWhenTheSchedulerIsIdleOrOnlyRunsItsCycles(t *testing.T) {
+	for name, c := range map[string]struct {
+		milliseconds []time.Duration
+		want         time.Duration
+	}{
+		"idle":     {[]time.Duration{0, 400, 410}, 410},
+		"periodic": {[]time.Duration{0, 400, 470, 540, 610, 680, 750, 820}, 470},
+		"pausing":  {[]time.Duration{0, 400, 470, 540, 900, 970, 1040, 1110}, 0},
+		"busy":     {[]time.Duration{0, 400, 800, 1200, 1600, 2000, 2400, 2800}, 0},
+	} {
+		var samples []time.Duration
+		for _, ms := range c.milliseconds {
+			samples = append(samples, ms*time.Millisecond)
+		}
+		if got, started := hasStarted(samples); started != (c.want > 0) || got != c.want*time.Millisecond {
+			t.Errorf("%s: got %s and %t, want %s", name, got, started, c.want*time.Millisecond)
+		}
+	}
+}
+
+func TestPlaceholdersDoNotEndARun(t *testing.T) {
+	m, bound := &measured{}, map[string]bool{}
+	for name, labels := range map[string]map[string]string{"member": {contender.GangLabel: "g"}, "placeholder": {"applicationId": "g"}} {
+		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}}
+		pod.Name, pod.Labels = name, labels
+		if err := m.noteBound(pod, bound); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(bound) != 1 || !bound["member"] {
+		t.Errorf("got the bound pods %v, want only the member", bound)
 	}
 }
 
