@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -77,7 +76,10 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 
 // expectedStart returns the booked or estimated start of a waiting gang, or the zero time if it is unknown.
 func (m *Machine) expectedStart(g *group) time.Time {
-	return cmp.Or(m.Later(g.decl.ID).At, g.startsAt)
+	if at := m.Later(g.decl.ID).At; !at.IsZero() || m.losesBooking(g) {
+		return at
+	}
+	return g.startsAt
 }
 
 // waitingBehind returns the number of gangs that wait behind g, but would be ahead of g if it were created now.

@@ -1,11 +1,13 @@
 package core
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -21,6 +23,15 @@ type bookedStart struct {
 	// drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
 	// start time, backfill keeps the nodes in use.
 	drains bool
+	// overtaken is true if a gang that goes first has taken capacity on the booked nodes since the booking was computed.
+	overtaken bool
+}
+
+// noteOvertaking marks the booking as stale if another gang has got slots on the booked nodes.
+func (m *Machine) noteOvertaking(g *group, slots []ledger.Slot) {
+	if m.booked != nil && !m.isBooked(g) && slices.ContainsFunc(slots, func(s ledger.Slot) bool { return m.isBookedNode(s.Node) }) {
+		m.booked.overtaken = true
+	}
 }
 
 // isBooked reports whether g is the booked gang.
@@ -41,6 +52,9 @@ func (m *Machine) bookStart(g *group) {
 func (m *Machine) whyStale(b *bookedStart) string {
 	if b.IsDue(m.now) {
 		return m.whyMissed(b)
+	}
+	if b.overtaken {
+		return booking.TookCapacity
 	}
 	return b.WhyStale(m.now, m.book.Changes())
 }
@@ -84,7 +98,7 @@ func (m *Machine) renewBooking(b *bookedStart, why string) {
 	until := b.Until
 	found := b.Renew(m.request(b.group, m.need(b.group)).Request, m.outlook(b.group), why)
 	m.bookings++
-	b.serial = m.bookings
+	b.serial, b.overtaken = m.bookings, false
 	b.drains = b.drains || !b.Known && len(b.On) > 1 && len(b.After) > 1
 	b.group.startsAt = time.Time{}
 	if found {
@@ -155,13 +169,13 @@ type Start struct {
 
 // startOf returns the expected start of a gang, or nil if the gang is not waiting.
 func (m *Machine) startOf(g *group) *Start {
-	switch b := m.booked; {
+	switch b, gone := m.booked, m.victimsGoneBy(g); {
 	case g.phase != Waiting:
 		return nil
 	case g.isUnplaceable():
 		return &Start{Unknown: "its constraints cannot be met"}
-	case !m.victimsGoneBy(g).IsZero():
-		return &Start{At: m.victimsGoneBy(g), Nodes: len(g.preempts.Takes)}
+	case !gone.IsZero():
+		return &Start{At: gone, Nodes: len(g.preempts.Takes)}
 	case g.preempts != nil && (!m.isBooked(g) || !b.Known):
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case !m.isBooked(g):

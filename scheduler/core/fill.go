@@ -216,7 +216,9 @@ func (m *Machine) placeMembers(g *group, txn *ledger.Txn, slots []ledger.Slot, e
 	for i := range slots {
 		slots[i].Elastic = elastic
 	}
-	txn.Hold(slots...)
+	if txn.Hold(slots...); !elastic {
+		m.noteOvertaking(g, slots)
+	}
 	held, err := txn.Commit()
 	for _, s := range held {
 		if mem := m.members[s.Claimant]; mem != nil {

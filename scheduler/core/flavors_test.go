@@ -101,6 +101,50 @@ func TestAGangPreemptsInTheFlavorThatHasVictims(t *testing.T) {
 	}
 }
 
+func TestTheOrderOfEvictionsHoldsAcrossFlavors(t *testing.T) {
+	for name, c := range map[string]struct {
+		minimum   int
+		priority  int64
+		flavor    string
+		evictions int
+	}{
+		"an elastic pod":   {minimum: 2, priority: 5, flavor: "b", evictions: 1},
+		"a lower priority": {minimum: 4, priority: 1, flavor: "b", evictions: 4},
+		"equal victims":    {minimum: 4, priority: 5, flavor: "a", evictions: 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFleet(t, "a", "b")
+			first, second, urgent := train("first", "", 4, "a"), train("second", "", 4, "b"), train("urgent", "", 1, "a", "b")
+			first.priority, second.minimum, second.priority, urgent.priority = 5, c.minimum, c.priority, 9
+			s.submit(first)
+			s.submit(second)
+			decl := gang.Gang{ID: "new", Created: s.Now, Flavors: urgent.flavors}
+			decl.Roles = []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: urgent.shape}}
+			if got := s.Machine.WhatIf(decl, 9).Evicted; !strings.HasPrefix(got, fmt.Sprint(c.evictions, " pod")) {
+				t.Errorf("what-if evicts %q, want %d pods", got, c.evictions)
+			}
+			s.wantFlavors(s.submit(urgent), podsIn{c.flavor: 1})
+			s.wantEvictions(c.evictions)
+		})
+	}
+}
+
+func TestAGangEvictsNothingIfAnotherFlavorIsAboutToBecomeFree(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	s.queues(queue.Spec{Name: "q"})
+	s.submitFor(10*time.Hour, "long", "a")
+	record, _ := s.Machine.Record(s.submitFor(time.Hour, "ending", "b"))
+	s.run(record.Ends.Sub(s.Now) - 25*time.Second)
+	urgent := train("urgent", "q", 4, "a", "b")
+	urgent.priority = 9
+	s.add(urgent)
+	s.run(10 * time.Second)
+	s.finishNext()
+	s.run(time.Minute)
+	s.want(4, 0, 4)
+	s.wantEvictions(0)
+}
+
 func TestAQueueReclaimsItsShareOfAFlavorOnce(t *testing.T) {
 	s := newFleet(t, "h100", "a100", "a100", "a100")
 	s.queues(queue.Spec{Name: "owner", Deserved: append(gpusIn("a100", 12), gpusIn("h100", 4)...)}, queue.Spec{Name: "guest", Backfill: true})

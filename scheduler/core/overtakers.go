@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -24,26 +25,52 @@ func (m *Machine) aheadOfBooked() (ahead []*group) {
 			ended = append(ended, e.Gang)
 		}
 	}
-	for count := max(len(ended)-maxLine, 1); count <= len(ended) && len(candidates) <= maxLine; count++ {
-		candidates = append(candidates, starts.quota.Overtaking(booked, ended[:count])...)
+	known := map[gang.ID][]resource.Vector{}
+	requests := func(id gang.ID) []resource.Vector {
+		if g := m.groups[id]; known[id] == nil {
+			m.inEachAssignment(g, func() { known[id] = append(known[id], m.demand(g, m.need(g)).All) })
+		}
+		return known[id]
 	}
-	for _, e := range candidates[:min(len(candidates), 2*maxLine)] {
+	for count := max(len(ended)-maxLine, 1); count <= len(ended) && len(candidates) < 2*maxLine; count++ {
+		for _, e := range starts.quota.Overtaking(booked, ended[:count], maxLine, requests) {
+			if len(candidates) < 2*maxLine && !slices.Contains(candidates, e) {
+				candidates = append(candidates, e)
+			}
+		}
+	}
+	var starting []*group
+	quota := m.queues.Future()
+	for _, e := range candidates {
 		g := m.groups[e.Gang]
-		if !slices.Contains(ahead, g) && waitsForTurn(m.verdictCode(g)) && !g.isUnplaceable() && starts.competesWithBooked(g) {
+		if !waitsForTurn(m.verdictCode(g)) || g.isUnplaceable() {
+			continue
+		}
+		hasQuota, competes := starts.beforeBooked(g)
+		if hasQuota {
+			starting = append(starting, g)
+			quota.Start(e.Gang, e.Queue, m.demand(g, m.need(g)))
+		}
+		if competes {
 			ahead = append(ahead, g)
 		}
+	}
+	if !quota.HasQuota(booked.Queue, m.demand(b.group, m.need(b.group)), ended) {
+		return starting // Gangs in other flavors can take the quota that the booked gang needs.
 	}
 	return ahead
 }
 
-// competesWithBooked reports whether a gang will have quota by the booked time, in pools that the booked gang needs.
-func (s *supposedStarts) competesWithBooked(g *group) (competes bool) {
+// beforeBooked reports whether a gang will have quota by the booked time, and whether that is in pools that the booked gang
+// needs.
+func (s *supposedStarts) beforeBooked(g *group) (hasQuota, competes bool) {
 	m, n := s.m, s.m.need(g)
 	m.inEachAssignment(g, func() {
-		at := s.hasQuotaAt(m.queueOf(g), m.demand(g, n), m.now)
-		competes = competes || !at.IsZero() && !at.After(m.booked.At) && !useOtherFlavors(m.request(g, n).Wants, m.booked.Layout.Wants)
+		if at := s.hasQuotaAt(m.queueOf(g), m.demand(g, n), m.now); !at.IsZero() && !at.After(m.booked.At) {
+			hasQuota, competes = true, competes || !useOtherFlavors(m.request(g, n).Wants, m.booked.Layout.Wants)
+		}
 	})
-	return competes
+	return hasQuota, competes
 }
 
 // losesBooking reports whether g is the booked gang, and another gang will take its place before it starts.

@@ -116,6 +116,7 @@ func (m *Machine) placePinned(g *group) bool {
 	if g.phase == Started {
 		return m.placeClaimOn(g, slots)
 	}
+	m.noteOvertaking(g, slots)
 	return g.minResources().Fits(m.beginFor(g).View().Total()) && m.startOn(g, slots) == nil
 }
 

@@ -53,9 +53,11 @@ func (m *Machine) startIfFits(g *group, n need, r *request) gang.Verdict {
 		shares, verdict = m.plan(g, r.Request)
 	}
 	if verdict.Code == "" {
-		if err := m.startOn(g, r.slots(g, n, shares)); err != nil {
+		slots := r.slots(g, n, shares)
+		if err := m.startOn(g, slots); err != nil {
 			return gang.Verdict{Code: gang.NoRoom}.Add(err.Error())
 		}
+		m.noteOvertaking(g, slots)
 	}
 	return verdict
 }

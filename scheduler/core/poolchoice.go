@@ -231,14 +231,15 @@ func (m *Machine) noteHeldPools(g *group, r *planner.Request) {
 	}
 }
 
-// searchInAnyPool is like search. If the gang's assignment has no victims, the gang gets the first assignment that has.
+// searchInAnyPool is like search, but gives the gang the assignment whose victims come first in the order of evictions.
 func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) (*preemption.Query, preemption.Found, bool) {
 	q, found, ok := m.search(g, kind, c)
-	if ok || c.round > 0 || !m.usesPools(g) {
+	if ok && (kind == preemption.Consolidate || !found.EvictsGang()) || c.round > 0 || !m.usesPools(g) {
 		return q, found, ok
 	}
+	best, growth, changed := g.assigned, g.growth, false
 	searched, _ := m.wants(g, m.nextMembers(g))
-	ok = m.firstAssignment(g, m.mightFitLater, func() bool {
+	m.firstAssignment(g, m.mightFitLater, func() bool {
 		n := m.nextMembers(g)
 		wants, _ := m.wants(g, n)
 		lacks := m.queues.CheckLimits(m.queueOf(g), m.demand(g, n))
@@ -248,12 +249,13 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		m.notePending(g)
 		other, victims, exist := m.search(g, kind, c)
 		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
-		if exist = exist && len(victims.Units)+len(m.notices.gangs) > 0; exist {
-			q, found = other, victims
+		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found)) {
+			q, found, ok, best, growth, changed = other, victims, true, g.assigned, g.growth, true
 		}
-		return exist
+		return ok && (kind == preemption.Consolidate || !found.EvictsGang())
 	})
-	if m.notePending(g); ok {
+	g.assigned, g.growth = best, growth
+	if m.notePending(g); changed {
 		m.poolsChanged(g)
 	}
 	return q, found, ok

@@ -12,40 +12,54 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// All gangs of one queue are submitted at once, and run for their declared runtimes. The oracle is the actual start.
+// All gangs are submitted at once, and run for their declared runtimes. The oracle is the actual start. With two queues, a
+// backfilled gang can change the order of the queues, so a time is binding only until the next gang ends.
 func TestAGangStartsByItsReservedTime(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		s := newFleet(t, "a", "a", "b", "b")
 		s.fail = r.Fatalf
-		limits := queue.Limits{{Name: gpu, Value: rapid.Int64Range(8, 16).Draw(r, "limit")}}
-		s.queues(queue.Spec{Name: "q", Backfill: true, Capability: append(limits, gpusIn("a", rapid.Int64Range(4, 8).Draw(r, "in a"))...)})
+		var queues []queue.Spec
+		for _, name := range []string{"q", "r"}[:rapid.IntRange(1, 2).Draw(r, "queues")] {
+			limits := queue.Limits{{Name: gpu, Value: rapid.Int64Range(8, 16).Draw(r, "limit")}}
+			limits = append(limits, gpusIn("a", rapid.Int64Range(4, 8).Draw(r, "in a"))...)
+			queues = append(queues, queue.Spec{Name: name, Backfill: true, Capability: limits})
+		}
+		s.queues(queues...)
 		for i := range rapid.IntRange(4, 8).Draw(r, "gangs") {
 			flavors := rapid.SampledFrom([][]string{{"a"}, {"b"}, {"a", "b"}, {"b", "a"}}).Draw(r, "flavors")
-			w := train(fmt.Sprint("g", i), "q", rapid.SampledFrom([]int{2, 4, 8}).Draw(r, "pods"), flavors...)
+			w := train(fmt.Sprint("g", i), rapid.SampledFrom(queues).Draw(r, "queue").Name, rapid.SampledFrom([]int{2, 4, 8}).Draw(r, "pods"), flavors...)
 			g := s.Gangs[s.submit(w).id()]
 			g.Runtime = time.Duration(rapid.IntRange(1, 5).Draw(r, "hours")) * time.Hour
 			s.Declare(g)
 		}
 		s.run(time.Minute)
-		promised := map[gang.ID]time.Time{}
-		for _, record := range s.Machine.Records() {
-			if record.Start != nil && !record.Start.At.IsZero() {
-				promised[record.Gang] = record.Start.At
-			}
-		}
+		promised := s.reservedTimes()
 		for len(promised) > 0 && s.finishNext() {
 			for id, at := range promised {
 				if record, _ := s.Machine.Record(id); record.Phase == core.Started {
 					delete(promised, id)
-				} else if s.Now.After(at) {
-					r.Fatalf("%s still waits at %s, after its reserved time %s", id, s.Now, at)
+				} else if s.Now.Add(10 * time.Second).After(at) { // Gangs finish five seconds early.
+					r.Fatalf("%s still waits at %s, although its reserved time is %s", id, s.Now, at)
 				}
+			}
+			if len(queues) > 1 {
+				promised = s.reservedTimes()
 			}
 		}
 		if len(promised) > 0 {
 			r.Fatalf("these gangs never started: %v", promised)
 		}
 	})
+}
+
+func (s *steady) reservedTimes() map[gang.ID]time.Time {
+	times := map[gang.ID]time.Time{}
+	for _, record := range s.Machine.Records() {
+		if record.Start != nil && !record.Start.At.IsZero() {
+			times[record.Gang] = record.Start.At
+		}
+	}
+	return times
 }
 
 // finishNext lets the next gang succeed just before its expected end. It reports whether any gang was running.
@@ -92,5 +106,21 @@ func TestNoTimeIsPromisedIfAnotherQueueWillGoFirst(t *testing.T) {
 		s.run(time.Minute)
 		s.want(0, 4, 0, 4)
 		s.wantEvictions(0)
+	}
+}
+
+func TestABookingMovesAsSoonAsAnotherQueueTakesItsNodes(t *testing.T) {
+	s := newFleet(t, "a", "a")
+	s.queues(queue.Spec{Name: "q"}, queue.Spec{Name: "other"})
+	s.submitFor(time.Hour, "running", "a")
+	large := s.submit(train("large", "q", 8, "a"))
+	g := s.Gangs[s.add(train("overtaker", "other", 2, "a")).id()]
+	g.Runtime = 3 * time.Hour
+	s.Declare(g)
+	s.run(time.Minute)
+	s.want(4, 0, 2)
+	record, _ := s.Machine.Record(large.id())
+	if wait := record.Start.At.Sub(s.Now).Round(time.Hour); wait != 3*time.Hour || record.Start.Moved == "" {
+		t.Errorf("got the start %+v at %s, want a start that has moved to three hours from now", record.Start, s.Now)
 	}
 }

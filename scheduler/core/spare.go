@@ -28,6 +28,13 @@ func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
 	slices.SortFunc(endings, func(a, b booking.Ending) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Gang, b.Gang)) })
 	future := booking.Future{Book: m.book, Leaving: q.Leaving, Promised: q.Promised, Endings: endings}
 	soon, fits := future.Earliest(q.Request)
+	if !fits && len(endings) > 0 && g.phase == Waiting && m.usesPools(g) {
+		m.inEachAssignment(g, func() {
+			if n := m.need(g); !fits && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil {
+				soon, fits = future.Earliest(m.request(g, n).Request)
+			}
+		})
+	}
 	if g.hasSpared = fits; fits {
 		m.searchLater(g, preemption.Reclaim, soon.At.Sub(m.now)+planInterval)
 	}

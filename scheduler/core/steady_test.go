@@ -84,13 +84,19 @@ func (s *steady) queues(specs ...queue.Spec) {
 
 // submit starts a controller and advances the clock by half a minute.
 func (s *steady) submit(w workload) *workload {
+	added := s.add(w)
+	s.run(30 * time.Second)
+	return added
+}
+
+// add starts a controller.
+func (s *steady) add(w workload) *workload {
 	s.workloads = append(s.workloads, &w)
 	if w.minimum > 0 {
 		g := gangtest.Group(w.name, w.minimum)
 		g.Queue, g.Created, g.Flavors, g.ElasticFlavors = w.queue, s.Now, w.flavors, w.elasticFlavors
 		s.Declare(g)
 	}
-	s.run(30 * time.Second)
 	return &w
 }
 

@@ -221,14 +221,19 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 			continue
 		}
 		g.foundNoVictims = search.afterFailure
-		var found preemption.Found
-		find := func() (ok bool) {
+		var found *preemption.Found
+		find := func() (done bool) {
 			q := m.victimsQuery(g, e, search.kind)
 			q.MaxTries = 0
-			found, ok = q.Find(m.book)
-			return ok
+			if victims, ok := q.Find(m.book); ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found)) {
+				found = &victims
+			}
+			return found != nil && !found.EvictsGang()
 		}
-		if find() || search.kind == preemption.Reclaim && m.firstAssignment(g, m.mightFitLater, find) {
+		if !find() && search.kind == preemption.Reclaim {
+			m.firstAssignment(g, m.mightFitLater, find)
+		}
+		if found != nil {
 			return m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
 		}
 	}

@@ -66,3 +66,27 @@ func RankByPriority(units []Unit) {
 		}
 	}
 }
+
+// EvictsGang reports whether a victim is a whole gang.
+func (f *Found) EvictsGang() bool {
+	return slices.ContainsFunc(f.Units, func(u Unit) bool { return u.Whole })
+}
+
+// GoesBefore reports whether the order of evictions prefers these victims to the victims of another search, regardless of
+// lost work. Costs cannot tell, because each search ranks only the priorities of its own candidates.
+func (f *Found) GoesBefore(other *Found) bool { return f.highestClass() < other.highestClass() }
+
+// highestClass returns the highest priority of the whole gangs among the victims. Optional pods and gangs that exceeded
+// their maximum run time rank below all priorities.
+func (f *Found) highestClass() int64 {
+	highest := int64(math.MinInt64)
+	for i := range f.Units {
+		switch u := &f.Units[i]; {
+		case u.Whole && u.Loss.Late:
+			highest = max(highest, math.MinInt64+1)
+		case u.Whole:
+			highest = max(highest, math.MinInt64+2, u.Loss.Priority)
+		}
+	}
+	return highest
+}

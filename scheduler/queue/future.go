@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -32,17 +33,43 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 	return n.refusal(more, t.total) == nil
 }
 
-// Overtaking returns the next gangs of other queues that may go before the pinned gang after the given gangs have ended.
-func (f *Future) Overtaking(pinned Entry, ended []gang.ID) []Entry {
+// Overtaking returns the gangs of other queues that may go before the pinned gang after the given gangs have ended. A later
+// gang can pass the next gang of a queue with backfill, so Overtaking examines up to depth gangs of such a queue. requests
+// returns the alternative requests of a gang, one for each choice of flavors.
+func (f *Future) Overtaking(pinned Entry, ended []gang.ID, depth int, requests func(gang.ID) []resource.Vector) (overtaking []Entry) {
 	t := f.tree
 	t.update()
 	own, next, turn := t.nodes[pinned.Queue], t.NextGangs(), t.Turn()
 	defer f.suppose(ended)()
 	t.dividedAt = 0 // The fair shares depend on the usage.
 	defer func() { t.dividedAt = 0 }()
-	return slices.DeleteFunc(next, func(e Entry) bool {
-		return own == nil || e.Queue == pinned.Queue || !turn.yields(own, pinned, &candidate{leaf: t.nodes[e.Queue], next: e})
-	})
+	// A pin has no effect on a gang that has passed earlier gangs of its queue.
+	holds := slices.ContainsFunc(next, func(e Entry) bool { return e.Gang == pinned.Gang })
+	for _, e := range next {
+		n := t.nodes[e.Queue]
+		for i, more := 0, own != nil && n != own; more && i < depth; i++ {
+			if !holds || slices.ContainsFunc(requests(e.Gang), func(r resource.Vector) bool {
+				defer t.supposeRequest(e.Gang, r)()
+				return turn.yields(own, pinned, &candidate{leaf: n, next: e})
+			}) {
+				overtaking = append(overtaking, e)
+			}
+			e, more = n.admissible.After(&e)
+			more = more && t.Backfills(e.Queue)
+		}
+	}
+	return overtaking
+}
+
+// supposeRequest replaces the request by which a waiting gang is ranked, until restore is called.
+func (t *Tree) supposeRequest(id gang.ID, r resource.Vector) (restore func()) {
+	before, existed := t.requests[id]
+	t.requests[id] = r
+	return func() {
+		if t.requests[id] = before; !existed {
+			delete(t.requests, id)
+		}
+	}
 }
 
 // suppose applies the starts and the given ends to the tree, until restore is called.
