@@ -17,6 +17,8 @@ type Node struct {
 	Unschedulable bool              `json:"unschedulable,omitempty"`
 	Ready         bool              `json:"ready"`
 	Allocatable   resource.Vector   `json:"allocatable"`
+	// Suspected is true if jobs have failed on the node, so that the quarantine wants their retries to run elsewhere.
+	Suspected bool `json:"suspected,omitempty"`
 	// Unhealthy holds the GPUs that the node has in addition to Allocatable.
 	Unhealthy resource.Vector `json:"unhealthy,omitzero"`
 	// Tiers maps network topology levels to the node's domains, for levels that are not node labels.

@@ -72,6 +72,19 @@ func TestPodsWithoutAListAreChargedWhereTheyRun(t *testing.T) {
 	s.want(2, 4, 26)
 }
 
+func TestASuspectedNodeIsUsedOnlyIfNoOtherFlavorIsFree(t *testing.T) {
+	singlePods := train("retry", "", 4)
+	singlePods.minimum = 0
+	for _, retry := range []workload{train("retry", "", 4), train("retry", "", 4, "a", "b"), singlePods} {
+		s := newFleet(t, "a", "b")
+		n := s.Nodes["n0"]
+		n.Suspected, n.Taints = true, []gang.Taint{{Key: "suspected", Effect: gang.PreferNoSchedule}}
+		s.SetNode(n)
+		s.wantFlavors(s.submit(retry), podsIn{"b": 4})
+		s.wantFlavors(s.submit(train("next", "", 4, retry.flavors...)), podsIn{"a": 4})
+	}
+}
+
 func TestARoleKeepsItsGPUModel(t *testing.T) {
 	s := newFleet(t, "on-demand:h", "spot:a", "spot:h")
 	s.wantFlavors(s.submit(train("mixed", "", 5, "spot")), podsIn{})

@@ -60,7 +60,7 @@ func (m *Machine) usableFlavors(g *group) []string {
 
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
-	if !m.firstAssignment(g, m.mightFitNow, func() bool {
+	if !m.firstFreeAssignment(g, func() bool {
 		n := m.need(g)
 		shares := m.placement(g, m.request(g, n).Request)
 		return shares != nil && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil

@@ -49,11 +49,12 @@ func (m *Machine) choices(g *group, n need) []choice {
 	return all
 }
 
-// mightFit reports whether a pool has capacity for each kind of member of a part. v must have all nodes.
-func (m *Machine) mightFit(v cluster.View, c *choice, pool gang.Pool) bool {
+// mightFit reports whether a pool has capacity for each kind of member of a part, optionally without its suspected nodes. v must
+// have all nodes.
+func (m *Machine) mightFit(v cluster.View, c *choice, pool gang.Pool, avoidSuspected bool) bool {
 	return !slices.ContainsFunc(c.wants, func(w planner.Want) bool {
 		for _, i := range m.poolIndex.rows[pool] {
-			if row := &v.Rows[i]; w.Shape.Request.Times(&row.Free, 1) > 0 {
+			if row := &v.Rows[i]; w.Shape.Request.Times(&row.Free, 1) > 0 && (!avoidSuspected || !row.Node.Suspected) {
 				if w.Count -= row.Times(&w.Shape, w.Count); w.Count == 0 {
 					return false
 				}
@@ -64,12 +65,12 @@ func (m *Machine) mightFit(v cluster.View, c *choice, pool gang.Pool) bool {
 }
 
 func (m *Machine) mightFitNow(c *choice, pool gang.Pool) (fits bool) {
-	m.book.Read(func(v cluster.View) { fits = m.mightFit(v, c, pool) })
+	m.book.Read(func(v cluster.View) { fits = m.mightFit(v, c, pool, false) })
 	return fits
 }
 
 func (m *Machine) mightFitLater(c *choice, pool gang.Pool) bool {
-	return m.mightFit(m.book.Empty(), c, pool)
+	return m.mightFit(m.book.Empty(), c, pool, false)
 }
 
 // firstAssignment gives a gang each combination of suitable pools in order of preference, until try returns true. It
@@ -105,6 +106,20 @@ func (m *Machine) firstAssignment(g *group, suitable func(*choice, gang.Pool) bo
 	return false
 }
 
+// firstFreeAssignment is like firstAssignment, for the pools that might fit now. Pools in which the gang needs a suspected node
+// come last, because the quarantine can identify a bad node only if the retries of failed jobs run elsewhere.
+func (m *Machine) firstFreeAssignment(g *group, try func() bool) bool {
+	skipped := false
+	withoutSuspected := func(c *choice, pool gang.Pool) (fits bool) {
+		m.book.Read(func(v cluster.View) {
+			fits = m.mightFit(v, c, pool, v.Soft)
+			skipped = skipped || !fits && v.Soft && m.mightFit(v, c, pool, false)
+		})
+		return fits
+	}
+	return m.firstAssignment(g, withoutSuspected, try) || skipped && m.firstAssignment(g, m.mightFitNow, try)
+}
+
 // nextMembers returns the missing required members of a gang or, if there are none, its next optional member.
 func (m *Machine) nextMembers(g *group) need {
 	if !m.isGrowing(g) {
@@ -116,7 +131,7 @@ func (m *Machine) nextMembers(g *group) need {
 
 // startInAnyPool calls start for each assignment of a waiting gang that has quota in this turn, until the gang starts.
 func (m *Machine) startInAnyPool(g *group, start func() bool) bool {
-	return m.firstAssignment(g, m.mightFitNow, func() bool {
+	return m.firstFreeAssignment(g, func() bool {
 		return m.turn.Predict(m.queueOf(g), m.demand(g, m.need(g))) == nil && start()
 	})
 }
@@ -127,7 +142,7 @@ func (m *Machine) inAnyPoolOfPreemptor(g *group, try func() bool) bool {
 	if !g.preempts.Exclusive {
 		promised = m.demand(g, m.need(g)).All
 	}
-	return m.firstAssignment(g, m.mightFitNow, func() bool {
+	return m.firstFreeAssignment(g, func() bool {
 		more := queue.Demand{All: m.demand(g, m.need(g)).All.Short(promised)}
 		return m.hasQuotaNow(g) && m.turn.Predict(m.queueOf(g), more) == nil && try()
 	})

@@ -18,7 +18,7 @@ func TestNodeKeepsPlacementFields(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Name: "n1", Labels: map[string]string{"zone": "a"}},
 		Spec: v1.NodeSpec{Unschedulable: true, Taints: []v1.Taint{
 			{Key: "gpu", Value: "yes", Effect: v1.TaintEffectNoSchedule},
-			{Key: "soft", Effect: v1.TaintEffectPreferNoSchedule},
+			{Key: "muster.sh/quarantine", Effect: v1.TaintEffectPreferNoSchedule},
 			{Key: "drain", Effect: v1.TaintEffectNoExecute},
 		}},
 		Status: v1.NodeStatus{
@@ -36,9 +36,10 @@ func TestNodeKeepsPlacementFields(t *testing.T) {
 		},
 	}
 	want := cluster.Node{
-		Name: "n1", Labels: map[string]string{"zone": "a"}, Unschedulable: true, Ready: true,
+		Name: "n1", Labels: map[string]string{"zone": "a"}, Unschedulable: true, Ready: true, Suspected: true,
 		Taints: []gang.Taint{
-			{Key: "gpu", Value: "yes", Effect: gang.NoSchedule}, {Key: "soft", Effect: gang.PreferNoSchedule}, {Key: "drain", Effect: gang.NoExecute},
+			{Key: "gpu", Value: "yes", Effect: gang.NoSchedule}, {Key: "muster.sh/quarantine", Effect: gang.PreferNoSchedule},
+			{Key: "drain", Effect: gang.NoExecute},
 		},
 		Images: sorted([]gang.Image{imageNamed("registry/spark@sha256:1"), imageNamed("registry/spark")}),
 	}

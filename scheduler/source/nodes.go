@@ -5,6 +5,7 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/internal/kube/nodequarantine"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -34,6 +35,7 @@ func node(n *v1.Node) cluster.Node {
 		if t.Effect != v1.TaintEffectPreferNoSchedule && (t.Key == v1.TaintNodeNotReady || t.Key == v1.TaintNodeUnreachable) {
 			out.Ready = false
 		}
+		out.Suspected = out.Suspected || t.Key == nodequarantine.Key && t.Effect == nodequarantine.Suspected
 		out.Unschedulable = out.Unschedulable || t.Key == v1.TaintNodeUnschedulable && t.Effect == v1.TaintEffectNoSchedule
 	}
 	return out
