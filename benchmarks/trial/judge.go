@@ -29,13 +29,21 @@ func (m *measured) judge() error {
 	case scenario.Stream:
 		m.judgeStream(gangs, verdict.Writes)
 	case scenario.Contention:
-		m.judgeContest(timeline, gangs)
+		m.judgeContest(withoutPlaceholders(timeline), gangs)
 	case scenario.Trace:
-		m.judgeReplay(timeline, gangs)
+		m.judgeReplay(withoutPlaceholders(timeline), gangs)
 	default:
 		m.writes(verdict.Writes)
 	}
 	return nil
+}
+
+// withoutPlaceholders returns a timeline with only the pods of the workload. YuniKorn reserves capacity with pods of its own,
+// which do no work, and which it deletes later.
+func withoutPlaceholders(tl *audit.Timeline) *audit.Timeline {
+	workload := *tl
+	workload.Pods = slices.DeleteFunc(slices.Clone(tl.Pods), func(p *audit.Pod) bool { return p.Labels[contender.GangLabel] == "" })
+	return &workload
 }
 
 // writes records the number of API writes and events per gang for the scheduler under test.

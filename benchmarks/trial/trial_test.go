@@ -64,17 +64,21 @@ func TestStartupEndsWhenTheSchedulerIsIdleOrOnlyRunsItsCycles(t *testing.T) {
 	}
 }
 
-func TestPlaceholdersDoNotEndARun(t *testing.T) {
-	m, bound := &measured{}, map[string]bool{}
+func TestPlaceholdersAreNotPartOfTheWorkload(t *testing.T) {
+	m, bound, all := &measured{}, map[string]bool{}, &audit.Timeline{}
 	for name, labels := range map[string]map[string]string{"member": {contender.GangLabel: "g"}, "placeholder": {"applicationId": "g"}} {
 		pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}}
 		pod.Name, pod.Labels = name, labels
+		all.Pods = append(all.Pods, &audit.Pod{Name: name, Labels: labels})
 		if err := m.noteBound(pod, bound); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if len(bound) != 1 || !bound["member"] {
 		t.Errorf("got the bound pods %v, want only the member", bound)
+	}
+	if pods := withoutPlaceholders(all).Pods; len(pods) != 1 || pods[0].Name != "member" {
+		t.Errorf("the timeline has the pods %v, want only the member", pods)
 	}
 }
 
