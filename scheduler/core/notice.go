@@ -188,6 +188,10 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 		pre = m.preemptions.CountsOn(mem.ID, nil)
 	}
 	switch n := mem.notice; {
+	case slot != nil && !slot.Elastic && pre != nil && m.stillWaits(pre): // The member has joined the minimum of its gang.
+		m.preemptions.Drop(mem.ID)
+		m.setNotice(mem, Notice{})
+		m.searchAgain(pre, "a pod with a notice became part of its job's minimum")
 	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil.After(m.now):
 		m.preemptions.Drop(mem.ID)
 		m.setNotice(mem, Notice{})

@@ -91,6 +91,21 @@ func TestANoticeIsWithdrawnWhenOtherCapacityIsFree(t *testing.T) {
 	}
 }
 
+func TestAGangFindsNewVictimsAtOnceIfItsVictimJoinsAMinimum(t *testing.T) {
+	s, period := newSteady(t.Fatalf), 10*time.Minute
+	s.nodes(1, 2, 0)
+	s.queues(queue.Spec{Name: queue.Root, Notice: &period})
+	elastic := s.submit(workload{name: "elastic", minimum: 1, replicas: 2, shape: one})
+	s.submit(workload{name: "urgent", minimum: 1, replicas: 1, shape: one, priority: 9})
+	g := s.Gangs[elastic.id()]
+	g.MinMember = 2
+	s.Declare(g)
+	s.run(10 * time.Second)
+	if got := s.noticed(); got != 2 {
+		t.Errorf("%d pods have a notice, want the whole gang\n%s", got, s.describe())
+	}
+}
+
 // TestHistoriesOfNotices runs random histories in which queues grant notice periods.
 func TestHistoriesOfNotices(t *testing.T) {
 	staged{

@@ -33,13 +33,19 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		queues = true // A later preemption might inherit the victims.
-		g.futile.evictedFor = ""
-		g.attempt.invalidate()
-		m.endClaim(g)
-		g.preemptionFailure = "queues or nodes changed during the notice"
-		m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil.Sub(m.now)))
-		m.touch(g)
+		m.searchAgain(pre, "queues or nodes changed during the notice")
 	}
+}
+
+// searchAgain ends a preemption during its notices. Its gang searches for victims again without a cooldown.
+func (m *Machine) searchAgain(pre *preemption.Preemption, why string) {
+	g := m.groups[pre.For]
+	g.futile.evictedFor = ""
+	g.attempt.invalidate()
+	m.endClaim(g)
+	g.preemptionFailure = why
+	m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil.Sub(m.now)))
+	m.touch(g)
 }
 
 // ownVictims returns the sorted pods that are evicted for a preemption and for no earlier one. A gang counts as a whole, even if

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,54 +13,40 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// All gangs are submitted at once, and run for their declared runtimes. The oracle is the actual start. With two queues, a
-// backfilled gang can change the order of the queues, so a time is binding only until the next gang ends.
+// All gangs of one queue are submitted at once, and run for their declared runtimes. The oracle is the actual start.
 func TestAGangStartsByItsReservedTime(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		s := newFleet(t, "a", "a", "b", "b")
 		s.fail = r.Fatalf
-		var queues []queue.Spec
-		for _, name := range []string{"q", "r"}[:rapid.IntRange(1, 2).Draw(r, "queues")] {
-			limits := queue.Limits{{Name: gpu, Value: rapid.Int64Range(8, 16).Draw(r, "limit")}}
-			limits = append(limits, gpusIn("a", rapid.Int64Range(4, 8).Draw(r, "in a"))...)
-			queues = append(queues, queue.Spec{Name: name, Backfill: true, Capability: limits})
-		}
-		s.queues(queues...)
+		limits := queue.Limits{{Name: gpu, Value: rapid.Int64Range(8, 16).Draw(r, "limit")}}
+		s.queues(queue.Spec{Name: "q", Backfill: true, Capability: append(limits, gpusIn("a", rapid.Int64Range(4, 8).Draw(r, "in a"))...)})
 		for i := range rapid.IntRange(4, 8).Draw(r, "gangs") {
 			flavors := rapid.SampledFrom([][]string{{"a"}, {"b"}, {"a", "b"}, {"b", "a"}}).Draw(r, "flavors")
-			w := train(fmt.Sprint("g", i), rapid.SampledFrom(queues).Draw(r, "queue").Name, rapid.SampledFrom([]int{2, 4, 8}).Draw(r, "pods"), flavors...)
+			w := train(fmt.Sprint("g", i), "q", rapid.SampledFrom([]int{2, 4, 8}).Draw(r, "pods"), flavors...)
 			g := s.Gangs[s.submit(w).id()]
 			g.Runtime = time.Duration(rapid.IntRange(1, 5).Draw(r, "hours")) * time.Hour
 			s.Declare(g)
 		}
 		s.run(time.Minute)
-		promised := s.reservedTimes()
+		promised := map[gang.ID]time.Time{}
+		for _, record := range s.Machine.Records() {
+			if record.Start != nil && !record.Start.At.IsZero() {
+				promised[record.Gang] = record.Start.At
+			}
+		}
 		for len(promised) > 0 && s.finishNext() {
 			for id, at := range promised {
 				if record, _ := s.Machine.Record(id); record.Phase == core.Started {
 					delete(promised, id)
-				} else if s.Now.Add(10 * time.Second).After(at) { // Gangs finish five seconds early.
-					r.Fatalf("%s still waits at %s, although its reserved time is %s", id, s.Now, at)
+				} else if s.Now.After(at) {
+					r.Fatalf("%s still waits at %s, after its reserved time %s", id, s.Now, at)
 				}
-			}
-			if len(queues) > 1 {
-				promised = s.reservedTimes()
 			}
 		}
 		if len(promised) > 0 {
 			r.Fatalf("these gangs never started: %v", promised)
 		}
 	})
-}
-
-func (s *steady) reservedTimes() map[gang.ID]time.Time {
-	times := map[gang.ID]time.Time{}
-	for _, record := range s.Machine.Records() {
-		if record.Start != nil && !record.Start.At.IsZero() {
-			times[record.Gang] = record.Start.At
-		}
-	}
-	return times
 }
 
 // finishNext lets the next gang succeed just before its expected end. It reports whether any gang was running.
@@ -122,5 +109,53 @@ func TestABookingMovesAsSoonAsAnotherQueueTakesItsNodes(t *testing.T) {
 	record, _ := s.Machine.Record(large.id())
 	if wait := record.Start.At.Sub(s.Now).Round(time.Hour); wait != 3*time.Hour || record.Start.Moved == "" {
 		t.Errorf("got the start %+v at %s, want a start that has moved to three hours from now", record.Start, s.Now)
+	}
+}
+
+func TestNoTimeIsPromisedIfALaterStartWillBreakIt(t *testing.T) {
+	type job struct {
+		queue       string
+		pods, hours int
+		flavors     string
+	}
+	for name, c := range map[string]struct {
+		limits [2][2]int64 // the limits of the queues q and r: in total, and in flavor a
+		jobs   []job
+		booked int
+	}{
+		"a gang in another flavor takes the quota": {[2][2]int64{{8, 4}, {10, 5}},
+			[]job{{"r", 2, 1, "a,b"}, {"q", 4, 3, "b"}, {"r", 4, 3, "a"}, {"q", 2, 3, "a"}, {"r", 8, 2, "b,a"}}, 4},
+		"the second gang of another queue goes first": {[2][2]int64{{16, 4}, {9, 5}},
+			[]job{{"q", 2, 1, "b"}, {"r", 4, 2, "b,a"}, {"r", 4, 2, "a"}, {"q", 4, 5, "b,a"}, {"r", 8, 1, "b,a"}, {"q", 8, 5, "a,b"},
+				{"r", 4, 4, "a,b"}}, 5},
+		"the booked gang is not the first of its queue": {[2][2]int64{{8, 4}, {15, 7}},
+			[]job{{"r", 2, 2, "b,a"}, {"q", 4, 4, "b,a"}, {"r", 4, 4, "b,a"}, {"q", 8, 4, "b"}, {"q", 4, 5, "b"}, {"r", 4, 3, "b"}}, 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newFleet(t, "a", "a", "b", "b")
+			spec := func(name string, limits [2]int64) queue.Spec {
+				return queue.Spec{Name: name, Backfill: true, Capability: append(queue.Limits{{Name: gpu, Value: limits[0]}}, gpusIn("a", limits[1])...)}
+			}
+			s.queues(spec("q", c.limits[0]), spec("r", c.limits[1]))
+			for i, j := range c.jobs {
+				g := s.Gangs[s.submit(train(fmt.Sprint("g", i), j.queue, j.pods, strings.Split(j.flavors, ",")...)).id()]
+				g.Runtime = time.Duration(j.hours) * time.Hour
+				s.Declare(g)
+			}
+			s.run(time.Minute)
+			id, start, _ := s.Machine.Booked()
+			if id != s.workloads[c.booked].id() || start.At.IsZero() {
+				t.Fatalf("%s is booked for %s, want a time for g%d", id, start.At, c.booked)
+			}
+			if record, _ := s.Machine.Record(id); !record.Start.At.IsZero() {
+				t.Errorf("%s is promised a start at %s", id, record.Start.At)
+			}
+			for s.Now.Add(10*time.Second).Before(start.At) && s.finishNext() {
+				s.run(time.Second)
+			}
+			if s.running(s.workloads[c.booked]) > 0 {
+				t.Errorf("%s has started by its booked time, so that time could have been promised", id)
+			}
+		})
 	}
 }
