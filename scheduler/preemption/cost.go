@@ -73,7 +73,7 @@ func (f *Found) EvictsGang() bool {
 }
 
 // GoesBefore reports whether the order of evictions prefers these victims to the victims of another search, regardless of
-// lost work. Costs cannot tell, because each search ranks only the priorities of its own candidates.
+// lost work. Costs are not comparable, because each search ranks only the priorities of its own candidates.
 func (f *Found) GoesBefore(other *Found) bool { return f.highestClass() < other.highestClass() }
 
 // highestClass returns the highest priority of the whole gangs among the victims. Optional pods and gangs that exceeded
