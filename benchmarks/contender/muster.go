@@ -14,6 +14,9 @@ import (
 	"muster.sh/muster/internal/dev/volcano"
 )
 
+// Muster is the name of this repository's scheduler.
+const Muster = "muster"
+
 // muster returns this repository's scheduler. Gangs are declared as Volcano PodGroups.
 func muster() Contender {
 	spec := localcluster.MusterScheduler()
@@ -22,7 +25,7 @@ func muster() Contender {
 		spec.Standalone, _ = exec.LookPath(filepath.Join(filepath.Dir(self), spec.Program))
 	}
 	return Contender{
-		Name: "muster", About: "Muster built from this checkout, with default settings",
+		Name: Muster, About: "Muster built from this checkout, with default settings",
 		Components: []string{spec.Name}, Users: []string{spec.User}, SchedulerName: "muster", Spark: true, Loop: true, Runtimes: true,
 		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
 			cluster.Schedulers = append(cluster.Schedulers, spec)

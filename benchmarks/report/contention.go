@@ -18,11 +18,11 @@ func contests(list []series) Grid {
 			"CPU utilization is averaged over the scenario. Evicted pods are not re-created, and their work is lost.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "awaited: started", "p50", "last", "CPUs used", "evicted pods", "pod-seconds lost",
-			"gang-seconds stranded", "finished gangs", "scheduler CPU",
+			"gang-seconds stranded", "finished gangs", "scheduler CPU", "last: spread", "last × Muster",
 		},
 	}
 	for i, s := range list {
-		g.Rows = append(g.Rows, s.contestRow())
+		g.Rows = append(g.Rows, s.contestRow(list))
 		if i+1 == len(list) || list[i+1].scenario != s.scenario {
 			g.Rows = append(g.Rows, unable(s.scenario, list)...)
 		}
@@ -30,17 +30,17 @@ func contests(list []series) Grid {
 	return g
 }
 
-func (s series) contestRow() []string {
+func (s series) contestRow(list []series) []string {
 	row := s.head()
 	if len(s.good) == 0 {
-		return append(row, "failed", "", "", "", "", "", "", "", "")
+		return append(row, "failed", "", "", "", "", "", "", "", "", "", "")
 	}
 	of := func(value func(*trial.Contest) float64) float64 {
 		return s.of(func(r trial.Result) float64 { return value(r.Contest) }).Median
 	}
 	seconds := func(value func(*trial.Contest) float64) string { return fmt.Sprintf("%.1f s", of(value)) }
 	c := s.good[0].Contest
-	return append(row,
+	row = append(row,
 		fmt.Sprintf("%.0f of %d", of(func(c *trial.Contest) float64 { return float64(c.Started) }), c.Awaited),
 		seconds(func(c *trial.Contest) float64 { return c.Waited.P50 }), seconds(func(c *trial.Contest) float64 { return c.Waited.Max }),
 		fmt.Sprintf("%.0f %%", 100*of(func(c *trial.Contest) float64 { return c.Utilisation })),
@@ -50,6 +50,7 @@ func (s series) contestRow() []string {
 		fmt.Sprintf("%.0f of %d", of(func(c *trial.Contest) float64 { return float64(c.Finished) }), c.Gangs),
 		fmt.Sprintf("%.1f s", s.of(SchedulerCPU).Median),
 	)
+	return append(row, s.variation(list, func(r trial.Result) float64 { return r.Contest.Waited.Max })...)
 }
 
 // unable returns a row for each scheduler that ran other contention scenarios but does not support s.
@@ -59,7 +60,7 @@ func unable(s scenario.Scenario, list []series) [][]string {
 		tookPart := slices.ContainsFunc(list, func(other series) bool { return other.contender == c.Name })
 		if tookPart && !c.Does(s) {
 			head := series{scenario: s, contender: c.Name}.head()
-			rows = append(rows, append(head, "has no queues of tenants", "", "", "", "", "", "", "", ""))
+			rows = append(rows, append(head, "has no queues of tenants", "", "", "", "", "", "", "", "", "", ""))
 		}
 	}
 	return rows

@@ -104,6 +104,7 @@ func TestContestListsUnsupportedSchedulers(t *testing.T) {
 	}).Grids[0]
 	want := []string{
 		"contention/large on 10 nodes", "coscheduling", "1", "2 of 3", "40.0 s", "80.0 s", "70 %", "8", "33", "1.5", "4 of 9", "2.0 s",
+		"80.0 s", "4.0",
 	}
 	if row := rowOf(t, g, "contention/large", "coscheduling"); !slices.Equal(row, want) {
 		t.Errorf("got  %q\nwant %q", row, want)
@@ -151,6 +152,7 @@ func TestTraceReportsWaitsNextToDeclaredVariant(t *testing.T) {
 	offered := fmt.Sprintf("%.0f %%", 100*results[0].Scenario.Offered())
 	want := []string{
 		"trace/e13805 on 10 nodes", "coscheduling", "1", offered, "4.0 s", "1.0 s", "9.0 s", "6.0 s", "8.0 s", "84 %", "151.0 s", "2.5", "6 of 7", "3.0 s",
+		"4.0 s", "1.3",
 	}
 	if row := rowOf(t, g, "trace/e13805", "coscheduling"); !slices.Equal(row, want) {
 		t.Errorf("got  %q\nwant %q", row, want)
@@ -171,5 +173,28 @@ func TestTraceReportsWaitsNextToDeclaredVariant(t *testing.T) {
 	}
 	if line := Line(results[0]); !strings.Contains(line, "waited 2.0 s on average, 9.0 s at p99; 84 % of GPUs used, 6 of 7 gangs finished") {
 		t.Errorf("the line is %q", line)
+	}
+}
+
+func TestRatiosCompareRunsOfTheSameRound(t *testing.T) {
+	var results []trial.Result
+	for name, means := range map[string][]float64{"muster": {2, 4, 0}, "volcano": {6, 8, 5, 7}} {
+		for i, mean := range means {
+			r := replayed("trace/e13805", name, mean)
+			if r.Round = i + 1; mean == 0 {
+				r.Failed, r.Replay = "it was too slow", nil
+			}
+			results = append(results, r)
+		}
+	}
+	g := New(append(results, replayed("trace/2869ce", "volcano", 9))).Grids[0]
+	for _, c := range []struct{ scenario, scheduler, spread, ratio string }{
+		{"trace/e13805", "muster", "2.0–4.0 s", "–"},
+		{"trace/e13805", "volcano", "5.0–8.0 s", "2.0–3.0"},
+		{"trace/2869ce", "volcano", "9.0 s", "–"},
+	} {
+		if row := rowOf(t, g, c.scenario, c.scheduler); !slices.Equal(row[len(row)-2:], []string{c.spread, c.ratio}) {
+			t.Errorf("got %q, want the spread %s and the ratio %s", row, c.spread, c.ratio)
+		}
 	}
 }

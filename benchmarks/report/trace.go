@@ -18,7 +18,7 @@ func replays(list []series) Grid {
 			"In the trace-declared scenarios, gangs declare their runtime, and only schedulers that use the runtime take part.",
 		Heads: []string{
 			"scenario", "scheduler", "rounds", "GPUs asked for", "wait: mean", "p50", "p99", "of large gangs: mean", "p99", "GPUs used", "last end",
-			"gang-seconds stranded", "finished gangs", "scheduler CPU",
+			"gang-seconds stranded", "finished gangs", "scheduler CPU", "mean: spread", "mean × Muster",
 		},
 	}
 	// Sort the rows so that the two runs of each trace, with and without expected run times on the gangs, are adjacent.
@@ -27,21 +27,21 @@ func replays(list []series) Grid {
 			-cmp.Compare(a.scenario.Name, b.scenario.Name))
 	})
 	for _, s := range list {
-		g.Rows = append(g.Rows, s.replayRow())
+		g.Rows = append(g.Rows, s.replayRow(list))
 	}
 	return g
 }
 
-func (s series) replayRow() []string {
+func (s series) replayRow(list []series) []string {
 	row := append(s.head(), fmt.Sprintf("%.0f %%", 100*s.scenario.Offered()))
 	if len(s.good) == 0 {
-		return append(row, "failed", "", "", "", "", "", "", "", "", "")
+		return append(row, "failed", "", "", "", "", "", "", "", "", "", "", "")
 	}
 	of := func(value func(*trial.Replay) float64) float64 {
 		return s.of(func(r trial.Result) float64 { return value(r.Replay) }).Median
 	}
 	seconds := func(value func(*trial.Replay) float64) string { return fmt.Sprintf("%.1f s", of(value)) }
-	return append(row,
+	row = append(row,
 		seconds(func(r *trial.Replay) float64 { return r.All.Mean }), seconds(func(r *trial.Replay) float64 { return r.All.P50 }),
 		seconds(func(r *trial.Replay) float64 { return r.All.P99 }),
 		seconds(func(r *trial.Replay) float64 { return r.Large.Mean }), seconds(func(r *trial.Replay) float64 { return r.Large.P99 }),
@@ -51,4 +51,5 @@ func (s series) replayRow() []string {
 		fmt.Sprintf("%.0f of %d", of(func(r *trial.Replay) float64 { return float64(r.Finished) }), s.good[0].Replay.All.Gangs),
 		fmt.Sprintf("%.1f s", s.of(SchedulerCPU).Median),
 	)
+	return append(row, s.variation(list, func(r trial.Result) float64 { return r.Replay.All.Mean })...)
 }

@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	evictors = 4
+	// evictors is the number of concurrent eviction requests. The API server needs several storage operations for each.
+	evictors = 32
 	// Eviction backoff is long because a disruption budget rejects evictions until other pods are healthy again.
 	initialEvictionBackoff = 500 * time.Millisecond
 	maxEvictionBackoff     = 30 * time.Second

@@ -132,6 +132,7 @@ func TestTenantsAskWhyTheyWait(t *testing.T) {
 	if status := s.ask(leader, "", "/v1/queues", &struct{}{}); status != http.StatusForbidden {
 		t.Errorf("an anonymous caller got %d", status)
 	}
+	s.checkProfilesNeedPermission(leader, analyst)
 
 	s.schedule(elect)
 	follower := s.gangs
@@ -144,6 +145,17 @@ func TestTenantsAskWhyTheyWait(t *testing.T) {
 		return s.ask(follower, analyst, "/v1/gangs", &problem) == http.StatusServiceUnavailable && problem.Leader == *lease.Spec.HolderIdentity
 	})
 	s.askedThroughTheAPIServer(follower, analyst, stranger)
+}
+
+// checkProfilesNeedPermission checks that a tenant cannot read a profile, and that the documented role allows it.
+func (s *stage) checkProfilesNeedPermission(scheduler, tenant string) {
+	s.t.Helper()
+	const path = "/debug/pprof/heap"
+	if status := s.ask(scheduler, tenant, path, &struct{}{}); status != http.StatusForbidden {
+		s.t.Errorf("a tenant's request for a profile returned %d", status)
+	}
+	profiler := s.token("profiler")
+	s.await("the profiler gets a profile", func() bool { return s.ask(scheduler, profiler, path, &struct{}{}) == http.StatusOK })
 }
 
 // askedThroughTheAPIServer queries a follower through the API server, which knows the follower's certificate only from

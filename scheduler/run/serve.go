@@ -20,6 +20,7 @@ import (
 	"k8s.io/apiserver/pkg/server/healthz"
 	"k8s.io/apiserver/pkg/server/mux"
 	serveroptions "k8s.io/apiserver/pkg/server/options"
+	"k8s.io/apiserver/pkg/server/routes"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -107,6 +108,7 @@ func (p endpoints) handler(may authorizer.Authorizer, replicas *visibility.Repli
 	healthz.InstallLivezHandler(m, p.live...)
 	healthz.InstallReadyzHandler(m, p.ready...)
 	m.Handle("/metrics", legacyregistry.HandlerWithReset())
+	routes.Profiling{}.Install(m)
 	for path, handler := range p.more(may, replicas) {
 		m.Handle(path, handler)
 		m.HandlePrefix(path+"/", handler)
