@@ -3,6 +3,7 @@ package badnodes
 import (
 	"errors"
 	"fmt"
+	"math"
 	"text/tabwriter"
 	"time"
 
@@ -23,7 +24,7 @@ node. All other jobs are valid, but 2% fail their first attempt on any node.
 A blind probe releases every node. An exact probe releases only healthy nodes.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if s.Nodes < 8 || s.Bad < 0 || s.Bad > s.Nodes || s.Load <= 0 || s.Load > 2 || s.Duration <= 0 || seeds == 0 {
+			if s.Nodes < 8 || s.Bad < 0 || s.Bad > s.Nodes || math.IsNaN(s.Load) || s.Load <= 0 || s.Load > 2 || s.Duration <= 0 || seeds == 0 {
 				return errors.New("use at least 8 --nodes, --bad from 0 to --nodes, a --load up to 2, and a positive --load, --duration and --seeds")
 			}
 			w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', tabwriter.AlignRight)

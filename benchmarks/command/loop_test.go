@@ -43,7 +43,7 @@ func TestLoopRunsInSeparateProcess(t *testing.T) {
 	if r.Failed != "" || r.Bound != 50 || r.ProcessCPU <= 0 || r.Span <= 0 || r.Scheduler.CPU <= 0 {
 		t.Errorf("%d bound in %g s at %g µs a pod, failed %q", r.Bound, r.Span, r.ProcessCPU, r.Failed)
 	}
-	for _, kept := range []string{"loop-test-muster-1.log", "loop-test-muster-1.pprof"} {
+	for _, kept := range []string{"loop-test-20-nodes-muster-1.log", "loop-test-20-nodes-muster-1.pprof"} {
 		if _, err := os.Stat(filepath.Join(logs, kept)); err != nil {
 			t.Error(err)
 		}

@@ -11,7 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	"k8s.io/klog/v2"
 
 	"muster.sh/muster/benchmarks/contender"
 	"muster.sh/muster/benchmarks/report"
@@ -35,8 +37,15 @@ func newRun() *cobra.Command {
 		Use: "run", Short: "Run scenarios, and print the report", Args: cobra.NoArgs,
 		Long: `Each scheduler runs each scenario once per round, each time on a new cluster. The
 order of the schedulers rotates between rounds. Runs that already have a result in
-the output directory are skipped, so an interrupted command resumes where it stopped.`,
-		RunE: func(c *cobra.Command, _ []string) error { return o.run(c.Context(), c.OutOrStdout()) },
+the output directory are skipped, so an interrupted command resumes where it stopped.
+A failed run is repeated only if --timeout is longer than before.`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			ctx := c.Context()
+			if !o.verbose {
+				ctx = klog.NewContext(ctx, logr.Discard()) // client-go logs every request that a timeout cancels
+			}
+			return o.run(ctx, c.OutOrStdout())
+		},
 	}
 	f := c.Flags()
 	f.StringSliceVar(&o.scenarios, "scenario", nil, "scenario name or name prefix; repeat or separate by commas (default: all scenarios "+
@@ -54,8 +63,8 @@ the output directory are skipped, so an interrupted command resumes where it sto
 	return c
 }
 
-// runs returns the runs in execution order.
-func (o *runOptions) runs() ([]trial.Trial, error) {
+// runs returns the runs in execution order. It prints the scenarios that a scheduler in --scheduler cannot run.
+func (o *runOptions) runs(out io.Writer) ([]trial.Trial, error) {
 	scenarios, err := o.chosenScenarios()
 	if err != nil {
 		return nil, err
@@ -69,7 +78,10 @@ func (o *runOptions) runs() ([]trial.Trial, error) {
 		for _, s := range scenarios {
 			for i := range contenders {
 				c := contenders[(i+round)%len(contenders)]
-				if !c.Does(s) {
+				if why := c.Unsupported(s); why != "" {
+					if round == 0 && len(o.schedulers) > 0 {
+						fmt.Fprintf(out, "skipping %s for %s, which %s\n", s.Name, c.Name, why)
+					}
 					continue
 				}
 				runs = append(runs, trial.Trial{
@@ -78,18 +90,26 @@ func (o *runOptions) runs() ([]trial.Trial, error) {
 			}
 		}
 	}
+	if len(runs) == 0 {
+		return nil, errors.New("none of the schedulers can run these scenarios; change --scheduler or --scenario")
+	}
 	return runs, nil
 }
 
 func (o *runOptions) chosenSchedulers() ([]contender.Contender, error) {
-	if len(o.schedulers) == 0 {
-		return slices.DeleteFunc(contender.All(o.folders), func(c contender.Contender) bool { return c.Lacks != "" }), nil
+	names := o.schedulers
+	if len(names) == 0 {
+		for _, c := range contender.All(o.folders) {
+			if c.Lacks == "" {
+				names = append(names, c.Name)
+			}
+		}
 	}
 	var chosen []contender.Contender
-	for _, name := range o.schedulers {
+	for _, name := range names {
 		c, err := contender.Find(name, o.folders)
 		if err != nil {
-			return nil, fmt.Errorf("--scheduler: %w", err)
+			return nil, err
 		}
 		chosen = append(chosen, c)
 	}
@@ -101,26 +121,34 @@ func (o *runOptions) chosenScenarios() ([]scenario.Scenario, error) {
 	if len(o.scenarios) > 0 {
 		chosen = nil
 		for _, name := range o.scenarios {
-			before := len(chosen)
-			for _, s := range scenario.All() {
-				if strings.HasPrefix(s.Name, name) {
-					chosen = append(chosen, s)
-				}
-			}
-			if len(chosen) == before {
+			named := scenariosNamed(name)
+			if len(named) == 0 {
 				return nil, fmt.Errorf("--scenario: no scenario begins with %q; muster-bench list names them", name)
 			}
+			chosen = append(chosen, named...)
 		}
 	}
 	for i := range chosen {
 		if o.nodes > 0 {
 			chosen[i].Nodes = o.nodes
+			if least := chosen[i].MinNodes(); o.nodes < least {
+				return nil, fmt.Errorf("--nodes: %s needs at least %d nodes", chosen[i].Name, least)
+			}
 		}
 		if o.held > 0 && chosen[i].Mode == scenario.Stream && chosen[i].Held > 0 {
 			chosen[i] = chosen[i].Holding(o.held)
 		}
 	}
 	return chosen, nil
+}
+
+// scenariosNamed returns the scenario with the given name, or else all scenarios whose name begins with it.
+func scenariosNamed(name string) []scenario.Scenario {
+	all := scenario.All()
+	if i := slices.IndexFunc(all, func(s scenario.Scenario) bool { return s.Name == name }); i >= 0 {
+		return all[i : i+1]
+	}
+	return slices.DeleteFunc(all, func(s scenario.Scenario) bool { return !strings.HasPrefix(s.Name, name) })
 }
 
 func (o *runOptions) run(ctx context.Context, out io.Writer) error {
@@ -131,8 +159,10 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 		return errors.New("--nodes: must not be below 0")
 	case o.held < 0:
 		return errors.New("--held: must not be below 0")
+	case o.timeout <= 0:
+		return errors.New("--timeout: must be above 0")
 	}
-	runs, err := o.runs()
+	runs, err := o.runs(out)
 	if err != nil {
 		return err
 	}
@@ -144,10 +174,10 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 	}
 	began, done := time.Now(), 0
 	for i, t := range runs {
-		path := filepath.Join(o.out, fileOf(t))
+		path := filepath.Join(o.out, t.Name()+".json")
 		head := fmt.Sprintf("[%d/%d] %s %s, round %d", i+1, len(runs), t.Scenario.Name, t.Contender.Name, t.Round)
-		if _, err := trial.Read(path); err == nil {
-			fmt.Fprintf(out, "%s: already done\n", head)
+		if why := reasonToSkip(path, t.Timeout); why != "" {
+			fmt.Fprintf(out, "%s: %s\n", head, why)
 			continue
 		}
 		if o.verbose {
@@ -155,8 +185,11 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 		}
 		r, err := t.Run(ctx)
 		if ctx.Err() != nil {
-			fmt.Fprintf(out, "%s: interrupted; finished runs are in %s and will not be repeated\n", head, o.out)
-			break
+			interrupted := fmt.Errorf("%s: interrupted; to resume, run the same command again", head)
+			if i == 0 {
+				return interrupted
+			}
+			return errors.Join(writeReport(o.out, out), interrupted)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", head, err)
@@ -171,9 +204,14 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 	return writeReport(o.out, out)
 }
 
-// fileOf returns the name of a run's result file. It includes the number of nodes, so that runs of different sizes are
-// stored separately.
-func fileOf(t trial.Trial) string {
-	name := fmt.Sprintf("%s-%d-nodes-%s-%d.json", t.Scenario.Name, t.Scenario.Nodes, t.Contender.Name, t.Round)
-	return strings.ReplaceAll(name, "/", "-")
+// reasonToSkip returns why the stored result of a run makes it unnecessary to repeat the run, or "".
+func reasonToSkip(path string, timeout time.Duration) string {
+	r, err := trial.Read(path)
+	switch {
+	case err != nil, r.Failed != "" && r.Timeout < timeout:
+		return ""
+	case r.Failed != "":
+		return fmt.Sprintf("already failed with --timeout %s; to repeat it, raise --timeout or delete %s", r.Timeout, path)
+	}
+	return "already done, at " + r.At.Format(time.DateTime)
 }

@@ -24,7 +24,7 @@ func names(runs []trial.Trial) []string {
 
 func TestSchedulerOrderRotatesEachRound(t *testing.T) {
 	o := runOptions{scenarios: []string{"pre-created/100x20"}, schedulers: []string{"floor", "muster", "kube-scheduler-gang"}, rounds: 3}
-	runs, err := o.runs()
+	runs, err := o.runs(t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestSchedulerOrderRotatesEachRound(t *testing.T) {
 
 func TestUnsupportedScenariosAreSkipped(t *testing.T) {
 	o := runOptions{scenarios: []string{"pre-created/100x20", "pre-created/plain", "spark-burst", "loop"}, schedulers: []string{"kube-scheduler", "coscheduling"}, rounds: 1}
-	runs, err := o.runs()
+	runs, err := o.runs(t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestUnsupportedScenariosAreSkipped(t *testing.T) {
 
 func TestHeldFlagCreatesSeparateScenario(t *testing.T) {
 	o := runOptions{scenarios: []string{"held/"}, schedulers: []string{"muster"}, rounds: 1, held: 50}
-	runs, err := o.runs()
+	runs, err := o.runs(t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,6 +75,12 @@ func TestInvalidFlagsFailBeforeRunning(t *testing.T) {
 		{[]string{"--scheduler", "no-such"}, `unknown scheduler "no-such"`},
 		{[]string{"--rounds", "0"}, "--rounds: must be at least 1"},
 		{[]string{"--nodes", "-1"}, "--nodes: must not be below 0"},
+		{[]string{"--timeout", "0"}, "--timeout: must be above 0"},
+		{[]string{"--scenario", "pre-created/100x20", "--nodes", "124"}, "needs at least 125 nodes"},
+		{[]string{"--scenario", "trace/2869ce", "--nodes", "3"}, "needs at least 4 nodes"},
+		{[]string{"--scenario", "loop", "--scheduler", "floor"}, "none of the schedulers can run"},
+		{[]string{"--scheduler", "floor,volcano", "--volcano-dir", t.TempDir()}, "--volcano-dir must be a checkout"},
+		{[]string{"--kai-dir", t.TempDir()}, "--kai-dir must be a checkout"},
 		{[]string{"--held", "-1"}, "--held: must not be below 0"},
 	} {
 		out := filepath.Join(t.TempDir(), "results")
@@ -95,8 +101,8 @@ func TestInvalidFlagsFailBeforeRunning(t *testing.T) {
 // An interrupted command resumes. In this test, all runs are already finished.
 func TestFinishedRunsAreNotRepeated(t *testing.T) {
 	out := t.TempDir()
-	o := runOptions{scenarios: []string{"concurrent/100x20"}, schedulers: []string{"floor", "muster"}, rounds: 2, out: out}
-	runs, err := o.runs()
+	o := runOptions{scenarios: []string{"concurrent/100x20"}, schedulers: []string{"floor", "muster"}, rounds: 2, out: out, timeout: time.Minute}
+	runs, err := o.runs(t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +111,7 @@ func TestFinishedRunsAreNotRepeated(t *testing.T) {
 			Scenario: r.Scenario, Contender: r.Contender.Name, Round: r.Round, At: time.Now(),
 			Bound: 2, Span: float64(i + 1), Binds: []float64{.5, float64(i + 1)},
 		}
-		if err := result.Write(filepath.Join(out, fileOf(r))); err != nil {
+		if err := result.Write(filepath.Join(out, r.Name()+".json")); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -119,6 +125,28 @@ func TestFinishedRunsAreNotRepeated(t *testing.T) {
 	for _, file := range []string{"report.html", "report.json"} {
 		if _, err := os.Stat(filepath.Join(out, file)); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+func TestFailedRunIsRepeatedWithLongerTimeout(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "result.json")
+	failed := trial.Result{Failed: "too slow", Timeout: time.Minute}
+	if err := failed.Write(path); err != nil {
+		t.Fatal(err)
+	}
+	if why := reasonToSkip(path, time.Minute); !strings.Contains(why, "raise --timeout or delete "+path) {
+		t.Errorf("with the same timeout: %q", why)
+	}
+	if why := reasonToSkip(path, 2*time.Minute); why != "" {
+		t.Errorf("with a longer timeout, the run is skipped: %s", why)
+	}
+}
+
+func TestFullNameSelectsOneScenario(t *testing.T) {
+	for name, want := range map[string]int{"loop/1000x20": 1, "loop/": 2} {
+		if got := scenariosNamed(name); len(got) != want {
+			t.Errorf("%s selects %v, want %d scenarios", name, got, want)
 		}
 	}
 }

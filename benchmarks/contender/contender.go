@@ -73,29 +73,39 @@ type Contender struct {
 	// Blind is true if the scheduler ignores gangs by design, so that a partly started gang is not counted as a
 	// scheduler error.
 	Blind bool
+	// invalid is the error for a directory that lacks the scheduler's binaries.
+	invalid error
+}
+
+// Unsupported returns why the scheduler cannot run a scenario, or "" if it can.
+func (c Contender) Unsupported(s scenario.Scenario) string {
+	switch {
+	case s.Mode == scenario.Burst && !c.Spark:
+		return "needs pods that name their gang"
+	case s.Mode == scenario.Burst:
+		return ""
+	case s.Mode == scenario.Loop && !c.Loop:
+		return "cannot run without a cluster"
+	case s.Plain && c.GangsOnly:
+		return "schedules only gangs"
+	case !s.Plain && c.PlainOnly:
+		return "schedules only plain pods"
+	case s.Mode == scenario.Restart && c.Declare == nil:
+		// A pod that is created with spec.nodeName belongs to a gang only if an object such as a PodGroup defines the
+		// gang.
+		return "has no object that defines a gang"
+	case (s.Mode == scenario.Contention || s.Mode == scenario.Trace) && c.Blind:
+		return "needs capacity for all pods"
+	case s.Mode == scenario.Contention && len(s.Tenants()) > 0 && c.Tenants == nil:
+		return "has no queues of tenants"
+	case s.Declared && !c.Runtimes:
+		return "ignores declared runtimes"
+	}
+	return ""
 }
 
 // Does reports whether the scheduler can run a scenario.
-func (c Contender) Does(s scenario.Scenario) bool {
-	switch s.Mode {
-	case scenario.Burst:
-		return c.Spark
-	case scenario.Loop:
-		return c.Loop
-	case scenario.Restart:
-		// A pod that is created with spec.nodeName belongs to a gang only if an object such as a PodGroup defines the
-		// gang.
-		return c.Declare != nil
-	case scenario.Contention:
-		return !c.PlainOnly && !c.Blind && (c.Tenants != nil || len(s.Tenants()) == 0)
-	case scenario.Trace:
-		return !c.PlainOnly && !c.Blind && (c.Runtimes || !s.Declared)
-	}
-	if s.Plain {
-		return !c.GangsOnly
-	}
-	return !c.PlainOnly
-}
+func (c Contender) Does(s scenario.Scenario) bool { return c.Unsupported(s) == "" }
 
 // writeManifest writes a manifest to dir and adds it to the cluster spec.
 func writeManifest(spec *localcluster.Spec, dir, name string, content []byte) error {
@@ -144,5 +154,5 @@ func Find(name string, f Folders) (Contender, error) {
 	if lacks := all[i].Lacks; lacks != "" {
 		return Contender{}, fmt.Errorf("%s needs %s, the directory in which it was built", name, lacks)
 	}
-	return all[i], nil
+	return all[i], all[i].invalid
 }

@@ -73,8 +73,8 @@ func TestAMemberNamesItsGang(t *testing.T) {
 }
 
 func TestAContenderIsFoundByItsName(t *testing.T) {
-	for _, c := range All(folders) {
-		if found, err := Find(c.Name, folders); err != nil || found.Name != c.Name {
+	for _, c := range All(Folders{}) {
+		if found, err := Find(c.Name, Folders{}); c.Lacks == "" && (err != nil || found.Name != c.Name) {
 			t.Errorf("%s: found %s, %v", c.Name, found.Name, err)
 		}
 	}
@@ -84,6 +84,9 @@ func TestAContenderIsFoundByItsName(t *testing.T) {
 	for _, name := range []string{"volcano", "yunikorn", "kai"} {
 		if _, err := Find(name, Folders{}); err == nil || !strings.Contains(err.Error(), "--"+name+"-dir") {
 			t.Errorf("%s without binaries: %v", name, err)
+		}
+		if _, err := Find(name, folders); err == nil || !strings.Contains(err.Error(), "--"+name+"-dir must be") {
+			t.Errorf("%s with a wrong directory: %v", name, err)
 		}
 	}
 }

@@ -28,17 +28,15 @@ var kaiGroups = schema.GroupVersionResource{Group: "scheduling.run.ai", Version:
 // multiplies the load on the API server.
 func kaiAt(source string) Contender {
 	const name, scheduler, binder = "kai", "kai-scheduler", "kai-binder"
+	files := []string{
+		filepath.Join(source, "bin", "scheduler"), filepath.Join(source, "bin", "binder"),
+		filepath.Join(source, "deployments", "kai-scheduler", "crds"),
+	}
 	c := Contender{
 		Name: name, About: "KAI Scheduler and its binder from --kai-dir, without consolidation; gangs only",
 		Components: []string{scheduler, binder}, Users: []string{name}, SchedulerName: scheduler, GangsOnly: true,
+		invalid: mustExist("--kai-dir", "a checkout of KAI Scheduler with the binaries bin/scheduler and bin/binder", files...),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, _ scenario.Scenario, dir string) error {
-			files := []string{
-				filepath.Join(source, "bin", "scheduler"), filepath.Join(source, "bin", "binder"),
-				filepath.Join(source, "deployments", "kai-scheduler", "crds"),
-			}
-			if err := mustExist("--kai-dir", "a checkout of KAI Scheduler with the binaries bin/scheduler and bin/binder", files...); err != nil {
-				return err
-			}
 			cluster.Manifests = append(cluster.Manifests, files[2])
 			cluster.Programs = append(cluster.Programs,
 				localcluster.ProgramSpec{

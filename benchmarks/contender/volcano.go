@@ -25,19 +25,17 @@ var (
 // available from the Go proxy.
 func volcanoAt(source string) Contender {
 	const scheduler, controllers, user = "volcano-scheduler", "volcano-controllers", "volcano"
+	binaries := filepath.Join(source, "_output", "bin")
+	definitions := filepath.Join(source, "config", "crd")
+	files := []string{
+		filepath.Join(binaries, "vc-scheduler"), filepath.Join(binaries, "vc-controller-manager"),
+		filepath.Join(definitions, "volcano", "bases"), filepath.Join(definitions, "jobflow", "bases"),
+	}
 	c := Contender{
 		Name: "volcano", About: "Volcano from the binaries in --volcano-dir",
 		Components: []string{scheduler, controllers}, Users: []string{user}, SchedulerName: "volcano",
+		invalid: mustExist("--volcano-dir", "a checkout of Volcano after make vc-scheduler vc-controller-manager", files...),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
-			binaries := filepath.Join(source, "_output", "bin")
-			definitions := filepath.Join(source, "config", "crd")
-			files := []string{
-				filepath.Join(binaries, "vc-scheduler"), filepath.Join(binaries, "vc-controller-manager"),
-				filepath.Join(definitions, "volcano", "bases"), filepath.Join(definitions, "jobflow", "bases"),
-			}
-			if err := mustExist("--volcano-dir", "a checkout of Volcano after make vc-scheduler vc-controller-manager", files...); err != nil {
-				return err
-			}
 			cluster.Manifests = append(cluster.Manifests, files[2], files[3])
 			cluster.Programs = append(cluster.Programs,
 				localcluster.ProgramSpec{

@@ -24,15 +24,13 @@ const yunikornBinPacking = "      nodesortpolicy: {type: binpacking, resourcewei
 // from the Go proxy.
 func yunikornAt(source string) Contender {
 	const name = "yunikorn"
+	binary := filepath.Join(source, "build", "bin", "yunikorn-scheduler")
 	c := Contender{
 		Name:       name,
 		About:      "YuniKorn from --yunikorn-dir, with gang scheduling style Hard; its web UI listens on port 9080 of all addresses",
 		Components: []string{name}, Users: []string{name}, SchedulerName: "yunikorn",
+		invalid: mustExist("--yunikorn-dir", "a checkout of yunikorn-k8shim after make scheduler", binary),
 		Setup: func(_ context.Context, cluster *localcluster.Spec, s scenario.Scenario, dir string) error {
-			binary := filepath.Join(source, "build", "bin", "yunikorn-scheduler")
-			if err := mustExist("--yunikorn-dir", "a checkout of yunikorn-k8shim after make scheduler", binary); err != nil {
-				return err
-			}
 			cluster.Programs = append(cluster.Programs, localcluster.ProgramSpec{
 				Name: name, User: name, Binary: binary, Env: []string{"KUBECONFIG=$KUBECONFIG", "NAMESPACE=yunikorn"},
 			})

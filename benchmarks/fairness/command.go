@@ -2,6 +2,7 @@ package fairness
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -26,10 +27,12 @@ the table shows its mean share of all GPUs and its fair share, which follows fro
 weights of the queues that had demand at that time.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if d.Declared < 0 || d.Declared > 1 || d.Overrun < 0 || d.Overrun > 1 || d.Depth < 0 {
-				return fmt.Errorf("--declared=%g and --overrun=%g must be from 0 to 1, --depth=%d must not be negative", d.Declared, d.Overrun, d.Depth)
-			}
-			if d.Nodes < 1 || d.Queues < 1 || seeds < 1 || d.Lasts <= 0 {
+			switch {
+			case !isFraction(d.Declared) || !isFraction(d.Overrun):
+				return errors.New("--declared and --overrun: must be from 0 to 1")
+			case d.Depth < 0:
+				return errors.New("--depth: must not be below 0")
+			case d.Nodes < 1 || d.Queues < 1 || seeds < 1 || d.Lasts <= 0:
 				return fmt.Errorf("--nodes=%d, --queues=%d, --seeds=%d and --lasts=%s: all must be above 0", d.Nodes, d.Queues, seeds, d.Lasts)
 			}
 			outcomes, err := simulateAll(c.Context(), d, seeds)
@@ -102,3 +105,6 @@ bookings moved %d times because a gang ran longer than expected, %d times for ga
 `, sum.Gangs, 100*sum.Busy, 100*sum.Lost, sum.Wait.Round(time.Second), sum.Largest.Round(time.Second), sum.Overran, sum.Before, sum.Moved)
 	return err
 }
+
+// isFraction reports whether x is from 0 to 1. It is false for NaN.
+func isFraction(x float64) bool { return x >= 0 && x <= 1 }

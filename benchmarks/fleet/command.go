@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -9,7 +10,7 @@ import (
 	"muster.sh/muster/benchmarks/simulation"
 )
 
-const maxNodes = 20_000
+const maxNodes, maxSpeed = 20_000, 100_000
 
 // NewCommand returns the fleet command.
 func NewCommand() *cobra.Command {
@@ -22,24 +23,29 @@ day, Spark at night, and training jobs all the time. With 5,000 nodes of 46 CPUs
 it has up to 67,000 pods, one node fails every minute, and 1,500 Spark applications of 25
 pods arrive together in the evening. With fewer nodes, the workload scales down and the
 simulation is much faster. The scheduler's state machine runs on a simulated clock.
---speed accelerates everything except the scheduler's own timers, such as timeouts.`,
+--speed accelerates everything except the scheduler's own timers, such as timeouts. The
+printed times are those of the day before acceleration.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if d.Nodes < 1 || d.Nodes > maxNodes || d.Speed < 1 {
-				return fmt.Errorf("--nodes=%d must be from 1 to %d, and --speed=%g 1 or more", d.Nodes, maxNodes, d.Speed)
+			switch {
+			case d.Nodes < 1 || d.Nodes > maxNodes:
+				return fmt.Errorf("--nodes: must be from 1 to %d", maxNodes)
+			case math.IsNaN(d.Speed) || d.Speed < 1 || d.Speed > maxSpeed:
+				return fmt.Errorf("--speed: must be from 1 to %d", maxSpeed)
 			}
 			began := time.Now()
 			o := Simulate(d, simulation.Options())
 			burst := fmt.Sprintf("the last pod got its node after %s", o.Burst.Round(time.Second))
 			if o.Waiting > 0 {
-				burst = fmt.Sprintf("%d applications never started", o.Waiting)
+				burst = fmt.Sprintf("applications that never started: %d", o.Waiting)
 			}
-			_, err := fmt.Fprintf(c.OutOrStdout(), `%d pods at most on %d nodes, of which %d were lost, in %s
+			_, err := fmt.Fprintf(c.OutOrStdout(), `nodes: %d; node failures: %d; most pods at a time: %d
 evening burst: %s
 %.1f %% of all CPU time was used, %.2f %% by pods that were evicted or lost; %d jobs restarted
 no running application lacked a pod for longer than %s
-`, o.MostPods, d.Nodes, o.LostNodes, time.Since(began).Round(time.Second), burst,
-				100*o.Used, 100*o.Lost, o.Evicted, o.Lacked.Round(time.Second))
+the simulation took %s
+`, d.Nodes, o.LostNodes, o.MostPods, burst,
+				100*o.Used, 100*o.Lost, o.Evicted, o.Lacked.Round(time.Second), time.Since(began).Round(100*time.Millisecond))
 			return err
 		},
 	}

@@ -60,7 +60,7 @@ func unable(s scenario.Scenario, list []series) [][]string {
 		tookPart := slices.ContainsFunc(list, func(other series) bool { return other.contender == c.Name })
 		if tookPart && !c.Does(s) {
 			head := series{scenario: s, contender: c.Name}.head()
-			rows = append(rows, append(head, "has no queues of tenants", "", "", "", "", "", "", "", "", "", ""))
+			rows = append(rows, append(head, c.Unsupported(s), "", "", "", "", "", "", "", "", "", ""))
 		}
 	}
 	return rows

@@ -58,15 +58,30 @@ type Scenario struct {
 // Pods returns the total number of pods to bind.
 func (s Scenario) Pods() int { return s.Gangs * s.Size }
 
+// MinNodes returns the number of nodes that the scenario needs for the pods that must run at the same time.
+func (s Scenario) MinNodes() int {
+	pods := s.Pods() + s.Running
+	if s.Mode == Burst {
+		pods = s.Size
+	}
+	nodes := (pods + nodeCPUs - 1) / nodeCPUs
+	if s.Mode == Contention || s.Mode == Trace {
+		for _, a := range s.Arrivals() {
+			nodes = max(nodes, (a.Size+nodeCPUs-1)/nodeCPUs, (a.Size*a.GPUs+NodeGPUs-1)/NodeGPUs)
+		}
+	}
+	return nodes
+}
+
 // What returns a description of the scenario.
 func (s Scenario) What() string {
 	switch {
 	case s.Mode == Burst:
 		return fmt.Sprintf("%d Spark-like applications, each with a driver and %d executors", s.Gangs, s.Size-1)
 	case s.Mode == Loop:
-		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d blocked pods,", s.Gangs, s.Size, s.Held)
+		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d held pods,", s.Gangs, s.Size, s.Held)
 	case s.Mode == Stream:
-		return fmt.Sprintf("gangs of %d pods submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "blocked gang"))
+		return fmt.Sprintf("gangs of %d pods submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "held gang"))
 	case s.Mode == Restart:
 		return fmt.Sprintf("scheduler restart with %d running pods and %s of %d pods,",
 			s.Running, count(s.Gangs, "pending gang"), s.Size)
@@ -77,7 +92,7 @@ func (s Scenario) What() string {
 	case s.Plain:
 		return fmt.Sprintf("%d plain pods", s.Gangs)
 	default:
-		return fmt.Sprintf("%s of %d pods", count(s.Gangs, "gang"), s.Size)
+		return fmt.Sprintf("%s of %s", count(s.Gangs, "gang"), count(s.Size, "pod"))
 	}
 }
 

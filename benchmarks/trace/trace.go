@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"golang.org/x/text/encoding/unicode"
@@ -36,7 +37,7 @@ func Clusters() []string { return []string{"e13805", "2869ce"} }
 func Of(cluster string) ([]Job, error) {
 	file, err := philly.Open("philly/" + cluster + ".csv")
 	if err != nil {
-		return nil, fmt.Errorf("unknown cluster %q: use one of %v", cluster, Clusters())
+		return nil, fmt.Errorf("unknown trace %q: use one of %v", cluster, Clusters())
 	}
 	defer file.Close()
 	return Read(file)
@@ -51,11 +52,12 @@ var columns = []string{"arrival_s", "gpus", "duration_s", "model"}
 func Read(from io.Reader) ([]Job, error) {
 	r := csv.NewReader(transform.NewReader(from, unicode.BOMOverride(transform.Nop)))
 	head, err := r.Read()
-	if err != nil {
-		return nil, fmt.Errorf("read the names of the columns: %w", err)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil, err // the error includes the line number
 	}
-	if !slices.Equal(head, columns) {
-		return nil, fmt.Errorf("the columns are %q; they must be %q", head, columns)
+	if !slices.EqualFunc(head, columns, func(a, b string) bool { return strings.EqualFold(strings.TrimSpace(a), b) }) {
+		return nil, fmt.Errorf("the first line is %q; it must be %q, with commas between the columns",
+			strings.Join(head, ","), strings.Join(columns, ","))
 	}
 	var jobs []Job
 	for {
@@ -65,6 +67,9 @@ func Read(from io.Reader) ([]Job, error) {
 		}
 		if err != nil {
 			return nil, err // the error includes the line number
+		}
+		if strings.TrimSpace(strings.Join(row, "")) == "" { // spreadsheets save empty rows
+			continue
 		}
 		job, err := read(row)
 		if n := len(jobs); err == nil && n > 0 && job.At < jobs[n-1].At {
@@ -82,7 +87,7 @@ func Read(from io.Reader) ([]Job, error) {
 func read(row []string) (Job, error) {
 	var numbers [3]int64
 	for i, least := range []int64{0, 1, 1} {
-		n, err := strconv.ParseInt(row[i], 10, 32)
+		n, err := strconv.ParseInt(strings.TrimSpace(row[i]), 10, 32)
 		if err != nil || n < least {
 			return Job{}, fmt.Errorf("%s is %q; it must be an integer of at least %d", columns[i], row[i], least)
 		}

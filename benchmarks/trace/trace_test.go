@@ -10,7 +10,7 @@ import (
 const head = "arrival_s,gpus,duration_s,model\n"
 
 func TestJobsAreReadInTheirOrder(t *testing.T) {
-	got, err := Read(strings.NewReader(head + "0,8,225343,Transformer\n30,1,2,ResNet-18\r\n30,32,1,\"A, B\"\n"))
+	got, err := Read(strings.NewReader(head + "0,8,225343,Transformer\n30, 1, 2,ResNet-18\r\n30,32,1,\"A, B\"\n,,,\n"))
 	want := []Job{{At: 0, GPUs: 8, Runs: 225343 * time.Second, Model: "Transformer"}, {At: 30 * time.Second, GPUs: 1, Runs: 2 * time.Second, Model: "ResNet-18"}, {At: 30 * time.Second, GPUs: 32, Runs: time.Second, Model: "A, B"}}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("read %v, %v", got, err)
@@ -19,8 +19,9 @@ func TestJobsAreReadInTheirOrder(t *testing.T) {
 
 func TestParseErrorsNameTheLine(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
-		"empty":             {"", "read the names of the columns"},
-		"other columns":     {"gpus,arrival_s,duration_s,model\n", `the columns are ["gpus" "arrival_s"`},
+		"empty":             {"", `the first line is ""; it must be "arrival_s,`},
+		"other columns":     {"gpus,arrival_s,duration_s,model\n", `the first line is "gpus,arrival_s,`},
+		"semicolons":        {"arrival_s;gpus;duration_s;model\n", "with commas between the columns"},
 		"no number":         {head + "0,1,1,m\n1,two,1,m\n", `line 3: gpus is "two"; it must be an integer of at least 1`},
 		"no GPU":            {head + "0,0,1,m\n", "line 2: gpus"},
 		"no time":           {head + "0,1,0,m\n", "line 2: duration_s"},

@@ -20,7 +20,7 @@ func (t Trial) loop(ctx context.Context, r Result) (Result, error) {
 	if err := os.MkdirAll(t.Logs, 0o755); err != nil {
 		return r, fmt.Errorf("create the log directory: %w", err)
 	}
-	profile := filepath.Join(t.Logs, t.name()+".pprof")
+	profile := filepath.Join(t.Logs, t.Name()+".pprof")
 	f, err := t.measureLoop(ctx, loop.Order{Scenario: t.Scenario, Timeout: t.Timeout, Profile: profile})
 	if err != nil {
 		return r, err
@@ -40,7 +40,7 @@ func (t Trial) measureLoop(ctx context.Context, o loop.Order) (loop.Figures, err
 	if err != nil {
 		return f, fmt.Errorf("encode the measurement order: %w", err)
 	}
-	path := filepath.Join(t.Logs, t.name()+".log")
+	path := filepath.Join(t.Logs, t.Name()+".log")
 	log, err := os.Create(path)
 	if err != nil {
 		return f, fmt.Errorf("create the log of the loop: %w", err)

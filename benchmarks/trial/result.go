@@ -19,6 +19,8 @@ type Result struct {
 	Contender string            `json:"contender"`
 	Round     int               `json:"round"`
 	At        time.Time         `json:"at"`
+	// Timeout is the time limit of the run.
+	Timeout time.Duration `json:"timeout,omitempty"`
 
 	// Failed is the reason why the run failed, or empty on success.
 	Failed string `json:"failed,omitempty"`

@@ -34,7 +34,9 @@ type Trial struct {
 // Run runs the trial. A scheduler's failure is recorded in the result. An error means that the trial could not run, for
 // example because the cluster did not start.
 func (t Trial) Run(ctx context.Context) (Result, error) {
-	r := Result{Scenario: t.Scenario, Contender: t.Contender.Name, Round: t.Round, At: time.Now(), Costs: map[string]meter.Cost{}}
+	r := Result{
+		Scenario: t.Scenario, Contender: t.Contender.Name, Round: t.Round, At: time.Now(), Timeout: t.Timeout, Costs: map[string]meter.Cost{},
+	}
 	if t.Scenario.Mode == scenario.Loop {
 		return t.loop(ctx, r)
 	}
@@ -55,7 +57,7 @@ func (t Trial) Run(ctx context.Context) (Result, error) {
 	if err == nil {
 		err = m.judge()
 	}
-	if err != nil || r.Failed != "" {
+	if ctx.Err() == nil && (err != nil || r.Failed != "") {
 		err = errors.Join(err, m.keepLogs())
 	}
 	return r, errors.Join(err, cluster.Close())
@@ -76,14 +78,15 @@ func (t Trial) up(ctx context.Context, dir string) (*localcluster.Cluster, error
 	return localcluster.Up(ctx, spec)
 }
 
-// name returns the base name for the run's log files.
-func (t Trial) name() string {
-	return fmt.Sprintf("%s-%s-%d", strings.ReplaceAll(t.Scenario.Name, "/", "-"), t.Contender.Name, t.Round)
+// Name returns the base name of the run's result and logs. It includes the number of nodes, so that runs of different
+// sizes are stored separately.
+func (t Trial) Name() string {
+	return fmt.Sprintf("%s-%d-nodes-%s-%d", strings.ReplaceAll(t.Scenario.Name, "/", "-"), t.Scenario.Nodes, t.Contender.Name, t.Round)
 }
 
 // keepLogs copies the logs of the cluster.
 func (m *measured) keepLogs() error {
-	dir := filepath.Join(m.Logs, m.name())
+	dir := filepath.Join(m.Logs, m.Name())
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("keep the logs: %w", err)
 	}

@@ -2,9 +2,11 @@ package waits
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -24,6 +26,8 @@ const (
 	load = .97
 	// minNodes is the size of the smallest cluster.
 	minNodes = 4
+	// maxSpeed shortens a week to six seconds.
+	maxSpeed = 100_000
 )
 
 // NewCommand returns the command that replays traces.
@@ -32,16 +36,21 @@ func NewCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "waits",
 		Short: "Replay job traces of real clusters in memory and report wait times",
-		Long: `Six weeks of training jobs are overlaid and submitted to a cluster whose GPU time roughly
-equals their demand. The scheduler's state machine runs on a simulated clock, so a replay
-takes about a second. The table shows the mean, median and 99th percentile of the wait, and
-the mean wait of gangs that need several nodes. Each value is averaged over all six-week
-windows, which start two weeks apart.`,
+		Long: `Six weeks of training jobs are overlaid into one week, and submitted to a simulated cluster
+whose GPU time roughly equals their demand. Runtimes are limited to half a week. The table
+shows the mean, median and 99th percentile of the wait, and the mean wait of gangs that need
+several nodes. Each value is averaged over all six-week windows, which start two weeks apart.
+
+The printed waits are accelerated like the jobs. For waits in the trace's own time, use --speed 1.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if speed < 1 || options.Backfill < 0 || options.ForecastGrace < 0 {
-				return fmt.Errorf("--speed=%g must be 1 or more, --depth=%d and --grace=%s must not be negative",
-					speed, options.Backfill, options.ForecastGrace)
+			switch {
+			case math.IsNaN(speed) || speed < 1 || speed > maxSpeed:
+				return fmt.Errorf("--speed: must be from 1 to %d", maxSpeed)
+			case options.Backfill < 0:
+				return errors.New("--depth: must not be below 0")
+			case options.ForecastGrace < 0:
+				return errors.New("--grace: must not be below 0")
 			}
 			var workloads []workload
 			for _, name := range traces {
@@ -51,7 +60,7 @@ windows, which start two weeks apart.`,
 				}
 				workloads = append(workloads, w)
 			}
-			return write(c.Context(), c.OutOrStdout(), workloads, speed, options)
+			return write(c.Context(), c.OutOrStdout(), c.ErrOrStderr(), workloads, speed, options)
 		},
 	}
 	c.Flags().StringSliceVar(&traces, "trace", traces, "embedded traces, generated workloads (large-short, independent, large-long), "+
@@ -64,37 +73,62 @@ windows, which start two weeks apart.`,
 	return c
 }
 
-func write(ctx context.Context, out io.Writer, workloads []workload, speed float64, options core.Options) error {
+func write(ctx context.Context, out, progress io.Writer, workloads []workload, speed float64, options core.Options) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "cluster\tjobs declare\tmean\tmedian\tp99\tlarge gangs\t")
-	for _, cluster := range workloads {
-		replayed := windows(cluster.jobs, speed)
+	fmt.Fprintln(w, "trace\tjobs declare\tmean\tmedian\tp99\tlarge gangs\twindows\tnodes\t")
+	for _, workload := range workloads {
+		fmt.Fprintf(progress, "replaying %s\n", workload.name)
+		replayed := windows(workload.jobs, speed)
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
-			fmt.Fprintf(w, "%s\t%s\t", cluster.name, hint)
-			for _, d := range means(ctx, replayed, speed, hint, options) {
-				fmt.Fprintf(w, "%s\t", d.Round(100*time.Millisecond))
+			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
+			for _, column := range measure(ctx, replayed, speed, hint, options) {
+				if len(column) == 0 {
+					fmt.Fprint(w, "–\t")
+				} else {
+					fmt.Fprintf(w, "%s\t", mean(column).Round(100*time.Millisecond))
+				}
 			}
-			fmt.Fprintln(w)
+			fmt.Fprintf(w, "%d\t%s\t\n", len(replayed), clusterSizes(replayed, speed))
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 		}
 	}
+	if speed != 1 {
+		fmt.Fprintf(w, "Jobs and waits are accelerated by a factor of %g. For waits in the trace's own time, use --speed 1.\n", speed)
+	}
 	return w.Flush()
 }
 
-// means returns the means over all windows, in the order of the table's columns.
-func means(ctx context.Context, replayed [][]trace.Job, speed float64, hint Hint, options core.Options) (result [4]time.Duration) {
+// measure returns the value of each window, in the order of the table's columns. A window without large gangs has no
+// value in the last column.
+func measure(ctx context.Context, replayed [][]trace.Job, speed float64, hint Hint, options core.Options) (columns [4][]time.Duration) {
 	for _, jobs := range replayed {
 		if ctx.Err() != nil {
 			break
 		}
 		waits := Replay(jobs, nodes(jobs, speed), hint, options)
-		for i, d := range []time.Duration{mean(waits.All), quantile(waits.All, .5), quantile(waits.All, .99), mean(waits.Large)} {
-			result[i] += d / time.Duration(len(replayed))
+		values := []time.Duration{mean(waits.All), quantile(waits.All, .5), quantile(waits.All, .99)}
+		if len(waits.Large) > 0 {
+			values = append(values, mean(waits.Large))
+		}
+		for i, d := range values {
+			columns[i] = append(columns[i], d)
 		}
 	}
-	return result
+	return columns
+}
+
+// clusterSizes returns the range of the numbers of nodes on which the windows are replayed.
+func clusterSizes(replayed [][]trace.Job, speed float64) string {
+	var sizes []int
+	for _, jobs := range replayed {
+		sizes = append(sizes, nodes(jobs, speed))
+	}
+	if least, most := slices.Min(sizes), slices.Max(sizes); least < most {
+		return fmt.Sprintf("%d–%d", least, most)
+	}
+	return fmt.Sprint(sizes[0])
 }
 
 // windows returns the jobs of each six-week window of the trace, with the six weeks overlaid.

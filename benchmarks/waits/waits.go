@@ -72,5 +72,5 @@ func quantile(waits []time.Duration, part float64) time.Duration {
 	if len(waits) == 0 {
 		return 0
 	}
-	return slices.Sorted(slices.Values(waits))[int(part*float64(len(waits)-1))]
+	return slices.Sorted(slices.Values(waits))[min(int(part*float64(len(waits))), len(waits)-1)]
 }

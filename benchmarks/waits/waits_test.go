@@ -44,7 +44,8 @@ func TestTraceFiles(t *testing.T) {
 	const header = "arrival_s,gpus,duration_s,model\r\n"
 	for name, c := range map[string]struct{ text, want string }{
 		// The second job needs the whole cluster, and waits for the first.
-		"short, wide and saved on Windows": {"\ufeff" + header + "1700000000,64,1200,a\r\n1700000000,64,1200,a\r\n", "nothing 10s"},
+		"short, wide and saved on Windows": {"\ufeff" + header + "1700000000,64,1200,a\r\n1700000000,64,1200,a\r\n", "nothing 10s 20s 20s 10s 1 8"},
+		"no large gang":                    {header + "0,1,60,a", "runtime 0s 0s 0s – 1 4 Jobs and waits are accelerated by a factor of 60."},
 		"empty":                            {header, "has no jobs"},
 		"too wide":                         {header + "0,1000000,1,a", "line 2: gpus"},
 	} {
