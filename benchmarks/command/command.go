@@ -3,6 +3,7 @@ package command
 
 import (
 	"fmt"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -54,7 +55,7 @@ func newList() *cobra.Command {
 			w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
 			fmt.Fprintln(w, "SCENARIO\tDESCRIPTION")
 			for _, s := range scenario.All() {
-				fmt.Fprintf(w, "%s\t%s on %d nodes\n", s.Name, s.What(), s.Nodes)
+				fmt.Fprintf(w, "%s\t%s (%d nodes)\n", s.Name, strings.TrimSuffix(s.What(), ","), s.Nodes)
 			}
 			fmt.Fprintln(w, "\nSCHEDULER\tDESCRIPTION")
 			for _, s := range contender.All(contender.Folders{}) {

@@ -180,6 +180,7 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 			fmt.Fprintf(out, "%s: %s\n", head, why)
 			continue
 		}
+		fmt.Fprintf(out, "%s: running\n", head)
 		if o.verbose {
 			t.Progress = out
 		}
@@ -200,6 +201,9 @@ func (o *runOptions) run(ctx context.Context, out io.Writer) error {
 		done++
 		left := time.Since(began) / time.Duration(done) * time.Duration(len(runs)-i-1)
 		fmt.Fprintf(out, "%s: %s; about %s left\n", head, report.Line(r), left.Round(time.Second))
+		if r.Failed != "" {
+			fmt.Fprintf(out, "%s: the logs are in %s*\n", head, t.LogDir())
+		}
 	}
 	return writeReport(o.out, out)
 }

@@ -42,7 +42,7 @@ printed times are those of the day before acceleration.`,
 			_, err := fmt.Fprintf(c.OutOrStdout(), `nodes: %d; node failures: %d; most pods at a time: %d
 evening burst: %s
 %.1f %% of all CPU time was used, %.2f %% by pods that were evicted or lost; %d jobs restarted
-no running application lacked a pod for longer than %s
+longest time for which a running application lacked a pod: %s
 the simulation took %s
 `, d.Nodes, o.LostNodes, o.MostPods, burst,
 				100*o.Used, 100*o.Lost, o.Evicted, o.Lacked.Round(time.Second), time.Since(began).Round(100*time.Millisecond))

@@ -3,6 +3,7 @@ package trial
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -44,6 +45,9 @@ func (m *measured) run(ctx context.Context) error {
 			return ctx.Err()
 		}
 		m.result.Failed = err.Error()
+		if limited.Err() != nil {
+			m.result.Failed = fmt.Sprintf("the run exceeded --timeout %s: %v", m.Timeout, err)
+		}
 	}
 	return m.count(before)
 }

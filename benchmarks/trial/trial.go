@@ -40,6 +40,9 @@ func (t Trial) Run(ctx context.Context) (Result, error) {
 	if t.Scenario.Mode == scenario.Loop {
 		return t.loop(ctx, r)
 	}
+	if err := os.RemoveAll(t.LogDir()); err != nil {
+		return r, fmt.Errorf("remove the logs of an earlier attempt: %w", err)
+	}
 	dir, err := os.MkdirTemp("", "muster-bench-")
 	if err != nil {
 		return r, err
@@ -84,9 +87,12 @@ func (t Trial) Name() string {
 	return fmt.Sprintf("%s-%d-nodes-%s-%d", strings.ReplaceAll(t.Scenario.Name, "/", "-"), t.Scenario.Nodes, t.Contender.Name, t.Round)
 }
 
+// LogDir returns the directory that holds the cluster's logs if the run fails.
+func (t Trial) LogDir() string { return filepath.Join(t.Logs, t.Name()) }
+
 // keepLogs copies the logs of the cluster.
 func (m *measured) keepLogs() error {
-	dir := filepath.Join(m.Logs, m.Name())
+	dir := m.LogDir()
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("keep the logs: %w", err)
 	}

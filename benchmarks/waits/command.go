@@ -131,16 +131,19 @@ func clusterSizes(replayed [][]trace.Job, speed float64) string {
 	return fmt.Sprint(sizes[0])
 }
 
-// windows returns the jobs of each six-week window of the trace, with the six weeks overlaid.
+// windows returns the jobs of each six-week window of the trace, with the six weeks overlaid. Every job is in at
+// least one window, so the last window can extend beyond the trace.
 func windows(jobs []trace.Job, speed float64) (out [][]trace.Job) {
 	in := time.Duration(float64(week) / speed)
 	f := trace.Fold{Spans: spans, Span: week, In: in, Least: time.Second, Most: in / 2}
-	for from := jobs[0].At; len(out) == 0 || from+spans*week <= jobs[len(jobs)-1].At+week; from += apart {
+	for from := jobs[0].At; ; from += apart {
 		if window := f.Window(jobs, from); len(window) > 0 {
 			out = append(out, window)
 		}
+		if from+spans*week > jobs[len(jobs)-1].At {
+			return out
+		}
 	}
-	return out
 }
 
 func nodes(jobs []trace.Job, speed float64) int {
