@@ -34,9 +34,8 @@ func (p *backfillRound) next(headSeen map[string]bool) (queue.Entry, bool) {
 }
 
 // cheapest returns the gang to consider in place of e: the gang of the same queue and priority with the lowest product
-// of capacity and expected runtime. This order shortens the wait of many small gangs. A large gang waits only slightly
-// longer, because its start is eventually reserved (shortest-job backfilling: Tsafrir, Etsion, Feitelson, IEEE TPDS
-// 2007).
+// of capacity and expected runtime. This order shortens the wait of many small gangs. A large gang waits longer, but
+// its start is eventually reserved (shortest-job backfilling: Tsafrir, Etsion, Feitelson, IEEE TPDS 2007).
 //
 // A gang that lacks quota keeps its position. The turn can skip such a gang, so the gang would otherwise use up the
 // position of a gang that can start.
