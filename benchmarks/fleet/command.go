@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"time"
@@ -24,7 +25,7 @@ it has up to 67,000 pods, one node fails every minute, and 1,500 Spark applicati
 pods arrive together in the evening. With fewer nodes, the workload scales down and the
 simulation is much faster. The scheduler's state machine runs on a simulated clock.
 --speed accelerates everything except the scheduler's own timers, such as timeouts. The
-printed times are those of the day before acceleration.`,
+printed times refer to the day before acceleration.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -34,7 +35,14 @@ printed times are those of the day before acceleration.`,
 				return fmt.Errorf("--speed: must be from 1 to %d", maxSpeed)
 			}
 			began := time.Now()
-			o := Simulate(d, simulation.Options())
+			var o Outcome
+			done := make(chan struct{})
+			go func() { defer close(done); o = Simulate(d, simulation.Options()) }()
+			select {
+			case <-done:
+			case <-c.Context().Done():
+				return context.Cause(c.Context())
+			}
 			burst := fmt.Sprintf("the last pod got its node after %s", o.Burst.Round(time.Second))
 			if o.Waiting > 0 {
 				burst = fmt.Sprintf("applications that never started: %d", o.Waiting)

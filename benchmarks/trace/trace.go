@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,7 +90,7 @@ func read(row []string) (Job, error) {
 	for i, least := range []int64{0, 1, 1} {
 		n, err := strconv.ParseInt(strings.TrimSpace(row[i]), 10, 32)
 		if err != nil || n < least {
-			return Job{}, fmt.Errorf("%s is %q; it must be an integer of at least %d", columns[i], row[i], least)
+			return Job{}, fmt.Errorf("%s is %q; it must be an integer from %d to %d", columns[i], row[i], least, math.MaxInt32)
 		}
 		numbers[i] = n
 	}

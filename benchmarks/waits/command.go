@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -18,16 +17,10 @@ import (
 )
 
 const (
-	week = 7 * 24 * time.Hour
-	// spans is the number of trace weeks that are overlaid in one replay, and apart is the offset in the trace between
-	// two replays.
-	spans, apart = 6, 2 * week
-	// load is the demand as a fraction of the cluster's GPU time.
-	load = .97
-	// minNodes is the size of the smallest cluster.
-	minNodes = 4
 	// maxSpeed shortens a week to six seconds.
 	maxSpeed = 100_000
+	// resolution is the precision of the printed waits.
+	resolution = 100 * time.Millisecond
 )
 
 // NewCommand returns the command that replays traces.
@@ -39,9 +32,11 @@ func NewCommand() *cobra.Command {
 		Long: `Six weeks of training jobs are overlaid into one week, and submitted to a simulated cluster
 whose GPU time roughly equals their demand. Runtimes are limited to half a week. The table
 shows the mean, median and 99th percentile of the wait, and the mean wait of gangs that need
-several nodes. Each value is averaged over all six-week windows, which start two weeks apart.
+several nodes. The values cover the jobs of all six-week windows, which start two weeks apart.
+Each trace is replayed three times: jobs declare nothing, their application (the column model),
+or their exact runtime.
 
-The printed waits are accelerated like the jobs. For waits in the trace's own time, use --speed 1.`,
+The printed waits are accelerated like the jobs. To turn this off, use --speed 1.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -81,12 +76,14 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 		replayed := windows(workload.jobs, speed)
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
 			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
-			for _, column := range measure(ctx, replayed, speed, hint, options) {
-				if len(column) == 0 {
-					fmt.Fprint(w, "–\t")
-				} else {
-					fmt.Fprintf(w, "%s\t", mean(column).Round(100*time.Millisecond))
-				}
+			waits := measure(ctx, replayed, speed, hint, options)
+			for _, d := range []time.Duration{mean(waits.All), quantile(waits.All, .5), quantile(waits.All, .99)} {
+				fmt.Fprintf(w, "%s\t", d.Round(resolution))
+			}
+			if len(waits.Large) == 0 {
+				fmt.Fprint(w, "–\t")
+			} else {
+				fmt.Fprintf(w, "%s\t", mean(waits.Large).Round(resolution))
 			}
 			fmt.Fprintf(w, "%d\t%s\t\n", len(replayed), clusterSizes(replayed, speed))
 			if ctx.Err() != nil {
@@ -94,63 +91,26 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 			}
 		}
 	}
+	fmt.Fprintln(w, "The weeks of each six-week window are overlaid, so jobs of different weeks compete.")
 	if speed != 1 {
-		fmt.Fprintf(w, "Jobs and waits are accelerated by a factor of %g. For waits in the trace's own time, use --speed 1.\n", speed)
+		fmt.Fprintf(w, "Jobs and waits are accelerated by a factor of %g. To turn this off, use --speed 1.\n", speed)
+	}
+	for _, workload := range workloads {
+		for _, note := range adjustments(workload.jobs, speed) {
+			fmt.Fprintf(w, "%s: %s\n", workload.name, note)
+		}
 	}
 	return w.Flush()
 }
 
-// measure returns the value of each window, in the order of the table's columns. A window without large gangs has no
-// value in the last column.
-func measure(ctx context.Context, replayed [][]trace.Job, speed float64, hint Hint, options core.Options) (columns [4][]time.Duration) {
+// measure returns the waits of the jobs of all windows.
+func measure(ctx context.Context, replayed [][]trace.Job, speed float64, hint Hint, options core.Options) (all Waits) {
 	for _, jobs := range replayed {
 		if ctx.Err() != nil {
 			break
 		}
 		waits := Replay(jobs, nodes(jobs, speed), hint, options)
-		values := []time.Duration{mean(waits.All), quantile(waits.All, .5), quantile(waits.All, .99)}
-		if len(waits.Large) > 0 {
-			values = append(values, mean(waits.Large))
-		}
-		for i, d := range values {
-			columns[i] = append(columns[i], d)
-		}
+		all.All, all.Large = append(all.All, waits.All...), append(all.Large, waits.Large...)
 	}
-	return columns
-}
-
-// clusterSizes returns the range of the numbers of nodes on which the windows are replayed.
-func clusterSizes(replayed [][]trace.Job, speed float64) string {
-	var sizes []int
-	for _, jobs := range replayed {
-		sizes = append(sizes, nodes(jobs, speed))
-	}
-	if least, most := slices.Min(sizes), slices.Max(sizes); least < most {
-		return fmt.Sprintf("%d–%d", least, most)
-	}
-	return fmt.Sprint(sizes[0])
-}
-
-// windows returns the jobs of each six-week window of the trace, with the six weeks overlaid. Every job is in at
-// least one window, so the last window can extend beyond the trace.
-func windows(jobs []trace.Job, speed float64) (out [][]trace.Job) {
-	in := time.Duration(float64(week) / speed)
-	f := trace.Fold{Spans: spans, Span: week, In: in, Least: time.Second, Most: in / 2}
-	for from := jobs[0].At; ; from += apart {
-		if window := f.Window(jobs, from); len(window) > 0 {
-			out = append(out, window)
-		}
-		if from+spans*week > jobs[len(jobs)-1].At {
-			return out
-		}
-	}
-}
-
-func nodes(jobs []trace.Job, speed float64) int {
-	in := float64(week) / speed
-	widest := minNodes
-	for _, j := range jobs {
-		widest = max(widest, (j.GPUs-1)/simulation.GPUsPerNode+1)
-	}
-	return max(widest, int(math.Round(float64(trace.Work(jobs))/in/simulation.GPUsPerNode/load)))
+	return all
 }

@@ -45,9 +45,13 @@ func TestTraceFiles(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		// The second job needs the whole cluster, and waits for the first.
 		"short, wide and saved on Windows": {"\ufeff" + header + "1700000000,64,1200,a\r\n1700000000,64,1200,a\r\n", "nothing 10s 20s 20s 10s 1 8"},
-		// The second window has only the two late jobs, and each value is the mean of both windows.
-		"after the first window": {header + "0,1,60,a\n4000000,32,1200,a\n4000000,32,1200,a", "nothing 5s 10s 10s 10s 2 4"},
-		"no large gang":          {header + "0,1,60,a", "runtime 0s 0s 0s – 1 4 Jobs and waits are accelerated by a factor of 60."},
+		// The second window has only the two late jobs. The three jobs wait for 0, 0 and 20 seconds.
+		"after the first window": {header + "0,1,60,a\n4000000,32,1200,a\n4000000,32,1200,a", "nothing 6.7s 0s 20s 10s 2 4"},
+		"lengthened":             {header + "0,1,59,a\n0,1,60,a", "1 of 2 jobs are lengthened"},
+		"shortened":              {header + "0,1,302401,a\n0,1,302400,a", "1 of 2 jobs are shortened"},
+		"rounded up":             {header + "0,25,60,a\n0,12,60,a", "1 of 2 jobs get additional GPUs"},
+		"no large gang":          {header + "0,1,60,a", "runtime 0s 0s 0s – 1 4"},
+		"accelerated":            {header + "0,1,60,a", "accelerated by a factor of 60."},
 		"empty":                  {header, "has no jobs"},
 		"too wide":               {header + "0,1000000,1,a", "line 2: gpus"},
 	} {
