@@ -52,6 +52,7 @@ var columns = []string{"arrival_s", "gpus", "duration_s", "model"}
 // Read parses jobs from CSV with a header line.
 func Read(from io.Reader) ([]Job, error) {
 	r := csv.NewReader(transform.NewReader(from, unicode.BOMOverride(transform.Nop)))
+	r.FieldsPerRecord = -1 // read checks the number, after empty rows are skipped
 	head, err := r.Read()
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err // the error includes the line number
@@ -86,6 +87,9 @@ func Read(from io.Reader) ([]Job, error) {
 
 // read parses one CSV record.
 func read(row []string) (Job, error) {
+	if len(row) != len(columns) {
+		return Job{}, fmt.Errorf("%d values do not match the columns %s", len(row), strings.Join(columns, ","))
+	}
 	var numbers [3]int64
 	for i, least := range []int64{0, 1, 1} {
 		n, err := strconv.ParseInt(strings.TrimSpace(row[i]), 10, 32)

@@ -67,3 +67,12 @@ func TestTraceFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestClusterSizeIncludesRoundedGPUs(t *testing.T) {
+	for _, gpus := range []int{25, 28} {
+		// Twenty jobs with 28 GPUs for half a week need 35 nodes, which is 97 % of 36 nodes.
+		if got := nodes(slices.Repeat([]trace.Job{{GPUs: gpus, Runs: week / 2}}, 20), 1); got != 36 {
+			t.Errorf("jobs with %d GPUs get %d nodes, want 36", gpus, got)
+		}
+	}
+}

@@ -72,11 +72,14 @@ func windows(jobs []trace.Job, speed float64) (out [][]trace.Job) {
 	}
 }
 
+// nodes returns the size of the cluster for a window. The demand includes the GPUs that jobs get by rounding.
 func nodes(jobs []trace.Job, speed float64) int {
 	in := float64(week) / speed
-	widest := minNodes
+	widest, work := minNodes, 0.0
 	for _, j := range jobs {
+		pods, each := trace.Pods(j.GPUs, simulation.GPUsPerNode)
 		widest = max(widest, (j.GPUs-1)/simulation.GPUsPerNode+1)
+		work += float64(pods*each) * float64(j.Runs)
 	}
-	return max(widest, int(math.Round(float64(trace.Work(jobs))/in/simulation.GPUsPerNode/load)))
+	return max(widest, int(math.Round(work/in/simulation.GPUsPerNode/load)))
 }
