@@ -42,6 +42,8 @@ The printed waits are accelerated like the jobs. To turn this off, use --speed 1
 			switch {
 			case math.IsNaN(speed) || speed < 1 || speed > maxSpeed:
 				return fmt.Errorf("--speed: must be from 1 to %d", maxSpeed)
+			case len(traces) == 0:
+				return errors.New("--trace: must name at least one trace")
 			case options.Backfill < 0:
 				return errors.New("--depth: must not be below 0")
 			case options.ForecastGrace < 0:

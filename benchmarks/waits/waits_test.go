@@ -68,6 +68,16 @@ func TestTraceFiles(t *testing.T) {
 	}
 }
 
+func TestEmptyTraceListIsRejected(t *testing.T) {
+	command := NewCommand()
+	command.SetOut(t.Output())
+	command.SetErr(t.Output())
+	command.SetArgs([]string{"--trace", ""})
+	if err := command.Execute(); err == nil {
+		t.Error("an empty list of traces was accepted")
+	}
+}
+
 func TestClusterSizeIncludesRoundedGPUs(t *testing.T) {
 	for _, gpus := range []int{25, 28} {
 		// Twenty jobs with 28 GPUs for half a week need 35 nodes, which is 97 % of 36 nodes.
