@@ -3,7 +3,6 @@ package command
 
 import (
 	"fmt"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
@@ -55,7 +54,7 @@ func newList() *cobra.Command {
 			w := tabwriter.NewWriter(c.OutOrStdout(), 0, 0, 2, ' ', 0)
 			fmt.Fprintln(w, "SCENARIO\tDESCRIPTION")
 			for _, s := range scenario.All() {
-				fmt.Fprintf(w, "%s\t%s (%d nodes)\n", s.Name, strings.TrimSuffix(s.What(), ","), s.Nodes)
+				fmt.Fprintf(w, "%s\t%s (%d nodes)\n", s.Name, s.What(), s.Nodes)
 			}
 			fmt.Fprintln(w, "\nSCHEDULER\tDESCRIPTION")
 			for _, s := range contender.All(contender.Folders{}) {

@@ -104,9 +104,6 @@ func (c Contender) Unsupported(s scenario.Scenario) string {
 	return ""
 }
 
-// Does reports whether the scheduler can run a scenario.
-func (c Contender) Does(s scenario.Scenario) bool { return c.Unsupported(s) == "" }
-
 // writeManifest writes a manifest to dir and adds it to the cluster spec.
 func writeManifest(spec *localcluster.Spec, dir, name string, content []byte) error {
 	path := filepath.Join(dir, name)

@@ -85,7 +85,7 @@ func TestAContenderIsFoundByItsName(t *testing.T) {
 		if _, err := Find(name, Folders{}); err == nil || !strings.Contains(err.Error(), "--"+name+"-dir") {
 			t.Errorf("%s without binaries: %v", name, err)
 		}
-		if _, err := Find(name, folders); err == nil || !strings.Contains(err.Error(), "--"+name+"-dir must be") {
+		if found, err := Find(name, folders); found.Name != name || err == nil || !strings.Contains(err.Error(), "--"+name+"-dir must be") {
 			t.Errorf("%s with a wrong directory: %v", name, err)
 		}
 	}
@@ -152,8 +152,8 @@ func TestRuntimesAreDeclaredOnlyToSchedulersThatUseThem(t *testing.T) {
 	declared := scenario.Scenario{Name: "trace-declared/e13805", Mode: scenario.Trace, Declared: true}
 	for _, c := range All(folders) {
 		gangs := !c.PlainOnly && !c.Blind
-		if c.Does(silent) != gangs || c.Does(declared) != (gangs && c.Runtimes) || c.Runtimes != (c.Name == "muster") {
-			t.Errorf("%s: it does a trace: %t; with runtimes: %t", c.Name, c.Does(silent), c.Does(declared))
+		if does(c, silent) != gangs || does(c, declared) != (gangs && c.Runtimes) || c.Runtimes != (c.Name == "muster") {
+			t.Errorf("%s: it does a trace: %t; with runtimes: %t", c.Name, does(c, silent), does(c, declared))
 		}
 		if c.Declare == nil {
 			continue
@@ -215,7 +215,7 @@ func TestVolcanoEvictsAndPacksOnlyWhereNeeded(t *testing.T) {
 func TestKAIRunsGangsButNotPlainPods(t *testing.T) {
 	for _, s := range scenario.All() {
 		want := !s.Plain && !s.Declared && s.Mode != scenario.Burst && s.Mode != scenario.Loop
-		if got := kaiAt("/kai").Does(s); got != want {
+		if got := does(kaiAt("/kai"), s); got != want {
 			t.Errorf("%s: got %t, want %t", s.Name, got, want)
 		}
 	}
@@ -244,3 +244,5 @@ func TestKubeSchedulerPacksGPUsWithAndWithoutCoscheduling(t *testing.T) {
 		}
 	}
 }
+
+func does(c Contender, s scenario.Scenario) bool { return c.Unsupported(s) == "" }

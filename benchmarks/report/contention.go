@@ -58,9 +58,9 @@ func unable(s scenario.Scenario, list []series) [][]string {
 	var rows [][]string
 	for _, c := range contender.All(contender.Folders{}) {
 		tookPart := slices.ContainsFunc(list, func(other series) bool { return other.contender == c.Name })
-		if tookPart && !c.Does(s) {
+		if why := c.Unsupported(s); tookPart && why != "" {
 			head := series{scenario: s, contender: c.Name}.head()
-			rows = append(rows, append(head, c.Unsupported(s), "", "", "", "", "", "", "", "", "", ""))
+			rows = append(rows, append(head, why, "", "", "", "", "", "", "", "", "", ""))
 		}
 	}
 	return rows

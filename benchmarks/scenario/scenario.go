@@ -79,11 +79,11 @@ func (s Scenario) What() string {
 	case s.Mode == Burst:
 		return fmt.Sprintf("%d Spark-like applications, each with a driver and %d executors", s.Gangs, s.Size-1)
 	case s.Mode == Loop:
-		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d held pods,", s.Gangs, s.Size, s.Held)
+		return fmt.Sprintf("Muster's scheduling loop only: %d gangs of %d pods, with %d held pods", s.Gangs, s.Size, s.Held)
 	case s.Mode == Stream:
-		return fmt.Sprintf("gangs of %d pods submitted for %d seconds, with %s,", s.Size, s.Seconds, count(s.Held/s.Size, "held gang"))
+		return fmt.Sprintf("gangs of %d pods submitted for %d seconds, with %s", s.Size, s.Seconds, count(s.Held/s.Size, "held gang"))
 	case s.Mode == Restart:
-		return fmt.Sprintf("scheduler restart with %d running pods and %s of %d pods,",
+		return fmt.Sprintf("scheduler restart with %d running pods and %s of %d pods",
 			s.Running, count(s.Gangs, "pending gang"), s.Size)
 	case s.Mode == Contention:
 		return s.contested().about

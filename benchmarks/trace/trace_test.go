@@ -22,7 +22,7 @@ func TestParseErrorsNameTheLine(t *testing.T) {
 		"empty":             {"", `the first line is ""; it must be "arrival_s,`},
 		"other columns":     {"gpus,arrival_s,duration_s,model\n", `the first line is "gpus,arrival_s,`},
 		"semicolons":        {"arrival_s;gpus;duration_s;model\n", "with commas between the columns"},
-		"no number":         {head + "0,1,1,m\n1,two,1,m\n", `line 3: gpus is "two"; it must be an integer from 1 to`},
+		"no number":         {head + "0,1,1,m\n1,two,1,m\n", `line 3: gpus is "two"; it must be an integer from 1 to 2147483647`},
 		"no GPU":            {head + "0,0,1,m\n", "line 2: gpus"},
 		"no time":           {head + "0,1,0,m\n", "line 2: duration_s"},
 		"before the first":  {head + "-1,1,1,m\n", "line 2: arrival_s"},

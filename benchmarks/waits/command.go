@@ -76,6 +76,7 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 	for _, workload := range workloads {
 		fmt.Fprintf(progress, "replaying %s\n", workload.name)
 		replayed := windows(workload.jobs, speed)
+		sizes := clusterSizes(replayed, speed)
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
 			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
 			waits := measure(ctx, replayed, speed, hint, options)
@@ -87,7 +88,7 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 			} else {
 				fmt.Fprintf(w, "%s\t", mean(waits.Large).Round(resolution))
 			}
-			fmt.Fprintf(w, "%d\t%s\t\n", len(replayed), clusterSizes(replayed, speed))
+			fmt.Fprintf(w, "%d\t%s\t\n", len(replayed), sizes)
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}

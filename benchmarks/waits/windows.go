@@ -74,7 +74,7 @@ func windows(jobs []trace.Job, speed float64) (out [][]trace.Job) {
 
 // nodes returns the size of the cluster for a window. The demand includes the GPUs that jobs get by rounding.
 func nodes(jobs []trace.Job, speed float64) int {
-	in := float64(week) / speed
+	in := float64(foldAt(speed).In)
 	widest, work := minNodes, 0.0
 	for _, j := range jobs {
 		pods, each := trace.Pods(j.GPUs, simulation.GPUsPerNode)
