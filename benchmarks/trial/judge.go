@@ -22,7 +22,7 @@ func (m *measured) judge() error {
 	if m.Scenario.Mode == scenario.Burst {
 		gangs = m.applications(timeline)
 	}
-	verdict := audit.Judge(log, timeline, audit.Case{Gangs: gangs, Options: audit.Options{End: time.Now()}})
+	verdict := audit.Judge(log, timeline, audit.Case{Gangs: gangs, Options: audit.Options{End: time.Now(), Timed: true}})
 	m.result.take(verdict, m.Contender.Blind)
 	m.times(gangs)
 	switch m.Scenario.Mode {

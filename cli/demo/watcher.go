@@ -100,7 +100,9 @@ func (w *watcher) verify(apps []demo.Application) error {
 		return fmt.Errorf("verify the gangs: %w", err)
 	}
 	for _, found := range audit.StrandedGangs(timeline, gangs, audit.Options{Grace: demo.Grace}) {
-		return fmt.Errorf("%s %s: %s", found.Kind, found.Object, found.Detail)
+		if found.Kind == audit.Stranded {
+			return fmt.Errorf("%s %s: %s", found.Kind, found.Object, found.Detail)
+		}
 	}
 	return demo.Unreserved(gangs, reservations, lag)
 }

@@ -9,11 +9,13 @@ import (
 // Kind is the kind of a finding.
 type Kind string
 
-// The kinds of findings. All except Overdrawn count as faults.
+// The kinds of findings. All except Delayed and Overdrawn count as faults.
 const (
 	Stranded      Kind = "stranded gang"
 	OverCommitted Kind = "over-commit"
 	Stolen        Kind = "stolen room"
+	// Delayed means that a gang was bound slowly, but in a correct order.
+	Delayed Kind = "delayed gang"
 	// Overdrawn means that a node's allocatable resources shrank below the requests of its bound pods.
 	Overdrawn Kind = "overdrawn node"
 	// MissingPermission means that RBAC denied a request from a Muster component.

@@ -41,9 +41,9 @@ func Judge(log *Log, tl *Timeline, c Case) *Verdict {
 	return v
 }
 
-// Faults returns the findings that count as faults, which are all except Overdrawn.
+// Faults returns the findings that count as faults, which are all except Delayed and Overdrawn.
 func (v *Verdict) Faults() []Finding {
-	return slices.DeleteFunc(slices.Clone(v.Findings), func(f Finding) bool { return f.Kind == Overdrawn })
+	return slices.DeleteFunc(slices.Clone(v.Findings), func(f Finding) bool { return f.Kind == Delayed || f.Kind == Overdrawn })
 }
 
 // Err returns an error that gives the number of faults and the first fault. If there are no faults, the error describes

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// DefaultGrace is how long a partially bound gang may wait for its next pod to be bound before the gang counts as
-// stranded.
+// DefaultGrace is the default of Options.Grace.
 const DefaultGrace = 2 * time.Second
 
 // Options configures the checks.
 type Options struct {
-	// Grace is how long a partially bound gang may wait for its next pod to be bound before the gang counts as
-	// stranded. Defaults to DefaultGrace.
+	// Grace is the longest pause between the binds of a gang that is not examined. Defaults to DefaultGrace.
 	Grace time.Duration
+	// Timed counts every longer pause as Stranded. It suits benchmarks, which measure time on an idle machine.
+	Timed bool
 	// End is when the observation ended. If End is zero, the log counts as complete: a gang that is partially bound at
 	// the end of the log is reported even if Grace has not passed. If the log is still being written, set End to the
 	// time of reading.
@@ -25,8 +25,8 @@ type Options struct {
 	Excused []Span
 }
 
-// StrandedGangs finds the gangs that held capacity without being able to run. A gang is stranded while all of these
-// rules hold:
+// StrandedGangs finds the gangs that held capacity without being able to run. It reports the periods in which all of
+// these rules hold:
 //
 //  1. A member holds capacity: it is bound, has not ended, is not being deleted or evicted, and its node is not lost.
 //  2. Fewer than Min members have been bound so far. A member that was bound and later failed, or was deleted or
@@ -40,16 +40,19 @@ type Options struct {
 //
 // Waiting members that are deleted and created again do not reset the timer of rule 4. A finding lasts from the end of
 // Grace until the next bind, or until another rule no longer holds.
+//
+// A finding is Stranded only if the order of events shows a fault: the gang never reached its minimum, a missing member
+// had to wait for capacity, or the scheduler bound newer pods first. Otherwise it is Delayed.
 func StrandedGangs(tl *Timeline, gangs []Gang, opts Options) []Finding {
 	if opts.Grace == 0 {
 		opts.Grace = DefaultGrace
 	}
 	opts.Excused = slices.Clone(opts.Excused)
 	slices.SortFunc(opts.Excused, func(a, b Span) int { return a.From.Compare(b.From) })
-	lost := tl.nodeLosses()
+	lost, stays := tl.nodeLosses(), tl.stays()
 	var findings []Finding
 	for _, gang := range gangs {
-		findings = append(findings, newGangWatch(tl, gang, opts, lost).run()...)
+		findings = append(findings, newGangWatch(tl, stays, gang, opts, lost).run()...)
 	}
 	return sortFindings(findings)
 }
@@ -86,6 +89,8 @@ const (
 
 // gangWatch replays the history of one gang.
 type gangWatch struct {
+	tl    *Timeline
+	stays map[string][]stay
 	gang  Gang
 	opts  Options
 	steps []gangStep
@@ -100,8 +105,8 @@ type gangWatch struct {
 	findings     []Finding
 }
 
-func newGangWatch(tl *Timeline, gang Gang, opts Options, losses []time.Time) *gangWatch {
-	w := &gangWatch{gang: gang, opts: opts, end: later(tl.End, opts.End)}
+func newGangWatch(tl *Timeline, stays map[string][]stay, gang Gang, opts Options, losses []time.Time) *gangWatch {
+	w := &gangWatch{tl: tl, stays: stays, gang: gang, opts: opts, end: later(tl.End, opts.End)}
 	var from time.Time
 	for _, pod := range gang.Members {
 		w.addLife(tl, pod)
@@ -185,8 +190,8 @@ func (w *gangWatch) apply(step gangStep) {
 		w.waiting--
 		w.held++
 		w.ever++
-		w.lastProgress, w.asked, w.excused = step.at, w.waiting > 0, false
 		w.close(step.at, "")
+		w.lastProgress, w.asked, w.excused = step.at, w.waiting > 0, false
 	case memberReleased:
 		w.held--
 	case memberWithdrawn:
@@ -243,8 +248,22 @@ func (w *gangWatch) close(at time.Time, suffix string) {
 	}
 	w.finding.Until = at
 	w.finding.Detail += suffix
+	if !w.opts.Timed {
+		w.classify(w.finding)
+	}
 	w.findings = append(w.findings, *w.finding)
 	w.finding = nil
+}
+
+// classify adds the evidence of a fault to a finding, or changes its kind to Delayed.
+func (w *gangWatch) classify(f *Finding) {
+	p := pause{Span: Span{f.At, f.Until}, tl: w.tl, stays: w.stays, gang: w.gang}
+	p.replanned = slices.ContainsFunc(w.opts.Excused, func(s Span) bool { return s.From.Before(f.Until) && s.Until.After(w.lastProgress) })
+	if evidence := p.evidence(); evidence != "" {
+		f.Detail += ": " + evidence
+	} else {
+		f.Kind = Delayed
+	}
 }
 
 // graceEnds returns the time at which Grace has passed since the gang's last progress. The periods in Options.Excused

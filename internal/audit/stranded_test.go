@@ -241,6 +241,7 @@ func TestStrandedGangs(t *testing.T) {
 				c.min = whole
 			}
 			gang := audit.Select(tl, "ns", "gang", c.min, func(p *audit.Pod) bool { return strings.HasPrefix(p.Name, "m") })
+			c.opts.Timed = true
 			checkStranded(t, audit.StrandedGangs(tl, []audit.Gang{gang}, c.opts), c.want)
 		})
 	}
@@ -337,7 +338,7 @@ func TestStrandedSparkApplications(t *testing.T) {
 			c.history(b)
 			tl := b.timeline()
 			gangs := audit.SparkApplications(tl, func(audit.SparkApp) int { return 2 })
-			checkStranded(t, audit.StrandedGangs(tl, gangs, audit.Options{}), c.want)
+			checkStranded(t, audit.StrandedGangs(tl, gangs, audit.Options{Timed: true}), c.want)
 		})
 	}
 }
@@ -350,7 +351,7 @@ func TestStrandedFindingDetail(t *testing.T) {
 	if len(findings) != 1 {
 		t.Fatalf("findings: %v", findings)
 	}
-	want := "1 of its minimum of 3 members were bound, 1 held capacity and 2 waited, with no bind since 12:00:07.004, and was so when the log ended"
+	want := "1 of its minimum of 3 members were bound, 1 held capacity and 2 waited, with no bind since 12:00:07.004, and was so when the log ended: it never reached its minimum"
 	if findings[0].Detail != want || findings[0].Object != "ns/app" {
 		t.Errorf("got  %s: %s\nwant ns/app: %s", findings[0].Object, findings[0].Detail, want)
 	}

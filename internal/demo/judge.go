@@ -7,9 +7,7 @@ import (
 	"muster.sh/muster/internal/audit"
 )
 
-// Grace is how long a gang may stay partially bound before the demo reports the gang as stranded. The cluster and Spark
-// may share two busy cores, where binding a pod takes seconds. A gang that is really stranded stays partially bound for
-// longer.
+// Grace is the longest pause between the binds of a gang that the demo does not examine. See [audit.StrandedGangs].
 const Grace = 5 * time.Second
 
 // Gangs returns the gangs of the applications in a timeline. It returns an error unless the timeline has a driver for

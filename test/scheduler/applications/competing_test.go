@@ -71,7 +71,7 @@ func TestUnderTheDefaultSchedulerTheyDeadlock(t *testing.T) {
 	if stranded := len(verdict.Of(audit.Stranded)); stranded != apps {
 		t.Errorf("%d applications are stranded, want all %d", stranded, apps)
 	}
-	if others := len(verdict.Findings) - len(verdict.Of(audit.Stranded)); others > 0 || len(verdict.Gaps) > 0 {
+	if others := len(verdict.Findings) - len(verdict.Of(audit.Stranded)) - len(verdict.Of(audit.Delayed)); others > 0 || len(verdict.Gaps) > 0 {
 		t.Error("want no other fault of the default scheduler, and no gap in the log")
 	}
 }

@@ -116,7 +116,7 @@ func TestTheDefaultSchedulerLeavesGroupsHalfBound(t *testing.T) {
 	if len(verdict.Of(audit.Stranded)) == 0 {
 		t.Error("no gang is stranded: either the scheduler avoided it by chance, or the audit missed it")
 	}
-	if others := len(verdict.Findings) - len(verdict.Of(audit.Stranded)); others > 0 || len(verdict.Gaps) > 0 {
+	if others := len(verdict.Findings) - len(verdict.Of(audit.Stranded)) - len(verdict.Of(audit.Delayed)); others > 0 || len(verdict.Gaps) > 0 {
 		t.Error("want no other fault of the default scheduler, and no gap in the log")
 	}
 }
