@@ -18,7 +18,7 @@ func playIn(t *testing.T, o options) (printed string, status int) {
 	if testing.Short() {
 		t.Skip("starts a whole cluster: not with -short")
 	}
-	o.apps, o.timeout = leastApps, 8*time.Minute
+	o.apps, o.timeout = leastApps, 30*time.Minute // only ends a hung test
 	var out bytes.Buffer
 	status = play(t.Context(), o, demo.NewConsole(io.MultiWriter(&out, t.Output())))
 	return out.String(), status

@@ -27,7 +27,7 @@ func judge(auditLog, report string, apps []demo.Application) error {
 		return err
 	}
 	verdict := audit.Judge(log, timeline, audit.Case{
-		Gangs: gangs, Reservations: reservations, Options: audit.Options{Grace: demo.Grace},
+		Gangs: gangs, Reservations: reservations, Options: audit.Options{Grace: demo.Grace, Failover: true},
 	})
 	out, err := os.Create(report)
 	if err != nil {

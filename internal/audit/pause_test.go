@@ -37,6 +37,7 @@ func TestTheOrderOfEventsSeparatesStrandedFromDelayedGangs(t *testing.T) {
 		{name: "the capacity is given away during the pause", history: func(b *logBuilder) { waitForOther(b.at(30)) }, want: audit.Stranded},
 		{name: "a free node of another pool is no excuse", history: func(b *logBuilder) { waitForOther(b.node("c", "cpu=2,pods=9")) }, want: audit.Stranded},
 		{name: "a new leader chooses another node", history: func(b *logBuilder) { waitForOther(b.node("c", "cpu=2,pods=9")) }, opts: restart, want: audit.Delayed},
+		{name: "so does a standby", history: func(b *logBuilder) { waitForOther(b.node("c", "cpu=2,pods=9")) }, opts: audit.Options{Failover: true}, want: audit.Delayed},
 		{name: "the members wait for a new node", want: audit.Stranded, history: func(b *logBuilder) {
 			b.at(50).node("c", "cpu=2,pods=9").at(60).bind("m1", "c").bind("m2", "c")
 		}},

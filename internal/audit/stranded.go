@@ -23,6 +23,8 @@ type Options struct {
 	// Excused lists the periods in which no pod could be bound, because the caller had stopped the API server or the
 	// scheduler. The periods may overlap, and do not count toward Grace.
 	Excused []Span
+	// Failover reports whether another replica may have taken over at any time, for example after a missed lease renewal.
+	Failover bool
 }
 
 // StrandedGangs finds the gangs that held capacity without being able to run. It reports the periods in which all of
@@ -258,7 +260,8 @@ func (w *gangWatch) close(at time.Time, suffix string) {
 // classify adds the evidence of a fault to a finding, or changes its kind to Delayed.
 func (w *gangWatch) classify(f *Finding) {
 	p := pause{Span: Span{f.At, f.Until}, tl: w.tl, stays: w.stays, gang: w.gang}
-	p.replanned = slices.ContainsFunc(w.opts.Excused, func(s Span) bool { return s.From.Before(f.Until) && s.Until.After(w.lastProgress) })
+	p.replanned = w.opts.Failover ||
+		slices.ContainsFunc(w.opts.Excused, func(s Span) bool { return s.From.Before(f.Until) && s.Until.After(w.lastProgress) })
 	if evidence := p.evidence(); evidence != "" {
 		f.Detail += ": " + evidence
 	} else {

@@ -1,8 +1,11 @@
 package restarts
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -16,6 +19,9 @@ import (
 )
 
 const ofReplicas = 20 // gangs
+
+// The component names of the replicas, in the order in which they lead.
+const firstReplica, secondReplica = testcluster.MusterComponent + "-1", testcluster.MusterComponent + "-0"
 
 // settings shorten the wait for a dead leader's lease, and throttle binds so that some are pending when the leader is
 // paused.
@@ -34,10 +40,8 @@ func TestTwoReplicasFollowEachOtherWithoutAFault(t *testing.T) {
 	ctx, c := testcluster.Start(t, testcluster.Spec{
 		Scheduler: testcluster.Muster, Replicas: 2, Config: settings, Nodes: 4, Shape: "cpu=11,memory=64Gi",
 	})
-	first, second := testcluster.MusterComponent+"-1", testcluster.MusterComponent+"-0"
-	s := replicas{c, ctx}
-	leader, err := s.letLead(first, second)
-	if err != nil {
+	s := &replicas{Cluster: c, ctx: ctx}
+	if err := s.letLead(firstReplica, secondReplica); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.CreatePodGroups(ctx, equalGroups(ofReplicas, 2*time.Second)...); err != nil {
@@ -46,13 +50,13 @@ func TestTwoReplicasFollowEachOtherWithoutAFault(t *testing.T) {
 	if err := s.awaitBound(ofReplicas * members / 4); err != nil {
 		t.Fatal(err)
 	}
-	if leader, err = s.kill(first, leader); err != nil {
+	if err := s.killLeader(); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.awaitBound(ofReplicas * members / 2); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.sleepThroughLease(second, leader); err != nil {
+	if err := s.sleepThroughLease(); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Pods.Await(ctx, "all members have ended", func(pods []*corev1.Pod) bool {
@@ -63,7 +67,8 @@ func TestTwoReplicasFollowEachOtherWithoutAFault(t *testing.T) {
 	if err := s.awaitAnswer(); err != nil {
 		t.Error(err)
 	}
-	verdict, _ := c.Judge(t, 0)
+	verdict, tl := c.Judge(t, 0)
+	s.logTakeovers(t, tl)
 	if err := verdict.Err(); err != nil {
 		t.Error(err)
 	}
@@ -79,10 +84,24 @@ func TestTwoReplicasFollowEachOtherWithoutAFault(t *testing.T) {
 // replicas controls two scheduler replicas.
 type replicas struct {
 	*testcluster.Cluster
-	ctx context.Context
+	ctx       context.Context
+	takeovers []time.Time // when each new leader was seen
 }
 
-func (s replicas) awaitBound(n int) error {
+// logTakeovers logs how long each new leader took to bind a pod.
+func (s *replicas) logTakeovers(t *testing.T, tl *audit.Timeline) {
+	for _, at := range s.takeovers {
+		first := tl.End
+		for _, pod := range tl.Pods {
+			if pod.Bound.After.After(at) && pod.Bound.After.Before(first) {
+				first = pod.Bound.After
+			}
+		}
+		t.Logf("a new leader sent its first bind after %s", first.Sub(at).Round(time.Millisecond))
+	}
+}
+
+func (s *replicas) awaitBound(n int) error {
 	return s.Pods.Await(s.ctx, fmt.Sprintf("%d pods are bound", n), func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, testcluster.Bound) >= n
 	})
@@ -90,7 +109,7 @@ func (s replicas) awaitBound(n int) error {
 
 // awaitAnswer waits until the scheduler responds through the API server. The API server calls the standby replica,
 // which forwards the request, once it detects that the replica is back.
-func (s replicas) awaitAnswer() error {
+func (s *replicas) awaitAnswer() error {
 	var last error
 	err := wait.PollUntilContextTimeout(s.ctx, 200*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
 		last = s.Client().Discovery().RESTClient().Get().AbsPath("/apis", visibility.GroupVersion.String(), "gangs").MaxRetries(0).Do(ctx).Error()
@@ -102,54 +121,82 @@ func (s replicas) awaitAnswer() error {
 	return nil
 }
 
-// letLead makes one replica the leader and the other a standby, and returns the leader's identity in the lease.
-func (s replicas) letLead(leader, follower string) (string, error) {
+// letLead makes one replica the leader and the other a standby.
+func (s *replicas) letLead(leader, follower string) error {
 	holder, err := s.AwaitLeader(s.ctx, testcluster.MusterComponent, "")
 	if err != nil {
-		return "", err
+		return err
 	}
 	for _, component := range []string{leader, follower} {
 		if err := s.Kill(component); err != nil {
-			return "", err
+			return err
 		}
 	}
 	if err := s.Start(s.ctx, leader); err != nil {
-		return "", err
+		return err
 	}
-	if holder, err = s.AwaitLeader(s.ctx, testcluster.MusterComponent, holder); err != nil {
-		return "", err
+	if _, err := s.AwaitLeader(s.ctx, testcluster.MusterComponent, holder); err != nil {
+		return err
 	}
-	return holder, s.Start(s.ctx, follower)
+	return s.Start(s.ctx, follower)
 }
 
-// kill kills the leader and restarts it as a standby of the next leader.
-func (s replicas) kill(component, leader string) (string, error) {
-	began := time.Now()
-	if err := s.Kill(component); err != nil {
-		return "", err
-	}
-	next, err := s.AwaitLeader(s.ctx, testcluster.MusterComponent, leader)
-	if err != nil {
-		return "", err
-	}
-	s.Excuse(began)
-	return next, s.Start(s.ctx, component)
+// leader is the replica that holds the lease.
+type leader struct {
+	component, identity string
+	pid                 int
 }
 
-// sleepThroughLease pauses the leader's process until another replica holds the lease.
-func (s replicas) sleepThroughLease(component, leader string) error {
-	pid, err := s.PID(component)
+// findLeader waits until a running replica holds the lease. On a busy machine, a leader can miss a renewal and exit at
+// any time. The log of each replica contains its own identity.
+func (s *replicas) findLeader() (l leader, err error) {
+	err = wait.PollUntilContextCancel(s.ctx, 100*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		if l.identity, err = s.AwaitLeader(ctx, testcluster.MusterComponent, ""); err != nil {
+			return false, err
+		}
+		log, err := os.ReadFile(s.LogPath(firstReplica))
+		if err != nil {
+			return false, err
+		}
+		if l.component = secondReplica; bytes.Contains(log, []byte(l.identity)) {
+			l.component = firstReplica
+		}
+		l.pid, err = s.PID(l.component)
+		return l.pid > 0, err // A signal to PID 0 would reach the test's own process group.
+	})
+	return l, err
+}
+
+// awaitTakeover waits for the successor of a leader that was stopped at the given time.
+func (s *replicas) awaitTakeover(l leader, stopped time.Time) error {
+	_, err := s.AwaitLeader(s.ctx, testcluster.MusterComponent, l.identity)
+	s.Excuse(stopped)
+	s.takeovers = append(s.takeovers, time.Now())
+	return err
+}
+
+// killLeader kills the leader and restarts it as a standby of the next leader.
+func (s *replicas) killLeader() error {
+	l, err := s.findLeader()
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
-		return fmt.Errorf("stop %s: %w", component, err)
+	if err := s.Kill(l.component); err != nil {
+		return err
 	}
-	_, err = s.AwaitLeader(s.ctx, testcluster.MusterComponent, leader)
-	s.Excuse(began)
-	if err := syscall.Kill(pid, syscall.SIGCONT); err != nil {
-		return fmt.Errorf("continue %s: %w", component, err)
+	return errors.Join(s.awaitTakeover(l, began), s.Start(s.ctx, l.component))
+}
+
+// sleepThroughLease pauses the leader's process until another replica holds the lease.
+func (s *replicas) sleepThroughLease() error {
+	l, err := s.findLeader()
+	if err != nil {
+		return err
 	}
-	return err
+	began := time.Now()
+	if err := syscall.Kill(l.pid, syscall.SIGSTOP); err != nil {
+		return fmt.Errorf("stop %s: %w", l.component, err)
+	}
+	return errors.Join(s.awaitTakeover(l, began), syscall.Kill(l.pid, syscall.SIGCONT))
 }
