@@ -2,14 +2,12 @@ package main
 
 import (
 	"context"
-	"os"
 	"os/signal"
 	"syscall"
 
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/server/v3/etcdmain"
 	"k8s.io/component-base/cli"
-	kubectl "k8s.io/kubectl/pkg/cmd"
 	apiserver "k8s.io/kubernetes/cmd/kube-apiserver/app"
 	manager "k8s.io/kubernetes/cmd/kube-controller-manager/app"
 	proxy "k8s.io/kubernetes/cmd/kube-proxy/app"
@@ -17,12 +15,7 @@ import (
 	kubelet "k8s.io/kubernetes/cmd/kubelet/app"
 
 	"muster.sh/muster/internal/dev/localcluster"
-	"muster.sh/muster/internal/dev/localcluster/command"
 	"muster.sh/muster/internal/dev/localcluster/node"
-	nodes "muster.sh/muster/node/run"
-	api "muster.sh/muster/notebooks-api/run"
-	operators "muster.sh/muster/operators/run"
-	muster "muster.sh/muster/scheduler/run"
 
 	_ "k8s.io/component-base/metrics/prometheus/clientgo" // metrics of client-go in every program
 	_ "k8s.io/component-base/metrics/prometheus/version"  // the kubernetes_build_info metric
@@ -40,14 +33,9 @@ var programs = map[string]func(args []string) int{
 	"kube-apiserver":          func(args []string) int { return run(apiserver.NewAPIServerCommand(), args) },
 	"kube-controller-manager": func(args []string) int { return run(manager.NewControllerManagerCommand(), args) },
 	"kube-scheduler":          func(args []string) int { return run(scheduler.NewSchedulerCommand(), args) },
-	"muster-scheduler":        func(args []string) int { return run(muster.NewCommand(), args) },
-	"muster-operators":        func(args []string) int { return run(operators.NewCommand(), args) },
-	"muster-api":              func(args []string) int { return run(api.NewCommand(), args) },
-	"muster-node":             func(args []string) int { return run(nodes.NewCommand(), args) },
 	node.InitCommand:          node.InitMain,
 	"kubelet":                 func(args []string) int { return run(kubelet.NewKubeletCommand(context.Background()), args) },
 	"kube-proxy":              func(args []string) int { return run(proxy.NewProxyCommand(), args) },
-	"kubectl":                 func(args []string) int { return run(newKubectlCommand(), args) },
 	"control-plane":           func(args []string) int { return run(newControlPlaneCommand(), args) },
 	"kwok":                    func(args []string) int { return run(newKwokCommand(), args) },
 
@@ -57,16 +45,6 @@ var programs = map[string]func(args []string) int{
 func run(program *cobra.Command, args []string) int {
 	program.SetArgs(args)
 	return cli.Run(program)
-}
-
-// newKubectlCommand returns kubectl, which uses the local cluster unless KUBECONFIG is set.
-func newKubectlCommand() *cobra.Command {
-	if os.Getenv("KUBECONFIG") == "" {
-		if path, err := command.DefaultKubeconfig(); err == nil {
-			_ = os.Setenv("KUBECONFIG", path) // fails only for invalid names
-		}
-	}
-	return kubectl.NewDefaultKubectlCommand()
 }
 
 // untilSignal returns a context that is cancelled on SIGINT or SIGTERM.

@@ -25,7 +25,7 @@ func (s Sdist) download(ctx context.Context, dir string, progress Progress) (str
 	if err := os.MkdirAll(scratch, 0o755); err != nil {
 		return "", err
 	}
-	cmd := exec.CommandContext(ctx, "python3", "-m", "pip", "download", "--no-deps", "--no-binary", ":all:",
+	cmd := exec.CommandContext(ctx, "python3", "-m", "pip", "download", "--no-deps", "--no-binary", s.Project,
 		"--no-cache-dir", "--disable-pip-version-check", "--progress-bar", "off",
 		"--require-hashes", "--requirement", requirements, "--dest", out)
 	// pip shows progress only on terminals. To measure progress, give pip a private temporary directory and watch the

@@ -4,6 +4,7 @@ package gobuild
 import (
 	"bufio"
 	"context"
+	_ "embed"
 	"errors"
 	"fmt"
 	"io"
@@ -14,9 +15,13 @@ import (
 	"strings"
 )
 
-// Flags is the GOFLAGS setting for all of Muster's builds, so that the builds share the build cache. The flags omit
-// host-specific information from binaries.
-const Flags = "GOFLAGS=-buildvcs=false -trimpath -gcflags=all=-dwarf=false"
+//go:embed flags.txt
+var flags string
+
+// Flags is the GOFLAGS setting for all of Muster's builds, so that they share the build cache. The flags omit
+// host-specific information and debug information. They also turn off inlining, which takes a fifth of the compile
+// time, in generated clients and in the parts of the local cluster that are not on a hot path.
+var Flags = "GOFLAGS=" + strings.Join(strings.Fields(flags), " ")
 
 // WithC is the environment for a cgo build. It suppresses the deprecation warnings in NVIDIA's headers.
 var WithC = []string{"CGO_ENABLED=1", "CGO_CFLAGS=-O2 -Wno-deprecated-declarations"}
@@ -46,9 +51,9 @@ func (b Build) Run(ctx context.Context) error {
 	args := append([]string{"build", "-v", "-p", strconv.Itoa(runtime.NumCPU())}, b.Args...)
 	build := b.command(ctx, append(args, b.Packages...)...)
 	// With few cores, there is always another package to compile. One core per compiler process is then about 10%
-	// faster than sharing all cores.
+	// faster than sharing all cores. So few compilers can also afford to collect garbage only at a memory limit.
 	if runtime.NumCPU() <= fewCores {
-		build.Env = append(build.Env, "GOMAXPROCS=1")
+		build.Env = append(build.Env, "GOMAXPROCS=1", "GOGC=off", "GOMEMLIMIT=2GiB")
 	}
 	lines, writer := io.Pipe()
 	build.Stderr = writer // one line per package, and compiler errors

@@ -42,14 +42,14 @@ func newRecipe(ctx context.Context, source, tool string) (*recipe, error) {
 	}
 	switch tool {
 	case Containerd:
-		r.tags = []string{"no_btrfs", "no_devmapper", "no_zfs", "urfave_cli_no_docs"}
+		r.tags = []string{"no_btrfs", "no_devmapper", "no_rdt", "no_tracing", "no_zfs", "urfave_cli_no_docs"}
 		if err := r.stampContainerd(ctx); err != nil {
 			return nil, err
 		}
 	case Runc:
 		// runc needs cgo, because some of its C code must run before the Go runtime starts any threads.
 		r.cgo = true
-		r.tags = []string{"netgo", "osusergo"}
+		r.tags = []string{"netgo", "osusergo", "runc_nocriu"}
 		r.ldflags = append(r.ldflags, "-extldflags=-static")
 		if HasSeccomp(ctx) {
 			r.tags = append(r.tags, "seccomp")
