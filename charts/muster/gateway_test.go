@@ -14,7 +14,7 @@ import (
 // renderNetwork returns the rendered objects and the objects of the setup Jobs as JSON, by "KIND/NAME".
 func renderNetwork(t *testing.T, set ...string) map[string]string {
 	t.Helper()
-	out, err := helm(t, append([]string{image, `crds.enabled=false`}, set...)...)
+	out, err := helm(t, append([]string{image}, set...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func TestTheChartRefusesInvalidGatewayValues(t *testing.T) {
 		`microservices.prometheus.onMissingData="pause"`:                      "use Pause or Continue",
 		`microservices.prometheus.checks.envoy.onMissingData="pause"`:         "checks.envoy.onMissingData",
 	} {
-		if _, err := helm(t, image, `crds.enabled=false`, set); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := helm(t, image, set); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", set, err, want)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/dev/metricstore"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/workloadmetrics"
 )
 
@@ -149,7 +150,7 @@ func TestInvalidMetricsAndAlertsValuesNameTheFix(t *testing.T) {
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
-			if _, err := helm(t, append(set, image, `crds.enabled=false`)...); err == nil || !strings.Contains(err.Error(), want) {
+			if _, err := helm(t, append(set, image)...); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v: error %v", set, err)
 			}
 		})
@@ -187,9 +188,7 @@ func TestTheStoreTrustsOnlyNodesAndPodsInItsOwnNamespace(t *testing.T) {
 }
 
 func TestAVMCannotForgeSeries(t *testing.T) {
-	if os.Getenv("MUSTER_TEST_ALL") == "" {
-		t.Skip("builds VictoriaMetrics: set MUSTER_TEST_ALL=1")
-	}
+	slowtest.Skip(t) // The first run builds VictoriaMetrics.
 	const size = `node_filesystem_size_bytes{mountpoint="/"`
 	flood := ""
 	for i := range 1000 {

@@ -2,12 +2,14 @@ package chart
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
 	"os/exec"
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	admission "k8s.io/api/admissionregistration/v1"
@@ -30,9 +32,13 @@ import (
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
-// helm renders the chart as release "r" in namespace "ns", with the required values and the given values.
+// helm renders the chart as release "r" in namespace "ns", with the given values. The CRDs take most of the time, so they
+// are rendered only if a value mentions them.
 func helm(t *testing.T, set ...string) ([]byte, error) {
 	t.Helper()
+	if !slices.ContainsFunc(set, func(s string) bool { return strings.HasPrefix(s, "crds") }) {
+		set = append(slices.Clone(set), `crds.enabled=false`)
+	}
 	return helmAs(t, "r", "ns", set...)
 }
 
@@ -48,13 +54,15 @@ func helmAs(t *testing.T, release, namespace string, set ...string) ([]byte, err
 	return runHelm(t, args...)
 }
 
+var buildHelm = sync.OnceValues(func() (toolchain.Paths, error) { return toolchain.Build(context.Background(), nil, toolchain.Helm) })
+
 // runHelm returns Helm's output. The error has Helm's message.
 func runHelm(t *testing.T, args ...string) ([]byte, error) {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds Helm: not with -short")
 	}
-	paths, err := toolchain.Build(t.Context(), nil, toolchain.Helm)
+	paths, err := buildHelm()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -401,15 +409,6 @@ func (r *rendered) check(t *testing.T) {
 	if !reflect.DeepEqual(r.deployment.Spec.Selector.MatchLabels, pod.Labels) {
 		t.Errorf("the Deployment selects %v of %v", r.deployment.Spec.Selector, pod.Labels)
 	}
-	var want []string
-	for _, crd := range slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()) {
-		want = append(want, crd.Name)
-	}
-	slices.Sort(want)
-	slices.Sort(r.definitions)
-	if !slices.Equal(r.definitions, want) {
-		t.Errorf("definitions %v, want %v", r.definitions, want)
-	}
 }
 
 func TestTheChartRegistersTheVisibilityAPI(t *testing.T) {
@@ -557,7 +556,17 @@ func TestTheChartRefusesAHistoryServerThatCanNotWork(t *testing.T) {
 }
 
 func TestCRDsAreInstalledAndKeptByDefault(t *testing.T) {
-	all := len(slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()))
+	r := render(t, `crds={}`)
+	var want []string
+	for _, crd := range slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()) {
+		want = append(want, crd.Name)
+	}
+	slices.Sort(want)
+	slices.Sort(r.definitions)
+	if !slices.Equal(r.definitions, want) {
+		t.Errorf("definitions %v, want %v", r.definitions, want)
+	}
+	all := len(want)
 	for set, want := range map[string][2]int{
 		`crds={}`:            {all, all},
 		`crds=null`:          {all, all},

@@ -6,8 +6,9 @@ every newer value. files/defaults.yaml is a copy that Helm does not replace. If 
 this chart's values.yaml: a key is then missing only because the user has removed it with null, and nothing is added.
 */ -}}
 {{- define "muster.defaults" -}}
-{{- $defaults := .Files.Get "files/defaults.yaml" | fromYaml -}}
-{{- if ne (toString .Values.valuesDigest) $defaults.valuesDigest -}}
+{{- $file := .Files.Get "files/defaults.yaml" -}}
+{{- if not (contains (printf "\nvaluesDigest: %v\n" .Values.valuesDigest) (replace "\r" "" $file)) -}}
+{{- $defaults := fromYaml $file -}}
 {{- include "muster.removeOutdatedChecks" . -}}
 {{- include "muster.addMissing" (list .Values $defaults) -}}
 {{- $_ := set .Values "valuesDigest" $defaults.valuesDigest -}}
