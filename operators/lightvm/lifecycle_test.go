@@ -14,14 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
-	clienttesting "k8s.io/client-go/testing"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/internal/vm/vmpod"
 	"muster.sh/muster/internal/vm/vmspec"
 )
@@ -82,9 +80,7 @@ func newSimulation(t *testing.T, first settings) *simulation {
 	w, scheme := &simulation{writesLeft: -1}, newScheme(t)
 	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1", UID: "u", Generation: 1}}
 	first.applyTo(&vm.Spec)
-	// The default tracker manages field ownership, which is slow.
-	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
-	w.server = fake.NewClientBuilder().WithScheme(scheme).WithObjectTracker(tracker).WithObjects(vm).WithStatusSubresource(vm).
+	w.server = fakeclient.Builder(scheme).WithObjects(vm).WithStatusSubresource(vm).
 		WithInterceptorFuncs(interceptor.Funcs{Patch: patchWithGeneration}).Build()
 	w.rig = &rig{T: t}
 	w.restartOperator()

@@ -19,10 +19,10 @@ import (
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/operators/lightvm/plan"
 )
 
@@ -48,7 +48,7 @@ func newScheme(t *testing.T) *runtime.Scheme {
 func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.LightVMSpec, others ...client.Object) *rig {
 	t.Helper()
 	vm := &v1alpha1.LightVM{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1", UID: "u"}, Spec: spec}
-	server := fake.NewClientBuilder().WithScheme(newScheme(t)).WithObjects(append(others, vm)...).WithStatusSubresource(vm).Build()
+	server := fakeclient.Builder(newScheme(t)).WithObjects(append(others, vm)...).WithStatusSubresource(vm).Build()
 	return &rig{&Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: events.NewFakeRecorder(100), Options: plan.Options{SchedulerName: "muster"},
 	}, t}

@@ -21,15 +21,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
-	clienttesting "k8s.io/client-go/testing"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/internal/servicespec"
 	"muster.sh/muster/operators/microservice/plan"
 )
@@ -64,9 +62,7 @@ func newWorld(t *testing.T) *world {
 		}
 	}
 	w := &world{T: t, now: time.Unix(1_900_000_000, 0), pods: map[string][]string{}}
-	// The default tracker manages fields, which is too slow for thousands of writes.
-	tracker := clienttesting.NewObjectTracker(known, serializer.NewCodecFactory(known).UniversalDecoder())
-	w.server = fake.NewClientBuilder().WithScheme(known).WithObjectTracker(tracker).WithStatusSubresource(&v1alpha1.Microservice{}).Build()
+	w.server = fakeclient.Builder(known).WithStatusSubresource(&v1alpha1.Microservice{}).Build()
 	w.user.Objects = interceptor.NewClient(w.server, interceptor.Funcs{
 		Update: func(ctx context.Context, c client.WithWatch, o client.Object, _ ...client.UpdateOption) error {
 			o.SetGeneration(o.GetGeneration() + 1)

@@ -18,11 +18,11 @@ import (
 	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/notebook/plan"
@@ -45,7 +45,7 @@ func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.NotebookSpec, o
 		}
 	}
 	nb := &v1alpha1.Notebook{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "lab", UID: "u"}, Spec: spec}
-	server := fake.NewClientBuilder().WithScheme(known).WithObjects(append(others, nb)...).WithStatusSubresource(nb).Build()
+	server := fakeclient.Builder(known).WithObjects(append(others, nb)...).WithStatusSubresource(nb).Build()
 	return &rig{&Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: events.NewFakeRecorder(100), Options: plan.Options{SchedulerName: "muster"},
 	}, t}

@@ -22,10 +22,10 @@ import (
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	muster "muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/plan"
@@ -67,7 +67,7 @@ func newWorld(t *testing.T, app client.Object) *world {
 		}
 	}
 	w := &world{t: t, created: map[string]int{}}
-	w.client = fake.NewClientBuilder().WithScheme(scheme).WithObjects(app).
+	w.client = fakeclient.Builder(scheme).WithObjects(app).
 		WithIndex(&corev1.Pod{}, byApplication, nameOfApplication).
 		WithStatusSubresource(&v1beta2.SparkApplication{}, &v1beta2.ScheduledSparkApplication{}, &v1alpha1.SparkConnect{}).
 		WithInterceptorFuncs(interceptor.Funcs{

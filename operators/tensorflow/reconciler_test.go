@@ -19,12 +19,12 @@ import (
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -52,7 +52,7 @@ func newRig(t *testing.T, calls interceptor.Funcs, objects ...client.Object) *ri
 			t.Fatal(err)
 		}
 	}
-	server := fake.NewClientBuilder().WithScheme(known).WithObjects(objects...).WithStatusSubresource(&kubeflow.TFJob{}).Build()
+	server := fakeclient.Builder(known).WithObjects(objects...).WithStatusSubresource(&kubeflow.TFJob{}).Build()
 	recorder := events.NewFakeRecorder(100)
 	return &rig{t: t, events: recorder, Reconciler: &Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: recorder,
