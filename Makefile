@@ -7,9 +7,9 @@ CACHE := $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)/muster
 LINT  := $(CACHE)/tools/golangci-lint-v2.6.2
 TESTS := $(CACHE)/tools/gotestsum-v1.13.0
 
-# All builds use the same flags, so that they share the build cache, also across images and checkouts. Omitting debug
-# information saves a tenth of the compile time. -trimpath makes releases independent of the checkout's directory.
-export GOFLAGS     ?= -buildvcs=false -trimpath -gcflags=all=-dwarf=false
+# All builds use the same flags, so that they share the build cache, also across images and checkouts. The comment
+# of gobuild.Flags explains them.
+export GOFLAGS     ?= $(strip $(shell cat internal/dev/localcluster/gobuild/flags.txt))
 export CGO_ENABLED ?= 0
 export MUSTER_LOCAL := $(CURDIR)/bin/muster-local
 
@@ -23,86 +23,93 @@ KUBE    := $(shell awk '$$1 == "k8s.io/kubernetes" { print $$2; exit }' go.mod)
 MINOR   := $(word 2,$(subst ., ,$(KUBE)))
 LDFLAGS := -s -w $(foreach p,k8s.io/client-go/pkg/version k8s.io/component-base/version,-X $(p).gitVersion=$(KUBE) -X $(p).gitMajor=1 -X $(p).gitMinor=$(MINOR) -X $(p).gitTreeState=clean)
 
-.PHONY: help demo demo-spark test test-all test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build console console-types generate image push-image load-image vm-image package lint lint-console setup clean unit race test-packages test-e2e rooms stories
+# The seed of all random tests. 0 chooses new seeds.
+SEED ?= 1
+export RAPID_SEED       := $(SEED)
+export MUSTER_TEST_SEED ?= $(SEED)
+
+# hack/ci skips the checks that have passed on the same files, unless FRESH is set. With STRICT, an unexpected skip fails.
+enabled = $(filter-out 0 false,$(1))
+RUNNER  = go run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
+
+.PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 demo: ## run real Spark applications as gangs on a local cluster (compare with SCHEDULER=default-scheduler)
 	@# Install packages and build the Spark image while Go compiles.
-	@$(MAKE) --no-print-directory -j 2 demo-spark build COMMANDS=./cmd/muster-local
-	go run ./demo --scheduler $(or $(SCHEDULER),muster)
+	@$(MAKE) --no-print-directory -j 2 demo-spark demo-binaries
+	MUSTER_LOCAL="$(CURDIR)/bin/.demo/muster-local" bin/.demo/demo --scheduler $(or $(SCHEDULER),muster)
+
+demo-binaries:
+	@hack/go-build -tags demo -ldflags "$(LDFLAGS)" -o bin/.demo/ ./demo ./cmd/muster-local
 
 # Only real nodes run Spark, and they need root. A failure is ignored here: the demo builds the image again if it needs it.
-demo-spark: setup
+demo-spark:
+	@hack/install-debian.sh demo
 	@[ "$$(id -u)" != 0 ] || go run ./demo/sparkimage internal/demo/app || true
 
 # The end-to-end tests, which run on clusters, and the tests of the benchmark harness. The slowest packages come first.
-E2E_PACKAGES := ./test/jobs/spark ./demo ./test/jobs/tensorflow ./test/jobs/sparkoperator ./test/scheduler/restarts ./charts/... ./internal/dev/localcluster/... ./test/... ./benchmarks/...
+E2E_PACKAGES := ./test/jobs/spark ./test/scheduler/restarts ./test/release/install ./test/jobs/tensorflow ./test/jobs/sparkoperator ./demo ./charts/... ./internal/dev/localcluster/... ./test/... ./benchmarks/...
 
-# tested lists only the packages that have tests. Otherwise the race detector would needlessly compile all imports of
-# the other packages, including all of Kubernetes.
-tested        = go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(1)
-test_packages = $$($(call tested,./...) | grep -vxFf <($(call tested,$(E2E_PACKAGES))))
+# The package tests that run with the race detector: none, concurrent or all. It needs a second build of Kubernetes, so
+# only CI uses it by default. It cannot see into the separate processes of end-to-end tests.
+RACE ?= none
 
-# Vet runs as part of lint. At the end, gotestsum lists the skipped tests with their reasons.
-GO_TEST := $(TESTS) --format pkgname -- -vet=off -ldflags='-s -w' -timeout 40m
+check: setup build $(LINT) $(TESTS) lint-prose ## lint and test the changed packages, and name their suites (BASE=origin/main)
+	@packages=$$($(RUNNER) changed --base "$(BASE)"); \
+	if [[ $$packages == *./notebooks-api/console* ]]; then $(MAKE) --no-print-directory lint-console; fi; \
+	if [ "$$packages" ]; then \
+		$(LINT_GO) $$packages; \
+		$(RUNNER) test $(addprefix --except ,$(filter-out ./charts/... ./benchmarks/...,$(E2E_PACKAGES))) $$packages; \
+	fi
+	@$(RUNNER) changed --base "$(BASE)" --suites
 
-# End-to-end tests spend much of their time waiting. The package tests run in parallel at a lower priority, so that they
-# use the idle CPU time without starving the end-to-end tests.
-test: ## run the unit, property, cluster and end-to-end tests
-	@$(MAKE) --no-print-directory -k -j 2 test-packages test-e2e
+test: ## run the unit, property, cluster and end-to-end tests (FRESH=1 ignores cached results)
+	@$(MAKE) --no-print-directory -k -j 1 test-packages test-e2e
 
-test-all: export MUSTER_TEST_ALL = 1
-test-all: test seeded-bugs ## run "make test" and the slow tests, for nightly runs
+test-packages: test-binaries ## run the tests of each package
+	@$(RUNNER) test --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./...
 
-test-packages: setup build $(TESTS) ## run the tests of each package
-	nice -n 5 $(GO_TEST) -p 2 $(test_packages)
+test-e2e: test-binaries ## run the end-to-end tests on local clusters
+	@$(RUNNER) test $(E2E_PACKAGES)
 
-# The race detector needs a second build of Kubernetes, so CI runs this target but "make test" does not. It skips the
-# end-to-end tests, whose components run in separate processes that the detector cannot see. By default the detector
-# sleeps for 1 s when each test binary exits. GORACE shortens that.
-race: export GORACE := atexit_sleep_ms=50
 race: build $(TESTS) ## run the tests of each package with the race detector
-	CGO_ENABLED=1 $(GO_TEST) -race $(test_packages)
+	@$(RUNNER) test --race all $(addprefix --except ,$(E2E_PACKAGES)) ./...
 
-test-e2e: setup build $(TESTS) ## run the end-to-end tests on local clusters
-	$(GO_TEST) -p 3 $$($(call tested,$(E2E_PACKAGES)))
+unit: $(TESTS) ## run the tests that start no cluster, with few random histories
+	@$(RUNNER) test --race all ./... -- -short
 
-# Aliases for the former names of these targets.
+# Most test clusters run a build of muster-local without Muster, next to Muster's own binaries. A change to one
+# component then repeats only the tests that start it.
+test-binaries: setup build demo-spark $(TESTS)
+	@$(RUNNER) tools
+	@hack/go-build -tags nomuster -ldflags "$(LDFLAGS)" -o bin/muster-local-nomuster ./cmd/muster-local
+
+suites: ## list the suites of slow tests
+	@$(RUNNER) suite --list
+
+suite: STRICT ?= 1
+suite: ## run suites of slow tests (NAME=spark, NAME="spark jobs" or NAME=all)
+	@$(RUNNER) suite --list $(NAME)
+	@[ "$(NAME)" ] || { echo "NAME is not set: use one of these commands" >&2; exit 2; }
+	@$(MAKE) --no-print-directory test-binaries
+	@$(RUNNER) suite $(NAME)
+
+test-all: ## run "make test" and every suite, which takes hours
+	@$(MAKE) --no-print-directory -k -j 1 test suite NAME=all STRICT=$(STRICT)
+
+# Aliases for suites and for former names.
+test-oldest-node test-upgrade test-numa test-colocation test-sriov: test-binaries
+	@$(RUNNER) suite $(@:test-%=%)
+seeded-bugs: $(TESTS)
+	@$(RUNNER) suite $@
 rooms: test-packages
 stories: test-e2e
 
-unit: $(TESTS) ## run the tests that start no cluster, with few random histories
-	CGO_ENABLED=1 $(GO_TEST) -race -short $$($(call tested,./...))
-
-test-versions: build $(TESTS) ## run the core gang tests on older Kubernetes (VERSIONS="1.34 1.35 1.36"), and test-oldest-node with 1.34
+test-versions: build $(TESTS) ## run the core gang tests on older Kubernetes (VERSIONS="1.34 1.35 1.36"), and the suite oldest-node with 1.34
 	GOTESTSUM=$(TESTS) hack/test-versions $(or $(VERSIONS),1.34 1.35 1.36)
-
-OLDEST_NODE := $(CACHE)/oldest-node-1.34-1.7
-
-test-oldest-node: setup build $(TESTS) ## run GPU pods across an upgrade of the node daemon, on kubelet 1.34 and containerd 1.7
-	@hack/install-debian.sh versions
-	@hack/fetch-oldest-node $(OLDEST_NODE)
-	MUSTER_TEST_NODE_BINARIES=$(OLDEST_NODE) $(GO_TEST) -count 1 ./test/node/oldestnode
-
-test-upgrade: build ## test an upgrade from another commit, and the rollback, while gangs run (FROM=v0.1.0)
-	hack/test-upgrade $(FROM)
-
-# The tests in an emulated machine take more than half an hour, so "make test" does not run them.
-test-numa: setup build $(TESTS) guest-kernel ## run pods on a real kubelet with two NUMA nodes, in an emulated machine
-	@hack/install-debian.sh emulation
-	MUSTER_EMULATE=1 CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 2h -p 1 ./test/node/numaguest
-
-test-colocation: setup build $(TESTS) guest-kernel ## test workload classes and disk quotas on cgroup v2, in an emulated machine
-	@hack/install-debian.sh emulation
-	MUSTER_EMULATE=1 CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 1h ./test/node/colocationguest
-
-# The emulated SR-IOV network card needs QEMU 10.
-test-sriov: setup build $(TESTS) guest-kernel ## test pods with SR-IOV virtual functions, in an emulated machine
-	@hack/install-debian.sh emulation
-	@hack/fetch-emulator $(CACHE)/emulator
-	MUSTER_EMULATE=1 MUSTER_EMULATOR=$(CACHE)/emulator CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 1h -p 1 -run 'InAMachine|Workers' ./test/node/sriov ./test/node/numaguest
 
 # The guest kernel is unpacked from a Debian package. It is not installed.
 guest-kernel: $(CACHE)/guest-kernel-6.12
@@ -113,21 +120,18 @@ $(CACHE)/guest-kernel-6.12:
 
 # The number of random cases that each property test runs in "make soak" and "make histories".
 HISTORIES ?= 10000
-SOAK := CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 3h -rapid.checks $(HISTORIES)
+SOAK := RAPID_CHECKS=$(HISTORIES) $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 3h
 
-soak: $(TESTS) ## run the property tests with many random cases (HISTORIES=10000)
+soak: export RAPID_SEED := 0
+soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's with many cases (HISTORIES=10000)
 	$(SOAK) -run 'TestHistories|TestNoAlignedMember|TestModelPredictsKubelet' ./scheduler/core ./test/scheduler/kubeletoracle
 	$(SOAK) ./scheduler/numa ./scheduler/cluster ./scheduler/ledger ./scheduler/planner ./scheduler/queue
+	@$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short
 
-# A test runs its histories on one core, so two processes split the work. The seeds are fixed, so that the CI result
-# depends only on the change. "make soak" uses random seeds.
 histories: ## run the scheduler's property tests on 10,000 random histories with fixed seeds, as CI does
-	go test -c -vet=off -o $(CACHE)/core.test ./scheduler/core
-	cd scheduler/core && printf '%s\n' 1 2 | xargs -P 2 -I {} \
-		$(CACHE)/core.test -test.run '^TestHistories$$' -test.timeout 2h -rapid.seed {} -rapid.checks $$(( $(HISTORIES) / 2 ))
-	cd scheduler/core && printf '%s\n' Convergence Consolidation Reclaim Bookings Forecasts Parts Shares Pools Flavors Notices GPUShares | xargs -P 2 -I {} \
-		$(CACHE)/core.test -test.run '^TestHistoriesOf{}$$' -test.timeout 2h -rapid.seed 1 -rapid.checks $$(( $(HISTORIES) / 10 ))
-	go test -vet=off -count 1 -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
+	@$(RUNNER) run histories -- hack/histories $(HISTORIES)
+	@$(RUNNER) run kubelet-model -- go test -vet=off -ldflags='-s -w' -count 1 -timeout 3h -run TestModelPredictsKubelet \
+		./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
 
 # The number of mutated manifests for each of four kinds, including the manifests that the CRDs reject.
 MUTATIONS ?= 250
@@ -135,9 +139,6 @@ MUTATIONS ?= 250
 mutations: export MUSTER_TEST_ALL = 1
 mutations: build ## test the operators with 1,000 invalid manifests on a cluster (MUTATIONS=250 for each kind)
 	go test -vet=off -count 1 -timeout 30m -run 'TestSparkApplicationsRun/mutated' ./test/jobs/sparkoperator -mutations $(MUTATIONS) -v
-
-seeded-bugs: $(TESTS) ## inject known bugs one at a time, and check that the property tests catch them
-	CGO_ENABLED=0 $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 1h -run TestPropertiesCatchSeededBugs ./scheduler/core -seeded-bugs
 
 # SPARK_HOME can list several directories, as PATH does. UPDATE=-update stores Spark's output as the expected results.
 conformance: export SPARK_HOME ?= $(CACHE)/spark/4.3.0
@@ -161,11 +162,10 @@ build: ## build the binaries into bin/
 	@mkdir -p bin/.built
 	@# go build skips linking if the binary in bin/.built is current.
 	@hack/go-build -ldflags "$(LDFLAGS)" -o bin/.built/ $(COMMANDS)
-	@# NVIDIA's library needs cgo. muster-nvml imports no Kubernetes packages, which cgo would compile again. The demo has
-	@# no GPUs, so it skips this step and saves half a minute.
+	@# NVIDIA's library needs cgo. muster-nvml imports no Kubernetes packages, which cgo would compile again.
 	@if [ "$(COMMANDS)" != ./cmd/... ]; then :; elif command -v $${CC:-gcc} > /dev/null; then CGO_ENABLED=1 CGO_CFLAGS="-O2 -Wno-deprecated-declarations" go build -ldflags "-s -w" -o bin/.built/ ./cmd/muster-nvml; \
 		else echo "no C compiler: muster-nvml will not detect GPUs; run apt-get install gcc libc6-dev"; fi
-	@# Copy only changed binaries. The others keep their modification times, so cached test results stay valid.
+	@# Copy only changed binaries. The others keep their modification times, on which the cache of "go test" depends.
 	@for new in bin/.built/*; do cmp -s $$new bin/$${new##*/} || cp --remove-destination $$new bin/; done
 
 # The image has separately built binaries that include the release version.
@@ -189,20 +189,32 @@ load-image: image build ## build Muster's image and load it into the nodes of th
 generate: ## regenerate the deep copy functions, CRDs and configuration reference
 	go generate ./api/... ./charts/... ./operators/... ./hack/manual
 
+check-generated:
+	@$(RUNNER) run generated -- make -s generate
+	@$(RUNNER) run console-types -- make -s console-types
+
 console: lint-console ## build the console's web UI, whose output is committed; needs Node.js
+	@hack/console-modules
 	cd notebooks-api/console/web && npm run build
 
 console-types: ## regenerate the console's types from the OpenAPI description; needs Node.js
-	@$(MAKE) --no-print-directory build COMMANDS=./cmd/muster-api
-	cd notebooks-api/console/web && PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --no-audit --no-fund && npm run types
+	@hack/console-modules
+	cd notebooks-api/console/web && npm run --silent types
 
-lint: $(LINT) ## run vet, and check formatting, style, import rules and prose
-	$(LINT) run ./...
-	go run ./hack/prose
+lint: lint-prose lint-go ## run vet, and check formatting, style, import rules and prose
 	@if command -v npm > /dev/null; then $(MAKE) --no-print-directory lint-console; else echo "without npm, the console's TypeScript is not checked"; fi
 
+# The linter's live heap can exceed the common memory limit, at which it would do little but collect garbage.
+LINT_GO = GOGC=150 GOMEMLIMIT=off $(RUNNER) run lint -- $(LINT) run --allow-parallel-runners
+
+lint-go: $(LINT)
+	@$(LINT_GO) ./...
+
+lint-prose:
+	go run ./hack/prose
+
 lint-console:
-	cd notebooks-api/console/web && PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1 npm ci --no-audit --no-fund && npm run check
+	@$(RUNNER) run console -- sh -c 'hack/console-modules && cd notebooks-api/console/web && npm run --silent check'
 
 # build-tool builds a command from the tool's own module, once for each version.
 define build-tool

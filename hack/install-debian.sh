@@ -1,13 +1,23 @@
 #!/bin/bash
 # Installs the missing dependencies of the local cluster, the Spark image and the tests on a Debian 12 machine that has
 # Go. Repeated runs take less than a second, because the script checks for each dependency directly and calls apt-get
-# only for missing packages. The argument "emulation" installs the dependencies of emulated machines instead, and
-# "versions" installs the tools that hack/fetch-oldest-node needs.
+# only for missing packages. An argument selects another list: "demo" omits the packages that only tests use, and
+# "emulation", "images" and "versions" are for suites.
 set -euo pipefail
 PATH=$PATH:/usr/sbin:/sbin
 
 # Each line has a Debian package, its purpose, and a command that succeeds if the dependency is already present.
 needs() {
+  needs_for_demo
+  cat <<'LIST'
+postgresql|the history of jobs in PostgreSQL|ls /usr/lib/postgresql/*/bin/initdb
+python3-venv|the Python clients of tests|python3 -c 'import ensurepip'
+chromium|the console's tests|command -v chromium
+patch|generated CRDs|command -v patch
+LIST
+}
+
+needs_for_demo() {
   cat <<'LIST'
 ca-certificates|downloads by TLS|test -s /etc/ssl/certs/ca-certificates.crt
 make|the Makefile|command -v make
@@ -22,7 +32,6 @@ libseccomp-dev|runc|test -e /usr/include/seccomp.h
 nftables|Services on real nodes|command -v nft
 iptables|pod networks on real nodes|command -v iptables
 procps|Spark's scripts|command -v ps
-postgresql|the history of jobs in PostgreSQL|ls /usr/lib/postgresql/*/bin/initdb
 LIST
 }
 
@@ -33,6 +42,10 @@ xz-utils|the kernel modules of emulated machines|command -v unxz
 xfsprogs|the disks of emulated machines|command -v mkfs.xfs
 fdisk|the disks of emulated machines|command -v sfdisk
 LIST
+}
+
+needs_for_images() {
+  echo "skopeo|the registry's tests|command -v skopeo"
 }
 
 needs_for_versions() {

@@ -250,7 +250,7 @@ func checkMake(args []string) error {
 		if strings.Contains(target, "=") {
 			continue
 		}
-		if !regexp.MustCompile(`(?m)^` + regexp.QuoteMeta(target) + `:`).Match(makefile) {
+		if !regexp.MustCompile(`(?m)^([\w-]+ )*` + regexp.QuoteMeta(target) + `( [\w-]+)*:`).Match(makefile) {
 			return fmt.Errorf("the Makefile has no target %s", target)
 		}
 	}

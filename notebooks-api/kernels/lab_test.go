@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/test/testcluster"
 )
 
 // clients are unmodified Jupyter clients, with their expected output. Package test/platform/kernels installs them, and
@@ -28,16 +29,10 @@ var clients = map[string]struct {
 
 func TestJupyterClientsRunRealKernels(t *testing.T) {
 	slowtest.Skip(t)
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	libraries := filepath.Join(cache, "muster", "python")
+	libraries, papermill := testcluster.PythonFolder(t), testcluster.Papermill(t)
+	testcluster.JupyterServices(t)
 	for name, with := range clients {
 		t.Run(name, func(t *testing.T) {
-			if _, err := os.Stat(filepath.Join(libraries, "notebook-pages", "whole")); err != nil {
-				t.Skip("test/platform/kernels installs the clients: ", err)
-			}
 			c, url := serve(t, map[string]string{"python3": "image: notebook"})
 			c.command = []string{filepath.Join(libraries, "notebook", "bin", "python"), "-m", "ipykernel_launcher", "-f", "{connection_file}"}
 			program := with.program
@@ -50,7 +45,7 @@ func TestJupyterClientsRunRealKernels(t *testing.T) {
 			}
 			client := exec.CommandContext(t.Context(), program, script, strings.TrimSuffix(url, "/gateway"), "ann", t.TempDir())
 			client.Dir = filepath.Join(libraries, with.folder)
-			client.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(libraries, "papermill"))
+			client.Env = append(os.Environ(), "PYTHONPATH="+papermill)
 			output := c.play(client)
 			for _, wanted := range with.prints {
 				if !strings.Contains(output, wanted) {

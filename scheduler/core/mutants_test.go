@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster.sh/muster/internal/dev/slowtest"
 )
 
 // mutant is a seeded bug. It is injected through a compiler overlay, so the product needs no hook and the change reads
@@ -374,7 +376,7 @@ func TestSeededBugsFitTheSource(t *testing.T) {
 
 func TestPropertiesCatchSeededBugs(t *testing.T) {
 	if !*seededBugs {
-		t.Skip("compiles the package once for each seeded bug: make seeded-bugs")
+		slowtest.SkipBecause(t, "compiles the package once for each seeded bug: make suite NAME=seeded-bugs")
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		t.Skip("no go command to compile the seeded bugs with")

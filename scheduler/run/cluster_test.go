@@ -114,10 +114,12 @@ var shared struct {
 
 func sharedCluster() (*localcluster.Cluster, error) {
 	shared.start.Do(func() {
-		shared.cluster, shared.err = localcluster.Up(context.Background(), localcluster.Spec{
+		spec := localcluster.Spec{
 			KubernetesVersion: testcluster.KubernetesVersion(), Schedulers: []localcluster.SchedulerSpec{}, Progress: os.Stderr, AuditLog: true,
-			Manifests: []string{"../../charts/muster/crds", "../../internal/dev/volcano/podgroup-crd.yaml"},
-		})
+			Manifests: []string{"../../charts/muster/crds", "../../internal/dev/volcano/podgroup-crd.yaml"}, Disposable: true,
+		}
+		testcluster.UseOwnBinaries(&spec)
+		shared.cluster, shared.err = localcluster.Up(context.Background(), spec)
 		if shared.err == nil {
 			shared.err = testcluster.CheckKubernetes(shared.cluster.Client().Discovery())
 		}

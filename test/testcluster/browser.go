@@ -18,10 +18,8 @@ func Browse(ctx context.Context, t *testing.T, file, server, token string, setti
 			t.Skipf("%s is not installed", program)
 		}
 	}
-	settings = append(settings, "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD=1", "MUSTER_SERVER="+server, "MUSTER_TOKEN="+token,
-		"E2E_OUTPUT="+t.ArtifactDir())
-	// Avoid "npm ci", which would remove the modules while tests of other packages use them.
-	for _, step := range [][]string{{"npm", "install", "--no-save", "--no-audit", "--no-fund"}, {"npm", "run", "e2e", "--", file}} {
+	settings = append(settings, "MUSTER_SERVER="+server, "MUSTER_TOKEN="+token, "E2E_OUTPUT="+t.ArtifactDir())
+	for _, step := range [][]string{{"../../../hack/console-modules"}, {"npm", "run", "e2e", "--", file}} {
 		run := exec.CommandContext(ctx, step[0], step[1:]...)
 		run.Dir, run.Env = "../../../notebooks-api/console/web", append(os.Environ(), settings...)
 		// npm does not pass a signal on to Playwright, so signal the whole process group.

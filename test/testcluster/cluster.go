@@ -38,7 +38,7 @@ type Spec struct {
 	Scheduler string        // Muster or DefaultScheduler; if empty, the test binds pods itself
 	Config    string        // Muster's configuration, without apiVersion and kind
 	Replicas  int           // scheduler replicas; zero means one
-	Binary    string        // the binary that runs Muster's scheduler; defaults to muster-local
+	Binary    string        // the binary that runs Muster's scheduler; defaults to the current build
 	Nodes     int           // simulated nodes; a test may add its own nodes
 	Shape     string        // the resources of each node, such as "cpu=4,memory=16Gi"
 	Manifest  []byte        // objects to create in addition to Muster's own
@@ -76,7 +76,8 @@ type Cluster struct {
 	// applications are found automatically.
 	Gangs func(*audit.Timeline) []audit.Gang
 
-	excused []audit.Span
+	failover bool // the scheduler has several replicas
+	excused  []audit.Span
 	// serverOutages are the periods in which the API server was down. The audit does not blame the scheduler for delays
 	// in these periods.
 	serverOutages []audit.Span
@@ -107,7 +108,10 @@ func Start(t *testing.T, spec Spec) (context.Context, *Cluster) {
 	if spec.API {
 		local.API = &localcluster.APISpec{}
 	}
-	return ctx, start(ctx, t, local, spec.Scheduler, definitions(t), spec.Manifest)
+	UseOwnBinaries(&local)
+	c := start(ctx, t, local, spec.Scheduler, definitions(t), spec.Manifest)
+	c.failover = spec.Replicas > 1
+	return ctx, c
 }
 
 // Within returns a context that is canceled at the earliest of three times: when the test ends, when limit has passed,
@@ -131,7 +135,7 @@ func start(ctx context.Context, t *testing.T, spec localcluster.Spec, scheduler 
 			t.Fatal(err)
 		}
 	}
-	spec.KubernetesVersion = KubernetesVersion()
+	spec.KubernetesVersion, spec.Disposable = KubernetesVersion(), true
 	spec.AuditLog, spec.Manifests, spec.Progress = true, []string{dir}, t.Output()
 	local, err := localcluster.Up(ctx, spec)
 	if err != nil {

@@ -49,7 +49,7 @@ func (c *Cluster) JudgeEach(t *testing.T, minExecutors func(audit.SparkApp) int)
 	}
 	verdict := audit.Judge(log, tl, audit.Case{
 		Gangs: gangs, Reservations: reservations,
-		Options: audit.Options{Excused: c.excused},
+		Options: audit.Options{Excused: c.excused, Failover: c.failover},
 	})
 	var text strings.Builder
 	if err := verdict.Render(&text); err != nil {

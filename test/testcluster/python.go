@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -86,11 +87,41 @@ func Jupyter(t *testing.T) string {
 	return python
 }
 
+// Papermill returns a directory with papermill and the dependencies that JupyterLab does not provide.
+func Papermill(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(PythonFolder(t), "papermill")
+	Once(t, dir, [][]string{
+		{Jupyter(t), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--target", dir,
+			"papermill==2.7.0", "ansicolors==1.1.8", "click==8.5.1", "tenacity==9.2.1", "tqdm==4.70.2", "entrypoints==0.4"},
+	})
+	return dir
+}
+
+// JupyterServices returns a directory with the JavaScript modules of JupyterLab's web UI.
+func JupyterServices(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(PythonFolder(t), "notebook-pages")
+	Once(t, dir, [][]string{
+		{"mkdir", "-p", dir},
+		{"npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", dir, "@jupyterlab/services@7.6.6", "ws@8"},
+	})
+	return dir
+}
+
 // Once runs the commands that populate a directory, unless an earlier run has completed them. It skips the test if a
 // command fails.
 func Once(t *testing.T, directory string, steps [][]string) {
 	t.Helper()
 	const patience = 10 * time.Minute
+	lock, err := os.Create(directory + ".lock") // Tests of other packages may need the same directory.
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		t.Fatal(err)
+	}
 	whole := filepath.Join(directory, "whole")
 	if _, err := os.Stat(whole); err == nil {
 		return

@@ -85,5 +85,6 @@ func StartReal(ctx context.Context, t *testing.T, spec RealSpec) *Cluster {
 	if spec.Operators {
 		local.Operators = &localcluster.OperatorsSpec{Config: spec.OperatorsConfig}
 	}
+	UseOwnBinaries(&local)
 	return start(ctx, t, local, Muster, definitions(t), spec.Manifest)
 }

@@ -33,6 +33,7 @@ func (b *blueprint) writeEtcdConfig() (string, error) {
 		"quota-backend-bytes":         int64(6) << 30,
 		"auto-compaction-mode":        "periodic",
 		"auto-compaction-retention":   "5m",
+		"unsafe-no-fsync":             b.spec.Disposable,
 	}
 	data, err := yaml.Marshal(config)
 	if err != nil {

@@ -109,6 +109,10 @@ type Spec struct {
 	// killed or measured separately.
 	SeparateProcesses bool `json:"separateProcesses,omitempty"`
 
+	// Disposable stops etcd from waiting for the disk, which other processes can keep busy for seconds. The cluster still
+	// survives killed processes, but not a crash of the host.
+	Disposable bool `json:"disposable,omitempty"`
+
 	// Binary is the path of muster-local. Defaults to the current executable if that is muster-local, then to
 	// $MUSTER_LOCAL. Otherwise the binary is built into the user's cache from the module that contains the working
 	// directory.

@@ -96,8 +96,12 @@ func (s Source) layer(files []file, dirs ...string) (v1.Layer, error) {
 		return nil, err
 	}
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(packed.Bytes())), nil }
+	level := gzip.DefaultCompression
+	if s.Uncompressed {
+		level = gzip.NoCompression
+	}
 	return tarball.LayerFromOpener(open, tarball.WithCompressedCaching, tarball.WithMediaType(types.OCILayer),
-		tarball.WithCompressionLevel(gzip.DefaultCompression))
+		tarball.WithCompressionLevel(level))
 }
 
 func pack(archive *layer.Writer, files []file) error {

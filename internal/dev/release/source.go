@@ -21,6 +21,9 @@ type Source struct {
 	Version string    // such as 0.1.0, without a v
 	Commit  string    // empty if the tree is not a git checkout
 	Time    time.Time // timestamp of all files in the release
+
+	// Uncompressed saves the time to compress the layers of an image that stays on this machine.
+	Uncompressed bool
 }
 
 // ReadSource determines the version of a source tree from git. A commit with a tag such as v0.1.0 gets the version in

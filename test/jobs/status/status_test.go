@@ -125,7 +125,7 @@ func (f *fixture) crossWithMishaps(ctx context.Context, t *testing.T, c *column)
 	var cells []*cell
 	for _, m := range mishaps.All {
 		if why := c.impossible[m.Name]; why != "" {
-			t.Run(m.Name, func(t *testing.T) { t.Skip("cannot happen:", why) })
+			t.Logf("%s cannot happen: %s", m.Name, why)
 			continue
 		}
 		if adapt := c.differences[m.Name]; adapt != nil {

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/test/testcluster"
 )
@@ -21,7 +22,7 @@ type training struct {
 
 func TestTensorFlowTrains(t *testing.T) {
 	if os.Getenv("MUSTER_TEST_TENSORFLOW") == "" {
-		t.Skip("fetches 1.5 GB of libraries and trains for minutes: set MUSTER_TEST_TENSORFLOW=1 to run it")
+		slowtest.SkipBecause(t, "fetches 1.5 GB of libraries and trains for minutes: set MUSTER_TEST_TENSORFLOW=1 to run it")
 	}
 	ctx := testcluster.Within(t, time.Hour) // The first run spends most of this time on builds and downloads.
 	tr, c := testcluster.StartTraining(ctx, t, "tensorflow", testcluster.RealSpec{Nodes: 2, Operators: true})

@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/guest"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -46,7 +47,7 @@ type fixture struct {
 func start(t *testing.T, spec testcluster.Spec, image func(context.Context) (string, error)) *fixture {
 	t.Helper()
 	if os.Getenv("MUSTER_EMULATE") == "" {
-		t.Skip("emulation takes minutes: run make test-colocation, or set $MUSTER_EMULATE=1")
+		slowtest.SkipBecause(t, "emulation takes minutes: run make suite NAME=colocation, or set $MUSTER_EMULATE=1")
 	}
 	if missing := localcluster.MissingForGuests(t.Context()); len(missing) > 0 {
 		t.Skip(missing)

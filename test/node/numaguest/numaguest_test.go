@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/dev/localcluster"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -48,7 +49,7 @@ func TestTheKubeletRefusesPodsOfTheDefaultScheduler(t *testing.T) {
 func start(t *testing.T, spec testcluster.Spec) (context.Context, *testcluster.Cluster) {
 	t.Helper()
 	if os.Getenv(emulate) == "" {
-		t.Skipf("emulation takes minutes: run make test-numa, or set $%s=1", emulate)
+		slowtest.SkipBecause(t, "emulation takes minutes: run make suite NAME=numa, or set $"+emulate+"=1")
 	}
 	if missing := localcluster.MissingForGuests(t.Context()); len(missing) > 0 {
 		t.Skip(missing)

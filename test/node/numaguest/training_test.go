@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/guest"
 	"muster.sh/muster/internal/dev/localcluster/node"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -55,7 +56,7 @@ func TestWorkersHaveGPUFunctionAndCPUsOfOneZone(t *testing.T) {
 	const cpusOfZone = 5 // CPU 0 is reserved for the system.
 	emulator := os.Getenv("MUSTER_EMULATOR")
 	if emulator == "" {
-		t.Skip("the cards need a newer QEMU: run make test-sriov")
+		slowtest.SkipBecause(t, "the cards need a newer QEMU: run make suite NAME=sriov")
 	}
 	ctx, c := start(t, testcluster.Spec{Scheduler: testcluster.Muster, Operators: true})
 	startGuest(ctx, t, c, guest.Hardware{NUMANodes: 2, CPUs: cpusOfZone, MemoryMiB: 2048, Cards: true, Emulator: emulator})

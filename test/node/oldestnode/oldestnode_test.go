@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/internal/dev/localcluster/node"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/release"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -32,7 +33,7 @@ const (
 func TestGPUPodsStartBeforeAndAfterAnUpgradeOfTheNodeDaemon(t *testing.T) {
 	binaries := os.Getenv(binariesVariable)
 	if binaries == "" {
-		t.Skip("needs an old kubelet and containerd: run make test-oldest-node")
+		slowtest.SkipBecause(t, "needs an old kubelet and containerd: run make suite NAME=oldest-node")
 	}
 	driverRoot := t.TempDir()
 	a := startCluster(testcluster.Within(t, 20*time.Minute), t, localcluster.Spec{NodeBinaries: binaries, SharedFolders: []string{driverRoot}})
@@ -130,7 +131,7 @@ func (a *admin) loadImage() {
 	for _, name := range []string{"muster-scheduler", "muster-node", "muster-nvml"} {
 		binaries = append(binaries, filepath.Join(filepath.Dir(a.localBinary), name))
 	}
-	source := release.Source{Dir: "../../..", Version: "test"}
+	source := release.Source{Dir: "../../..", Version: "test", Uncompressed: true}
 	name, err := source.Name(repository + ":test")
 	check(a.t, err)
 	image, err := source.Image(a.ctx, v1.Platform{OS: "linux", Architecture: runtime.GOARCH}, binaries)

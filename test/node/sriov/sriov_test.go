@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/localcluster/guest"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/netd/cni"
 )
 
-// The environment variables that make test-sriov sets to enable emulation.
+// The environment variables that make suite NAME=sriov sets to enable emulation.
 const (
 	emulate  = "MUSTER_EMULATE"
 	emulator = "MUSTER_EMULATOR"
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) {
 func TestInAMachine(t *testing.T) {
 	dir := os.Getenv(emulator)
 	if os.Getenv(emulate) == "" || dir == "" {
-		t.Skip("emulation takes minutes: run make test-sriov")
+		slowtest.SkipBecause(t, "emulation takes minutes: run make suite NAME=sriov")
 	}
 	output, err := guest.Program{
 		Emulator: dir, Modules: []string{"igb", "igbvf", "vfio_pci", "vfio_iommu_type1"},

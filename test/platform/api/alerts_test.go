@@ -126,7 +126,7 @@ func (a *alerting) tryMuster(tenant, line string) string {
 
 func (a *alerting) inShop(command string) {
 	a.Helper()
-	local, err := a.Command(localcluster.OperatorsComponent) // The binary muster-local also contains kubectl.
+	local, err := a.Command(localcluster.DefaultScheduler().Name) // The binary muster-local also contains kubectl.
 	a.must(err)
 	args := append([]string{"kubectl", "--kubeconfig", a.Kubeconfig()}, strings.Fields("-n a exec deployment/shop -- "+command)...)
 	if out, err := exec.CommandContext(a.ctx, local[0], args...).CombinedOutput(); err != nil {

@@ -22,7 +22,7 @@ import (
 func TestJupyterLabRunsItsKernelsInTheCluster(t *testing.T) {
 	slowtest.Skip(t)
 	ctx := testcluster.Within(t, 30*time.Minute)
-	python, modules := testcluster.Jupyter(t), services(t)
+	python, modules := testcluster.Jupyter(t), testcluster.JupyterServices(t)
 	image, err := localcluster.NotebookImage(ctx, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,7 @@ func TestJupyterLabRunsItsKernelsInTheCluster(t *testing.T) {
 			"DIED KernelDied: The kernel has died: it was killed by SIGKILL", "BACK 42", "LEFT 0")
 	})
 	t.Run("with headless clients", func(t *testing.T) {
-		t.Setenv("PYTHONPATH", papermill(t, python))
+		t.Setenv("PYTHONPATH", testcluster.Papermill(t))
 		play(t, exec.CommandContext(ctx, python, "headless_client.py", c.APIURL(), token, t.TempDir()), func(string) {
 			kernelPods := metav1.ListOptions{LabelSelector: batchv1.JobNameLabel}
 			if err := c.Client().CoreV1().Pods("default").DeleteCollection(ctx, metav1.DeleteOptions{}, kernelPods); err != nil {
@@ -118,26 +118,4 @@ func play(t *testing.T, client *exec.Cmd, do func(what string), all ...string) {
 			t.Errorf("the output lacks %q", wanted)
 		}
 	}
-}
-
-// papermill returns a directory with papermill and the dependencies that JupyterLab does not provide.
-func papermill(t *testing.T, python string) string {
-	t.Helper()
-	dir := filepath.Join(testcluster.PythonFolder(t), "papermill")
-	testcluster.Once(t, dir, [][]string{
-		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--target", dir,
-			"papermill==2.7.0", "ansicolors==1.1.8", "click==8.5.1", "tenacity==9.2.1", "tqdm==4.70.2", "entrypoints==0.4"},
-	})
-	return dir
-}
-
-// services returns a directory with the JavaScript modules of JupyterLab's web UI.
-func services(t *testing.T) string {
-	t.Helper()
-	dir := filepath.Join(testcluster.PythonFolder(t), "notebook-pages")
-	testcluster.Once(t, dir, [][]string{
-		{"mkdir", "-p", dir},
-		{"npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", dir, "@jupyterlab/services@7.6.6", "ws@8"},
-	})
-	return dir
 }

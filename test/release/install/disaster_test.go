@@ -226,13 +226,18 @@ func (s *site) observe() map[string]string {
 	return seen
 }
 
+// apiTransport returns a transport that connects to muster-api from inside the cluster's network.
+func (s *site) apiTransport() *http.Transport {
+	address := s.kubectl("get", "pods", "-n", namespace, "--selector=app.kubernetes.io/component=api", "--output=jsonpath={.items[0].status.podIP}:8080")
+	return &http.Transport{
+		DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) { return s.cluster.Dial(address) },
+	}
+}
+
 // call sends a request to muster-api from inside the cluster's network, and returns the body of a successful response.
 func (s *site) call(method, path, body string) string {
 	s.t.Helper()
-	address := s.kubectl("get", "pods", "-n", namespace, "--selector=app.kubernetes.io/component=api", "--output=jsonpath={.items[0].status.podIP}:8080")
-	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) { return s.cluster.Dial(address) },
-	}}
+	client := &http.Client{Transport: s.apiTransport()}
 	request, err := http.NewRequestWithContext(s.ctx, method, "http://muster-api.muster.svc"+path, strings.NewReader(body))
 	if err != nil {
 		s.t.Fatal(err)

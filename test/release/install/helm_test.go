@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,8 @@ import (
 	apiextensions "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	kubernetes "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/internal/dev/localcluster"
@@ -26,13 +29,14 @@ const (
 	timeout   = 10 * time.Minute
 )
 
-// user is a cluster administrator with Helm and kubectl.
+// user has Helm and kubectl. By default, the user is a cluster administrator.
 type user struct {
-	t       *testing.T
-	cluster *localcluster.Cluster
-	client  client.Client
-	helm    string
-	local   string // muster-local, which includes kubectl
+	t          *testing.T
+	cluster    *localcluster.Cluster
+	client     client.Client
+	helm       string
+	local      string // muster-local, which includes kubectl
+	kubeconfig string
 }
 
 func newUser(ctx context.Context, t *testing.T, cluster *localcluster.Cluster) *user {
@@ -55,7 +59,23 @@ func newUser(ctx context.Context, t *testing.T, cluster *localcluster.Cluster) *
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &user{t: t, cluster: cluster, client: c, helm: paths.Program(toolchain.Helm, "helm"), local: command[0]}
+	return &user{t: t, cluster: cluster, client: c, helm: paths.Program(toolchain.Helm, "helm"), local: command[0], kubeconfig: cluster.Kubeconfig()}
+}
+
+// as returns a user who has only a token, and works in the given namespace.
+func (u *user) as(t *testing.T, token, namespace string) *user {
+	t.Helper()
+	config, err := clientcmd.LoadFromFile(u.kubeconfig)
+	if err != nil {
+		t.Fatal(err)
+	}
+	current := config.Contexts[config.CurrentContext]
+	current.Namespace, config.AuthInfos = namespace, map[string]*clientcmdapi.AuthInfo{current.AuthInfo: {Token: token}}
+	other := &user{t: t, local: u.local, kubeconfig: filepath.Join(t.TempDir(), "kubeconfig")}
+	if err := clientcmd.WriteToFile(*config, other.kubeconfig); err != nil {
+		t.Fatal(err)
+	}
+	return other
 }
 
 // run runs a binary as the user and returns its output.
@@ -63,7 +83,7 @@ func (u *user) run(program string, args ...string) (string, error) {
 	start := time.Now()
 	defer func() { u.t.Logf("%5.1f s  %s", time.Since(start).Seconds(), strings.Join(args, " ")) }()
 	cmd := exec.CommandContext(u.t.Context(), program, args...)
-	cmd.Env = append(os.Environ(), "KUBECONFIG="+u.cluster.Kubeconfig())
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+u.kubeconfig, "MUSTER_CONFIG="+u.kubeconfig+".login")
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("%s: %w\n%s", strings.Join(args, " "), err, out)
@@ -93,7 +113,7 @@ func (u *user) kubectl(args ...string) string {
 // up starts a cluster that ends with the test.
 func up(ctx context.Context, t *testing.T, spec localcluster.Spec) *localcluster.Cluster {
 	t.Helper()
-	spec.Progress = t.Output()
+	spec.Progress, spec.Disposable = t.Output(), true
 	cluster, err := localcluster.Up(ctx, spec)
 	if err != nil {
 		t.Fatal(err)

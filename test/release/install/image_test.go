@@ -28,7 +28,7 @@ func programs(dir string) []string {
 // load builds an image from the given binaries and the test workload, and loads it onto all nodes.
 func (u *user) load(ctx context.Context, tag string, programs []string) (pinned string) {
 	u.t.Helper()
-	source := release.Source{Dir: "../../..", Version: tag}
+	source := release.Source{Dir: "../../..", Version: tag, Uncompressed: true}
 	name, err := source.Name(repository + ":" + tag)
 	if err != nil {
 		u.t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -32,7 +33,7 @@ const (
 func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	other := os.Getenv("MUSTER_TEST_OTHER_SOURCE")
 	if other == "" {
-		t.Skip("needs another version's source tree in MUSTER_TEST_OTHER_SOURCE: make test-upgrade makes one")
+		slowtest.SkipBecause(t, "needs another version's source tree in MUSTER_TEST_OTHER_SOURCE: make suite NAME=upgrade makes one")
 	}
 	ctx := testcluster.Within(t, longest)
 	c, u := onRealNodes(ctx, t)

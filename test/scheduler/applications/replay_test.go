@@ -47,8 +47,11 @@ func replay(ctx context.Context, t *testing.T, c *testcluster.Cluster, file stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, name := command[0], command[1]
-	out, err := exec.CommandContext(ctx, program, append([]string{name, "replay", file}, flags...)...).CombinedOutput()
+	args := append([]string{"replay", file}, flags...)
+	if command[1] == testcluster.MusterComponent { // a subcommand of muster-local
+		args = append([]string{command[1]}, args...)
+	}
+	out, err := exec.CommandContext(ctx, command[0], args...).CombinedOutput()
 	if err != nil {
 		t.Fatalf("replay %s: %v\n%s", file, err, out)
 	}

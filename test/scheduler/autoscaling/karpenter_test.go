@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -23,7 +24,7 @@ var karpenterObjects []byte
 func karpenter(t *testing.T) (localcluster.ProgramSpec, []byte) {
 	t.Helper()
 	if os.Getenv("MUSTER_TEST_KARPENTER") == "" {
-		t.Skip("the first build of Karpenter takes half an hour on two cores: set MUSTER_TEST_KARPENTER=1 to run this test")
+		slowtest.SkipBecause(t, "the first build of Karpenter takes half an hour on two cores: set MUSTER_TEST_KARPENTER=1 to run this test")
 	}
 	paths, err := toolchain.Build(t.Context(), nil, toolchain.Karpenter)
 	if err != nil {

@@ -21,10 +21,10 @@ const (
 	executors = 3
 )
 
-// seed returns a random seed, unless $MUSTER_TEST_SEED is set to repeat an earlier run.
+// seed returns $MUSTER_TEST_SEED, or a random seed if that is unset or 0.
 func seed(t *testing.T) uint64 {
 	s := rand.Uint64()
-	if text := os.Getenv("MUSTER_TEST_SEED"); text != "" {
+	if text := os.Getenv("MUSTER_TEST_SEED"); text != "" && text != "0" {
 		var err error
 		if s, err = strconv.ParseUint(text, 10, 64); err != nil {
 			t.Fatalf("MUSTER_TEST_SEED: %v", err)

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -18,7 +19,7 @@ exec "$MUSTER_LOCAL" "$@"
 
 func TestGangsStayWholeWhileVersionsTakeTurns(t *testing.T) {
 	if os.Getenv("MUSTER_TEST_OTHER") == "" {
-		t.Skip("needs another version's muster-local in MUSTER_TEST_OTHER: make test-upgrade builds one")
+		slowtest.SkipBecause(t, "needs another version's muster-local in MUSTER_TEST_OTHER: make suite NAME=upgrade builds one")
 	}
 	binary := filepath.Join(t.TempDir(), "taker")
 	if err := os.WriteFile(binary, []byte(alternatingScript), 0o755); err != nil {

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -33,7 +34,7 @@ const steps = 300
 
 func TestPyTorchTrains(t *testing.T) {
 	if os.Getenv("MUSTER_TEST_PYTORCH") == "" {
-		t.Skip("fetches 3 GB of libraries and trains for minutes: set MUSTER_TEST_PYTORCH=1 to run it")
+		slowtest.SkipBecause(t, "fetches 3 GB of libraries and trains for minutes: set MUSTER_TEST_PYTORCH=1 to run it")
 	}
 	ctx := testcluster.Within(t, time.Hour) // The first run spends most of this time on builds and downloads.
 	template := filepath.Join(t.TempDir(), "wait.yaml")

@@ -4,12 +4,14 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"muster.sh/muster/internal/dev/slowtest"
 )
 
 func TestModulesLoadAfterTheirDependencies(t *testing.T) {
 	k, err := findKernel()
 	if err != nil {
-		t.Skip(err)
+		slowtest.SkipBecause(t, err.Error())
 	}
 	files, err := k.moduleFiles(modules...)
 	if err != nil {

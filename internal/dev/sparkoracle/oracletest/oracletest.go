@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/sparkoracle"
 )
 
@@ -40,7 +41,7 @@ func EachAtHand(t *testing.T, ask func(t *testing.T, home string)) {
 	}
 	homes := filepath.SplitList(os.Getenv("SPARK_HOME"))
 	if len(homes) == 0 {
-		t.Skip("SPARK_HOME names no Spark distribution")
+		slowtest.SkipBecause(t, "SPARK_HOME names no Spark distribution")
 	}
 	for _, home := range homes {
 		t.Run(filepath.Base(home), func(t *testing.T) { ask(t, home) })

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster.sh/muster/hack/ci/suites"
+)
+
+// manualPackage tests the Markdown files.
+const manualPackage = "hack/manual"
+
+func changedCommand() *cobra.Command {
+	var base string
+	var wantSuites bool
+	cmd := &cobra.Command{
+		Use:   "changed",
+		Short: "Print the packages that have changed",
+		Args:  cobra.NoArgs,
+		RunE: func(*cobra.Command, []string) error {
+			files, err := changedFiles(base)
+			if err != nil {
+				return err
+			}
+			if wantSuites {
+				return printCovering(files)
+			}
+			fmt.Println(strings.Join(packagesOf(files), " "))
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&base, "base", "", "the commit to compare with; defaults to the first of origin/main, main and HEAD that exists")
+	cmd.Flags().BoolVar(&wantSuites, "suites", false, "print the suites that cover the change instead")
+	return cmd
+}
+
+// changedFiles returns the files that have changed since the branch left base, whether they are committed or not.
+func changedFiles(base string) ([]string, error) {
+	for _, candidate := range []string{"origin/main", "main", "HEAD"} {
+		if base == "" && exec.Command("git", "rev-parse", "--verify", candidate).Run() == nil {
+			base = candidate
+		}
+	}
+	var files []string
+	for _, args := range [][]string{
+		{"diff", "-z", "--name-only", "--no-renames", "--merge-base", "--end-of-options", base, "--"},
+		{"ls-files", "-z", "--others", "--exclude-standard"},
+	} {
+		git := exec.Command("git", args...)
+		git.Stderr = os.Stderr
+		out, err := git.Output()
+		if err != nil {
+			return nil, fmt.Errorf("cannot list the changes since %q; set BASE to a commit of this repository: %w", base, err)
+		}
+		files = append(files, strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })...)
+	}
+	return files, nil
+}
+
+// packagesOf returns the packages that contain the files, directly or in a directory such as testdata.
+func packagesOf(files []string) []string {
+	var packages []string
+	for _, file := range files {
+		dir, _, _ := strings.Cut(path.Dir(file)+"/", "testdata/")
+		switch {
+		case path.Ext(file) == ".md":
+			dir = manualPackage
+		case file == suites.File:
+			dir = "hack/ci/suites"
+		case strings.HasPrefix(file, "tools/"): // separate modules
+			continue
+		}
+		for dir = path.Clean(dir); dir != "."; dir = path.Dir(dir) {
+			if sources, _ := filepath.Glob(dir + "/*.go"); len(sources) > 0 {
+				packages = append(packages, "./"+dir)
+				break
+			}
+		}
+	}
+	slices.Sort(packages)
+	return slices.Compact(packages)
+}
+
+func printCovering(files []string) error {
+	list, err := suites.Read(suites.File)
+	if err != nil {
+		return err
+	}
+	covering := slices.DeleteFunc(list.Suites, func(s suites.Suite) bool { return !slices.ContainsFunc(files, s.CoversFile) })
+	switch {
+	case len(files) == 0:
+		fmt.Println("Nothing has changed. To compare with an earlier commit, set BASE.")
+	case len(covering) == 0:
+		fmt.Println("Next, run .ci/run. No suite covers this change.")
+	default:
+		fmt.Printf("Next, run .ci/run and the suites that cover this change:\n%s", describe(covering))
+	}
+	return nil
+}

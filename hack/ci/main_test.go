@@ -1,0 +1,175 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestMain lets the test binary act as the command, which also starts itself through "go test -exec".
+func TestMain(m *testing.M) {
+	if os.Getenv("ACT_AS_RUNNER") != "" {
+		main()
+		return
+	}
+	m.Run()
+}
+
+// checkout is a small module with its own cache of results.
+type checkout struct {
+	*testing.T
+	dir, cache string
+}
+
+func newCheckout(t *testing.T, cache string, files map[string]string) checkout {
+	c := checkout{t, t.TempDir(), cache}
+	c.write("go.mod", "module example.com/m\n\ngo 1.26\n")
+	c.write("test/suites.yaml", "")
+	c.write("format", "#!/bin/sh\ncat")
+	for name, content := range files {
+		c.write(name, content)
+	}
+	return c
+}
+
+func (c checkout) must(err error) {
+	c.Helper()
+	if err != nil {
+		c.Fatal(err)
+	}
+}
+
+func (c checkout) write(name, content string) {
+	file := filepath.Join(c.dir, name)
+	c.must(os.MkdirAll(filepath.Dir(file), 0o755))
+	c.must(os.WriteFile(file, []byte(content), 0o755))
+}
+
+// expect runs the command, and checks whether it succeeds and what it prints.
+func (c checkout) expect(succeeds bool, output string, args ...string) {
+	c.Helper()
+	cmd := exec.Command(os.Args[0], append([]string{"--cache", c.cache, "--gotestsum=./format"}, args...)...)
+	cmd.Dir = c.dir
+	cmd.Env = append(cmd.Environ(), "ACT_AS_RUNNER=1", "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); (err == nil) != succeeds || !strings.Contains(string(out), output) {
+		c.Fatalf("%v: got the error %v, want success %t and %q in:\n%s", args, err, succeeds, output, out)
+	}
+}
+
+const (
+	ran    = "Packages: 1 run, 0 cached"
+	cached = "Packages: 0 run, 1 cached"
+)
+
+// everyInput has a test that depends on each file in another way.
+var everyInput = map[string]string{
+	"a/a_test.go": `package a
+import ("os"; "os/exec"; "testing"; "example.com/m/lib")
+func TestInputs(t *testing.T) {
+	_, missing := os.Stat("../docs/page.md")
+	child := exec.Command("sh", "-ec", "if grep -r bad ../chart ../link; then exit 1; fi; $MUSTER_LOCAL; go list -f '{{.Name}}' ../listed | grep good")
+	if missing != nil || child.Run() != nil || lib.Constant + lib.Embedded != "goodgood" || os.Getenv("BREAK") != "" { t.Fail() }
+}`,
+	"lib/lib.go":                 "package lib\nimport _ \"embed\"\n//go:embed dist/page.html\nvar Embedded string\nconst Constant = \"good\"",
+	"lib/dist/page.html":         "good",
+	"listed/listed.go":           "package good",
+	"chart/templates/first.yaml": "good",
+	"bin/muster-local":           "#!/bin/sh\ntest good = go''od",
+	"docs/page.md":               "good",
+	"targets/first":              "good",
+	"targets/second":             "bad",
+}
+
+func TestACachedResultNeverHidesAFailure(t *testing.T) {
+	cache := t.TempDir()
+	clone := func(t *testing.T) checkout {
+		c := newCheckout(t, cache, everyInput)
+		c.must(os.Symlink("targets/first", c.dir+"/link"))
+		return c
+	}
+	edit := func(name string) func(checkout) {
+		return func(c checkout) { c.write(name, strings.ReplaceAll(everyInput[name], "good", "bad")) }
+	}
+	clone(t).expect(true, ran, "test", "./a")
+	for name, change := range map[string]func(checkout){
+		"a file that a child reads":           edit("chart/templates/first.yaml"),
+		"a binary that a child runs":          edit("bin/muster-local"),
+		"a package that a child lists":        edit("listed/listed.go"),
+		"an imported package":                 edit("lib/lib.go"),
+		"an embedded file":                    edit("lib/dist/page.html"),
+		"the file behind a link":              edit("targets/first"),
+		"a new file in a listed directory":    func(c checkout) { c.write("chart/templates/new/second.yaml", "bad") },
+		"a file that only has to exist":       func(c checkout) { c.must(os.RemoveAll(c.dir + "/docs")) },
+		"a binary that is no longer runnable": func(c checkout) { c.must(os.Chmod(c.dir+"/bin/muster-local", 0o644)) },
+		"the target of a link": func(c checkout) {
+			c.must(os.Remove(c.dir + "/link"))
+			c.must(os.Symlink("targets/second", c.dir+"/link"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := clone(t)
+			c.write("docs/page.md", "no test reads this text")
+			c.expect(true, cached, "test", "./a")
+			change(c)
+			c.expect(false, "--- FAIL: TestInputs", "test", "./a")
+		})
+	}
+	c := clone(t)
+	t.Setenv("BREAK", "1") // as if the test were flaky
+	c.expect(false, ran, "--fresh", "test", "./a")
+	c.expect(false, ran, "test", "./a")
+}
+
+func TestOnlyListedTestsMayBeSkipped(t *testing.T) {
+	c := newCheckout(t, t.TempDir(), map[string]string{"a/a_test.go": `package a
+import ("os"; "testing")
+func TestSlow(t *testing.T) { if os.Getenv("MUSTER_TEST_ALL") == "" { t.Attr("slow", "true"); t.Skip() } }
+func TestTool(t *testing.T) { t.Skip("cannot install the tool") }`})
+	t.Setenv("MUSTER_TEST_ALL", "")
+	c.expect(true, "warning:", "test", "./a")
+	c.expect(false, "a TestSlow: it is slow, and no suite runs it", "--strict", "test", "./a")
+
+	c.write("test/suites.yaml", "suites: [{name: one, tests: {a: [TestSlow, TestTool, TestRenamed]}}]")
+	c.expect(false, "a TestTool: a_test.go:4: cannot install the tool", "--strict", "test", "./a")
+	c.expect(false, "a TestRenamed: no test with this name ran", "--strict", "suite", "one")
+
+	c.write("test/suites.yaml", "suites: [{name: one, tests: {a: [TestSlow]}}]\nskips: {a: [TestTool]}")
+	c.expect(true, ran, "--strict", "test", "./a")
+	c.expect(true, "--- PASS: TestSlow", "--strict", "suite", "one")
+
+	c.write("test/suites.yaml", "")
+	c.expect(false, cached, "--strict", "test", "./a")
+}
+
+func TestAStaleGeneratedFileFailsTheCheck(t *testing.T) {
+	c := newCheckout(t, t.TempDir(), map[string]string{"source": "1", "copy": "1"})
+	check := strings.Fields("run generated -- cp source copy")
+	c.expect(true, "generated\n", check...)
+	c.expect(true, "generated (cached)", check...)
+	for _, name := range []string{"source", "copy"} {
+		c.write(name, "2")
+		for range 2 { // The first run must not repair the checkout or the snapshot.
+			c.expect(false, "\n  copy", check...)
+		}
+		c.write(name, "1")
+	}
+}
+
+func TestAChangeSelectsPackagesAndSuites(t *testing.T) {
+	c := newCheckout(t, t.TempDir(), map[string]string{
+		"a/a.go": "", "ab/ab.go": "", "b/b.go": "", "gone/gone.go": "",
+		"test/suites.yaml": "suites: [{name: first, covers: [a]}, {name: second, covers: [b]}]",
+	})
+	commit := exec.Command("sh", "-c", "git init -b main && git add . && git -c user.name=test -c user.email=test@example.com commit -m first")
+	commit.Dir = c.dir
+	c.must(commit.Run())
+	c.expect(true, "Nothing has changed", "changed", "--suites")
+	c.write("ab/ab.go", "edited")
+	c.write("b/testdata/program/main.go", "new")
+	c.must(os.RemoveAll(c.dir + "/gone"))
+	c.expect(true, "./ab ./b\n", "changed")
+	c.expect(true, "change:\n  make suite NAME=second", "changed", "--suites")
+	c.expect(false, "set BASE", "changed", "--base=missing")
+}

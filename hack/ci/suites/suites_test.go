@@ -1,0 +1,51 @@
+package suites
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Suites run rarely, so a renamed test or directory must be noticed here.
+func TestTheListNamesOnlyTestsAndFilesThatExist(t *testing.T) {
+	t.Chdir("../../..")
+	list, err := Read(File)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, suite := range append(list.Suites, Suite{Name: "skips", Tests: list.Skips}) {
+		for _, covered := range suite.Covers {
+			if _, err := os.Stat(covered); err != nil {
+				t.Errorf("%s: %v", suite.Name, err)
+			}
+		}
+		for dir, names := range suite.Tests {
+			files, _ := filepath.Glob(dir + "/*_test.go")
+			for _, name := range names {
+				test, _, _ := strings.Cut(name, "/")
+				if !slices.ContainsFunc(files, func(file string) bool {
+					source, _ := os.ReadFile(file)
+					return strings.Contains(string(source), "\nfunc "+test+"(")
+				}) {
+					t.Errorf("%s: %s has no test %s", suite.Name, dir, test)
+				}
+			}
+		}
+	}
+}
+
+func TestANameSelectsATestOrSomeOfItsSubtests(t *testing.T) {
+	tests := Tests{"a": {"TestAll", "TestSome/^one|^two"}}
+	for test, want := range map[string]bool{
+		"TestAll": true, "TestAll/any": true, "TestAllElse": false, "TestSome": false, "TestSome/two/nested": true, "TestSome/three": false,
+	} {
+		if got := tests.Has("a", test); got != want {
+			t.Errorf("%s: got %t", test, got)
+		}
+	}
+	if got, want := tests.Pattern(), "^TestAll$|^TestSome$/(^one|^two)"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

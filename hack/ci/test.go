@@ -1,0 +1,152 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"muster.sh/muster/hack/ci/results"
+	"muster.sh/muster/hack/ci/suites"
+)
+
+// The values of --race.
+const (
+	raceNone       = "none"
+	raceConcurrent = "concurrent"
+	raceAll        = "all"
+)
+
+// testRun is one run of a set of tests.
+type testRun struct {
+	*options
+	patterns, exceptions []string
+	race                 string
+	args, env            []string      // for "go test"
+	suite                *suites.Suite // nil outside a suite
+
+	list     suites.List
+	store    results.Store
+	events   io.Writer // the input of gotestsum
+	outcomes []*outcome
+}
+
+func testCommand(o *options) *cobra.Command {
+	r := testRun{options: o}
+	cmd := &cobra.Command{
+		Use:   "test PACKAGE... [-- FLAGS OF GO TEST]",
+		Short: "Run the tests of the packages whose inputs have changed since they last passed",
+		Args:  cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if !slices.Contains([]string{raceNone, raceConcurrent, raceAll}, r.race) {
+				return fmt.Errorf("invalid --race %q: use none, concurrent or all", r.race)
+			}
+			r.patterns = args
+			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+				r.patterns, r.args = args[:dash], args[dash:]
+			}
+			return r.run("pkgname")
+		},
+	}
+	cmd.Flags().StringArrayVar(&r.exceptions, "except", nil, "a pattern of packages to leave out")
+	cmd.Flags().StringVar(&r.race, "race", raceNone, "the packages that run with the race detector: none, concurrent or all")
+	return cmd
+}
+
+// run runs the tests, and prints their results in one of gotestsum's formats.
+func (r *testRun) run(format string) (err error) {
+	if r.list, err = suites.Read(suites.File); err != nil {
+		return err
+	}
+	if r.store, err = r.openStore("test", true); err != nil {
+		return err
+	}
+	defer r.store.Files.Close()
+	plain, raced, err := r.packages()
+	if err != nil {
+		return err
+	}
+	formatter := exec.Command(r.gotestsum, "--format", format, "--hide-summary=skipped",
+		"--jsonfile", filepath.Join(r.store.Files.Dir, "..", "events.json"), "--raw-command", "--", "cat")
+	formatter.Stdout, formatter.Stderr = os.Stdout, os.Stderr
+	events, err := formatter.StdinPipe()
+	if err := errors.Join(err, formatter.Start()); err != nil {
+		return err
+	}
+	r.events = events
+	err = errors.Join(r.test(build{env: r.env}, plain), r.test(build{race: true, env: r.env}, raced), events.Close(), formatter.Wait())
+	printTimes(os.Stdout, r.outcomes)
+	return errors.Join(err, r.checkSkips())
+}
+
+// packages returns the packages that run without and with the race detector.
+func (r *testRun) packages() (plain, raced []testPackage, err error) {
+	if r.race != raceAll {
+		if plain, err = listTests(r.store.Files, build{}, r.patterns, r.exceptions); err != nil || r.race == raceNone {
+			return plain, nil, err
+		}
+	}
+	plain = slices.DeleteFunc(plain, func(p testPackage) bool { return p.concurrent })
+	// Build constraints can select other files for the race detector.
+	raced, err = listTests(r.store.Files, build{race: true}, r.patterns, r.exceptions)
+	return plain, slices.DeleteFunc(raced, func(p testPackage) bool {
+		return slices.ContainsFunc(plain, func(other testPackage) bool { return other.dir == p.dir })
+	}), err
+}
+
+// test replays the cached results of the packages, and runs the others. By default, the go command runs as many
+// compilers, linkers and test binaries at a time as there are cores.
+func (r *testRun) test(b build, packages []testPackage) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	files := r.store.Files
+	// Vet runs as part of lint.
+	cmd := b.command(files.Dir, "test", "-json", "-vet=off", "-ldflags=-s -w", "-count=1", "-timeout=40m",
+		fmt.Sprintf("-exec='%s' exec '%s' '%s'", self, files.Dir, files.Scratch))
+	running := map[string]*outcome{}
+	for _, p := range packages {
+		o := &outcome{testPackage: p, key: resultKey(cmd.Environ(), append([]string{p.dir, p.digest, fmt.Sprint(b.race)}, r.args...)...)}
+		r.outcomes = append(r.outcomes, o)
+		if result, found := r.store.Get(o.key); found && !r.fresh {
+			o.tests, o.cached, o.passed = result.Tests, true, true
+			err = errors.Join(err, o.replay(r.events))
+			continue
+		}
+		running[p.importPath] = o
+		cmd.Args = append(cmd.Args, p.importPath)
+	}
+	if err != nil || len(running) == 0 {
+		return err
+	}
+	cmd.Args = append(cmd.Args, r.args...)
+	stream, err := cmd.StdoutPipe()
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		return err
+	}
+	err = follow(io.TeeReader(stream, r.events), running, r.save)
+	if exit := cmd.Wait(); exit != nil {
+		return errors.Join(err, fmt.Errorf("go test: %w", exit))
+	}
+	return err
+}
+
+// save stores a package's result as soon as it is known, so that an interrupted run can resume.
+func (r *testRun) save(o *outcome) error {
+	if !o.passed {
+		return r.store.Forget(o.key)
+	}
+	if err := o.readObservation(r.store.Files.Scratch); err != nil {
+		return err
+	}
+	if len(r.unexpectedSkips(o)) > 0 { // The cause may be gone by the next run.
+		return r.store.Forget(o.key)
+	}
+	return r.store.Put(o.key, results.Result{Inputs: o.Inputs, Tests: o.tests})
+}

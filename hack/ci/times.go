@@ -1,0 +1,51 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+)
+
+// shownTimes is the length of the lists of slow packages and tests.
+const shownTimes = 20
+
+type timing struct {
+	seconds float64
+	text    string
+}
+
+// printTimes prints the slowest of the packages and tests that ran.
+func printTimes(w io.Writer, outcomes []*outcome) {
+	var packages, tests []timing
+	for _, o := range outcomes {
+		if o.cached {
+			continue
+		}
+		text := o.dir + " (failed)"
+		if o.passed {
+			text = fmt.Sprintf("%s (CPU: %.0f s)", o.dir, o.CPU.Seconds())
+		}
+		packages = append(packages, timing{o.seconds, text})
+		for _, test := range o.tests {
+			if !strings.Contains(test.Name, "/") {
+				tests = append(tests, timing{test.Seconds, o.dir + " " + test.Name})
+			}
+		}
+	}
+	printSlowest(w, "Slowest packages:", packages)
+	printSlowest(w, "Slowest tests:", tests)
+	fmt.Fprintf(w, "Packages: %d run, %d cached\n", len(packages), len(outcomes)-len(packages))
+}
+
+func printSlowest(w io.Writer, title string, timings []timing) {
+	timings = slices.DeleteFunc(timings, func(t timing) bool { return t.seconds < 1 })
+	slices.SortStableFunc(timings, func(a, b timing) int { return cmp.Compare(b.seconds, a.seconds) })
+	for i, t := range timings[:min(len(timings), shownTimes)] {
+		if i == 0 {
+			fmt.Fprintln(w, title)
+		}
+		fmt.Fprintf(w, "%6.0f s  %s\n", t.seconds, t.text)
+	}
+}
