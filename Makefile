@@ -186,8 +186,8 @@ package: ## build a release in dist/: images, chart, CLI, local cluster (PLATFOR
 load-image: image build ## build Muster's image and load it into the nodes of the running local cluster
 	bin/muster-local load-image dist/muster-image.tar
 
-generate: ## regenerate the deep copy functions, CRDs and configuration reference
-	go generate ./api/... ./charts/... ./operators/... ./hack/manual
+generate: ## regenerate the deep copy functions, CRDs and reference pages
+	go generate ./api/... ./charts/... ./operators/... ./cli ./hack/manual
 
 check-generated:
 	@$(RUNNER) run generated -- make -s generate

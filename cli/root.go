@@ -52,18 +52,21 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	flags.AddFlags(root.PersistentFlags())
 	version.AddFlag(root)
 	c := &apiclient.Caller{Flags: flags, Note: func(text string) { fmt.Fprintln(root.ErrOrStderr(), "Note:", output.Sanitize(text)) }}
-	root.AddCommand(
+	addGroup(root, "Run jobs",
 		submit.NewCommand(c), submit.NewRunCommand(c), submit.NewRetryCommand(c),
-		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c),
-		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c),
-		explain.NewCommand(c), explain.NewStatusCommand(c), explain.NewWhatIfCommand(c),
-		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c), alerts.NewCommand(c),
-		images.NewCommand(c), images.NewRegistryCommand(c),
+		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c))
+	addGroup(root, "Inspect workloads",
+		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c), explain.NewCommand(c), explain.NewStatusCommand(c))
+	addGroup(root, "Manage servers, images and alerts",
+		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c),
+		images.NewCommand(c), images.NewRegistryCommand(c), alerts.NewCommand(c))
+	addGroup(root, "Inspect capacity",
 		cluster.NewQueuesCommand(c), cluster.NewTopCommand(c), cluster.NewUsageCommand(c), cluster.NewNodesCommand(c),
-		cluster.NewFlavorsCommand(c),
-		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c),
+		cluster.NewFlavorsCommand(c), explain.NewWhatIfCommand(c))
+	addGroup(root, "Connect and troubleshoot",
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
-	)
+		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))
+	moveGlobalFlags(root)
 	completer{c}.addCompletions(root)
 	apiclient.UnwrapAuthErrors(root)
 	explainArgumentErrors(root)

@@ -192,10 +192,12 @@ func (s *tools) checkFlags(name string, args []string) error {
 	if err != nil {
 		return err
 	}
-	if name == "kubectl" {
-		if general, err = s.helpText([]string{name, "options"}); err != nil {
+	if name == "kubectl" || name == "muster" {
+		options, err := s.helpText([]string{name, "options"})
+		if err != nil {
 			return err
 		}
+		general += options
 	}
 	for _, flag := range flags {
 		if !regexp.MustCompile(`(^|[\s,])` + flag + `\b`).MatchString(text + general) {
@@ -229,7 +231,7 @@ func (s *tools) helpText(path []string) (string, error) {
 		return "", fmt.Errorf("run make build: %w", err)
 	}
 	command = append(command, path[1:]...)
-	if key != "kubectl options" {
+	if path[len(path)-1] != "options" {
 		command = append(command, "--help")
 	}
 	out, err := exec.CommandContext(s.t.Context(), command[0], command[1:]...).CombinedOutput()

@@ -134,7 +134,7 @@ func signIn(cmd *cobra.Command, l *apiclient.Login) error {
 // NewLogoutCommand returns the command "muster logout".
 func NewLogoutCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "Sign out of Muster's server", Args: cobra.NoArgs,
+		Use: "logout", Short: "Sign out of Muster's server", Args: cobra.NoArgs, Example: "  muster logout",
 		Long: "Delete the saved server URL and token. Commands then use the kubeconfig again.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			previous, err := apiclient.LoadLogin()

@@ -37,7 +37,10 @@ func NewNodesCommand(c *apiclient.Caller) *cobra.Command {
 With NAME, show the details of one node. If muster-node runs on the node, the details include its NUMA
 zones, GPUs and virtual functions, the pods that use these devices, and the settings of its network devices.
 With colocation, they also include workload classes, lent capacity and settings that the node cannot apply.
-For a quarantined node, they include the evidence and the time of the next probe.`,
+For a quarantined node, they include the evidence and the time of the next probe.
+
+You need permission to list nodes, and to get colocationstates.muster.sh for the details of colocation.
+Pods that you may not view are shown as "another tenant".`,
 		Example: "  muster nodes\n  muster nodes worker-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := c.Connect()

@@ -37,7 +37,8 @@ func NewUsageCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Show CPU, memory and GPU hours: the requests of each pod, multiplied by the hours that it was on a node.
 
 By default, the report covers the current month and all namespaces in which you may list pods. Days are in
-UTC. The command needs Muster's server, which keeps records of deleted pods.`,
+UTC. The command needs Muster's server, which keeps records of deleted pods. Hours on lent capacity have
+separate columns.`,
 		Example: `  muster usage --by queue
   muster usage --by queue --flavor h100
   muster usage --by user --since 2026-01-01 --until 2026-01-31 --namespace team-a

@@ -17,6 +17,7 @@ func NewRegistryCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Get a temporary password that is valid only for the registry, and store it as "docker login" does: in config.json in
 $DOCKER_CONFIG or ~/.docker, or in the credential helper that this file names. The password is also stored in
 $REGISTRY_AUTH_FILE if that variable is set, or else in Podman's auth.json if that file exists.`,
+		Example: "  muster registry login",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			registry, namespace, err := connect(c)
 			if err != nil {

@@ -28,6 +28,10 @@ func NewUICommand(c *apiclient.Caller) *cobra.Command {
 	port := uint16(0)
 	cmd := &cobra.Command{
 		Use: "ui NAME", Short: "Forward a local port to the web UI of a Spark driver", Args: cobra.ExactArgs(1),
+		Long: `Forward a port on 127.0.0.1 to the web UI of a Spark driver, until you interrupt the command or the driver ends.
+
+For a finished application, the command names the history server, if there is one. After "muster login", it also
+serves that application's web UI.`,
 		Example: "  muster ui pi\n  muster ui pi --port 4040",
 		RunE:    func(cmd *cobra.Command, args []string) error { return showUI(cmd, c, args[0], port) },
 	}

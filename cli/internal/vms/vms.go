@@ -80,6 +80,7 @@ func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 		Use: "delete NAME...", Short: "Delete light VMs and keep their disks",
 		Example: "  muster vm delete t1",
 		Long: `Delete light VMs. A disk is kept for the next VM of the same name, unless you set --disk.
+With that flag, the command fails if another VM uses the disk.
 The Secret NAME-ssh-keys that --ssh-key created is deleted, unless another VM, service or notebook uses it.`,
 	}
 	vmCommand(cmd, c, vmVerb{

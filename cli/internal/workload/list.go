@@ -32,6 +32,7 @@ func (l *ListCommand) Command() *cobra.Command {
 	all, format := false, ""
 	cmd := &cobra.Command{
 		Use: "list", Short: l.Short, Args: cobra.NoArgs,
+		Example: fmt.Sprintf("  muster %s list\n  muster %[1]s list -A -o yaml", l.Kind.Name),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := l.Connect()
 			if err != nil {
