@@ -15,7 +15,7 @@ import (
 	"muster.sh/muster/hack/ci/snapshot"
 )
 
-// observation is what the exec command reports about one run of a test binary.
+// observation is the report of the exec command about one run of a test binary.
 type observation struct {
 	Inputs []snapshot.Input
 	CPU    time.Duration

@@ -19,7 +19,7 @@ const resultsDir = "results-v1"
 // localVariable is the environment variable from which tests get the path of muster-local and the other binaries.
 const localVariable = "MUSTER_LOCAL"
 
-// settingPattern matches the environment variables that change what a check does.
+// settingPattern matches the environment variables that change a check's behavior.
 var settingPattern = regexp.MustCompile(`^(MUSTER_\w+|RAPID_\w+|CGO_\w+|GO(FLAGS|DEBUG|EXPERIMENT|RACE|OS|ARCH)|SPARK_HOME|TZ)=`)
 
 // openStore takes a snapshot of the checkout in a named pool, and returns the results for it. Close its Files.

@@ -31,7 +31,7 @@ func NewStatusCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Show a workload with its pods, the reason why it waits or has failed, and up to ten recent events, preferably warnings.
 
 For a Job or a TFJob that runs again after an eviction, the headline shows the cause for ten minutes, and the
-events include those of the deleted pods.`,
+list includes the events of the deleted pods.`,
 		Example: "  muster status pi\n  muster status tf/train\n  muster status service/shop -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, j, pods, err := workload.Open(cmd.Context(), c, args[0])
