@@ -22,11 +22,11 @@ import (
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
@@ -52,7 +52,7 @@ func newRig(t *testing.T, calls interceptor.Funcs, spec v1alpha1.MicroserviceSpe
 	if calls.Apply == nil {
 		calls.Apply = applied
 	}
-	server := fakeclient.Builder(known).WithObjects(append(others, ms)...).WithStatusSubresource(ms).Build()
+	server := fake.NewClientBuilder().WithScheme(known).WithObjects(append(others, ms)...).WithStatusSubresource(ms).Build()
 	return &rig{&Reconciler{
 		Client: interceptor.NewClient(server, calls), Live: server, Events: events.NewFakeRecorder(100),
 		Options:   plan.Options{SchedulerName: "muster", Gateway: &v1alpha1.MicroserviceGateway{Name: "web"}},

@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
-// Builder returns a builder whose client does not track the owners of fields. The default client does, and builds a
-// REST mapper of the whole scheme for every write.
+// Builder returns a builder whose client does not track the owners of fields, and so does not support server-side
+// apply. The default client does, and builds a REST mapper of the whole scheme for every write.
 func Builder(scheme *runtime.Scheme) *fake.ClientBuilder {
 	tracker := clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())
 	return fake.NewClientBuilder().WithScheme(scheme).WithObjectTracker(tracker)
