@@ -4,8 +4,11 @@ SHELL       := /bin/bash
 .DEFAULT_GOAL := help
 
 CACHE := $(if $(XDG_CACHE_HOME),$(XDG_CACHE_HOME),$(HOME)/.cache)/muster
-LINT  := $(CACHE)/tools/golangci-lint-v2.6.2
-TESTS := $(CACHE)/tools/gotestsum-v1.13.0
+
+# A tool's file is named after the digest of its go.mod, because modification times differ in every clone.
+tool   = $(CACHE)/tools/$(1)-$(firstword $(shell cksum tools/build/$(1)/go.mod))
+LINT  := $(call tool,golangci-lint)
+TESTS := $(call tool,gotestsum)
 
 # All builds use the same flags, so that they share the build cache, also across images and checkouts. The comment
 # of gobuild.Flags explains them.
@@ -220,14 +223,13 @@ lint-console:
 define build-tool
 @mkdir -p $(@D)
 @echo "building $(@F) (once)"
-@cd $(<D) && $(CURDIR)/hack/go-build -o $@ $(1)
-@touch $@
+@cd $| && $(CURDIR)/hack/go-build -o $@ $(1)
 endef
 
-$(LINT): tools/build/golangci-lint/go.mod
+$(LINT): | tools/build/golangci-lint
 	$(call build-tool,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
 
-$(TESTS): tools/build/gotestsum/go.mod
+$(TESTS): | tools/build/gotestsum
 	$(call build-tool,gotest.tools/gotestsum)
 
 setup: ## install missing build and test dependencies on Debian 12
