@@ -1,8 +1,10 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 )
 
 // build is a way to compile and run tests.
@@ -11,16 +13,32 @@ type build struct {
 	env  []string
 }
 
-func (b build) command(dir, verb string, args ...string) *exec.Cmd {
-	cmd := exec.Command("go", verb)
+// test returns a "go test" command.
+func (b build) test(dir string, args ...string) *exec.Cmd {
+	if b.race {
+		args = append(raceFlags(), args...)
+	}
+	return b.command(dir, "test", args)
+}
+
+var compilerFlags = regexp.MustCompile(`'-gcflags=[^']*'`)
+
+// list returns a "go list" command without compiler flags. The go command compiles their patterns again for every
+// dependency of every test, which takes minutes.
+func (b build) list(dir string, args ...string) *exec.Cmd {
+	cmd := b.command(dir, "list", args)
+	cmd.Env = append(cmd.Env, "GOFLAGS="+compilerFlags.ReplaceAllString(os.Getenv("GOFLAGS"), ""))
+	return cmd
+}
+
+func (b build) command(dir, verb string, args []string) *exec.Cmd {
+	cmd := exec.Command("go", append([]string{verb, fmt.Sprint("-race=", b.race)}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
 	cmd.Env = append(cmd.Environ(), b.env...)
 	if b.race {
-		cmd.Args = append(cmd.Args, raceFlags()...)
 		// By default, the race detector sleeps for 1 s when each test binary exits.
 		cmd.Env = append(cmd.Env, "CGO_ENABLED=1", "GORACE=atexit_sleep_ms=50")
 	}
-	cmd.Args = append(cmd.Args, args...)
 	return cmd
 }
 
@@ -29,10 +47,10 @@ var codecs = []string{
 	"compress/...", "encoding/json", "regexp/...", "go.yaml.in/...", "sigs.k8s.io/json/...",
 }
 
-// raceFlags enables the race detector, except in the codecs and in SQLite, whose memory it cannot see anyway. The codecs
+// raceFlags turns the race detector off in the codecs and in SQLite, whose memory it cannot see anyway. The codecs
 // reach their callers' objects through the package reflect. They inline nothing, so the detector still sees those accesses.
 func raceFlags() []string {
-	flags := []string{"-race", "-gcflags=std=-dwarf=false -d=checkptr=0"}
+	flags := []string{"-gcflags=std=-dwarf=false -d=checkptr=0"}
 	for _, pattern := range []string{"modernc.org/sqlite/lib", "modernc.org/libc"} {
 		flags = append(flags, "-gcflags="+pattern+"=-dwarf=false -race=false")
 	}

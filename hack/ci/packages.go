@@ -43,7 +43,7 @@ const reducedUnderRace = "race_test.go"
 // listTests returns the packages with tests that match a pattern but none of the exceptions, in the order of the
 // patterns.
 func listTests(files *snapshot.Snapshot, b build, patterns, exceptions []string) ([]testPackage, error) {
-	cmd := b.command(files.Dir, "list", slices.Concat([]string{"-deps", "-test", "-json=" + listedFields}, patterns, exceptions)...)
+	cmd := b.list(files.Dir, slices.Concat([]string{"-deps", "-test", "-json=" + listedFields}, patterns, exceptions)...)
 	out, err := cmd.Output()
 	if err != nil {
 		return nil, fmt.Errorf("list packages: %w", err)

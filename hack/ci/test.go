@@ -108,7 +108,7 @@ func (r *testRun) test(b build, packages []testPackage) error {
 	}
 	files := r.store.Files
 	// Vet runs as part of lint.
-	cmd := b.command(files.Dir, "test", "-json", "-vet=off", "-ldflags=-s -w", "-count=1", "-timeout=40m",
+	cmd := b.test(files.Dir, "-json", "-vet=off", "-ldflags=-s -w", "-count=1", "-timeout=40m",
 		fmt.Sprintf("-exec='%s' exec '%s' '%s'", self, files.Dir, files.Scratch))
 	running := map[string]*outcome{}
 	for _, p := range packages {
