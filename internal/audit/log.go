@@ -58,6 +58,10 @@ type request struct {
 
 // add adds one audit event to the log.
 func (l *Log) add(event *auditv1.Event) {
+	if event.Stage == auditv1.StageResponseStarted && event.ObjectRef != nil {
+		// This is the only record of a watch that is still open, or whose server was killed.
+		l.notePermission(event, new(requestOf(event)))
+	}
 	if event.Stage != auditv1.StageResponseComplete && event.Stage != auditv1.StagePanic {
 		return
 	}

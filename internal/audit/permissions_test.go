@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"net/http"
 	"strings"
 	"testing"
 
@@ -23,5 +24,18 @@ func TestMissingPermissionIsAFault(t *testing.T) {
 	err := audit.Judge(log, log.Timeline(), audit.Case{}).Err()
 	if err == nil || !strings.Contains(err.Error(), `1 faults, the first: missing right: muster-operators may not get pods of group "" in namespace "ns"`) {
 		t.Errorf("the verdict is %v", err)
+	}
+}
+
+func TestAnOpenWatchShowsThatItsPermissionIsGranted(t *testing.T) {
+	b := newLog(t).by("muster-operators", "muster-operators")
+	b.write("watch", "", "", http.StatusOK, nil, nil)
+	b.lines[0] = strings.Replace(b.lines[0], "ResponseComplete", "ResponseStarted", 1)
+	b.forbidden = true // The restarted API server has not loaded the roles yet.
+	b.write("watch", "", "", http.StatusForbidden, nil, nil)
+	b.forbidden = false
+	log := b.create("a").read()
+	if err := audit.Judge(log, log.Timeline(), audit.Case{}).Err(); err != nil {
+		t.Error(err)
 	}
 }
