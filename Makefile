@@ -85,10 +85,13 @@ unit: $(TESTS) ## run the tests that start no cluster, with few random histories
 	@$(RUNNER) test --race all ./... -- -short
 
 # Most test clusters run a build of muster-local without Muster, next to Muster's own binaries. A change to one
-# component then repeats only the tests that start it.
+# component then repeats only the tests that start it. Once that binary exists, "make build" keeps it current.
+NOMUSTER       := bin/muster-local-nomuster
+BUILD_NOMUSTER := hack/go-build -tags nomuster -ldflags "$(LDFLAGS)" -o $(NOMUSTER) ./cmd/muster-local
+
 test-binaries: setup build demo-spark $(TESTS)
 	@$(RUNNER) tools
-	@hack/go-build -tags nomuster -ldflags "$(LDFLAGS)" -o bin/muster-local-nomuster ./cmd/muster-local
+	@[ -e $(NOMUSTER) ] || $(BUILD_NOMUSTER)
 
 suites: ## list the suites of slow tests
 	@$(RUNNER) suite --list
@@ -170,6 +173,7 @@ build: ## build the binaries into bin/
 		else echo "no C compiler: muster-nvml will not detect GPUs; run apt-get install gcc libc6-dev"; fi
 	@# Copy only changed binaries. The others keep their modification times, on which the cache of "go test" depends.
 	@for new in bin/.built/*; do cmp -s $$new bin/$${new##*/} || cp --remove-destination $$new bin/; done
+	@[ ! -e $(NOMUSTER) ] || $(BUILD_NOMUSTER)
 
 # The image has separately built binaries that include the release version.
 TO = --image "$(IMAGE)" $(if $(PUSH),--push) $(if $(PLAIN_HTTP),--plain-http)

@@ -24,7 +24,6 @@ suites:
   - name: spark-clients
     about: Livy and Airflow clients, and conformance with Spark's own classes
     covers: [internal/spark, notebooks-api/spark]
-    prepare: make -s demo-spark
     env: [SPARK_HOME=$CACHE/spark/4.3.0]
     tests:
       internal/spark/sparkconf: [TestExecutorsMatchSparkAtHand]

@@ -13,8 +13,7 @@ import (
 func UseOwnBinaries(spec *localcluster.Spec) {
 	local := os.Getenv("MUSTER_LOCAL")
 	binary := func(name string) string { return filepath.Join(filepath.Dir(local), name) }
-	inPods := spec.NodeGPUs > 0 || spec.FixedAddresses || spec.Logs || spec.Mirror || spec.ImageRegistry || spec.Colocation
-	if _, err := os.Stat(binary("muster-local-nomuster")); err != nil || local == "" || inPods {
+	if _, err := os.Stat(binary("muster-local-nomuster")); err != nil || local == "" || spec.RunsMusterInPods() {
 		return
 	}
 	spec.Binary = binary("muster-local-nomuster")

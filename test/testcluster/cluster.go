@@ -9,8 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/dynamic"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"muster.sh/muster/internal/audit"
 	"muster.sh/muster/internal/dev/localcluster"
@@ -129,6 +131,7 @@ func Within(t *testing.T, limit time.Duration) context.Context {
 // start starts a cluster and creates the objects in the manifests.
 func start(ctx context.Context, t *testing.T, spec localcluster.Spec, scheduler string, manifests ...[]byte) *Cluster {
 	t.Helper()
+	log.SetLogger(logr.Discard()) // Otherwise the clients of controller-runtime print a stack trace.
 	dir := t.TempDir()
 	for i, manifest := range manifests {
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("%d.yaml", i)), manifest, 0o600); err != nil {

@@ -10,9 +10,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
-	"syscall"
 	"testing"
-	"time"
+
+	"muster.sh/muster/internal/dev/testinstall"
 )
 
 // PythonFolder returns the host's cache directory for Python libraries. Real nodes that mount this directory also see
@@ -79,7 +79,7 @@ func Jupyter(t *testing.T) string {
 	t.Helper()
 	directory := filepath.Join(PythonFolder(t), "notebook")
 	python := filepath.Join(directory, "bin", "python")
-	Once(t, directory, [][]string{
+	testinstall.Once(t, directory, [][]string{
 		{"python3", "-m", "venv", directory},
 		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check",
 			"jupyterlab==4.7.0", "jupyter-server==2.21.3", "ipykernel==7.4.0", "nbclient==0.11.0"},
@@ -91,7 +91,7 @@ func Jupyter(t *testing.T) string {
 func Papermill(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(PythonFolder(t), "papermill")
-	Once(t, dir, [][]string{
+	testinstall.Once(t, dir, [][]string{
 		{Jupyter(t), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--target", dir,
 			"papermill==2.7.0", "ansicolors==1.1.8", "click==8.5.1", "tenacity==9.2.1", "tqdm==4.70.2", "entrypoints==0.4"},
 	})
@@ -102,38 +102,9 @@ func Papermill(t *testing.T) string {
 func JupyterServices(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(PythonFolder(t), "notebook-pages")
-	Once(t, dir, [][]string{
+	testinstall.Once(t, dir, [][]string{
 		{"mkdir", "-p", dir},
 		{"npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", dir, "@jupyterlab/services@7.6.6", "ws@8"},
 	})
 	return dir
-}
-
-// Once runs the commands that populate a directory, unless an earlier run has completed them. It skips the test if a
-// command fails.
-func Once(t *testing.T, directory string, steps [][]string) {
-	t.Helper()
-	const patience = 10 * time.Minute
-	lock, err := os.Create(directory + ".lock") // Tests of other packages may need the same directory.
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		t.Fatal(err)
-	}
-	whole := filepath.Join(directory, "whole")
-	if _, err := os.Stat(whole); err == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	for _, step := range steps {
-		if text, err := exec.CommandContext(ctx, step[0], step[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("%v: %v\n%s", step, err, text)
-		}
-	}
-	if err := os.WriteFile(whole, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/dev/testinstall"
 )
 
 // versions pins schemathesis, which generates the requests, and all its dependencies. Other versions would generate
@@ -55,21 +56,13 @@ func installSchemathesis(t *testing.T) string {
 		t.Fatal(err)
 	}
 	dir := filepath.Join(cache, "muster", "python", "schemathesis-4.32.5")
-	marker, list := filepath.Join(dir, "whole"), filepath.Join(t.TempDir(), "versions.txt")
-	if _, err := os.Stat(marker); err == nil {
-		return dir
-	}
+	list := filepath.Join(t.TempDir(), "versions.txt")
 	if err := os.WriteFile(list, versions, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	install := exec.CommandContext(t.Context(), "python3", "-m", "pip", "install", "--quiet",
-		"--disable-pip-version-check", "--root-user-action", "ignore",
-		"--upgrade", "--requirement", list, "--target", dir)
-	if text, err := install.CombinedOutput(); err != nil {
-		t.Skipf("cannot install schemathesis: %v\n%s", err, text)
-	}
-	if err := os.WriteFile(marker, nil, 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testinstall.Once(t, dir, [][]string{{
+		"python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--root-user-action", "ignore",
+		"--upgrade", "--requirement", list, "--target", dir,
+	}})
 	return dir
 }

@@ -298,6 +298,11 @@ func (s *Spec) validateRealNodes() error {
 // time to a cluster without real nodes.
 func (s *Spec) simulates() bool { return s.SimNodes > 0 || s.Nodes == 0 }
 
+// RunsMusterInPods reports whether pods run Muster's components from Binary, which must then contain them.
+func (s *Spec) RunsMusterInPods() bool {
+	return s.NodeGPUs > 0 || s.FixedAddresses || s.Logs || s.Mirror || s.ImageRegistry || s.Colocation
+}
+
 // gates returns the value of --feature-gates, which may be empty.
 func (s *Spec) gates() string { return joinPairs(s.FeatureGates) }
 

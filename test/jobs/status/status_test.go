@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -24,7 +23,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	kubeletconfig "k8s.io/kubelet/config/v1beta1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/dev/localcluster"
@@ -80,7 +78,6 @@ func start(ctx context.Context, t *testing.T) *fixture {
 	must(t, f.LoadImage(ctx, machine))
 	f.token, err = localcluster.APIToken(ctx, f.Client(), time.Hour)
 	must(t, err)
-	log.SetLogger(logr.Discard()) // Otherwise controller-runtime prints a stack trace.
 	f.objects, err = client.New(f.RESTConfig(), client.Options{})
 	must(t, err)
 	objects, err := testcluster.Objects(fmt.Sprintf(fixtures, sparkdist.NotebookImage))

@@ -15,13 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -46,7 +44,6 @@ type rig struct {
 // start starts the cluster. The settings are further fields of the operators' field alerts.
 func start(t *testing.T, spec testcluster.Spec, storeURL, settings string) *rig {
 	t.Helper()
-	ctrllog.SetLogger(logr.Discard())
 	r := &rig{T: t}
 	receiver := httptest.NewServer(http.HandlerFunc(r.receive))
 	t.Cleanup(receiver.Close)

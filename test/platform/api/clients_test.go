@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/sparkdist"
 	"muster.sh/muster/internal/dev/sparksubmit"
+	"muster.sh/muster/internal/dev/testinstall"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -83,7 +84,7 @@ func installed(t *testing.T, name string, clients [][]string) string {
 	for _, packages := range clients {
 		steps = append(steps, append([]string{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check"}, packages...))
 	}
-	testcluster.Once(t, dir, steps)
+	testinstall.Once(t, dir, steps)
 	return python
 }
 

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/go-logr/logr"
 	"golang.org/x/crypto/ssh"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -22,7 +21,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/localcluster"
@@ -53,7 +51,6 @@ func TestPeopleWorkOnLightVMs(t *testing.T) {
 	if err := c.LoadImage(ctx, image); err != nil {
 		t.Fatal(err)
 	}
-	log.SetLogger(logr.Discard()) // Otherwise the client warns that no logger is set.
 	known := runtime.NewScheme()
 	if err := errors.Join(scheme.AddToScheme(known), v1alpha1.AddToScheme(known)); err != nil {
 		t.Fatal(err)

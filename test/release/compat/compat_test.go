@@ -111,7 +111,7 @@ func (s step) problems(want map[string]result, got result) (problems []string) {
 		}
 		switch superseded := s.Superseded[release] != ""; {
 		case superseded && len(found) == 0:
-			problems = append(problems, fmt.Sprintf("the result is that of %s again: remove the exception", release))
+			problems = append(problems, fmt.Sprintf("the result matches %s again: remove the exception", release))
 		case !superseded && len(found) > 0:
 			problems = append(problems, fmt.Sprintf("since %s: %s", release, strings.Join(found, "; ")))
 		}

@@ -8,10 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/go-logr/logr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/yaml"
 
 	chart "muster.sh/muster/charts/muster"
@@ -40,7 +38,6 @@ func shown() []byte {
 
 // docs submits all manifests in the documentation to the API server, with strict field validation.
 func docs(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
-	log.SetLogger(logr.Discard())
 	admin, err := client.New(c.RESTConfig(), client.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"muster.sh/muster/internal/demo"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/sparkdist"
+	"muster.sh/muster/internal/dev/testinstall"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -38,7 +39,7 @@ type example struct {
 func TestPyTorchExampleRepeatsNoStep(t *testing.T) {
 	slowtest.Skip(t)
 	dir := filepath.Join(testcluster.PythonFolder(t), "pytorch-cpu-2.13.0")
-	testcluster.Once(t, dir, [][]string{{
+	testinstall.Once(t, dir, [][]string{{
 		"micromamba", "create", "-qy", "-p", dir, "--relocate-prefix", librariesPath, "--no-pyc", "--override-channels", "-c", "conda-forge",
 		"python=3.11.17", "pytorch=2.13.0=cpu_generic*", "numpy=2.4.6",
 	}})

@@ -4,14 +4,12 @@ import (
 	"os"
 	"strings"
 
-	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"muster.sh/muster/test/testcluster"
 )
@@ -72,7 +70,6 @@ func (f *fixture) clientOf(user string, groups ...string) client.Client {
 	f.Helper()
 	config := f.c.RESTConfig()
 	config.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: groups}
-	log.SetLogger(logr.Discard())
 	c, err := client.New(config, client.Options{})
 	f.must(err)
 	return client.NewNamespacedClient(c, testcluster.Namespace)
