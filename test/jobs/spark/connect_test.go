@@ -46,12 +46,13 @@ func connectServer(s *scenario) {
 	sleepers := []*corev1.Pod{s.settle("neighbour"), s.settle("blocker")}
 	s.prepare(a)
 	s.must(objects.Create(s.ctx, conn))
-	defer func() { s.must(client.IgnoreNotFound(objects.Delete(s.ctx, conn))) }()
+	// Delete it even after a timeout. Otherwise, its new pods would block all later scenarios.
+	defer func() { s.must(client.IgnoreNotFound(objects.Delete(context.WithoutCancel(s.ctx), conn))) }()
 
 	s.awaitDriver(a, "waits for capacity", waits)
 	key := client.ObjectKeyFromObject(conn)
 	testcluster.AwaitSparkConnect(s.ctx, s.T, objects, key, "reports why it waits", func(c *v1alpha1.SparkConnect) bool {
-		return c.Status.State == v1alpha1.SparkConnectStateNotReady && strings.Contains(c.Status.Conditions[0].Message, "cpu")
+		return c.Status.State == v1alpha1.SparkConnectStateNotReady && strings.Contains(c.Status.Conditions[0].Message, "capacity")
 	})
 	s.requireUnbound(a)
 	for _, sleeper := range sleepers {

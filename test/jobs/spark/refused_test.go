@@ -25,7 +25,7 @@ func badSetting(s *scenario) {
 	s.submit(good)
 	driver := s.awaitDriver(bad, "exists", anyPod)
 	note := s.awaitEvent(driver, "GangRefused")
-	for _, word := range []string{key, value, "write "} {
+	for _, word := range []string{key, value, "such as 0.5"} {
 		if !strings.Contains(note, word) {
 			s.Errorf("the event on the driver does not contain %q: %s", word, note)
 		}
