@@ -30,7 +30,14 @@ func TestAlertRulesOpen(t *testing.T) {
 	requireEveryField(t, ar.Spec, ar.Status, ar.Status.Alerts[0], ar.Status.Notifications[0], ar.Status.Notifications[0].Deliveries[0])
 }
 
-func requireRoundTrip(t *testing.T, file string, into any) {
+func TestImagePullsOpen(t *testing.T) {
+	var pull v1alpha1.ImagePull
+	requireRoundTrip(t, "testdata/4b7bad1f/imagepull.yaml", &pull)
+	requireEveryField(t, pull.Spec, pull.Spec.Groups[0], pull.Status, pull.Status.Pulls[0])
+}
+
+// decodeFile decodes YAML or JSON, and fails on unknown fields.
+func decodeFile(t *testing.T, file string, into any) {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -39,14 +46,17 @@ func requireRoundTrip(t *testing.T, file string, into any) {
 	if err := yaml.UnmarshalStrict(text, into); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func requireRoundTrip(t *testing.T, file string, into any) {
+	t.Helper()
+	decodeFile(t, file, into)
 	again, err := yaml.Marshal(into)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var was, is map[string]any
-	if err := yaml.Unmarshal(text, &was); err != nil {
-		t.Fatal(err)
-	}
+	decodeFile(t, file, &was)
 	if err := yaml.Unmarshal(again, &is); err != nil {
 		t.Fatal(err)
 	}
