@@ -193,11 +193,16 @@ package: ## build a release in dist/: images, chart, CLI, local cluster (PLATFOR
 load-image: image build ## build Muster's image and load it into the nodes of the running local cluster
 	bin/muster-local load-image dist/muster-image.tar
 
-generate: ## regenerate the deep copy functions, CRDs and reference pages
-	go generate ./api/... ./charts/... ./operators/... ./cli ./hack/manual
+GENERATE := go generate ./api/... ./charts/... ./operators/...
 
+generate: ## regenerate the deep copy functions, CRDs and reference pages
+	$(GENERATE)
+	@$(MAKE) --no-print-directory build
+	go generate ./cli ./hack/manual
+
+# The tests of cli and hack/manual check the reference pages.
 check-generated:
-	@$(RUNNER) run generated -- make -s generate
+	@$(RUNNER) run generated -- $(GENERATE)
 	@$(RUNNER) run console-types -- make -s console-types
 
 console: lint-console ## build the console's web UI, whose output is committed; needs Node.js

@@ -161,7 +161,7 @@ suites:
     about: light VMs that boot, with disks, GPUs and fixed addresses
     covers: [operators/lightvm, internal/vm, cmd/muster-vm, cmd/muster-cni]
     tests:
-      internal/dev/localcluster: [TestOneClusterRunsTheREADMEsJobAndAVMWithDiskGPUAndFixedAddress]
+      internal/dev/localcluster: [TestOneClusterRunsTheExampleJobAndAVMWithDiskGPUAndFixedAddress]
       test/platform/lightvm: [TestPeopleWorkOnLightVMs]
 
   - name: services

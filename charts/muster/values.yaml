@@ -450,7 +450,7 @@ api:
   notebookOrigins: ""
   ingress:
     # Publish the hosts of api.publicURL and api.notebookOrigins with an Ingress. See
-    # docs/getting-started/install.md#publish-the-console-and-api.
+    # docs/admin/api.md#publish-the-console-and-api.
     enabled: false
     # The IngressClass of the Ingress. Defaults to the cluster's default class.
     className: ""
@@ -522,7 +522,7 @@ api:
   # Job manifests that users can submit by name and partly override, such as {small: {apiVersion: batch/v1, kind: Job,
   # spec: {…}}}. See docs/guides/http-api.md#templates.
   templates: {}
-  # The Jupyter kernels that notebooks can start. See docs/guides/notebooks.md#offer-kernels.
+  # The Jupyter kernels that notebooks can start. See docs/admin/notebooks.md#offer-kernels.
   kernels:
     python3:
       # The name that Jupyter shows for the python3 kernel.
@@ -536,7 +536,7 @@ api:
   extraArgs: []
   # The resource requests and limits of the muster-api container. The chart sets GOMEMLIMIT to 90% of the memory limit,
   # and API requests and streams may use half of that amount. A memory request above the limit raises the limit. See
-  # docs/guides/http-api.md#limits.
+  # docs/reference/http-api.md#limits.
   resources:
     requests:
       cpu: 100m
@@ -779,7 +779,7 @@ node:
   # has the format of the SR-IOV network device plugin. See docs/admin/sriov.md.
   vfs: ""
   # Install the IPAM plugin that gives LightVMs fixed IP addresses. The CNI configuration of the nodes must name the
-  # plugin. See docs/guides/vms.md.
+  # plugin. See docs/admin/vms.md.
   addresses: false
   # The directory in which the container runtime looks for CNI plugins on the nodes.
   cniPrograms: /opt/cni/bin

@@ -41,5 +41,5 @@ func (e *examination) vmRuntime(ctx context.Context) ([]Finding, error) {
 		reported = reported || len(handlers) > 0
 	}
 	return e.unmet(inUse && reported, fmt.Sprintf("No node reports the runtime handler %q, which light VMs need.", handler),
-		"Add the handler to containerd's configuration on the nodes for VMs, as docs/guides/vms.md describes."), nil
+		"Add the handler to containerd's configuration on the nodes for VMs, as docs/admin/vms.md describes."), nil
 }

@@ -25,11 +25,16 @@ var unchecked = map[string]string{
 // checked lists the binaries whose subcommands and flags can be read from their help.
 var checked = []string{"muster", "muster-local", "muster-scheduler", "muster-operators", "muster-node", "muster-bench", "kubectl", "helm", "make", "go"}
 
-func TestCommandsOfTheDocsExist(t *testing.T) {
-	tools := &tools{t: t, bin: os.Getenv("MUSTER_LOCAL"), help: map[string]string{}}
-	if tools.bin == "" || testing.Short() {
+func requireBinaries(t *testing.T) {
+	t.Helper()
+	if os.Getenv("MUSTER_LOCAL") == "" || testing.Short() {
 		t.Skip("needs the binaries of make build: run make test-packages")
 	}
+}
+
+func TestCommandsOfTheDocsExist(t *testing.T) {
+	requireBinaries(t)
+	tools := &tools{t: t, bin: os.Getenv("MUSTER_LOCAL"), help: map[string]string{}}
 	known, left := 0, map[string]int{}
 	for _, p := range pages(t) {
 		for _, line := range p.commands() {

@@ -1,5 +1,5 @@
-// Command manual generates docs/reference/configuration.md from the source code. Its tests check the links,
-// commands, settings and events in the other documentation pages.
+// Command manual generates reference pages from the source code and from the binaries of "make build". Its tests check
+// the links, commands, settings and events in the other documentation pages.
 package main
 
 import (
@@ -10,27 +10,37 @@ import (
 
 //go:generate go run . ../..
 
-// page is the path of the generated file, relative to the repository root.
-const page = "docs/reference/configuration.md"
+// generator produces one page. Its path is relative to the repository root.
+type generator struct {
+	path         string
+	text         func(root string) (string, error)
+	usesBinaries bool
+}
+
+var generators = []generator{
+	{path: "docs/reference/configuration.md", text: configuration},
+	{path: "docs/reference/resources.md", text: resources},
+	{path: "docs/reference/http-routes.md", text: routes, usesBinaries: true},
+	{path: "docs/reference/servers.md", text: servers, usesBinaries: true},
+}
 
 func main() {
 	if len(os.Args) != 2 {
 		fmt.Fprintln(os.Stderr, "usage: manual REPOSITORY_ROOT")
 		os.Exit(2)
 	}
-	if err := write(os.Args[1]); err != nil {
-		fmt.Fprintln(os.Stderr, "manual:", err)
-		os.Exit(1)
+	for _, g := range generators {
+		if err := g.write(os.Args[1]); err != nil {
+			fmt.Fprintf(os.Stderr, "manual: %s: %v\n", g.path, err)
+			os.Exit(1)
+		}
 	}
 }
 
-func write(root string) error {
-	text, err := configuration(root)
+func (g generator) write(root string) error {
+	text, err := g.text(root)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(root, page), []byte(text), 0o644); err != nil {
-		return fmt.Errorf("write the page: %w", err)
-	}
-	return nil
+	return os.WriteFile(filepath.Join(root, g.path), []byte(text), 0o644)
 }

@@ -203,16 +203,19 @@ func TestPathsInTheManualExist(t *testing.T) {
 }
 
 func TestGeneratedReferenceIsCurrent(t *testing.T) {
-	want, err := configuration(root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(filepath.Join(root, page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(got) != want {
-		t.Errorf("%s is out of date; run make generate", page)
+	for _, g := range generators {
+		t.Run(filepath.Base(g.path), func(t *testing.T) {
+			if g.usesBinaries {
+				requireBinaries(t)
+			}
+			want, err := g.text(root)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, err := os.ReadFile(filepath.Join(root, g.path)); err != nil || string(got) != want {
+				t.Errorf("%s is out of date: run make generate (%v)", g.path, err)
+			}
+		})
 	}
 }
 

@@ -23,7 +23,7 @@ func writeValues(s *strings.Builder, file string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	s.WriteString("\n## Chart\n\nSet these values of `charts/muster` with `helm install --set` or in a values file.\n\n")
+	s.WriteString("\n## Chart\n\nSet these values of `charts/muster` in your values file.\n\n")
 	table(s, []string{"Value", "Default", "Description"}, rows)
 	return nil
 }

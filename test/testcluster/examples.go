@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 )
 
-// Hello is the first job in the README, with an image that every node has.
+// Hello is the job in the installation guide, with an image that every node has.
 const Hello = `
 apiVersion: batch/v1
 kind: Job

@@ -25,7 +25,7 @@ spec:
   resources: {limits: {cpu: 500m, memory: 256Mi, nvidia.com/gpu: 1}}
 `
 
-func TestOneClusterRunsTheREADMEsJobAndAVMWithDiskGPUAndFixedAddress(t *testing.T) {
+func TestOneClusterRunsTheExampleJobAndAVMWithDiskGPUAndFixedAddress(t *testing.T) {
 	slowtest.Skip(t)
 	dir := t.TempDir()
 	if missing := localcluster.MissingForNodes(t.Context(), dir); len(missing) > 0 {
@@ -48,7 +48,7 @@ func TestOneClusterRunsTheREADMEsJobAndAVMWithDiskGPUAndFixedAddress(t *testing.
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := cluster.Apply(ctx, append(objects, testcluster.Examples(t, "../../../README.md", "Job")...)...); err != nil {
+	if err := cluster.Apply(ctx, append(objects, testcluster.Examples(t, "../../../docs/getting-started/install.md", "Job")...)...); err != nil {
 		t.Fatal(err)
 	}
 

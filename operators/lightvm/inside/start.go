@@ -65,7 +65,7 @@ const cgroupsDir = "/sys/fs/cgroup"
 // checkCgroups verifies that systemd can manage the container's cgroups. Otherwise systemd exits immediately without a
 // message.
 func checkCgroups(dir string) error {
-	const fix = `configure the node's container runtime as described in docs/guides/vms.md, "Prepare the nodes"`
+	const fix = `configure the node's container runtime as described in docs/admin/vms.md, "Prepare the nodes"`
 	var stat unix.Statfs_t
 	if err := unix.Statfs(dir, &stat); err != nil || stat.Type != unix.CGROUP2_SUPER_MAGIC {
 		return errors.New("the node does not use cgroup v2, which systemd needs; select other nodes with spec.nodeSelector")

@@ -73,6 +73,11 @@ apiVersion: muster.sh/v1alpha1
 kind: Notebook
 metadata: {name: lab, namespace: team, annotations: {muster.sh/submitted-by: bob}}
 spec: {image: "muster.local/pause:1", stopped: true}
+---
+apiVersion: muster.sh/v1alpha1
+kind: AlertRule
+metadata: {name: orders-memory, namespace: team}
+spec: {target: {kind: service, name: orders}, metric: memory, threshold: 50%, recipients: [ann@example.com], channels: [mail]}
 `
 
 // vm gets an address, but no node: booting needs a machine image, and test/platform/lightvm covers that.
@@ -210,7 +215,7 @@ func (s *site) observe() map[string]string {
 		return s.kubectl("get", kinds, "--all-namespaces", `--output=jsonpath={range .items[*]}{.metadata.name} `+fields+`{"\n"}{end}`)
 	}
 	seen := map[string]string{
-		"specs":       list("queues.scheduling.volcano.sh,ippools,notebooks,lightvms,microservices", `{.spec} {.metadata.annotations.muster\.sh/namespaces}`),
+		"specs":       list("queues.scheduling.volcano.sh,ippools,notebooks,lightvms,microservices,alertrules", `{.spec} {.metadata.annotations.muster\.sh/namespaces}`),
 		"namespaces":  list("namespaces", `{.metadata.labels.muster\.sh/queue}`),
 		"hosts":       list("httproutes", "{.metadata.namespace} {.spec.hostnames} {.metadata.ownerReferences[*].name}"),
 		"submitters":  list("notebooks", `{.metadata.annotations.muster\.sh/submitted-by}`),

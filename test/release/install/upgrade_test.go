@@ -28,8 +28,8 @@ const (
 )
 
 // TestGangsStayWholeWhileHelmUpgradesMuster upgrades from another version with the commands of docs/admin/upgrade.md, rolls
-// back and upgrades again while new gangs start. Then it enables each optional component. Long jobs keep their pods.
-// The other version's source tree must have its binaries in bin.
+// back and upgrades again with --reuse-values while new gangs start. Then it enables each optional component.
+// Long jobs keep their pods. The other version's source tree must have its binaries in bin.
 func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	other := os.Getenv("MUSTER_TEST_OTHER_SOURCE")
 	if other == "" {
@@ -50,7 +50,8 @@ func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	defer stop()
 	u.upgradeAsDocumented(image)
 	u.must("rollback", "muster", "1", "--wait")
-	u.upgradeAsDocumented(image)
+	u.must("upgrade", "muster", today, "--reuse-values", "--set", "image.tag="+image, "--wait")
+	u.kubectl("wait", "--for=condition=Available", "apiservice/v1alpha1.visibility.muster.sh", "--timeout=2m")
 	u.requireAggregatedAPI()
 	gangs := stop()
 	t.Logf("%d gangs were created during the upgrades", gangs)
@@ -67,7 +68,7 @@ func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	c.RequireNoFault(t, executors)
 }
 
-// upgradeAsDocumented runs the first block of commands in docs/admin/upgrade.md. It replaces only the chart's path and the tag.
+// upgradeAsDocumented runs the first block of commands in docs/admin/upgrade.md. It replaces only the paths.
 func (u *user) upgradeAsDocumented(tag string) {
 	u.t.Helper()
 	page, err := os.ReadFile("../../../docs/admin/upgrade.md")
@@ -76,10 +77,15 @@ func (u *user) upgradeAsDocumented(tag string) {
 	}
 	_, block, _ := strings.Cut(string(page), "```\n")
 	block, _, _ = strings.Cut(block, "```")
-	if !strings.Contains(block, "image.tag=0.2.0") {
-		u.t.Fatalf("docs/admin/upgrade.md does not start with an upgrade to the tag 0.2.0:\n%s", block)
+	if !strings.Contains(block, "--values muster-values.yaml") {
+		u.t.Fatalf("docs/admin/upgrade.md does not start with an upgrade from a values file:\n%s", block)
 	}
-	for line := range strings.Lines(strings.NewReplacer("charts/muster", today, "0.2.0", tag).Replace(block)) {
+	values := filepath.Join(u.t.TempDir(), "values.yaml")
+	if err := os.WriteFile(values, fmt.Appendf(nil, "image: {repository: %q, tag: %q}", repository, tag), 0o644); err != nil {
+		u.t.Fatal(err)
+	}
+	block = strings.NewReplacer("charts/muster", today, "muster-values.yaml", values).Replace(block)
+	for line := range strings.Lines(strings.TrimSpace(block)) {
 		switch words := strings.Fields(line); words[0] {
 		case "helm":
 			if _, err := u.run(u.helm, words[1:]...); err != nil {
