@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"muster.sh/muster/api/visibility/v1alpha1"
 )
 
 // memory is an in-memory API server without validation. It authenticates and authorizes every request, and runs
@@ -38,6 +40,11 @@ func (m *memory) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		respond(w, http.StatusCreated, body)
 	case strings.HasPrefix(r.URL.Path, "/apis/registry.muster.sh/"): // No image registry is installed.
 		http.NotFound(w, r)
+	case at.kind == "gangs" && at.name != "": // The scheduler is reachable, and has no gangs.
+		respond(w, http.StatusNotFound, fields{
+			"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": http.StatusNotFound, "reason": "NotFound",
+			"message": "no such gang", "details": fields{"causes": []fields{{"reason": v1alpha1.Cure}}},
+		})
 	case r.URL.Query().Get("sendInitialEvents") != "": // Unsupported, so clients fall back to a list.
 		respond(w, http.StatusUnprocessableEntity, nil)
 	case r.URL.Query().Get("watch") != "":

@@ -57,7 +57,7 @@ func TestResponsesMatchOpenAPI(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes some seconds: not with -short")
 	}
-	apifuzz.Run(t, serve(t), "anybody's", "follow-job", "read-log")
+	apifuzz.Run(t, serve(t), "anybody's")
 }
 
 func TestTemplateNeedsNoManifest(t *testing.T) {

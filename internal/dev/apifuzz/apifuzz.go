@@ -19,10 +19,19 @@ import (
 //go:embed versions.txt
 var versions []byte
 
+// settings avoid responses that never end: followed logs, and the events of a job.
+const settings = `
+[parameters]
+"query.follow" = "false"
+
+[[operations]]
+include-operation-id = "follow-job"
+enabled = false
+`
+
 // Run sends requests that are generated from a fixed seed. It sends a few requests per operation, or keeps sending for
-// three minutes if slow tests are enabled. The parameter without lists the IDs of operations to exclude, such as
-// streaming operations. Run skips the test if schemathesis cannot be installed.
-func Run(t *testing.T, server, token string, without ...string) {
+// three minutes if slow tests are enabled. It skips the test if schemathesis cannot be installed.
+func Run(t *testing.T, server, token string) {
 	t.Helper()
 	arguments := []string{
 		"-c", "from schemathesis.cli import schemathesis; schemathesis()", "run",
@@ -37,12 +46,12 @@ func Run(t *testing.T, server, token string, without ...string) {
 	} else {
 		arguments = append(arguments, "--phases", "fuzzing", "--max-examples", "3")
 	}
-	for _, operation := range without {
-		arguments = append(arguments, "--exclude-operation-id", operation)
-	}
 	run := exec.CommandContext(t.Context(), "python3", arguments...)
 	run.Env = append(os.Environ(), "PYTHONPATH="+installSchemathesis(t), "PYTHONDONTWRITEBYTECODE=1")
 	run.Dir = t.TempDir()
+	if err := os.WriteFile(filepath.Join(run.Dir, "schemathesis.toml"), []byte(settings), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	if text, err := run.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, text)
 	}

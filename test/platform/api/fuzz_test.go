@@ -10,5 +10,5 @@ import (
 // answersAsDescribed runs the OpenAPI conformance requests of muster-api's unit tests against a real cluster.
 func (s *fixture) answersAsDescribed(t *testing.T) {
 	slowtest.Skip(t)
-	apifuzz.Run(t, s.replicas[0], s.tokens["a"], "follow-job", "read-log")
+	apifuzz.Run(t, s.replicas[0], s.tokens["a"])
 }
