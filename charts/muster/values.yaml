@@ -163,7 +163,7 @@ operators:
       memory: 128Mi
 
 # Notebooks run JupyterLab, VS Code or RStudio in the cluster. They require muster-operators. See
-# docs/guides/notebooks.md.
+# docs/admin/notebooks.md.
 notebooks:
   # Named presets that users can select for a Notebook. A profile has the fields of a Notebook's spec, such as {small:
   # {description: 2 CPUs, image: quay.io/jupyter/scipy-notebook:2026-12-01, resources: {requests: {cpu: 2, memory:
@@ -173,7 +173,7 @@ notebooks:
   # timeout.
   idleTimeout: 2h
 
-# LightVMs are pods that behave like virtual machines. They require muster-operators. See docs/guides/vms.md.
+# LightVMs are pods that behave like virtual machines. They require muster-operators. See docs/admin/vms.md.
 lightVMs:
   # The default image for LightVMs, such as registry.example.com/machine:1. Build it with "make vm-image".
   machineImage: ""
@@ -412,7 +412,7 @@ alerts:
         memory: 64Mi
 
 # muster-api is an HTTP API to submit, monitor and cancel jobs. Clients need a cluster token but no kubeconfig. See
-# docs/guides/http-api.md.
+# docs/admin/api.md.
 api:
   # Deploy muster-api, which also serves the console.
   enabled: false
