@@ -94,17 +94,21 @@ suites:
       test/scheduler/autoscaling: [TestKarpenterAddsNodesForGangs]
 
   - name: api
-    about: the HTTP API under fuzzing, load and SIGKILL
+    about: the HTTP API under fuzzing and SIGKILL
     covers: [notebooks-api, cmd/muster-api]
     tests:
       notebooks-api/notebooks: [TestSlowUploadIsNotCutOff]
       notebooks-api/run: [TestResponsesMatchOpenAPI]
       test/platform/api:
         - TestAcknowledgedChangesSurviveSIGKILL
-        - TestFigures
         - TestJobsOverHTTP
-        - TestNoisyNeighbor
         - TestQueueDefaultCancelsAJobThatCannotStart
+
+  - name: api-load
+    about: the HTTP API with 10,000 jobs, and next to a noisy tenant
+    covers: [notebooks-api, cmd/muster-api]
+    tests:
+      test/platform/api: [TestFigures, TestNoisyNeighbor]
 
   - name: console
     about: jobs, services and VMs in a browser
