@@ -21,7 +21,8 @@ var clients = map[string]struct {
 	prints          []string
 }{
 	"JupyterLab": {"notebook/bin/python", "lab_client.py", "", []string{
-		"CELL 42", "INTERRUPTED KeyboardInterrupt", "KEPT 42", "LARGE [", "AFTER 42", "your files are elsewhere", "SURVIVED True whole", "RESTARTED False", "DIED The kernel has died", "<restarting>", "BACK 42", "LEFT 0",
+		"CELL 42", "INTERRUPTED KeyboardInterrupt", "KEPT 42", "LARGE [", "AFTER 42", "your files are elsewhere", "SURVIVED True whole",
+		"RESTARTED False", "DIED KernelDied: The kernel has died", "STATUS <restarting>", "BACK 42", "LEFT 0",
 	}},
 	"headless clients":    {"notebook/bin/python", "headless_client.py", "", []string{"NBCONVERT 42", "PAPERMILL 42"}},
 	"the browser library": {"node", "services.mjs", "notebook-pages", []string{"PAGE 42", "KeyboardInterrupt", "PAGE RESTARTED False", "PAGE DONE"}},

@@ -47,7 +47,7 @@ func TestJupyterLabRunsItsKernelsInTheCluster(t *testing.T) {
 			}
 		},
 			"CELL 42", "INTERRUPTED KeyboardInterrupt", "KEPT 42", "LARGE [", "AFTER 42", "MISSING ", "This kernel runs in the cluster", "SURVIVED True whole", "RESTARTED False",
-			"DIED KernelDied: The kernel has died: it was killed by SIGKILL", "BACK 42", "LEFT 0")
+			"DIED KernelDied: The kernel has died: it was killed by SIGKILL", "STATUS <restarting>", "BACK 42", "LEFT 0")
 	})
 	t.Run("with headless clients", func(t *testing.T) {
 		t.Setenv("PYTHONPATH", testcluster.Papermill(t))
