@@ -24,7 +24,7 @@ var clients = map[string]struct {
 		"CELL 42", "INTERRUPTED KeyboardInterrupt", "KEPT 42", "LARGE [", "AFTER 42", "your files are elsewhere", "SURVIVED True whole",
 		"RESTARTED False", "DIED KernelDied: The kernel has died", "STATUS <restarting>", "BACK 42", "LEFT 0",
 	}},
-	"headless clients":    {"notebook/bin/python", "headless_client.py", "", []string{"NBCONVERT 42", "PAPERMILL 42"}},
+	"headless clients":    {"notebook/bin/python", "headless_client.py", "", []string{"NBCONVERT 42", "PAPERMILL 42", "EXIT KernelDied", "LEFT []"}},
 	"the browser library": {"node", "services.mjs", "notebook-pages", []string{"PAGE 42", "KeyboardInterrupt", "PAGE RESTARTED False", "PAGE DONE"}},
 }
 
@@ -46,7 +46,7 @@ func TestJupyterClientsRunRealKernels(t *testing.T) {
 			}
 			client := exec.CommandContext(t.Context(), program, script, strings.TrimSuffix(url, "/gateway"), "ann", t.TempDir())
 			client.Dir = filepath.Join(libraries, with.folder)
-			client.Env = append(os.Environ(), "PYTHONPATH="+papermill)
+			client.Env = append(os.Environ(), "PYTHONPATH="+papermill, "WITHOUT_PODS=1")
 			output := c.play(client)
 			for _, wanted := range with.prints {
 				if !strings.Contains(output, wanted) {

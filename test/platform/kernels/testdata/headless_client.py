@@ -1,6 +1,8 @@
 """Runs a notebook headlessly with nbconvert and papermill, using a kernel on a gateway.
 
 usage: headless_client.py URL TOKEN FOLDER
+
+Set WITHOUT_PODS if kernels are plain processes, which have no pod to delete and no memory limit.
 """
 
 import os
@@ -28,8 +30,9 @@ def printed() -> str:
     return nbformat.read(done, as_version=4).cells[-1].outputs[0].text.strip()
 
 
+# At the level INFO, nbconvert logs the whole environment.
 subprocess.run(
-    [sys.executable, "-m", "nbconvert", "--to", "notebook", "--execute", "--ExecutePreprocessor.kernel_manager_class=" + MANAGER, "--output", done, report], check=True
+    [sys.executable, "-m", "nbconvert", "--log-level=WARN", "--to", "notebook", "--execute", "--ExecutePreprocessor.kernel_manager_class=" + MANAGER, "--output", done, report], check=True
 )
 print("NBCONVERT", printed(), flush=True)
 os.remove(done)
@@ -52,8 +55,9 @@ def die(label: str, code: str) -> None:
 
 
 die("EXIT", "import os; os._exit(1)")
-die("DELETED", "import subprocess; print('DO delete the pod', flush=True); subprocess.run(['sleep', '1000'])")
-os.environ["KERNEL_MEMORY"] = "256Mi"
-die("MEMORY", "data = b'x' * (512 << 20)")
+if not os.environ.get("WITHOUT_PODS"):
+    die("DELETED", "import subprocess; print('DO delete the pod', flush=True); subprocess.run(['sleep', '1000'])")
+    os.environ["KERNEL_MEMORY"] = "256Mi"
+    die("MEMORY", "data = b'x' * (512 << 20)")
 with urlopen(Request(url + "/gateway/api/kernels", headers={"Authorization": "token " + token})) as kernels:
     print("LEFT", kernels.read().decode())
