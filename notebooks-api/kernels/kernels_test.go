@@ -222,6 +222,9 @@ func TestPodLossIsReported(t *testing.T) {
 	}
 	c.lose(id, "the node is gone", true)
 	for got := ""; !strings.Contains(got, "dead"); got = s.next(nil, "status") {
+		if strings.Contains(got, "restarting") {
+			t.Error("a kernel that has ended is reported as restarting")
+		}
 	}
 	if status, _ := call(t, "ann", http.MethodGet, url+"/api/kernels/"+id, nil); status != http.StatusNotFound {
 		t.Errorf("get of an ended kernel: got %d", status)

@@ -136,7 +136,10 @@ func (c *client) reportPodLoss(ctx context.Context, newest *corev1.Pod, lost typ
 		_ = c.notice(ctx, text)
 	}
 	c.held.resume()
-	_ = c.send(ctx, jupyter.Status("restarting").Frame()) // The read loop detects a broken socket.
+	// JupyterLab treats this status as a crash and reconnects, so a kernel that was shut down must not report it.
+	if _, err := c.find(ctx, c.kernel.ID); !isNotFound(err) {
+		_ = c.send(ctx, jupyter.Status("restarting").Frame()) // The read loop detects a broken socket.
+	}
 }
 
 // podEndCause returns a sentence suffix that explains why a pod ended, or an empty string.
