@@ -51,6 +51,7 @@ func TestClientsRunOnSpark(t *testing.T) {
 	}
 	s.tenant("a", "edit")
 	s.serve()
+	s.serve() // Sessions must work on every replica.
 	livy := s.replicas[0] + "/livy"
 	program := []string{"local:///opt/app/flights.py", "distances", flights}
 

@@ -55,6 +55,7 @@ func (s *fixture) servesAlone(t *testing.T, flags ...string) (replica int, start
 	})
 	s.replicas = append(s.replicas, "http://"+address)
 	replica = len(s.replicas) - 1
+	t.Cleanup(func() { s.replicas = s.replicas[:replica] }) // Later subtests send requests to all replicas.
 	err = wait.PollUntilContextCancel(s.ctx, 10*time.Millisecond, true, func(ctx context.Context) (bool, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.replicas[replica]+"/readyz", http.NoBody)
 		if err != nil {
