@@ -140,6 +140,7 @@ suites:
     tests:
       charts/muster: [TestAVMCannotForgeSeries]
       notebooks-api/run: [TestWorkloadMetricsInVictoriaMetrics]
+      operators/alerts/export: [TestTheNewestCheckpointIsRead]
       test/platform/alerts:
         - TestAJobThatFailsAndIsDeletedDuringAnOutageIsReported
         - TestChartsAndAlertRulesInABrowser

@@ -33,12 +33,9 @@ type Store interface {
 // operators have exported, and watches each kind from the oldest version that the API server still accepts.
 func (w *watcher) replay(ctx context.Context, store Store) {
 	var checkpoints model.Matrix
-	// A plain selector would miss the checkpoints between the last step and the first failed scrape.
-	query := fmt.Sprintf("min by (kind) (min_over_time(%s[%s]))", workloadmetrics.CheckpointSeries, model.Duration(checkpointStep))
-	end := time.Now()
 	if wait.PollUntilContextTimeout(ctx, checkpointStep, workloadmetrics.EventWindow, true, func(ctx context.Context) (bool, error) {
 		var err error
-		checkpoints, err = store.Range(ctx, query, end.Add(-workloadmetrics.EventWindow), end, checkpointStep)
+		checkpoints, err = readCheckpoints(ctx, store)
 		return err == nil, nil // The controller reports an unavailable store.
 	}) != nil {
 		return
@@ -55,6 +52,17 @@ func (w *watcher) replay(ctx context.Context, store Store) {
 			}
 		}
 	}
+}
+
+// readCheckpoints returns the resource versions of each kind, oldest first.
+func readCheckpoints(ctx context.Context, store Store) (model.Matrix, error) {
+	// A plain selector would miss the checkpoints between the last step and the first failed scrape.
+	query := fmt.Sprintf("min by (kind) (min_over_time(%s[%s]))", workloadmetrics.CheckpointSeries, model.Duration(checkpointStep))
+	// VictoriaMetrics overwrites the newest point with the previous one, unless the range ends more than a step in the
+	// future. It can also round the end down by a step.
+	const ahead = 3 * checkpointStep
+	now := time.Now()
+	return store.Range(ctx, query, now.Add(-workloadmetrics.EventWindow), now.Add(ahead), checkpointStep)
 }
 
 // replay passes each past state of the source's workloads to note, starting at the first usable resource version.
