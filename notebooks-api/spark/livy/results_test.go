@@ -60,6 +60,7 @@ func TestNoStatementBreaksASession(t *testing.T) {
 	for _, step := range []struct{ code, want string }{
 		{"import sys, logging, pickle, warnings; kept = 42", "status:ok"},
 		{"print('err', file=sys.stderr); print('out')", "text/plain:out\nerr]"},
+		{"import warnings; warnings.warn('DataFrame.toJSON will change'); print('{}')", "text/plain:{}]"},
 		{"logging.warning('first')", "WARNING:root:first"},
 		{"logging.warning('second')", "WARNING:root:second"},
 		{"warnings.warn('careful'); 1 / 0", "UserWarning: careful"},

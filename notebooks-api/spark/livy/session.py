@@ -21,6 +21,7 @@ import threading
 import time
 import traceback
 import types
+import warnings
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, Callable, Iterable, Iterator, TextIO
 
@@ -215,6 +216,8 @@ class Session:
             os.dup2(empty.fileno(), 0)
         sys.stdout, sys.stderr = self.stdout, self.stderr
         self.spark = start_spark()
+        # Livy's clients download a table by printing toJSON(), and parse every line of the result, including stderr.
+        warnings.filterwarnings("ignore", message=r".*\bDataFrame\.toJSON\b")
         self.names.update(self.spark.names())
         with self.changed:
             self.state = "busy" if self.waiting else "idle"
