@@ -145,13 +145,19 @@ suites:
         - TestAJobThatFailsAndIsDeletedDuringAnOutageIsReported
         - TestChartsAndAlertRulesInABrowser
         - TestRestartsNeitherLoseNorInventAlerts
-      test/platform/api: [TestAnAlertFiresAndResolvesOnARealNode]
       test/platform/monitoring:
         - TestAGapInTheSamplesChangesNoValue
         - TestASumBelowItsThresholdWaitsForNewPods
         - TestAlertsFireWhenTheyShould
         - TestEachPanelShowsARunOfGangs
         - TestWorkloadQueriesInVictoriaMetrics
+
+  - name: alerts
+    about: an alert on a real node, through outages of the monitoring components
+    covers: [internal/workloadmetrics, operators/alerts]
+    tools: [victoria-metrics, alertmanager]
+    tests:
+      test/platform/api: [TestAnAlertFiresAndResolvesOnARealNode]
 
   - name: notebooks
     about: notebooks and kernels with a real JupyterLab

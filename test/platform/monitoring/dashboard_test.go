@@ -67,7 +67,10 @@ spec:
       template: {spec: {containers: [{name: tensorflow, image: train, resources: {requests: {cpu: 100m}}}]}}
 `
 
-var ofGPUs = regexp.MustCompile(`\b(DCGM_FI|muster_gpu)_`)
+var (
+	ofGPUs      = regexp.MustCompile(`\b(DCGM_FI|muster_gpu)_`)
+	ofWorkloads = regexp.MustCompile(`\bmuster_workload_`)
+)
 
 // TestEachPanelShowsARunOfGangs runs gangs that start, wait, are reclaimed and are refused, and jobs that succeed and
 // fail. Afterward, no dashboard panel may be empty.
@@ -103,6 +106,9 @@ func TestEachPanelShowsARunOfGangs(t *testing.T) {
 		for _, expr := range exprs {
 			if ofGPUs.MatchString(expr) {
 				continue // This cluster has no GPUs. test/node/gpus covers their metrics.
+			}
+			if ofWorkloads.MatchString(expr) {
+				continue // Simulated nodes measure no usage. TestEachPanelOfWorkloadsHasData covers these panels.
 			}
 			if has, err := s.shows(ctx, expr, began); err != nil || !has {
 				t.Errorf("panel %q has no data for %s: %v", title, expr, err)
@@ -215,7 +221,7 @@ func (r *run) fail(name string) {
 }
 
 // chosen replaces Grafana's variables with fixed values.
-var chosen = strings.NewReplacer("$__rate_interval", "30s", "$__range", "10m", "$queue", ".*", "$resource", "cpu")
+var chosen = strings.NewReplacer("$__rate_interval", "30s", "$__range", "10m", "$queue", ".*", "$resource", "cpu", "$namespace", "a")
 
 var labelValues = regexp.MustCompile(`^label_values\((.*), (.*)\)$`)
 

@@ -194,25 +194,49 @@ func (s linear) isMarkedStale() bool {
 }
 
 func TestWorkloadQueriesInPrometheus(t *testing.T) {
-	var tests []any
 	for name, all := range situations() {
-		var input, queries []any
-		for query, want := range expectedResults(name) {
-			samples := []any{}
-			for labels, value := range want {
-				samples = append(samples, map[string]any{"labels": "{" + labels + "}", "value": value})
-			}
-			queries = append(queries, map[string]any{"expr": query, "eval_time": "10m", "exp_samples": samples})
-		}
-		for _, s := range all {
-			values := fmt.Sprintf("%g%+gx%d", s.start, s.step, s.until)
-			if s.isMarkedStale() {
-				values += " stale"
-			}
-			input = append(input, map[string]any{"series": s.name, "values": values})
-		}
-		tests = append(tests, map[string]any{"name": name, "interval": "10s", "input_series": input, "promql_expr_test": queries})
+		t.Run(name, func(t *testing.T) { requireInPrometheus(t, all, expectedResults(name)) })
 	}
+}
+
+func TestEachPanelOfWorkloadsHasData(t *testing.T) {
+	all := situations()["running"]
+	for _, kind := range []string{"vm", "notebook"} {
+		all = append(all, constant(fmt.Sprintf(`%s{%s,kind=%q,workload="other",uid=%[3]q}`, wm.PodSeries, firstPod, kind), 1))
+	}
+	results := map[string]map[string]float64{}
+	for _, exprs := range panels(t) {
+		for _, expr := range exprs {
+			if ofWorkloads.MatchString(expr) {
+				results["group("+expr+")"] = map[string]float64{"": 1}
+			}
+		}
+	}
+	if len(results) == 0 {
+		t.Fatal("the dashboard has no panels of workloads")
+	}
+	requireInPrometheus(t, all, results)
+}
+
+// requireInPrometheus evaluates queries on the given series, and compares their results by labels.
+func requireInPrometheus(t *testing.T, all []linear, results map[string]map[string]float64) {
+	t.Helper()
+	var input, queries []any
+	for query, want := range results {
+		samples := []any{}
+		for labels, value := range want {
+			samples = append(samples, map[string]any{"labels": "{" + labels + "}", "value": value})
+		}
+		queries = append(queries, map[string]any{"expr": query, "eval_time": "10m", "exp_samples": samples})
+	}
+	for _, s := range all {
+		values := fmt.Sprintf("%g%+gx%d", s.start, s.step, s.until)
+		if s.isMarkedStale() {
+			values += " stale"
+		}
+		input = append(input, map[string]any{"series": s.name, "values": values})
+	}
+	tests := []any{map[string]any{"interval": "10s", "input_series": input, "promql_expr_test": queries}}
 	file, err := yaml.Marshal(map[string]any{"tests": tests})
 	if err != nil {
 		t.Fatal(err)
