@@ -394,12 +394,14 @@ func TestPropertiesCatchSeededBugs(t *testing.T) {
 // mustBeCaughtBy runs a test with the bug injected, and fails if that test passes.
 func (m mutant) mustBeCaughtBy(t *testing.T, test string) {
 	t.Helper()
-	cmd := exec.Command("go", "test", "-vet", "off", "-overlay", overlay(t, m), "-run", "^"+test+"$", "-timeout", "5m", ".",
+	cmd := exec.Command("go", "test", "-vet", "off", "-overlay", overlay(t, m), "-run", "^"+test+"$", "-timeout", "20m", ".",
 		"-rapid.checks", checks, "-rapid.seed", "1", "-rapid.nofailfile", "-rapid.shrinktime", "0s")
 	out, err := cmd.CombinedOutput()
 	switch text := string(out); {
 	case err == nil:
 		t.Errorf("no property notices it in %s histories", checks)
+	case strings.Contains(text, "panic: test timed out"):
+		t.Errorf("no property notices it before the timeout")
 	case !strings.Contains(text, "--- FAIL: "+test) && !strings.Contains(text, "panic: "):
 		t.Fatalf("it can't be tested: %v\n%s", err, text)
 	default:
