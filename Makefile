@@ -198,9 +198,9 @@ GENERATE := go generate ./api/... ./charts/... ./operators/...
 generate: ## regenerate the deep copy functions, CRDs and reference pages
 	$(GENERATE)
 	@$(MAKE) --no-print-directory build
-	go generate ./cli ./hack/manual
+	go generate ./hack/manual
 
-# The tests of cli and hack/manual check the reference pages.
+# The tests of hack/manual check the reference pages.
 check-generated:
 	@$(RUNNER) run generated -- $(GENERATE)
 	@$(RUNNER) run console-types -- make -s console-types

@@ -7,8 +7,6 @@ import (
 	"github.com/spf13/cobra"
 )
 
-//go:generate go test -run TestTheReferenceIsCurrent -update
-
 // addGroup adds commands that the help lists under one title.
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})

@@ -21,7 +21,8 @@ var generators = []generator{
 	{path: "docs/reference/configuration.md", text: configuration},
 	{path: "docs/reference/resources.md", text: resources},
 	{path: "docs/reference/http-routes.md", text: routes, usesBinaries: true},
-	{path: "docs/reference/servers.md", text: servers, usesBinaries: true},
+	{path: "docs/reference/servers.md", text: helpPage(serversIntroduction, servers...), usesBinaries: true},
+	{path: "docs/reference/cli.md", text: helpPage(cliIntroduction, "muster"), usesBinaries: true},
 }
 
 func main() {
