@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/dev/testinstall"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -30,7 +31,7 @@ var clients = map[string]struct {
 
 func TestJupyterClientsRunRealKernels(t *testing.T) {
 	slowtest.Skip(t)
-	libraries, papermill := testcluster.PythonFolder(t), testcluster.Papermill(t)
+	libraries, papermill := testinstall.PythonFolder(t), testcluster.Papermill(t)
 	testcluster.JupyterServices(t)
 	for name, with := range clients {
 		t.Run(name, func(t *testing.T) {

@@ -15,21 +15,6 @@ import (
 	"muster.sh/muster/internal/dev/testinstall"
 )
 
-// PythonFolder returns the host's cache directory for Python libraries. Real nodes that mount this directory also see
-// libraries that are downloaded later.
-func PythonFolder(t *testing.T) string {
-	t.Helper()
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(cache, "muster", "python")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 // PythonLibraries returns a directory with the libraries that a requirements file lists, for the Python 3.11 in Spark's
 // image. It downloads the libraries once with pip, from the user's configured index. It skips the test if the download
 // fails.
@@ -43,7 +28,7 @@ func PythonLibraries(ctx context.Context, t *testing.T, name, requirements strin
 		t.Fatal(err)
 	}
 	digest := sha256.Sum256(pinned)
-	dir := filepath.Join(PythonFolder(t), name+"-"+hex.EncodeToString(digest[:8]))
+	dir := filepath.Join(testinstall.PythonFolder(t), name+"-"+hex.EncodeToString(digest[:8]))
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		return dir
 	}
@@ -77,7 +62,7 @@ func PythonLibraries(ctx context.Context, t *testing.T, name, requirements strin
 // they cannot be installed.
 func Jupyter(t *testing.T) string {
 	t.Helper()
-	directory := filepath.Join(PythonFolder(t), "notebook")
+	directory := filepath.Join(testinstall.PythonFolder(t), "notebook")
 	python := filepath.Join(directory, "bin", "python")
 	testinstall.Once(t, directory, [][]string{
 		{"python3", "-m", "venv", directory},
@@ -90,7 +75,7 @@ func Jupyter(t *testing.T) string {
 // Papermill returns a directory with papermill and the dependencies that JupyterLab does not provide.
 func Papermill(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(PythonFolder(t), "papermill")
+	dir := filepath.Join(testinstall.PythonFolder(t), "papermill")
 	testinstall.Once(t, dir, [][]string{
 		{Jupyter(t), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-deps", "--target", dir,
 			"papermill==2.7.0", "ansicolors==1.1.8", "click==8.5.1", "tenacity==9.2.1", "tqdm==4.70.2", "entrypoints==0.4"},
@@ -101,7 +86,7 @@ func Papermill(t *testing.T) string {
 // JupyterServices returns a directory with the JavaScript modules of JupyterLab's web UI.
 func JupyterServices(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(PythonFolder(t), "notebook-pages")
+	dir := filepath.Join(testinstall.PythonFolder(t), "notebook-pages")
 	testinstall.Once(t, dir, [][]string{
 		{"mkdir", "-p", dir},
 		{"npm", "install", "--silent", "--no-audit", "--no-fund", "--prefix", dir, "@jupyterlab/services@7.6.6", "ws@8"},

@@ -60,11 +60,7 @@ func Run(t *testing.T, server, token string) {
 // installSchemathesis installs schemathesis on first use and returns its directory.
 func installSchemathesis(t *testing.T) string {
 	t.Helper()
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(cache, "muster", "python", "schemathesis-4.32.5")
+	dir := filepath.Join(testinstall.PythonFolder(t), "schemathesis-4.32.5")
 	list := filepath.Join(t.TempDir(), "versions.txt")
 	if err := os.WriteFile(list, versions, 0o644); err != nil {
 		t.Fatal(err)

@@ -2,12 +2,32 @@
 package testinstall
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 )
+
+// timeout limits one installation.
+const timeout = 10 * time.Minute
+
+// PythonFolder returns the host's cache directory for Python libraries. Real nodes that mount this directory also see
+// libraries that are downloaded later.
+func PythonFolder(t *testing.T) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(cache, "muster", "python")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
 
 // Once runs the commands that populate a directory, unless an earlier run has completed them. It skips the test if a
 // command fails, which fails CI.
@@ -28,8 +48,10 @@ func Once(t *testing.T, directory string, steps [][]string) {
 	if _, err := os.Stat(marker); err == nil {
 		return
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
 	for _, step := range steps {
-		if text, err := exec.CommandContext(t.Context(), step[0], step[1:]...).CombinedOutput(); err != nil {
+		if text, err := exec.CommandContext(ctx, step[0], step[1:]...).CombinedOutput(); err != nil {
 			t.Skipf("%v: %v\n%s", step, err, text)
 		}
 	}

@@ -49,10 +49,10 @@ func connectServer(s *scenario) {
 	// Delete it even after a timeout. Otherwise, its new pods would block all later scenarios.
 	defer func() { s.must(client.IgnoreNotFound(objects.Delete(context.WithoutCancel(s.ctx), conn))) }()
 
-	s.awaitDriver(a, "waits for capacity", waits)
 	key := client.ObjectKeyFromObject(conn)
 	testcluster.AwaitSparkConnect(s.ctx, s.T, objects, key, "reports why it waits", func(c *v1alpha1.SparkConnect) bool {
-		return c.Status.State == v1alpha1.SparkConnectStateNotReady && strings.Contains(c.Status.Conditions[0].Message, "capacity")
+		reason := strings.TrimPrefix(waitingReason(s.awaitDriver(a, "waits for capacity", waits)), "waits: ")
+		return c.Status.State == v1alpha1.SparkConnectStateNotReady && strings.Contains(c.Status.Conditions[0].Message, reason)
 	})
 	s.requireUnbound(a)
 	for _, sleeper := range sleepers {

@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/sparkdist"
 	"muster.sh/muster/internal/dev/sparksubmit"
+	"muster.sh/muster/internal/dev/testinstall"
 	"muster.sh/muster/internal/host/osthread"
 	"muster.sh/muster/test/testcluster"
 )
@@ -49,7 +50,7 @@ func newFixture(t *testing.T, colocationArgs ...string) *fixture {
 	ctx := t.Context()
 	s := &fixture{shared: newSharedDir(t), minimum: map[string]int{}}
 	s.Cluster = testcluster.StartReal(ctx, t, testcluster.RealSpec{
-		Nodes: 2, SharedFolders: []string{s.shared, testcluster.PythonFolder(t)},
+		Nodes: 2, SharedFolders: []string{s.shared, testinstall.PythonFolder(t)},
 		Manifest:  bytes.Join([][]byte{sparksubmit.Access(), allocatorRights}, []byte("---\n")),
 		Operators: true, OperatorsConfig: operatorsConfig, API: true, Colocation: len(colocationArgs) > 0, ColocationArgs: colocationArgs,
 		SchedulerArgs: []string{"--authorization-always-allow-paths=/metrics,/gangs"},

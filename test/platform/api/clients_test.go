@@ -79,7 +79,7 @@ func TestClientsRunOnSpark(t *testing.T) {
 // installed installs clients into a separate directory, and returns the path of its Python.
 func installed(t *testing.T, name string, clients [][]string) string {
 	t.Helper()
-	dir := filepath.Join(testcluster.PythonFolder(t), name)
+	dir := filepath.Join(testinstall.PythonFolder(t), name)
 	python := filepath.Join(dir, "bin", "python")
 	steps := [][]string{{"python3", "-m", "venv", dir}}
 	for _, packages := range clients {

@@ -38,7 +38,7 @@ type example struct {
 
 func TestPyTorchExampleRepeatsNoStep(t *testing.T) {
 	slowtest.Skip(t)
-	dir := filepath.Join(testcluster.PythonFolder(t), "pytorch-cpu-2.13.0")
+	dir := filepath.Join(testinstall.PythonFolder(t), "pytorch-cpu-2.13.0")
 	testinstall.Once(t, dir, [][]string{{
 		"micromamba", "create", "-qy", "-p", dir, "--relocate-prefix", librariesPath, "--no-pyc", "--override-channels", "-c", "conda-forge",
 		"python=3.11.17", "pytorch=2.13.0=cpu_generic*", "numpy=2.4.6",
