@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -43,9 +44,12 @@ func PythonLibraries(ctx context.Context, t *testing.T, name, requirements strin
 	defer os.RemoveAll(part)
 	fetch := exec.CommandContext(ctx, "python3", "-m", "pip", "install", "--no-deps", "--no-compile", "--no-cache-dir",
 		"--disable-pip-version-check", "--progress-bar", "off", "--root-user-action", "ignore",
-		"--only-binary", ":all:", "--python-version", "3.11", "--platform", "manylinux_2_28_x86_64", "--platform", "manylinux_2_27_x86_64",
+		"--only-binary", ":all:", "--python-version", "3.11",
 		"--platform", "manylinux2014_x86_64", "--platform", "manylinux2010_x86_64", "--platform", "any",
 		"--require-hashes", "--requirement", requirements, "--target", part)
+	for glibc := 12; glibc <= 28; glibc++ { // Older versions of pip accept only the tags that are listed.
+		fetch.Args = append(fetch.Args, "--platform", fmt.Sprintf("manylinux_2_%d_x86_64", glibc))
+	}
 	if text, err := fetch.CombinedOutput(); err != nil {
 		t.Fatalf("fetch the libraries of %s: %v\n%s", requirements, err, text)
 	}
