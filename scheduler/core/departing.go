@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -47,7 +48,7 @@ func (m *Machine) terminatingPods() []gang.PodID {
 	for g := range m.gangsIn(func(c cohort) bool { return c.terminating }) {
 		for _, mem := range g.order {
 			s := m.book.ClaimedBy(mem.ID)
-			if mem.terminating && mem.state == bound && (s == nil || s.Elastic || g.phase == Leaving) {
+			if mem.terminating && !mem.stuck && mem.state == bound && (s == nil || s.Elastic || g.phase == Leaving) {
 				out = append(out, mem.ID)
 			}
 		}
@@ -65,4 +66,19 @@ func (m *Machine) terminatingPodsFor(g *group) []gang.PodID {
 // departingPods returns the terminating pods and all pods that are being evicted for waiting gangs.
 func (m *Machine) departingPods() []gang.PodID {
 	return m.preemptions.Departing(append(m.terminatingPods(), m.podsOnNotice()...))
+}
+
+// noteStuckVictims keeps later preemptions from relying on the terminating pods that a gang has awaited in vain. It returns a
+// clause that identifies one of them.
+func (m *Machine) noteStuckVictims(g *group) (clause string) {
+	for _, id := range ordered.Keys(g.preempts.Departing) {
+		if mem := m.members[id]; mem != nil && mem.terminating {
+			name := "a pod of another tenant"
+			if mem.stuck = true; mem.Namespace == g.decl.Owner.Namespace {
+				name = "pod " + mem.Name
+			}
+			clause = "; " + name + " on node " + mem.node + " is still terminating"
+		}
+	}
+	return clause
 }

@@ -61,7 +61,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
 		Entry: e, More: more, NeverPreempts: first != nil && first.NeverPreempts,
-		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(),
+		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
 	}, q.Leaving)
 	var confined *confinement
@@ -78,10 +78,12 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	lossOf := func(other *group) queue.Loss {
 		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: m.queueEntry(other).Priority, Late: m.holdsUp(other, g)}
 	}
-	paused, mayHelp := m.isInCyclePause(g), m.sharesFlavors(g, &q.Request)
+	q.Grievance = rights.Grievance()
+	protected, mayHelp := m.trail.Protected(trailKey(g), q.Grievance), m.sharesFlavors(g, &q.Request)
 	mayLose := func(other *group) bool {
 		l := lossOf(other)
-		if paused && l.Queue != e.Queue {
+		if len(protected) > 0 && l.Queue != e.Queue && !l.Late && protected[trailKey(other)] {
+			q.Undone = true
 			return false
 		}
 		if l.Elastic = m.hasElastic(other); grows && (l.Queue == e.Queue || !l.Elastic && !other.decl.SinglePod) {
@@ -99,7 +101,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
 	}
-	preemption.RankByPriority(q.Units)
+	preemption.RankByPriority(q.Units, e.Queue)
 	rights.Weigh(q.Units)
 	q.Rights = rights
 }
@@ -198,7 +200,7 @@ func latest(a, b time.Time) time.Time {
 func (m *Machine) asEvictable(mem *member, saved time.Time) preemption.Member {
 	return preemption.Member{
 		ID: mem.ID, Budgets: mem.Budgets, Request: mem.Shape.Request,
-		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting || mem.isOnNotice(),
+		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting || mem.isOnNotice() || mem.stuck,
 		Ran: m.now.Sub(mem.since), Lost: max(m.now.Sub(latest(mem.since, saved)), 0),
 	}
 }

@@ -106,8 +106,7 @@ type Machine struct {
 	// blocked holds the workloads that found no pods to evict for a scheduling constraint, in the current pass over the
 	// waiting gangs.
 	blocked map[string]bool
-	// cycles holds the recent eviction cycles of each workload.
-	cycles map[string]cycle
+	trail   preemption.Trail
 	// turn is the most recent pass that offered capacity to the queued gangs.
 	turn *queue.Turn
 	// inadmissible holds the gangs that are too big for the cluster or for their queue, and are therefore skipped: see
@@ -210,7 +209,7 @@ func NewMachine(opts Options) *Machine {
 		reviewed: map[gang.ID]bool{}, choosing: map[gang.PodID]bool{},
 		placed: map[gang.PodID]*Placement{}, earlierBackfilled: map[gang.ID]Backfilled{},
 		tolerances: tolerances{sets: map[string]*tolerance{}}, reserving: map[gang.ID]bool{}, failures: map[string]*failures{},
-		blocked: map[string]bool{}, cycles: map[string]cycle{}, vacancies: map[gang.ID][]vacancy{},
+		blocked: map[string]bool{}, vacancies: map[gang.ID][]vacancy{},
 		notices: notices{gangs: map[gang.ID]bool{}},
 	}
 	m.book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})

@@ -73,7 +73,9 @@ func (m *Machine) gangGone(id gang.ID) {
 	if g.phase != Collecting && g.phase != Waiting {
 		m.decide(ShutLatch{Gang: id, Epoch: g.epoch, Reason: "the gang has ended"})
 	}
-	m.noteRun(g)
+	if m.noteRun(g); g.phase == Started {
+		m.trail.Forget(trailKey(g))
+	}
 	m.cancelEvictions(g)
 	m.withdrawNotices(g)
 	m.dropReservation(g)
@@ -117,6 +119,7 @@ func (m *Machine) podSet(e PodSet) {
 // its slot even though the pod might still exist for a while.
 func (m *Machine) terminate(g *group, mem *member) {
 	g.setTerminating(mem)
+	mem.evicted = mem.evicting
 	g.attempt.invalidate()
 	m.touch(g)
 	if mem.state != bound {
@@ -241,6 +244,9 @@ func (m *Machine) podGone(e PodGone) {
 	}
 	if e.End != Succeeded && mem.state == bound && !mem.evicting && g.phase == Started {
 		m.openReserve(g, m.now)
+	}
+	if mem.state == bound && g.phase == Started && !mem.evicted && !mem.evicting && mem.notice.IsZero() {
+		m.trail.Forget(trailKey(g))
 	}
 	delete(m.members, e.ID)
 	m.tolerances.count(&mem.Shape, -1)

@@ -264,7 +264,7 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		m.notePending(g)
 		other, victims, exist := m.search(g, kind, c)
 		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
-		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found)) {
+		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found, m.queueOf(g))) {
 			q, found, ok, best, growth, changed = other, victims, true, g.assigned, g.growth, true
 		}
 		return ok && (kind == preemption.Consolidate || !found.EvictsGang())

@@ -258,6 +258,13 @@ func (m *Machine) searchDespiteBudgets(g *group, q *preemption.Query) (preemptio
 // no victims. If a disruption budget or a non-reclaimable queue protects a pod, describeBorrower repeats that query
 // without those protections.
 func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Words {
+	if strict.Undone {
+		return gang.Words{
+			Summary:  "waiting for capacity that it has already reclaimed and lost again",
+			Evidence: []string{"Another queue has an equal claim, so repeating the eviction would start a cycle."},
+			Fix:      "Wait for pods to end, or ask an administrator to raise the queue's deserved amounts.",
+		}
+	}
 	if m.queues.AllReclaimable() && !strict.HasBudgets() {
 		return gang.Words{}
 	}

@@ -30,7 +30,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	for _, u := range pre.Victims {
 		m.freeSlots(m.groups[u.Gang], u.Slots...)
 	}
-	m.noteCycles(g, pre)
+	m.extendTrail(g, q, pre.Victims)
 	m.preemptions, g.preempts = append(m.preemptions, pre), pre
 	g.pace[pre.Kind].Next = pre.Until
 	g.forgetObstacles()
@@ -159,7 +159,7 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
 		return tookCapacity
 	case !pre.Until.After(m.now):
-		return pre.WhyTimedOut(m.evictionLimits(pre.Kind))
+		return pre.WhyTimedOut(m.evictionLimits(pre.Kind)) + m.noteStuckVictims(g)
 	}
 	return ""
 }

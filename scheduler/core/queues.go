@@ -6,11 +6,13 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
 func (m *Machine) queueSet(s queue.Spec) {
 	m.queues.Set(s)
+	m.trail = preemption.Trail{}
 	m.quotasChanged()
 }
 

@@ -19,6 +19,8 @@ type member struct {
 	node  string // the node that the member is bound to
 	// terminating members are never released.
 	terminating bool
+	// evicted is true if the member terminates because of an eviction. stuck is true if it has outlasted a preemption's timeout.
+	evicted, stuck bool
 	// stray is true if the member has lost its placement but is still in kube-scheduler, and is not expected to return
 	// soon.
 	stray bool

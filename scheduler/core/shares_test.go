@@ -1,7 +1,6 @@
 package core_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -456,59 +455,6 @@ func TestABorrowerThatIsSpreadOverAllNodesGivesWholeNodesBack(t *testing.T) {
 			s.wantEvictions(tc.evictions)
 			s.want(tc.borrowing, tc.started)
 		})
-	}
-}
-
-// The default queue is within its fair share, and above its share of the pool. A gang of the other queue takes
-// that queue above its share by preempting an elastic member.
-func TestQueuesInOnePoolDoNotEvictEachOtherInTurn(t *testing.T) {
-	inPool := func(n int64) gang.Shape {
-		shape := cores(n)
-		shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{"n0"}}}}
-		return shape
-	}
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 6, 0)
-	s.queues(queue.Spec{Name: "a", Weight: 1, Backfill: true, Deserved: coresOf(2)})
-	s.submit(workload{name: "pooled", queue: queue.Default, replicas: 11, shape: inPool(2)})
-	s.submit(workload{name: "elastic", queue: "a", minimum: 1, replicas: 10, shape: inPool(1)})
-	s.submit(workload{name: "anywhere", queue: queue.Default, replicas: 5, shape: one})
-	s.submit(workload{name: "large", queue: "a", minimum: 1, replicas: 1, shape: inPool(2)})
-	s.submit(workload{name: "small", queue: "a", minimum: 1, replicas: 1, shape: inPool(1)})
-	wantCycleToEnd(t, s, 3)
-}
-
-// One queue reclaims because memory is scarce, and the other queue because GPUs are.
-func TestQueuesThatLackDifferentResourcesDoNotEvictEachOtherInTurn(t *testing.T) {
-	shape := func(cores, gib, gpus int64) gang.Shape {
-		s := gangtest.Shape(cores, gib)
-		s.Request = s.Request.With(gpu, gpus)
-		return s
-	}
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 18, 6)
-	s.queues(queue.Spec{Name: "a", Weight: 3, Backfill: true, Deserved: gpusOf(2)})
-	s.submit(workload{name: "large", queue: "a", minimum: 1, replicas: 7, shape: shape(2, 124, 1)})
-	s.submit(workload{name: "urgent", queue: queue.Default, minimum: 1, replicas: 2, priority: 1, shape: shape(1, 62, 2)})
-	s.submit(workload{name: "small", queue: queue.Default, replicas: 7, shape: shape(2, 9, 1)})
-	wantCycleToEnd(t, s, 6)
-}
-
-// wantCycleToEnd checks that an eviction cycle, of which one round evicts perRound pods, resumes less and less often.
-func wantCycleToEnd(t *testing.T, s *steady, perRound int) {
-	t.Helper()
-	settled := len(s.evictions)
-	if s.run(10 * time.Minute); len(s.evictions) > settled {
-		t.Errorf("%d more pods were evicted during the first pause", len(s.evictions)-settled)
-	}
-	if !slices.ContainsFunc(s.Machine.Records(), func(r core.Record) bool {
-		return strings.Contains(strings.Join(r.Verdict.Words.Evidence, " "), "does not reclaim from other queues until")
-	}) {
-		t.Errorf("no gang reports the pause\n%s", s.describe())
-	}
-	// Pauses of 15 minutes to 4 hours end five times in 8 hours, for each of two workloads.
-	if s.run(8 * time.Hour); len(s.evictions) > settled+2*5*perRound {
-		t.Errorf("%d more pods were evicted in 8 hours", len(s.evictions)-settled)
 	}
 }
 

@@ -1,11 +1,13 @@
 package core_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
@@ -26,6 +28,12 @@ type workload struct {
 	created  int
 
 	flavors, elasticFlavors []string
+	// runtime, if set, is how long the gang runs. The gang declares its runtime unless undeclared is true.
+	runtime      time.Duration
+	undeclared   bool
+	minResources resource.Vector
+	// started is the time of the first start, and ends is the end of the current run.
+	started, ends time.Time
 }
 
 func (w *workload) id() gang.ID { return gangtest.Group(w.name, 0).ID }
@@ -36,6 +44,8 @@ type steady struct {
 	workloads []*workload
 	of        map[gang.PodID]*workload
 	evictions []time.Time
+	// stuck holds the terminating pods that never end.
+	stuck map[gang.PodID]bool
 	// fail reports a broken invariant.
 	fail func(format string, args ...any)
 }
@@ -95,6 +105,9 @@ func (s *steady) add(w workload) *workload {
 	if w.minimum > 0 {
 		g := gangtest.Group(w.name, w.minimum)
 		g.Queue, g.Created, g.Flavors, g.ElasticFlavors = w.queue, s.Now, w.flavors, w.elasticFlavors
+		if g.MinResources = w.minResources; !w.undeclared {
+			g.Runtime = w.runtime
+		}
 		s.Declare(g)
 	}
 	return &w
@@ -106,21 +119,50 @@ func (s *steady) run(d time.Duration) {
 	for end := s.Now.Add(d); s.Now.Before(end); {
 		dying := slices.Sorted(maps.Keys(s.Dying))
 		s.replace()
-		step := end.Sub(s.Now)
+		step := s.finishJobs(end).Sub(s.Now)
 		if at, due := s.Machine.NextDeadline(); due {
 			step = min(step, at.Sub(s.Now))
 		}
-		if len(s.Dying) > 0 {
+		if len(s.Dying) > len(s.stuck) {
 			step = min(step, time.Second)
 		}
 		s.Pass(max(step, time.Millisecond))
 		for _, id := range dying {
-			s.end(id, core.Failed)
+			if !s.stuck[id] {
+				s.end(id, core.Failed)
+			}
 		}
 		if len(s.Faults) > 0 {
 			s.fail("%v", s.Faults)
 		}
 	}
+}
+
+// finishJobs ends the gangs that have reached their runtime. It returns the next end, or limit if that is earlier.
+func (s *steady) finishJobs(limit time.Time) time.Time {
+	for _, w := range s.workloads {
+		if !w.ends.IsZero() && !w.ends.After(s.Now) {
+			w.replicas, w.ends = 0, time.Time{}
+			s.Remove(w.id())
+			for _, id := range s.pods(w, false) {
+				s.end(id, core.Succeeded)
+			}
+		}
+	}
+	runs := map[*workload]bool{}
+	for id := range s.Bound {
+		runs[s.of[id]] = runs[s.of[id]] || !s.Dying[id]
+	}
+	for _, w := range s.workloads {
+		if !runs[w] || w.runtime == 0 {
+			w.ends = time.Time{}
+			continue
+		}
+		if w.started, w.ends = cmp.Or(w.started, s.Now), cmp.Or(w.ends, s.Now.Add(w.runtime)); w.ends.Before(limit) {
+			limit = w.ends
+		}
+	}
+	return limit
 }
 
 func (s *steady) end(id gang.PodID, how core.End) {
@@ -131,8 +173,14 @@ func (s *steady) end(id gang.PodID, how core.End) {
 }
 
 func (s *steady) replace() {
+	existing := map[*workload]int{}
+	for id := range s.Members {
+		if !s.Dying[id] {
+			existing[s.of[id]]++
+		}
+	}
 	for _, w := range s.workloads {
-		for n := len(s.pods(w, false)); n < w.replicas; n++ {
+		for n := existing[w]; n < w.replicas; n++ {
 			w.created++
 			name, id, controller := fmt.Sprintf("%s-%03d", w.name, w.created), w.id(), ""
 			if w.minimum == 0 {
@@ -186,6 +234,9 @@ func (s *steady) describe() (text string) {
 		text += fmt.Sprintf("queue %s uses %s of %s\n", q.Name, q.Used, q.FairShare)
 	}
 	for _, w := range s.workloads {
+		if w.replicas == 0 {
+			continue
+		}
 		text += fmt.Sprintf("%s in %s: minimum %d, %d of %d × %s, priority %d, %d created\n",
 			w.name, w.queue, w.minimum, s.running(w), w.replicas, w.shape.Request, w.priority, w.created)
 		if r, ok := s.Machine.Record(w.id()); ok {

@@ -56,7 +56,7 @@ func (g *group) isRetrying() bool {
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.reason(g)
-	v = v.Add(m.describeCyclePause(g, v.Code)...).Add(m.describeUnknownFlavors(g)...).Add(m.describeNotices(g)...)
+	v = v.Add(m.describeUnknownFlavors(g)...).Add(m.describeNotices(g)...)
 	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && m.exceedsMinimum(g) {
 		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}

@@ -225,7 +225,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 		find := func() (done bool) {
 			q := m.victimsQuery(g, e, search.kind)
 			q.MaxTries = 0
-			if victims, ok := q.Find(m.book); ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found)) {
+			if victims, ok := q.Find(m.book); ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found = &victims
 			}
 			return found != nil && !found.EvictsGang()

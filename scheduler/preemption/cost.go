@@ -48,20 +48,25 @@ func about(d time.Duration) int64 {
 	return int64(seconds >> rest << rest)
 }
 
-// RankByPriority increases the eviction cost of whole gangs according to their priority, so that lower priorities are
-// evicted first. The cost is unchanged for gangs that are marked Late because they exceeded their maximum run time.
-func RankByPriority(units []Unit) {
-	var priorities []int64
+// RankByPriority raises the eviction cost of whole gangs, so that borrowers go before the gangs of the claimant's own queue, and
+// lower priorities go first within each queue. The priorities of different queues are not compared, because different tenants
+// control them. The cost is unchanged for gangs that have exceeded their runtime.
+func RankByPriority(units []Unit, own string) {
+	priorities, borrowers := map[string][]int64{}, 0
 	for i := range units {
-		if units[i].Whole {
-			priorities = append(priorities, units[i].Loss.Priority)
+		l := &units[i].Loss
+		if at, known := slices.BinarySearch(priorities[l.Queue], l.Priority); units[i].Whole && !known {
+			if priorities[l.Queue] = slices.Insert(priorities[l.Queue], at, l.Priority); l.Queue != own {
+				borrowers = max(borrowers, len(priorities[l.Queue]))
+			}
 		}
 	}
-	slices.Sort(priorities)
-	priorities = slices.Compact(priorities)
 	for i := range units {
 		if u := &units[i]; u.Whole && !u.Loss.Late {
-			rank, _ := slices.BinarySearch(priorities, u.Loss.Priority)
+			rank, _ := slices.BinarySearch(priorities[u.Loss.Queue], u.Loss.Priority)
+			if u.Loss.Queue == own {
+				rank += borrowers
+			}
 			u.Cost = math.Ldexp(u.Cost, perPriority*min(rank, maxPriorities))
 		}
 	}
@@ -72,21 +77,23 @@ func (f *Found) EvictsGang() bool {
 	return slices.ContainsFunc(f.Units, func(u Unit) bool { return u.Whole })
 }
 
-// GoesBefore reports whether the order of evictions prefers these victims to the victims of another search, regardless of
-// lost work. Costs are not comparable, because each search ranks only the priorities of its own candidates.
-func (f *Found) GoesBefore(other *Found) bool { return f.highestClass() < other.highestClass() }
+// GoesBefore reports whether the order of evictions prefers these victims to the victims of another search for a gang of the
+// queue own, regardless of lost work. Costs are not comparable, because each search ranks only its own candidates.
+func (f *Found) GoesBefore(other *Found, own string) bool {
+	return slices.ContainsFunc(other.Units, func(later Unit) bool {
+		return !slices.ContainsFunc(f.Units, func(u Unit) bool { return !u.goesBefore(&later, own) })
+	})
+}
 
-// highestClass returns the highest priority of the whole gangs among the victims. Optional pods and gangs that exceeded
-// their maximum run time rank below all priorities.
-func (f *Found) highestClass() int64 {
-	highest := int64(math.MinInt64)
-	for i := range f.Units {
-		switch u := &f.Units[i]; {
-		case u.Whole && u.Loss.Late:
-			highest = max(highest, math.MinInt64+1)
-		case u.Whole:
-			highest = max(highest, math.MinInt64+2, u.Loss.Priority)
-		}
+func (u *Unit) goesBefore(other *Unit, own string) bool {
+	switch a, b := &u.Loss, &other.Loss; {
+	case !u.Whole || !other.Whole:
+		return other.Whole
+	case a.Late || b.Late:
+		return !b.Late
+	case a.Queue != b.Queue:
+		return b.Queue == own
+	default:
+		return a.Priority < b.Priority
 	}
-	return highest
 }

@@ -29,6 +29,8 @@ type Claim struct {
 	More resource.Vector
 	// NeverPreempts is true if the gang must not preempt gangs of lower priority.
 	NeverPreempts bool
+	// Separable is true if the claim is for optional members or for a single pod.
+	Separable bool
 	// IgnoreReclaimable allows reclaiming capacity even from queues that are configured as non-reclaimable.
 	IgnoreReclaimable bool
 	// HasQuota is true if the claim needs no additional quota, because its pods replace pods that the queue has already
@@ -77,12 +79,20 @@ func (r *ReclaimRights) Reclaimable(g *Gang, l *Limits, all resource.Vector) []U
 	units := g.reclaimable(l, all)
 	allowed := units[:0]
 	for i := range units {
-		if units[i].Loss = r.loss(g, &units[i]); r.allowsAlone(&units[i]) {
+		if units[i].Loss = r.loss(g, &units[i]); r.allowsAlone(&units[i]) && !r.isReversible(&units[i]) {
 			allowed = append(allowed, units[i])
 		}
 	}
 	return allowed
 }
+
+// isReversible reports whether a victim could evict the gang in return. An optional pod cannot evict a whole gang.
+func (r *ReclaimRights) isReversible(u *Unit) bool {
+	return (u.Whole || r.claim.Separable) && r.rights.IsReversible(u.Loss)
+}
+
+// Grievance returns the strength of the gang's claim.
+func (r *ReclaimRights) Grievance() queue.Grievance { return r.rights.Grievance() }
 
 // loss returns the capacity that g's queue loses if u is evicted, excluding the pods that are already terminating.
 func (r *ReclaimRights) loss(g *Gang, u *Unit) queue.Loss {

@@ -59,6 +59,9 @@ type Query struct {
 	Promised []ledger.Slot
 	// Rights restricts the choice of victims, in addition to the disruption budgets. Nil means no restriction.
 	Rights Rights
+	// Grievance is the strength of a reclaim. Undone is true if the Trail has excluded possible victims.
+	Grievance queue.Grievance
+	Undone    bool
 	// Relocate, if set, returns the planner request for placing a Unit on other nodes, or an empty request. The search
 	// uses Relocate when Rights allows no sufficient set of victims: Units that fit on other nodes are then exempt from
 	// the limits of Rights. If Relocate is set, Rights must also be set.

@@ -12,7 +12,7 @@ import (
 // within its fair share. Two queues are compared at the level below their common ancestor, so each queue has the rights
 // of its ancestors. In its own queue, the gang may evict gangs of lower priority, and elastic members of equal or lower
 // priority. In any queue, the gang may evict gangs that exceed their declared runtime, if the gang was booked to start
-// on their capacity. Reclaiming never makes a queue borrow, so the capacity cannot be reclaimed back in the same way.
+// on their capacity.
 type ReclaimRights struct {
 	tree     *Tree
 	claimant *node
@@ -118,7 +118,11 @@ func (r *ReclaimRights) Allows(losses []Loss) bool {
 // gives the running gang's queue and priority, and l.Elastic is true if that gang has any optional members.
 func (r *ReclaimRights) RulesOut(l Loss) bool {
 	from := r.tree.nodes[l.Queue]
-	return from == nil || from == r.claimant && !r.allows(l, nil)
+	if from == nil || from == r.claimant || l.Late {
+		return !r.allows(l, nil)
+	}
+	own := r.claimant.below(from)
+	return own.parent == nil || len(r.groundsAt(own)) == 0
 }
 
 // AllReclaimable reports whether borrowed capacity can be reclaimed from every queue.

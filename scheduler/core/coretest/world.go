@@ -55,8 +55,9 @@ type World struct {
 	// Asked is the capacity that is requested from autoscalers.
 	Asked map[gang.ID][]core.Lack
 
-	// Log holds every event and decision, one per line.
-	Log []string
+	// Log holds every event and decision, one per line, unless NoLog is set.
+	Log   []string
+	NoLog bool
 	// Seen counts events by kind.
 	Seen map[string]int
 	// Verdicts holds the verdict codes that were published, by gang.
@@ -159,7 +160,9 @@ func (w *World) Step(e core.Event) []core.Decision {
 }
 
 func (w *World) logf(format string, args ...any) {
-	w.Log = append(w.Log, fmt.Sprintf(format, args...))
+	if !w.NoLog {
+		w.Log = append(w.Log, fmt.Sprintf(format, args...))
+	}
 }
 
 func (w *World) fault(format string, args ...any) {

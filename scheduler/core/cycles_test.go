@@ -1,0 +1,119 @@
+package core_test
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// In each case, two queues appear to borrow from each other. The cluster has two nodes with 256 GiB.
+func TestQueuesDoNotEvictEachOtherInTurn(t *testing.T) {
+	for name, c := range map[string]struct {
+		cores, gpus  int64
+		queues       []queue.Spec
+		workloads    []workload
+		maxEvictions int
+	}{
+		"one pool": {6, 0, []queue.Spec{{Name: "a", Deserved: coresOf(2)}, {Name: queue.Default}}, []workload{
+			{replicas: 11, shape: onNodes(cores(2), "n0")},
+			{queue: "a", minimum: 1, replicas: 10, shape: onNodes(one, "n0")},
+			{replicas: 5, shape: one},
+			{queue: "a", minimum: 1, replicas: 1, shape: onNodes(cores(2), "n0")},
+			{queue: "a", minimum: 1, replicas: 1, shape: onNodes(one, "n0")},
+		}, 8},
+		"two pools": {32, 4, named("a", "b"), []workload{
+			{queue: "a", replicas: 2, shape: onNodes(sized(4, 16, 2), "n1")},
+			{queue: "b", replicas: 2, shape: onNodes(sized(4, 128, 1), "n0")},
+			{queue: "a", replicas: 3, shape: onNodes(sized(8, 16, 1), "n0")},
+		}, 4},
+		"memory and GPUs": {18, 6, []queue.Spec{{Name: "a", Weight: 3, Deserved: gpusOf(2)}, {Name: queue.Default}}, []workload{
+			{queue: "a", minimum: 1, replicas: 7, shape: sized(2, 124, 1)},
+			{minimum: 1, replicas: 2, priority: 1, shape: sized(1, 62, 2)},
+			{replicas: 7, shape: sized(2, 9, 1)},
+		}, 8},
+		"memory and deserved GPUs": {32, 4, []queue.Spec{{Name: "a", Deserved: gpusOf(4)}, {Name: "b", Deserved: gpusOf(4)}}, []workload{
+			{queue: "a", replicas: 2, shape: sized(16, 128, 1)},
+			{queue: "b", replicas: 3, shape: sized(2, 32, 2)},
+			{queue: "a", replicas: 2, shape: sized(2, 96, 0)},
+		}, 0},
+	} {
+		for _, notice := range []time.Duration{0, 5 * time.Minute} {
+			t.Run(fmt.Sprint(name, " with a notice of ", notice), func(t *testing.T) {
+				s := newSteady(t.Fatalf)
+				s.NoLog = true
+				s.nodes(2, c.cores, c.gpus)
+				for _, q := range c.queues {
+					q.Backfill, q.Notice = true, &notice
+					s.SetQueue(q)
+				}
+				for i, w := range c.workloads {
+					w.name = fmt.Sprint("w", i)
+					s.submit(w)
+					s.run(3 * notice)
+				}
+				if s.run(8 * time.Hour); len(s.evictions) > c.maxEvictions {
+					t.Errorf("%d pods were evicted, want at most %d\n%s", len(s.evictions), c.maxEvictions, s.describe())
+				}
+			})
+		}
+	}
+}
+
+func TestWorkloadsThatScaleReclaimFromEachOtherEveryTime(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.queues(named("a", "b")...)
+	both := []*workload{
+		s.submit(workload{name: "a", queue: "a", replicas: 8, shape: one}), s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 8, shape: one}),
+	}
+	for round := range 8 {
+		w := both[round%2]
+		w.replicas = 1
+		for pods := s.pods(w, false); len(pods) > 1; pods = pods[:len(pods)-1] {
+			s.end(pods[len(pods)-1], core.Deleted)
+		}
+		s.run(time.Minute)
+		w.replicas = 8
+		s.run(time.Minute)
+		s.want(4, 4)
+	}
+}
+
+func TestAVictimThatDoesNotTerminateIsNamedAndNotChosenAgain(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.submit(workload{name: "low", replicas: 2, shape: cores(4)})
+	urgent := s.add(workload{name: "urgent", minimum: 1, replicas: 1, shape: cores(4), priority: 10})
+	s.run(time.Second)
+	if s.stuck = maps.Clone(s.Dying); len(s.stuck) != 1 {
+		t.Fatalf("the victims are %v, want one", s.stuck)
+	}
+	s.run(s.Options.Reclaim.Timeout + time.Second)
+	for id := range s.stuck {
+		if r, _ := s.Machine.Record(urgent.id()); r.Verdict.Code != gang.NoRoom || !strings.Contains(r.Verdict.String(), string(id)+" on node "+s.Bound[id]) {
+			t.Errorf("the verdict does not name %s and its node: %s", id, r.Verdict)
+		}
+	}
+	s.run(s.Options.Reclaim.Cooldown + 5*time.Second)
+	s.want(0, 1)
+}
+
+func TestBorrowedCapacityGoesFirstWhateverItsPriority(t *testing.T) {
+	for _, flavors := range [][]string{{"a", "b"}, {"a", "a"}} {
+		s := newFleet(t, flavors...)
+		s.queues(queue.Spec{Name: "x", Deserved: gpusOf(8)}, queue.Spec{Name: "y", Deserved: gpusOf(0)})
+		s.submit(train("own", "x", 4, flavors[0]))
+		borrower, urgent := train("borrower", "y", 4, flavors[1]), train("urgent", "x", 4, "a", "b")
+		borrower.priority, urgent.priority = 1000, 1000
+		s.submit(borrower)
+		s.submit(urgent)
+		s.want(4, 0, 4)
+		s.wantEvictions(4)
+	}
+}

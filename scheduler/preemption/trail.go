@@ -1,0 +1,100 @@
+package preemption
+
+import (
+	"maps"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// Trail records which workloads have evicted each other, so that evictions end.
+//
+// A reclaim is undone if its victim later evicts the claimant, directly or through a chain of other workloads. An undone
+// reclaim is not repeated unless the claimant's queue is further below its fair share than at any earlier attempt.
+//
+// With constant demand, a workload can evict forever only if it also loses pods forever, so endless evictions form a cycle.
+// That cycle contains a reclaim between queues, because preemption within a queue follows priorities. Each round undoes that
+// reclaim, and a queue's shortfall can reach a new maximum only a finite number of times. The argument needs no clock.
+//
+// The zero value is an empty Trail.
+type Trail struct {
+	// evictions is keyed by the evicting workload, and then by its victim.
+	evictions map[string]map[string]*evictions
+	count     uint64
+	// size counts the pairs of workloads that were added or that Sweep has kept, and swept is its value after the last sweep.
+	size, swept int
+}
+
+// evictions describes how one workload has evicted another.
+type evictions struct {
+	// first and last are the sequence numbers of the evictions since they were last undone.
+	first, last uint64
+	repeated    bool
+	// shortfall is the maximum of queue.Grievance.Shortfall over all evictions.
+	shortfall resource.Vector
+}
+
+// Add records an eviction.
+func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
+	if t.evictions == nil {
+		t.evictions = map[string]map[string]*evictions{}
+	}
+	if t.evictions[claimant] == nil {
+		t.evictions[claimant] = map[string]*evictions{}
+	}
+	t.count++
+	e := t.evictions[claimant][victim]
+	if e == nil {
+		e = &evictions{first: t.count}
+		t.evictions[claimant][victim] = e
+		t.size++
+	} else if t.leads(victim, claimant, e.first, map[string]bool{}) {
+		e.first, e.repeated = t.count, true
+	}
+	e.last, e.shortfall = t.count, e.shortfall.Add(g.Shortfall.Short(e.shortfall))
+}
+
+// Protected returns the workloads from which a claimant may not reclaim again. A claim for guaranteed or deserved capacity may
+// be repeated once, so that the cycle ends in its favor.
+func (t *Trail) Protected(claimant string, g queue.Grievance) map[string]bool {
+	protected := map[string]bool{}
+	for victim, e := range t.evictions[claimant] {
+		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) && t.leads(victim, claimant, e.first, map[string]bool{}) {
+			protected[victim] = true
+		}
+	}
+	return protected
+}
+
+// leads reports whether the evictions after a sequence number form a chain from one workload to another.
+func (t *Trail) leads(from, to string, after uint64, seen map[string]bool) bool {
+	seen[from] = true
+	for next, e := range t.evictions[from] {
+		if e.last > after && (next == to || !seen[next] && t.leads(next, to, after, seen)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Forget removes the evictions by a workload whose demand has changed.
+func (t *Trail) Forget(claimant string) { delete(t.evictions, claimant) }
+
+// minSwept is the number of new entries that a sweep needs to be worth its time.
+const minSwept = 1024
+
+// Sweep removes the workloads that no longer exist, if the trail has doubled since the last sweep.
+func (t *Trail) Sweep(existing func() map[string]bool) {
+	if t.size < 2*t.swept+minSwept {
+		return
+	}
+	exists := existing()
+	t.size = 0
+	for claimant, victims := range t.evictions {
+		maps.DeleteFunc(victims, func(victim string, _ *evictions) bool { return !exists[claimant] || !exists[victim] })
+		if t.size += len(victims); len(victims) == 0 {
+			delete(t.evictions, claimant)
+		}
+	}
+	t.swept = t.size
+}

@@ -1,0 +1,55 @@
+package queue
+
+import "muster.sh/muster/internal/resource"
+
+// Grievance describes how strong a gang's claim against other queues is.
+type Grievance struct {
+	// Shortfall is the unused part of the queue's fair share, for the resources that the gang requests.
+	Shortfall resource.Vector
+	// Owed is true if the queue lists some requested resources in Deserved or Guarantee, and stays within those amounts.
+	Owed bool
+}
+
+// Grievance returns the strength of the gang's claim.
+func (r *ReclaimRights) Grievance() Grievance {
+	n := r.claimant
+	g := Grievance{Owed: n.staysWithin(r.more, n.namedAmount)}
+	r.more.Each(func(name string, _ int64) {
+		g.Shortfall = g.Shortfall.With(name, max(n.fair.Get(name)-n.used.All.Get(name), 0))
+	})
+	return g
+}
+
+// staysWithin reports whether a queue has a positive amount for some resources of a request, and exceeds none of them.
+func (n *node) staysWithin(more resource.Vector, amountOf func(name string) int64) bool {
+	named, within := false, true
+	more.Each(func(name string, asked int64) {
+		if amount := amountOf(name); amount > 0 {
+			named, within = true, within && n.used.All.Get(name)+asked <= amount
+		}
+	})
+	return named && within
+}
+
+// IsReversible reports whether a victim could reclaim its capacity as soon as the gang has started. That happens if each queue
+// is within its share of one resource, and above its share of another. Guaranteed and deserved amounts decide such a tie.
+func (r *ReclaimRights) IsReversible(l Loss) bool {
+	n, from := r.claimant, r.tree.nodes[l.Queue]
+	if l.Late || from == n || !r.tipsBalance(n.below(from), from.below(n)) || n.staysWithin(r.more, n.namedAmount) {
+		return false
+	}
+	defer r.tree.suppose([]account{{n.Name, Demand{All: r.more}}, {l.Queue, Demand{All: l.Of.Scale(-1)}}})()
+	back := ReclaimRights{tree: r.tree, claimant: from, more: l.Of.Short(l.AboveMinimum), leaving: r.leaving, grounds: map[*node][]ground{}}
+	return back.Allows([]Loss{{Queue: n.Name, Of: r.more}})
+}
+
+// tipsBalance reports whether the gang takes the queue own above a share of some resource, while the sibling other is within
+// that share.
+func (r *ReclaimRights) tipsBalance(own, other *node) (tips bool) {
+	r.more.Each(func(name string, asked int64) {
+		after, used := own.used.All.Get(name)+asked, other.used.All.Get(name)
+		tips = tips || after > own.fair.Get(name) && used <= other.fair.Get(name) ||
+			after > own.entitled.Get(name) && used <= other.entitled.Get(name)
+	})
+	return tips
+}
