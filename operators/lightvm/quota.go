@@ -27,7 +27,7 @@ type Scheduler interface {
 
 // Quota checks the queue's quota before the resource requests of a running pod are increased, because such a resize
 // bypasses the scheduler. It asks the scheduler whether the pod's queue would admit a new pod that requests only the
-// increase.
+// increase, on the same node.
 type Quota struct {
 	Scheduler Scheduler
 	// mu serializes resizes, so that two resizes cannot both use the same free quota.
@@ -71,6 +71,13 @@ func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.Resour
 		Queue: pod.Labels[v1alpha1.QueueLabel], Priority: ptr.Deref(pod.Spec.Priority, 0),
 		Members: []explainv1.Members{{Count: 1, Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "growth", Resources: corev1.ResourceRequirements{Requests: growth}}},
+			// The node determines the flavor that is charged.
+			Tolerations: pod.Spec.Tolerations,
+			Affinity: &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{
+				NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchFields: []corev1.NodeSelectorRequirement{
+					{Key: "metadata.name", Operator: corev1.NodeSelectorOpIn, Values: []string{pod.Spec.NodeName}},
+				}}},
+			}}},
 		}}}},
 	}
 	var problem *explainv1.Problem

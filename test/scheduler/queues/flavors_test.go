@@ -1,13 +1,19 @@
 package queues
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/schedulerclient"
+	"muster.sh/muster/operators/lightvm"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -56,8 +62,29 @@ func TestQueuesHaveQuotasForFlavors(t *testing.T) {
 	}
 	submit("first", 8)
 	runsOn("first", 1, 3)
+	s.resizeNeedsQuotaInItsFlavor(c.Pods.List(has("first"))[0])
 	submit("second", 5)
 	runsOn("second", 1, 2)
 	submit("third", 2)
 	s.awaitEvent("third", "GangOverQuota", "13 of the queue's 14")
+}
+
+// resizeNeedsQuotaInItsFlavor resizes a pod as the VM operator does. The queue has one more CPU in the pod's flavor, and
+// several in another.
+func (s *fixture) resizeNeedsQuotaInItsFlavor(pod *corev1.Pod) {
+	scheduler, err := schedulerclient.New(s.c.RESTConfig())
+	s.must(err)
+	quota, admitted := lightvm.Quota{Scheduler: scheduler}, errors.New("admitted")
+	pod = pod.DeepCopy()
+	pod.Labels[v1alpha1.LightVMLabel] = pod.Name
+	// The API of the restarted scheduler becomes available later than its scheduling loop.
+	s.must(wait.PollUntilContextCancel(s.ctx, 100*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		_, err := scheduler.Queue(ctx, "team")
+		return err == nil, nil
+	}))
+	for more, want := range map[int64]error{1: admitted, 2: nil} {
+		if reason, err := quota.Admit(s.ctx, pod, cpus(more), func() error { return admitted }); !errors.Is(err, want) {
+			s.t.Errorf("%d more CPUs: got %v with the reason %q, want %v", more, err, reason, want)
+		}
+	}
 }
