@@ -184,11 +184,12 @@ func stateOf(n *corev1.Node) string {
 			return "not ready: " + output.FirstLine(condition.Message)
 		}
 	}
-	if n.Spec.Unschedulable {
-		return "cordoned"
-	}
 	state := nodeReady
 	switch q := nodequarantine.Read(n); {
+	case n.Spec.Unschedulable && q.Effect == nodequarantine.Quarantined:
+		return nodeQuarantined + ", cordoned"
+	case n.Spec.Unschedulable:
+		return "cordoned"
 	case q.Effect == nodequarantine.Quarantined && q.IsOpen():
 		return fmt.Sprintf("%s: %d jobs of %d namespaces failed", nodeQuarantined, q.Jobs, q.Namespaces)
 	case q.Effect == nodequarantine.Quarantined:

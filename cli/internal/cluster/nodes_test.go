@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/kube/nodequarantine"
 )
 
 // holder returns a pod that a GPU is allocated to.
@@ -170,5 +171,12 @@ b|-|unhealthy: XID 79|team-a/train (1Mi)
 c|-|ready, 4Mi of 4Mi free|-`
 	if got != want {
 		t.Errorf("got%s\nwant%s", got, want)
+	}
+}
+
+func TestACordonDoesNotHideAQuarantine(t *testing.T) {
+	n := &corev1.Node{Spec: corev1.NodeSpec{Unschedulable: true, Taints: []corev1.Taint{{Key: nodequarantine.Key, Effect: nodequarantine.Quarantined}}}}
+	if got := stateOf(n); got != "quarantined, cordoned" {
+		t.Errorf("got %q", got)
 	}
 }
