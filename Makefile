@@ -130,7 +130,7 @@ SOAK := RAPID_CHECKS=$(HISTORIES) $(TESTS) --format standard-verbose -- -vet=off
 
 soak: export RAPID_SEED := 0
 soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's with many cases (HISTORIES=10000)
-	$(SOAK) -run 'TestHistories|TestNoAlignedMember|TestModelPredictsKubelet' ./scheduler/core ./test/scheduler/kubeletoracle
+	$(SOAK) -run 'TestHistories|TestGuarantee|TestNoAlignedMember|TestModelPredictsKubelet' ./scheduler/core ./test/scheduler/kubeletoracle
 	$(SOAK) ./scheduler/numa ./scheduler/cluster ./scheduler/ledger ./scheduler/planner ./scheduler/queue
 	@$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short
 

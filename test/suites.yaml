@@ -72,7 +72,7 @@ suites:
 
   - name: seeded-bugs
     about: the property tests must catch known bugs of the scheduler
-    covers: [scheduler/booking, scheduler/gang, scheduler/ledger, scheduler/planner, scheduler/preemption, scheduler/queue]
+    covers: [scheduler/admission, scheduler/booking, scheduler/gang, scheduler/ledger, scheduler/planner, scheduler/preemption, scheduler/queue]
     args: [-timeout=1h, -seeded-bugs]
     tests:
       scheduler/core: [TestPropertiesCatchSeededBugs]

@@ -16,7 +16,7 @@ import (
 
 // NewCommand returns the fairness command.
 func NewCommand() *cobra.Command {
-	d, seeds := Day{Nodes: 200, Queues: 20, Lasts: 24 * time.Hour, Depth: 100}, 5
+	d, seeds := Day{Nodes: 200, Queues: 20, Lasts: 24 * time.Hour, Depth: 100, Pools: 1}, 5
 	c := &cobra.Command{
 		Use:   "fairness",
 		Short: "Simulate a day and compare each queue's share with its fair share",
@@ -30,6 +30,10 @@ weights of the queues that had demand at that time.`,
 			switch {
 			case !isFraction(d.Declared) || !isFraction(d.Overrun):
 				return errors.New("--declared and --overrun: must be from 0 to 1")
+			case !isFraction(d.Load / 2):
+				return errors.New("--load: must be from 0 to 2")
+			case d.Pools < 1 || d.Pools > max(d.Nodes/maxPods, 1):
+				return fmt.Errorf("--pools=%d: must be at least 1, and each pool needs %d nodes", d.Pools, maxPods)
 			case d.Depth < 0:
 				return errors.New("--depth: must not be below 0")
 			case d.Nodes < 1 || d.Queues < 1 || seeds < 1 || d.Lasts <= 0:
@@ -48,6 +52,8 @@ weights of the queues that had demand at that time.`,
 	c.Flags().Float64Var(&d.Declared, "declared", d.Declared, "fraction of gangs that declare a maximum runtime")
 	c.Flags().Float64Var(&d.Overrun, "overrun", d.Overrun, "fraction of the gangs with a declared runtime that run twice as long as declared")
 	c.Flags().IntVar(&d.Depth, "depth", d.Depth, "number of gangs behind the first waiting gang that are considered for backfill")
+	c.Flags().IntVar(&d.Pools, "pools", d.Pools, "number of node pools, of which each gang selects one")
+	c.Flags().Float64Var(&d.Load, "load", d.Load, "replace the backlogs with random arrivals that request this fraction of all GPU time")
 	c.Flags().IntVar(&seeds, "seeds", seeds, "number of simulated days to average")
 	return c
 }
@@ -97,12 +103,17 @@ func writeSums(out io.Writer, outcomes []Outcome) error {
 	for _, o := range outcomes {
 		sum.Busy, sum.Lost = sum.Busy+o.Busy/float64(days), sum.Lost+o.Lost/float64(days)
 		sum.Gangs, sum.Wait, sum.Largest = sum.Gangs+o.Gangs/days, sum.Wait+o.Wait/time.Duration(days), sum.Largest+o.Largest/time.Duration(days)
+		sum.Smallest += o.Smallest / time.Duration(days)
+		sum.Booked, sum.Promised, sum.Missed = sum.Booked+o.Booked, sum.Promised+o.Promised, sum.Missed+o.Missed
 		sum.Overran, sum.Before, sum.Moved = sum.Overran+o.Overran, sum.Before+o.Before, sum.Moved+o.Moved
 	}
 	_, err := fmt.Fprintf(out, `%d gangs a day; %.1f %% of all GPU time was used, %.1f %% by pods that were evicted
 gangs waited %s on average, large ones %s
 bookings moved %d times because a gang ran longer than expected, %d times for gangs earlier in the order, and %d times for other reasons
-`, sum.Gangs, 100*sum.Busy, 100*sum.Lost, sum.Wait.Round(time.Second), sum.Largest.Round(time.Second), sum.Overran, sum.Before, sum.Moved)
+small gangs waited %s on average
+%d of %d booked gangs were promised a start time, and %d started later
+`, sum.Gangs, 100*sum.Busy, 100*sum.Lost, sum.Wait.Round(time.Second), sum.Largest.Round(time.Second), sum.Overran, sum.Before, sum.Moved,
+		sum.Smallest.Round(time.Second), sum.Promised, sum.Booked, sum.Missed)
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"muster.sh/muster/benchmarks/simulation"
@@ -22,12 +23,18 @@ type Day struct {
 	Declared, Overrun float64
 	// Depth is the number of gangs behind the first waiting gang that are considered for backfill.
 	Depth int
+	// Pools, if above 1, is the number of equal node pools. Each gang then selects a random pool.
+	Pools int
+	// Load, if positive, replaces the constant backlog with Poisson arrivals that request this fraction of all GPU time.
+	Load float64
 }
 
 const (
 	// maxPods is the maximum size of a gang, and maxGPUs is the maximum number of GPUs per pod.
 	maxPods = 4
 	maxGPUs = 8
+	// smallGPUs is the maximum size of a small gang.
+	smallGPUs = 4
 	// backlog is the number of waiting gangs in a queue while its tenant is submitting.
 	backlog = 3
 	// maxWeight is the maximum weight of a queue.
@@ -75,11 +82,9 @@ type Outcome struct {
 	Busy, Lost float64
 	Gangs      int
 	// Wait is the mean time until a gang started. Largest is the same mean for gangs of at least half the maximum size.
-	Wait, Largest time.Duration
-	// Overran, Before and Moved count how often the planned start of the first waiting gang was postponed. The causes
-	// are a gang that ran longer than expected (Overran), the start of a gang that was ahead in the order (Before), and
-	// any other reason (Moved).
-	Overran, Before, Moved int
+	// Smallest is the mean for gangs with at most smallGPUs GPUs.
+	Wait, Largest, Smallest time.Duration
+	simulation.Bookings
 }
 
 // run is the state of one simulated day.
@@ -92,8 +97,8 @@ type run struct {
 	number  map[string]int
 	weights []float64
 	busy    float64
-	// Wait times of all started gangs and of the largest gangs.
-	waited, largest waits
+	// Wait times of all started gangs, and of the largest and smallest.
+	waited, largest, smallest waits
 }
 
 // waits accumulates wait times.
@@ -126,6 +131,9 @@ func simulate(d Day, seed uint64) Outcome {
 		submits := r.random.IntN(2) == 0
 		r.At(simulation.Epoch, func() { r.alternate(i, submits) })
 	}
+	if d.Load > 0 {
+		r.At(simulation.Epoch, r.arrive)
+	}
 	r.RunUntil(simulation.Epoch.Add(d.Lasts), r.observe)
 	return r.outcome()
 }
@@ -145,23 +153,43 @@ func (r *run) between(least, most time.Duration) time.Duration {
 	return least + time.Duration(r.random.Int64N(int64(most-least)))
 }
 
-// refill submits gangs until the tenant's backlog is full. Their runtimes range from five minutes to two hours.
+// refill submits gangs until the tenant's backlog is full.
 func (r *run) refill(i int) {
-	t := r.tenants[i]
-	if !t.submits {
-		return
-	}
-	for range backlog - t.waiting { // submit at most this many gangs, even if they start immediately, so that other tenants can also submit
-		j := &simulation.Job{
-			Queue: t.name, Pods: 1 + r.random.IntN(maxPods), GPUs: 1 << r.random.IntN(4),
-			Runs: time.Duration(float64(5*time.Minute) * math.Pow(24, r.random.Float64())),
+	if t := r.tenants[i]; t.submits && r.Load == 0 {
+		for range backlog - t.waiting { // submit at most this many gangs, even if they start immediately, so that other tenants can also submit
+			r.submit(t)
 		}
-		if r.Declared > 0 { // draw random numbers only if run times are specified, so that other results for a seed stay the same
-			r.declare(j)
-		}
-		r.awaits(j, 1)
-		r.Submit(j)
 	}
+}
+
+// meanWork is the mean GPU time of a gang: 2.5 pods with 3.75 GPUs each, for 36.2 minutes.
+const meanWork = 339 * time.Minute
+
+// arrive submits a gang for a random tenant that is not idle, and schedules the next arrival.
+func (r *run) arrive() {
+	if active := slices.DeleteFunc(slices.Clone(r.tenants), func(t *tenant) bool { return !t.submits }); len(active) > 0 {
+		r.submit(active[r.random.IntN(len(active))])
+	}
+	r.At(r.Now.Add(time.Duration(min(r.random.ExpFloat64()*float64(meanWork)/r.all()/r.Load, float64(r.Lasts)))), r.arrive)
+}
+
+// submit submits a gang whose runtime is between five minutes and two hours. Options draw random numbers only if they are
+// set, so that other results for a seed stay the same.
+func (r *run) submit(t *tenant) {
+	j := &simulation.Job{
+		Queue: t.name, Pods: 1 + r.random.IntN(maxPods), GPUs: 1 << r.random.IntN(4),
+		Runs: time.Duration(float64(5*time.Minute) * math.Pow(24, r.random.Float64())),
+	}
+	if r.Declared > 0 {
+		r.declare(j)
+	}
+	if r.Pools > 1 {
+		for node := r.random.IntN(r.Pools); node < r.Day.Nodes; node += r.Pools {
+			j.Nodes = append(j.Nodes, simulation.NodeName(node))
+		}
+	}
+	r.awaits(j, 1)
+	r.Submit(j)
 }
 
 // declare sets the maximum run time that some gangs report to the scheduler, usually between 1 and 1.5 times the actual
@@ -191,6 +219,8 @@ func (r *run) begun(j *simulation.Job) {
 		r.waited.add(r.Now.Sub(j.Submitted))
 		if j.Pods*j.GPUs >= maxPods*maxGPUs/2 {
 			r.largest.add(r.Now.Sub(j.Submitted))
+		} else if j.Pods*j.GPUs <= smallGPUs {
+			r.smallest.add(r.Now.Sub(j.Submitted))
 		}
 	}
 	r.At(r.Now, func() { r.refill(r.number[j.Queue]) })
@@ -201,7 +231,7 @@ func (r *run) observe(d time.Duration) {
 	wants := make([]float64, len(r.tenants))
 	for i, t := range r.tenants {
 		wants[i] = float64(r.Used[t.name]+t.asks) / r.all()
-		if t.submits {
+		if t.submits && r.Load == 0 {
 			wants[i] = 1
 		}
 	}
@@ -221,7 +251,7 @@ func (r *run) observe(d time.Duration) {
 func (r *run) outcome() Outcome {
 	o := Outcome{
 		Busy: r.busy, Lost: r.Lost.Seconds() / r.Lasts.Seconds() / r.all(), Gangs: r.Jobs(),
-		Wait: r.waited.mean(), Largest: r.largest.mean(), Overran: r.Bookings.Overran, Before: r.Bookings.Before, Moved: r.Bookings.Moved,
+		Wait: r.waited.mean(), Largest: r.largest.mean(), Smallest: r.smallest.mean(), Bookings: r.Bookings,
 	}
 	for _, t := range r.tenants {
 		if t.Waited > 0 {

@@ -28,6 +28,8 @@ type Job struct {
 	GPUs  int // per pod
 	// Request is each pod's resource request. Defaults to one CPU, 4 GiB and the job's GPUs.
 	Request resource.Vector
+	// Nodes, if set, lists the only nodes on which the job can run.
+	Nodes []string
 	// Runs is the job's runtime. If Forever is true, the job runs until it is stopped.
 	Runs    time.Duration
 	Forever bool
@@ -136,10 +138,13 @@ func NewOf(nodes int, each resource.Vector, options core.Options, grace time.Dur
 		latched: map[gang.ID][]gang.PodID{}, open: map[gang.ID]core.Epoch{}, podsOn: map[string][]gang.PodID{},
 	}
 	for i := range nodes {
-		s.AddNode(fmt.Sprintf("node-%04d", i), each)
+		s.AddNode(NodeName(i), each)
 	}
 	return s
 }
+
+// NodeName returns the name of a node that New has created.
+func NodeName(i int) string { return fmt.Sprintf("node-%04d", i) }
 
 // Jobs returns the number of submitted jobs.
 func (s *Simulation) Jobs() int { return len(s.jobs) }
@@ -153,7 +158,7 @@ func (s *Simulation) Tell(e core.Event) {
 	for ; len(s.inbox) > 0; s.inbox = s.inbox[1:] {
 		out := s.machine.Step(s.Now, s.inbox[0])
 		s.machine.Publish(&s.board)
-		s.Bookings.note(s.machine)
+		s.Bookings.note(s.machine, s.Now, out)
 		for _, d := range out {
 			s.apply(d)
 		}
@@ -301,6 +306,9 @@ func (s *Simulation) createPod(j *Job, k int, name string) {
 		request = resource.Vector{MilliCPU: 1000, Memory: 4 << 30, Pods: 1}.With(gpu, int64(j.GPUs)*resource.WholeGPU)
 	}
 	m := &core.Member{ID: gang.PodID(name), Name: name, Gang: j.id, Shape: gang.Shape{Request: request}, Created: s.Now, Priority: j.Priority}
+	if j.Nodes != nil {
+		m.Shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: j.Nodes}}}
+	}
 	s.members[m.ID], j.members[k] = m, m.ID
 	s.Tell(s.podSet(m, "", false))
 }

@@ -5,15 +5,14 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/planner"
 )
 
-// A gang behind the first waiting gang can be backfilled only if it does not delay the booked start. A backfilled gang
+// A gang behind the booked gang can be backfilled only if it does not delay the booked start. A backfilled gang
 // causes no delay if it ends before that start, if it uses other nodes, or if both gangs fit on the booked nodes
 // together: see Future.Keeps.
 
-// EndsBefore reports whether a gang with the expected end e ends before the first waiting gang starts. If that start
-// time is unknown, EndsBefore also returns true when the first waiting gang must wait anyway for an earlier gang that
+// EndsBefore reports whether a gang with the expected end e ends before the booked gang starts. If that start
+// time is unknown, EndsBefore also returns true when the booked gang must wait anyway for an earlier gang that
 // is expected to run longer. launched returns the start time of such an earlier gang, and whether that gang still
 // exists.
 //
@@ -27,16 +26,4 @@ func (f *Forecast) EndsBefore(e Ending, runsForever, preemptible bool, launched 
 		at, exists := launched(other.Gang)
 		return exists && at.Before(f.Since) && !e.At.After(other.At)
 	})
-}
-
-// AvoidBooked returns a request that excludes the nodes reserved for the first gang.
-func (f *Forecast) AvoidBooked(r planner.Request) planner.Request {
-	if len(f.On) == 0 {
-		return r
-	}
-	vetoed := r.Excluded
-	r.Excluded = func(s *gang.Shape, node string) bool {
-		return f.ClusterWide || f.IsOn(node) || vetoed != nil && vetoed(s, node)
-	}
-	return r
 }

@@ -1,10 +1,10 @@
-// Package booking forecasts when and on which nodes the first gang that waits for capacity will start: at the earliest
+// Package booking forecasts when and on which nodes a waiting gang will start: at the earliest
 // time by which enough running gangs are expected to have ended. It also decides whether other gangs can be backfilled
 // without delaying that start. This is EASY backfilling (Lifka, The ANL/IBM SP Scheduling System, JSSPP 1995), applied
 // to nodes instead of counts.
 //
 // History predicts when a Run ends, and Future computes the capacity that is free at that time, using hypothetical
-// views of the ledger. A Forecast holds the expected start. Package core renews the forecast and starts the gangs.
+// views of the ledger. A Forecast holds the expected start. Package admission renews the forecasts.
 package booking
 
 import (
@@ -30,11 +30,23 @@ type Future struct {
 	Promised []ledger.Slot
 	// Endings lists the expected ends of gangs, in chronological order.
 	Endings []Ending
+	// Quota is nil if no limit applies to the gang.
+	Quota Quota
+}
+
+// Quota predicts the quota of a waiting gang.
+type Quota interface {
+	// Suffices reports whether the gang has quota after other gangs have ended.
+	Suffices(ended []Ending) bool
+	// Counts reports whether another gang uses that quota.
+	Counts(gang.ID) bool
 }
 
 // Booking is the planned start of a waiting gang.
 type Booking struct {
-	At time.Time
+	// Found is false for the zero value, which reserves nothing.
+	Found bool
+	At    time.Time
 	// On is the sorted list of nodes on which the gang will fit at time At.
 	On []string
 	// Layout assigns the gang's pods to the nodes in On.
@@ -42,10 +54,12 @@ type Booking struct {
 	// After lists the expected ends of the gangs that use the nodes in On. If capacity must be free across the whole
 	// cluster, After lists the expected ends of all gangs up to the time At.
 	After []Ending
+	// Frees lists the expected ends up to the time At that free quota for the gang. After includes them if they are needed.
+	Frees []Ending
 }
 
 // Earliest returns the first time at which a request fits, assuming that other gangs end as expected. It returns false
-// if the request does not fit even after all of them have ended.
+// if the request does not fit even after all of them have ended. A request without pods waits only for quota.
 //
 // If the planner cannot solve the request exactly, the result can be later than the true earliest time, but the request
 // always fits at the returned time.
@@ -59,13 +73,19 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 		shares = found
 		return true
 	}
-	if len(f.Endings) == 0 {
+	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.hasQuota(f.Endings[:ended]) })
+	switch {
+	case forQuota == 0 && len(r.Wants) == 0:
+		return Booking{Found: true}, true
+	case max(forQuota, 1) > len(f.Endings):
 		return Booking{}, false
+	case len(r.Wants) == 0:
+		return f.book(&r, forQuota, nil), true
 	}
 	// A request usually fits soon after the total free capacity is enough, and an attempt costs more the more gangs have
 	// ended. The search therefore starts there, and doubles its step. The last successful attempt uses the smallest number
 	// of ended gangs, so shares matches the result.
-	low := f.least(&r)
+	low := max(f.least(&r), forQuota)
 	high := low
 	for step := 1; !fits(high); step *= 2 {
 		if high == len(f.Endings) {
@@ -74,19 +94,32 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 		low, high = high+1, min(high+step, len(f.Endings))
 	}
 	ended := low + sort.Search(high-low, func(k int) bool { return fits(low + k) })
-	b := Booking{At: f.Endings[ended-1].At, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
+	return f.book(&r, ended, shares), true
+}
+
+func (f *Future) hasQuota(ended []Ending) bool { return f.Quota == nil || f.Quota.Suffices(ended) }
+
+// book returns the booking of a placement that is possible after the given number of gangs have ended.
+func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Booking {
+	b := Booking{Found: true, At: f.Endings[ended-1].At, Layout: planner.Layout{Wants: r.Wants, Shares: shares}}
 	for _, s := range shares {
 		b.On = append(b.On, s.Node)
 	}
 	slices.Sort(b.On)
 	b.On = slices.Compact(b.On)
 	onNodes := f.Book.GangsOn(b.On)
-	for _, e := range f.Endings[:f.endedBy(b.At)] {
+	for _, e := range f.EndedBy(b.At) {
 		if !r.MinFree.IsZero() || onNodes[e.Gang] {
 			b.After = append(b.After, e)
 		}
+		if f.Quota != nil && f.Quota.Counts(e.Gang) {
+			b.Frees = append(b.Frees, e)
+		}
 	}
-	return b, true
+	if r.MinFree.IsZero() && !f.hasQuota(b.After) {
+		b.After = slices.DeleteFunc(slices.Clone(f.EndedBy(b.At)), func(e Ending) bool { return !onNodes[e.Gang] && !f.Quota.Counts(e.Gang) })
+	}
+	return b
 }
 
 // least returns how many gangs, at least one, must end before the total free capacity of the cluster covers a request,
@@ -128,9 +161,7 @@ func (f *Future) Keeps(b *Booking, r planner.Request, held []ledger.Slot) bool {
 		return v.Code == ""
 	}
 	if isNearOthers(&r) { // the existing members are on other nodes, which determine the network domain
-		vetoed := r.Excluded
-		r.Excluded = func(s *gang.Shape, node string) bool { return !b.IsOn(node) || vetoed != nil && vetoed(s, node) }
-		_, v := planner.Plan(txn.View(), r)
+		_, v := planner.Plan(txn.View(), r.Excluding(func(node string) bool { return !b.IsOn(node) }))
 		return v.Code == ""
 	}
 	rows := make([]cluster.Row, 0, len(b.On))
@@ -172,3 +203,6 @@ func (f *Future) after(ended int) *ledger.WhatIf {
 func (f *Future) endedBy(at time.Time) int {
 	return sort.Search(len(f.Endings), func(i int) bool { return f.Endings[i].At.After(at) })
 }
+
+// EndedBy returns the gangs that are expected to end at or before a time.
+func (f *Future) EndedBy(at time.Time) []Ending { return f.Endings[:f.endedBy(at)] }

@@ -11,19 +11,16 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
-// Forecast is the expected start of the first gang that waits for capacity: the nodes that are reserved for the gang
+// Forecast is the expected start of a booked gang: the nodes that are reserved for the gang
 // and, if known, the time.
 type Forecast struct {
-	// Since is the time at which the gang became the first gang that waits for capacity.
+	// Since is the time at which the gang was booked.
 	Since time.Time
-	// Booking has no nodes if no start was found, because the capacity is reserved for other gangs. ClusterWide is true
-	// if capacity must be free across the whole cluster, on any node.
 	Booking
-	ClusterWide bool
 	// Known is true if the start time is known. Otherwise WhyUnknown gives the reason.
 	Known      bool
 	WhyUnknown string
-	// Awaited lists the gangs that must end before the first waiting gang can start, while the start time is unknown.
+	// Awaited lists the gangs that must end before the booked gang can start, while the start time is unknown.
 	// If these gangs still run at the time Until, the forecast may wait for other gangs instead.
 	Awaited  []Ending
 	Until    time.Time
@@ -43,10 +40,11 @@ type Outlook struct {
 	// Runs yields the runs of all other gangs that have capacity and will end. Exists reports whether a gang still exists.
 	Runs   iter.Seq[Run]
 	Exists func(gang.ID) bool
-	// Leaving, Kept and Promised have the same meaning as the fields of Future.
+	// Leaving, Kept, Promised and Quota have the same meaning as the fields of Future.
 	Leaving  []gang.PodID
 	Kept     []ledger.SlotID
 	Promised []ledger.Slot
+	Quota    Quota
 }
 
 const (
@@ -58,7 +56,7 @@ const (
 	TookCapacity = "jobs that go before it took capacity"
 )
 
-// NewForecast returns the Forecast of a gang that has just become the first gang that waits for capacity.
+// NewForecast returns the Forecast of a gang that has just been booked.
 func NewForecast(now time.Time) Forecast { return Forecast{Since: now, patience: rebookAfter} }
 
 // IsDue reports whether the booked start time has been reached.
@@ -81,15 +79,13 @@ func (f *Forecast) WhyStale(now time.Time, book ledger.Changes) string {
 
 func (f *Forecast) isPatienceOver(now time.Time) bool { return f.Awaited != nil && !f.Until.After(now) }
 
-// Renew recomputes the gang's start, and reports whether it found a start. An existing booking stays as long as it is
+// Renew recomputes the gang's start. An existing booking stays as long as it is
 // feasible and no earlier start is found. If the start moves later, the argument why is recorded as the cause.
-func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) bool {
+func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) {
 	wasKnown, wasAt := f.Known, f.At
-	f.ClusterWide = !r.MinFree.IsZero()
-	found := f.findEarlier(r, o)
-	if !found {
+	if !f.findEarlier(r, o) {
 		f.Known, f.Awaited, f.WhyUnknown = false, nil, "jobs that go before it need these nodes"
-		if f.Booking, found = f.Future(o).Earliest(r); found {
+		if f.Booking, _ = f.Future(o).Earliest(r); f.Found {
 			f.awaitEnds(o.Now)
 		}
 	}
@@ -97,14 +93,13 @@ func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) bool {
 		f.WhyLater = why
 	}
 	f.FoundIn, f.FoundAt = o.Book.Changes(), o.Now
-	return found
 }
 
 // findEarlier moves the booking to an earlier start if possible, and otherwise keeps the booking if it is still
 // feasible. If the start time is unknown, the booking can also move to other nodes. findEarlier returns false if the
 // booking must be computed again from scratch.
 func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
-	if len(f.On) == 0 || f.IsDue(o.Now) || f.isPatienceOver(o.Now) {
+	if !f.Found || f.IsDue(o.Now) || f.isPatienceOver(o.Now) {
 		return false
 	}
 	future := f.Future(o)
@@ -112,7 +107,7 @@ func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
 	switch {
 	case ok && found.At.Before(f.At):
 		f.Booking = found
-	case future.Keeps(&f.Booking, r, nil):
+	case future.hasQuota(future.EndedBy(f.At)) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
 	case ok && !f.Known:
 		f.Booking = found // on other nodes, but without waiting for additional gangs
 	default:
@@ -140,7 +135,7 @@ func (f *Forecast) awaitEnds(now time.Time) {
 
 // Future returns the capacity that the gang can expect to become free.
 func (f *Forecast) Future(o *Outlook) *Future {
-	future := &Future{Book: o.Book, Kept: o.Kept, Promised: o.Promised, Endings: f.endings(o)}
+	future := &Future{Book: o.Book, Kept: o.Kept, Promised: o.Promised, Quota: o.Quota, Endings: f.endings(o)}
 	if len(future.Endings) > 0 {
 		future.Leaving = o.Leaving
 	}

@@ -32,7 +32,7 @@ func TestStartIsKnownIfAwaitedGangsDeclareRuntimes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := fullSince(launched, runtime)
 			f := booking.NewForecast(o.Now)
-			if !f.Renew(request(1, 4), o, "") || !slices.Equal(f.On, []string{"n"}) {
+			if f.Renew(request(1, 4), o, ""); !slices.Equal(f.On, []string{"n"}) {
 				t.Fatalf("it is to start on %v", f.On)
 			}
 			if known := runtime > 0; f.Known != known || f.IsDue(f.At) != known || !known && f.WhyUnknown == "" {

@@ -111,7 +111,6 @@ func (g *group) nextDeadline(now time.Time) time.Time {
 	consider(g.returnBy)
 	consider(g.collectingUntil)
 	consider(g.explainsAt)
-	consider(g.startsAt)
 	consider(g.reserve.until)
 	for i := range g.pace {
 		consider(g.pace[i].Next)

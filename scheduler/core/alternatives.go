@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"time"
@@ -62,7 +63,7 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	if v.resized = m.resizable(v.wants); v.resized < 0 {
 		return nil
 	}
-	was, current, behind := v.wants[v.resized], m.expectedStart(g), m.waitingBehind(g)
+	was, current, behind := v.wants[v.resized], cmp.Or(m.Later(id).At, m.startOf(g).At), m.waitingBehind(g)
 	var out []Alternative
 	for _, w := range v.candidates(code) {
 		f := m.predictVariant(g, g.withRoles(v.roles(w)), alternativeLine)
@@ -72,14 +73,6 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 		})
 	}
 	return out
-}
-
-// expectedStart returns the booked or estimated start of a waiting gang, or the zero time if it is unknown.
-func (m *Machine) expectedStart(g *group) time.Time {
-	if at := m.Later(g.decl.ID).At; !at.IsZero() || m.losesBooking(g) {
-		return at
-	}
-	return g.startsAt
 }
 
 // waitingBehind returns the number of gangs that wait behind g, but would be ahead of g if it were created now.

@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 )
@@ -43,8 +44,16 @@ type checks struct {
 	// valid.
 	fits   bool
 	fitsIn uint64
+	// fitsLater and fitsLaterIn are the same for a cluster in which only services run.
+	fitsLater   bool
+	fitsLaterIn uint64
 	// notBackfilledIn is the state of the cluster when the gang last failed to be backfilled.
 	notBackfilledIn backfillState
+	obstacle        admission.Obstacle
+	// class is valid for the version of the nodes in classIn.
+	class   admission.Class
+	classIn uint64
+	kinds   *kinds
 }
 
 // retryLater suspends the planning of a gang for the given duration.

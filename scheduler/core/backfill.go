@@ -1,63 +1,11 @@
 package core
 
 import (
-	"slices"
 	"time"
 
-	"muster.sh/muster/scheduler/booking"
-	"muster.sh/muster/scheduler/cluster"
-	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ledger"
-	"muster.sh/muster/scheduler/planner"
-	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/queue"
 )
-
-// backfillState identifies the state of the ledger and the booking in which a backfill attempt failed.
-type backfillState struct {
-	freed, booking uint64
-}
-
-func (m *Machine) backfillState() backfillState {
-	if m.booked == nil {
-		return backfillState{freed: m.book.Changes().Freed}
-	}
-	return backfillState{m.book.Changes().Freed, m.booked.serial}
-}
-
-// endsBeforeBooked reports whether a gang that starts now would end before the booked gang starts.
-func (m *Machine) endsBeforeBooked(g *group) bool { return m.expectedToEndBeforeBooked(g, false) }
-
-// expectedToEndBeforeBooked is like endsBeforeBooked. For a preemptible gang, it also accepts a runtime that is
-// predicted from earlier runs, because the gang is preempted if the prediction is wrong.
-func (m *Machine) expectedToEndBeforeBooked(g *group, preemptible bool) bool {
-	run := m.runOf(g)
-	return m.booked.EndsBefore(m.history.Ending(&run, m.now), run.RunsForever, preemptible, func(id gang.ID) (time.Time, bool) {
-		if other := m.groups[id]; other != nil {
-			return other.launched, true
-		}
-		return time.Time{}, false
-	})
-}
-
-// avoidBookedNodes returns a request that excludes the nodes reserved for the booked gang, unless g is that gang.
-func (m *Machine) avoidBookedNodes(g *group, r planner.Request) planner.Request {
-	if m.booked == nil || m.booked.group == g {
-		return r
-	}
-	return m.booked.AvoidBooked(r)
-}
-
-// isBookedNode reports whether a node is reserved for the booked gang.
-func (m *Machine) isBookedNode(name string) bool {
-	return m.booked != nil && len(m.booked.On) > 0 && (m.booked.ClusterWide || m.booked.IsOn(name))
-}
-
-// unbookedNodes returns the nodes that are not reserved for the booked gang.
-func (m *Machine) unbookedNodes() cluster.View {
-	rows := slices.DeleteFunc(slices.Clone(m.book.View().Rows), func(r cluster.Row) bool { return m.isBookedNode(r.Node.Name) })
-	return cluster.View{Rows: rows}
-}
 
 // planInterval is the interval between checks of whether a preempting gang can start, and the longest interval between
 // backfill rounds. Each check computes a placement plan, and a delay of one second is harmless.
@@ -79,58 +27,6 @@ func (m *Machine) pauseAfter(gangs int) time.Duration {
 	return max(leastPause, min(pause, planInterval))
 }
 
-// backfill reserves a start time and nodes for the first gang that waits for capacity, and starts later gangs that do
-// not delay that gang. It reports whether a backfill round ran and considered all gangs.
-func (m *Machine) backfill(first *group) bool {
-	if next := m.backfilledAt.Add(m.backfillPause); next.After(m.now) {
-		m.alarmAt(first, next)
-		return false
-	}
-	m.backfilledAt, m.backfillPause = m.now, m.pauseAfter(1)
-	m.bookStart(first)
-	m.recheckLimitsBehind(first)
-	if m.opts.Backfill == 0 || m.preemptions.Exclusive() != nil {
-		return false
-	}
-	m.growWithinShares(true)
-	m.turn.Stop(m.queueOf(first))
-	n := m.need(first)
-	r := backfillRound{m: m, first: first, demand: m.demand(first, n), request: m.request(first, n).Request, rest: map[equals][]queue.Entry{}}
-	headSeen := map[string]bool{m.queueOf(first): true} // queues whose first gang, which may preempt, was already considered
-	for considered := range m.opts.Backfill {
-		m.backfillPause = m.pauseAfter(1 + considered)
-		m.recharge()
-		e, more := r.next(headSeen)
-		if !more {
-			break
-		}
-		g := m.groups[e.Gang]
-		if m.mayNotStart(g) {
-			m.turn.Stop(e.Queue)
-			continue
-		}
-		if r.tryAllPools(g, e) {
-			continue
-		}
-		lacks := m.requestQuota(g, e)
-		if m.noteQuota(g, lacks); m.skipIfInadmissible(g) {
-			continue
-		}
-		if lacks == nil && (r.tryStart(g, e) || m.checkFitsCluster(g)) || !headSeen[e.Queue] && m.preemptOutOfTurn(g, first) ||
-			g.isUnplaceable() {
-			if m.preemptions.Exclusive() != nil {
-				return false
-			}
-			continue
-		}
-		headSeen[e.Queue] = true
-		if lacks == nil || !lacks.OfPart() { // if g only exceeds the limit for one part of its demand, later gangs of the queue may still start
-			m.turn.Stop(e.Queue)
-		}
-	}
-	return true
-}
-
 // recheckLimitsBehind records whether the next gang of each queue lacks quota while the gang first waits for capacity.
 // A backfill round does not reach all queues if its depth is too low.
 func (m *Machine) recheckLimitsBehind(first *group) {
@@ -142,111 +38,146 @@ func (m *Machine) recheckLimitsBehind(first *group) {
 	}
 }
 
-// preemptOutOfTurn starts a preemption for the first gang of a queue, even though a gang of another queue is next to
-// start. A queue thus gets the capacity that it is entitled to immediately. preemptOutOfTurn reports whether a
-// preemption began.
-func (m *Machine) preemptOutOfTurn(g, first *group) bool {
-	if g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
+// backfillState holds the versions of the state that an obstacle depends on.
+type backfillState struct{ freed, holds, queues uint64 }
+
+// backfillRound is the part of a pass behind the first gang that waits for capacity.
+type backfillRound struct {
+	m *Machine
+	// rest holds the gangs that have not been considered yet, cheapest first.
+	rest map[equals][]queue.Entry
+	// failed holds the kinds of gangs that cannot start.
+	failed map[kind]bool
+	// depth counts the distinct requests of each group of competitors. considered counts all gangs, and planned those with quota.
+	depth               map[competitors]int
+	considered, planned int
+	seen                map[line]bool
+	// retries lists the gangs behind the first of their line whose searches for victims have failed before.
+	retries []*group
+}
+
+// competitors identifies the gangs that can use the same nodes, or that wait for quota in the same queue.
+type competitors struct {
+	class   admission.Class
+	flavors string
+}
+
+func (r *backfillRound) competitorsOf(g *group) competitors {
+	if name := r.m.queueOf(g); g.checks.obstacle == admission.HeldQuota || r.m.queues.Exceeds(name, r.m.queues.Request(g.decl.ID)) {
+		return competitors{class: admission.Class{Queue: name}}
+	}
+	return competitors{r.m.classOf(g), r.m.kindsOf(g).flavors}
+}
+
+// maxDepths limits the gangs with quota in one round, as a multiple of the depth.
+const maxDepths = 16
+
+// backfill reserves nodes and quota for the first gang of each class, and starts later gangs that delay none of them. It reports
+// whether a backfill round ran and considered all gangs.
+func (p *pass) backfill(first *group) bool {
+	m := p.m
+	if next := m.backfilledAt.Add(m.backfillPause); next.After(m.now) {
+		m.alarmAt(first, next)
 		return false
 	}
-	// A preemption reserves no capacity for the extra MinResources of g. The first waiting gang would therefore take
-	// the freed capacity, unless that gang would have to borrow.
-	if !g.minResources().Fits(m.need(g).sum()) && (first.phase != Waiting || !m.queues.WouldBorrow(m.queueEntry(first))) {
+	m.backfilledAt, m.backfillPause = m.now, m.pauseAfter(1)
+	m.holds.ForgetShares()
+	p.await(first)
+	defer p.confirmHolds()
+	m.recheckLimitsBehind(first)
+	if m.opts.Backfill == 0 || m.preemptions.Exclusive() != nil {
+		return false
+	}
+	m.growWithinShares(true)
+	m.turn.Stop(m.queueOf(first))
+	p.round = &backfillRound{
+		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]bool{},
+	}
+	if first.phase == Waiting {
+		p.searched[m.kindsOf(first).request] = true
+	}
+	for m.recharge(); ; m.recharge() {
+		g := p.next()
+		if g == nil {
+			p.round.retrySearches()
+			return true
+		}
+		if p.round.considered++; !p.round.competitorsOf(g).class.IsQuota() {
+			p.round.planned++
+		}
+		m.backfillPause = m.pauseAfter(1 + p.round.considered)
+		if p.blocksQueue(g) {
+			m.turn.Stop(m.queueOf(g))
+		}
+	}
+}
+
+// blocksQueue starts a gang, or reserves or preempts for it. It reports whether later gangs of a FIFO queue must wait.
+func (p *pass) blocksQueue(g *group) bool {
+	m := p.m
+	if m.mayNotStart(g) || p.round.tryStart(g) || m.skipIfInadmissible(g) || g.quota.lacks == nil && m.checkFitsCluster(g) {
+		return false
+	}
+	isFirst := p.await(g)
+	if g.phase != Waiting || p.preemptOutOfTurn(g, isFirst) || g.isUnplaceable() {
 		return false
 	}
 	if g.quota.lacks != nil {
-		return m.preemptForQuota(g)
+		return !g.quota.lacks.OfPart()
 	}
-	return m.tryPreempt(g, preemption.Reclaim)
+	return m.deservesHold(g) || !g.isNonBlocking() && !m.wouldFailAgain(g)
 }
 
-// backfillRound is one pass over the gangs that wait behind the first gang.
-type backfillRound struct {
-	m       *Machine
-	first   *group
-	demand  queue.Demand
-	request planner.Request
-	// rest holds the gangs that have not been considered yet, cheapest first. turn is the gang that came up last in
-	// queue order, and taken is the cheaper gang that was considered instead.
-	rest        map[equals][]queue.Entry
-	turn, taken queue.Entry
-	// future is the capacity that is expected to become free. It is computed on first use.
-	future *booking.Future
-}
-
-// tryAllPools backfills a gang that has a choice of pools, or else assigns it to the pools that are best to wait for. It
-// reports whether the gang has started.
-func (p *backfillRound) tryAllPools(g *group, e queue.Entry) bool {
-	if g.checks.notBackfilledIn != p.m.backfillState() {
-		try := func() bool {
-			defer func() { g.checks.notBackfilledIn = backfillState{} }() // The result is valid only for these pools.
-			return p.tryStart(g, e)
-		}
-		if p.m.startInAnyPool(g, try) {
-			return true
-		}
-	}
-	p.m.awaitBestPools(g)
-	return false
-}
-
-// tryStart starts a gang if it can be backfilled, and reports whether it did.
-func (p *backfillRound) tryStart(g *group, e queue.Entry) bool {
-	m, n := p.m, p.m.need(g)
-	now := m.backfillState()
-	if g.awaitsReturns() || !g.retryAt.IsZero() || g.checks.notBackfilledIn == now {
+// isBeyondDepth reports whether the round skips a gang. Copies of a failed request do not count toward the depth. The first
+// copies are still considered, so that they report their quota. No queue can use up the turn of another queue's first gang.
+func (p *pass) isBeyondDepth(g *group) bool {
+	m, r := p.m, p.round
+	if r.considered < m.opts.Backfill || m.holds.Of(g.decl.ID) != nil {
 		return false
 	}
-	r := m.request(g, n)
-	if m.lacksPoolCapacity(&r.Request) {
-		g.checks.notBackfilledIn = now
-		return false
-	}
-	if !m.queues.LeavesQuota(m.queueOf(p.first), p.demand, e.Queue, m.demand(g, n)) {
-		return false // even if g would end in time: the first waiting gang would be left without quota and lose its position
-	}
-	if shares, onForecast := p.placeBesideBooked(g, n, r); shares != nil && m.startOn(g, r.slots(g, n, shares)) == nil {
-		if onForecast {
-			m.noteBackfilled(g)
-		}
-		if m.booked.Known {
-			p.future = nil // the end time of g may be known
-		}
+	if k := m.kindsOf(g); r.failed[k.request] || r.failed[k.run] || m.mayNotStart(g) {
 		return true
 	}
-	g.checks.notBackfilledIn = now
+	c := r.competitorsOf(g)
+	return r.planned >= maxDepths*m.opts.Backfill || r.depth[c] >= m.opts.Backfill && r.seen[line{m.queueOf(g), c.class}]
+}
+
+// tryStart starts a gang if it is admitted in any of its pools, and reports whether it did. It updates the gang's quota.
+func (r *backfillRound) tryStart(g *group) bool {
+	m, k := r.m, r.m.kindsOf(g)
+	if !r.failed[k.request] && !r.failed[k.run] {
+		c := r.competitorsOf(g)
+		r.depth[c]++
+		r.seen[line{m.queueOf(g), c.class}] = true
+	}
+	isReady := !g.awaitsReturns() && g.retryAt.IsZero()
+	tries := isReady && g.checks.notBackfilledIn != r.stateOf(g)
+	if tries {
+		if g.checks.obstacle = admission.Capacity; g.attempts > 0 {
+			m.reviewed[g.decl.ID] = true // The gang is no longer between two attempts.
+		}
+	}
+	if tries = tries && !r.failed[k.request]; tries && m.startInAnyPool(g, func() bool { return m.startsNow(g) }) {
+		return true
+	}
+	m.awaitBestPools(g)
+	if m.noteQuota(g, m.requestQuota(g, m.queueEntry(g))); tries && g.quota.lacks == nil {
+		if m.startsNow(g) {
+			return true
+		}
+		g.checks.notBackfilledIn = r.stateOf(g)
+	}
+	if isReady && !g.isVetoed() && len(m.pinHolds) == 0 {
+		r.failed[k.run] = true
+		r.failed[k.request] = r.failed[k.request] || g.checks.obstacle == admission.Capacity
+	}
 	return false
 }
 
-// placeBesideBooked returns a placement for g that does not delay the booked gang, or nil. onForecast is true if the
-// placement relies on a predicted runtime, in which case g is preempted if the prediction is wrong.
-func (p *backfillRound) placeBesideBooked(g *group, n need, r request) (shares []planner.Share, onForecast bool) {
-	m, b := p.m, p.m.booked
-	shares = m.placement(g, r.Request)
-	preemptible := m.mayPassOnForecast(g)
-	if shares == nil || len(b.On) == 0 || !preemptible && m.endsBeforeBooked(g) {
-		return shares, false
+// stateOf returns the state that must change before a gang's last obstacle can disappear.
+func (r *backfillRound) stateOf(g *group) backfillState {
+	if g.checks.obstacle <= admission.Capacity && !r.m.usesPools(g) {
+		return backfillState{freed: r.m.book.Changes().Freed}
 	}
-	if !r.MinFree.IsZero() && !r.MissingFree(m.unbookedNodes()).IsZero() {
-		return nil, false
-	}
-	if others := m.placement(g, m.avoidBookedNodes(g, r.Request)); others != nil {
-		return others, false
-	}
-	switch {
-	case p.leavesBookedStart(r.slots(g, n, shares)):
-		return shares, false
-	case preemptible && m.expectedToEndBeforeBooked(g, true):
-		return shares, true
-	}
-	return nil, false
-}
-
-// leavesBookedStart reports whether the first gang still fits at its booked start if the given slots are held until
-// then.
-func (p *backfillRound) leavesBookedStart(held []ledger.Slot) bool {
-	if p.future == nil {
-		p.future = p.m.booked.Future(p.m.outlook(p.m.booked.group))
-	}
-	return p.future.Keeps(&p.m.booked.Booking, p.request, held)
+	return backfillState{r.m.book.Changes().Freed, r.m.holds.Version(), r.m.queues.Version()}
 }

@@ -10,7 +10,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
@@ -247,21 +246,21 @@ func TestStrictQueueIsNotBackfilled(t *testing.T) {
 	}
 }
 
+// At its booked start, the first gang needs four cores beside the four of the long gang.
 func TestBackfillDoesNotUseQuotaOfFirstGang(t *testing.T) {
 	w, first := full(core.DefaultOptions())
-	limit := queue.Spec{Name: queue.Default, Weight: 1, Backfill: true, Capability: queue.LimitsOf(map[string]int64{resource.CPU: 11_000})}
-	w.SetQueue(limit)
+	w.SetQueue(queue.Spec{Name: queue.Default, Backfill: true, Capability: coresOf(8)})
 	w.Node("n2", 2, 64)
 	w.Pass(2 * time.Second)
-	late, inTime := job(w, "late", 1, nil), job(w, "in-time", 1, lasting(time.Minute))
-	if w.BoundOf(late) != 0 || w.BoundOf(inTime) != 0 || code(w, first) != gang.NoRoom {
-		t.Errorf("%d and %d run, the first is %s", w.BoundOf(late), w.BoundOf(inTime), code(w, first))
-	}
-	limit.Capability = queue.LimitsOf(map[string]int64{resource.CPU: 12_000})
-	w.SetQueue(limit)
+	before := start(t, w, first)
+	late := job(w, "late", 1, nil)
+	wantBound(t, w, late, 0)
+	wantBound(t, w, job(w, "in-time", 1, lasting(time.Minute)), 1)
+	w.SetQueue(queue.Spec{Name: queue.Default, Backfill: true, Capability: coresOf(9)})
 	w.Pass(2 * time.Second)
-	if w.BoundOf(late)+w.BoundOf(inTime) != 1 {
-		t.Errorf("with the quota for one of them %d run", w.BoundOf(late)+w.BoundOf(inTime))
+	wantBound(t, w, late, 1)
+	if after := start(t, w, first); after.At.IsZero() || after.At != before.At {
+		t.Errorf("the booking was %+v, and is %+v", before, after)
 	}
 }
 

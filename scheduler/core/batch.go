@@ -23,9 +23,9 @@ type batched struct {
 
 // updateBatch forms or ends a batch when a gang starts.
 func (m *Machine) updateBatch(g *group) {
-	switch {
-	case g.batched == nil && m.isBooked(g) && m.booked.drains:
-		m.formBatch(g)
+	switch h := m.holds.Booking(g.decl.ID); {
+	case g.batched == nil && h != nil && h.Drains:
+		m.formBatch(g, m.now.Sub(h.Since))
 	case g.batched != nil && m.now.After(g.batched.until):
 		for _, e := range m.queues.Equals(m.queueEntry(g), m.opts.Backfill) {
 			if other := m.groups[e.Gang]; other != g && other.batched != nil {
@@ -38,12 +38,12 @@ func (m *Machine) updateBatch(g *group) {
 }
 
 // formBatch moves waiting gangs to the position of the booked gang, which is starting.
-func (m *Machine) formBatch(leader *group) {
+func (m *Machine) formBatch(leader *group, drained time.Duration) {
 	first := m.queueEntry(leader)
 	if m.quotaAwaited || !m.queues.Backfills(first.Queue) {
 		return
 	}
-	next, until := m.now, m.now.Add(batchFactor*m.now.Sub(m.booked.Since))
+	next, until := m.now, m.now.Add(batchFactor*drained)
 	entries, shape := m.queues.Equals(first, m.opts.Backfill), leader.shape()
 	for i, e := range entries {
 		g := m.groups[e.Gang]

@@ -1,85 +1,186 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 	"strings"
-	"time"
 
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
 
-// bookedStart is the forecast start of the first gang that waits for capacity. There is at most one booking, and it is
-// dropped when another gang becomes the first.
-type bookedStart struct {
-	group *group
-	booking.Forecast
-	// serial identifies the booking, so that results cached for one booking are not reused for another.
-	serial uint64
-	// overrunning holds the gangs that had to end before the booked start, but have exceeded their declared runtime.
-	overrunning map[gang.ID]bool
-	// drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
-	// start time, backfill keeps the nodes in use.
-	drains bool
-	// overtaken is true if a gang that goes first has taken capacity on the booked nodes since the booking was computed.
-	overtaken bool
+// await gives a gang that cannot start a hold, if it is the first of its class. It reports whether no earlier gang of its queue
+// waits in that class.
+func (p *pass) await(g *group) (isFirst bool) {
+	m, id, lacks := p.m, g.decl.ID, g.quota.lacks
+	rank, key := m.rankOf(g), line{queue: m.queueOf(g)}
+	if m.usesPools(g) {
+		p.pooled = append(p.pooled, g)
+	}
+	wantsNodes := lacks == nil || m.awaitsNodes(g)
+	if wantsNodes {
+		key.class = m.classOf(g)
+	} else {
+		key.class = admission.Class{Queue: lacks.Queue, Resource: lacks.Resource}
+	}
+	if first, exists := p.first[key]; exists && first.Before(rank.Entry) && m.holds.Of(id) == nil && !rank.Repairs {
+		return false
+	}
+	g.firstSince, g.entitled = cmp.Or(g.firstSince, m.now), g.entitled || wantsNodes && m.isEntitled(g)
+	rank = m.rankOf(g)
+	canHold := m.holds.CanHold(&rank, key.class)
+	if canHold && p.round != nil && lacks == nil && g.retryAt.IsZero() && !g.awaitsReturns() && !m.wouldFailAgain(g) {
+		m.tryStart(g) // finds out whether waiting helps
+	}
+	followsOthers := lacks == nil && g.checks.obstacle >= admission.HeldQuota && m.holds.Booking(id) == nil
+	switch {
+	case !rank.Repairs && (!m.deservesHold(g) || followsOthers || canHold && !wantsNodes && !p.hasNodesLater(g)):
+		m.dropHold(id)
+		return g.checks.obstacle != admission.HeldShare
+	case canHold:
+		if h := m.hold(g, key.class); !h.Found && !h.FoundAt.IsZero() {
+			return true // A smaller gang might find a start.
+		}
+	default:
+		if m.dropHold(id); wantsNodes {
+			m.holds.AwaitShare(&admission.Claim{Rank: rank, Class: key.class})
+		}
+	}
+	if first, exists := p.first[key]; !exists || rank.Before(first) {
+		p.first[key] = rank.Entry
+	}
+	return true
 }
 
-// noteOvertaking marks the booking as stale if another gang has got slots on the booked nodes.
-func (m *Machine) noteOvertaking(g *group, slots []ledger.Slot) {
-	if m.booked != nil && !m.isBooked(g) && slices.ContainsFunc(slots, func(s ledger.Slot) bool { return m.isBookedNode(s.Node) }) {
-		m.booked.overtaken = true
+// hasNodesLater reports whether a gang fits once other jobs have ended. Otherwise its queue would drain in vain.
+func (p *pass) hasNodesLater(g *group) bool {
+	m, c := p.m, &g.checks
+	if nodes := m.book.Changes().Nodes; c.fitsLaterIn != nodes && !p.hopeless[m.kindsOf(g).request] {
+		_, v := m.planWithout(m.request(g, m.need(g)).Request, m.endsByItself)
+		c.fitsLater, c.fitsLaterIn = v.Code == "", nodes
+	}
+	p.hopeless[m.kindsOf(g).request] = !c.fitsLater
+	return c.fitsLater
+}
+
+// isEntitled reports whether a waiting gang is within its static share, apart from the gangs of its own queue that have passed
+// it. Otherwise those gangs could make it a borrower forever.
+func (m *Machine) isEntitled(g *group) bool {
+	e, passed := m.queueEntry(g), resource.Vector{}
+	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
+		if other.launched.After(g.waitsSince) && other.decl.Created.After(e.Created) {
+			passed = passed.Add(m.book.Charge(other.decl.ID))
+		}
+	}
+	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
+}
+
+// hold creates or updates the hold of a gang.
+func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
+	if h, rank := m.holds.Of(g.decl.ID), m.rankOf(g); class.IsQuota() {
+		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Asks.Equal(rank.Asks) {
+			return h
+		}
+		return m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: m.demand(g, m.need(g))})
+	}
+	n := m.need(g)
+	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
+	m.renew(h)
+	return h
+}
+
+// dropHold removes the hold of a gang, and offers its capacity to other gangs.
+func (m *Machine) dropHold(id gang.ID) {
+	m.nothingToOffer = m.nothingToOffer && m.holds.Of(id) == nil
+	m.holds.Drop(id)
+}
+
+// renew recomputes a booking, unless it is still valid.
+func (m *Machine) renew(h *admission.Hold) {
+	why, nodes := h.WhyStale(m.now), h.On
+	if h.IsDue(m.now) {
+		why = m.whyMissed(h)
+	}
+	if why == "" {
+		return
+	}
+	m.holds.RenewQuota(&h.Rank)
+	promised := h.Promised
+	if m.holds.Renew(h, why); promised && (!h.Promised || !slices.Equal(nodes, h.On)) {
+		m.unsaved++
 	}
 }
 
-// isBooked reports whether g is the booked gang.
-func (m *Machine) isBooked(g *group) bool { return m.booked != nil && m.booked.group == g }
-
-// bookStart computes when the first gang that waits for capacity can start, unless the existing booking is still valid.
-func (m *Machine) bookStart(g *group) {
-	if !m.isBooked(g) {
-		m.unbook()
-		m.booked = &bookedStart{group: g, Forecast: booking.NewForecast(m.now), overrunning: map[gang.ID]bool{}}
-		m.renewBooking(m.booked, "")
-	} else if why := m.whyStale(m.booked); why != "" {
-		m.renewBooking(m.booked, why)
-	}
+// awaitsNodes reports whether a gang that lacks quota is booked like a gang that lacks capacity. Unused guarantees only make
+// the cluster smaller, and backfilled gangs can use the quota of a booked gang until its start.
+func (m *Machine) awaitsNodes(g *group) bool {
+	lacks := g.quota.lacks
+	return !g.isUnplaceable() && (lacks.OfCluster() && m.queues.IsBookable(lacks) || !lacks.Behind && !lacks.Never && m.keepsBooking(g))
 }
 
-// whyStale returns the reason why a booking must be renewed, or "" if it is still valid.
-func (m *Machine) whyStale(b *bookedStart) string {
-	if b.IsDue(m.now) {
-		return m.whyMissed(b)
+// keepsBooking reports whether a waiting gang has booked nodes, and will have quota by its booked start.
+func (m *Machine) keepsBooking(g *group) bool {
+	h := m.holds.Booking(g.decl.ID)
+	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || m.holds.KeepsQuota(h, nil))
+}
+
+// deservesHold reports whether a waiting gang would start sooner if other gangs left it nodes or quota.
+func (m *Machine) deservesHold(g *group) bool {
+	e, lacks := m.queueEntry(g), g.quota.lacks
+	switch h, until := m.holds.Of(e.Gang), m.backedOffUntil(g); {
+	case g.phase != Waiting || g.isUnplaceable() || m.deniedReason(g) != "":
+		return false
+	case !until.IsZero():
+		return h != nil && h.Promised && until.Before(h.At)
+	case !m.queues.Admits(e):
+		return g.preempts != nil && h != nil && h.Promised && !h.IsDue(m.now)
+	case !g.retryAt.IsZero() && g.attempts >= m.opts.MaxAttempts, m.queues.Request(e.Gang).HasLent():
+		return false
+	case lacks != nil:
+		return m.queues.IsBookable(lacks) || m.awaitsNodes(g)
 	}
-	if b.overtaken {
-		return booking.TookCapacity
+	return !g.attempt.failed || g.attempt.blocksOthers && !g.isNonBlocking()
+}
+
+// reviewHolds drops the holds that are no longer needed. Among started gangs, only repairs keeps a hold.
+func (m *Machine) reviewHolds(repairs *group) {
+	nodes := m.book.Changes().Nodes
+	for _, h := range slices.Clone(m.holds.All()) {
+		g := m.groups[h.Gang]
+		if h.Repairs && (g != repairs || m.belowMinimum.Position(h.Gang) == 0) || !h.Repairs && (!m.deservesHold(g) || h.Queue != m.queueOf(g)) {
+			m.dropHold(h.Gang)
+		} else if m.holdsIn != nodes && !h.Class.IsQuota() {
+			h.Class = m.classOf(g)
+		}
 	}
-	return b.WhyStale(m.now, m.book.Changes())
+	m.holdsIn = nodes
 }
 
 // whyMissed returns the reason why a gang missed its booked start, and records the gangs that have exceeded their
 // runtime.
-func (m *Machine) whyMissed(b *bookedStart) string {
+func (m *Machine) whyMissed(b *admission.Hold) string {
 	var names []string
-	n := 0
+	n, owner := 0, m.groups[b.Gang]
 	for _, e := range b.After {
 		g := m.groups[e.Gang]
-		if g == nil || g.phase != Started || g.decl.ID == b.group.decl.ID {
+		if g == nil || g.phase != Started || g.decl.ID == owner.decl.ID {
 			continue
 		}
 		if at, known := m.expectedEnd(g); !known || at.After(m.now) {
 			continue
 		}
 		n++
-		if m.overruns(g) && !b.overrunning[e.Gang] {
-			b.overrunning[e.Gang] = true
-			if b.group.preempts == nil {
-				m.searchLater(b.group, preemption.Reclaim, planInterval)
+		if m.overruns(g) && !b.Overrunning[e.Gang] {
+			b.Overrunning[e.Gang] = true
+			if owner.preempts == nil {
+				m.searchLater(owner, preemption.Reclaim, planInterval)
 			}
 		}
-		if g.decl.Owner.Namespace == b.group.decl.Owner.Namespace {
+		if g.decl.Owner.Namespace == owner.decl.Owner.Namespace {
 			names = append(names, g.decl.Owner.Name)
 		}
 	}
@@ -93,37 +194,16 @@ func (m *Machine) whyMissed(b *bookedStart) string {
 	return late
 }
 
-// renewBooking recomputes the start of the booked gang, and keeps that gang first in the queue order until it starts.
-func (m *Machine) renewBooking(b *bookedStart, why string) {
-	until := b.Until
-	found := b.Renew(m.request(b.group, m.need(b.group)).Request, m.outlook(b.group), why)
-	m.bookings++
-	b.serial, b.overtaken = m.bookings, false
-	b.drains = b.drains || !b.Known && len(b.On) > 1 && len(b.After) > 1
-	b.group.startsAt = time.Time{}
-	if found {
-		m.queues.Pin(b.group.decl.ID)
-	} else if b.group.preempts == nil { // a preempting gang stays first, or evicting its victims would move it back in the queue order
-		m.queues.Pin("")
-	}
-	if b.Until.After(until) {
-		m.alarmAt(b.group, b.Until)
-	}
-	if b.Known {
-		b.group.startsAt = b.At
-		m.alarmAt(b.group, b.At)
-	}
-}
-
-// outlook returns the input for forecasting the start of g: the other gangs that use capacity, and the capacity being
-// freed.
-func (m *Machine) outlook(g *group) *booking.Outlook {
+// outlook returns the input for forecasting the start of a gang: the other gangs that use capacity in a queue and its
+// descendants, and the capacity being freed.
+func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
+	g := cmp.Or(m.groups[id], &group{})
 	return &booking.Outlook{
 		Now: m.now, Book: m.book, History: &m.history,
 		Runs: func(yield func(booking.Run) bool) {
-			for other := range m.gangsIn(func(c cohort) bool { return c.ends }) {
-				hasCapacity := other.phase == Started || other.phase == Leaving || other.starting()
-				if hasCapacity && other != g && !yield(m.runOf(other)) {
+			for other := range m.gangsIn(func(c cohort) bool { return c.ends && m.queues.IsIn(c.charged, under) }) {
+				hasCapacity := other.phase == Started || other.phase == Leaving || other.starting() || other.wasDeclared && other.all[bound] > 0
+				if hasCapacity && other != g && !yield(m.runBefore(other, g)) {
 					return
 				}
 			}
@@ -133,64 +213,27 @@ func (m *Machine) outlook(g *group) *booking.Outlook {
 	}
 }
 
-// dropOldBooking drops the booking if the booked gang no longer waits for capacity.
-func (m *Machine) dropOldBooking() {
-	if m.booked == nil {
-		return
-	}
-	g := m.booked.group
-	waits := g.phase == Waiting && g.quota.lacks == nil && g.attempt.blocksOthers && !g.isUnplaceable() ||
-		m.belowMinimum.Position(g.decl.ID) > 0
-	if m.groups[g.decl.ID] != g || !waits {
-		m.unbook()
-		m.nothingToOffer = false // other gangs can now use the reserved capacity
-	}
+// othersHolds returns the holds of all other gangs.
+func (m *Machine) othersHolds(g *group) admission.Holds {
+	return m.holds.All().Where(func(h *admission.Hold) bool { return h.Gang != g.decl.ID })
 }
 
-// unbook drops the booking, if there is one.
-func (m *Machine) unbook() {
-	if m.booked != nil {
-		m.booked.group.startsAt = time.Time{}
-		m.booked = nil
-		m.queues.Pin("")
+// bookedNodesFor returns the nodes that a member must not choose instead of its planned node. After kube-scheduler has rejected
+// a node, a booked node might be the only choice left, so the member must only keep promises.
+func (m *Machine) bookedNodesFor(g *group, s *gang.Shape) (nodes []string) {
+	for _, h := range m.holds.All() {
+		if len(h.On) == 0 || h.Gang == g.decl.ID {
+			continue
+		}
+		switch j := m.jobOf(g, need{}, &request{}); {
+		case m.holds.EndsBefore(j, h):
+		case g.veto == gang.Veto{}:
+			nodes = append(nodes, h.On...)
+		case h.Promised && !m.holds.Outranks(&j.Rank, h) && (g.phase != Started || g.meetsMinimum()):
+			nodes = append(nodes, slices.DeleteFunc(slices.Clone(h.On), func(node string) bool {
+				return m.holds.KeepsNodes(h, planner.Layout{Wants: []planner.Want{{Shape: *s}}, Shares: []planner.Share{{Node: node, Count: 1}}})
+			})...)
+		}
 	}
-}
-
-// Start is the expected start of a waiting gang.
-type Start struct {
-	// At is the latest time at which the gang is booked to start, and Nodes is the number of nodes reserved for it. If
-	// the time is unknown, At is zero and Unknown gives the reason.
-	At      time.Time `json:"at,omitzero"`
-	Nodes   int       `json:"nodes,omitempty"`
-	Unknown string    `json:"unknown,omitempty"`
-	// Moved is the reason why the start is now later than the start that was reported before.
-	Moved string `json:"moved,omitempty"`
-}
-
-// startOf returns the expected start of a gang, or nil if the gang is not waiting.
-func (m *Machine) startOf(g *group) *Start {
-	switch b, gone := m.booked, m.victimsGoneBy(g); {
-	case g.phase != Waiting:
-		return nil
-	case g.isUnplaceable():
-		return &Start{Unknown: "its constraints cannot be met"}
-	case !gone.IsZero():
-		return &Start{At: gone, Nodes: len(g.preempts.Takes)}
-	case g.preempts != nil && (!m.isBooked(g) || !b.Known):
-		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
-	case !m.isBooked(g):
-		return &Start{Unknown: "only the next job to start across all queues gets a reserved time"}
-	case !b.Known:
-		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater}
-	default:
-		return &Start{At: b.At, Nodes: len(b.On), Moved: b.WhyLater}
-	}
-}
-
-// Booked returns the booked gang and its expected start. It returns false if no gang waits for capacity to start.
-func (m *Machine) Booked() (gang.ID, Start, bool) {
-	if m.booked == nil || m.booked.group.phase != Waiting {
-		return "", Start{}, false
-	}
-	return m.booked.group.decl.ID, *m.startOf(m.booked.group), true
+	return nodes
 }

@@ -125,7 +125,7 @@ func (m *Machine) waitsForCapacity(g *group) bool {
 	case gang.OverQuota, gang.NeverInQueue:
 		return g.quota.lacks.OfCluster()
 	case gang.Behind:
-		return m.capacityAwaited
+		return m.capacityAwaited && !g.awaitsHeldQuota
 	}
 	return false
 }

@@ -5,6 +5,7 @@ import (
 	"sort"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -123,8 +124,8 @@ func (m *Machine) isGrowing(g *group) bool {
 func (m *Machine) placeClaim(g *group) {
 	n := m.claim(g)
 	r := m.request(g, n)
-	if shares, v := m.plan(g, r.Request); v.Code == "" {
-		m.placeClaimOn(g, r.slots(g, n, shares))
+	if d := m.holds.Decide(m.jobOf(g, n, &r)); d.Obstacle == admission.None {
+		m.placeClaimOn(g, r.slots(g, n, d.Shares))
 	}
 }
 

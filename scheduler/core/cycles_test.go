@@ -117,3 +117,21 @@ func TestBorrowedCapacityGoesFirstWhateverItsPriority(t *testing.T) {
 		s.wantEvictions(4)
 	}
 }
+
+func TestWaitingGangsNeedNoTimerWhileNothingChanges(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 4, 0)
+	s.SetBudget("default/all", 0)
+	low := s.submit(workload{name: "low", minimum: 1, replicas: 1, shape: cores(4), runtime: 48 * time.Hour})
+	pod := s.pods(low, true)[0]
+	s.Members[pod].Budgets = []string{"default/all"}
+	s.SendPod(pod)
+	s.submit(workload{name: "urgent", minimum: 1, replicas: 1, shape: cores(4), priority: 10})
+	s.run(time.Hour)
+	if at, _ := s.Machine.NextDeadline(); at.Sub(s.Now) < 24*time.Hour {
+		t.Errorf("the next timer is due in %s", at.Sub(s.Now))
+	}
+	s.SetBudget("default/all", 1)
+	s.run(5 * time.Second)
+	s.want(0, 1)
+}

@@ -46,7 +46,7 @@ func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodI
 	for _, id := range pods {
 		delete(rest, id)
 	}
-	r := excluding(m.request(g, m.claim(g)).Request.Unvetoed(), func(node string) bool { return !pre.IsOn(node) })
+	r := m.request(g, m.claim(g)).Request.Unvetoed().Excluding(func(node string) bool { return !pre.IsOn(node) })
 	if len(rest) < len(pre.Departing) && m.startsAfter(g, r, ordered.Keys(rest)) {
 		pre.Departing = rest
 	}

@@ -43,9 +43,10 @@
 //
 // Package preemption decides which pods can be evicted for a gang (Gang), when to search for victims
 // (Pace), which victims to choose (Search), and which capacity to reserve in the meantime
-// (Preemption). Package booking forecasts when the first waiting gang will start (Forecast), and
-// whether another gang may start before it. Package core supplies their input and applies their
-// results in this order: evict the victims, reserve the freed capacity, then start the gang or cancel.
+// (Preemption). Package booking forecasts when a waiting gang will start (Forecast). Package admission
+// keeps these reservations (Table), and decides whether another gang may start (Decide).
+// Package core supplies their input and applies their results in this order: evict the victims,
+// reserve the freed capacity, then start the gang or cancel.
 //
 // noteBackfilled records each gang that is backfilled only because similar gangs had short runtimes.
 // If that forecast is wrong and the gang delays the booked gang, holdsUp allows evicting the late gang.
@@ -83,7 +84,7 @@
 //   - Stray: a member that has lost its placement and has not returned to the hold.
 //   - Turn: one pass over all waiting gangs, in the order in which queues are served.
 //   - Verdict: the published explanation of a gang's state.
-//   - Booked start: the time and the nodes at which the first gang that waits for capacity will start.
+//   - Booked start: the time and the nodes at which the first gang that waits for a set of nodes will start.
 //     Other gangs are backfilled only if they do not delay that start.
 //   - Preemption: the eviction of other pods for a waiting gang. Reclaim takes capacity that the gang is
 //     entitled to, and consolidation moves pods that fit elsewhere.

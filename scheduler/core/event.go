@@ -47,6 +47,8 @@ type Member struct {
 	Saved time.Time `json:"saved,omitzero"`
 	// Notice is the preemption notice that is stored on the pod.
 	Notice Notice `json:"notice,omitzero"`
+	// NoticeHidden is true if the annotation that shows the notice to the pod's programs was removed.
+	NoticeHidden bool `json:"noticeHidden,omitempty"`
 	// ReportsCheckpoint is true if the pod signals a checkpoint during a notice, and Checkpointed is true once it has.
 	ReportsCheckpoint bool `json:"reportsCheckpoint,omitempty"`
 	Checkpointed      bool `json:"checkpointed,omitempty"`
@@ -116,6 +118,14 @@ type RunsLearned struct {
 	// Backfilled lists the gangs that started ahead of a still waiting gang because their runtime was predicted to be
 	// short.
 	Backfilled []Backfilled `json:"backfilled,omitempty"`
+	Promises   []Promise    `json:"promises,omitempty"`
+}
+
+// Promise records that a waiting gang is guaranteed to start by a time, on the given nodes.
+type Promise struct {
+	Gang  gang.ID   `json:"gang"`
+	At    time.Time `json:"at"`
+	Nodes []string  `json:"nodes"`
 }
 
 // Backfilled records that the gang in Gang started ahead of the gang in Before, because earlier runs of similar gangs

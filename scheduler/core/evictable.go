@@ -91,7 +91,13 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		}
 		return !rights.RulesOut(l)
 	}
-	isCandidate := func(other *group) bool { return other != g && m.isStable(other) && mayHelp(other) && mayLose(other) }
+	h := m.holds.Of(g.decl.ID)
+	isCandidate := func(other *group) bool {
+		if h != nil && h.Promised && m.noticePeriod(other) > 0 && h.At.Sub(m.now) < m.noticePeriod(other)+GraceAfterNotice {
+			return false // The gang starts sooner without this eviction.
+		}
+		return other != g && m.isStable(other) && mayHelp(other) && mayLose(other)
+	}
 	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
@@ -108,8 +114,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 
 // notRuledOut yields at least the gangs that a gang's rights allow it to evict.
 func (m *Machine) notRuledOut(g *group, rights *preemption.ReclaimRights) iter.Seq[*group] {
+	h := m.holds.Booking(g.decl.ID)
 	return m.gangsIn(func(c cohort) bool {
-		late := m.isBooked(g) && (c.backfilled || len(m.booked.overrunning) > 0)
+		late := h != nil && (c.backfilled || len(h.Overrunning) > 0)
 		return !rights.RulesOut(queue.Loss{Queue: c.charged, Priority: m.queues.Priority(c.queue, c.priority), Elastic: c.elastic, Late: late})
 	})
 }

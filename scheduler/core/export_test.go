@@ -162,7 +162,7 @@ func (m *Machine) Left() string {
 	for what, n := range map[string]int{
 		"gangs": len(m.groups), "members": len(m.members), "slots": len(m.allSlots()), "waiting": m.queues.Len(),
 		"short": m.belowMinimum.Len(), "elastic": m.withUnplaced.Len(), "reserving": len(m.reserving), "tolerations": len(m.tolerances.sets),
-		"holds": len(m.pinHolds), "cores charged": int(m.queues.Used(queue.Root).MilliCPU),
+		"holds": len(m.pinHolds) + len(m.holds.All()), "cores charged": int(m.queues.Used(queue.Root).MilliCPU),
 	} {
 		if n > 0 {
 			return fmt.Sprintf("%d %s", n, what)
@@ -177,4 +177,13 @@ func (b *Board) Left() string {
 	b.nodes.Range(func(k, v any) bool { left = fmt.Sprintf("on %v: %v", k, v); return false })
 	b.places.Range(func(k, v any) bool { left = fmt.Sprintf("for %v: %v", k, v); return false })
 	return left
+}
+
+// FirstBooked returns the first booked gang and its expected start.
+func (m *Machine) FirstBooked() (gang.ID, Start, bool) {
+	if all := m.holds.Bookings(); len(all) > 0 {
+		start, waits := m.Booked()[all[0].Gang]
+		return all[0].Gang, start, waits
+	}
+	return "", Start{}, false
 }

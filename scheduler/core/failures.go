@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/cluster"
-	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
@@ -80,14 +79,7 @@ func (m *Machine) avoidFailedNodes(g *group, r planner.Request) (planner.Request
 	if len(nodes) == 0 {
 		return r, false
 	}
-	return excluding(r, func(node string) bool { return slices.Contains(nodes, node) }), true
-}
-
-// excluding returns a request that also excludes some nodes for all members.
-func excluding(r planner.Request, isExcluded func(node string) bool) planner.Request {
-	vetoed := r.Excluded
-	r.Excluded = func(s *gang.Shape, node string) bool { return isExcluded(node) || vetoed != nil && vetoed(s, node) }
-	return r
+	return r.Excluding(func(node string) bool { return slices.Contains(nodes, node) }), true
 }
 
 // moveOffFailedNode moves the slot that a new member is about to take to another node, if the gang's pods have failed
@@ -96,7 +88,7 @@ func (m *Machine) moveOffFailedNode(g *group, mem *member, s *ledger.Slot) *ledg
 	if !slices.Contains(m.failedNodes(g), s.Node) {
 		return s
 	}
-	r, _ := m.avoidFailedNodes(g, m.avoidBookedNodes(g, m.requestBeside(g, mem, s)))
+	r, _ := m.avoidFailedNodes(g, m.othersHolds(g).Avoid(m.requestBeside(g, mem, s)))
 	var shares []planner.Share
 	m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 	if len(shares) == 0 {

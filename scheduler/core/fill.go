@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -115,7 +116,7 @@ func (m *Machine) fillIfChanged(g *group, expected []expectation, goal fillGoal)
 	if goal != fillMinimum {
 		last = &g.fillResults.elastic
 	}
-	if last.exhausted && last.at == m.backfillState() {
+	if last.exhausted && last.at == (backfillState{freed: m.book.Changes().Freed, holds: m.holds.Version()}) {
 		return
 	}
 	placed, quotaLimited, shareLimited := m.fill(g, expected, goal)
@@ -131,7 +132,7 @@ func (m *Machine) fillIfChanged(g *group, expected []expectation, goal fillGoal)
 		}
 		g.quotaLimited = quotaLimited
 	}
-	*last = fillAttempt{!quotaLimited, m.backfillState()}
+	*last = fillAttempt{!quotaLimited, (backfillState{freed: m.book.Changes().Freed, holds: m.holds.Version()})}
 }
 
 // fill reserves capacity for waiting and expected members, within the free capacity and the gang's limits, and releases
@@ -151,17 +152,23 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 			within := m.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsWithinShare(m.queueOf(g), sum) })
 			want.Count, shareLimited = within, shareLimited || within < want.Count
 		}
+		var holds admission.Holds
+		if elastic && want.Count > 0 {
+			holds = m.holdsAgainstGrowth(g, &want, goal)
+		}
+		if goal == fillShare && len(holds) > 0 { // A guarantee goes before all holds.
+			if within := m.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsGuaranteed(m.queueOf(g), sum) }); within > 0 {
+				want.Count, holds, shareLimited = within, nil, true
+			}
+		}
 		if (elastic || g.needsQuota) && want.Count > 0 {
-			within := m.countWithinQuota(g, &want, elastic)
+			within := m.countWithinQuota(g, &want, elastic, holds)
 			want.Count, quotaLimited = within, quotaLimited || within < want.Count
 		}
 		if want.Count <= 0 || m.hasNoCapacityFor(key) {
 			return
 		}
-		one := r.Request
-		if elastic && m.booked != nil && !m.passesBooked(g, goal) {
-			one = m.avoidBookedNodes(nil, one) // also avoid the nodes that are booked for this gang's own required members
-		}
+		one := holds.Avoid(r.Request)
 		var slots []ledger.Slot
 		m.book.Read(func(v cluster.View) { slots = r.slots(g, n, m.fillWant(g, v, one, w, want)) })
 		if len(slots) < want.Count && one.Anywhere() {
@@ -172,13 +179,20 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 	return placed, quotaLimited, shareLimited
 }
 
-// passesBooked reports whether a gang's optional members may use the nodes that are reserved for the booked gang. The
-// members may use those nodes if they will end before the booked start, or if they would reclaim the capacity from the
-// booked gang anyway.
-func (m *Machine) passesBooked(g *group, goal fillGoal) bool {
-	first := m.booked.group
-	return first != g && (m.endsBeforeBooked(g) || goal == fillShare && m.opts.RunningGangsReclaim && first.decl.SinglePod &&
-		first.phase == Waiting && m.queueOf(first) != m.queueOf(g) && m.queues.WouldBorrow(m.queueEntry(first)))
+// holdsAgainstGrowth returns the holds that optional members must respect, including the hold for their own gang's required
+// members. They can ignore a hold if they end before it begins, or if they would reclaim the capacity from its gang anyway.
+func (m *Machine) holdsAgainstGrowth(g *group, w *planner.Want, goal fillGoal) admission.Holds {
+	if len(m.holds.All()) == 0 {
+		return nil
+	}
+	j := m.jobOf(g, need{}, &request{})
+	j.Asks = m.quotaOf(&w.Shape)
+	m.holds.RenewQuota(&j.Rank)
+	return m.holds.All().Where(func(h *admission.Hold) bool {
+		reclaims := goal == fillShare && m.opts.RunningGangsReclaim && m.groups[h.Gang].decl.SinglePod &&
+			!h.Repairs && !h.Promised && h.Queue != j.Queue && m.queues.WouldBorrow(h.Entry)
+		return h.Found && (h.Gang == j.Gang || !reclaims && !m.holds.EndsBefore(j, h))
+	})
 }
 
 // countWhile returns the largest number of the identical members in w whose total request is acceptable.
@@ -216,9 +230,8 @@ func (m *Machine) placeMembers(g *group, txn *ledger.Txn, slots []ledger.Slot, e
 	for i := range slots {
 		slots[i].Elastic = elastic
 	}
-	if txn.Hold(slots...); !elastic {
-		m.noteOvertaking(g, slots)
-	}
+	txn.Hold(slots...)
+	m.holds.NoteStart(m.queueOf(g), slots)
 	held, err := txn.Commit()
 	for _, s := range held {
 		if mem := m.members[s.Claimant]; mem != nil {

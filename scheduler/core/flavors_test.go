@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strings"
@@ -242,7 +243,7 @@ func TestEstimatesStartEachGangInItsEarliestFlavor(t *testing.T) {
 		{s.submitFor(time.Hour, "late", "spot"), 10 * time.Hour},
 		{s.submitFor(time.Hour, "passes", "a100"), time.Hour},
 	} {
-		if got := s.Machine.Later(c.id).At.Sub(s.Now).Round(time.Hour); got != c.want {
+		if got := cmp.Or(s.Machine.Later(c.id).At, start(t, s.World, c.id).At).Sub(s.Now).Round(time.Hour); got != c.want {
 			t.Errorf("%s: got a wait of %s, want %s", c.id, got, c.want)
 		}
 	}
@@ -258,7 +259,7 @@ func TestTheStartOfAPreemptorIsTheEndOfTheNotice(t *testing.T) {
 	record, _ := s.Machine.Record(id)
 	instead, _ := s.Machine.WhatIfInstead(id, "", []gang.Role{{Name: "worker", Min: 4, Max: 4, Expected: true, Shape: withGPUs(1, 1)}})
 	flavor := s.Machine.FlavorStarts(id)[0]
-	for name, at := range map[string]time.Time{"record": record.Start.At, "what-if": instead.Start.At, "flavor": flavor.Start.At} {
+	for name, at := range map[string]time.Time{"record": record.Start.Estimate, "what-if": instead.Start.At, "flavor": flavor.Start.At} {
 		if got := at.Sub(s.Now).Round(period); got != period {
 			t.Errorf("%s: got a wait of %s, want %s", name, got, period)
 		}
@@ -280,7 +281,7 @@ func TestNoTimeIsPromisedIfAnEarlierGangGetsQuotaFirst(t *testing.T) {
 		s.Declare(g)
 		s.run(time.Second)
 	}
-	if booked, start, _ := s.Machine.Booked(); booked != ids[2] || start.At.IsZero() {
+	if booked, start, _ := s.Machine.FirstBooked(); booked != ids[2] || start.Estimate.IsZero() {
 		t.Fatalf("%s is booked with %+v, want a time for the small gang", booked, start)
 	}
 	if r, _ := s.Machine.Record(ids[2]); !r.Start.At.IsZero() {

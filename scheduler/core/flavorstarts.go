@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
 )
@@ -62,8 +63,7 @@ func (m *Machine) usableFlavors(g *group) []string {
 func (m *Machine) supposePools(g *group) {
 	if !m.firstFreeAssignment(g, func() bool {
 		n := m.need(g)
-		shares := m.placement(g, m.request(g, n).Request)
-		return shares != nil && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil
+		return m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil && m.supposeDecision(g).Obstacle == admission.None
 	}) {
 		m.assignBestPools(g)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 )
@@ -29,16 +30,28 @@ type backfilled struct {
 // evictable, in case the prediction is wrong.
 func (m *Machine) mayPassOnForecast(g *group) bool {
 	return m.opts.ForecastGrace > 0 && m.opts.Reclaim.MaxPods > 0 && m.maxRuntime(g) == 0 && !g.decl.RunsForever &&
-		!m.wantsNonPreemptible(g) && m.booked.group.phase == Waiting
+		!m.wantsNonPreemptible(g) && g.phase == Waiting
 }
 
 // noteBackfilled records that a gang started ahead of the booked gang because of its predicted runtime.
-func (m *Machine) noteBackfilled(g *group) {
-	run, first := m.runOf(g), m.booked.group
+func (m *Machine) noteBackfilled(g, first *group) {
+	run := m.runOf(g)
 	end := m.history.Ending(&run, m.now)
 	g.backfilled = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs}
 	m.cohorts.note(g)
-	m.notedBackfilled++
+	m.unsaved++
+}
+
+// runBefore returns the run of a gang as the booking of first sees it. If the gang was backfilled before a known start time,
+// that start relies on the gang's predicted end.
+func (m *Machine) runBefore(g, first *group) booking.Run {
+	run := m.runOf(g)
+	if g.backfilled.before != "" && g.hasPassed(first) {
+		if h := m.holds.Of(first.decl.ID); h != nil && h.Known {
+			run.Runtime = g.backfilled.until.Sub(g.launched) - booking.Startup
+		}
+	}
+	return run
 }
 
 // backfilledOnForecast returns the gangs that started ahead of a still waiting gang because of their predicted runtime.
@@ -87,10 +100,11 @@ func (g *group) hasPassed(first *group) bool {
 // holdsUp reports whether g delays the booked gang by running longer than its declared or predicted runtime. It returns
 // false while earlier gangs wait for quota, because those gangs would get the freed quota and start first.
 func (m *Machine) holdsUp(g, first *group) bool {
-	if !m.isBooked(first) || m.quotaAwaited {
+	h := m.holds.Booking(first.decl.ID)
+	if h == nil || m.quotaAwaited {
 		return false
 	}
-	return m.booked.overrunning[g.decl.ID] && m.overruns(g) || g.hasPassed(first) && !m.preemptibleFrom(g).After(m.now)
+	return h.Overrunning[g.decl.ID] && m.overruns(g) || g.hasPassed(first) && !m.preemptibleFrom(g).After(m.now)
 }
 
 // nextLate returns the next time at which a gang that was backfilled ahead of first becomes preemptible, or the zero

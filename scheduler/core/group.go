@@ -44,7 +44,7 @@ type group struct {
 	// revision changes when the gang's declaration changes, and when a required member is created or changes.
 	revision uint64
 	// admission records the queue that admitted the gang. It is set while the gang holds capacity.
-	admission *admission
+	admission *admitted
 	// classes caches the classes of similar gangs that predict this gang's runtime.
 	classes []booking.Class
 	roster
@@ -108,13 +108,18 @@ type queueing struct {
 	quota   quotaResult
 	// waitsSince is the time at which the gang became complete and began to wait.
 	waitsSince time.Time
+	// firstSince is the time at which the gang became the first of its line. passed is the last pass that considered the gang.
+	firstSince time.Time
+	passed     uint64
+	// awaitsHeldQuota is true if the gang last failed to start only because another gang holds its quota.
+	awaitsHeldQuota bool
+	// entitled is the value of admission.Rank.Entitled.
+	entitled bool
 	// cannotStart is the value of Machine.cannotStart when the gang's demand was last reported.
 	cannotStart bool
 	// attempts is the number of consecutive failed starts. retryAt is the earliest time of the next attempt.
 	attempts int
 	retryAt  time.Time
-	// startsAt is the booked start time, if there is one.
-	startsAt time.Time
 }
 
 // searches is the state of the search for victims whose eviction would let the gang start.

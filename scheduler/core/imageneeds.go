@@ -57,11 +57,11 @@ func (m *Machine) imageNeed(g *group) ImageNeed {
 		}
 	}
 	var planned planner.Layout
-	switch {
+	switch h := m.holds.Of(g.decl.ID); {
 	case g.preempts != nil:
 		planned = g.preempts.Layout
-	case m.isBooked(g) && len(m.booked.On) > 0:
-		planned = m.booked.Layout
+	case h != nil:
+		planned = h.Layout
 	}
 	for _, share := range planned.Shares {
 		add(planned.Wants[share.Want].Role, share.Node, share.Count)

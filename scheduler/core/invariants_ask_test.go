@@ -57,7 +57,7 @@ func (m *Machine) lacksRightly(g *group, lacks []Lack) error {
 		}
 	case gang.Behind:
 		// The queue waits either for capacity to be freed or for something else.
-		if want = g.minimumInAll(); !m.queueWaitsForCapacity() {
+		if want = g.minimumInAll(); !m.queueWaitsForCapacity() || g.awaitsHeldQuota {
 			want = 0
 		}
 	case gang.Short, gang.Running, gang.Reserved:

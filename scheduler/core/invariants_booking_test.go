@@ -1,26 +1,43 @@
 package core
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // Invariants of bookings and backfill.
 
 // backfillKeepsBookedStart checks that a gang that starts ahead of the booked gang either leaves the booked capacity
 // free or ends before the booked start.
-func backfillKeepsBookedStart(s Seen) error {
+func backfillKeepsBookedStart(s Seen) error { return s.eachBooking(s.isNotDelayed) }
+
+// bookedStart is a booking with its gang.
+type bookedStart struct {
+	*admission.Hold
+	group *group
+}
+
+func (s Seen) eachBooking(check func(bookedStart) error) (err error) {
+	for _, h := range s.Machine.holds.Bookings() {
+		err = errors.Join(err, check(bookedStart{h, s.Machine.groups[h.Gang]}))
+	}
+	return err
+}
+
+func (s Seen) isNotDelayed(b bookedStart) error {
 	m := s.Machine
-	b := m.booked
-	if b == nil || b.group.phase != Waiting || !b.group.attempt.blocksOthers || b.FoundAt.Before(m.now) && b.isOld(m) {
+	if b.group.phase != Waiting || !b.group.attempt.blocksOthers || b.FoundAt.Before(m.now) && b.isOld(m) {
 		return nil
 	}
 	if m.mayNotStart(b.group) {
@@ -31,11 +48,6 @@ func backfillKeepsBookedStart(s Seen) error {
 	}
 	n := m.need(b.group)
 	r, passed := m.request(b.group, n).Request, s.passed(b.group)
-	if len(passed) > 0 {
-		if lacks := m.queues.ThoroughTurn().RequestQuota(m.queueEntry(b.group), m.demand(b.group, n)); lacks != nil {
-			return fmt.Errorf("%s starts, and %s has no quota any more: %s", passed[0].decl.ID, b.group.decl.ID, lacks)
-		}
-	}
 	var stay []*group
 	gone := map[gang.ID]bool{}
 	for _, late := range passed {
@@ -43,7 +55,7 @@ func backfillKeepsBookedStart(s Seen) error {
 			gone[late.decl.ID] = true // or it is preempted: see OnForecasts
 			continue
 		}
-		if d := m.expectedRuntime(late); b.Known && (d == 0 || m.now.Add(booking.Startup+d).After(b.At)) || !b.Known && !m.isOutlived(late) {
+		if d := m.expectedRuntime(late); b.Known && (d == 0 || m.now.Add(booking.Startup+d).After(b.At)) || !b.Known && !m.isOutlived(late, b) {
 			stay = append(stay, late)
 		} else {
 			gone[late.decl.ID] = true
@@ -53,7 +65,7 @@ func backfillKeepsBookedStart(s Seen) error {
 		return nil
 	}
 	for _, slot := range m.allSlots() { // elastic members might also be gone by then
-		if g := m.groups[slot.Gang]; slot.Elastic && s.Before.slots[slot.ID] == nil && !b.Known && m.isOutlived(g) {
+		if g := m.groups[slot.Gang]; slot.Elastic && s.Before.slots[slot.ID] == nil && !b.Known && m.isOutlived(g, b) {
 			gone[slot.Gang] = true
 		}
 	}
@@ -71,15 +83,24 @@ func backfillKeepsBookedStart(s Seen) error {
 
 // fitsThen reports whether the booked gang will fit at its booked start, after the gangs in gone have ended. With many
 // shapes, the planner can find a placement on a few nodes that it misses on all nodes.
-func (m *Machine) fitsThen(b *bookedStart, r planner.Request, gone map[gang.ID]bool) bool {
+func (m *Machine) fitsThen(b bookedStart, r planner.Request, gone map[gang.ID]bool) bool {
+	var ended []gang.ID
+	for id := range m.groups {
+		if gone[id] || m.endsInTime(id, b) {
+			ended = append(ended, id)
+		}
+	}
+	if !m.queues.Future().HasQuota(b.Queue, b.Demand, ended) {
+		return false
+	}
 	view := m.then(b, gone)
 	return fits(view, r) || fits(cluster.View{Rows: slices.DeleteFunc(slices.Clone(view.Rows), func(row cluster.Row) bool { return !slices.Contains(b.On, row.Node.Name) })}, r)
 }
 
 // isOutlived reports whether a gang that the booking waits for, and that started before the booked gang became the
 // first, is expected to outlast late.
-func (m *Machine) isOutlived(late *group) bool {
-	run, b := m.runOf(late), m.booked
+func (m *Machine) isOutlived(late *group, b bookedStart) bool {
+	run := m.runOf(late)
 	end := m.history.Ending(&run, m.now).At
 	return !late.decl.RunsForever && slices.ContainsFunc(b.After, func(e booking.Ending) bool {
 		g := m.groups[e.Gang]
@@ -133,44 +154,47 @@ func (f OnForecasts) forget(m *Machine) {
 // isPredictedInTime reports whether a gang that was just backfilled on a forecast is expected to end in time, unless
 // another gang is booked by now.
 func (m *Machine) isPredictedInTime(g *group) bool {
-	b := m.booked
+	b := bookedStart{Hold: m.holds.Of(g.backfilled.before)}
 	switch {
 	case m.maxRuntime(g) > 0:
 		return false
-	case b == nil || b.group.decl.ID != g.backfilled.before || b.isOld(m):
+	case b.Hold == nil || b.isOld(m):
 		return true
 	case b.Known:
 		return !g.backfilled.until.After(b.At.Add(time.Second))
 	}
-	return m.isOutlived(g)
+	return m.isOutlived(g, b)
 }
 
 // isOld reports whether a booking was made for a different set of nodes than the current set.
-func (b *bookedStart) isOld(m *Machine) bool { return b.FoundIn.Nodes != m.book.Changes().Nodes }
+func (b bookedStart) isOld(m *Machine) bool { return b.FoundIn.Nodes != m.book.Changes().Nodes }
 
-// passed returns the gangs that this step started ahead of an earlier gang of the same queue.
+// passed returns the gangs that this step started ahead of an earlier gang of the same queue, or ahead of a gang of
+// another queue that has a promise and no lower priority.
 func (s Seen) passed(first *group) []*group {
 	own := s.Machine.queueEntry(first)
 	return slices.DeleteFunc(s.served(), func(late *group) bool {
 		e := s.Machine.queueEntry(late)
-		return e.Queue != own.Queue || byTurn(own, e) >= 0
+		if s.Before.promised[e.Gang] || late.reclaimEnded.Equal(s.Machine.now) && s.Machine.queues.IsShared() && !s.Before.promised[own.Gang] {
+			return true // A reclaim can begin and end in one step.
+		}
+		if e.Queue != own.Queue {
+			return !s.Before.promised[own.Gang] || !s.Machine.holds.Of(own.Gang).Promised ||
+				slices.ContainsFunc(s.Machine.queues.Records(), func(q queue.Record) bool { return q.Priority != 0 })
+		}
+		return byTurn(own, e) >= 0
 	})
 }
 
 // then returns the capacity that will be free at the booked start. If the time is known, all gangs are assumed to end
 // as expected. Otherwise the gangs that the booking relies on, and the gangs in more, are assumed to have ended.
-func (m *Machine) then(b *bookedStart, more map[gang.ID]bool) cluster.View {
+func (m *Machine) then(b bookedStart, more map[gang.ID]bool) cluster.View {
 	txn := m.book.Suppose()
 	txn.Evict(m.terminatingPodsFor(b.group)...)
 	txn.Release(m.keptSlots(b.group.preempts)...)
 	txn.Hold(m.preemptions.Promised(m.book, b.group.preempts)...)
 	for id, g := range m.groups {
-		end, known := m.expectedEnd(g)
-		gone := slices.ContainsFunc(b.Awaited, func(e booking.Ending) bool { return e.Gang == id })
-		if b.Known {
-			gone = known && !end.After(b.At) && end.After(m.now) && (g.phase == Started || g.phase == Leaving || g.starting())
-		}
-		if !gone && !more[id] {
+		if !m.endsInTime(id, b) && !more[id] {
 			continue
 		}
 		for _, mem := range g.order { // including strays, which also use capacity
@@ -191,20 +215,19 @@ func ids(slots []*ledger.Slot) []ledger.SlotID {
 }
 
 // bookingsHold checks that a new booking is feasible, and that a delayed booking has a reason.
-func bookingsHold(s Seen) error {
-	m, before := s.Machine, s.Before.booked
-	b := m.booked
+func bookingsHold(s Seen) error { return s.eachBooking(s.isFeasible) }
+
+func (s Seen) isFeasible(b bookedStart) error {
+	m, before := s.Machine, s.Before.booked[b.Hold]
 	switch {
-	case b == nil:
-		return nil
 	case b.group.phase != Waiting && m.belowMinimum.Position(b.group.decl.ID) == 0:
 		return fmt.Errorf("%s is booked, and is %s", b.group.decl.ID, b.group.phase)
 	case b.Known && !b.At.After(b.FoundAt):
 		return fmt.Errorf("%s is booked for the past", b.group.decl.ID)
-	case len(b.On) > 0 && b.serial != before.serial && !s.gives() && !fits(m.then(b, nil), m.request(b.group, m.need(b.group)).Request):
+	case len(b.On) > 0 && !b.FoundAt.Equal(before.FoundAt) && !s.gives() && !fits(m.then(b, nil), m.request(b.group, m.need(b.group)).Request):
 		return fmt.Errorf("%s is booked for %s, and does not fit then", b.group.decl.ID, b.At)
-	case before.of == b && before.known && (!b.Known || b.At.After(before.at)) && b.WhyLater == "":
-		return fmt.Errorf("the booking of %s moves from %s to %s without a reason", b.group.decl.ID, before.at, b.At)
+	case before.Known && (!b.Known || b.At.After(before.At)) && b.WhyLater == "":
+		return fmt.Errorf("the booking of %s moves from %s to %s without a reason", b.group.decl.ID, before.At, b.At)
 	}
 	return nil
 }
@@ -214,31 +237,40 @@ func (s Seen) gives() bool {
 	return slices.ContainsFunc(s.Machine.allSlots(), func(slot *ledger.Slot) bool { return s.Before.slots[slot.ID] == nil })
 }
 
-// bookedBefore is the booking before a step.
-type bookedBefore struct {
-	of     *bookedStart
-	at     time.Time
-	known  bool
-	serial uint64
+func (m *Machine) endsInTime(id gang.ID, b bookedStart) bool {
+	if g := m.groups[id]; b.Known {
+		end, known := m.expectedEnd(g)
+		if g.hasPassed(b.group) {
+			return g.backfilled.until.After(m.now) && !g.backfilled.until.After(b.At) || known && !end.After(b.At)
+		}
+		return known && !end.After(b.At) && end.After(m.now) && (g.phase == Started || g.phase == Leaving || g.starting() || g.wasDeclared)
+	}
+	return slices.ContainsFunc(b.Awaited, func(e booking.Ending) bool { return e.Gang == id })
 }
+
+// bookedBefore holds the forecasts before a step.
+type bookedBefore map[*admission.Hold]booking.Forecast
 
 func (m *Machine) snapBooking() bookedBefore {
-	if m.booked == nil {
-		return bookedBefore{}
+	before := bookedBefore{}
+	for _, h := range m.holds.All() {
+		before[h] = h.Forecast
 	}
-	return bookedBefore{m.booked, m.booked.At, m.booked.Known, m.booked.serial}
+	return before
 }
 
-// Passed counts the gangs that a step started ahead of the booked gang.
-func (s Seen) Passed() int {
-	if s.Machine.booked == nil {
-		return 0
+// Passed counts the gangs that a step started ahead of a booked gang.
+func (s Seen) Passed() (n int) {
+	for _, h := range s.Machine.holds.Bookings() {
+		n += len(s.passed(s.Machine.groups[h.Gang]))
 	}
-	return len(s.passed(s.Machine.booked.group))
+	return n
 }
 
-// Books reports whether a gang is booked for a known time, and whether that booking was delayed.
+// Books reports whether a gang is booked for a known time, and whether such a booking was delayed.
 func (m *Machine) Books() (known, late bool) {
-	b := m.booked
-	return b != nil && b.Known, b != nil && b.Known && b.WhyLater != ""
+	for _, h := range m.holds.Bookings() {
+		known, late = known || h.Known, late || h.Known && h.WhyLater != ""
+	}
+	return known, late
 }

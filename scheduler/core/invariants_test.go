@@ -40,6 +40,7 @@ type Snapshot struct {
 	// evicting holds the members whose eviction is in progress.
 	evicting map[gang.PodID]bool
 	booked   bookedBefore
+	promised map[gang.ID]bool
 	// backfilledAt is the time of the last backfill round.
 	backfilledAt time.Time
 	queues       []queue.Record
@@ -66,6 +67,10 @@ type gangBefore struct {
 // Snap takes a Snapshot.
 func (m *Machine) Snap() Snapshot {
 	s := Snapshot{now: m.now, preemptions: slices.Clone(m.preemptions), booked: m.snapBooking(), backfilledAt: m.backfilledAt, synced: m.synced, gangs: map[gang.ID]gangBefore{}, slots: map[ledger.SlotID]*ledger.Slot{}, evicting: map[gang.PodID]bool{}}
+	s.promised = map[gang.ID]bool{}
+	for _, h := range m.holds.All() {
+		s.promised[h.Gang] = h.Promised
+	}
 	if m.opts.Reclaim.MaxPods > 0 {
 		s.queues = m.queues.Records()
 	}

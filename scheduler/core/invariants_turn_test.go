@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -108,7 +109,7 @@ func elasticComesLast(s Seen) error {
 		if s.Machine.isGuaranteed(s.Machine.groups[mem.Gang]) {
 			continue // capacity that other gangs cannot use does not delay them
 		}
-		if g := s.Machine.firstWaitingForCapacity(); g != nil && (!s.looked() || s.Machine.isBookedNode(slot.Node) && !s.Machine.endsBeforeBooked(s.Machine.groups[mem.Gang])) {
+		if g := s.Machine.firstWaitingForCapacity(); g != nil && (!s.looked() || s.Machine.outlastsHold(slot)) {
 			return fmt.Errorf("%s gets a slot above its minimum on %s, and %s waits", mem.ID, slot.Node, g.decl.ID)
 		}
 	}
@@ -134,7 +135,9 @@ func (s Seen) isWithinShare(slot *ledger.Slot) bool {
 }
 
 // looked reports whether this step ran a backfill round.
-func (s Seen) looked() bool { return s.Machine.backfilledAt != s.Before.backfilledAt }
+func (s Seen) looked() bool {
+	return s.Machine.backfilledAt != s.Before.backfilledAt && !s.Machine.resuming
+}
 
 // firstWaitingForCapacity returns the first gang in turn order that has quota and waits for capacity.
 func (m *Machine) firstWaitingForCapacity() *group {
@@ -187,6 +190,13 @@ func noGangWaitsNeedlessly(s Seen) error {
 		if !g.retryAt.IsZero() {
 			return nil
 		}
+		if ahead := m.holds.Bookings().Where(func(h *admission.Hold) bool { return h.Gang != e.Gang }); len(ahead) > 0 {
+			return s.noGangCouldBeBackfilled(m.groups[ahead[0].Gang], m.queues.ThoroughTurn())
+		}
+		if lacks := m.queues.CheckLimits(e.Queue, m.demand(g, m.need(g))); (lacks == nil || g.checks.obstacle == admission.HeldQuota) && m.sharesLimitWithHold(g) ||
+			lacks != nil && g.quota.lacks != nil && m.awaitsNodes(g) {
+			return nil // TestGuaranteeOfBackfill covers the gangs behind a wait for quota.
+		}
 		if m.usesPools(g) && m.inSomePool(g, func() bool {
 			return turn.Predict(e.Queue, m.demand(g, m.need(g))) == nil && fits(m.book.View(), m.request(g, m.need(g)).Request)
 		}) {
@@ -204,11 +214,11 @@ func noGangWaitsNeedlessly(s Seen) error {
 			return s.noGangCouldBeBackfilled(g, turn)
 		}
 	}
-	if m.preemptions.Exclusive() != nil {
-		return nil // members above a minimum wait until the preemption is complete
+	if m.preemptions.Exclusive() != nil || len(m.holds.All().Promised()) > 0 {
+		return nil // A consolidation blocks members above a minimum, and a promise keeps its nodes during a preemption or a backoff.
 	}
 	for id, g := range m.groups {
-		if g.phase == Started && g.preempts == nil && m.fitsOne(g, nil, turn) {
+		if g.phase == Started && g.preempts == nil && !m.sharesLimitWithHold(g) && m.fitsOne(g, nil, turn) {
 			return fmt.Errorf("a member of %s waits, and there is capacity for it", id)
 		}
 	}
@@ -243,11 +253,11 @@ func skippedGangsCannotStart(s Seen) error {
 func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 	m, seen := s.Machine, map[string]bool{}
 	evicts := slices.ContainsFunc(s.Out, func(d Decision) bool { _, ok := d.(Evict); return ok })
-	if !s.looked() || !m.isBooked(first) || first.attempt.changes.Freed != m.book.Changes().Freed || m.opts.Backfill < 100 || evicts || len(s.Before.preemptions)+len(m.preemptions) > 0 {
+	if !s.looked() || m.holds.Booking(first.decl.ID) == nil || first.attempt.changes.Freed != m.book.Changes().Freed || m.opts.Backfill < 100 || evicts || len(s.Before.preemptions)+len(m.preemptions) > 0 {
 		return nil // a delay of milliseconds is acceptable
 	}
-	asks, free := m.demand(first, m.need(first)), m.book.View()
-	free = cluster.View{Rows: slices.DeleteFunc(slices.Clone(free.Rows), func(row cluster.Row) bool { return m.isBookedNode(row.Node.Name) })}
+	free := m.book.View()
+	free = cluster.View{Rows: slices.DeleteFunc(slices.Clone(free.Rows), func(row cluster.Row) bool { return m.holds.All().Covers(row.Node.Name) })}
 	turn.Stop(m.queueOf(first))
 	for e, ok := turn.Next(); ok; e, ok = turn.Next() {
 		g := m.groups[e.Gang]
@@ -257,7 +267,7 @@ func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 		}
 		seen[e.Queue] = true
 		r := m.request(g, m.need(g)).Request
-		if more := m.demand(g, m.need(g)); turn.RequestQuota(e, more) == nil && m.queues.LeavesQuota(m.queueOf(first), asks, e.Queue, more) && len(r.NearByRole) == 0 && fits(free, r) {
+		if more := m.demand(g, m.need(g)); turn.RequestQuota(e, more) == nil && !m.sharesLimitWithHold(g) && len(r.NearByRole) == 0 && fits(free, r) {
 			return fmt.Errorf("%s waits behind %s, and it fits into the unreserved capacity", e.Gang, first.decl.ID)
 		}
 	}
@@ -282,4 +292,17 @@ func (m *Machine) fitsOne(g *group, expected []expectation, turn *queue.Turn) bo
 		}
 	}
 	return false
+}
+
+// outlastsHold reports whether a slot is on a booked node, and is still needed at the booked time.
+func (m *Machine) outlastsHold(slot *ledger.Slot) bool {
+	j := m.jobOf(m.groups[slot.Gang], need{}, &request{})
+	return slices.ContainsFunc(m.holds.All(), func(h *admission.Hold) bool { return h.Covers(slot.Node) && !m.holds.EndsBefore(j, h) })
+}
+
+// sharesLimitWithHold reports whether another gang holds quota that a gang might need.
+func (m *Machine) sharesLimitWithHold(g *group) bool {
+	return slices.ContainsFunc(m.othersHolds(g), func(h *admission.Hold) bool {
+		return m.queues.CommonLimit(h.Queue, &h.Demand, m.queueOf(g), &h.Demand) != ""
+	})
 }

@@ -27,7 +27,7 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	if mem.roams {
 		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.withLentCapacity(s, m.withinPool(mem, s, m.nodesWithin(s)))
 		g := m.groups[s.Gang]
-		avoided := m.heldNodes(g)
+		avoided := append(m.heldNodes(g), m.bookedNodesFor(g, &s.Shape)...)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left
 			avoided = append(avoided, m.failedNodes(g)...)
 		}

@@ -20,21 +20,20 @@ type Estimate struct {
 	Partial bool
 }
 
-// Later estimates the start of a waiting gang that has no booked start time, or that can start before that time in
-// another flavor. It assumes that each earlier gang starts as soon as it has quota and fits, that only gangs with a known
-// runtime end, and that no gang of another queue goes first, except for the booked gang and the gangs that will pass it.
+// Later estimates the start of a waiting gang that has no promised start time, or that can start before that time in another
+// flavor. It assumes that each earlier gang starts as soon as it has quota and fits, that only gangs with a known runtime end,
+// and that no gang of another queue goes first unless it has a hold.
 func (m *Machine) Later(id gang.ID) Estimate {
 	g := m.groups[id]
 	if g == nil || g.phase != Waiting {
 		return Estimate{}
 	}
-	hasTime := m.isBooked(g) && m.booked.Known && !m.losesBooking(g)
-	if hasTime && !m.usesPools(g) {
-		return Estimate{}
+	start, estimate := m.startOf(g), Estimate{}
+	if start.At.IsZero() || m.usesPools(g) {
+		estimate = m.estimate(g, m.queueEntry(g), m.verdictCode(g), maxLine)
 	}
-	estimate := m.estimate(g, m.queueEntry(g), m.verdictCode(g), maxLine)
-	if hasTime && !estimate.At.Before(m.booked.At) {
-		return Estimate{}
+	if estimate.At.IsZero() || !start.At.IsZero() && !estimate.At.Before(start.At) {
+		return Estimate{At: start.Estimate}
 	}
 	return estimate
 }
@@ -57,9 +56,9 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	if at.IsZero() {
 		return Estimate{}
 	}
-	booked := m.isBooked(line[0])
-	if booked && (!m.booked.Known || !m.usesPools(g)) { // With flavors, the booking does not cover the jobs in other flavors.
-		return Estimate{At: at, Partial: !m.booked.Known}
+	h := m.holds.Booking(line[0].decl.ID)
+	if h != nil && (!h.Known || !m.usesPools(g)) { // With flavors, the booking does not cover the jobs in other flavors.
+		return Estimate{At: at, Partial: !h.Known}
 	}
 	return Estimate{At: at, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
 }
@@ -69,21 +68,29 @@ func waitsForTurn(code gang.Code) bool {
 	return code == gang.Behind || code == gang.NoRoom || code == gang.OverQuota
 }
 
-// lineTo returns the booked gang, the gangs ahead of g in its queue, and g. It returns nil if there are too many such
+// lineTo returns the competing gangs that are booked or ahead of g in its queue, and g. It returns nil if there are too many such
 // gangs, or if these gangs wait for something other than capacity or quota.
 func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	var line []*group
-	if m.booked != nil {
-		if m.booked.group.phase != Waiting {
+	demand := m.demand(g, m.need(g))
+	competes := func(other *group) bool {
+		name := m.queueOf(other)
+		return m.opts.Backfill == 0 || m.usesPools(g) || m.classOf(g).Overlaps(m.classOf(other)) ||
+			name == e.Queue && !m.queues.Backfills(name) || m.queues.CommonLimit(e.Queue, &demand, name, new(m.demand(other, m.need(other)))) != ""
+	}
+	rank := m.rankOf(g)
+	rank.Asks = demand.All
+	for _, h := range m.holds.Against(&rank) {
+		switch other := m.groups[h.Gang]; {
+		case !competes(other):
+		case h.Repairs:
 			return nil
+		default:
+			line = append(line, other)
 		}
-		line = append(m.aheadOfBooked(), m.booked.group)
 	}
 	position := func(other *group) int {
 		return slices.IndexFunc(line, func(first *group) bool { return first.decl.ID == other.decl.ID })
-	}
-	if i := position(g); i >= 0 {
-		return append(line[:i], g)
 	}
 	ahead := m.queues.Ahead(e)
 	if ahead > maxLine {
@@ -95,7 +102,7 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	for _, before := range m.queues.Before(e, maxLine) {
 		other := m.groups[before.Gang]
 		switch code := m.verdictCode(other); {
-		case position(other) >= 0, other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff:
+		case position(other) >= 0, other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff, !competes(other):
 		case waitsForTurn(code):
 			line = append(line, other)
 		default:

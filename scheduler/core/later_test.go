@@ -50,7 +50,7 @@ func TestStartIsEstimatedFromTheRuntimesThatAreKnown(t *testing.T) {
 	submitTimed(w, "long", "", 1, 4, 3*time.Hour)
 	waits := submitTimed(w, "waits", "", 3, 4, time.Hour)
 	behind := submitTimed(w, "behind", "", 2, 4, 0)
-	if _, start, _ := w.Machine.Booked(); !start.At.IsZero() {
+	if _, start, _ := w.Machine.FirstBooked(); !start.At.IsZero() {
 		t.Fatalf("the booked start is %+v, want a booking that waits for the gang without a runtime", start)
 	}
 	wantEstimate(t, w.Machine.Later(waits), began.Add(3*time.Hour), true)

@@ -246,7 +246,7 @@ func (c *tenancy) checkStarted() {
 		for _, free := range c.free() {
 			fit += w.shape.Request.Times(&free, int64(r.Min))
 		}
-		first, _, booked := c.Machine.Booked()
+		first, _, booked := c.Machine.FirstBooked()
 		quota := r.Verdict.Code == gang.OverQuota || r.Verdict.Code == gang.NeverInQueue
 		if fit >= int64(r.Min) && !quota && (!booked || first == r.Gang) {
 			c.t.Fatalf("%s waits, and it fits: %s\n%s", r.Gang, r.Verdict, c.describe())

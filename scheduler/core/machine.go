@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -40,8 +41,8 @@ type Options struct {
 	// Strategy builds the placement strategy from samples of the typical resource requests of pods that use devices.
 	// Defaults to planner.Pack. A journal records the strategy by name.
 	Strategy func(usual []planner.Sample) planner.Strategy `json:"-"`
-	// Backfill is the number of gangs that are considered for backfill, counting from the first gang that waits for
-	// capacity. Zero disables backfill.
+	// Backfill is the number of distinct requests for the same nodes that are considered for backfill.
+	// Zero disables backfill.
 	Backfill int
 	// ForecastGrace is how long a backfilled gang that outlasts its predicted runtime may delay the first waiting gang.
 	// After that time the backfilled gang is evicted, within the Reclaim limits. If ForecastGrace is zero or Reclaim is
@@ -108,7 +109,8 @@ type Machine struct {
 	blocked map[string]bool
 	trail   preemption.Trail
 	// turn is the most recent pass that offered capacity to the queued gangs.
-	turn *queue.Turn
+	turn   *queue.Turn
+	passes uint64
 	// inadmissible holds the gangs that are too big for the cluster or for their queue, and are therefore skipped: see
 	// skipIfInadmissible. inadmissibleIn is the version of the cluster for which these gangs were last checked.
 	inadmissible   map[gang.ID]*group
@@ -128,6 +130,8 @@ type Machine struct {
 	searcher    *group
 	searchTook  time.Duration
 	notices     notices
+	// sleeping holds the searches that are not repeated until something changes.
+	sleeping map[search]bool
 	// pinHolds keep other gangs off the nodes on which a preempting gang must start.
 	pinHolds []pinHold
 	// vacancies holds the slots that each started gang lost together with their node, and must get again on another
@@ -138,20 +142,22 @@ type Machine struct {
 	// failures holds the pod failures of each workload. Old entries were last removed at failuresSweptAt.
 	failures        map[string]*failures
 	failuresSweptAt time.Time
-	// booked is the booked start of the first gang that waits for capacity, or nil. bookings counts the bookings made
-	// so far.
-	booked   *bookedStart
-	bookings uint64
+	// holds reserves nodes and quota for waiting gangs. holdsIn is the version of the nodes for which their classes are valid.
+	holds   *admission.Table
+	holdsIn uint64
+	classes admission.Classes
+	// earlierPromises lists the start times that a previous leader promised.
+	earlierPromises []Promise
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration
 	history       booking.History
 	// learnedBy is the time at which a previous leader saved its runtime history. earlierBackfilled holds the gangs
-	// that were backfilled because of a predicted runtime before that time, and notedBackfilled counts such gangs after
-	// that time.
+	// that were backfilled because of a predicted runtime before that time, and unsaved counts such gangs and the
+	// promises after that time.
 	learnedBy         time.Time
 	earlierBackfilled map[gang.ID]Backfilled
-	notedBackfilled   uint64
+	unsaved           uint64
 
 	// unsettled holds the gangs that must be reconciled before the step ends.
 	unsettled map[gang.ID]bool
@@ -209,12 +215,21 @@ func NewMachine(opts Options) *Machine {
 		reviewed: map[gang.ID]bool{}, choosing: map[gang.PodID]bool{},
 		placed: map[gang.PodID]*Placement{}, earlierBackfilled: map[gang.ID]Backfilled{},
 		tolerances: tolerances{sets: map[string]*tolerance{}}, reserving: map[gang.ID]bool{}, failures: map[string]*failures{},
-		blocked: map[string]bool{}, vacancies: map[gang.ID][]vacancy{},
+		blocked: map[string]bool{}, sleeping: map[search]bool{}, vacancies: map[gang.ID][]vacancy{},
 		notices: notices{gangs: map[gang.ID]bool{}},
 	}
 	m.book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})
 	queues.KeepCharged(m.recharge)
-	queues.SetReclaims(opts.Reclaim.MaxPods > 0)
+	queues.SetPolicy(queue.Policy{Reclaims: opts.Reclaim.MaxPods > 0, Backfills: opts.Backfill > 0})
+	m.holds = admission.NewTable(admission.Cluster{
+		Book: m.book, Queues: queues, Now: func() time.Time { return m.now }, Outlook: m.outlook,
+		Launched: func(id gang.ID) (time.Time, bool) {
+			if g := m.groups[id]; g != nil {
+				return g.launched, true
+			}
+			return time.Time{}, false
+		},
+	})
 	return m
 }
 
@@ -225,6 +240,11 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 		m.now = at
 	}
 	m.searcher, m.starts, m.unfinished, m.resuming = nil, 0, false, false
+	book, holds := m.book.Changes(), m.holds.Version()
+	if _, isTick := e.(Tick); !isTick {
+		m.wakeSearches()
+	}
+	m.holds.BeginStep()
 	m.apply(e)
 	m.expire()
 	if m.synced {
@@ -233,7 +253,9 @@ func (m *Machine) Step(at time.Time, e Event) []Decision {
 		m.offer()
 		m.review()
 	}
-	m.recharge()
+	if m.recharge(); len(m.out) > 0 || book != m.book.Changes() || holds != m.holds.Version() {
+		m.wakeSearches()
+	}
 	out := m.out
 	m.out = nil
 	return out
@@ -264,7 +286,7 @@ func (m *Machine) apply(e Event) {
 		m.gangGone(e.ID)
 	case RunsLearned:
 		m.history.Relearn(e.Runs)
-		m.learnedBy = e.At
+		m.learnedBy, m.earlierPromises = e.At, e.Promises
 		for _, b := range e.Backfilled {
 			m.earlierBackfilled[b.Gang] = b
 		}

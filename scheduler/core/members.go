@@ -82,6 +82,7 @@ func (m *Machine) gangGone(id gang.ID) {
 	m.freeAllSlots(g)
 	fresh := newGroup(id)
 	fresh.wasDeclared = g.declared || g.wasDeclared
+	fresh.launched, fresh.decl.Runtime = g.launched, m.expectedRuntime(g) // Holds still wait for the remaining pods.
 	for _, mem := range g.order {
 		m.withdrawPlacement(mem)
 		fresh.join(mem)

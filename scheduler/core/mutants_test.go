@@ -73,7 +73,7 @@ var mutants = []mutant{
 	{"members are released before the reservation is stored", "start.go",
 		"if m.book.Holding(g.decl.ID).Unclaimed() == 0 {", "if true {"},
 	{"a gang starts before another that waits for capacity", "offer.go",
-		"			return m.backfill(g)\n		}\n	}\n", "			m.backfill(g)\n		}\n	}\n"},
+		"			return p.backfill(g)\n		}\n	}\n", "			p.backfill(g)\n		}\n	}\n"},
 	{"the capacity of an aborted start stays held", "start.go",
 		"	m.freeAllSlots(g)\n	for _, mem := range g.order {", "	for _, mem := range g.order {"},
 	{"members of an aborted start are not turned back", "start.go",
@@ -136,10 +136,10 @@ var mutants = []mutant{
 
 // mutantsOfBookings are bugs in booking and backfill.
 var mutantsOfBookings = []mutant{
-	{"a backfilled gang takes booked capacity", "backfill.go",
-		"case p.leavesBookedStart(", "case true || p.leavesBookedStart("},
-	{"a backfilled gang takes booked nodes", "../booking/backfill.go",
-		"f.ClusterWide || f.IsOn(node) ||", "f.ClusterWide ||"},
+	{"a backfilled gang takes booked capacity", "../admission/decide.go",
+		"t.Future(h).Keeps(", "true || t.Future(h).Keeps("},
+	{"a backfilled gang takes booked nodes", "../admission/hold.go",
+		"return h.IsOn(node)", "return false"},
 	{"a gang that ends too late is backfilled", "../booking/backfill.go",
 		"&& !runsForever) && !e.At.After(f.At)", "&& !runsForever)"},
 	{"gangs of a strict queue are backfilled", "../queue/turn.go",
@@ -288,18 +288,31 @@ var mutantsOfTurns = map[string]mutant{
 		"t.ended[n] = true", "t.ended[n] = false"},
 	"TestBorrowerDoesNotBlockQueuesWithinShare": {"a queue that would borrow goes before one that need not", "../queue/share.go",
 		"		compareRights(a, b),\n		trueFirst(a.fair, b.fair),\n", ""},
-	"TestLargeGangStartsDespiteStreamOfSmallGangs": {"nothing is reserved if the start of the first gang is unknown", "backfill.go",
-		"|| !preemptible && m.endsBeforeBooked(g) {", "|| !b.Known {"},
+	"TestLargeGangStartsDespiteStreamOfSmallGangs": {"nothing is reserved if the start of the first gang is unknown", "../admission/decide.go",
+		"h.Found && h.Gang != j.Gang", "h.Known && h.Gang != j.Gang"},
 	"TestAGangAsLargeAsTheClusterDoesNotEmptyIt": {"no gang is backfilled on booked nodes", "../booking/backfill.go",
 		"at.Before(f.Since) && ", "at.Before(f.Since) && false && "},
 }
 
+var mutantsOfGuarantees = map[string]mutant{
+	"TestGuaranteeOfBackfill": {"copies of a request use up the backfill depth", "backfill.go",
+		"if isReady && !g.isVetoed()", "if false && !g.isVetoed()"},
+	"TestGuaranteeOfReclaim": {"only the first gang of a queue reclaims", "outofturn.go",
+		"withinShare := m", "withinShare := isFirst && m"},
+	"TestGuaranteeOfAStart": {"one gang in the cluster is booked", "../admission/table.go",
+		"= 128, 32", "= 1, 1"},
+	"TestGuaranteeThatEvictionsEnd": {"an undone reclaim is repeated", "../preemption/trail.go",
+		"protected[victim] = true", "protected[victim] = false"},
+	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
+		"case !b.Promised:", "case false:"},
+}
+
 // Random histories hit these bugs too rarely, so each has a dedicated test.
 var (
-	mutantOfQuota = mutant{"a backfilled gang leaves the first no quota", "backfill.go",
-		"if !m.queues.LeavesQuota(", "if false && !m.queues.LeavesQuota("}
-	mutantOfDetours = mutant{"no gang is backfilled on other nodes", "backfill.go",
-		"others != nil {", "others != nil && false {"}
+	mutantOfQuota = mutant{"a backfilled gang leaves the first no quota", "../admission/decide.go",
+		"return !t.KeepsQuota(h, &j.Claim)", "return false"}
+	mutantOfDetours = mutant{"no gang is backfilled on other nodes", "../admission/hold.go",
+		"r.Excluding(all.Covers)", "r.Excluding(func(string) bool { return true })"}
 	mutantOfDomains = mutant{"a member that must be near others chooses anywhere", "domain.go",
 		"	if len(rules) == 0 {\n", "	if len(rules) >= 0 {\n"}
 	mutantOfWaysBack = mutant{"a gang goes back to where it has found no nodes", "../planner/near.go",
@@ -350,7 +363,7 @@ func caughtBy() map[string][]mutant {
 		"TestNodeChoiceIsUndoneIfNoZoneFits":                    {mutantOfZones},
 		"TestPreferenceDoesNotPreventStart":                     {mutantOfPreferences},
 	}
-	for _, byTest := range []map[string]mutant{mutantsOfTurns, mutantsOfScenarios} {
+	for _, byTest := range []map[string]mutant{mutantsOfTurns, mutantsOfScenarios, mutantsOfGuarantees} {
 		for test, m := range byTest {
 			all[test] = append(all[test], m)
 		}

@@ -117,6 +117,8 @@ func (m *Machine) noteStoredNotice(mem *member, t *Member) {
 		}
 	case !t.Notice.IsZero() && mem.notice.IsZero() && !mem.evicting && mem.runs():
 		m.setNotice(mem, Notice{})
+	case t.NoticeHidden && mem.isOnNotice():
+		m.setNotice(mem, mem.notice)
 	}
 	m.recheckNotices(mem.Gang)
 }

@@ -196,3 +196,13 @@ func TestANoticeIsWithdrawnWhenAnotherFlavorBecomesFree(t *testing.T) {
 		s.wantEvictions(0)
 	}
 }
+
+func TestARemovedNoticeAnnotationIsRestored(t *testing.T) {
+	s, first, _ := newNoticed(t, 2, one)
+	mem := s.Members[s.pods(first, true)[0]]
+	before := mem.Notice
+	mem.NoticeHidden = true
+	if s.SendPod(mem.ID); mem.NoticeHidden || mem.Notice != before {
+		t.Errorf("the pod is %+v, want the notice %+v", mem, before)
+	}
+}

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -9,7 +9,7 @@ import (
 // waiting gangs in queue order, and to optional members of started gangs. Optional members go before waiting gangs of
 // other queues only if their own queue is below its fair share and the other queue would exceed its share.
 func (m *Machine) offer() {
-	m.dropOldBooking()
+	m.restorePromises()
 	m.dropPinHolds()
 	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Version() {
 		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Version()
@@ -29,7 +29,7 @@ func (m *Machine) offer() {
 		m.settle()
 		m.reviewPending()
 		m.dropPinHolds()
-		m.dropOldBooking()
+		m.reviewHolds(short)
 		if m.unfinished {
 			m.nothingToOffer = false
 			return
@@ -42,34 +42,32 @@ func (m *Machine) offer() {
 // whether it considered every gang, in which case optional members can use the remaining capacity.
 func (m *Machine) admit(belowMinimum *group) bool {
 	m.requeueAdmissible()
-	m.turn = m.queues.Turn()
+	m.reviewHolds(belowMinimum)
+	p := newPass(m)
 	m.quotaAwaited, m.crowded = false, false
 	clear(m.blocked)
 	if belowMinimum != nil {
-		return m.backfill(belowMinimum)
+		return p.backfill(p.take(belowMinimum.decl.ID))
 	}
-	refused, grown := map[string]bool{}, m.withUnplaced.Len() == 0
-	for e, ok := m.turn.Next(); ok; e, ok = m.turn.Next() {
+	grown := m.withUnplaced.Len() == 0
+	for g := p.next(); g != nil; g = p.next() {
 		if m.unfinished = m.opts.MaxStarts > 0 && m.starts >= m.opts.MaxStarts; m.unfinished {
 			return false
 		}
-		g := m.groups[e.Gang]
-		if pre := m.preemptions.Exclusive(); pre != nil && pre.Kind == preemption.Reclaim && pre != g.preempts && m.queues.WouldBorrow(e) {
-			return false // A gang that would borrow must not take the capacity that is being reclaimed for another gang's MinResources.
-		}
+		e := m.queueEntry(g)
 		if !grown && m.queues.WouldBorrow(e) {
 			m.growWithinShares(true)
 			grown = true
 		}
-		switch m.consider(g, e, refused) {
+		switch p.consider(g, e) {
 		case stopTurn:
 			return false
 		case backfillBehind:
-			return m.backfill(g)
+			return p.backfill(g)
 		}
 	}
-	m.unbook()
-	return m.preemptions.Exclusive() == nil
+	m.holds.ForgetShares()
+	return m.preemptions.Exclusive() == nil && !p.deferred
 }
 
 // outcome determines how the pass over the waiting gangs continues after one gang was considered.
@@ -81,9 +79,9 @@ const (
 	backfillBehind                // the gang waits for capacity, so later gangs can only be backfilled
 )
 
-// consider starts a waiting gang if possible. refused holds the queues for which a search for victims to free quota has
-// already failed.
-func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) outcome {
+// consider starts a waiting gang if possible.
+func (p *pass) consider(g *group, e queue.Entry) outcome {
+	m := p.m
 	// 1. May the gang start now?
 	switch {
 	case m.mayNotStart(g):
@@ -97,6 +95,8 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 		return nextGang
 	case !g.retryAt.IsZero():
 		return stopTurn
+	case p.defersQueue(g):
+		return nextGang
 	}
 	if m.startInAnyPool(g, func() bool { m.crowded = m.tooManyChoose(g); return !m.crowded && m.startsNow(g) }) {
 		return nextGang
@@ -109,39 +109,63 @@ func (m *Machine) consider(g *group, e queue.Entry, refused map[string]bool) out
 		if m.skipIfInadmissible(g) {
 			return nextGang
 		}
-		m.quotaAwaited = m.quotaAwaited || !g.isUnplaceable()
-		if !refused[e.Queue] && !g.quota.lacks.OfPart() {
-			refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable()
-		}
-		if g.preempts != nil && g.preempts.Exclusive {
-			return backfillBehind
-		}
-		return nextGang
+		return p.awaitQuota(g, e)
 	}
 	// 3. Is there capacity?
-	if !g.attempt.failed && m.isBooked(g) {
-		m.unbook() // the gang has changed
-	}
 	if !m.wouldFailAgain(g) {
 		if m.crowded = m.tooManyChoose(g); m.crowded {
 			return stopTurn
 		}
 		if m.tryStart(g); g.phase == Waiting && len(g.heldIn) > 0 && m.awaitBestPools(g) {
-			return m.consider(g, e, refused)
+			return p.consider(g, e)
 		}
 	}
 	if m.skipIfInadmissible(g) {
 		return nextGang
 	}
-	if g.phase != Waiting || !g.attempt.blocksOthers {
+	if held := !g.attempt.failed; g.phase != Waiting || !held && !g.attempt.blocksOthers {
 		m.preemptBlockers(g)
 		return nextGang
 	}
 	// 4. Would preemption free enough capacity?
-	if m.preemptForCapacity(g) || g.isNonBlocking() {
+	if g.checks.obstacle != admission.HeldShare && m.preemptForCapacity(g) || g.isNonBlocking() || p.defersQueue(g) {
 		return nextGang
 	}
 	return backfillBehind
+}
+
+// defersQueue leaves the rest of a queue to the next backfill round if a gang would take held quota, so that other queues need
+// not wait for that round. It returns false if a round is due.
+func (p *pass) defersQueue(g *group) bool {
+	m, next := p.m, p.m.backfilledAt.Add(p.m.backfillPause)
+	if g.checks.obstacle != admission.HeldQuota || len(m.holds.Against(new(m.rankOf(g)))) == 0 || !next.After(m.now) {
+		return false
+	}
+	m.alarmAt(g, next)
+	m.turn.End(m.queueOf(g))
+	p.deferred = true
+	return true
+}
+
+// awaitQuota preempts or reserves quota for a gang that lacks it.
+func (p *pass) awaitQuota(g *group, e queue.Entry) outcome {
+	m, books := p.m, p.m.awaitsNodes(g)
+	m.quotaAwaited = m.quotaAwaited || !g.isUnplaceable() && !books
+	switch {
+	case g.quota.lacks.OfPart():
+	case !p.refused[e.Queue] || books:
+		p.refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable()
+	case g.quota.lacks.Queue != e.Queue && len(p.searched) < m.opts.Backfill:
+		p.preemptOutOfTurn(g, false)
+	}
+	switch {
+	case g.preempts != nil:
+	case books:
+		return backfillBehind
+	default:
+		p.await(g)
+	}
+	return nextGang
 }
 
 // wouldFailAgain reports whether planning a gang again would fail as before: no capacity has been freed since, and the

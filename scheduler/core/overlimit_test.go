@@ -23,7 +23,7 @@ func bookedElsewhere(t *testing.T, o core.Options, other queue.Spec) *coretest.W
 	w.SetQueue(queue.Spec{Name: queue.Default, Priority: 1, Backfill: true})
 	w.SetQueue(other)
 	w.Pass(2 * time.Second)
-	if id, _, _ := w.Machine.Booked(); id != first {
+	if id, _, _ := w.Machine.FirstBooked(); id != first {
 		t.Fatalf("%q is booked, want %s", id, first)
 	}
 	return w
@@ -93,7 +93,7 @@ func TestBackfillPassesCheaperGangsAboveTheLimit(t *testing.T) {
 	wantBound(t, w, job(w, "runs", 1, inOther(20*time.Minute)), 1)
 	filler := job(w, "filler", 1, lasting(10*time.Minute))
 	job(w, "before", 3, inOther(time.Minute))
-	small := job(w, "small", 1, inOther(30*time.Minute))
+	small := job(w, "small", 1, inOther(15*time.Minute))
 	after := job(w, "after", 3, inOther(time.Minute))
 	w.Remove(filler)
 	w.End("filler-0", core.Succeeded)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
@@ -91,11 +92,11 @@ func (m *Machine) startElsewhere(g *group) {
 func (m *Machine) checkFreeNodes(g *group) bool {
 	n := m.claim(g)
 	r := m.request(g, n)
-	shares, v := m.plan(g, r.Request)
-	if v.Code != "" || !m.hasQuotaNow(g) {
+	d := m.holds.Decide(m.jobOf(g, n, &r))
+	if d.Obstacle != admission.None || !m.hasQuotaNow(g) {
 		return false
 	}
-	members := plannedMembers(r.slots(g, n, shares), shares)
+	members := plannedMembers(r.slots(g, n, d.Shares), d.Shares)
 	m.sendCheck(g, &planCheck{members: members, assigned: g.assigned}, preemption.Check{Members: members})
 	return true
 }
@@ -116,7 +117,6 @@ func (m *Machine) placePinned(g *group) bool {
 	if g.phase == Started {
 		return m.placeClaimOn(g, slots)
 	}
-	m.noteOvertaking(g, slots)
 	return g.minResources().Fits(m.beginFor(g).View().Total()) && m.startOn(g, slots) == nil
 }
 

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -17,17 +18,19 @@ func (m *Machine) stillFitsLater(g *group, r planner.Request) bool {
 	return v.Code == ""
 }
 
-// tryStart plans a waiting gang, and starts it if there is capacity. A gang that goes ahead of the booked gang uses the
-// booked nodes only if no other nodes fit.
+// tryStart starts a waiting gang if it is admitted, and otherwise records why it lacks capacity.
 func (m *Machine) tryStart(g *group) {
 	n := m.need(g)
 	r := m.request(g, n)
-	verdict := m.startIfFits(g, n, &r)
-	if verdict.Code == "" {
+	g.checks.obstacle = admission.None
+	d := m.startIfFits(g, n, &r)
+	if d.Obstacle != admission.Capacity {
+		m.reviewed[g.decl.ID] = true
+		g.attempt = attempt{}
 		return
 	}
-	g.attempt.failed, g.attempt.changes = true, m.book.Changes()
-	g.attempt.verdict = m.whyNotPlaced(g, r.Request, verdict)
+	g.attempt.failed, g.attempt.changes, g.checks.fitsLaterIn = true, m.book.Changes(), 0
+	g.attempt.verdict = m.whyNotPlaced(g, r.Request, d.Verdict)
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
 	}
@@ -39,27 +42,28 @@ func (m *Machine) tryStart(g *group) {
 func (m *Machine) startsNow(g *group) bool {
 	n := m.need(g)
 	r := m.request(g, n)
-	return m.startIfFits(g, n, &r).Code == ""
+	r.Unexplained = true
+	return (g.preempts != nil || !m.lacksPoolCapacity(&r.Request)) && m.startIfFits(g, n, &r).Obstacle == admission.None
 }
 
-// startIfFits starts a gang, or returns the reason why the gang does not fit.
-func (m *Machine) startIfFits(g *group, n need, r *request) gang.Verdict {
-	var shares []planner.Share
-	var verdict gang.Verdict
-	if m.booked != nil && !m.isBooked(g) {
-		shares = m.placement(g, m.avoidBookedNodes(g, r.Request))
+// startIfFits starts a gang if it is admitted.
+func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
+	j := m.jobOf(g, n, r)
+	m.holds.RenewQuota(&j.Rank)
+	d := m.holds.Decide(j)
+	if held := d.Obstacle == admission.HeldQuota; held != g.awaitsHeldQuota {
+		g.awaitsHeldQuota, m.reviewed[g.decl.ID] = held, true
 	}
-	if shares == nil {
-		shares, verdict = m.plan(g, r.Request)
+	if g.checks.obstacle = max(g.checks.obstacle, d.Obstacle); d.Obstacle != admission.None {
+		return d
 	}
-	if verdict.Code == "" {
-		slots := r.slots(g, n, shares)
-		if err := m.startOn(g, slots); err != nil {
-			return gang.Verdict{Code: gang.NoRoom}.Add(err.Error())
-		}
-		m.noteOvertaking(g, slots)
+	if err := m.startOn(g, r.slots(g, n, d.Shares)); err != nil {
+		return admission.Decision{Obstacle: admission.Capacity, Verdict: gang.Verdict{Code: gang.NoRoom}.Add(err.Error())}
 	}
-	return verdict
+	if d.Passes != "" {
+		m.noteBackfilled(g, m.groups[d.Passes])
+	}
+	return d
 }
 
 // startOn holds the given slots for a gang and starts it. It returns an error if the slots cannot be held.
@@ -70,33 +74,14 @@ func (m *Machine) startOn(g *group, slots []ledger.Slot) error {
 		return err
 	}
 	m.start(g)
+	m.holds.NoteStart(m.queueOf(g), slots)
 	return nil
 }
 
 // plan chooses nodes for a gang, and can use the capacity that is reserved for that gang. If possible, it avoids nodes
 // on which the gang's pods have failed.
 func (m *Machine) plan(g *group, r planner.Request) ([]planner.Share, gang.Verdict) {
-	if avoiding, some := m.avoidFailedNodes(g, r); some {
-		if shares, v := m.planAnywhere(g, avoiding); v.Code == "" {
-			return shares, v
-		}
-	}
-	return m.planAnywhere(g, r)
-}
-
-// placement is like plan, but returns only nil if the request does not fit.
-func (m *Machine) placement(g *group, r planner.Request) []planner.Share {
-	r.Unexplained = true
-	shares, _ := m.plan(g, r)
-	return shares
-}
-
-func (m *Machine) planAnywhere(g *group, r planner.Request) (shares []planner.Share, v gang.Verdict) {
-	if g.preempts != nil {
-		return planner.Plan(m.beginFor(g).View(), r)
-	}
-	m.book.Read(func(now cluster.View) { shares, v = planner.Plan(now, r) })
-	return shares, v
+	return (&admission.Job{Kept: m.keptSlots(g.preempts), Failed: m.failedNodes(g)}).Plan(m.book, r)
 }
 
 // beginFor starts a transaction in which the slots reserved for a gang's preemption are free.

@@ -275,7 +275,7 @@ func TestAGangThatWaitsForConflictingPodsKeepsItsPlace(t *testing.T) {
 	s.keepApart("low", "train", byNode)
 	train := s.submit(workload{name: "train", minimum: 2, replicas: 2, shape: filtered(8)})
 	s.run(2 * time.Minute)
-	if first, _, booked := s.Machine.Booked(); !booked || first != train.id() {
+	if first, _, booked := s.Machine.FirstBooked(); !booked || first != train.id() {
 		t.Errorf("the booked gang is %q", first)
 	}
 }

@@ -206,9 +206,10 @@ func (m *Machine) assignBestPools(g *group) (changed bool) {
 	return changed
 }
 
-// awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts keeps its assignment.
+// awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts or has a valid booking keeps its
+// assignment.
 func (m *Machine) awaitBestPools(g *group) (changed bool) {
-	if changed = m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && m.assignBestPools(g); changed {
+	if changed = m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && !m.keepsBooking(g) && m.assignBestPools(g); changed {
 		m.poolsChanged(g)
 	}
 	return changed
@@ -224,9 +225,7 @@ func (m *Machine) poolsChanged(g *group) {
 		m.queues.SetRequest(g.decl.ID, demand.All)
 		m.queues.Changed(g.decl.ID)
 	}
-	if m.isBooked(g) {
-		m.unbook()
-	}
+	m.holds.Drop(g.decl.ID)
 	m.notePending(g)
 	m.reviewed[g.decl.ID], m.nothingToOffer = true, false
 }

@@ -139,9 +139,9 @@ func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preem
 		}
 		for _, r := range requests {
 			if q.Request = r; len(c.avoid) > 0 {
-				q.Request = excluding(r, func(node string) bool { return c.avoid[node] })
+				q.Request = r.Excluding(func(node string) bool { return c.avoid[node] })
 			}
-			if found, ok = q.Find(m.book); !ok && kind == preemption.Reclaim {
+			if found, ok = m.findBesideHolds(g, q); !ok && kind == preemption.Reclaim {
 				found, ok = m.searchDespiteBudgets(g, q)
 			}
 			if ok {
@@ -178,7 +178,27 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 	}
 	g.growth = 0
 	pace.NoteVain(m.now, until, m.evictionLimits(q.Kind))
-	m.alarmAt(g, pace.Next)
+	// The scheduler receives no events for the passing of time, or for the objects that kube-scheduler's filters read.
+	polls := until.After(m.now) || m.evictionLimits(q.Kind).MinRuntime > 0 || g.needsFilters() || g.growsFirst != ""
+	if m.alarmAt(g, pace.Next); !polls && pace.IsSlowest() {
+		m.sleeping[search{g.decl.ID, q.Kind}] = true
+	}
+}
+
+// search identifies one kind of search for the victims of a gang.
+type search struct {
+	gang gang.ID
+	kind preemption.Kind
+}
+
+// wakeSearches schedules the searches that would have failed again while nothing changed.
+func (m *Machine) wakeSearches() {
+	for s := range m.sleeping {
+		if g := m.groups[s.gang]; g != nil {
+			m.alarmAt(g, latest(g.pace[s.kind].Next, m.now.Add(time.Millisecond)))
+		}
+	}
+	clear(m.sleeping)
 }
 
 const (
@@ -192,6 +212,9 @@ const (
 // isSearchDue reports whether a search for victims may run now. Each step searches for at most one gang, and is
 // followed by a pause of similar length for other work.
 func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
+	if m.sleeping[search{g.decl.ID, kind}] {
+		return false
+	}
 	limits := m.evictionLimits(kind)
 	pause := max(min(m.searchTook, max(limits.After/10, longestPause)), time.Millisecond)
 	if kind == preemption.Reclaim && g.beyondShare && !m.isBeyondShare(g) { // the queue's fair share has grown since the last search
@@ -232,6 +255,7 @@ func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *p
 	} else {
 		m.addReclaimable(g, e, q, false)
 	}
+	q.Promised = append(q.Promised, m.promisesAgainst(g, q).Barriers()...)
 	return q
 }
 
@@ -242,7 +266,7 @@ func (m *Machine) searchDespiteBudgets(g *group, q *preemption.Query) (preemptio
 	if m.opts.Reclaim.BudgetsFor == 0 || !lifted.LiftBudgets() {
 		return preemption.Found{}, false
 	}
-	found, ok := lifted.Find(m.book)
+	found, ok := m.findBesideHolds(g, &lifted)
 	if q.Work = lifted.Work; ok && g.blockedSince.IsZero() {
 		g.blockedSince = m.now
 		m.storeBlockedSince(g)

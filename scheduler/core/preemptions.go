@@ -40,6 +40,9 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	if !pre.Exclusive {
 		m.queues.Promise(g.decl.ID, m.queueOf(g), m.demand(g, n))
+		if h := m.holds.Of(g.decl.ID); h != nil && !h.Promised { // A promise must outlast a failed preemption.
+			m.holds.Drop(g.decl.ID)
+		}
 	}
 	m.skipInTurns(g)
 	for _, node := range ordered.Keys(pre.Takes) {

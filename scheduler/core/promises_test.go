@@ -2,7 +2,6 @@ package core_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -80,14 +79,9 @@ func TestNoTimeIsPromisedIfAnotherQueueWillGoFirst(t *testing.T) {
 			s.Declare(g)
 		}
 		s.run(time.Minute)
-		w2, v2 := s.workloads[2].id(), s.workloads[3].id()
+		w2 := s.workloads[2].id()
 		if record, _ := s.Machine.Record(w2); !record.Start.At.IsZero() {
 			t.Errorf("w2 is promised a start at %s", record.Start.At)
-		}
-		for id, want := range map[gang.ID]time.Duration{v2: time.Hour, w2: 3 * time.Hour} {
-			if got := s.Machine.Later(id).At.Sub(s.Now).Round(time.Hour); got != want {
-				t.Errorf("%s: got a wait of %s, want %s", id, got, want)
-			}
 		}
 		s.finishNext()
 		s.run(time.Minute)
@@ -107,55 +101,7 @@ func TestABookingMovesAsSoonAsAnotherQueueTakesItsNodes(t *testing.T) {
 	s.run(time.Minute)
 	s.want(4, 0, 2)
 	record, _ := s.Machine.Record(large.id())
-	if wait := record.Start.At.Sub(s.Now).Round(time.Hour); wait != 3*time.Hour || record.Start.Moved == "" {
+	if wait := record.Start.Estimate.Sub(s.Now).Round(time.Hour); wait != 3*time.Hour || record.Start.Moved == "" {
 		t.Errorf("got the start %+v at %s, want a start that has moved to three hours from now", record.Start, s.Now)
-	}
-}
-
-func TestNoTimeIsPromisedIfALaterStartWillBreakIt(t *testing.T) {
-	type job struct {
-		queue       string
-		pods, hours int
-		flavors     string
-	}
-	for name, c := range map[string]struct {
-		limits [2][2]int64 // the limits of the queues q and r: in total, and in flavor a
-		jobs   []job
-		booked int
-	}{
-		"a gang in another flavor takes the quota": {[2][2]int64{{8, 4}, {10, 5}},
-			[]job{{"r", 2, 1, "a,b"}, {"q", 4, 3, "b"}, {"r", 4, 3, "a"}, {"q", 2, 3, "a"}, {"r", 8, 2, "b,a"}}, 4},
-		"the second gang of another queue goes first": {[2][2]int64{{16, 4}, {9, 5}},
-			[]job{{"q", 2, 1, "b"}, {"r", 4, 2, "b,a"}, {"r", 4, 2, "a"}, {"q", 4, 5, "b,a"}, {"r", 8, 1, "b,a"}, {"q", 8, 5, "a,b"},
-				{"r", 4, 4, "a,b"}}, 5},
-		"the booked gang is not the first of its queue": {[2][2]int64{{8, 4}, {15, 7}},
-			[]job{{"r", 2, 2, "b,a"}, {"q", 4, 4, "b,a"}, {"r", 4, 4, "b,a"}, {"q", 8, 4, "b"}, {"q", 4, 5, "b"}, {"r", 4, 3, "b"}}, 4},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newFleet(t, "a", "a", "b", "b")
-			spec := func(name string, limits [2]int64) queue.Spec {
-				return queue.Spec{Name: name, Backfill: true, Capability: append(queue.Limits{{Name: gpu, Value: limits[0]}}, gpusIn("a", limits[1])...)}
-			}
-			s.queues(spec("q", c.limits[0]), spec("r", c.limits[1]))
-			for i, j := range c.jobs {
-				g := s.Gangs[s.submit(train(fmt.Sprint("g", i), j.queue, j.pods, strings.Split(j.flavors, ",")...)).id()]
-				g.Runtime = time.Duration(j.hours) * time.Hour
-				s.Declare(g)
-			}
-			s.run(time.Minute)
-			id, start, _ := s.Machine.Booked()
-			if id != s.workloads[c.booked].id() || start.At.IsZero() {
-				t.Fatalf("%s is booked for %s, want a time for g%d", id, start.At, c.booked)
-			}
-			if record, _ := s.Machine.Record(id); !record.Start.At.IsZero() {
-				t.Errorf("%s is promised a start at %s", id, record.Start.At)
-			}
-			for s.Now.Add(10*time.Second).Before(start.At) && s.finishNext() {
-				s.run(time.Second)
-			}
-			if s.running(s.workloads[c.booked]) > 0 {
-				t.Errorf("%s has started by its booked time, so that time could have been promised", id)
-			}
-		})
 	}
 }

@@ -13,11 +13,14 @@ import (
 func (m *Machine) queueSet(s queue.Spec) {
 	m.queues.Set(s)
 	m.trail = preemption.Trail{}
+	m.holds.NoteQueueChange()
 	m.quotasChanged()
 }
 
 func (m *Machine) queueGone(name string) {
 	m.queues.Unset(name)
+	m.trail = preemption.Trail{}
+	m.holds.NoteQueueChange()
 	m.quotasChanged()
 }
 
@@ -33,20 +36,21 @@ func (m *Machine) quotasChanged() {
 	for _, id := range ordered.Keys(m.groups) {
 		m.charge(id)
 		m.touch(m.groups[id])
+		m.groups[id].entitled = false
 		if g := m.groups[id]; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
 		}
 	}
 }
 
-// admission is the queue name with which a gang started. The gang stays in that queue while it holds capacity, even if
+// admitted is the queue name with which a gang started. The gang stays in that queue while it holds capacity, even if
 // its declaration later names another queue.
-type admission struct{ named string }
+type admitted struct{ named string }
 
 // admitBound admits a gang whose pods were not bound by this Machine. If the gang's namespace may not use the named
 // queue, the gang is charged to the namespace's default queue.
 func (m *Machine) admitBound(g *group) {
-	g.admission = &admission{g.decl.Queue}
+	g.admission = &admitted{g.decl.Queue}
 	if m.queueOf(g) != m.queues.Charged(g.decl.Queue, g.decl.Owner.Namespace) {
 		g.admission.named = ""
 	}

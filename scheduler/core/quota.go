@@ -2,8 +2,10 @@ package core
 
 import (
 	"fmt"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
@@ -93,19 +95,15 @@ func quotaCode(r *queue.Refusal) gang.Code {
 
 // countWithinQuota returns how many of the identical members in w fit the quota of a started gang's queue. Optional
 // members must also leave the quota that waiting gangs need.
-func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool) int {
+func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool, holds admission.Holds) int {
 	name := m.queueOf(g)
 	if !elastic {
 		return m.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
 	}
 	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, m.quotaOf(&w.Shape), w.Count)}
-	if m.booked == nil {
-		return within.Count
-	}
-	first := m.booked.group
-	firstDemand := m.demand(first, m.need(first))
 	return m.countWhile(&within, func(sum resource.Vector) bool {
-		return m.queues.LeavesQuota(m.queueOf(first), firstDemand, name, queue.Demand{All: sum})
+		c := admission.Claim{Rank: admission.Rank{Entry: queue.Entry{Queue: name}}, Demand: queue.Demand{All: sum}}
+		return !slices.ContainsFunc(holds, func(h *admission.Hold) bool { return !m.holds.KeepsQuota(h, &c) })
 	})
 }
 

@@ -106,9 +106,6 @@ func (m *Machine) brief(g *group) Record {
 		r.Since = g.since.at
 	}
 	r.Start, r.Forecast = m.startOf(g), m.forecastOf(g)
-	if m.losesBooking(g) {
-		r.Start = &Start{Unknown: "another job will go first when its queue has quota or is below its share"}
-	}
 	if g.phase == Started {
 		if at, known := m.expectedEnd(g); known {
 			r.Ends = at

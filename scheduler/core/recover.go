@@ -66,12 +66,13 @@ func (m *Machine) resumePreemption(g *group) bool {
 		return false
 	}
 	m.resumesLeft--
-	q := m.victimsQuery(g, m.queueEntry(g), preemption.Reclaim)
-	if q.Units = nil; len(q.Leaving) == 0 {
+	if len(m.departingPods()) == 0 {
 		m.resumesLeft = 0
 		return false
 	}
-	found, ok := q.Find(m.book)
+	q := m.victimsQuery(g, m.queueEntry(g), preemption.Reclaim)
+	q.Units = nil
+	found, ok := m.findBesideHolds(g, q)
 	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
 		m.startPreemption(g, q, &found, nil)
 	}

@@ -182,6 +182,11 @@ func (r *roster) inFlight() bool {
 	return r.present[released]+r.present[reserved]+r.present[latched] > 0
 }
 
+// needsFilters reports whether any member has constraints that the planner does not model.
+func (r *roster) needsFilters() bool {
+	return slices.ContainsFunc(r.order, func(mem *member) bool { return mem.Shape.NeedsFullCycle })
+}
+
 func byAge(a, b *member) int {
 	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 }

@@ -15,7 +15,7 @@ func TestAGangIsBookedOnANodeOutsideTheSample(t *testing.T) {
 		s.submit(workload{name: name, minimum: 1, replicas: 1, shape: pinned})
 	}
 	s.want(1, 0)
-	if _, start, booked := s.Machine.Booked(); !booked || start.Nodes != 1 {
+	if _, start, booked := s.Machine.FirstBooked(); !booked || start.Nodes != 1 {
 		t.Errorf("the booking is %+v, want one node\n%s", start, s.describe())
 	}
 }

@@ -97,7 +97,7 @@ func (m *Machine) enqueue(g *group) {
 		return
 	}
 	if g.phase != Waiting {
-		g.phase, g.waitsSince = Waiting, m.now
+		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
 	}
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
@@ -241,6 +241,7 @@ func (m *Machine) forget(id gang.ID) {
 	m.queues.SetPending(id, "", resource.Vector{})
 	delete(m.groups, id)
 	m.cohorts.remove(id)
+	m.holds.Drop(id)
 	delete(m.inadmissible, id)
 	delete(m.vacancies, id)
 	m.belowMinimum.Remove(id)

@@ -220,7 +220,9 @@ func (c *site) settle() {
 		before := len(c.evictions)
 		if c.run(20 * time.Minute); len(c.evictions) == before {
 			return
+		} else if len(c.evictions) > 1000 {
+			break
 		}
 	}
-	c.fail("evictions do not end: %d in ten hours\n%s", len(c.evictions), c.describe())
+	c.fail("evictions do not end: %d so far\n%s", len(c.evictions), c.describe())
 }

@@ -10,6 +10,7 @@ import (
 func (m *Machine) start(g *group) {
 	m.starts++
 	m.updateBatch(g)
+	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}
 	m.classesOf(g) // cache the classes while all members exist
@@ -17,7 +18,7 @@ func (m *Machine) start(g *group) {
 	g.attempt.end()
 	m.endClaim(g)
 	m.queues.Remove(g.decl.ID)
-	g.admission = &admission{g.decl.Queue}
+	g.admission = &admitted{g.decl.Queue}
 	m.openReserve(g, m.now)
 	m.holdPlaceholders(g, g.minResources().Short(m.capacityOfMinimum(g)))
 	m.notePending(g)

@@ -234,13 +234,13 @@ func (s *steady) describe() (text string) {
 		text += fmt.Sprintf("queue %s uses %s of %s\n", q.Name, q.Used, q.FairShare)
 	}
 	for _, w := range s.workloads {
-		if w.replicas == 0 {
+		if w.replicas == 0 || len(s.workloads) > 50 && w.runtime < time.Hour { // omits streams of short jobs
 			continue
 		}
 		text += fmt.Sprintf("%s in %s: minimum %d, %d of %d × %s, priority %d, %d created\n",
 			w.name, w.queue, w.minimum, s.running(w), w.replicas, w.shape.Request, w.priority, w.created)
 		if r, ok := s.Machine.Record(w.id()); ok {
-			text += "  " + record(r) + "\n"
+			text += fmt.Sprintf("  %s start: %+v\n", record(r), r.Start)
 		}
 	}
 	return text

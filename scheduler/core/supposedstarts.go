@@ -29,7 +29,7 @@ type supposedStart struct {
 
 // supposeStarts begins a simulation in which the given gang is the first to start.
 func (m *Machine) supposeStarts(first *group) *supposedStarts {
-	return &supposedStarts{m: m, capacity: m.outlook(first).KnownFuture(), quota: m.queues.Future()}
+	return &supposedStarts{m: m, capacity: m.outlook(first.decl.ID, queue.Root).KnownFuture(), quota: m.queues.Future()}
 }
 
 // inEachAssignment calls visit for each assignment of a waiting gang to pools, or once if the gang has no choice.
@@ -50,8 +50,9 @@ func (s *supposedStarts) add(g *group) time.Time {
 	try := func() {
 		r, after := m.request(g, n).Request, *s.capacity
 		from := s.turnOf(best.queue, r.Wants)
-		if len(s.earlier) == 0 && m.isBooked(g) && m.booked.Known && slices.EqualFunc(r.Wants, awaited, samePool) {
-			from = m.booked.At
+		if h := m.holds.Booking(g.decl.ID); len(s.earlier) == 0 && h != nil && h.Known && g == m.groups[h.Gang] &&
+			slices.EqualFunc(r.Wants, awaited, samePool) {
+			from = h.At
 		}
 		if from = s.hasQuotaAt(best.queue, m.demand(g, n), from); from.IsZero() {
 			return

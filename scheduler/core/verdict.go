@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -48,7 +49,7 @@ func (g *group) isRetrying() bool {
 	case gang.Vetoed, gang.NotStored:
 		return g.starting() || g.awaitsReturns()
 	case gang.Reserved:
-		return g.phase == Waiting && !g.attempt.failed && g.attempts > 0
+		return g.phase == Waiting && !g.attempt.failed && g.attempts > 0 && g.checks.obstacle == admission.None
 	}
 	return false
 }

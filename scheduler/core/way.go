@@ -10,6 +10,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // Timeline describes how the booked gang gets its capacity.
@@ -57,12 +58,13 @@ const (
 // Way returns the timeline to the start of the booked gang. If the booked time is unknown, but the gangs with a known
 // runtime free enough capacity, the timeline follows those gangs. The result is empty for any other gang.
 func (m *Machine) Way(id gang.ID) Timeline {
-	b := m.booked
-	if b == nil || b.group.decl.ID != id || b.group.phase != Waiting || len(b.On) == 0 || m.losesBooking(b.group) {
+	holds := m.holds.Clone()
+	b, g := holds.Booking(id), m.groups[id]
+	if b == nil || b.Repairs || !b.Found {
 		return Timeline{}
 	}
-	n, outlook := m.need(b.group), m.outlook(b.group)
-	r, f, after := m.request(b.group, n), b.Future(outlook), b.After
+	n, outlook := m.need(g), m.outlook(id, queue.Root)
+	r, f, after := m.request(g, n), holds.Future(b), b.After
 	if !b.Known {
 		known := outlook.KnownFuture()
 		if latest, fits := known.Earliest(r.Request); fits {
@@ -71,7 +73,7 @@ func (m *Machine) Way(id gang.ID) Timeline {
 	}
 	steps, shares := m.steps(r.Request, f, after)
 	way := Timeline{Steps: steps, Placings: m.placings(r.Request, shares)}
-	if slots := r.slots(b.group, n, shares); len(slots) <= maxPlannedMembers {
+	if slots := r.slots(g, n, shares); len(slots) <= maxPlannedMembers {
 		way.Members = m.plannedMembers(slots, f, steps)
 	}
 	return way

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
@@ -40,8 +41,8 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	defer m.supposeTolerations(&decl)()
 	g := newGroup(decl.ID)
 	g.decl, g.declared, g.phase = decl, true, Waiting
+	g.decl.Priority = &priority
 	e := m.queueEntry(g)
-	e.Priority = m.queues.Priority(e.Queue, priority)
 	f := m.predict(g, e)
 	if f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
@@ -77,25 +78,21 @@ func (f *Prediction) setEvicted(victims string) {
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
 // simulates at most line starts.
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
-	f := m.predictWithout(old, g, line)
+	f := m.predictWithout(g, line)
 	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) {
 		departing := ordered.Keys(old.preempts.Departing)
 		starts := func() bool { return m.startsAfter(g, m.request(g, m.need(g)).Request, departing) }
 		if starts() || m.firstAssignment(g, m.mightFitLater, starts) {
-			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old), Partial: true}
+			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old)}
 		}
 	}
 	return f
 }
 
-// predictWithout predicts the outcome for the hypothetical gang g, as if the waiting gang old blocked no other gang.
-func (m *Machine) predictWithout(old, g *group, line int) Prediction {
-	defer m.setAside(old)()
+// predictWithout predicts the outcome for the hypothetical gang g, as if the waiting gang with its ID blocked no other gang.
+func (m *Machine) predictWithout(g *group, line int) Prediction {
 	e := m.queueEntry(g)
 	f := m.predict(g, e)
-	if f.Verdict.Code == gang.Behind && f.Ahead == 0 && old.quota.lacks != nil {
-		f = m.predictFirst(g, f) // the quota that the last pass over the queues withheld was withheld for this same gang
-	}
 	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
@@ -114,33 +111,6 @@ func (g *group) withRoles(roles []gang.Role) *group {
 	return variant
 }
 
-// setAside stops a gang from blocking other gangs, until restore is called.
-func (m *Machine) setAside(g *group) (restore func()) {
-	booked, blocked := m.booked, g.attempt.blocksOthers
-	if m.isBooked(g) {
-		m.booked = nil
-	}
-	g.attempt.blocksOthers = false
-	return func() { m.booked, g.attempt.blocksOthers = booked, blocked }
-}
-
-// predictFirst predicts the outcome for the first gang of a queue, assuming that no quota is withheld for other gangs.
-func (m *Machine) predictFirst(g *group, f Prediction) Prediction {
-	n := m.need(g)
-	if refusal := m.queues.CheckLimits(f.Queue, m.demand(g, n)); refusal != nil {
-		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: refusal.Words()}
-		return f
-	}
-	r := m.request(g, n).Request
-	shares, v := m.plan(g, r)
-	if v.Code != "" {
-		f.Verdict = m.whyNotPlaced(g, r, v)
-		return f
-	}
-	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r, shares)
-	return f
-}
-
 func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	f := Prediction{Queue: e.Queue}
 	if why := m.deniedReason(g); why != "" {
@@ -156,8 +126,10 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	n := m.need(g)
 	demand := queue.Demand{All: g.withMinResources(m.quotaFor(g, n))}
 	refusal := m.turn.Predict(f.Queue, demand)
-	if refusal != nil && refusal.Behind && !m.withholdsQuotaBefore(g, e, refusal) {
-		refusal = m.queues.CheckLimits(f.Queue, demand) // g would go before the gang for which the quota is withheld
+	if refusal != nil && refusal.Behind {
+		if own := m.queues.CheckLimits(f.Queue, demand); own != nil || !m.withholdsQuotaBefore(g, e, refusal) {
+			refusal = own
+		}
 	}
 	if refusal != nil {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: refusal.Words()}
@@ -166,35 +138,24 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		}
 		return f
 	}
-	r := m.request(g, n)
-	shares, v := m.plan(g, r.Request)
-	if v.Code != "" {
-		f.Verdict = m.whyNotPlaced(g, r.Request, v).Add(m.describeUnknownFlavors(g)...)
-		return f
-	}
-	if backfilled := m.predictBackfill(g, f, n, r); backfilled != nil {
-		shares = backfilled
-	} else if m.isBlockedBefore(g, e) {
+	switch r, d := m.request(g, n).Request, m.supposeDecision(g); {
+	case d.Obstacle == admission.Capacity:
+		f.Verdict = m.whyNotPlaced(g, r, d.Verdict).Add(m.describeUnknownFlavors(g)...)
+	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
 		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
-		return f
-	} else if m.booked != nil {
-		if others := m.placement(g, m.avoidBookedNodes(g, r.Request)); others != nil {
-			shares = others
-		}
+	default:
+		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r, d.Shares)
 	}
-	f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r.Request, shares)
 	return f
 }
 
-// predictBackfill returns the placement with which a gang would start before the booked gang, or nil.
-func (m *Machine) predictBackfill(g *group, f Prediction, n need, r request) []planner.Share {
-	if !m.mayPassBooked(f, m.demand(g, n)) {
-		return nil
-	}
-	first := m.booked.group
-	round := backfillRound{m: m, first: first, request: m.request(first, m.need(first)).Request}
-	shares, _ := round.placeBesideBooked(g, n, r)
-	return shares
+// supposeDecision returns the admission decision for a hypothetical gang.
+func (m *Machine) supposeDecision(g *group) admission.Decision {
+	n, holds := m.need(g), m.holds.Clone()
+	j := m.jobOf(g, n, new(m.request(g, n)))
+	defer m.queues.SupposePending(j.Gang, j.Queue, j.Asks)()
+	holds.RenewQuota(&j.Rank)
+	return holds.Decide(j)
 }
 
 // withholdsQuotaBefore reports whether a gang ahead of the hypothetical gang waits for the quota that a refusal names.
@@ -247,21 +208,14 @@ func (m *Machine) lacksQuotaOfPart(g *group) bool {
 	return r != nil && r.OfPart()
 }
 
-// mayPassBooked reports whether a gang that does not delay the booked gang may start before it.
-func (m *Machine) mayPassBooked(f Prediction, more queue.Demand) bool {
-	if m.booked == nil || len(m.booked.On) == 0 || f.Ahead > 0 && !m.queues.Backfills(f.Queue) {
-		return false
-	}
-	first := m.booked.group
-	return m.opts.Backfill > 0 && m.preemptions.Exclusive() == nil &&
-		m.queues.LeavesQuota(m.queueOf(first), m.demand(first, m.need(first)), f.Queue, more)
-}
-
-// isBlockedBefore reports whether a gang ahead of e waits for capacity, so that later gangs cannot start. e is the
-// entry of the hypothetical gang.
+// isBlockedBefore reports whether a gang that waits ahead of e cannot be passed. e is the entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
+	backfills := m.opts.Backfill > 0 && m.preemptions.Exclusive() == nil
 	return m.waitsBefore(hypothetical, e, func(g *group) bool {
-		return g.attempt.blocksOthers && !g.isNonBlocking() && (g.preempts == nil || g.preempts.Exclusive)
+		if m.queueOf(g) == e.Queue && !m.queues.Backfills(e.Queue) {
+			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
+		}
+		return !backfills && g.attempt.blocksOthers && m.deservesHold(g)
 	})
 }
 
@@ -269,8 +223,11 @@ func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*group) bool) bool {
 	more := hypothetical.withMinResources(m.quotaFor(hypothetical, m.need(hypothetical)))
 	for _, g := range m.groups {
-		if g.phase != Waiting || !matches(g) {
+		if g.phase != Waiting || g.decl.ID == e.Gang || !matches(g) {
 			continue
+		}
+		if h := m.holds.Booking(g.decl.ID); h != nil && !m.holds.Outranks(&admission.Rank{Entry: e, Asks: more}, h) {
+			return true
 		}
 		if other := m.queueEntry(g); other.Queue == e.Queue && other.Before(e) ||
 			other.Queue != e.Queue && !m.turn.GoesBefore(e, more, other) {

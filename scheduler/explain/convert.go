@@ -21,7 +21,7 @@ func gangOf(r *core.Record) v1.Gang {
 	}
 	g.Verdict.Since, g.Ends, g.NonPreemptible, g.WaitsForLent = r.Since, r.Ends, r.NonPreemptible, r.WaitsForLent
 	if s := r.Start; s != nil {
-		g.Start = &v1.Start{At: s.At, Nodes: s.Nodes, Unknown: s.Unknown, Moved: s.Moved}
+		g.Start = &v1.Start{At: s.At, Supposed: s.Estimate, Nodes: s.Nodes, Unknown: s.Unknown, Moved: s.Moved}
 	}
 	if f := r.Forecast; f != nil {
 		g.Forecast = &v1.Forecast{End: f.At, Runs: f.Runs, PreemptibleFrom: f.PreemptibleFrom}

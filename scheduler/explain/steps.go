@@ -2,6 +2,7 @@ package explain
 
 import (
 	"net/http"
+	"time"
 
 	v1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/scheduler/core"
@@ -44,8 +45,8 @@ func (a *API) addOutlook(r *http.Request, id gang.ID, g *v1.Gang) error {
 
 func setEstimate(start *v1.Start, e core.Estimate) {
 	if e.Partial {
-		start.By = e.At
-	} else {
+		start.By, start.Supposed = e.At, time.Time{}
+	} else if !e.At.IsZero() {
 		start.Supposed = e.At
 	}
 }

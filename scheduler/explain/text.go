@@ -71,6 +71,8 @@ func startText(s *core.Start) string {
 	text := "unknown: " + s.Unknown
 	if !s.At.IsZero() {
 		text = fmt.Sprintf("at %s at the latest, on %d nodes", s.At.Format(time.RFC3339), s.Nodes)
+	} else if !s.Estimate.IsZero() {
+		text = "about " + s.Estimate.Format(time.RFC3339) + "; " + s.Unknown
 	}
 	if s.At.IsZero() && s.Nodes > 0 {
 		text += fmt.Sprintf("; %d nodes are reserved for this gang", s.Nodes)

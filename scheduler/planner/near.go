@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -154,7 +155,10 @@ func (p *plan) noDomain(ws []int, near Near, tried gang.Verdict) gang.Verdict {
 	if len(all) == 0 {
 		w := &p.wants[ws[0]]
 		v := gang.Verdict{Code: gang.NoRoom, Role: w.Role, Wanted: w.Count, Nodes: len(p.view.Rows), Together: level}
-		return v.Add("No node that they could use is in any.")
+		if slices.ContainsFunc(p.view.Rows, func(row cluster.Row) bool { return row.Node.Domain(level) != "" && row.Takes(&w.Shape) }) {
+			return v.Add("No suitable node has enough free capacity.")
+		}
+		return v.Add("No suitable node has that label.")
 	}
 	best := slices.MaxFunc(all, func(a, b domain) int { return cmp.Compare(a.least, b.least) })
 	v := tried

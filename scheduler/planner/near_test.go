@@ -85,7 +85,7 @@ func TestPlanNear(t *testing.T) {
 			why: "Checked 4 nodes: 4 refused by a later check."},
 		"nodes without the label are in no rack": {
 			view: nodes(8, 8), r: planner.Request{Wants: workers(1), Near: required("rack")},
-			why: "1 worker in one rack. No node that they could use is in any."},
+			why: "1 worker in one rack. No suitable node has that label."},
 		"each role in a rack of its own, the largest first": {
 			view: racks(4, 2, 2, 2), r: planner.Request{
 				Wants:      []planner.Want{want("a", 2, 2), want("b", 3, 2)},

@@ -117,3 +117,10 @@ type Layout struct {
 	Wants  []Want
 	Shares []Share
 }
+
+// Excluding returns a request that also excludes some nodes for all pods.
+func (r Request) Excluding(isExcluded func(node string) bool) Request {
+	vetoed := r.Excluded
+	r.Excluded = func(s *gang.Shape, node string) bool { return isExcluded(node) || vetoed != nil && vetoed(s, node) }
+	return r
+}

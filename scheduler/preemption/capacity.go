@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
@@ -44,6 +45,36 @@ func newCapacity(id gang.ID, wants []planner.Want, shares []planner.Share) *Capa
 		}
 	}
 	return c
+}
+
+// takeMinFree adds the part of a request's MinFree that its pods do not use. It prefers the nodes on which pods end, so that
+// capacity that is free now stays available to other gangs.
+func (c *Capacity) takeMinFree(book *ledger.Book, q *Query, found *Found) {
+	after, rest := book.Suppose(), q.Request.MinFree
+	after.Evict(slices.Concat(q.Leaving, found.Pods())...)
+	after.Hold(q.Promised...)
+	for i := range found.Units {
+		after.Release(found.Units[i].Slots...)
+	}
+	for node := range c.Takes {
+		rest = rest.Short(c.Takes[node].Request)
+	}
+	rows := after.View().Rows
+	for _, freed := range []bool{true, false} {
+		for i := 0; i < len(rows) && !rest.IsZero(); i++ {
+			n := rows[i].Node
+			takes, planned := c.Takes[n.Name]
+			piece := rest.Sub(rest.Short(q.Request.CountedFree(cluster.View{Rows: rows[i : i+1]}).Short(takes.Request)))
+			if now, _ := book.Free(n.Name); piece.IsZero() || freed == now.Equal(rows[i].Free) {
+				continue
+			}
+			if !planned {
+				takes = gang.Shape{GPUs: &gpushare.Demand{}, Tolerations: []gang.Toleration{{AnyValue: true}}}
+			}
+			takes.Request, rest = takes.Request.Add(piece), rest.Sub(piece)
+			c.Takes[n.Name] = takes
+		}
+	}
 }
 
 // IsOn reports whether the waiting gang will run pods on the given node.

@@ -30,6 +30,9 @@ func (p *Pace) IsDue(now, waitsSince time.Time, pause time.Duration, l *Limits) 
 // WasInVain reports whether a search has already failed.
 func (p *Pace) WasInVain() bool { return p.pause > 0 }
 
+// IsSlowest reports whether the interval between searches has reached its maximum.
+func (p *Pace) IsSlowest() bool { return p.pause >= maxPause }
+
 // NoteVain records a failed search for victims and schedules the next search. If possible victims are protected until
 // the time keptUntil, the next search happens no later than that time.
 func (p *Pace) NoteVain(now, keptUntil time.Time, l *Limits) {

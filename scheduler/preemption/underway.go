@@ -17,7 +17,7 @@ type Preemption struct {
 	*Capacity
 	Kind Kind
 	// Exclusive is true if other gangs must wait until this preemption ends. This is necessary if evicted pods need
-	// capacity on other nodes, or if the waiting gang requires more free capacity than its pods use.
+	// capacity on other nodes.
 	Exclusive bool
 	// Victims lists the units that are evicted. It is empty if pods that are already terminating free enough capacity.
 	Victims []Unit
@@ -37,7 +37,10 @@ type Preemption struct {
 func New(book *ledger.Book, id gang.ID, q *Query, found *Found, lacksQuota bool) *Preemption {
 	p := &Preemption{
 		Capacity: newCapacity(id, q.Request.Wants, found.Shares), Kind: q.Kind, Victims: found.Units,
-		Exclusive: q.Kind == Consolidate || !q.Request.MinFree.IsZero(),
+		Exclusive: q.Kind == Consolidate,
+	}
+	if !p.Exclusive && !q.Request.MinFree.IsZero() {
+		p.takeMinFree(book, q, found)
 	}
 	for _, id := range q.Leaving {
 		if pod, _ := book.Pod(id); lacksQuota || !q.Request.MinFree.IsZero() || p.IsOn(pod.Node) {

@@ -2,10 +2,8 @@ package queue
 
 import (
 	"iter"
-	"slices"
 	"strings"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -33,57 +31,22 @@ func (f *Future) HasQuota(queue string, more Demand, ended []gang.ID) bool {
 	return n.refusal(more, t.total) == nil
 }
 
-// Overtaking returns the gangs of other queues that may go before the pinned gang after the given gangs have ended. A later
-// gang can pass the next gang of a queue with backfill, so Overtaking examines up to depth gangs of such a queue. requests
-// returns the alternative requests of a gang, one for each choice of flavors.
-func (f *Future) Overtaking(pinned Entry, ended []gang.ID, depth int, requests func(gang.ID) []resource.Vector) (overtaking []Entry) {
-	t := f.tree
-	t.update()
-	own, next, turn := t.nodes[pinned.Queue], t.NextGangs(), t.Turn()
-	defer f.suppose(ended)()
-	t.dividedAt = 0 // The fair shares depend on the usage.
-	defer func() { t.dividedAt = 0 }()
-	// A pin has no effect on a gang that has passed earlier gangs of its queue.
-	holds := slices.ContainsFunc(next, func(e Entry) bool { return e.Gang == pinned.Gang })
-	for _, e := range next {
-		n := t.nodes[e.Queue]
-		for i, more := 0, own != nil && n != own; more && i < depth; i++ {
-			if !holds || slices.ContainsFunc(requests(e.Gang), func(r resource.Vector) bool {
-				defer t.supposeRequest(e.Gang, r)()
-				return turn.yields(own, pinned, &candidate{leaf: n, next: e})
-			}) {
-				overtaking = append(overtaking, e)
-			}
-			e, more = n.admissible.After(&e)
-			more = more && t.Backfills(e.Queue)
-		}
-	}
-	return overtaking
-}
-
-// supposeRequest replaces the request by which a waiting gang is ranked, until restore is called.
-func (t *Tree) supposeRequest(id gang.ID, r resource.Vector) (restore func()) {
-	before, existed := t.requests[id]
-	t.requests[id] = r
-	return func() {
-		if t.requests[id] = before; !existed {
-			delete(t.requests, id)
-		}
-	}
-}
-
 // suppose applies the starts and the given ends to the tree, until restore is called.
 func (f *Future) suppose(ended []gang.ID) (restore func()) {
 	var changes []account
 	for _, a := range f.started {
 		changes = append(changes, a)
 	}
+	freed := map[string]Demand{}
 	for _, id := range ended {
 		a, started := f.started[id]
 		if !started {
 			a = f.tree.accounts[id]
 		}
-		changes = append(changes, account{a.queue, a.charge.negative()})
+		freed[a.queue] = freed[a.queue].plus(a.charge)
+	}
+	for name, sum := range freed {
+		changes = append(changes, account{name, sum.negative()})
 	}
 	return f.tree.suppose(changes)
 }

@@ -68,23 +68,6 @@ func TestAGangMayBecomeInadmissibleInItsTurn(t *testing.T) {
 	}
 }
 
-func TestAPinnedGangGoesBeforeOthersOfItsQueueThatAreInadmissible(t *testing.T) {
-	tr := tree(queue.Spec{Name: "busy"}, queue.Spec{Name: "idle"})
-	tr.SetTotal(cores(100))
-	tr.Charge("old", "busy", whole(20))
-	tr.Add(in("too-big", 1, "busy"))
-	tr.Add(in("pinned", 2, "busy"))
-	tr.Add(in("idle", 3, "idle"))
-	tr.Pin("pinned")
-	if got := turnOf(tr); got[0] != "idle" {
-		t.Errorf("%q have gone; its own queue's first should go before it", got)
-	}
-	tr.MarkInadmissible("too-big")
-	if got := turnOf(tr); !slices.Equal(got, []gang.ID{"pinned", "idle"}) {
-		t.Errorf("%q have gone", got)
-	}
-}
-
 func TestRequeueWakesQuietQueue(t *testing.T) {
 	tr := tree(queue.Spec{Name: "a", Capability: limit(1), Backfill: true})
 	for i, id := range []string{"inadmissible", "second", "third"} {
@@ -108,24 +91,5 @@ func TestRequeueWakesQuietQueue(t *testing.T) {
 	tr.Requeue("inadmissible")
 	if got := ask(); !slices.Equal(got, []gang.ID{"inadmissible"}) {
 		t.Errorf("%q have gone after one was requeued, want it: the others are refused as before", got)
-	}
-}
-
-func TestAPinnedGangGoesNextOnceTheOneBeforeItIsInadmissible(t *testing.T) {
-	tr := tree(queue.Spec{Name: "a"}, queue.Spec{Name: "b"})
-	tr.SetTotal(cores(100))
-	tr.Add(in("too-big", 1, "a"))
-	tr.Add(in("other", 2, "b"))
-	tr.Add(in("pinned", 3, "a"))
-	tr.Pin("pinned")
-	turn := tr.Turn()
-	var went []gang.ID
-	for e, ok := turn.Next(); ok; e, ok = turn.Next() {
-		if went = append(went, e.Gang); e.Gang == "too-big" {
-			tr.MarkInadmissible(e.Gang)
-		}
-	}
-	if want := []gang.ID{"too-big", "pinned", "other"}; !slices.Equal(went, want) {
-		t.Errorf("%q have gone, want %q", went, want)
 	}
 }

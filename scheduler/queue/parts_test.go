@@ -96,7 +96,9 @@ func TestBackfillLeavesPartQuotaForFirstGang(t *testing.T) {
 	tr := tree(queue.Spec{Name: "q", MaxExpected: limit(4), Backfill: true})
 	tr.Charge("old", "q", expecting(4, 1))
 	for expected, want := range map[int64]bool{0: true, 1: true, 2: false} {
-		if got := tr.LeavesQuota("q", expecting(2, 2), "q", expecting(3, expected)); got != want {
+		future := tr.Future()
+		future.Start("other", "q", expecting(3, expected))
+		if got := future.HasQuota("q", expecting(2, 2), nil); got != want {
 			t.Errorf("beside %d that another would hold the first may start: %t", expected, got)
 		}
 	}

@@ -15,16 +15,6 @@ func (t *Tree) Ahead(e Entry) int {
 // Before reports whether e goes before another entry of the same queue.
 func (e Entry) Before(other Entry) bool { return compare(e, other) < 0 }
 
-// LeavesQuota reports whether a queue would still have quota for the demand more if another queue were charged for the
-// demand taken.
-func (t *Tree) LeavesQuota(queue string, more Demand, other string, taken Demand) bool {
-	t.update()
-	n := t.ensureQueue(queue)
-	t.ensureQueue(other)
-	defer t.suppose([]account{{other, taken}})()
-	return n.refusal(more, t.total) == nil
-}
-
 // Predict returns the result that RequestQuota would give to a gang that arrived now, after all gangs of this pass.
 // Unlike RequestQuota, Predict withholds no quota from later gangs.
 func (t *Turn) Predict(queue string, more Demand) *Refusal {

@@ -23,26 +23,29 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 	if len(t.tree.promises) > 0 && t.tree.promises[promised+next.Gang] {
 		more = resource.Vector{} // the queue is already charged for the capacity that is promised to the gang
 	}
-	c := &candidate{child: child, leaf: leaf, next: next, entitled: child.isEntitledTo(child.forShares(more))}
+	c := t.tree.candidate(child, leaf, Standing{Asks: more})
+	c.next = next
+	return &c
+}
+
+func (t *Tree) candidate(child, leaf *node, s Standing) candidate {
+	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || child.isEntitledTo(child.forShares(s.Asks))}
 	if c.fair = c.entitled; !c.fair && child.parent != nil && len(child.parent.children) > 1 {
-		t.tree.divide()
-		c.fair = slices.ContainsFunc(t.tree.namedParts(more), child.isWithinFair)
+		t.divide()
+		c.fair = slices.ContainsFunc(t.namedParts(s.Asks), child.isWithinFair)
 	}
 	return c
 }
 
 // GoesBefore reports whether a gang e that has not been submitted, and requests more, is certain to be considered before
-// a waiting gang of another queue. The gangs ahead of e in its queue must go before the waiting gang too. A pinned gang
-// lets fewer gangs go first: see Pin.
+// a waiting gang of another queue. The gangs ahead of e in its queue must go before the waiting gang too.
 func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 	mine, theirs := t.tree.nodes[e.Queue], t.tree.nodes[waiting.Queue]
 	if mine == nil || theirs == nil || mine.isAbove(theirs) || theirs.isAbove(mine) {
 		return false
 	}
 	branch, other := mine.below(theirs), t.candidate(theirs.below(mine), theirs, waiting)
-	goesFirst := func(c *candidate) bool {
-		return before(c, other) < 0 && (waiting.Gang != t.tree.pinned || t.tree.overridesPin(c, other))
-	}
+	goesFirst := func(c *candidate) bool { return before(c, other) < 0 }
 	for ahead := range mine.admissible.All() {
 		if !ahead.Before(e) {
 			break

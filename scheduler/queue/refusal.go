@@ -49,6 +49,9 @@ func (r *Refusal) OfCluster() bool { return r.Queue == Root && r.Reserved }
 // including the guarantees of the ancestors' other children. A limit that would be exceeded even if all queues were
 // idle takes precedence, so an impossible request is reported as impossible regardless of the current usage.
 func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
+	if !more.hasParts() && !more.All.HasLent() && !n.hasLimits() {
+		return nil
+	}
 	if never := n.refuses(more, total, (*node).whenIdle); never != nil {
 		never.Never = true
 		return never
@@ -58,6 +61,14 @@ func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()
 	}
 	return r
+}
+
+// hasLimits reports whether a queue or an ancestor has a capability, or any queue has a guarantee.
+func (n *node) hasLimits() bool {
+	if n.parent == nil {
+		return len(n.Capability) > 0 || !n.idle.committed.IsZero()
+	}
+	return len(n.Capability) > 0 || n.parent.hasLimits()
 }
 
 func (n *node) now() tally      { return n.tally }

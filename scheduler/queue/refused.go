@@ -112,12 +112,18 @@ func (t *Turn) isStillRefused(n *node) bool {
 	lasts := n.refused.independent && n.refused.built == t.tree.built
 	for i := 0; ok && i < len(n.refused.refusals); i++ {
 		r := &n.refused.refusals[i]
-		ok = t.isUnchanged(r) || lasts && t.stillLacks(r)
+		ok = (t.isUnchanged(r) || lasts && t.stillLacks(r)) && !t.needsTurn(n, r)
 	}
 	if !ok && t.refused[n] {
 		n.refused = nil
 	}
 	return ok
+}
+
+// needsTurn reports whether a refused gang of a queue might book nodes, or reclaim its quota from other queues.
+func (t *Turn) needsTurn(n *node, r *Refusal) bool {
+	return r.at != n && t.tree.IsBookable(r) &&
+		(r.OfCluster() || t.tree.policy.Reclaims && r.Asked <= t.tree.UnusedShare(n.Name).Get(r.Resource))
 }
 
 // stillLacks reports whether a queue still has too little quota for every gang that it refused. A permanent refusal

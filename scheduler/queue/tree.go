@@ -37,10 +37,7 @@ type Tree struct {
 	requests map[gang.ID]resource.Vector
 	// version changes with anything that can affect the queue order or a quota decision.
 	version uint64
-	// pinned is the gang that Pin has moved to the front of the order.
-	pinned gang.ID
-	// reclaims is true if queues reclaim their fair shares from each other.
-	reclaims bool
+	policy  Policy
 	// arrivals changes when a gang starts or stops waiting.
 	arrivals uint64
 	// parts is a version counter that changes with the limits and the usage of expected and non-preemptible capacity.
@@ -200,6 +197,9 @@ func (t *Tree) SetRequest(id gang.ID, more resource.Vector) {
 	t.arrivals++
 	t.requests[id] = more
 }
+
+// Request returns the resources that SetRequest recorded for a gang.
+func (t *Tree) Request(id gang.ID) resource.Vector { return t.requests[id] }
 
 // Remove removes a gang from its queue. It does nothing if the gang is not waiting.
 func (t *Tree) Remove(id gang.ID) {

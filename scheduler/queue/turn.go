@@ -54,6 +54,15 @@ func (t *Tree) ThoroughTurn() *Turn {
 
 // Next returns the next gang.
 func (t *Turn) Next() (Entry, bool) {
+	e, more := t.Peek()
+	if more {
+		t.Take(e, nil)
+	}
+	return e, more
+}
+
+// Peek returns the next gang without advancing the turn.
+func (t *Turn) Peek() (Entry, bool) {
 	if now := [2]uint64{t.tree.version, t.tree.arrivals}; t.rankings == nil || t.version != now {
 		t.rankings, t.version = map[*node]*ordered.Heap[*candidate]{}, now
 	}
@@ -66,18 +75,25 @@ func (t *Turn) Next() (Entry, bool) {
 		}
 	}
 	c := t.first(t.tree.root)
-	if e := t.pinned(c); e != nil {
-		return t.take(t.tree.waits[e.Gang], *e)
-	}
 	if c == nil {
 		return Entry{}, false
 	}
-	return t.take(c.leaf, c.next)
+	return c.next, true
 }
 
-func (t *Turn) take(n *node, e Entry) (Entry, bool) {
+// Take advances the turn past the gang that Peek returned, and past the directly following gangs of its queue for which skips
+// returns true. skips may be nil.
+func (t *Turn) Take(e Entry, skips func(Entry) bool) {
+	n := t.tree.waits[e.Gang]
+	if skips != nil && !t.onlyChanged[n] {
+		for _, next := range n.admissible.entries[n.admissible.Position(e.Gang):] {
+			if t.ended[n] || !skips(next) {
+				break
+			}
+			e = next
+		}
+	}
 	t.last[n], t.taken = e, n
-	return e, true
 }
 
 // first returns the next candidate of a queue and its descendants, or nil if there is none.
@@ -182,9 +198,14 @@ func (t *Turn) await(n *node, r *Refusal) {
 	default:
 		t.end(n)
 	}
-	if short := t.tree.nodes[r.Queue]; !short.Backfill {
+	if short := t.tree.nodes[r.Queue]; !short.Backfill && !t.tree.IsBookable(r) {
 		t.keep(short, awaited{r.Part, r.Resource})
 	}
+}
+
+// IsBookable reports whether later gangs may use the quota that a refusal names, as long as they do not delay the refused gang.
+func (t *Tree) IsBookable(r *Refusal) bool {
+	return t.policy.Backfills && !r.Never && !r.Behind && !r.OfPart() && (r.OfCluster() || r.at.Backfill)
 }
 
 // partsOf returns the resources that a demand requests as expected or non-preemptible capacity.
@@ -201,6 +222,9 @@ func (t *Turn) keep(n *node, key awaited) {
 	}
 	t.awaited[n][key] = true
 }
+
+// End skips the remaining gangs of a queue in this turn.
+func (t *Turn) End(queue string) { t.end(t.tree.ensureQueue(queue)) }
 
 // end stops a queue from yielding more gangs in this turn.
 func (t *Turn) end(n *node) {
@@ -280,4 +304,23 @@ func (t *Turn) behind(n *node, more Demand) (r *Refusal) {
 		return r == nil
 	})
 	return r
+}
+
+// IsStopped reports whether a FIFO queue yields no more gangs in this turn.
+func (t *Turn) IsStopped(queue string) bool {
+	n := t.tree.nodes[queue]
+	return !n.Backfill && t.ended[n]
+}
+
+// IsNext reports whether a gang can be considered now without passing a gang of its own FIFO queue.
+func (t *Turn) IsNext(e Entry) bool {
+	n := t.tree.nodes[e.Queue]
+	if n.Backfill {
+		return true
+	}
+	next, _ := n.admissible.After(nil)
+	if last, seen := t.last[n]; seen {
+		next, _ = n.admissible.After(&last)
+	}
+	return next.Gang == e.Gang
 }

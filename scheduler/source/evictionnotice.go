@@ -45,6 +45,7 @@ func evictionNotice(p *v1.Pod) core.Notice {
 // readEvictionNotice sets the fields of a member that concern preemption with notice.
 func readEvictionNotice(p *v1.Pod, m *core.Member) {
 	m.Notice = evictionNotice(p)
+	m.NoticeHidden = !m.Notice.IsZero() && p.Annotations[v1alpha1.EvictAtAnnotation] == ""
 	m.ReportsCheckpoint = p.Annotations[v1alpha1.CheckpointSignalAnnotation] == v1alpha1.CheckpointByReadiness
 	m.Checkpointed = m.ReportsCheckpoint && !m.Notice.IsZero() && !ready(p)
 	// Spark adds the hook if spark.decommission.enabled is set.

@@ -244,7 +244,7 @@ type Reclaim struct {
 // Backfill lets gangs start ahead of the first waiting gang if they will finish before its expected start, or if they
 // do not use the capacity that it needs.
 type Backfill struct {
-	// Depth is the number of gangs behind the head of the queue that are considered for backfill. They are considered
+	// Depth is the number of distinct requests for the same nodes that are considered for backfill. They are considered
 	// whenever capacity is freed, or once per second if thousands of gangs are waiting. 0 disables backfill. Defaults
 	// to 100.
 	Depth *int32 `json:"depth,omitempty"`

@@ -230,7 +230,7 @@ type Verdict struct {
 
 // Start is the start estimate for a waiting gang.
 type Start struct {
-	// At is the latest start time that the scheduler has reserved for the gang. If it is unset, Unknown gives the
+	// At is the latest start time that the scheduler has promised to the gang. If it is unset, Unknown gives the
 	// reason.
 	At time.Time `json:"at,omitzero"`
 	// Nodes is the number of nodes that are reserved for the gang.
@@ -239,10 +239,10 @@ type Start struct {
 	Unknown string `json:"unknown,omitempty"`
 	// Moved explains why the start is later than previously estimated.
 	Moved string `json:"moved,omitempty"`
-	// Supposed is the estimated start of a gang that waits for quota or behind other gangs. It assumes that the gangs
+	// Supposed is the estimated start of a gang that has no promised start time. It assumes that the gangs
 	// ahead start as soon as they fit, that all gangs run for their declared runtime, and that no gang from another
-	// queue goes first. It is set together with At if the gang can start sooner in another flavor. It is set only in
-	// responses for a single gang.
+	// queue goes first. It is set together with At if the gang can start sooner in another flavor. Lists have it only
+	// for booked and preempting gangs.
 	Supposed time.Time `json:"supposed,omitzero"`
 	// By replaces Supposed if the gang also waits for gangs with an unknown runtime. It is the estimated start if those
 	// gangs keep running, so the gang can start earlier.

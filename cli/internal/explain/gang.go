@@ -150,7 +150,7 @@ func startOf(g *explainv1.Gang) string {
 		text = fmt.Sprintf("%s at the latest, in %s, on %s",
 			clock(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
 	case !s.Supposed.IsZero():
-		text = estimateText(s) + ", if the jobs ahead of it start as soon as they fit, and all jobs run for their declared durations"
+		text = estimateText(s) + ", if the jobs ahead of it start and end on time, and no other job goes first"
 	case !s.By.IsZero():
 		text = estimateText(s) + ", unless other jobs go first; sooner if jobs without a declared runtime end"
 	case g.Verdict.Code == "OverQuota":
@@ -202,7 +202,7 @@ const maxEndings = 6
 // estimateText returns an estimated start time in the words that the console also uses.
 func estimateText(s *explainv1.Start) string {
 	if !s.By.IsZero() {
-		return "by " + clock(s.By) + " at the latest"
+		return "probably by " + clock(s.By)
 	}
 	return "about " + clock(s.Supposed)
 }

@@ -50,6 +50,7 @@ func (w *World) setNotice(d core.SetNotice) {
 	w.send("evict/"+string(d.Pod), func() {
 		if mem := w.Members[d.Pod]; mem != nil {
 			mem.Notice, mem.Checkpointed = d.Notice, mem.Checkpointed && !d.Notice.IsZero()
+			mem.NoticeHidden = false
 			w.SendPod(d.Pod)
 		}
 	})

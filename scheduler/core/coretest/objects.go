@@ -207,7 +207,7 @@ func (w *World) Existing() []core.Event {
 	for _, name := range ordered.Keys(w.Homes) {
 		out = append(out, core.NamespaceSet{Name: name, Queue: w.Homes[name]})
 	}
-	if len(w.Learned.Runs) > 0 {
+	if len(w.Learned.Runs)+len(w.Learned.Promises) > 0 {
 		out = append(out, w.Learned)
 	}
 	for _, r := range w.Ran {

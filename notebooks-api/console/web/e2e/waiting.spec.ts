@@ -97,7 +97,7 @@ test('a job gets a start time although one running job declares no runtime', asy
   await run(page, 'confidential', { runtime: '3h', role: 'other' })
   const id = await submit(page, 'pretrain', { pods: 3, runtime: '1h' })
   await signIn(page, `/console/jobs/${id}`)
-  await expect(page.locator('.when')).toContainText(/^by .*\d\d:\d\dstart at the latest, in (3 h 0\d|2 h 5\d).*without a declared runtime/)
+  await expect(page.locator('.when')).toContainText(/^by .*\d\d:\d\destimated start, in (3 h 0\d|2 h 5\d).*without a declared runtime/)
   await expect(page.getByRole('heading', { name: '1 of 3 pods has capacity now' })).toBeVisible()
   await expect(page.getByRole('list', { name: 'Pods' }).getByRole('listitem')).toHaveText([
     /^pod \w+ sim-\d+has capacity$/, /^pod \w+ sim-\d+until short ends, .*\d\d:\d\d$/, /^pod \w+ sim-\d+until another tenant’s job ends, .*\d\d:\d\d$/,
@@ -106,7 +106,7 @@ test('a job gets a start time although one running job declares no runtime', asy
   await expectFits(page)
 
   await page.goto('/console/what-if?workers=2&gpus=4&cpus=1&memory=1&queue=foreign')
-  await expect(page.locator('.when')).toContainText(/^by .*start at the latest, in (4 h 0\d|3 h 5\d)/)
+  await expect(page.locator('.when')).toContainText(/^by .*estimated start, in (4 h 0\d|3 h 5\d)/)
   await expect(page.getByLabel('Queue').getByRole('option')).toHaveText(['queue default', 'queue speech', 'queue vision'])
   await expectAccessible(page)
 })

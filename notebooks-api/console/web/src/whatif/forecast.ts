@@ -32,7 +32,7 @@ const conditions = {
 // describeStart returns the large time beside a headline, with its caption and its condition.
 export function describeStart({ at, basis }: StartTime, now: Date) {
   const left = at.getTime() - now.getTime()
-  const caption = basis === 'estimated' ? 'estimated start' : 'start at the latest'
+  const caption = basis === 'reserved' ? 'start at the latest' : 'estimated start'
   return {
     at: `${basis === 'partial' ? 'by ' : ''}${formatTime(at, now)}`,
     caption: left > 0 ? `${caption}, in ${formatDuration(left)}` : caption,

@@ -1,0 +1,87 @@
+package admission
+
+import (
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// Class identifies what a gang waits for: either a set of nodes, or one resource under the limit of a queue.
+//
+// One hold for each class is enough. The first gang books the nodes that become free first, so the next gang could book
+// only later nodes, which would then be idle for longer.
+type Class struct {
+	// nodes has one bit for each node. devices is true if the pods request devices.
+	nodes   string
+	devices bool
+	// Queue and Resource name the limit. They are empty for a set of nodes.
+	Queue, Resource string
+}
+
+// IsQuota reports whether the class waits for a limit instead of nodes.
+func (c Class) IsQuota() bool { return c.Queue != "" }
+
+// Overlaps reports whether two classes have a node in common.
+func (c Class) Overlaps(other Class) bool {
+	for i := range min(len(c.nodes), len(other.nodes)) {
+		if c.nodes[i]&other.nodes[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Classes computes the classes of requests. A result is valid until a node changes. The zero value is ready to use.
+type Classes struct {
+	known   map[shapeKey]sizedClass
+	knownIn uint64
+}
+
+type shapeKey struct {
+	shape  string
+	pool   gang.Pool
+	pooled bool
+}
+
+type sizedClass struct {
+	Class
+	size int
+}
+
+// maxShapes bounds the cache of shapes, which tenants choose.
+const maxShapes = 4096
+
+// Of returns the nodes that suit the most confined pods of a request. keys identifies the shape of each want.
+func (c *Classes) Of(book *ledger.Book, wants []planner.Want, keys []string) Class {
+	if now := book.Changes().Nodes; c.known == nil || c.knownIn != now || len(c.known) > maxShapes {
+		c.known, c.knownIn = map[shapeKey]sizedClass{}, now
+	}
+	var narrowest sizedClass
+	for i := range wants {
+		s, key := &wants[i].Shape, shapeKey{shape: keys[i]}
+		if s.Pool != nil {
+			key.pool, key.pooled = *s.Pool, true
+		}
+		class, known := c.known[key]
+		if !known {
+			class = classify(book.Empty().Rows, s)
+			c.known[key] = class
+		}
+		if i == 0 || class.size < narrowest.size || class.size == narrowest.size && class.devices {
+			narrowest = class
+		}
+	}
+	return narrowest.Class
+}
+
+func classify(empty []cluster.Row, s *gang.Shape) sizedClass {
+	nodes, size := make([]byte, len(empty)/8+1), 0
+	for i := range empty {
+		if s.Request.Times(&empty[i].Free, 1) > 0 && empty[i].Takes(s) {
+			nodes[i/8] |= 1 << (i % 8)
+			size++
+		}
+	}
+	return sizedClass{Class{nodes: string(nodes), devices: planner.AsksForDevices(s)}, size}
+}

@@ -1,0 +1,156 @@
+package admission
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// Job is a claim that might start now.
+type Job struct {
+	Claim
+	// End is the expected end if the job starts now.
+	End         booking.Ending
+	RunsForever bool
+	// Evictable is true if the job can be evicted when it outlasts a predicted runtime.
+	Evictable bool
+	// Preempts is true if pods are evicted for the job on the nodes in Planned. Holds on those nodes yield to the job, unless
+	// they are promised. Kept lists the capacity that is already free.
+	Preempts bool
+	Planned  []string
+	Kept     []ledger.SlotID
+	// Failed lists the nodes on which the job's pods have failed. They are used only if no other nodes fit.
+	Failed []string
+}
+
+// Obstacle is the reason why a job cannot start now.
+type Obstacle int
+
+// The obstacles. Only freed capacity removes Capacity. The others also depend on the job's runtime, the holds and the queues.
+const (
+	None Obstacle = iota
+	Capacity
+	// HeldNodes and HeldQuota mean that the job would delay a hold.
+	HeldNodes
+	HeldQuota
+	// HeldShare means that an earlier gang of the queue needs the fair share that the job would use.
+	HeldShare
+)
+
+// Decision is a placement or an obstacle.
+type Decision struct {
+	Shares   []planner.Share
+	Obstacle Obstacle
+	// Verdict explains a lack of capacity.
+	Verdict gang.Verdict
+	// Passes is the gang that the job delays if it outlasts its predicted runtime, or "".
+	Passes gang.ID
+}
+
+// Plan places a request of the job on the free capacity, and ignores the holds.
+func (j *Job) Plan(book *ledger.Book, r planner.Request) (shares []planner.Share, v gang.Verdict) {
+	plan := func(view cluster.View) {
+		if len(j.Failed) > 0 {
+			if shares, v = planner.Plan(view, r.Excluding(func(node string) bool { return slices.Contains(j.Failed, node) })); v.Code == "" {
+				return
+			}
+		}
+		shares, v = planner.Plan(view, r)
+	}
+	if len(j.Kept) == 0 {
+		book.Read(plan)
+		return shares, v
+	}
+	released := book.Suppose()
+	released.Release(j.Kept...)
+	plan(released.View())
+	return shares, v
+}
+
+// EndsBefore reports whether a job ends before a hold begins, without relying on an eviction.
+func (t *Table) EndsBefore(j *Job, h *Hold) bool {
+	return h.EndsBefore(j.End, j.RunsForever, false, t.cluster.Launched)
+}
+
+// Decide returns the placement with which a job that has quota can start now, or the obstacle. It changes no hold.
+func (t *Table) Decide(j *Job) Decision {
+	shares, v := j.Plan(t.cluster.Book, j.Request)
+	switch {
+	case v.Code != "":
+		return Decision{Obstacle: Capacity, Verdict: v}
+	case len(t.holds) == 0:
+		return Decision{Shares: shares}
+	case !j.Preempts && t.ShareOwner(j) != "":
+		return Decision{Obstacle: HeldShare}
+	}
+	outlasted := t.holds.Where(func(h *Hold) bool { return h.Found && h.Gang != j.Gang && (j.mayRisk(h) || !t.EndsBefore(j, h)) })
+	binding := t.Against(&j.Rank).Where(func(h *Hold) bool {
+		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers))
+	})
+	d := t.placeBeside(j, shares, binding, outlasted)
+	for _, h := range binding {
+		if d.Obstacle != None && j.mayRisk(h) && h.EndsBefore(j.End, j.RunsForever, true, t.cluster.Launched) {
+			d = t.placeBeside(j, shares, binding.Where(func(other *Hold) bool { return other != h }), nil)
+			d.Passes = h.Gang
+		}
+	}
+	return d
+}
+
+// mayRisk reports whether the job may rely on a predicted runtime to pass a hold, at the risk of an eviction.
+func (j *Job) mayRisk(h *Hold) bool { return j.Evictable && !h.Repairs && !h.Class.IsQuota() }
+
+// placeBeside returns a placement that leaves the binding holds their quota and capacity. If possible, it uses no nodes of the
+// avoided holds. shares is the placement that ignores all holds.
+func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Holds) Decision {
+	if !j.Preempts && slices.ContainsFunc(binding, func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) }) {
+		return Decision{Obstacle: HeldQuota}
+	}
+	r := j.Request
+	if r.Unexplained = true; !j.Preempts && t.lacksMinFree(&r, binding) {
+		return Decision{Obstacle: HeldNodes}
+	}
+	if slices.ContainsFunc(shares, func(s planner.Share) bool { return avoided.Covers(s.Node) }) {
+		if others, v := j.Plan(t.cluster.Book, avoided.Avoid(r)); v.Code == "" {
+			return Decision{Shares: others}
+		}
+	}
+	for {
+		delayed := binding.Where(func(h *Hold) bool { return !t.KeepsNodes(h, planner.Layout{Wants: r.Wants, Shares: shares}) })
+		if len(delayed) == 0 {
+			return Decision{Shares: shares}
+		}
+		var v gang.Verdict
+		r = delayed.Avoid(r)
+		if shares, v = j.Plan(t.cluster.Book, r); v.Code != "" {
+			return Decision{Obstacle: HeldNodes}
+		}
+	}
+}
+
+// lacksMinFree reports whether a request's MinFree needs capacity on the nodes of the holds.
+func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
+	if r.MinFree.IsZero() {
+		return false
+	}
+	rows := slices.DeleteFunc(slices.Clone(t.cluster.Book.View().Rows), func(row cluster.Row) bool { return held.Covers(row.Node.Name) })
+	return !r.MissingFree(cluster.View{Rows: rows}).IsZero()
+}
+
+// KeepsNodes reports whether the gang of a hold fits at its start, even if other pods still run then.
+func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
+	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||
+		t.Future(h).Keeps(&h.Booking, h.Request, slotsOf(l))
+}
+
+// Delayed returns the holds that a claim must respect, and would delay by running on the given nodes indefinitely.
+func (t *Table) Delayed(c *Claim, shares []planner.Share, isExempt func(*Hold) bool) Holds {
+	return t.Against(&c.Rank).Where(func(h *Hold) bool {
+		return h.Found && !isExempt(h) && (!t.KeepsQuota(h, c) || t.lacksMinFree(&c.Request, Holds{h}) ||
+			!t.KeepsNodes(h, planner.Layout{Wants: c.Request.Wants, Shares: shares}))
+	})
+}

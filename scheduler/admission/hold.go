@@ -1,0 +1,127 @@
+package admission
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// Rank holds the properties that determine whether a gang goes before a hold.
+type Rank struct {
+	queue.Entry
+	// Asks is the quota that the gang needs to start.
+	Asks resource.Vector
+	// Repairs is true for a started gang that lacks required members.
+	Repairs bool
+	// Entitled is true if the gang has been within its static share, apart from the gangs of its own queue that passed it.
+	Entitled bool
+	// WaitsSince is the time at which the gang began to wait. FirstSince is the time at which it became the first gang of its
+	// queue in its class, or zero.
+	WaitsSince, FirstSince time.Time
+}
+
+// Claim is the capacity and the quota that a gang needs.
+type Claim struct {
+	Rank
+	Class   Class
+	Request planner.Request
+	Demand  queue.Demand
+	// Evicts holds the quota that the gang frees by evicting other gangs.
+	Evicts map[gang.ID]resource.Vector
+}
+
+// Hold reserves quota for a waiting gang from the gang's expected start. Unless the gang waits only for a limit, the hold also
+// reserves capacity on nodes. It reserves nothing while Found is false.
+type Hold struct {
+	Claim
+	booking.Forecast
+	// Promised is true if the start time is guaranteed. Only a higher priority then goes first.
+	Promised bool
+	// Overrunning holds the gangs that had to end before the start, but have exceeded their declared runtime.
+	Overrunning map[gang.ID]bool
+	// Drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
+	// start time, backfill keeps the nodes in use.
+	Drains bool
+	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
+	disturbed bool
+	book      *ledger.Book
+	// future caches Table.Future for the state in futureIn.
+	future   *booking.Future
+	futureIn state
+}
+
+// Covers reports whether the hold needs capacity on a node.
+func (h *Hold) Covers(node string) bool {
+	if !h.Found || h.Request.MinFree.IsZero() {
+		return h.IsOn(node)
+	}
+	return !h.Request.MinFreeInPool || h.suits(node)
+}
+
+// suits reports whether a pod of the gang may run on a node.
+func (h *Hold) suits(node string) bool {
+	n := h.book.Node(node)
+	return n != nil && slices.ContainsFunc(h.Request.Wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
+}
+
+// WhyStale returns the reason why the forecast must be renewed, or "" if it is still valid.
+func (h *Hold) WhyStale(now time.Time) string {
+	if h.disturbed || h.IsDue(now) {
+		return booking.TookCapacity
+	}
+	return h.Forecast.WhyStale(now, h.book.Changes())
+}
+
+func (r *Rank) standing() queue.Standing {
+	return queue.Standing{Queue: r.Queue, Asks: r.Asks, Entitled: r.Entitled}
+}
+
+// Holds is a list of holds.
+type Holds []*Hold
+
+// Covers reports whether any hold needs capacity on a node.
+func (all Holds) Covers(node string) bool {
+	return slices.ContainsFunc(all, func(h *Hold) bool { return h.Covers(node) })
+}
+
+// Where returns the matching holds as a new list.
+func (all Holds) Where(matches func(*Hold) bool) (out Holds) {
+	for _, h := range all {
+		if matches(h) {
+			out = append(out, h)
+		}
+	}
+	return out
+}
+
+// Promised returns the holds with a guaranteed start time.
+func (all Holds) Promised() Holds { return all.Where(func(h *Hold) bool { return h.Promised }) }
+
+// Avoid returns a request that excludes the nodes of the holds.
+func (all Holds) Avoid(r planner.Request) planner.Request {
+	if all = all.Where(hasNodes); len(all) > 0 {
+		return r.Excluding(all.Covers)
+	}
+	return r
+}
+
+// Barriers returns slots that fill the nodes of the holds, so that a simulation finds no capacity there.
+func (all Holds) Barriers() (slots []ledger.Slot) {
+	for _, h := range all {
+		for _, name := range h.On {
+			if n := h.book.Node(name); n != nil {
+				slots = append(slots, ledger.Slot{Node: name, Shape: gang.Shape{Request: n.Allocatable}})
+			}
+		}
+	}
+	return slots
+}
+
+func hasNodes(h *Hold) bool { return len(h.On) > 0 }

@@ -1,0 +1,138 @@
+package admission
+
+import (
+	"maps"
+	"slices"
+
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// state identifies the inputs of a hold's future.
+type state struct {
+	book                ledger.Changes
+	queues, holds, step uint64
+}
+
+// Renew recomputes the forecast of a hold. If the start moves later, why is recorded as the cause.
+func (t *Table) Renew(h *Hold, why string) {
+	earlier, before := t.Against(&h.Rank), h.Booking
+	h.Renew(earlier.Promised().Avoid(h.Request), t.outlook(h, earlier), why)
+	h.Promised = h.Promised && h.Known && !h.At.After(before.At)
+	h.Drains, h.disturbed = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false
+	t.version++
+	for _, other := range slices.Clone(t.holds) {
+		if other != h && h.Found && other.Class == h.Class && !slices.Contains(earlier, other) {
+			t.Drop(other.Gang)
+			h.disturbed = false
+		} else if other != h && !slices.Equal(before.On, h.On) && slices.ContainsFunc(h.On, other.IsOn) && !slices.Contains(earlier, other) {
+			other.disturbed = true
+		}
+	}
+}
+
+// RenewQuota renews the holds on the limits that apply to a gang. These forecasts are made on demand, because in most queues
+// that are at their limit no later gang has quota either.
+func (t *Table) RenewQuota(r *Rank) {
+	for _, h := range t.holds.Where(func(h *Hold) bool { return h.Class.IsQuota() && h.Gang != r.Gang && t.countsToward(r, h.Class) }) {
+		now := t.cluster.Now()
+		if why := h.WhyStale(now); why != "" && t.byOwner[h.Gang] == h && (!h.FoundAt.Equal(now) || h.FoundIn != h.book.Changes()) {
+			t.Renew(h, why)
+		}
+	}
+}
+
+// BeginStep discards the cached futures, so that no decision depends on an earlier query.
+func (t *Table) BeginStep() { t.step++ }
+
+// Future returns the capacity that a hold expects to become free.
+func (t *Table) Future(h *Hold) *booking.Future {
+	if now := (state{h.book.Changes(), t.cluster.Queues.Version(), t.version, t.step}); h.future == nil || h.futureIn != now {
+		h.future, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank))), now
+	}
+	return h.future
+}
+
+// outlook returns the input of a hold's forecast, in which the earlier holds keep their capacity and quota.
+func (t *Table) outlook(h *Hold, earlier Holds) *booking.Outlook {
+	limit, under := t.cluster.Queues.CommonLimit(h.Queue, &h.Demand, h.Queue, &h.Demand), queue.Root
+	if h.Class.IsQuota() {
+		under = limit
+	}
+	o := t.cluster.Outlook(h.Gang, under)
+	if limit != "" && !h.Repairs { // Replacements need no quota.
+		o.Quota = &quota{t, h, limit, earlier.Where(func(e *Hold) bool { return e.Found && t.shareLimit(&h.Claim, &e.Claim) })}
+	}
+	for _, e := range earlier {
+		o.Promised = append(o.Promised, slotsOf(e.Layout)...)
+	}
+	return o
+}
+
+func slotsOf(l planner.Layout) (slots []ledger.Slot) {
+	for _, s := range l.Shares {
+		slots = append(slots, slices.Repeat([]ledger.Slot{{Node: s.Node, Shape: l.Wants[s.Want].Shape}}, s.Count)...)
+	}
+	return slots
+}
+
+// quota implements booking.Quota for a hold. limit is the highest queue that limits the hold.
+type quota struct {
+	table   *Table
+	hold    *Hold
+	limit   string
+	earlier Holds
+}
+
+// Counts implements booking.Quota.
+func (q *quota) Counts(id gang.ID) bool {
+	queues := q.table.cluster.Queues
+	return queues.IsIn(queues.ChargedTo(id), q.limit)
+}
+
+// Suffices implements booking.Quota.
+func (q *quota) Suffices(ended []booking.Ending) bool { return q.sufficesBeside(ended, nil) }
+
+// evicted is the prefix of the hypothetical account that subtracts the quota of a victim.
+const evicted = "evicted "
+
+// sufficesBeside reports whether the hold has quota at its start, and still has it when the earlier holds start, while another
+// claim runs. That claim can be nil.
+func (q *quota) sufficesBeside(ended []booking.Ending, c *Claim) bool {
+	future, gone := q.table.cluster.Queues.Future(), map[gang.ID]bool{}
+	suffices := func(more []booking.Ending) bool {
+		for _, e := range more {
+			gone[e.Gang] = true
+			if c != nil && !c.Evicts[e.Gang].IsZero() {
+				gone[evicted+e.Gang] = true // The quota must not be freed twice.
+			}
+		}
+		return future.HasQuota(q.hold.Queue, q.hold.Demand, slices.Collect(maps.Keys(gone)))
+	}
+	if c != nil {
+		future.Start("", c.Queue, c.Demand)
+		for id, freed := range c.Evicts {
+			future.Start(evicted+id, q.table.cluster.Queues.ChargedTo(id), queue.Demand{All: freed.Scale(-1)})
+		}
+	}
+	return suffices(ended) && !slices.ContainsFunc(q.earlier, func(e *Hold) bool {
+		future.Start(e.Gang, e.Queue, e.Demand)
+		return !suffices(e.Frees)
+	})
+}
+
+// KeepsQuota reports whether a hold has quota at its start, even if another claim still runs then. That claim can be nil.
+func (t *Table) KeepsQuota(h *Hold, c *Claim) bool {
+	if c != nil && !t.shareLimit(&h.Claim, c) {
+		return true
+	}
+	future := t.Future(h)
+	q, limited := future.Quota.(*quota)
+	if !limited {
+		q = &quota{table: t, hold: h}
+	}
+	return q.sufficesBeside(future.EndedBy(h.At), c)
+}

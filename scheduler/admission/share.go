@@ -1,0 +1,51 @@
+package admission
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
+)
+
+// Small gangs can keep their queue at its fair share forever. An earlier large gang would then always have to borrow, so it
+// could neither reclaim nor get a booking. The first gang of a queue in each class therefore keeps the share that it needs.
+
+// AwaitShare makes later gangs of a queue leave its fair share to a gang that has no hold, until ForgetShares.
+func (t *Table) AwaitShare(c *Claim) { t.unbooked[c.Queue] = append(t.unbooked[c.Queue], *c) }
+
+// ForgetShares undoes all calls of AwaitShare.
+func (t *Table) ForgetShares() { clear(t.unbooked) }
+
+// ShareOwner returns an earlier competing gang that needs the fair share that a job would use, or "".
+func (t *Table) ShareOwner(j *Job) gang.ID {
+	for i := range t.unbooked[j.Queue] {
+		first := &t.unbooked[j.Queue][i]
+		if first.Before(j.Entry) && first.Class.Overlaps(j.Class) && t.Booking(j.Gang) == nil && t.needsShare(first, j) {
+			return first.Gang
+		}
+	}
+	return ""
+}
+
+func (t *Table) needsShare(first *Claim, j *Job) bool {
+	queues := t.cluster.Queues
+	both := first.Asks
+	first.Asks.Each(func(name string, asked int64) { both = both.With(name, asked+j.Asks.Get(name)) })
+	unused := queues.UnusedShare(j.Queue)
+	if both.Short(unused).Equal(first.Asks.Short(unused)) || !queues.Admits(first.Entry) || !queues.IsShared() {
+		return false
+	}
+	ahead := t.holds.Where(func(h *Hold) bool { return h.Found && h.Class.Overlaps(first.Class) })
+	if len(ahead) == 0 || slices.ContainsFunc(ahead, func(h *Hold) bool { return t.EndsBefore(j, h) }) {
+		return false
+	}
+	// The job may use the share until enough gangs of the queue have ended. If that never happens, the first gang must borrow anyway.
+	endsSooner := false
+	for _, e := range (&booking.Forecast{}).Future(t.cluster.Outlook(first.Gang, j.Queue)).Endings {
+		if first.Asks.Fits(unused) {
+			break
+		}
+		unused, endsSooner = unused.Add(t.cluster.Book.Charge(e.Gang)), e.Known && j.End.Known && !j.End.At.After(e.At)
+	}
+	return first.Asks.Fits(unused) && !endsSooner
+}

@@ -1,0 +1,146 @@
+package admission_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/gang/gangtest"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/queue"
+)
+
+var now = gangtest.Epoch0
+
+// fixture has two nodes with four CPUs, and the queues a and b.
+type fixture struct {
+	*admission.Table
+	book   *ledger.Book
+	queues *queue.Tree
+	runs   []booking.Run
+	jobs   int
+}
+
+func newFixture() *fixture {
+	f := &fixture{book: ledger.New(), queues: queue.NewTree()}
+	for i, name := range []string{"a", "b"} {
+		f.book.SetNode(cluster.Node{Name: fmt.Sprint("n", i), Ready: true, Allocatable: resource.Vector{MilliCPU: 4000, Memory: 1 << 40, Pods: 110}})
+		f.queues.Set(queue.Spec{Name: name, Weight: 1, Backfill: true, Deserved: cpus(4)})
+	}
+	f.queues.SetTotal(f.book.ForGangs())
+	f.Table = admission.NewTable(admission.Cluster{
+		Book: f.book, Queues: f.queues, Now: func() time.Time { return now },
+		Outlook: func(gang.ID, string) *booking.Outlook {
+			return &booking.Outlook{Now: now, Book: f.book, History: &booking.History{}, Runs: slices.Values(f.runs)}
+		},
+	})
+	return f
+}
+
+func cpus(n int64) queue.Limits { return queue.Limits{{Name: resource.CPU, Value: n * 1000}} }
+
+// job returns a new job with one pod for a node.
+func (f *fixture) job(in, node string, cores int64, runtime time.Duration) *admission.Job {
+	shape := gangtest.Shape(cores, 1)
+	shape.Affinity = []gang.Term{{{Key: "metadata.name", Field: true, Operator: gang.In, Values: []string{node}}}}
+	f.jobs++
+	j := &admission.Job{End: booking.Ending{At: now.Add(runtime), Known: true}}
+	j.Entry = queue.Entry{Gang: gang.ID(fmt.Sprint("job", f.jobs)), Queue: in, Created: now.Add(time.Duration(f.jobs))}
+	j.WaitsSince, j.Asks, j.Demand.All, j.Request.Wants = j.Created, shape.Request, shape.Request, []planner.Want{{Shape: shape, Count: 1}}
+	j.Class = new(admission.Classes).Of(f.book, j.Request.Wants, []string{""})
+	return j
+}
+
+func (f *fixture) run(in, node string, cores int64, runtime time.Duration) {
+	j := f.job(in, node, cores, runtime)
+	f.book.SetPod(cluster.Pod{ID: gang.PodID(j.Gang), Gang: j.Gang, Node: node, Request: j.Asks})
+	f.queues.Charge(j.Gang, in, j.Demand)
+	f.runs = append(f.runs, booking.Run{Gang: j.Gang, Launched: now, Runtime: runtime})
+}
+
+func (f *fixture) hold(j *admission.Job) *admission.Hold {
+	h := f.Hold(&j.Claim)
+	f.Renew(h, "")
+	return h
+}
+
+func (f *fixture) want(t *testing.T, j *admission.Job, want admission.Obstacle) {
+	t.Helper()
+	if got := f.Decide(j); got.Obstacle != want || (got.Shares != nil) != (want == admission.None) {
+		t.Errorf("got %+v, want the obstacle %d", got, want)
+	}
+}
+
+func TestEachPoolHasItsOwnHold(t *testing.T) {
+	f := newFixture()
+	f.run("a", "n0", 2, 48*time.Hour)
+	f.run("a", "n1", 2, time.Hour)
+	f.hold(f.job("a", "n0", 4, time.Hour))
+	same, other := f.job("a", "n0", 3, time.Hour), f.job("a", "n1", 3, time.Hour)
+	if f.CanHold(&same.Rank, same.Class) || !f.CanHold(&other.Rank, other.Class) {
+		t.Fatal("only the gang for the other node should get a hold")
+	}
+	f.hold(other)
+	f.want(t, f.job("a", "n0", 2, 2*time.Hour), admission.None)
+	f.want(t, f.job("a", "n1", 2, 2*time.Hour), admission.HeldNodes)
+	f.want(t, f.job("a", "n1", 1, 2*time.Hour), admission.None)
+	f.want(t, f.job("a", "n1", 3, time.Minute), admission.Capacity)
+}
+
+func TestAHoldOnALimitReservesOnlyQuota(t *testing.T) {
+	f := newFixture()
+	f.queues.Set(queue.Spec{Name: "a", Weight: 1, Backfill: true, Capability: cpus(4)})
+	f.run("a", "n0", 2, time.Hour)
+	large := f.job("a", "n1", 3, time.Hour)
+	large.Class, large.Request = admission.Class{Queue: "a", Resource: resource.CPU}, planner.Request{}
+	f.hold(large)
+	f.want(t, f.job("a", "n0", 2, 2*time.Hour), admission.HeldQuota)
+	f.want(t, f.job("a", "n0", 2, time.Minute), admission.None)
+	f.want(t, f.job("a", "n0", 1, 2*time.Hour), admission.None)
+	f.want(t, f.job("b", "n1", 4, 2*time.Hour), admission.None)
+}
+
+func TestWhichGangsOutrankAHold(t *testing.T) {
+	type change = func(*fixture, *admission.Job)
+	for name, c := range map[string]struct {
+		change           change
+		booking, promise bool
+	}{
+		"equal rights":            {func(*fixture, *admission.Job) {}, false, false},
+		"was first before":        {func(_ *fixture, j *admission.Job) { j.FirstSince = now }, true, false},
+		"the hold borrows":        {func(f *fixture, _ *admission.Job) { f.run("a", "n1", 4, time.Hour) }, true, false},
+		"both borrow":             {func(f *fixture, _ *admission.Job) { f.run("a", "n1", 4, time.Hour); f.run("b", "n0", 4, time.Hour) }, false, false},
+		"a priority elsewhere":    {func(_ *fixture, j *admission.Job) { j.Priority = 1 }, false, false},
+		"a priority in the queue": {func(_ *fixture, j *admission.Job) { j.Queue, j.Priority = "a", 1 }, true, true},
+		"earlier in the queue":    {func(_ *fixture, j *admission.Job) { j.Queue, j.Created = "a", now }, true, false},
+		"lost members":            {func(_ *fixture, j *admission.Job) { j.Repairs = true }, true, true},
+		"a queue's priority":      {func(f *fixture, _ *admission.Job) { f.queues.Set(queue.Spec{Name: "b", Weight: 1, Priority: 1}) }, true, true},
+		"a guarantee":             {func(f *fixture, j *admission.Job) { f.queues.Set(queue.Spec{Name: "b", Weight: 1, Guarantee: j.Asks}) }, true, true},
+	} {
+		f := newFixture()
+		h, j := f.hold(f.job("a", "n0", 4, time.Hour)), f.job("b", "n0", 1, time.Hour)
+		c.change(f, j)
+		for promised, want := range map[bool]bool{false: c.booking, true: c.promise} {
+			if h.Promised = promised; f.Outranks(&j.Rank, h) != want {
+				t.Errorf("%s, promised %t: want %t", name, promised, want)
+			}
+		}
+	}
+}
+
+func TestOnlyAGangWithinItsShareGetsAPromise(t *testing.T) {
+	for blocker, want := range map[string]bool{"a": false, "b": true} {
+		f := newFixture()
+		f.run(blocker, "n0", 2, time.Hour)
+		if got := f.CanPromise(f.hold(f.job("a", "n0", 4, time.Hour))); got != want {
+			t.Errorf("behind a job of queue %s: got %t", blocker, got)
+		}
+	}
+}

@@ -1,0 +1,79 @@
+package core
+
+import (
+	"fmt"
+	"strings"
+	"unique"
+
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/ordered"
+)
+
+// This file describes gangs in the terms of package admission.
+
+func (m *Machine) rankOf(g *group) admission.Rank {
+	return admission.Rank{
+		Entry: m.queueEntry(g), Asks: m.queues.Request(g.decl.ID), Repairs: g.phase == Started && !m.isGrowing(g),
+		WaitsSince: g.waitsSince, FirstSince: g.firstSince, Entitled: g.entitled && g.phase == Waiting,
+	}
+}
+
+// classOf returns the nodes that a gang waits for. Without backfill, all gangs wait in one line.
+func (m *Machine) classOf(g *group) admission.Class {
+	if now := m.book.Changes().Nodes; m.opts.Backfill > 0 && (g.checks.classIn != now || g.phase != Waiting) {
+		wants, keys := m.wants(g, m.need(g))
+		g.checks.class, g.checks.classIn = m.classes.Of(m.book, wants, keys), now
+	}
+	return g.checks.class
+}
+
+// jobOf describes the start of the needed members.
+func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
+	j := &admission.Job{Preempts: g.preempts != nil, Kept: m.keptSlots(g.preempts), Failed: m.failedNodes(g)}
+	if j.Request = r.Request; len(m.holds.All()) > 0 {
+		run := m.runOf(g)
+		j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
+		j.RunsForever, j.Evictable = run.RunsForever, m.mayPassOnForecast(g)
+		if j.Preempts {
+			j.Planned = ordered.Keys(g.preempts.Takes)
+		}
+	}
+	return j
+}
+
+func (m *Machine) claimOf(g *group, n need, r *request) *admission.Claim {
+	c := &admission.Claim{Rank: m.rankOf(g), Request: r.Request, Demand: m.demand(g, n)}
+	if c.Asks = c.Demand.All; m.opts.Backfill > 0 {
+		c.Class = m.classes.Of(m.book, r.Wants, r.keys)
+	}
+	return c
+}
+
+// kind identifies waiting gangs for which a pass gets the same result.
+type kind = unique.Handle[string]
+
+// kinds holds the keys by which a pass groups a gang.
+type kinds struct {
+	// request is equal for gangs of a queue that need the same capacity and quota. run also requires the same expected runtime.
+	request, run kind
+	flavors      string
+}
+
+func (m *Machine) kindsOf(g *group) *kinds {
+	if d := &g.decl; g.checks.kinds == nil {
+		e := m.queueEntry(g)
+		key := fmt.Appendln(nil, e.Queue, e.Priority, g.topPriority().NeverPreempts, d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
+		wants, keys := m.wants(g, m.need(g))
+		for i := range wants {
+			role, _ := d.Role(wants[i].Role)
+			if key = fmt.Appendln(key, keys[i], wants[i].Count, role.Topology, role.Expected); wants[i].Shape.NeedsFullCycle {
+				key = append(key, workloadOf(g)...) // The shape does not show volumes or pod affinity.
+			}
+		}
+		g.checks.kinds = &kinds{
+			request: unique.Make(string(key)), flavors: strings.Join(d.Flavors, ","),
+			run: unique.Make(string(fmt.Appendln(key, d.Runtime, d.RunsForever, d.Owner.Namespace, d.Application))),
+		}
+	}
+	return g.checks.kinds
+}

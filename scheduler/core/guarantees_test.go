@@ -1,0 +1,176 @@
+package core_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// These properties are the guarantees of docs/concepts/guarantees.md.
+
+// All other jobs run for days, so a job of one minute cannot delay any of them.
+func TestGuaranteeOfBackfill(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		for range c.number("jobs", 2, 6) {
+			c.create(c.anyJob(48*time.Hour), c.backlog())
+		}
+		for range 3 {
+			c.settle()
+			short := c.job(2, 2, time.Minute)
+			if !c.fits(&short, func(*workload) bool { return true }) {
+				continue
+			}
+			w := c.addCopy(short)
+			if c.run(20 * time.Second); w.started.IsZero() {
+				c.fail("%+v fits, delays no other job, and waits\n%s", *w, c.describe())
+			}
+		}
+	})
+}
+
+// A queue that deserves no GPUs has borrowed the cluster. A team's first jobs exceed the team's share.
+func TestGuaranteeOfReclaim(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		small := c.job(2, 1, time.Hour)
+		all := gpusPerNode * len(c.Nodes)
+		share := c.number("share", 2, all/2)
+		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(int64(share))},
+			queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(int64(all - share)), Notice: c.Queues["q0"].Notice})
+		c.create(workload{queue: "borrower", replicas: all, shape: withGPUs(1, 1), priority: int64(c.number("priority", 0, 1))}, 1)
+		for range c.number("large jobs", 1, 3) {
+			large := c.job(1, 1, time.Hour)
+			large.queue, large.minimum = "team", c.number("large", share+1, all)
+			large.replicas = large.minimum
+			c.create(large, c.backlog())
+		}
+		small.queue = "team"
+		unguaranteed := int64(all) - c.committed("", nil)
+		if !c.fits(&small, func(*workload) bool { return false }) || int64(small.minimum*all) > unguaranteed*int64(share) {
+			return
+		}
+		w := c.create(small, 1)
+		if c.run(10 * time.Minute); w.started.IsZero() {
+			c.fail("the last job is within its share, and waits\n%s", c.describe())
+		}
+	})
+}
+
+// Streams of small jobs never end, and jobs for other nodes wait for days.
+func TestGuaranteeOfAStart(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		large := c.job(3, gpusPerNode, time.Hour)
+		isBorrower := int64(large.minimum)*large.shape.Request.Get(gpu) > c.staticShare(large.queue)
+		isRelated := func(w *workload) bool { return strings.HasPrefix(w.queue, large.queue[:2]) }
+		for range c.number("unrelated jobs", 0, 3) {
+			w := c.anyJob(48 * time.Hour)
+			competes := isRelated(&w) || !w.minResources.IsZero()
+			for node := range c.Nodes {
+				competes = competes || c.accepts(&w, node) && c.accepts(&large, node)
+			}
+			if !competes {
+				c.create(w, 1+c.backlog())
+			}
+		}
+		var streams []*workload
+		for range c.number("streams", 1, 3) {
+			small := c.job(1, 1, time.Duration(c.number("minutes", 5, 11))*time.Minute)
+			// Other queues may keep claiming their shares from a borrower, and their guarantees from any queue.
+			if small.undeclared = c.chance("undeclared", 2); isBorrower || isRelated(&small) || c.committed(small.queue[:2], nil) > 0 {
+				small.queue = large.queue
+			}
+			streams = append(streams, c.create(small, 1))
+		}
+		flow := func() {
+			for i, last := range streams {
+				if !last.started.IsZero() {
+					next := workload{queue: last.queue, minimum: 1, replicas: 1, shape: last.shape, flavors: last.flavors}
+					next.runtime, next.undeclared = last.runtime, last.undeclared
+					c.addCopy(next)
+					streams[i] = c.addCopy(next)
+				}
+			}
+			c.run(70 * time.Second)
+		}
+		for range 6 {
+			flow()
+		}
+		w := c.create(large, 1)
+		for deadline := c.Now.Add(3 * time.Hour); w.started.IsZero() && c.fits(w, func(o *workload) bool { return o.runtime > time.Hour }); flow() {
+			if c.Now.After(deadline) {
+				c.fail("%s starves\n%s", w.name, c.describe())
+			}
+		}
+	})
+}
+
+// CPUs, memory and GPUs can all be scarce, and no workload ends.
+func TestGuaranteeThatEvictionsEnd(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		for i := range c.number("workloads", 4, 6) {
+			w := c.anyJob(0)
+			if i%2 == 0 { // Cycles need two queues that compete.
+				w.queue = queue.Default
+			}
+			if w.priority = int64(c.number("priority", 0, 1)); w.minResources.IsZero() {
+				size := rapid.SampledFrom([]gang.Shape{sized(2, 124, 1), sized(1, 62, 2), sized(2, 9, 1), sized(8, 16, 1), sized(2, 96, 0)}).Draw(rt, "size")
+				w.shape.Request, w.replicas = size.Request, w.replicas+c.number("replicas", 1, 6)
+				w.minimum = min(c.number("minimum", 0, 2), w.minimum)
+			}
+			c.create(w, 1)
+		}
+		c.settle()
+	})
+}
+
+// Jobs of one priority keep arriving, and end within their declared runtimes.
+func TestGuaranteeOfPromises(t *testing.T) {
+	promises := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		promised, observe := map[gang.ID]time.Time{}, c.Observe
+		c.Observe = func(e core.Stamped, out []core.Decision) {
+			observe(e, out)
+			for _, d := range out {
+				if open, starts := d.(core.OpenLatch); starts {
+					delete(promised, open.Gang)
+				}
+			}
+			for id, at := range promised {
+				if c.Now.After(at) {
+					c.fail("%s still waits at %s, and was promised %s\n%s", id, c.Now, at, c.describe())
+				}
+			}
+		}
+		watch := func(d time.Duration) {
+			for _, r := range c.Machine.Records() {
+				if at, known := promised[r.Gang]; r.Start != nil && !r.Start.At.IsZero() && (!known || r.Start.At.Before(at)) {
+					rt.Logf("%s: %s is promised %s", c.Now.Format(time.TimeOnly), r.Gang, r.Start.At.Format(time.TimeOnly))
+					promised[r.Gang], promises = r.Start.At, promises+1
+				}
+			}
+			c.run(d)
+		}
+		for range c.number("jobs", 4, 12) {
+			c.create(c.anyJob(time.Duration(c.number("minutes", 2, 40))*time.Minute), c.number("copies", 1, 2))
+			watch(time.Duration(c.number("pause", 0, 5)) * time.Minute)
+		}
+		for i := 0; i < 10 && slices.ContainsFunc(c.workloads, func(w *workload) bool { return !w.ends.IsZero() }); i++ {
+			watch(5 * time.Minute)
+		}
+		c.run(time.Hour)
+	})
+	if t.Logf("%d promises", promises); enough() && promises == 0 {
+		t.Error("no start time was promised")
+	}
+}

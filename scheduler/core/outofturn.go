@@ -1,0 +1,100 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// preemptOutOfTurn starts a preemption for a gang although an earlier gang waits, so that a queue gets its share immediately.
+// The gang must be the first of its line, or within its queue's share. It reports whether a preemption began.
+func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
+	m := p.m
+	if m.opts.Reclaim.MaxPods == 0 || g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
+		return false
+	}
+	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(m.queueEntry(g))
+	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[m.kindsOf(g).request] {
+		return false
+	}
+	if n := m.need(g); !isFirst {
+		if first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]; first != nil &&
+			(!first.foundNoVictims || m.isBeyondShare(first)) {
+			return false
+		}
+	}
+	key := m.kindsOf(g).request
+	if p.round != nil && !isFirst && g.check == nil && g.pace[preemption.Reclaim].WasInVain() {
+		p.round.retries, p.searched[key] = append(p.round.retries, g), true
+		return false
+	}
+	p.searched[key] = !m.reclaimFor(g)
+	return !p.searched[key]
+}
+
+func (m *Machine) reclaimFor(g *group) bool {
+	if g.quota.lacks != nil {
+		return m.preemptForQuota(g)
+	}
+	return m.tryPreempt(g, preemption.Reclaim)
+}
+
+// retrySearches gives the step's one search, if it is unused, to the retry that has been due longest. A backlog of hopeless
+// requests thus cannot keep other gangs from reclaiming.
+func (r *backfillRound) retrySearches() {
+	m := r.m
+	due := func(g *group) time.Time { return g.pace[preemption.Reclaim].Next }
+	slices.SortStableFunc(r.retries, func(a, b *group) int { return due(a).Compare(due(b)) })
+	for _, g := range r.retries {
+		if m.searcher != nil {
+			m.alarmAt(g, latest(due(g), m.now.Add(m.backfillPause)))
+			return
+		}
+		m.reclaimFor(g)
+	}
+}
+
+// mightPreempt reports whether a search for victims could have a result for a waiting gang. Otherwise the gang needs no timer,
+// because only a change of the queues or of other gangs can give it a right to evict.
+func (m *Machine) mightPreempt(g *group) bool {
+	if m.holds.Booking(g.decl.ID) != nil || g.needsFilters() {
+		return true // A search also finds late gangs, and constraints that can never be met.
+	}
+	claim := &preemption.Claim{Entry: m.queueEntry(g), More: m.queues.Request(g.decl.ID)}
+	for range m.notRuledOut(g, preemption.NewReclaimRights(m.book, m.queues, claim, nil)) {
+		return true
+	}
+	return false
+}
+
+// findBesideHolds searches for victims, and avoids the nodes of the holds that the gang may not delay.
+func (m *Machine) findBesideHolds(g *group, q *preemption.Query) (preemption.Found, bool) {
+	for barred := admission.Holds(nil); ; {
+		found, ok := q.Find(m.book)
+		if ok = ok && m.leavesPromisedQuota(g, q, found.Units); !ok || g.growth > 0 {
+			return found, ok
+		}
+		n := m.claim(g)
+		c := m.claimOf(g, n, new(m.request(g, n)))
+		delayed := m.holds.Delayed(c, found.Shares, func(h *admission.Hold) bool { return mayDelay(h, c.Queue, found.Units, q.Units) })
+		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
+			return found, len(delayed) == 0
+		}
+		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
+	}
+}
+
+// mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
+// the same queue. A gang that needs no victims must at least be able to reclaim from a gang that the hold waits for. A hold has
+// a finite number of those, so its gang does not starve.
+func mayDelay(h *admission.Hold, own string, victims, candidates []preemption.Unit) bool {
+	if len(victims) > 0 {
+		return h.Queue != own || slices.ContainsFunc(victims, func(u preemption.Unit) bool { return u.Loss.Queue != own })
+	}
+	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
+		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang })
+	})
+}

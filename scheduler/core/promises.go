@@ -1,0 +1,101 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// confirmHolds promises the start times that no gang has contested in a backfill round, and sets the alarms of all holds.
+func (p *pass) confirmHolds() {
+	m := p.m
+	for _, h := range m.holds.Bookings() {
+		if m.holds.Of(h.Gang) != h || m.groups[h.Gang].preempts != nil {
+			continue
+		}
+		if m.renew(h); m.holds.CanPromise(h) && !p.isContested(h) {
+			h.Promised = true
+			m.unsaved++
+		}
+	}
+	for _, h := range m.holds.All() {
+		at := h.Until
+		if h.Known {
+			at = h.At
+		}
+		if at.After(m.now) {
+			m.alarmAt(m.groups[h.Gang], at)
+		}
+	}
+}
+
+// isContested reports whether a preemptor, or an earlier gang that waits for another flavor, might take the nodes of a booking.
+func (p *pass) isContested(h *admission.Hold) bool {
+	m := p.m
+	isBooked := func(pool gang.Pool) bool { return slices.ContainsFunc(m.nodesInPool(pool), h.IsOn) }
+	return slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return slices.ContainsFunc(h.On, pre.IsOn) }) ||
+		slices.ContainsFunc(p.pooled, func(g *group) bool {
+			goesFirst := m.holds.Outranks(new(m.rankOf(g)), h) || slices.Contains(m.holds.Against(&h.Rank), m.holds.Of(g.decl.ID))
+			return goesFirst && m.deservesHold(g) &&
+				slices.ContainsFunc(m.choices(g, m.need(g)), func(c choice) bool { return slices.ContainsFunc(c.pools, isBooked) })
+		})
+}
+
+// restorePromises books the gangs to which a previous leader promised a start time.
+func (m *Machine) restorePromises() {
+	for _, p := range m.earlierPromises {
+		g := m.groups[p.Gang]
+		if g == nil || !m.deservesHold(g) || p.At.Before(m.now) {
+			continue
+		}
+		n := m.need(g)
+		if m.firstAssignment(g, m.mightFitLater, func() bool {
+			_, v := planner.Plan(m.book.Empty(), m.request(g, n).Excluding(func(node string) bool { return !slices.Contains(p.Nodes, node) }))
+			return v.Code == ""
+		}) {
+			m.poolsChanged(g)
+		}
+		h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
+		// This leader knows only when pods were bound, which is slightly after their gangs started.
+		h.Booking, h.Known, h.Promised = booking.Booking{Found: true, At: p.At.Add(booking.Startup), On: p.Nodes}, true, true
+	}
+	if m.earlierPromises != nil {
+		m.earlierPromises = nil
+		for _, h := range m.holds.Bookings() {
+			m.renew(h)
+		}
+		m.unsaved++
+	}
+}
+
+// promisesAgainst returns the promises that a preempting gang could break, even if its victims are slow to end.
+func (m *Machine) promisesAgainst(g *group, q *preemption.Query) admission.Holds {
+	if len(m.holds.All().Promised()) == 0 {
+		return nil
+	}
+	var notice time.Duration
+	for i := range q.Units {
+		notice = max(notice, m.noticePeriod(m.groups[q.Units[i].Gang]))
+	}
+	j := m.jobOf(g, m.claim(g), &request{})
+	j.End.At = j.End.At.Add(notice + m.evictionLimits(q.Kind).Timeout)
+	return m.holds.Against(&j.Rank).Where(func(h *admission.Hold) bool { return h.Promised && !m.holds.EndsBefore(j, h) })
+}
+
+// leavesPromisedQuota reports whether all promised gangs keep their quota if a gang replaces its victims.
+func (m *Machine) leavesPromisedQuota(g *group, q *preemption.Query, victims []preemption.Unit) bool {
+	return !slices.ContainsFunc(m.promisesAgainst(g, q), func(h *admission.Hold) bool {
+		c := m.claimOf(g, m.claim(g), &request{})
+		c.Evicts = map[gang.ID]resource.Vector{}
+		for i := range victims {
+			c.Evicts[victims[i].Gang] = c.Evicts[victims[i].Gang].Add(victims[i].Loss.Of)
+		}
+		return !m.holds.KeepsQuota(h, c)
+	})
+}

@@ -1,0 +1,53 @@
+package core
+
+import (
+	"time"
+
+	"muster.sh/muster/scheduler/gang"
+)
+
+// Start is the expected start of a waiting gang.
+type Start struct {
+	// At is the latest time at which the gang is promised to start, and Nodes is the number of nodes reserved for it. If
+	// there is no promise, At is zero and Unknown gives the reason.
+	At      time.Time `json:"at,omitzero"`
+	Nodes   int       `json:"nodes,omitempty"`
+	Unknown string    `json:"unknown,omitempty"`
+	// Estimate is the booked time, if other gangs can still go first.
+	Estimate time.Time `json:"estimate,omitzero"`
+	// Moved is the reason why the start is now later than the start that was reported before.
+	Moved string `json:"moved,omitempty"`
+}
+
+// startOf returns the expected start of a gang, or nil if the gang is not waiting.
+func (m *Machine) startOf(g *group) *Start {
+	switch b, gone := m.holds.Booking(g.decl.ID), m.victimsGoneBy(g); {
+	case g.phase != Waiting:
+		return nil
+	case g.isUnplaceable():
+		return &Start{Unknown: "its constraints cannot be met"}
+	case !gone.IsZero(): // A notice is withdrawn if the fair shares no longer justify it.
+		return &Start{Estimate: gone, Nodes: len(g.preempts.Takes), Unknown: "it starts as soon as the preempted pods have ended"}
+	case g.preempts != nil:
+		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
+	case b == nil:
+		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
+	case !b.Known:
+		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater}
+	case !b.Promised:
+		return &Start{Estimate: b.At, Nodes: len(b.On), Unknown: "other jobs can still go first", Moved: b.WhyLater}
+	default:
+		return &Start{At: b.At, Nodes: len(b.On), Moved: b.WhyLater}
+	}
+}
+
+// Booked returns the expected start of each waiting gang that has a booking.
+func (m *Machine) Booked() map[gang.ID]Start {
+	starts := map[gang.ID]Start{}
+	for _, h := range m.holds.Bookings() {
+		if s := m.startOf(m.groups[h.Gang]); s != nil {
+			starts[h.Gang] = *s
+		}
+	}
+	return starts
+}
