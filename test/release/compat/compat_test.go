@@ -31,6 +31,8 @@ type step struct {
 	Do     string            `json:"do"`
 	Body   string            `json:"body"` // of the request, or the command's standard input
 	Header map[string]string `json:"header"`
+	// Given is a shell command that prepares the cluster. It must succeed, and is not recorded.
+	Given string `json:"given"`
 	// Save names a variable that gets the ID, or else the URL, of the response.
 	Save string `json:"save"`
 	// Until makes the step poll, as a script would, until its output contains this text.
@@ -138,6 +140,11 @@ func recordScript(t *testing.T, u *user, script []step) {
 // play runs a step. A step that polls is repeated until its result is settled, because views follow the cluster with a
 // delay.
 func play(t *testing.T, u *user, s step, settled func(result) bool) (got result) {
+	if s.Given != "" {
+		if r := u.do(step{Do: s.Given}); r.Code != 0 {
+			t.Fatalf("%s: %s", s.Given, r.output)
+		}
+	}
 	start := time.Now()
 	// The callers report a result that does not settle.
 	_ = wait.PollUntilContextTimeout(t.Context(), 200*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {

@@ -144,7 +144,18 @@
 - {do: GET /v1/services/default.orders/versions, until: "orders:1", since: 4b7bad1f}
 - {do: PATCH /v1/services/default.orders, body: '{"replicas": 3}', vary: [state, ready], since: 4b7bad1f}
 - {do: DELETE /v1/services/default.orders, since: 4b7bad1f}
-- {do: POST /v1/vms, body: '{"name": "desk", "image": "machine"}', since: 4b7bad1f}
+- do: POST /v1/vms
+  body: '{"name": "desk", "image": "machine"}'
+  since: 4b7bad1f
+  # Without the quota, the next result depends on whether the operator has already created the disk.
+  given: |
+    set -e
+    muster-local kubectl create quota no-disks --hard=persistentvolumeclaims=0
+    muster-local kubectl patch quota no-disks --subresource=status --type=merge \
+      -p '{"status": {"hard": {"persistentvolumeclaims": "0"}, "used": {"persistentvolumeclaims": "0"}}}'
+    claim='{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: probe}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}'
+    muster-local kubectl create --dry-run=client -f - <<<"$claim"
+    while muster-local kubectl create --dry-run=server -f - <<<"$claim"; do :; done
 - {do: DELETE /v1/vms/default.desk, since: 4b7bad1f}
 - {do: GET /v1/namespaces, since: 4b7bad1f}
 
