@@ -67,9 +67,10 @@ func TestTheIdealIsFair(t *testing.T) {
 	})
 }
 
-// Backfilled gangs never postpone a booking unless they exceed their declared runtime.
+// Backfilled gangs never postpone a booking unless they exceed their declared runtime. In a single queue, every
+// booking is a promise.
 func TestOnlyOverrunsMoveBookings(t *testing.T) {
-	d := Day{Nodes: 30, Queues: 3, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
+	d := Day{Nodes: 30, Queues: 1, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
 	strict := d
 	strict.Depth = 0
 	kept, none := simulate(d, 1), simulate(strict, 1)
@@ -85,6 +86,18 @@ func TestOnlyOverrunsMoveBookings(t *testing.T) {
 	}
 }
 
+func TestPromisesHoldWhenQueuesCompete(t *testing.T) {
+	d := Day{Nodes: 30, Queues: 3, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
+	o := simulate(d, 1)
+	if o.Promised == 0 || o.Missed+o.Overran > 0 {
+		t.Errorf("%d of %d promises were missed, and %d bookings moved because of overruns", o.Missed, o.Promised, o.Overran)
+	}
+	d.Depth = 0
+	if none := simulate(d, 1); o.Busy <= none.Busy {
+		t.Errorf("%.3f of all GPU time was used with backfill, and %.3f without", o.Busy, none.Busy)
+	}
+}
+
 func TestTheCommandPrintsATable(t *testing.T) {
 	var out bytes.Buffer
 	c := NewCommand()
@@ -93,7 +106,7 @@ func TestTheCommandPrintsATable(t *testing.T) {
 	if err := c.Execute(); err != nil {
 		t.Fatal(err)
 	}
-	if lines := strings.Split(strings.TrimSpace(out.String()), "\n"); len(lines) != 6 || !strings.Contains(lines[0], "fair") {
+	if lines := strings.Split(strings.TrimSpace(out.String()), "\n"); len(lines) != 8 || !strings.Contains(lines[0], "fair") {
 		t.Errorf("printed\n%s", out.String())
 	}
 }

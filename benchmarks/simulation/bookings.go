@@ -41,6 +41,7 @@ func (b *Bookings) note(m *core.Machine, now time.Time, decisions []core.Decisio
 		case !at.IsZero() && (was.IsZero() || !at.After(was)):
 			b.notePromise(id, start.At)
 		case was.IsZero():
+		case at.IsZero() && start.Nodes == 0 && start.Moved == "": // The gang preempts instead of waiting.
 		case start.Moved == booking.TookCapacity:
 			b.Before++
 		case strings.Contains(start.Moved, "longer than expected"):
