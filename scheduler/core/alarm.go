@@ -95,7 +95,7 @@ func (m *Machine) onAlarm(g *group) {
 	}
 	for _, slot := range overdue {
 		g.giveUpMember(m.book.Slot(slot).Role)
-		m.freeSlots(g, slot)
+		g.freeSlots(slot)
 	}
 }
 

@@ -52,18 +52,18 @@ const (
 // requests of its required members.
 func (m *Machine) Alternatives(id gang.ID) []Alternative {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting || g.isUnplaceable() || m.exceedsMinimum(g) {
+	if g == nil || g.phase != Waiting || g.isUnplaceable() || g.exceedsMinimum() {
 		return nil
 	}
-	code := m.verdictCode(g)
+	code := g.verdictCode()
 	if !waitsForTurn(code) && code != gang.TooBig && code != gang.NeverInQueue {
 		return nil
 	}
-	v := variants{m: m, g: g, wants: wantsByTask(m.need(g))}
+	v := variants{m: m, g: g, wants: wantsByTask(g.need())}
 	if v.resized = m.resizable(v.wants); v.resized < 0 {
 		return nil
 	}
-	was, current, behind := v.wants[v.resized], cmp.Or(m.Later(id).At, m.startOf(g).At), m.waitingBehind(g)
+	was, current, behind := v.wants[v.resized], cmp.Or(m.Later(id).At, m.startOf(g).At), g.waitingBehind()
 	var out []Alternative
 	for _, w := range v.candidates(code) {
 		f := m.predictVariant(g, g.withRoles(v.roles(w)), alternativeLine)
@@ -76,11 +76,11 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 }
 
 // waitingBehind returns the number of gangs that wait behind g, but would be ahead of g if it were created now.
-func (m *Machine) waitingBehind(g *group) int {
-	e := m.queueEntry(g)
-	ahead := m.queues.Ahead(e)
-	e.Created = m.now.Add(time.Second)
-	return max(m.queues.Ahead(e)-ahead-1, 0)
+func (g *group) waitingBehind() int {
+	e := g.queueEntry()
+	ahead := g.queues.Ahead(e)
+	e.Created = g.now.Add(time.Second)
+	return max(g.queues.Ahead(e)-ahead-1, 0)
 }
 
 // isSooner reports whether a variant starts before the original gang, which has the given verdict and expected start.
@@ -191,14 +191,14 @@ func (v *variants) roles(w planner.Want) []gang.Role {
 func (v *variants) refusal(w planner.Want) *queue.Refusal {
 	variant := v.g.withRoles(v.roles(w))
 	v.m.supposePools(variant)
-	return v.m.queues.CheckLimits(v.m.queueOf(v.g), queue.Demand{All: v.m.quotaFor(variant, v.m.need(variant))})
+	return v.m.queues.CheckLimits(v.g.queueName(), queue.Demand{All: variant.quotaFor(variant.need())})
 }
 
 // fits reports whether the nodes have capacity for a variant now.
 func (v *variants) fits(w planner.Want) bool {
 	variant := v.g.withRoles(v.roles(w))
 	v.m.supposePools(variant)
-	_, verdict := v.m.plan(variant, v.m.request(variant, v.m.need(variant)).Request)
+	_, verdict := v.m.plan(variant, v.m.request(variant, variant.need()).Request)
 	return verdict.Code == ""
 }
 

@@ -31,7 +31,7 @@ func (m *Machine) pauseAfter(gangs int) time.Duration {
 // A backfill round does not reach all queues if its depth is too low.
 func (m *Machine) recheckLimitsBehind(first *group) {
 	for _, e := range m.queues.NextGangs() {
-		if g := m.groups[e.Gang]; g != first && g.preempts == nil && !m.mayNotStart(g) {
+		if g := m.groups[e.Gang]; g != first && g.preempts == nil && !g.mayNotStart() {
 			m.recheckLimits(g)
 			m.skipIfInadmissible(g)
 		}
@@ -63,10 +63,10 @@ type competitors struct {
 }
 
 func (r *backfillRound) competitorsOf(g *group) competitors {
-	if name := r.m.queueOf(g); g.checks.obstacle == admission.HeldQuota || r.m.queues.Exceeds(name, r.m.queues.Request(g.decl.ID)) {
+	if name := g.queueName(); g.checks.obstacle == admission.HeldQuota || r.m.queues.Exceeds(name, r.m.queues.Request(g.decl.ID)) {
 		return competitors{class: admission.Class{Queue: name}}
 	}
-	return competitors{r.m.classOf(g), r.m.kindsOf(g).flavors}
+	return competitors{r.m.classOf(g), g.kinds().flavors}
 }
 
 // maxDepths limits the gangs with quota in one round, as a multiple of the depth.
@@ -89,12 +89,12 @@ func (p *pass) backfill(first *group) bool {
 		return false
 	}
 	m.growWithinShares(true)
-	m.turn.Stop(m.queueOf(first))
+	m.turn.Stop(first.queueName())
 	p.round = &backfillRound{
 		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]bool{},
 	}
 	if first.phase == Waiting {
-		p.searched[m.kindsOf(first).request] = true
+		p.searched[first.kinds().request] = true
 	}
 	for m.recharge(); ; m.recharge() {
 		g := p.next()
@@ -107,7 +107,7 @@ func (p *pass) backfill(first *group) bool {
 		}
 		m.backfillPause = m.pauseAfter(1 + p.round.considered)
 		if p.blocksQueue(g) {
-			m.turn.Stop(m.queueOf(g))
+			m.turn.Stop(g.queueName())
 		}
 	}
 }
@@ -115,7 +115,7 @@ func (p *pass) backfill(first *group) bool {
 // blocksQueue starts a gang, or reserves or preempts for it. It reports whether later gangs of a FIFO queue must wait.
 func (p *pass) blocksQueue(g *group) bool {
 	m := p.m
-	if m.mayNotStart(g) || p.round.tryStart(g) || m.skipIfInadmissible(g) || g.quota.lacks == nil && m.checkFitsCluster(g) {
+	if g.mayNotStart() || p.round.tryStart(g) || m.skipIfInadmissible(g) || g.quota.lacks == nil && m.checkFitsCluster(g) {
 		return false
 	}
 	isFirst := p.await(g)
@@ -135,20 +135,20 @@ func (p *pass) isBeyondDepth(g *group) bool {
 	if r.considered < m.opts.Backfill || m.holds.Of(g.decl.ID) != nil {
 		return false
 	}
-	if k := m.kindsOf(g); r.failed[k.request] || r.failed[k.run] || m.mayNotStart(g) {
+	if k := g.kinds(); r.failed[k.request] || r.failed[k.run] || g.mayNotStart() {
 		return true
 	}
 	c := r.competitorsOf(g)
-	return r.planned >= maxDepths*m.opts.Backfill || r.depth[c] >= m.opts.Backfill && r.seen[line{m.queueOf(g), c.class}]
+	return r.planned >= maxDepths*m.opts.Backfill || r.depth[c] >= m.opts.Backfill && r.seen[line{g.queueName(), c.class}]
 }
 
 // tryStart starts a gang if it is admitted in any of its pools, and reports whether it did. It updates the gang's quota.
 func (r *backfillRound) tryStart(g *group) bool {
-	m, k := r.m, r.m.kindsOf(g)
+	m, k := r.m, g.kinds()
 	if !r.failed[k.request] && !r.failed[k.run] {
 		c := r.competitorsOf(g)
 		r.depth[c]++
-		r.seen[line{m.queueOf(g), c.class}] = true
+		r.seen[line{g.queueName(), c.class}] = true
 	}
 	isReady := !g.awaitsReturns() && g.retryAt.IsZero()
 	tries := isReady && g.checks.notBackfilledIn != r.stateOf(g)
@@ -161,7 +161,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 		return true
 	}
 	m.awaitBestPools(g)
-	if m.noteQuota(g, m.requestQuota(g, m.queueEntry(g))); tries && g.quota.lacks == nil {
+	if m.noteQuota(g, m.requestQuota(g, g.queueEntry())); tries && g.quota.lacks == nil {
 		if m.startsNow(g) {
 			return true
 		}
@@ -176,7 +176,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 
 // stateOf returns the state that must change before a gang's last obstacle can disappear.
 func (r *backfillRound) stateOf(g *group) backfillState {
-	if g.checks.obstacle <= admission.Capacity && !r.m.usesPools(g) {
+	if g.checks.obstacle <= admission.Capacity && !g.usesPools() {
 		return backfillState{freed: r.m.book.Changes().Freed}
 	}
 	return backfillState{r.m.book.Changes().Freed, r.m.holds.Version(), r.m.queues.Version()}

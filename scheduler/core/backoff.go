@@ -61,20 +61,20 @@ func (m *Machine) touchWaiting(namespace string) {
 }
 
 // backedOffUntil returns the end of the tenant backoff that applies to a gang, or the zero time if none applies.
-func (m *Machine) backedOffUntil(g *group) time.Time {
-	b := m.backoffs[g.decl.Owner.Namespace]
-	if !b.until.After(m.now) || !g.decl.Expects() {
+func (g *group) backedOffUntil() time.Time {
+	b := g.backoffs[g.decl.Owner.Namespace]
+	if !b.until.After(g.now) || !g.decl.Expects() {
 		return time.Time{}
 	}
 	return b.until
 }
 
 // explainBackoff returns the explanation of a gang's tenant backoff. It is empty if no backoff applies.
-func (m *Machine) explainBackoff(g *group) gang.Words {
-	until, namespace := m.backedOffUntil(g), g.decl.Owner.Namespace
+func (g *group) explainBackoff() gang.Words {
+	until, namespace := g.backedOffUntil(), g.decl.Owner.Namespace
 	if until.IsZero() {
 		return gang.Words{}
 	}
-	b := m.backoffs[namespace]
+	b := g.backoffs[namespace]
 	return gang.NeverCame(namespace, b.times, until, b.last)
 }

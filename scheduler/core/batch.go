@@ -27,7 +27,7 @@ func (m *Machine) updateBatch(g *group) {
 	case g.batched == nil && h != nil && h.Drains:
 		m.formBatch(g, m.now.Sub(h.Since))
 	case g.batched != nil && m.now.After(g.batched.until):
-		for _, e := range m.queues.Equals(m.queueEntry(g), m.opts.Backfill) {
+		for _, e := range m.queues.Equals(g.queueEntry(), m.opts.Backfill) {
 			if other := m.groups[e.Gang]; other != g && other.batched != nil {
 				other.batched = nil
 				m.touch(other)
@@ -39,7 +39,7 @@ func (m *Machine) updateBatch(g *group) {
 
 // formBatch moves waiting gangs to the position of the booked gang, which is starting.
 func (m *Machine) formBatch(leader *group, drained time.Duration) {
-	first := m.queueEntry(leader)
+	first := leader.queueEntry()
 	if m.quotaAwaited || !m.queues.Backfills(first.Queue) {
 		return
 	}
@@ -50,7 +50,7 @@ func (m *Machine) formBatch(leader *group, drained time.Duration) {
 		if g.shape() != shape {
 			continue
 		}
-		run := m.runOf(g)
+		run := g.run()
 		end := m.history.Ending(&run, m.now)
 		if next = next.Add(end.At.Sub(m.now) - booking.Startup); next.After(until) || run.RunsForever || !end.Known && end.Runs == 0 {
 			return

@@ -17,8 +17,8 @@ import (
 // waits in that class.
 func (p *pass) await(g *group) (isFirst bool) {
 	m, id, lacks := p.m, g.decl.ID, g.quota.lacks
-	rank, key := m.rankOf(g), line{queue: m.queueOf(g)}
-	if m.usesPools(g) {
+	rank, key := g.rank(), line{queue: g.queueName()}
+	if g.usesPools() {
 		p.pooled = append(p.pooled, g)
 	}
 	wantsNodes := lacks == nil || m.awaitsNodes(g)
@@ -31,7 +31,7 @@ func (p *pass) await(g *group) (isFirst bool) {
 		return false
 	}
 	g.firstSince, g.entitled = cmp.Or(g.firstSince, m.now), g.entitled || wantsNodes && m.isEntitled(g)
-	rank = m.rankOf(g)
+	rank = g.rank()
 	canHold := m.holds.CanHold(&rank, key.class)
 	if canHold && p.round != nil && lacks == nil && g.retryAt.IsZero() && !g.awaitsReturns() && !m.wouldFailAgain(g) {
 		m.tryStart(g) // finds out whether waiting helps
@@ -59,18 +59,18 @@ func (p *pass) await(g *group) (isFirst bool) {
 // hasNodesLater reports whether a gang fits once other jobs have ended. Otherwise its queue would drain in vain.
 func (p *pass) hasNodesLater(g *group) bool {
 	m, c := p.m, &g.checks
-	if nodes := m.book.Changes().Nodes; c.fitsLaterIn != nodes && !p.hopeless[m.kindsOf(g).request] {
-		_, v := m.planWithout(m.request(g, m.need(g)).Request, m.endsByItself)
+	if nodes := m.book.Changes().Nodes; c.fitsLaterIn != nodes && !p.hopeless[g.kinds().request] {
+		_, v := planWithout(m.book, m.request(g, g.need()).Request, m.endsByItself)
 		c.fitsLater, c.fitsLaterIn = v.Code == "", nodes
 	}
-	p.hopeless[m.kindsOf(g).request] = !c.fitsLater
+	p.hopeless[g.kinds().request] = !c.fitsLater
 	return c.fitsLater
 }
 
 // isEntitled reports whether a waiting gang is within its static share, apart from the gangs of its own queue that have passed
 // it. Otherwise those gangs could make it a borrower forever.
 func (m *Machine) isEntitled(g *group) bool {
-	e, passed := m.queueEntry(g), resource.Vector{}
+	e, passed := g.queueEntry(), resource.Vector{}
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
 		if other.launched.After(g.waitsSince) && other.decl.Created.After(e.Created) {
 			passed = passed.Add(m.book.Charge(other.decl.ID))
@@ -81,13 +81,13 @@ func (m *Machine) isEntitled(g *group) bool {
 
 // hold creates or updates the hold of a gang.
 func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
-	if h, rank := m.holds.Of(g.decl.ID), m.rankOf(g); class.IsQuota() {
+	if h, rank := m.holds.Of(g.decl.ID), g.rank(); class.IsQuota() {
 		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Asks.Equal(rank.Asks) {
 			return h
 		}
-		return m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: m.demand(g, m.need(g))})
+		return m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(g.need())})
 	}
-	n := m.need(g)
+	n := g.need()
 	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
 	m.renew(h)
 	return h
@@ -130,9 +130,9 @@ func (m *Machine) keepsBooking(g *group) bool {
 
 // deservesHold reports whether a waiting gang would start sooner if other gangs left it nodes or quota.
 func (m *Machine) deservesHold(g *group) bool {
-	e, lacks := m.queueEntry(g), g.quota.lacks
-	switch h, until := m.holds.Of(e.Gang), m.backedOffUntil(g); {
-	case g.phase != Waiting || g.isUnplaceable() || m.deniedReason(g) != "":
+	e, lacks := g.queueEntry(), g.quota.lacks
+	switch h, until := m.holds.Of(e.Gang), g.backedOffUntil(); {
+	case g.phase != Waiting || g.isUnplaceable() || g.deniedReason() != "":
 		return false
 	case !until.IsZero():
 		return h != nil && h.Promised && until.Before(h.At)
@@ -151,7 +151,7 @@ func (m *Machine) reviewHolds(repairs *group) {
 	nodes := m.book.Changes().Nodes
 	for _, h := range slices.Clone(m.holds.All()) {
 		g := m.groups[h.Gang]
-		if h.Repairs && (g != repairs || m.belowMinimum.Position(h.Gang) == 0) || !h.Repairs && (!m.deservesHold(g) || h.Queue != m.queueOf(g)) {
+		if h.Repairs && (g != repairs || m.belowMinimum.Position(h.Gang) == 0) || !h.Repairs && (!m.deservesHold(g) || h.Queue != g.queueName()) {
 			m.dropHold(h.Gang)
 		} else if m.holdsIn != nodes && !h.Class.IsQuota() {
 			h.Class = m.classOf(g)
@@ -170,11 +170,11 @@ func (m *Machine) whyMissed(b *admission.Hold) string {
 		if g == nil || g.phase != Started || g.decl.ID == owner.decl.ID {
 			continue
 		}
-		if at, known := m.expectedEnd(g); !known || at.After(m.now) {
+		if at, known := g.expectedEnd(); !known || at.After(m.now) {
 			continue
 		}
 		n++
-		if m.overruns(g) && !b.Overrunning[e.Gang] {
+		if g.overruns() && !b.Overrunning[e.Gang] {
 			b.Overrunning[e.Gang] = true
 			if owner.preempts == nil {
 				m.searchLater(owner, preemption.Reclaim, planInterval)
@@ -209,7 +209,7 @@ func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
 			}
 		},
 		Exists:  func(id gang.ID) bool { return m.groups[id] != nil },
-		Leaving: m.terminatingPodsFor(g), Kept: m.keptSlots(g.preempts), Promised: m.preemptions.Promised(m.book, g.preempts),
+		Leaving: m.terminatingPodsFor(g), Kept: keptSlots(m.book, g.preempts), Promised: m.preemptions.Promised(m.book, g.preempts),
 	}
 }
 

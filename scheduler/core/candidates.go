@@ -2,6 +2,7 @@ package core
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unique"
 
@@ -11,9 +12,9 @@ import (
 
 // This file describes gangs in the terms of package admission.
 
-func (m *Machine) rankOf(g *group) admission.Rank {
+func (g *group) rank() admission.Rank {
 	return admission.Rank{
-		Entry: m.queueEntry(g), Asks: m.queues.Request(g.decl.ID), Repairs: g.phase == Started && !m.isGrowing(g),
+		Entry: g.queueEntry(), Asks: g.queues.Request(g.decl.ID), Repairs: g.phase == Started && !g.isGrowing(),
 		WaitsSince: g.waitsSince, FirstSince: g.firstSince, Entitled: g.entitled && g.phase == Waiting,
 	}
 }
@@ -21,7 +22,7 @@ func (m *Machine) rankOf(g *group) admission.Rank {
 // classOf returns the nodes that a gang waits for. Without backfill, all gangs wait in one line.
 func (m *Machine) classOf(g *group) admission.Class {
 	if now := m.book.Changes().Nodes; m.opts.Backfill > 0 && (g.checks.classIn != now || g.phase != Waiting) {
-		wants, keys := m.wants(g, m.need(g))
+		wants, keys := g.wants(g.need())
 		g.checks.class, g.checks.classIn = m.classes.Of(m.book, wants, keys), now
 	}
 	return g.checks.class
@@ -29,11 +30,11 @@ func (m *Machine) classOf(g *group) admission.Class {
 
 // jobOf describes the start of the needed members.
 func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
-	j := &admission.Job{Preempts: g.preempts != nil, Kept: m.keptSlots(g.preempts), Failed: m.failedNodes(g)}
+	j := &admission.Job{Preempts: g.preempts != nil, Kept: keptSlots(m.book, g.preempts), Failed: m.failures.nodesToAvoid(g)}
 	if j.Request = r.Request; len(m.holds.All()) > 0 {
-		run := m.runOf(g)
+		run := g.run()
 		j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
-		j.RunsForever, j.Evictable = run.RunsForever, m.mayPassOnForecast(g)
+		j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
 		if j.Preempts {
 			j.Planned = ordered.Keys(g.preempts.Takes)
 		}
@@ -42,7 +43,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 }
 
 func (m *Machine) claimOf(g *group, n need, r *request) *admission.Claim {
-	c := &admission.Claim{Rank: m.rankOf(g), Request: r.Request, Demand: m.demand(g, n)}
+	c := &admission.Claim{Rank: g.rank(), Request: r.Request, Demand: g.demand(n)}
 	if c.Asks = c.Demand.All; m.opts.Backfill > 0 {
 		c.Class = m.classes.Of(m.book, r.Wants, r.keys)
 	}
@@ -59,11 +60,11 @@ type kinds struct {
 	flavors      string
 }
 
-func (m *Machine) kindsOf(g *group) *kinds {
+func (g *group) kinds() *kinds {
 	if d := &g.decl; g.checks.kinds == nil {
-		e := m.queueEntry(g)
+		e := g.queueEntry()
 		key := fmt.Appendln(nil, e.Queue, e.Priority, g.topPriority().NeverPreempts, d.Flavors, d.MinResources, d.NonPreemptible, d.Topology)
-		wants, keys := m.wants(g, m.need(g))
+		wants, keys := g.wants(g.need())
 		for i := range wants {
 			role, _ := d.Role(wants[i].Role)
 			if key = fmt.Appendln(key, keys[i], wants[i].Count, role.Topology, role.Expected); wants[i].Shape.NeedsFullCycle {
@@ -76,4 +77,24 @@ func (m *Machine) kindsOf(g *group) *kinds {
 		}
 	}
 	return g.checks.kinds
+}
+
+// waiterOf describes a real or hypothetical gang for an estimate.
+func (m *Machine) waiterOf(g *group) *admission.Waiter {
+	n, h, exists := g.need(), m.holds.Booking(g.decl.ID), g == m.groups[g.decl.ID]
+	option := func() admission.Option {
+		return admission.Option{Request: m.request(g, n).Request, Demand: g.demand(n)}
+	}
+	w := &admission.Waiter{Gang: g.decl.ID, Queue: g.queueName(), Runtime: g.expectedRuntime(), Awaited: option()}
+	if exists && g.preempts != nil { // The victims end before their expected times.
+		return w
+	}
+	g.inEachAssignment(func() {
+		o := option()
+		if exists && h != nil && h.Known && slices.EqualFunc(o.Request.Wants, w.Awaited.Request.Wants, samePool) {
+			o.Booked = h.At
+		}
+		w.Options = append(w.Options, o)
+	})
+	return w
 }

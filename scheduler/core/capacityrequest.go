@@ -65,7 +65,7 @@ func (m *Machine) updateCapacityRequest(g *group) {
 	}
 	lacks := m.missingCapacity(g)
 	switch {
-	case len(lacks) == 0 && m.mayLackCapacity(g):
+	case len(lacks) == 0 && g.mayLackCapacity():
 		if g.capacityRequest.due.IsZero() {
 			g.capacityRequest.due = m.now.Add(m.opts.CollectTimeout)
 			m.alarmAt(g, g.capacityRequest.due)
@@ -85,9 +85,9 @@ func (m *Machine) updateCapacityRequest(g *group) {
 
 // mayLackCapacity reports whether a gang might still need the capacity that a previous leader requested for it. The
 // answer is uncertain while the gang's members or declaration might not be loaded yet.
-func (m *Machine) mayLackCapacity(g *group) bool {
+func (g *group) mayLackCapacity() bool {
 	r := &g.capacityRequest
-	return r.open && r.lacks == nil && m.verdictCode(g) == gang.Collecting && (r.due.IsZero() || r.due.After(m.now))
+	return r.open && r.lacks == nil && g.verdictCode() == gang.Collecting && (r.due.IsZero() || r.due.After(g.now))
 }
 
 func (m *Machine) withdrawCapacityRequest(g *group) {
@@ -104,10 +104,10 @@ func (m *Machine) missingCapacity(g *group) []Lack {
 	n := need{}
 	switch {
 	case g.phase == Waiting && m.waitsForCapacity(g):
-		n = m.need(g)
+		n = g.need()
 	case g.phase == Started && m.belowMinimum.Position(g.decl.ID)+m.withUnplaced.Position(g.decl.ID) > 0:
-		if n = m.need(g); !g.quotaLimited {
-			n.members = m.allowedMembers(g, n.expected)
+		if n = g.need(); !g.quotaLimited {
+			n.members = g.allowedMembers(n.expected)
 		}
 	}
 	lacks := n.lacks()
@@ -119,7 +119,7 @@ func (m *Machine) missingCapacity(g *group) []Lack {
 
 // waitsForCapacity reports whether more nodes would let a waiting gang start.
 func (m *Machine) waitsForCapacity(g *group) bool {
-	switch m.verdictCode(g) {
+	switch g.verdictCode() {
 	case gang.NoRoom, gang.TooBig:
 		return true
 	case gang.OverQuota, gang.NeverInQueue:
@@ -132,16 +132,16 @@ func (m *Machine) waitsForCapacity(g *group) bool {
 
 // allowedMembers returns the waiting members of a started gang that may run, given that the expected members also count
 // toward the maximum size of each role.
-func (m *Machine) allowedMembers(g *group, expected []expectation) []*member {
+func (g *group) allowedMembers(expected []expectation) []*member {
 	left := map[string]int{}
 	for _, r := range g.decl.Roles {
-		left[r.Name] = max(m.slotsAllowed(g, r.Name, true), m.slotsAllowed(g, r.Name, false))
+		left[r.Name] = max(g.slotsAllowed(r.Name, true), g.slotsAllowed(r.Name, false))
 	}
 	for _, e := range expected {
 		left[e.role.Name] -= e.count
 	}
 	var out []*member
-	for _, mem := range m.heldWithoutSlot(g) {
+	for _, mem := range g.heldWithoutSlot() {
 		if n, limited := left[mem.Role]; limited && n <= 0 {
 			continue
 		} else if limited {

@@ -19,18 +19,18 @@ import (
 
 // claim returns the members for which a gang preempts other pods: the required members that are missing or, if there
 // are none, the oldest optional members that wait.
-func (m *Machine) claim(g *group) need {
+func (g *group) claim() need {
 	if g.growth == 0 {
-		return m.need(g)
+		return g.need()
 	}
-	members := m.growthMembers(g)
+	members := g.growthMembers()
 	return need{members: members[:min(g.growth, len(members))], elastic: true}
 }
 
 // growthMembers returns the waiting members beyond the gang's minimum size, in the order in which the gang reclaims
 // capacity for them.
-func (m *Machine) growthMembers(g *group) []*member {
-	members := m.allowedMembers(g, nil)
+func (g *group) growthMembers() []*member {
+	members := g.allowedMembers(nil)
 	slices.SortStableFunc(members, func(a, b *member) int { return a.vainSearches - b.vainSearches })
 	if g.growsFirst == "" {
 		return members
@@ -49,12 +49,12 @@ func (m *Machine) growthMembers(g *group) []*member {
 // growOtherMembers makes a growing gang's next search for victims begin with members of another role or shape.
 // Otherwise members that cannot start would block the remaining members. Members of one shape can use different
 // volumes, so the order within a shape is rotated too.
-func (m *Machine) growOtherMembers(g *group) {
-	if members := m.growthMembers(g); len(members) > 0 && members[0].Shape.NeedsFullCycle {
+func (g *group) growOtherMembers() {
+	if members := g.growthMembers(); len(members) > 0 && members[0].Shape.NeedsFullCycle {
 		members[0].vainSearches++
 	}
 	var wants []string
-	for _, mem := range m.allowedMembers(g, nil) {
+	for _, mem := range g.allowedMembers(nil) {
 		if want := mem.want(); !slices.Contains(wants, want) {
 			wants = append(wants, want)
 		}
@@ -75,10 +75,10 @@ func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 	}
 	for e := range gangs.All() {
 		g := m.groups[e.Gang]
-		if g.phase != Started || g.preempts != nil || g.inFlight() || m.preemptions.Exclusive() != nil || grows != m.isGrowing(g) {
+		if g.phase != Started || g.preempts != nil || g.inFlight() || m.preemptions.Exclusive() != nil || grows != g.isGrowing() {
 			continue
 		}
-		if grows && !m.mayGrow(g) {
+		if grows && !g.mayGrow() {
 			g.pace[preemption.Reclaim], g.check, g.growth = preemption.Pace{}, nil, 0
 			continue
 		}
@@ -94,35 +94,35 @@ func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 }
 
 // mayGrow reports whether a gang could reclaim capacity for at least one more member.
-func (m *Machine) mayGrow(g *group) bool {
-	if m.growthWithinReserve(g) > 0 {
-		return m.deniedReason(g) == ""
+func (g *group) mayGrow() bool {
+	if g.growthWithinReserve() > 0 {
+		return g.deniedReason() == ""
 	}
-	if !m.queues.IsShared() {
+	if !g.queues.IsShared() {
 		return false
 	}
-	n, assigned := m.nextMembers(g), g.assigned
+	n, assigned := g.nextMembers(), g.assigned
 	defer func() { g.assigned = assigned }()
-	isWithin := func() bool { return m.queues.IsWithinShare(m.queueOf(g), m.quotaFor(g, n)) }
-	return !n.empty() && (isWithin() || m.firstAssignment(g, m.mightFitLater, isWithin)) && m.deniedReason(g) == ""
+	isWithin := func() bool { return g.queues.IsWithinShare(g.queueName(), g.quotaFor(n)) }
+	return !n.empty() && (isWithin() || g.firstAssignment(g.pools.mightFitLater, isWithin)) && g.deniedReason() == ""
 }
 
 // growthWithinShare returns how many of a gang's waiting optional members fit the fair share of the gang's queue.
-func (m *Machine) growthWithinShare(g *group) int {
-	members := m.growthMembers(g)
+func (g *group) growthWithinShare() int {
+	members := g.growthMembers()
 	return sort.Search(len(members), func(i int) bool {
-		return !m.queues.IsWithinShare(m.queueOf(g), m.quotaFor(g, need{members: members[:i+1], elastic: true}))
+		return !g.queues.IsWithinShare(g.queueName(), g.quotaFor(need{members: members[:i+1], elastic: true}))
 	})
 }
 
 // isGrowing reports whether a gang claims capacity for members beyond its minimum size.
-func (m *Machine) isGrowing(g *group) bool {
-	return g.phase == Started && m.belowMinimum.Position(g.decl.ID) == 0
+func (g *group) isGrowing() bool {
+	return g.phase == Started && g.belowMinimum.Position(g.decl.ID) == 0
 }
 
 // placeClaim gives a running gang the capacity that was freed for it, once all of that capacity is free.
 func (m *Machine) placeClaim(g *group) {
-	n := m.claim(g)
+	n := g.claim()
 	r := m.request(g, n)
 	if d := m.holds.Decide(m.jobOf(g, n, &r)); d.Obstacle == admission.None {
 		m.placeClaimOn(g, r.slots(g, n, d.Shares))
@@ -130,7 +130,7 @@ func (m *Machine) placeClaim(g *group) {
 }
 
 func (m *Machine) placeClaimOn(g *group, slots []ledger.Slot) bool {
-	if !m.placeMembers(g, m.beginFor(g), slots, g.growth > 0) {
+	if !m.placeMembers(g, g.beginFor(), slots, g.growth > 0) {
 		return false
 	}
 	if !g.reserve.until.IsZero() {

@@ -17,16 +17,16 @@ func (g *group) application() (booking.Class, bool) {
 	return booking.Class{Namespace: namespace, Application: g.decl.Application}, true
 }
 
-// classesOf returns the classes of similar gangs that a gang belongs to, most specific first. Earlier runs in these
+// runtimeClasses returns the classes of similar gangs that a gang belongs to, most specific first. Earlier runs in these
 // classes predict the gang's runtime.
-func (m *Machine) classesOf(g *group) []booking.Class {
+func (g *group) runtimeClasses() []booking.Class {
 	if g.classes == nil {
-		g.classes = m.classify(g)
+		g.classes = g.classify()
 	}
 	return g.classes
 }
 
-func (m *Machine) classify(g *group) []booking.Class {
+func (g *group) classify() []booking.Class {
 	var out []booking.Class
 	shape := g.shape()
 	if class, named := g.application(); named {
@@ -38,7 +38,7 @@ func (m *Machine) classify(g *group) []booking.Class {
 	if stem := stem(g.decl.Owner.Name); stem != "" {
 		out = append(out, booking.Class{Namespace: namespace, Stem: stem, Shape: shape})
 	}
-	return append(out, booking.Class{Queue: m.queueOf(g), Shape: shape})
+	return append(out, booking.Class{Queue: g.queueName(), Shape: shape})
 }
 
 // shape returns a key made of the gang's minimum size and the requests of its first member.

@@ -39,11 +39,11 @@ func (c *cohorts) remove(id gang.ID) {
 	delete(c.changed, id)
 }
 
-func (m *Machine) cohortOf(g *group) cohort {
+func (g *group) cohort() cohort {
 	priority, _ := g.priority()
 	return cohort{
-		charged: m.queues.ChargedTo(g.decl.ID), queue: m.queueOf(g), priority: priority,
-		elastic: m.hasElastic(g), backfilled: g.backfilled.before != "", terminating: g.present[bound] != g.all[bound],
+		charged: g.queues.ChargedTo(g.decl.ID), queue: g.queueName(), priority: priority,
+		elastic: g.hasElastic(), backfilled: g.backfilled.before != "", terminating: g.present[bound] != g.all[bound],
 		ends: g.endsByItself(),
 	}
 }
@@ -76,7 +76,7 @@ func (m *Machine) indexCohorts() {
 		if c.remove(id); m.groups[id] == nil {
 			continue
 		}
-		key := m.cohortOf(m.groups[id])
+		key := m.groups[id].cohort()
 		if c.gangs[key] == nil {
 			c.gangs[key] = map[gang.ID]*group{}
 		}

@@ -19,7 +19,7 @@ func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
 	for i, id := range pods {
 		if mem := m.members[id]; mem != nil && m.groups[mem.Gang] != nil && m.groups[mem.Gang].declared {
 			g := m.groups[mem.Gang]
-			name := m.queues.Charged(m.queueOf(g), g.decl.Owner.Namespace)
+			name := m.queues.Charged(g.queueName(), g.decl.Owner.Namespace)
 			grants[i] = ClassGrant{name, m.queues.Class(name)}
 		}
 	}
@@ -28,12 +28,12 @@ func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
 
 // withLentCapacity restricts the nodes that a member may choose to those with enough lent capacity, which kube-scheduler
 // cannot check. A nil list means all nodes.
-func (m *Machine) withLentCapacity(s *ledger.Slot, within []string) []string {
+func withLentCapacity(book *ledger.Book, s *ledger.Slot, within []string) []string {
 	if !s.Shape.Request.HasLent() {
 		return within
 	}
 	nodes := []string{s.Node}
-	m.book.Read(func(v cluster.View) {
+	book.Read(func(v cluster.View) {
 		for i := range v.Rows {
 			row := &v.Rows[i]
 			_, listed := slices.BinarySearch(within, row.Node.Name)

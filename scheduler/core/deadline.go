@@ -30,11 +30,11 @@ func (m *Machine) setDeadline(g *group, id ledger.SlotID, within time.Duration) 
 const startPatience = 6
 
 // memberTimeout returns the time within which the pods of expected members must be created.
-func (m *Machine) memberTimeout(g *group) time.Duration {
+func (g *group) memberTimeout() time.Duration {
 	if driver := g.owner(); driver != nil && driver.Starting {
-		return startPatience * m.opts.ExpectedTimeout
+		return startPatience * g.opts.ExpectedTimeout
 	}
-	return m.opts.ExpectedTimeout
+	return g.opts.ExpectedTimeout
 }
 
 // restartDeadlines restarts the timeouts of expected members when their driver begins to run.
@@ -48,16 +48,16 @@ func (m *Machine) restartDeadlines(g *group) {
 }
 
 // freeSlots releases slots of a gang and removes their deadlines.
-func (m *Machine) freeSlots(g *group, ids ...ledger.SlotID) {
+func (g *group) freeSlots(ids ...ledger.SlotID) {
 	for _, id := range ids {
 		delete(g.deadlines, id)
 	}
-	m.book.Release(ids...)
+	g.book.Release(ids...)
 }
 
 func (m *Machine) freeAllSlots(g *group) {
 	m.closeReserve(g)
 	for _, s := range m.book.OfGang(g.decl.ID) {
-		m.freeSlots(g, s.ID)
+		g.freeSlots(s.ID)
 	}
 }

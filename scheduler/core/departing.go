@@ -35,11 +35,11 @@ func (m *Machine) keepFreedBy(mem *member) {
 }
 
 // keptSlots returns the slots that a preemption has reserved. pre may be nil.
-func (m *Machine) keptSlots(pre *preemption.Preemption) []ledger.SlotID {
+func keptSlots(book *ledger.Book, pre *preemption.Preemption) []ledger.SlotID {
 	if pre == nil {
 		return nil
 	}
-	return pre.Kept(m.book)
+	return pre.Kept(book)
 }
 
 // terminatingPods returns the terminating members that free capacity because they will not be replaced.

@@ -38,7 +38,7 @@ func (m *Machine) releaseVictims(ended *preemption.Preemption) {
 
 func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodID) {
 	g, of := m.groups[pre.For], m.members[pods[0]].Gang
-	if !m.stillWaits(pre) || pre.Exclusive || m.claim(g).hasPodAffinity() || pre.Departing[pods[0]] ||
+	if !m.stillWaits(pre) || pre.Exclusive || g.claim().hasPodAffinity() || pre.Departing[pods[0]] ||
 		slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Whole && u.Gang == of }) {
 		return
 	}
@@ -46,7 +46,7 @@ func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodI
 	for _, id := range pods {
 		delete(rest, id)
 	}
-	r := m.request(g, m.claim(g)).Request.Unvetoed().Excluding(func(node string) bool { return !pre.IsOn(node) })
+	r := m.request(g, g.claim()).Request.Unvetoed().Excluding(func(node string) bool { return !pre.IsOn(node) })
 	if len(rest) < len(pre.Departing) && m.startsAfter(g, r, ordered.Keys(rest)) {
 		pre.Departing = rest
 	}
@@ -56,7 +56,7 @@ func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodI
 // be a hypothetical variant of the preemptor.
 func (m *Machine) startsAfter(g *group, r planner.Request, pods []gang.PodID) bool {
 	after := m.book.Suppose()
-	after.Release(m.keptSlots(g.preempts)...)
+	after.Release(keptSlots(m.book, g.preempts)...)
 	after.Hold(m.preemptions.Promised(m.book, g.preempts)...)
 	after.Evict(pods...)
 	if _, v := planner.Plan(after.View(), r); v.Code != "" {
@@ -64,11 +64,11 @@ func (m *Machine) startsAfter(g *group, r planner.Request, pods []gang.PodID) bo
 	}
 	var freed []queue.Loss
 	if preemptor := m.groups[g.decl.ID]; !g.preempts.Exclusive { // The promised quota is already charged.
-		freed = append(freed, queue.Loss{Queue: m.queueOf(preemptor), Of: m.demand(preemptor, m.claim(preemptor)).All})
+		freed = append(freed, queue.Loss{Queue: preemptor.queueName(), Of: preemptor.demand(preemptor.claim()).All})
 	}
 	for _, id := range pods {
 		p, _ := m.book.Pod(id)
 		freed = append(freed, queue.Loss{Queue: m.queues.ChargedTo(p.Gang), Of: m.book.PodQuota(&p)})
 	}
-	return g.replacesAdmitted() || m.queues.ReclaimRights(m.queueEntry(g), m.demand(g, m.claim(g)).All, false, nil).MissingQuota(freed) == 0
+	return g.replacesAdmitted() || m.queues.ReclaimRights(g.queueEntry(), g.demand(g.claim()).All, false, nil).MissingQuota(freed) == 0
 }

@@ -54,10 +54,10 @@ func (g *group) topologyRules(role string) []topologyRule {
 
 // domainOf returns the narrowest allowed domain that contains all nodes on which the members covered by a topology rule
 // hold capacity. It returns false if the members no longer share such a domain.
-func (m *Machine) domainOf(g *group, t *topologyRule) (domain, bool) {
-	nodes, excluded := m.nodesOf(g, t.role), m.excludedDomain(g, t.scope)
+func (g *group) domainOf(t *topologyRule) (domain, bool) {
+	nodes, excluded := g.nodesOf(t.role), g.excludedDomain(t.scope)
 	in := func(node, level string) string {
-		if n := m.book.Node(node); n != nil {
+		if n := g.book.Node(node); n != nil {
 			return n.Domain(level)
 		}
 		return ""
@@ -80,18 +80,17 @@ type choices struct {
 }
 
 // nodesWithin returns the nodes that the pod assigned to a slot can choose from, or nil for all nodes.
-func (m *Machine) nodesWithin(s *ledger.Slot) []string {
-	g := m.groups[s.Gang]
+func (g *group) nodesWithin(s *ledger.Slot) []string {
 	rules := g.topologyRules(s.Role)
 	if len(rules) == 0 {
 		return nil
 	}
-	if c, now := &g.choices, m.book.Changes().Nodes; c.byRole == nil || c.epoch != g.epoch || c.nodes != now {
+	if c, now := &g.choices, g.book.Changes().Nodes; c.byRole == nil || c.epoch != g.epoch || c.nodes != now {
 		*c = choices{g.epoch, now, map[string][]string{}}
 	}
 	list, known := g.choices.byRole[s.Role]
 	if !known {
-		list = m.nodesInAll(g, rules)
+		list = g.nodesInAll(rules)
 		g.choices.byRole[s.Role] = list
 	}
 	if _, is := slices.BinarySearch(list, s.Node); !is {
@@ -101,17 +100,17 @@ func (m *Machine) nodesWithin(s *ledger.Slot) []string {
 }
 
 // nodesInAll lists the nodes that are in the domains of all rules.
-func (m *Machine) nodesInAll(g *group, rules []topologyRule) []string {
+func (g *group) nodesInAll(rules []topologyRule) []string {
 	var domains []domain
 	for i := range rules {
-		d, ok := m.domainOf(g, &rules[i])
+		d, ok := g.domainOf(&rules[i])
 		if !ok {
 			return nil
 		}
 		domains = append(domains, d)
 	}
 	var names []string
-	m.book.Read(func(v cluster.View) {
+	g.book.Read(func(v cluster.View) {
 		for _, row := range v.Rows {
 			if !slices.ContainsFunc(domains, func(d domain) bool { return row.Node.Domain(d.level) != d.name }) {
 				names = append(names, row.Node.Name)
@@ -125,8 +124,8 @@ func (m *Machine) nodesInAll(g *group, rules []topologyRule) []string {
 // if the member is not restricted to a domain.
 func (m *Machine) excludeDomain(g *group, mem *member) bool {
 	for _, t := range g.topologyRules(mem.Role) {
-		if d, ok := m.domainOf(g, &t); ok {
-			l := exclusion{m.changesIn(d), m.now.Add(m.opts.VetoTimeout * time.Duration(m.opts.MaxAttempts))}
+		if d, ok := g.domainOf(&t); ok {
+			l := exclusion{g.changesIn(d), m.now.Add(m.opts.VetoTimeout * time.Duration(m.opts.MaxAttempts))}
 			g.excludedDomains[d] = l
 			m.alarmAt(g, l.until)
 			return true
@@ -137,10 +136,10 @@ func (m *Machine) excludeDomain(g *group, mem *member) bool {
 
 // excludedDomain returns a function that reports whether plans must exclude a domain. It returns nil if no domain is
 // excluded.
-func (m *Machine) excludedDomain(g *group, of scope) func(level, name string) bool {
+func (g *group) excludedDomain(of scope) func(level, name string) bool {
 	var out map[domain]bool
 	for d, l := range g.excludedDomains {
-		if d.scope == of && l.change == m.changesIn(d) {
+		if d.scope == of && l.change == g.changesIn(d) {
 			if out == nil {
 				out = map[domain]bool{}
 			}
@@ -154,12 +153,12 @@ func (m *Machine) excludedDomain(g *group, of scope) func(level, name string) bo
 }
 
 // changesIn returns a counter that increases whenever a node of the domain changes or joins it.
-func (m *Machine) changesIn(d domain) uint64 {
+func (g *group) changesIn(d domain) uint64 {
 	sum := uint64(0)
-	m.book.Read(func(v cluster.View) {
+	g.book.Read(func(v cluster.View) {
 		for _, row := range v.Rows {
 			if row.Node.Domain(d.level) == d.name {
-				sum += m.nodes[row.Node.Name]
+				sum += g.nodes[row.Node.Name]
 			}
 		}
 	})
@@ -180,9 +179,9 @@ func (g *group) describeExcludedDomains() []string {
 }
 
 // addTopology adds the gang's topology constraints, and the nodes of its existing slots, to a request.
-func (m *Machine) addTopology(g *group, r *planner.Request) {
+func (g *group) addTopology(r *planner.Request) {
 	if len(g.decl.Topology.Levels) > 0 {
-		r.Near = planner.Near{Topology: g.decl.Topology, On: m.nodesOf(g, nil), Excluded: m.excludedDomain(g, wholeGang)}
+		r.Near = planner.Near{Topology: g.decl.Topology, On: g.nodesOf(nil), Excluded: g.excludedDomain(wholeGang)}
 	}
 	for i := range g.decl.Roles {
 		role := &g.decl.Roles[i]
@@ -192,14 +191,14 @@ func (m *Machine) addTopology(g *group, r *planner.Request) {
 		if r.NearByRole == nil {
 			r.NearByRole = map[string]planner.Near{}
 		}
-		r.NearByRole[role.Name] = planner.Near{Topology: role.Topology, On: m.nodesOf(g, role), Excluded: m.excludedDomain(g, ofRole(role.Name))}
+		r.NearByRole[role.Name] = planner.Near{Topology: role.Topology, On: g.nodesOf(role), Excluded: g.excludedDomain(ofRole(role.Name))}
 	}
 }
 
 // nodesOf returns the nodes on which a gang holds capacity, for one role or for all.
-func (m *Machine) nodesOf(g *group, role *gang.Role) []string {
+func (g *group) nodesOf(role *gang.Role) []string {
 	var nodes []string
-	for _, s := range m.book.Holding(g.decl.ID).Slots {
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
 		if role == nil || s.Role == role.Name {
 			nodes = append(nodes, s.Node)
 		}

@@ -9,56 +9,56 @@ import (
 
 // expectedRuntime returns how long a gang is expected to run once its members are running, or zero if that is unknown.
 // If earlier runs of the same application took longer than the declared runtime, it returns the longest run.
-func (m *Machine) expectedRuntime(g *group) time.Duration {
+func (g *group) expectedRuntime() time.Duration {
 	class, named := g.application()
 	if !named {
-		return m.maxRuntime(g)
+		return g.maxRuntime()
 	}
-	return max(m.maxRuntime(g), m.history.Longest(class))
+	return max(g.maxRuntime(), g.history.Longest(class))
 }
 
 // maxRuntime returns the runtime limit from the gang's declaration and its queue, or zero if neither sets one.
-func (m *Machine) maxRuntime(g *group) time.Duration {
+func (g *group) maxRuntime() time.Duration {
 	if g.decl.RunsForever {
 		return 0
 	}
-	return m.queues.Runtime(m.queueOf(g), g.decl.Runtime)
+	return g.queues.Runtime(g.queueName(), g.decl.Runtime)
 }
 
 // describeMaxRuntime describes a gang's runtime limit and its source.
-func (m *Machine) describeMaxRuntime(g *group) string {
-	limit, source := m.maxRuntime(g), " that it declared"
+func (g *group) describeMaxRuntime() string {
+	limit, source := g.maxRuntime(), " that it declared"
 	if limit != g.decl.Runtime {
 		source = " that its queue allows"
 	}
 	return gang.Duration(limit) + source
 }
 
-// runOf returns the runtime information of a gang. A waiting gang is assumed to start now.
-func (m *Machine) runOf(g *group) booking.Run {
+// run returns the runtime information of a gang. A waiting gang is assumed to start now.
+func (g *group) run() booking.Run {
 	r := booking.Run{
-		Gang: g.decl.ID, Launched: g.launched, Start: uint64(g.epoch), Runtime: m.expectedRuntime(g),
-		Classes: m.classesOf(g), RunsForever: !g.endsByItself(),
+		Gang: g.decl.ID, Launched: g.launched, Start: uint64(g.epoch), Runtime: g.expectedRuntime(),
+		Classes: g.runtimeClasses(), RunsForever: !g.endsByItself(),
 	}
-	if class, named := g.application(); named && r.Runtime > m.maxRuntime(g) {
-		r.Samples = m.history.Runs(class)
+	if class, named := g.application(); named && r.Runtime > g.maxRuntime() {
+		r.Samples = g.history.Runs(class)
 	}
 	if g.phase == Waiting {
-		r.Launched = m.now
+		r.Launched = g.now
 	}
 	return r
 }
 
 // expectedEnd returns the expected end of a started gang, and whether that time is known.
-func (m *Machine) expectedEnd(g *group) (time.Time, bool) {
-	r := m.runOf(g)
+func (g *group) expectedEnd() (time.Time, bool) {
+	r := g.run()
 	return r.End()
 }
 
 // overruns reports whether a gang has exceeded its runtime limit.
-func (m *Machine) overruns(g *group) bool {
-	limit := m.maxRuntime(g)
-	return limit > 0 && g.phase == Started && !g.launched.Add(booking.Startup+limit).After(m.now)
+func (g *group) overruns() bool {
+	limit := g.maxRuntime()
+	return limit > 0 && g.phase == Started && !g.launched.Add(booking.Startup+limit).After(g.now)
 }
 
 // endsByItself reports whether a gang is expected to end without intervention. The remaining pods of a deleted gang are
@@ -73,7 +73,7 @@ func (g *group) endsByItself() bool { return !g.decl.RunsForever || g.phase == L
 // noteRun records the runtime of a gang that ended normally, to predict later runtimes.
 func (m *Machine) noteRun(g *group) {
 	if g.phase == Started && !g.launched.IsZero() && !g.decl.RunsForever {
-		m.history.Add(m.now.Sub(g.launched), m.classesOf(g)...)
+		m.history.Add(m.now.Sub(g.launched), g.runtimeClasses()...)
 	}
 }
 

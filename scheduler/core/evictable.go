@@ -19,7 +19,7 @@ import (
 // addConsolidatable adds to q all units (sets of pods that are evicted together) that can be moved to other nodes now.
 // It skips gangs with a notice period, because no other gang starts during a consolidation.
 func (m *Machine) addConsolidatable(q *preemption.Query) {
-	for v := range m.evictable(maps.Values(m.groups), func(g *group) bool { return g.phase == Started && m.noticePeriod(g) == 0 }) {
+	for v := range m.evictable(maps.Values(m.groups), func(g *group) bool { return g.phase == Started && g.noticePeriod() == 0 }) {
 		q.Units = append(q.Units, v.Consolidatable(&m.opts.Consolidation, m.book.ForGangs(), m.placedAgain)...)
 	}
 }
@@ -54,10 +54,10 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 // non-reclaimable.
 func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, ignoreReclaimable bool) {
 	m.recharge()
-	first, grows := g.topPriority(), g.growth > 0 && m.growthWithinReserve(g) == 0
-	more := m.demand(g, m.claim(g)).All
+	first, grows := g.topPriority(), g.growth > 0 && g.growthWithinReserve() == 0
+	more := g.demand(g.claim()).All
 	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
-		more = more.Add(m.unusedMinResources(g).Short(more))
+		more = more.Add(g.unusedMinResources().Short(more))
 	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
 		Entry: e, More: more, NeverPreempts: first != nil && first.NeverPreempts,
@@ -76,7 +76,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		}
 	}
 	lossOf := func(other *group) queue.Loss {
-		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: m.queueEntry(other).Priority, Late: m.holdsUp(other, g)}
+		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: other.queueEntry().Priority, Late: m.holdsUp(other, g)}
 	}
 	q.Grievance = rights.Grievance()
 	protected, mayHelp := m.trail.Protected(trailKey(g), q.Grievance), m.sharesFlavors(g, &q.Request)
@@ -86,23 +86,23 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 			q.Undone = true
 			return false
 		}
-		if l.Elastic = m.hasElastic(other); grows && (l.Queue == e.Queue || !l.Elastic && !other.decl.SinglePod) {
+		if l.Elastic = other.hasElastic(); grows && (l.Queue == e.Queue || !l.Elastic && !other.decl.SinglePod) {
 			return false
 		}
 		return !rights.RulesOut(l)
 	}
 	h := m.holds.Of(g.decl.ID)
 	isCandidate := func(other *group) bool {
-		if h != nil && h.Promised && m.noticePeriod(other) > 0 && h.At.Sub(m.now) < m.noticePeriod(other)+GraceAfterNotice {
+		if h != nil && h.Promised && other.noticePeriod() > 0 && h.At.Sub(m.now) < other.noticePeriod()+GraceAfterNotice {
 			return false // The gang starts sooner without this eviction.
 		}
-		return other != g && m.isStable(other) && mayHelp(other) && mayLose(other)
+		return other != g && other.isStable() && mayHelp(other) && mayLose(other)
 	}
 	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
 		other := m.groups[v.ID]
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
-			v.Loss.AboveMinimum = m.demand(other, m.claim(other)).All
+			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
 		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
@@ -125,8 +125,8 @@ func (m *Machine) notRuledOut(g *group, rights *preemption.ReclaimRights) iter.S
 func (g *group) replacesAdmitted() bool { return g.phase == Started && g.growth == 0 && !g.needsQuota }
 
 // hasElastic reports whether a gang holds capacity for members beyond its minimum size.
-func (m *Machine) hasElastic(g *group) bool {
-	for _, t := range m.book.Holding(g.decl.ID).Roles {
+func (g *group) hasElastic() bool {
+	for _, t := range g.book.Holding(g.decl.ID).Roles {
 		if t.Elastic > 0 {
 			return true
 		}
@@ -135,7 +135,7 @@ func (m *Machine) hasElastic(g *group) bool {
 }
 
 // isStable reports whether a gang is running and has no member that is about to be bound.
-func (m *Machine) isStable(g *group) bool {
+func (g *group) isStable() bool {
 	return g.declared && g.phase == Started && g.all[bound] > 0 && g.all[released]+g.all[reserved]+g.all[latched] == 0
 }
 
@@ -152,34 +152,34 @@ func (m *Machine) evictable(gangs iter.Seq[*group], matches func(*group) bool) i
 		slices.Sort(ids)
 		var v preemption.Gang
 		for _, id := range ids {
-			if m.describe(m.groups[id], &v); !yield(&v) {
+			if m.groups[id].describe(&v); !yield(&v) {
 				return
 			}
 		}
 	}
 }
 
-func (m *Machine) describe(g *group, v *preemption.Gang) {
+func (g *group) describe(v *preemption.Gang) {
 	*v = preemption.Gang{
-		ID: g.decl.ID, RunsMinimum: m.runsItsMinimum(g), NonPreemptible: g.isNonPreemptible(), Movable: g.decl.Movable,
+		ID: g.decl.ID, RunsMinimum: g.runsItsMinimum(), NonPreemptible: g.isNonPreemptible(), Movable: g.decl.Movable,
 		Members: v.Members[:0], Elastic: v.Elastic[:0], Slots: v.Slots[:0],
 	}
 	saved := g.savedAt()
 	for _, mem := range g.order {
-		v.Members = append(v.Members, m.asEvictable(mem, saved))
+		v.Members = append(v.Members, g.asEvictable(mem, saved))
 	}
 	// Members that make up the gang's MinResources are evicted only with the whole gang.
 	var required resource.Vector
 	if !g.minResources().IsZero() {
-		required = g.minResources().Short(m.capacityOfMinimum(g))
+		required = g.minResources().Short(g.capacityOfMinimum())
 	}
-	v.Slots, v.Reserved = append(v.Slots, m.book.Placeholders(g.decl.ID)...), m.heldInReserve(g)
-	for _, s := range m.book.Holding(g.decl.ID).Slots {
-		mem := m.members[s.Claimant]
+	v.Slots, v.Reserved = append(v.Slots, g.book.Placeholders(g.decl.ID)...), g.heldInReserve()
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
+		mem := g.members[s.Claimant]
 		if rest := required.Short(s.Shape.Request); s.Elastic && !rest.Equal(required) {
 			required = rest
 		} else if s.Elastic && mem != nil {
-			v.Elastic = append(v.Elastic, m.asEvictable(mem, saved))
+			v.Elastic = append(v.Elastic, g.asEvictable(mem, saved))
 		}
 		if mem == nil || mem.state != bound {
 			v.Slots, v.Reserved = append(v.Slots, s.ID), v.Reserved.Add(s.Shape.Request)
@@ -204,21 +204,21 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-func (m *Machine) asEvictable(mem *member, saved time.Time) preemption.Member {
+func (g *group) asEvictable(mem *member, saved time.Time) preemption.Member {
 	return preemption.Member{
 		ID: mem.ID, Budgets: mem.Budgets, Request: mem.Shape.Request,
 		Bound: mem.state == bound, Terminating: mem.terminating, Evicting: mem.evicting || mem.isOnNotice() || mem.stuck,
-		Ran: m.now.Sub(mem.since), Lost: max(m.now.Sub(latest(mem.since, saved)), 0),
+		Ran: g.now.Sub(mem.since), Lost: max(g.now.Sub(latest(mem.since, saved)), 0),
 	}
 }
 
 // runsItsMinimum reports whether all required members of a gang are running and not terminating.
-func (m *Machine) runsItsMinimum(g *group) bool {
-	if !g.declared || !g.meetsMinimum() || !m.need(g).empty() {
+func (g *group) runsItsMinimum() bool {
+	if !g.declared || !g.meetsMinimum() || !g.need().empty() {
 		return false
 	}
 	return g.present[bound] == g.all[bound] || !slices.ContainsFunc(g.order, func(mem *member) bool {
-		s := m.book.ClaimedBy(mem.ID)
+		s := g.book.ClaimedBy(mem.ID)
 		return mem.terminating && s != nil && !s.Elastic
 	})
 }

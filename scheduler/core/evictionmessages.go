@@ -23,7 +23,7 @@ func (m *Machine) describeVictims(g *group, units []preemption.Unit) string {
 func (m *Machine) describeNoticePeriod(units []preemption.Unit) string {
 	var longest time.Duration
 	for i := range units {
-		longest = max(longest, m.noticePeriod(m.groups[units[i].Gang]))
+		longest = max(longest, m.groups[units[i].Gang].noticePeriod())
 	}
 	if longest == 0 {
 		return ""
@@ -54,11 +54,11 @@ func (m *Machine) evictionReason(preemptor *group, victim gang.ID, late bool) st
 	if owner := preemptor.decl.Owner; owner.Namespace == g.decl.Owner.Namespace {
 		name = owner.Name
 	}
-	switch own, other := m.queueOf(preemptor), m.queues.ChargedTo(victim); {
+	switch own, other := preemptor.queueName(), m.queues.ChargedTo(victim); {
 	case late && g.hasPassed(preemptor):
 		return fmt.Sprintf("it was backfilled before %s and has run longer than expected", name)
 	case late:
-		return fmt.Sprintf("it ran longer than the %s, and %s is due to start", m.describeMaxRuntime(g), name)
+		return fmt.Sprintf("it ran longer than the %s, and %s is due to start", g.describeMaxRuntime(), name)
 	case preemptor.preempts.Kind == preemption.Consolidate:
 		return "moved to other nodes to free capacity for " + name
 	case own == other:

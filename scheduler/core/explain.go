@@ -29,7 +29,7 @@ func (m *Machine) review() {
 
 // explain publishes a gang's verdict if its code or its reason has changed.
 func (m *Machine) explain(g *group) {
-	code := m.verdictCode(g)
+	code := g.verdictCode()
 	if code != g.since.code {
 		g.since.code, g.since.at = code, m.now
 	}

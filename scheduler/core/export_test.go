@@ -31,7 +31,7 @@ func (m *Machine) LostReservations(found map[gang.ID][]ReservedSlot) error {
 		}
 		for _, r := range left {
 			role, ok := g.decl.Role(r.Role)
-			if ok && role.Expected && (elsewhere > 0 || m.slotsLacking(g, r.Role) > 0) && m.hasCapacity(r.Node, role.Shape) {
+			if ok && role.Expected && (elsewhere > 0 || g.slotsLacking(r.Role) > 0) && m.hasCapacity(r.Node, role.Shape) {
 				return fmt.Errorf("the capacity for a %s of %s on %s is not held", r.Role, id, r.Node)
 			}
 		}
@@ -123,13 +123,13 @@ func (m *Machine) UnderWay() string {
 }
 
 // Lacks returns the number of members that a role is missing.
-func (m *Machine) Lacks(id gang.ID, role string) int { return m.slotsLacking(m.groups[id], role) }
+func (m *Machine) Lacks(id gang.ID, role string) int { return m.groups[id].slotsLacking(role) }
 
 // MayWait reports whether members of a started gang's minimum may wait although capacity is free: for quota, for the
 // nodes of a checked plan, or for a gang that has evicted similar pods.
 func (m *Machine) MayWait(id gang.ID) bool {
 	g := m.groups[id]
-	return m.awaitsQuota(g) || g.pinned != nil || len(m.pinHolds) > 0
+	return g.awaitsQuota() || g.pinned != nil || len(m.pinHolds) > 0
 }
 
 // Futile returns a gang whose preemption failed, with the reason, or "".
@@ -145,14 +145,14 @@ func (m *Machine) Futile() string {
 // Startable reports whether a gang is complete and would fit the empty cluster.
 func (m *Machine) Startable(id gang.ID) bool {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting || m.deniedReason(g) != "" {
+	if g == nil || g.phase != Waiting || g.deniedReason() != "" {
 		return false
 	}
 	return m.inSomePool(g, func() bool {
-		if r := m.queues.ThoroughTurn().RequestQuota(m.queueEntry(g), m.demand(g, m.need(g))); r != nil && r.Never {
+		if r := m.queues.ThoroughTurn().RequestQuota(g.queueEntry(), g.demand(g.need())); r != nil && r.Never {
 			return false
 		}
-		_, v := planner.Plan(m.book.Empty(), m.request(g, m.need(g)).Request)
+		_, v := planner.Plan(m.book.Empty(), m.request(g, g.need()).Request)
 		return v.Code == ""
 	})
 }

@@ -18,18 +18,18 @@ type Extra struct {
 }
 
 // extraMembers returns the waiting members beyond the gang's minimum size, oldest first.
-func (m *Machine) extraMembers(g *group) []*member {
-	if g.phase != Started || m.withUnplaced.Position(g.decl.ID) == 0 {
+func (g *group) extraMembers() []*member {
+	if g.phase != Started || g.withUnplaced.Position(g.decl.ID) == 0 {
 		return nil
 	}
-	all, needed := m.heldWithoutSlot(g), m.need(g).members
+	all, needed := g.heldWithoutSlot(), g.need().members
 	return slices.DeleteFunc(all, func(mem *member) bool { return slices.Contains(needed, mem) })
 }
 
 // extraOf describes the members beyond the gang's minimum size, or returns nil if no such member waits. Unless
 // recompute is set, extraOf reuses the last published verdict, which is accurate enough for a list of many gangs.
 func (m *Machine) extraOf(g *group, recompute bool) *Extra {
-	waiting := m.extraMembers(g)
+	waiting := g.extraMembers()
 	if len(waiting) == 0 {
 		return nil
 	}
@@ -43,15 +43,15 @@ func (m *Machine) extraOf(g *group, recompute bool) *Extra {
 // whyExtraWait returns the reason why the first waiting member beyond the gang's minimum size cannot be placed.
 func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 	r := m.request(g, need{members: waiting[:1], elastic: true}).Request
-	want, name := r.Wants[0], m.queueOf(g)
+	want, name := r.Wants[0], g.queueName()
 	if g.preempts != nil {
 		return gang.Verdict{Code: gang.MakingRoom, Words: g.preempts.Words}
 	}
-	if m.slotsAllowed(g, want.Role, true) <= 0 {
+	if g.slotsAllowed(want.Role, true) <= 0 {
 		role, _ := g.decl.Role(want.Role)
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
-	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.quotaOf(&want.Shape).Short(m.heldInReserve(g))}); lacks != nil {
+	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.heldInReserve())}); lacks != nil {
 		return gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
 	}
 	var v gang.Verdict
@@ -65,7 +65,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 	if v.Code == "" {
 		return gang.Verdict{Code: gang.Behind, Queue: name, HasRuntime: g.decl.Runtime > 0}
 	}
-	if big, tooBig := m.exceedsEmptyCluster(r); tooBig {
+	if big, tooBig := m.pools.exceedsEmptyCluster(r); tooBig {
 		big.Elastic = true
 		return big
 	}

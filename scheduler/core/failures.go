@@ -24,9 +24,15 @@ const (
 	failureMemory = time.Hour
 )
 
-// failures counts the failed pods of one workload by node. The counts outlive the gang, because a gang can end with its
-// last pod and be created again for the replacement pod.
+// failures counts the failed pods of each workload by node. The counts outlive the gang, because a gang can end with its
+// last pod and be created again for the replacement pod. The zero value is ready to use.
 type failures struct {
+	of map[string]*failedPods
+	// sweptAt is the time at which old entries were last removed.
+	sweptAt time.Time
+}
+
+type failedPods struct {
 	onNode map[string]int
 	last   time.Time
 }
@@ -39,31 +45,34 @@ func workloadOf(g *group) string {
 	return string(g.decl.ID)
 }
 
-// noteFailure records that a member failed on its node.
-func (m *Machine) noteFailure(g *group, mem *member) {
-	if m.now.After(m.failuresSweptAt.Add(failureMemory)) {
-		m.failuresSweptAt = m.now
-		maps.DeleteFunc(m.failures, func(_ string, f *failures) bool { return !m.isRecent(f) })
+// note records that a member failed on its node.
+func (all *failures) note(g *group, mem *member) {
+	if all.of == nil {
+		all.of = map[string]*failedPods{}
+	}
+	if g.now.After(all.sweptAt.Add(failureMemory)) {
+		all.sweptAt = g.now
+		maps.DeleteFunc(all.of, func(_ string, f *failedPods) bool { return !f.isRecent(g.now) })
 	}
 	key := workloadOf(g)
-	if !m.isRecent(m.failures[key]) {
-		m.failures[key] = &failures{onNode: map[string]int{}}
+	if !all.of[key].isRecent(g.now) {
+		all.of[key] = &failedPods{onNode: map[string]int{}}
 	}
-	m.failures[key].onNode[mem.node]++
-	m.failures[key].last = m.now
+	all.of[key].onNode[mem.node]++
+	all.of[key].last = g.now
 }
 
-func (m *Machine) isRecent(f *failures) bool {
-	return f != nil && f.last.Add(failureMemory).After(m.now)
+func (f *failedPods) isRecent(now time.Time) bool {
+	return f != nil && f.last.Add(failureMemory).After(now)
 }
 
-// failedNodes returns the sorted nodes that a gang avoids.
-func (m *Machine) failedNodes(g *group) []string {
-	if len(m.failures) == 0 {
+// nodesToAvoid returns the sorted nodes that a gang avoids.
+func (all *failures) nodesToAvoid(g *group) []string {
+	if len(all.of) == 0 {
 		return nil
 	}
-	f := m.failures[workloadOf(g)]
-	if !m.isRecent(f) {
+	f := all.of[workloadOf(g)]
+	if !f.isRecent(g.now) {
 		return nil
 	}
 	nodes := slices.DeleteFunc(ordered.Keys(f.onNode), func(node string) bool { return f.onNode[node] < failuresToAvoid })
@@ -73,9 +82,9 @@ func (m *Machine) failedNodes(g *group) []string {
 	return nodes
 }
 
-// avoidFailedNodes returns a request that excludes the failed nodes, and whether there are any such nodes.
-func (m *Machine) avoidFailedNodes(g *group, r planner.Request) (planner.Request, bool) {
-	nodes := m.failedNodes(g)
+// avoid returns a request that excludes the failed nodes, and whether there are any such nodes.
+func (all *failures) avoid(g *group, r planner.Request) (planner.Request, bool) {
+	nodes := all.nodesToAvoid(g)
 	if len(nodes) == 0 {
 		return r, false
 	}
@@ -85,10 +94,10 @@ func (m *Machine) avoidFailedNodes(g *group, r planner.Request) (planner.Request
 // moveOffFailedNode moves the slot that a new member is about to take to another node, if the gang's pods have failed
 // on the slot's node and another node fits. It returns the slot that the member should take.
 func (m *Machine) moveOffFailedNode(g *group, mem *member, s *ledger.Slot) *ledger.Slot {
-	if !slices.Contains(m.failedNodes(g), s.Node) {
+	if !slices.Contains(m.failures.nodesToAvoid(g), s.Node) {
 		return s
 	}
-	r, _ := m.avoidFailedNodes(g, m.othersHolds(g).Avoid(m.requestBeside(g, mem, s)))
+	r, _ := m.failures.avoid(g, m.othersHolds(g).Avoid(m.requestBeside(g, mem, s)))
 	var shares []planner.Share
 	m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 	if len(shares) == 0 {

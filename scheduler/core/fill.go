@@ -46,15 +46,15 @@ func (m *Machine) repairStarted() (first *group) {
 		if g.pinned != nil {
 			continue
 		}
-		m.fillIfChanged(g, m.need(g).expected, fillMinimum)
+		m.fillIfChanged(g, g.need().expected, fillMinimum)
 		m.awaitBestPools(g)
-		if m.stuck(g) {
+		if g.stuck() {
 			m.freeAllSlots(g)
 			m.reset(g)
 			m.enqueue(g)
 			m.notePending(g)
 		}
-		if first == nil && m.belowMinimum.Position(e.Gang) > 0 && g.preempts == nil && !m.awaitsQuota(g) && m.fitsOnceOthersEnd(g) {
+		if first == nil && m.belowMinimum.Position(e.Gang) > 0 && g.preempts == nil && !g.awaitsQuota() && m.fitsOnceOthersEnd(g) {
 			first = g
 		}
 	}
@@ -67,13 +67,13 @@ func (m *Machine) repairStarted() (first *group) {
 // stuck reports whether a started gang has no member that is bound or being scheduled, and cannot place one of its
 // existing members. A gang gets stuck when binding a member fails after the gang was allowed to start. The capacity
 // held for the other members is useless without that member.
-func (m *Machine) stuck(g *group) bool {
-	return g.all[bound] == 0 && !g.inFlight() && len(m.need(g).members) > 0 && m.book.Holding(g.decl.ID).Claimed == 0
+func (g *group) stuck() bool {
+	return g.all[bound] == 0 && !g.inFlight() && len(g.need().members) > 0 && g.book.Holding(g.decl.ID).Claimed == 0
 }
 
 // awaitsQuota reports whether a started gang has raised its minimum size beyond the quota of its queue.
-func (m *Machine) awaitsQuota(g *group) bool {
-	return g.needsQuota && m.queues.CheckLimits(m.queueOf(g), m.demand(g, m.need(g))) != nil
+func (g *group) awaitsQuota() bool {
+	return g.needsQuota && g.queues.CheckLimits(g.queueName(), g.demand(g.need())) != nil
 }
 
 // growStarted gives capacity to the optional members of started gangs: first within the fair shares of their queues,
@@ -94,7 +94,7 @@ func (m *Machine) growWithinShares(beforeWaiting bool) {
 		return
 	}
 	for e := range m.withUnplaced.All() {
-		if g := m.groups[e.Gang]; g.preempts == nil && (!beforeWaiting || !m.queues.HasWaiting(m.queueOf(g))) {
+		if g := m.groups[e.Gang]; g.preempts == nil && (!beforeWaiting || !m.queues.HasWaiting(g.queueName())) {
 			m.fillIfChanged(g, nil, fillShare)
 		}
 	}
@@ -104,7 +104,7 @@ func (m *Machine) growWithinShares(beforeWaiting bool) {
 func (m *Machine) fitsOnceOthersEnd(g *group) bool {
 	if f := &g.fillResults; !f.known || f.fitsLaterIn != m.book.Changes() {
 		others := func(id gang.ID) bool { return id != g.decl.ID && m.endsByItself(id) }
-		_, v := m.planWithout(m.request(g, m.need(g)).Request, others)
+		_, v := planWithout(m.book, m.request(g, g.need()).Request, others)
 		f.fitsLater, f.known, f.fitsLaterIn = v.Code == "", true, m.book.Changes()
 	}
 	return g.fillResults.fitsLater
@@ -141,15 +141,15 @@ func (m *Machine) fillIfChanged(g *group, expected []expectation, goal fillGoal)
 // quota or fair share limited the number of members.
 func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed, quotaLimited, shareLimited bool) {
 	elastic := goal != fillMinimum
-	waiting := func() need { return need{members: m.heldWithoutSlot(g), expected: expected, elastic: elastic} }
+	waiting := func() need { return need{members: g.heldWithoutSlot(), expected: expected, elastic: elastic} }
 	m.inEachPool(g, waiting, func(n need, r *request, w int) {
 		want, key := r.Wants[w], r.keys[w]
 		if want.Shape.Pool != nil {
 			key += fmt.Sprint(*want.Shape.Pool)
 		}
-		want.Count = min(want.Count, m.slotsAllowed(g, want.Role, elastic))
+		want.Count = min(want.Count, g.slotsAllowed(want.Role, elastic))
 		if goal == fillShare && want.Count > 0 {
-			within := m.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsWithinShare(m.queueOf(g), sum) })
+			within := m.pools.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsWithinShare(g.queueName(), sum) })
 			want.Count, shareLimited = within, shareLimited || within < want.Count
 		}
 		var holds admission.Holds
@@ -157,7 +157,7 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 			holds = m.holdsAgainstGrowth(g, &want, goal)
 		}
 		if goal == fillShare && len(holds) > 0 { // A guarantee goes before all holds.
-			if within := m.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsGuaranteed(m.queueOf(g), sum) }); within > 0 {
+			if within := m.pools.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsGuaranteed(g.queueName(), sum) }); within > 0 {
 				want.Count, holds, shareLimited = within, nil, true
 			}
 		}
@@ -186,7 +186,7 @@ func (m *Machine) holdsAgainstGrowth(g *group, w *planner.Want, goal fillGoal) a
 		return nil
 	}
 	j := m.jobOf(g, need{}, &request{})
-	j.Asks = m.quotaOf(&w.Shape)
+	j.Asks = m.pools.quotaOf(&w.Shape)
 	m.holds.RenewQuota(&j.Rank)
 	return m.holds.All().Where(func(h *admission.Hold) bool {
 		reclaims := goal == fillShare && m.opts.RunningGangsReclaim && m.groups[h.Gang].decl.SinglePod &&
@@ -196,8 +196,8 @@ func (m *Machine) holdsAgainstGrowth(g *group, w *planner.Want, goal fillGoal) a
 }
 
 // countWhile returns the largest number of the identical members in w whose total request is acceptable.
-func (m *Machine) countWhile(w *planner.Want, acceptable func(sum resource.Vector) bool) int {
-	return sort.Search(w.Count, func(n int) bool { return !acceptable(m.quotaOf(&w.Shape).Scale(int64(n + 1))) })
+func (x *poolIndex) countWhile(w *planner.Want, acceptable func(sum resource.Vector) bool) int {
+	return sort.Search(w.Count, func(n int) bool { return !acceptable(x.quotaOf(&w.Shape).Scale(int64(n + 1))) })
 }
 
 // hasNoCapacityFor reports whether a member with this key is known not to fit, from an attempt made since capacity was
@@ -212,11 +212,11 @@ func (m *Machine) hasNoCapacityFor(key string) bool {
 
 // slotsAllowed returns how many more slots a role may get: the number of required members that are missing or, if
 // elastic is set, the number that remains until the role's maximum.
-func (m *Machine) slotsAllowed(g *group, role string, elastic bool) int {
+func (g *group) slotsAllowed(role string, elastic bool) int {
 	r, declared := g.decl.Role(role)
-	switch t := m.book.Holding(g.decl.ID).Roles[role]; {
+	switch t := g.book.Holding(g.decl.ID).Roles[role]; {
 	case !elastic:
-		return m.slotsLacking(g, role)
+		return g.slotsLacking(role)
 	case !declared || r.Max < 0:
 		return math.MaxInt
 	default:
@@ -231,13 +231,13 @@ func (m *Machine) placeMembers(g *group, txn *ledger.Txn, slots []ledger.Slot, e
 		slots[i].Elastic = elastic
 	}
 	txn.Hold(slots...)
-	m.holds.NoteStart(m.queueOf(g), slots)
+	m.holds.NoteStart(g.queueName(), slots)
 	held, err := txn.Commit()
 	for _, s := range held {
 		if mem := m.members[s.Claimant]; mem != nil {
 			m.releaseMember(mem, s, g.epoch, nil)
 		} else {
-			m.setDeadline(g, s.ID, m.memberTimeout(g))
+			m.setDeadline(g, s.ID, g.memberTimeout())
 		}
 	}
 	return err == nil
@@ -248,7 +248,7 @@ func (m *Machine) placeMembers(g *group, txn *ledger.Txn, slots []ledger.Slot, e
 func (m *Machine) fillWant(g *group, v cluster.View, r planner.Request, w int, want planner.Want) []planner.Share {
 	r.Wants = []planner.Want{want}
 	shares := planner.Fill(v, r)
-	if avoiding, some := m.avoidFailedNodes(g, r); some {
+	if avoiding, some := m.failures.avoid(g, r); some {
 		if others := planner.Fill(v, avoiding); countOf(others) == countOf(shares) {
 			shares = others
 		}

@@ -25,7 +25,7 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 		return nil
 	}
 	var starts []FlavorStart
-	for _, flavor := range m.usableFlavors(g) {
+	for _, flavor := range g.usableFlavors() {
 		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
 	}
 	return starts
@@ -40,16 +40,16 @@ func (g *group) inFlavor(flavor string) *group {
 }
 
 // usableFlavors returns the first flavors that a waiting gang can use, in order of preference.
-func (m *Machine) usableFlavors(g *group) []string {
-	if !m.usesPools(g) {
+func (g *group) usableFlavors() []string {
+	if !g.usesPools() {
 		return nil
 	}
-	wants, _ := m.wants(g, m.need(g))
+	wants, _ := g.wants(g.need())
 	flavors := slices.Clone(g.decl.Flavors)
 	for i := range wants {
 		w := &wants[i]
 		if p := partOf(w.Role, &w.Shape, false); p.gpus == g.hasGPUs() {
-			for _, pool := range m.options(g, p, &w.Shape) {
+			for _, pool := range g.poolOptions(p, &w.Shape) {
 				if pool.Flavor != "" && !slices.Contains(flavors, pool.Flavor) {
 					flavors = append(flavors, pool.Flavor)
 				}
@@ -61,18 +61,18 @@ func (m *Machine) usableFlavors(g *group) []string {
 
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
-	if !m.firstFreeAssignment(g, func() bool {
-		n := m.need(g)
-		return m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil && m.supposeDecision(g).Obstacle == admission.None
+	if !g.firstFreeAssignment(func() bool {
+		n := g.need()
+		return m.queues.CheckLimits(g.queueName(), g.demand(n)) == nil && m.supposeDecision(g).Obstacle == admission.None
 	}) {
 		m.assignBestPools(g)
 	}
 }
 
 // describeUnknownFlavors returns a note on the flavors in a gang's lists that have no nodes.
-func (m *Machine) describeUnknownFlavors(g *group) []string {
+func (g *group) describeUnknownFlavors() []string {
 	unknown := slices.DeleteFunc(slices.Concat(g.decl.Flavors, g.decl.ElasticFlavors), func(flavor string) bool {
-		return len(m.poolIndex.rows[gang.Pool{Flavor: flavor}]) > 0
+		return len(g.pools.rows[gang.Pool{Flavor: flavor}]) > 0
 	})
 	if len(unknown) == 0 {
 		return nil
@@ -82,24 +82,24 @@ func (m *Machine) describeUnknownFlavors(g *group) []string {
 }
 
 // whyNoPool returns the cause for a request that does not fit the empty cluster, if it would fit without its pools.
-func (m *Machine) whyNoPool(r planner.Request) gang.Words {
+func (x *poolIndex) whyNoPool(r planner.Request) gang.Words {
 	r = r.Unvetoed()
 	r.Wants = slices.Clone(r.Wants)
 	var pool *gang.Pool
 	for i := range r.Wants {
-		if own := r.Wants[i].Shape.Pool; own != nil && (pool == nil || len(m.poolIndex.rows[*own]) == 0) {
+		if own := r.Wants[i].Shape.Pool; own != nil && (pool == nil || len(x.rows[*own]) == 0) {
 			pool = own
 		}
 		r.Wants[i].Shape.Pool = nil
 	}
-	if pool == nil || !m.poolIndex.fitsEmpty(r, m.book) {
+	if pool == nil || !x.fitsEmpty(r) {
 		return gang.Words{}
 	}
 	w := gang.Words{Fix: "Submit the job again with other flavors, or add nodes."}
 	switch {
-	case len(m.poolIndex.rows[gang.Pool{Flavor: pool.Flavor}]) == 0 && pool.Flavor != "":
+	case len(x.rows[gang.Pool{Flavor: pool.Flavor}]) == 0 && pool.Flavor != "":
 		w.Summary = "can't start: no node has the flavor " + pool.Flavor
-	case len(m.poolIndex.rows[*pool]) == 0:
+	case len(x.rows[*pool]) == 0:
 		w.Summary = "can't start: no accepted flavor has the GPU model of the running pods"
 	default:
 		w.Summary = "can't start: no accepted flavor has enough suitable nodes"

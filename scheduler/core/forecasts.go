@@ -28,14 +28,14 @@ type backfilled struct {
 
 // mayPassOnForecast reports whether a gang can be backfilled based on its predicted runtime. The gang must be
 // evictable, in case the prediction is wrong.
-func (m *Machine) mayPassOnForecast(g *group) bool {
-	return m.opts.ForecastGrace > 0 && m.opts.Reclaim.MaxPods > 0 && m.maxRuntime(g) == 0 && !g.decl.RunsForever &&
-		!m.wantsNonPreemptible(g) && g.phase == Waiting
+func (g *group) mayPassOnForecast() bool {
+	return g.opts.ForecastGrace > 0 && g.opts.Reclaim.MaxPods > 0 && g.maxRuntime() == 0 && !g.decl.RunsForever &&
+		!g.wantsNonPreemptible() && g.phase == Waiting
 }
 
 // noteBackfilled records that a gang started ahead of the booked gang because of its predicted runtime.
 func (m *Machine) noteBackfilled(g, first *group) {
-	run := m.runOf(g)
+	run := g.run()
 	end := m.history.Ending(&run, m.now)
 	g.backfilled = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs}
 	m.cohorts.note(g)
@@ -45,7 +45,7 @@ func (m *Machine) noteBackfilled(g, first *group) {
 // runBefore returns the run of a gang as the booking of first sees it. If the gang was backfilled before a known start time,
 // that start relies on the gang's predicted end.
 func (m *Machine) runBefore(g, first *group) booking.Run {
-	run := m.runOf(g)
+	run := g.run()
 	if g.backfilled.before != "" && g.hasPassed(first) {
 		if h := m.holds.Of(first.decl.ID); h != nil && h.Known {
 			run.Runtime = g.backfilled.until.Sub(g.launched) - booking.Startup
@@ -85,11 +85,11 @@ func (m *Machine) hasLaterMembers(g *group) bool {
 
 // preemptibleFrom returns the time from which a gang can be evicted, if the gang was backfilled because of its
 // predicted runtime. It returns the zero time for other gangs.
-func (m *Machine) preemptibleFrom(g *group) time.Time {
+func (g *group) preemptibleFrom() time.Time {
 	if g.backfilled.before == "" {
 		return time.Time{}
 	}
-	return g.backfilled.until.Add(m.opts.ForecastGrace)
+	return g.backfilled.until.Add(g.opts.ForecastGrace)
 }
 
 // hasPassed reports whether g overtook the gang first during that gang's current wait, because of a predicted runtime.
@@ -104,7 +104,7 @@ func (m *Machine) holdsUp(g, first *group) bool {
 	if h == nil || m.quotaAwaited {
 		return false
 	}
-	return h.Overrunning[g.decl.ID] && m.overruns(g) || g.hasPassed(first) && !m.preemptibleFrom(g).After(m.now)
+	return h.Overrunning[g.decl.ID] && g.overruns() || g.hasPassed(first) && !g.preemptibleFrom().After(m.now)
 }
 
 // nextLate returns the next time at which a gang that was backfilled ahead of first becomes preemptible, or the zero
@@ -112,7 +112,7 @@ func (m *Machine) holdsUp(g, first *group) bool {
 func (m *Machine) nextLate(first *group) time.Time {
 	var next time.Time
 	for g := range m.gangsIn(func(c cohort) bool { return c.backfilled }) {
-		if from := m.preemptibleFrom(g); g.hasPassed(first) && g.phase == Started && from.After(m.now) && (next.IsZero() || from.Before(next)) {
+		if from := g.preemptibleFrom(); g.hasPassed(first) && g.phase == Started && from.After(m.now) && (next.IsZero() || from.Before(next)) {
 			next = from
 		}
 	}
@@ -122,7 +122,7 @@ func (m *Machine) nextLate(first *group) time.Time {
 // describeBackfilled returns a note that states how long a gang is safe from eviction, if the gang was backfilled
 // because of its predicted runtime.
 func (m *Machine) describeBackfilled(g *group) []string {
-	from := m.preemptibleFrom(g)
+	from := g.preemptibleFrom()
 	if from.IsZero() {
 		return nil
 	}
@@ -144,16 +144,16 @@ type Forecast struct {
 	PreemptibleFrom time.Time `json:"preemptibleFrom,omitzero"`
 }
 
-// forecastOf predicts the end of a gang. It returns nil if the gang declares a runtime, is not running, or has too
+// forecast predicts the end of a gang. It returns nil if the gang declares a runtime, is not running, or has too
 // little history.
-func (m *Machine) forecastOf(g *group) *Forecast {
-	if g.phase != Started || g.decl.RunsForever || m.maxRuntime(g) > 0 {
+func (g *group) forecast() *Forecast {
+	if g.phase != Started || g.decl.RunsForever || g.maxRuntime() > 0 {
 		return nil
 	}
-	run := m.runOf(g)
-	end := m.history.Ending(&run, m.now)
+	run := g.run()
+	end := g.history.Ending(&run, g.now)
 	if end.Runs == 0 && g.backfilled.before == "" {
 		return nil
 	}
-	return &Forecast{At: end.At, Runs: end.Runs, PreemptibleFrom: m.preemptibleFrom(g)}
+	return &Forecast{At: end.At, Runs: end.Runs, PreemptibleFrom: g.preemptibleFrom()}
 }

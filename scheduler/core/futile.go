@@ -34,15 +34,15 @@ type futility struct {
 // circumstances holds version counters that change when the gang's declaration, the gang's pods or any node changes.
 type circumstances struct{ gang, nodes uint64 }
 
-func (m *Machine) circumstancesOf(g *group) circumstances {
-	return circumstances{g.revision, m.book.Changes().Nodes}
+func (g *group) circumstances() circumstances {
+	return circumstances{g.revision, g.book.Changes().Nodes}
 }
 
 // noteFutile pauses evictions for a gang, for twice as long as the previous pause.
 func (m *Machine) noteFutile(g *group, kind preemption.Kind, why string) {
 	f := &g.futile
 	if f.stuckAt = nil; f.rejected {
-		now := m.circumstancesOf(g)
+		now := g.circumstances()
 		f.stuckAt = &now
 		why += "; nothing more is evicted until the job's pods or a node change"
 	}
@@ -59,7 +59,7 @@ func (m *Machine) noteFutile(g *group, kind preemption.Kind, why string) {
 func (m *Machine) mayEvictAgain(g *group, kind preemption.Kind) bool {
 	f := &g.futile
 	if f.evictedFor != "" {
-		if slices.ContainsFunc(m.withoutSlot(g), func(mem *member) bool { return mem.ID == f.evictedFor }) {
+		if slices.ContainsFunc(g.withoutSlot(), func(mem *member) bool { return mem.ID == f.evictedFor }) {
 			m.noteFutile(g, kind, "the job did not start after the evictions")
 		}
 		f.evictedFor = ""
@@ -68,5 +68,5 @@ func (m *Machine) mayEvictAgain(g *group, kind preemption.Kind) bool {
 		m.searchLater(g, kind, f.until.Sub(m.now))
 		return false
 	}
-	return f.stuckAt == nil || *f.stuckAt != m.circumstancesOf(g)
+	return f.stuckAt == nil || *f.stuckAt != g.circumstances()
 }

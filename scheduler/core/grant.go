@@ -29,28 +29,28 @@ func (gr *grant) exists() bool { return gr.queue != "" }
 func (g *group) isNonPreemptible() bool { return g.grant.exists() }
 
 // wantsNonPreemptible reports whether a gang asks to be non-preemptible in a queue that supports grants.
-func (m *Machine) wantsNonPreemptible(g *group) bool {
-	return g.decl.NonPreemptible && m.queues.Grants(m.queueOf(g))
+func (g *group) wantsNonPreemptible() bool {
+	return g.decl.NonPreemptible && g.queues.Grants(g.queueName())
 }
 
 // grantAtStart grants a starting gang the full non-preemptible capacity that it asked for.
-func (m *Machine) grantAtStart(g *group) {
-	if g.grant = (grant{}); m.wantsNonPreemptible(g) {
-		g.grant = grant{m.queueOf(g), m.capacityOfMinimum(g)}
+func (g *group) grantAtStart() {
+	if g.grant = (grant{}); g.wantsNonPreemptible() {
+		g.grant = grant{g.queueName(), g.capacityOfMinimum()}
 	}
 }
 
 // capacityOfMinimum returns the total requests of a gang's required members, including members that are missing.
-func (m *Machine) capacityOfMinimum(g *group) resource.Vector {
-	sum := m.quotaFor(g, m.need(g))
-	for _, s := range m.book.Holding(g.decl.ID).Slots {
+func (g *group) capacityOfMinimum() resource.Vector {
+	sum := g.quotaFor(g.need())
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
 		if s.Elastic {
 			continue
 		}
-		if p, known := m.book.Pod(s.Claimant); known {
-			sum = sum.Add(m.book.PodQuota(&p))
+		if p, known := g.book.Pod(s.Claimant); known {
+			sum = sum.Add(g.book.PodQuota(&p))
 		} else {
-			sum = sum.Add(m.book.SlotQuota(s))
+			sum = sum.Add(g.book.SlotQuota(s))
 		}
 	}
 	return sum
@@ -78,13 +78,13 @@ func (m *Machine) reviewGrants() {
 // reviewGrant extends the non-preemptible grant of a started gang that has outgrown it, or revokes the grant if the
 // queue refuses. Otherwise a gang could start within the queue's limit and then grow past that limit.
 func (m *Machine) reviewGrant(g *group) {
-	granted, more := grant{}, m.capacityOfMinimum(g).Short(g.grant.amount)
+	granted, more := grant{}, g.capacityOfMinimum().Short(g.grant.amount)
 	switch {
 	case !g.decl.NonPreemptible:
 	case more.IsZero():
 		return
-	case m.whyNotGranted(g, more) == "":
-		granted = grant{m.queueOf(g), g.grant.amount.Add(more)}
+	case g.whyNotGranted(more) == "":
+		granted = grant{g.queueName(), g.grant.amount.Add(more)}
 	}
 	if !granted.exists() && !g.isNonPreemptible() {
 		return
@@ -96,12 +96,12 @@ func (m *Machine) reviewGrant(g *group) {
 
 // whyNotGranted returns why a started gang cannot get the additional non-preemptible capacity in more, or "" if the
 // gang can get it.
-func (m *Machine) whyNotGranted(g *group, more resource.Vector) string {
-	name := m.queueOf(g)
-	if !m.queues.Grants(name) {
+func (g *group) whyNotGranted(more resource.Vector) string {
+	name := g.queueName()
+	if !g.queues.Grants(name) {
 		return fmt.Sprintf("neither queue %s nor one above it lets jobs be non-preemptible", name)
 	}
-	if r := m.queues.CheckLimits(name, queue.Demand{NonPreemptible: more}); r != nil {
+	if r := g.queues.CheckLimits(name, queue.Demand{NonPreemptible: more}); r != nil {
 		return r.WhyPreemptible()
 	}
 	return ""
@@ -109,12 +109,12 @@ func (m *Machine) whyNotGranted(g *group, more resource.Vector) string {
 
 // describeGrant returns a note on whether a started gang is non-preemptible. It returns nil if the gang did not ask to
 // be non-preemptible.
-func (m *Machine) describeGrant(g *group) []string {
+func (g *group) describeGrant() []string {
 	switch {
 	case g.isNonPreemptible():
 		return []string{"Can't be preempted."}
 	case g.decl.NonPreemptible:
-		return []string{"Preemptible: " + cmp.Or(m.whyNotGranted(g, m.capacityOfMinimum(g)), "its current size was not granted") + "."}
+		return []string{"Preemptible: " + cmp.Or(g.whyNotGranted(g.capacityOfMinimum()), "its current size was not granted") + "."}
 	}
 	return nil
 }

@@ -32,6 +32,7 @@ const (
 
 // group is the Machine's state of one gang and its members. The gang's slots are in the ledger (Machine.book).
 type group struct {
+	*environment
 	decl     gang.Gang
 	declared bool
 	// wasDeclared is true if the gang has ended and only leftover members remain.
@@ -115,8 +116,8 @@ type queueing struct {
 	awaitsHeldQuota bool
 	// entitled is the value of admission.Rank.Entitled.
 	entitled bool
-	// cannotStart is the value of Machine.cannotStart when the gang's demand was last reported.
-	cannotStart bool
+	// addsNoDemand is the result of cannotStart when the gang's demand was last reported.
+	addsNoDemand bool
 	// attempts is the number of consecutive failed starts. retryAt is the earliest time of the next attempt.
 	attempts int
 	retryAt  time.Time
@@ -219,9 +220,9 @@ type reporting struct {
 	recountsAt time.Time
 }
 
-func newGroup(id gang.ID) *group {
+func newGroup(id gang.ID, env *environment) *group {
 	return &group{
-		decl: gang.Gang{ID: id}, phase: Collecting, roster: newRoster(), deadlines: map[ledger.SlotID]time.Time{},
+		environment: env, decl: gang.Gang{ID: id}, phase: Collecting, roster: newRoster(), deadlines: map[ledger.SlotID]time.Time{},
 		minimumKept: minimumKept{ended: map[string]int{}, lost: map[string]int{}},
 		choosing:    choosing{vetoes: map[string]map[string]veto{}, roaming: map[string]bool{}, excludedDomains: map[domain]exclusion{}},
 	}

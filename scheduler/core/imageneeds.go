@@ -34,7 +34,7 @@ func (m *Machine) ImageNeeds() []ImageNeed {
 	var needs []ImageNeed
 	for _, g := range m.groups {
 		if need := m.imageNeed(g); need.Roles != nil {
-			need.Gang, need.Owner, need.Queue = g.decl.ID, g.decl.Owner, m.queueOf(g)
+			need.Gang, need.Owner, need.Queue = g.decl.ID, g.decl.Owner, g.queueName()
 			needs = append(needs, need)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 // exceedsCluster reports whether a gang was found to be too big for the cluster and no node has changed since then.
 // Such a gang requests no quota: there can be thousands of these gangs, and they must not withhold quota that they will
 // never use.
-func (m *Machine) exceedsCluster(g *group) bool {
-	return g.attempt.failed && g.quota.lacks == nil && g.isTooBig() && m.book.Changes().Nodes == g.attempt.changes.Nodes
+func (g *group) exceedsCluster() bool {
+	return g.attempt.failed && g.quota.lacks == nil && g.isTooBig() && g.book.Changes().Nodes == g.attempt.changes.Nodes
 }
 
 // exceedsLimit reports whether a gang was found to need more than its queue can ever provide.
@@ -23,7 +23,7 @@ func (g *group) exceedsLimit() bool { return g.quota.lacks != nil && g.quota.lac
 // skipIfInadmissible excludes a gang from the passes over the waiting gangs if the gang is too big for the cluster or
 // for its queue, and reports whether it did. Such a gang must not affect the rank of its queue or block later gangs.
 func (m *Machine) skipIfInadmissible(g *group) bool {
-	if g.phase != Waiting || g.preempts != nil || !m.exceedsCluster(g) && !g.exceedsLimit() {
+	if g.phase != Waiting || g.preempts != nil || !g.exceedsCluster() && !g.exceedsLimit() {
 		return false
 	}
 	m.inadmissible[g.decl.ID] = g
@@ -40,9 +40,9 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 	if checked || g.awaitsReturns() || !g.retryAt.IsZero() {
 		return false
 	}
-	r := m.request(g, m.need(g)).Request
+	r := m.request(g, g.need()).Request
 	g.checks.fits, g.checks.fitsIn = true, nodes
-	v, big := m.exceedsEmptyCluster(r)
+	v, big := m.pools.exceedsEmptyCluster(r)
 	if !big || v.Unsure {
 		return false
 	}
@@ -98,7 +98,7 @@ func (g *group) isTooBig() bool {
 // recheckTooBig updates the verdict of a gang that was too big for earlier nodes. If the gang might fit the current
 // nodes, it is planned again on its next turn.
 func (m *Machine) recheckTooBig(g *group) {
-	if v, still := m.exceedsEmptyCluster(m.request(g, m.need(g)).Request); still && !v.Unsure {
+	if v, still := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request); still && !v.Unsure {
 		g.attempt.fail(m.book.Changes(), v)
 	} else {
 		g.attempt.invalidate()
@@ -108,8 +108,8 @@ func (m *Machine) recheckTooBig(g *group) {
 
 // exceedsEmptyCluster reports whether a request would not fit even the empty cluster, and returns the verdict for that
 // case.
-func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
-	empty := m.book.Empty()
+func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
+	empty := x.book.Empty()
 	if sample := sampleRows(empty, &r); sample != nil {
 		if _, v := planner.Plan(cluster.View{Rows: sample}, r); v.Code == "" {
 			return v, false
@@ -118,7 +118,7 @@ func (m *Machine) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) {
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
 	if big {
-		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(m.whyNoPool(r))
+		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(x.whyNoPool(r))
 		v = v.OrBetter(whyUnhealthy(empty, r)).OrBetter(whyQuarantined(empty, r, v.RuledOut))
 	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {

@@ -22,7 +22,7 @@ func asksAreTrue(s Seen) error {
 		}
 		longest := max(s.Machine.opts.AskAfter, s.Machine.opts.CollectTimeout)
 		switch known := g.capacityRequest.isFor(g.decl.Owner, lacks); {
-		case len(lacks) == 0 && s.Machine.mayLackCapacity(g) && pending:
+		case len(lacks) == 0 && g.mayLackCapacity() && pending:
 		case len(lacks) == 0 && (g.capacityRequest.open || pending):
 			return fmt.Errorf("%s lacks nothing; asked: %t, about to ask: %t", id, g.capacityRequest.open, pending)
 		case len(lacks) > 0 && known == pending:
@@ -47,7 +47,7 @@ func (m *Machine) lacksRightly(g *group, lacks []Lack) error {
 		}
 	}
 	want := 0
-	switch code := m.verdictCode(g); code {
+	switch code := g.verdictCode(); code {
 	case gang.NoRoom, gang.TooBig:
 		want = g.minimumInAll()
 	case gang.OverQuota, gang.NeverInQueue:
@@ -63,7 +63,7 @@ func (m *Machine) lacksRightly(g *group, lacks []Lack) error {
 	case gang.Short, gang.Running, gang.Reserved:
 		if want = m.unplaced(g); g.phase != Started {
 			want = 0
-		} else if n := m.need(g); g.quotaLimited {
+		} else if n := g.need(); g.quotaLimited {
 			want = len(n.members)
 			for _, e := range n.expected {
 				want += e.count
@@ -71,7 +71,7 @@ func (m *Machine) lacksRightly(g *group, lacks []Lack) error {
 		}
 	}
 	if asked != want {
-		return fmt.Errorf("%s is %s and lacks %d members, %d are counted: %+v", g.decl.ID, m.verdictCode(g), want, asked, lacks)
+		return fmt.Errorf("%s is %s and lacks %d members, %d are counted: %+v", g.decl.ID, g.verdictCode(), want, asked, lacks)
 	}
 	return nil
 }
@@ -89,10 +89,10 @@ func (m *Machine) queueWaitsForCapacity() bool {
 // within their roles' maximums.
 func (m *Machine) unplaced(g *group) int {
 	held, expected, slots := map[string]int{}, map[string]int{}, map[string]int{}
-	for _, mem := range m.heldWithoutSlot(g) {
+	for _, mem := range g.heldWithoutSlot() {
 		held[mem.Role]++
 	}
-	for _, e := range m.need(g).expected {
+	for _, e := range g.need().expected {
 		expected[e.role.Name] = e.count
 	}
 	for _, s := range m.book.OfGang(g.decl.ID) {
@@ -100,7 +100,7 @@ func (m *Machine) unplaced(g *group) int {
 	}
 	for _, r := range g.decl.Roles {
 		if r.Max >= 0 {
-			more := max(r.Max-slots[r.Name], m.slotsLacking(g, r.Name)) - expected[r.Name]
+			more := max(r.Max-slots[r.Name], g.slotsLacking(r.Name)) - expected[r.Name]
 			held[r.Name] = min(held[r.Name], max(more, 0))
 		}
 	}

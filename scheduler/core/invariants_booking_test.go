@@ -40,13 +40,13 @@ func (s Seen) isNotDelayed(b bookedStart) error {
 	if b.group.phase != Waiting || !b.group.attempt.blocksOthers || b.FoundAt.Before(m.now) && b.isOld(m) {
 		return nil
 	}
-	if m.mayNotStart(b.group) {
+	if b.group.mayNotStart() {
 		return nil // the gang has backed off since it was booked
 	}
 	if pre := b.group.preempts; pre != nil && !pre.Exclusive || s.begun() != nil {
 		return nil // other capacity is promised to the gang, or to a gang that reclaims its share
 	}
-	n := m.need(b.group)
+	n := b.group.need()
 	r, passed := m.request(b.group, n).Request, s.passed(b.group)
 	var stay []*group
 	gone := map[gang.ID]bool{}
@@ -55,7 +55,7 @@ func (s Seen) isNotDelayed(b bookedStart) error {
 			gone[late.decl.ID] = true // or it is preempted: see OnForecasts
 			continue
 		}
-		if d := m.expectedRuntime(late); b.Known && (d == 0 || m.now.Add(booking.Startup+d).After(b.At)) || !b.Known && !m.isOutlived(late, b) {
+		if d := late.expectedRuntime(); b.Known && (d == 0 || m.now.Add(booking.Startup+d).After(b.At)) || !b.Known && !m.isOutlived(late, b) {
 			stay = append(stay, late)
 		} else {
 			gone[late.decl.ID] = true
@@ -100,7 +100,7 @@ func (m *Machine) fitsThen(b bookedStart, r planner.Request, gone map[gang.ID]bo
 // isOutlived reports whether a gang that the booking waits for, and that started before the booked gang became the
 // first, is expected to outlast late.
 func (m *Machine) isOutlived(late *group, b bookedStart) bool {
-	run := m.runOf(late)
+	run := late.run()
 	end := m.history.Ending(&run, m.now).At
 	return !late.decl.RunsForever && slices.ContainsFunc(b.After, func(e booking.Ending) bool {
 		g := m.groups[e.Gang]
@@ -128,7 +128,7 @@ func (f OnForecasts) Note(s Seen) (passed, gaveWay int, err error) {
 		}
 	}
 	for _, u := range s.moved() {
-		if !u.Loss.Late || m.maxRuntime(m.groups[u.Gang]) > 0 {
+		if !u.Loss.Late || m.groups[u.Gang].maxRuntime() > 0 {
 			continue
 		}
 		gaveWay++
@@ -147,7 +147,7 @@ func (f OnForecasts) forget(m *Machine) {
 	}
 	maps.DeleteFunc(f, func(_ gang.ID, b backfilled) bool {
 		first := m.groups[b.before]
-		return first == nil || first.phase == Started && !m.isBelowMinimum(first)
+		return first == nil || first.phase == Started && !first.isBelowMinimum()
 	})
 }
 
@@ -156,7 +156,7 @@ func (f OnForecasts) forget(m *Machine) {
 func (m *Machine) isPredictedInTime(g *group) bool {
 	b := bookedStart{Hold: m.holds.Of(g.backfilled.before)}
 	switch {
-	case m.maxRuntime(g) > 0:
+	case g.maxRuntime() > 0:
 		return false
 	case b.Hold == nil || b.isOld(m):
 		return true
@@ -172,9 +172,9 @@ func (b bookedStart) isOld(m *Machine) bool { return b.FoundIn.Nodes != m.book.C
 // passed returns the gangs that this step started ahead of an earlier gang of the same queue, or ahead of a gang of
 // another queue that has a promise and no lower priority.
 func (s Seen) passed(first *group) []*group {
-	own := s.Machine.queueEntry(first)
+	own := first.queueEntry()
 	return slices.DeleteFunc(s.served(), func(late *group) bool {
-		e := s.Machine.queueEntry(late)
+		e := late.queueEntry()
 		if s.Before.promised[e.Gang] || late.reclaimEnded.Equal(s.Machine.now) && s.Machine.queues.IsShared() && !s.Before.promised[own.Gang] {
 			return true // A reclaim can begin and end in one step.
 		}
@@ -191,7 +191,7 @@ func (s Seen) passed(first *group) []*group {
 func (m *Machine) then(b bookedStart, more map[gang.ID]bool) cluster.View {
 	txn := m.book.Suppose()
 	txn.Evict(m.terminatingPodsFor(b.group)...)
-	txn.Release(m.keptSlots(b.group.preempts)...)
+	txn.Release(keptSlots(m.book, b.group.preempts)...)
 	txn.Hold(m.preemptions.Promised(m.book, b.group.preempts)...)
 	for id, g := range m.groups {
 		if !m.endsInTime(id, b) && !more[id] {
@@ -224,7 +224,7 @@ func (s Seen) isFeasible(b bookedStart) error {
 		return fmt.Errorf("%s is booked, and is %s", b.group.decl.ID, b.group.phase)
 	case b.Known && !b.At.After(b.FoundAt):
 		return fmt.Errorf("%s is booked for the past", b.group.decl.ID)
-	case len(b.On) > 0 && !b.FoundAt.Equal(before.FoundAt) && !s.gives() && !fits(m.then(b, nil), m.request(b.group, m.need(b.group)).Request):
+	case len(b.On) > 0 && !b.FoundAt.Equal(before.FoundAt) && !s.gives() && !fits(m.then(b, nil), m.request(b.group, b.group.need()).Request):
 		return fmt.Errorf("%s is booked for %s, and does not fit then", b.group.decl.ID, b.At)
 	case before.Known && (!b.Known || b.At.After(before.At)) && b.WhyLater == "":
 		return fmt.Errorf("the booking of %s moves from %s to %s without a reason", b.group.decl.ID, before.At, b.At)
@@ -239,7 +239,7 @@ func (s Seen) gives() bool {
 
 func (m *Machine) endsInTime(id gang.ID, b bookedStart) bool {
 	if g := m.groups[id]; b.Known {
-		end, known := m.expectedEnd(g)
+		end, known := g.expectedEnd()
 		if g.hasPassed(b.group) {
 			return g.backfilled.until.After(m.now) && !g.backfilled.until.After(b.At) || known && !end.After(b.At)
 		}

@@ -7,7 +7,7 @@ func cohortsAreCurrent(s Seen) error {
 	m := s.Machine
 	m.indexCohorts()
 	for id, g := range m.groups {
-		got, want := m.cohorts.of[id], m.cohortOf(g)
+		got, want := m.cohorts.of[id], g.cohort()
 		want.elastic, want.backfilled, want.terminating = want.elastic || got.elastic, want.backfilled || got.backfilled, want.terminating || got.terminating
 		want.ends = want.ends || got.ends
 		if got.terminating != want.terminating || g.phase != Collecting && got.ends != want.ends || g.declared && g.phase == Started && (got != want || m.cohorts.gangs[got][id] != g) {

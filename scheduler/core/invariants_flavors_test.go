@@ -16,7 +16,7 @@ import (
 // usage from the pods and nodes, without the ledger's charges.
 func flavorsAreRespected(s Seen) error {
 	m := s.Machine
-	if m.poolIndex.flavored == 0 || m.resuming {
+	if m.pools.flavored == 0 || m.resuming {
 		return nil
 	}
 	for _, slot := range m.allSlots() {
@@ -85,14 +85,14 @@ func (m *Machine) usedInFlavor(in, name, flavor string) (sum int64) {
 func (m *Machine) PoolAllows(id gang.PodID, n *cluster.Node) bool {
 	mem := m.members[id]
 	g := m.groups[mem.Gang]
-	pools := m.options(g, partOf(mem.Role, &mem.Shape, false), &mem.Shape)
+	pools := g.poolOptions(partOf(mem.Role, &mem.Shape, false), &mem.Shape)
 	return (len(pools) == 0 || slices.ContainsFunc(pools, func(p gang.Pool) bool { return p.Has(n.Flavor, n.GPUModel) })) &&
-		(!g.needsQuota || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: n.PodQuota(mem.Shape.Request, mem.Shape.GPUs)}) == nil)
+		(!g.needsQuota || m.queues.CheckLimits(g.queueName(), queue.Demand{All: n.PodQuota(mem.Shape.Request, mem.Shape.GPUs)}) == nil)
 }
 
 // inSomePool reports whether a condition holds for the gang's assignment, or for any other assignment.
 func (m *Machine) inSomePool(g *group, holds func() bool) bool {
 	assigned := g.assigned
 	defer func() { g.assigned = assigned }()
-	return holds() || m.firstAssignment(g, func(*choice, gang.Pool) bool { return true }, holds)
+	return holds() || g.firstAssignment(func(*choice, gang.Pool) bool { return true }, holds)
 }

@@ -65,7 +65,7 @@ func departuresGoOn(s Seen) error {
 			return fmt.Errorf("%s is leaving, but no member is being evicted", id)
 		}
 		kept := countMembers(g, func(mem *member) bool { return mem.evictionError != "" && mem.runs() })
-		if reported := m.verdictCode(g) == gang.Kept; reported != (kept > 0) {
+		if reported := g.verdictCode() == gang.Kept; reported != (kept > 0) {
 			return fmt.Errorf("%s is leaving, and %d members cannot be evicted; reported: %t", id, kept, reported)
 		}
 	}

@@ -10,7 +10,7 @@ func noticesAreKept(s Seen) error {
 	for _, u := range s.moved() {
 		for _, p := range u.Pods {
 			mem := m.members[p.ID]
-			if period := m.noticePeriod(m.groups[u.Gang]); period > 0 && mem.runs() && mem.notice.Until.Before(mem.notice.Given.Add(period)) {
+			if period := m.groups[u.Gang].noticePeriod(); period > 0 && mem.runs() && mem.notice.Until.Before(mem.notice.Given.Add(period)) {
 				return fmt.Errorf("%s has a notice period of %s, and gets %+v", p.ID, period, mem.notice)
 			}
 		}

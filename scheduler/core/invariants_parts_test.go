@@ -74,8 +74,8 @@ func (m *Machine) isIn(g *group, name string) bool {
 func grantsAreLimited(s Seen) error {
 	m := s.Machine
 	for _, g := range s.started() {
-		if m.wantsNonPreemptible(g) && !m.capacityOfMinimum(g).Fits(g.grant.amount) {
-			return fmt.Errorf("%s starts, and is granted %s of %s", g.decl.ID, g.grant.amount, m.capacityOfMinimum(g))
+		if g.wantsNonPreemptible() && !g.capacityOfMinimum().Fits(g.grant.amount) {
+			return fmt.Errorf("%s starts, and is granted %s of %s", g.decl.ID, g.grant.amount, g.capacityOfMinimum())
 		}
 	}
 	for id, g := range m.groups {
@@ -83,7 +83,7 @@ func grantsAreLimited(s Seen) error {
 			continue
 		}
 		before := s.Before.gangs[id].grant
-		if g.phase == Waiting || g.phase == Collecting || g.phase == Started && (!g.decl.NonPreemptible || g.grant.queue != m.queueOf(g)) {
+		if g.phase == Waiting || g.phase == Collecting || g.phase == Started && (!g.decl.NonPreemptible || g.grant.queue != g.queueName()) {
 			return fmt.Errorf("%s is %s, and is granted %s", id, g.phase, g.grant.amount)
 		}
 		if before.queue != g.grant.queue || s.Before.gangs[id].epoch != g.epoch && g.phase != Leaving {
@@ -119,7 +119,7 @@ func (m *Machine) isWithinGrants(g *group, more resource.Vector) (err error) {
 			}
 		})
 	}
-	if !more.IsZero() && !m.queues.Grants(m.queueOf(g)) {
+	if !more.IsZero() && !m.queues.Grants(g.queueName()) {
 		return fmt.Errorf("%s is granted %s, and no queue grants any", g.decl.ID, more)
 	}
 	return err
@@ -144,7 +144,7 @@ func (s Seen) takesOf(late, early *group) bool {
 	if before := s.Before.gangs[early.decl.ID].quota; before == nil || !before.OfPart() {
 		return false
 	}
-	asks, takes := s.Machine.demand(early, s.Machine.need(early)), false
+	asks, takes := early.demand(early.need()), false
 	asks.Expected.Each(func(name string, _ int64) { takes = takes || s.Machine.unclaimedOf(late).Get(name) > 0 })
 	asks.NonPreemptible.Each(func(name string, _ int64) { takes = takes || late.grant.amount.Get(name) > 0 })
 	return takes

@@ -89,7 +89,7 @@ func (m *Machine) isEvictable(u *preemption.Unit, kind preemption.Kind) error {
 	if u.Whole {
 		return nil
 	}
-	if g.phase != Started || !m.need(g).empty() {
+	if g.phase != Started || !g.need().empty() {
 		return fmt.Errorf("%s is %s, or lacks members", u.Gang, g.phase)
 	}
 	for _, p := range u.Pods {
@@ -139,7 +139,7 @@ func (s Seen) fitsWithout(units []preemption.Unit) bool {
 		return false
 	}
 	txn := m.book.Suppose()
-	txn.Release(m.keptSlots(pre)...)
+	txn.Release(keptSlots(m.book, pre)...)
 	for _, p := range m.preemptions.Promised(m.book, nil) {
 		if p.KeptFor != pre.For {
 			txn.Hold(p)
@@ -168,7 +168,7 @@ func (s Seen) fitsWithout(units []preemption.Unit) bool {
 		}
 	}
 	g := m.groups[pre.For]
-	if !enter(txn, m.request(g, m.claim(g)).Request) {
+	if !enter(txn, m.request(g, g.claim()).Request) {
 		return false
 	}
 	for _, u := range units {
@@ -273,8 +273,8 @@ func capacityIsKeptForWaitingPreemptor(s Seen) error {
 	for _, pre := range m.preemptions {
 		id := pre.For
 		g := m.groups[id]
-		switch kept += len(m.keptSlots(pre)); {
-		case g == nil || g.preempts != pre || g.phase != Waiting && (g.phase != Started || m.claim(g).empty() || !m.opts.RunningGangsReclaim):
+		switch kept += len(keptSlots(m.book, pre)); {
+		case g == nil || g.preempts != pre || g.phase != Waiting && (g.phase != Started || g.claim().empty() || !m.opts.RunningGangsReclaim):
 			return fmt.Errorf("others are evicted for %s, which does not wait", id)
 		case !pre.Until.After(m.now):
 			return fmt.Errorf("others are evicted for %s, which was to end at %s", id, pre.Until)
@@ -323,7 +323,7 @@ func promisesAreKept(s Seen) error {
 		if g.pinned != nil || g.awaitsReturns() || !g.retryAt.IsZero() || m.shortOfCapacity() != nil || len(pre.Incomplete) > 0 && len(pre.Departing) > 0 && pre.TriedAt.Add(planInterval).After(m.now) {
 			continue
 		}
-		if r := m.request(g, m.claim(g)).Request; m.hasQuotaNow(g) && fits(m.beginFor(g).View(), r) {
+		if r := m.request(g, g.claim()).Request; g.hasQuotaNow() && fits(g.beginFor().View(), r) {
 			return fmt.Errorf("%s waits although the capacity freed for it is available", g.decl.ID)
 		}
 	}

@@ -22,7 +22,7 @@ func takesByRight(s Seen) error {
 	own, more := m.chain(g), m.claimed(g)
 	for k := range units {
 		u, v := &units[k], m.groups[units[k].Gang]
-		if d := m.maxRuntime(v); u.Loss.Late && (d == 0 || m.now.Sub(v.launched) >= booking.Startup+d) {
+		if d := v.maxRuntime(); u.Loss.Late && (d == 0 || m.now.Sub(v.launched) >= booking.Startup+d) {
 			continue // the gang exceeded its runtime limit or its forecast: see OnForecasts
 		}
 		if u.Relocates {
@@ -30,7 +30,7 @@ func takesByRight(s Seen) error {
 		}
 		theirs := m.chain(v)
 		if own[0].Name == theirs[0].Name {
-			preemptorPriority, victimPriority := m.queueEntry(g).Priority, m.queueEntry(v).Priority
+			preemptorPriority, victimPriority := g.queueEntry().Priority, v.queueEntry().Priority
 			if lower, elastic := victimPriority < preemptorPriority && !g.topPriority().NeverPreempts, !u.Whole && victimPriority <= preemptorPriority; !lower && !elastic {
 				return fmt.Errorf("%v, whose priority is %d, is preempted by %s, whose priority is %d", *u, victimPriority, g.decl.ID, preemptorPriority)
 			}
@@ -43,7 +43,7 @@ func takesByRight(s Seen) error {
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if s.Before.gangs[g.decl.ID].foundNoVictims && m.confinementOf(m.request(g, m.claim(g)).Wants) != nil {
+				if s.Before.gangs[g.decl.ID].foundNoVictims && m.confinementOf(m.request(g, g.claim()).Wants) != nil {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))
@@ -56,7 +56,7 @@ func takesByRight(s Seen) error {
 }
 
 // claimed returns the quota that a gang's preemption is for.
-func (m *Machine) claimed(g *group) resource.Vector { return m.demand(g, m.claim(g)).All }
+func (m *Machine) claimed(g *group) resource.Vector { return g.demand(g.claim()).All }
 
 // shareRange returns the fair share of a queue before and after the step, the smaller one first.
 func (s Seen) shareRange(q queue.Record, name string) (low, high int64) {
@@ -164,7 +164,7 @@ func (s Seen) lackWithout(units []preemption.Unit) float64 {
 		losses = append(losses, queue.Loss{Queue: m.queues.ChargedTo(u.Gang), Of: v})
 	}
 	if !s.begun().Exclusive { // the capacity promised to the preemptor
-		losses = append(losses, queue.Loss{Queue: m.queueOf(g), Of: m.claimed(g)})
+		losses = append(losses, queue.Loss{Queue: g.queueName(), Of: m.claimed(g)})
 	}
 	for _, u := range units {
 		add(&u, s.has(&u).Sub(s.heldBy(&u)))
@@ -184,5 +184,5 @@ func (s Seen) lackWithout(units []preemption.Unit) float64 {
 			}
 		}
 	}
-	return m.queues.ReclaimRights(m.queueEntry(g), m.claimed(g), false, nil).MissingQuota(losses)
+	return m.queues.ReclaimRights(g.queueEntry(), m.claimed(g), false, nil).MissingQuota(losses)
 }

@@ -16,7 +16,7 @@ import (
 // check are evicted unless they are already leaving.
 func evictionsAreChecked(s Seen) error {
 	m, pre := s.Machine, s.begun()
-	if !m.opts.CheckPlans || len(s.moved()) == 0 || len(m.claim(m.groups[pre.For]).members) == 0 {
+	if !m.opts.CheckPlans || len(s.moved()) == 0 || len(m.groups[pre.For].claim().members) == 0 {
 		return nil
 	}
 	c := s.Before.gangs[pre.For].check
@@ -54,11 +54,11 @@ func growthTakesLittle(s Seen) error {
 	if pre == nil || m.groups[pre.For].growth == 0 {
 		return nil
 	}
-	if g := m.groups[pre.For]; m.reserving[pre.For] && !g.decl.MinResources.Fits(m.book.Charge(pre.For).Sub(m.heldInReserve(g))) {
+	if g := m.groups[pre.For]; m.reserving[pre.For] && !g.decl.MinResources.Fits(m.book.Charge(pre.For).Sub(g.heldInReserve())) {
 		return nil // Members within MinResources count as part of the minimum.
 	}
 	for _, u := range pre.Victims {
-		if g := m.groups[u.Gang]; u.Whole && !g.decl.SinglePod || u.Loss.Queue == m.queueOf(m.groups[pre.For]) || pre.Kind != preemption.Reclaim {
+		if g := m.groups[u.Gang]; u.Whole && !g.decl.SinglePod || u.Loss.Queue == m.groups[pre.For].queueName() || pre.Kind != preemption.Reclaim {
 			return fmt.Errorf("%s grows at the cost of %v", pre.For, u)
 		}
 	}
@@ -71,8 +71,8 @@ func queuesAreSticky(s Seen) error {
 	}
 	for id, before := range s.Before.gangs {
 		g := s.Machine.groups[id]
-		if g == before.group && before.phase == Started && g.phase == Started && g.epoch == before.epoch && s.Machine.queueOf(g) != before.queue {
-			return fmt.Errorf("%s runs, and moves from queue %s to %s", id, before.queue, s.Machine.queueOf(g))
+		if g == before.group && before.phase == Started && g.phase == Started && g.epoch == before.epoch && g.queueName() != before.queue {
+			return fmt.Errorf("%s runs, and moves from queue %s to %s", id, before.queue, g.queueName())
 		}
 	}
 	return nil
@@ -86,8 +86,8 @@ func demandIsKnown(s Seen) error {
 	}
 	var shapes []gang.Shape
 	for id, g := range m.groups {
-		if known, want := m.queues.Pending(id), m.pending(g); !known.Equal(want) || g.cannotStart != m.cannotStart(g) {
-			return fmt.Errorf("%s waits for %s, but its queue has recorded %s; cannot start: %t", id, want, known, g.cannotStart)
+		if known, want := m.queues.Pending(id), g.pending(); !known.Equal(want) || g.addsNoDemand != g.cannotStart() {
+			return fmt.Errorf("%s waits for %s, but its queue has recorded %s; cannot start: %t", id, want, known, g.addsNoDemand)
 		}
 		for _, mem := range g.order {
 			shapes = append(shapes, mem.Shape)
@@ -128,7 +128,7 @@ func minResourcesAreHeld(s Seen) error {
 		}
 	}
 	for id, g := range m.groups {
-		held := m.heldInReserve(g)
+		held := g.heldInReserve()
 		if !held.IsZero() && (g.phase != Started && !g.starting() || g.phase == Started && !g.reserve.until.After(m.now)) {
 			return fmt.Errorf("%s is %s and holds %s until %s", id, g.phase, held, g.reserve.until)
 		}

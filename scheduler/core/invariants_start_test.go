@@ -102,7 +102,7 @@ func startsTogether(s Seen) error {
 			continue
 		}
 		for _, t := range g.allTopologyRules() {
-			nodes, excluded := s.Machine.nodesOf(g, t.role), s.Machine.excludedDomain(g, t.scope)
+			nodes, excluded := g.nodesOf(t.role), g.excludedDomain(t.scope)
 			if len(nodes) > 0 && !s.inOneDomain(nodes, t.Levels, excluded) {
 				return fmt.Errorf("%s starts on %v, which share no domain of %v, or only an excluded domain", id, nodes, t.Levels)
 			}
@@ -145,7 +145,7 @@ func staysTogether(s Seen) error {
 				before = append(before, slot.Node)
 			}
 		}
-		if now := s.Machine.nodesOf(g, t.role); s.inOneDomain(before, t.Levels, nil) && !s.inOneDomain(now, t.Levels, nil) {
+		if now := g.nodesOf(t.role); s.inOneDomain(before, t.Levels, nil) && !s.inOneDomain(now, t.Levels, nil) {
 			return fmt.Errorf("%s of %s goes to %s, and the members are on %v, which share no domain of %v", mem.ID, mem.Gang, chose.Node, now, t.Levels)
 		}
 	}

@@ -16,7 +16,7 @@ func queuesAreChargedRightly(s Seen) error {
 	want := map[string]resource.Vector{}
 	for id, g := range m.groups {
 		if g.declared && g.admission != nil {
-			want[m.queueOf(g)] = want[m.queueOf(g)].Add(m.book.Charge(id))
+			want[g.queueName()] = want[g.queueName()].Add(m.book.Charge(id))
 		}
 	}
 	for _, r := range m.queues.Records() {
@@ -35,7 +35,7 @@ func queuesAreChargedRightly(s Seen) error {
 // limits.
 func quotasAreKept(s Seen) error {
 	for _, g := range s.started() {
-		if why := s.Machine.deniedReason(g); why != "" {
+		if why := g.deniedReason(); why != "" {
 			return fmt.Errorf("%s starts, and %s", g.decl.ID, why)
 		}
 		if b := s.Machine.backoffs[g.decl.Owner.Namespace]; g.decl.Expects() && b.until.After(s.Machine.now) {
@@ -160,7 +160,7 @@ func committedBy(records []queue.Record, of queue.Record, name string) int64 {
 // accepts keeps no quota from later gangs.
 func queuesAreInOrder(s Seen) error {
 	for _, late := range s.served() {
-		e := s.Machine.queueEntry(late)
+		e := late.queueEntry()
 		for early := range s.Machine.queues.All() {
 			g := s.Machine.groups[early.Gang]
 			if early.Queue == e.Queue && byTurn(early, e) < 0 && !s.Machine.backfills(e.Queue) && s.Machine.waitsForQuota(g) && !g.isUnplaceable() && s.takesOf(late, g) {
@@ -174,8 +174,8 @@ func queuesAreInOrder(s Seen) error {
 // waitsForQuota reports whether only quota keeps a gang waiting. A gang that is too big for the cluster, or has backed
 // off, can be overtaken.
 func (m *Machine) waitsForQuota(g *group) bool {
-	return g.quota.lacks != nil && !g.quota.lacks.Never && !m.mayNotStart(g) && !m.steppedBack(g) &&
-		fits(m.book.Without(m.endsByItself, nil), m.request(g, m.need(g)).Request)
+	return g.quota.lacks != nil && !g.quota.lacks.Never && !g.mayNotStart() && !m.steppedBack(g) &&
+		fits(m.book.Without(m.endsByItself, nil), m.request(g, g.need()).Request)
 }
 
 // isGuaranteed reports whether a gang's queue or one of its ancestors has a guarantee.
@@ -189,7 +189,7 @@ func (m *Machine) chain(g *group) []queue.Record {
 	for _, r := range m.queues.Records() {
 		records[r.Name] = r
 	}
-	name := m.queueOf(g)
+	name := g.queueName()
 	if !g.declared || g.admission == nil && g.phase != Waiting { // it stays in the queue that it had while it was declared
 		name = m.queues.ChargedTo(g.decl.ID)
 	}

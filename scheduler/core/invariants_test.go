@@ -75,7 +75,7 @@ func (m *Machine) Snap() Snapshot {
 		s.queues = m.queues.Records()
 	}
 	for id, g := range m.groups {
-		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, m.queueOf(g), *cmp.Or(g.check, &planCheck{}), m.heldInReserve(g), g.foundNoVictims, g.eviction.notice.Until}
+		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, g.queueName(), *cmp.Or(g.check, &planCheck{}), g.heldInReserve(), g.foundNoVictims, g.eviction.notice.Until}
 		for _, slot := range m.book.OfGang(id) {
 			s.slots[slot.ID] = slot
 		}
@@ -232,7 +232,7 @@ func rostersAreRight(s Seen) error {
 			fresh.all != g.all || fresh.present != g.present || !maps.Equal(fresh.waiting, g.waiting) || !maps.Equal(fresh.running, g.running) {
 			return fmt.Errorf("%s has %+v, counted are %+v", id, g.roster, fresh)
 		}
-		if n := s.Machine.need(g); (g.phase == Collecting || g.phase == Waiting) && n.absent != g.missing() {
+		if n := g.need(); (g.phase == Collecting || g.phase == Waiting) && n.absent != g.missing() {
 			return fmt.Errorf("%s lacks %d, %d are thought to be missing", id, n.absent, g.missing())
 		}
 	}
@@ -259,7 +259,7 @@ func phasesAreTrue(s Seen) error {
 			return fmt.Errorf("%s is %s and has %d slots", id, g.phase, slots)
 		case g.phase != Collecting && !g.declared:
 			return fmt.Errorf("%s is %s, but not declared", id, g.phase)
-		case g.phase == Started && m.isOver(g):
+		case g.phase == Started && g.isOver():
 			return fmt.Errorf("%s is started, though nothing is left of it", id)
 		}
 	}
@@ -279,7 +279,7 @@ func boardIsFresh(s Seen) error {
 		}
 		p := Placement{Gang: slot.Gang, Role: slot.Role, Node: slot.Node, Epoch: mem.epoch, Roams: mem.roams}
 		if g := s.Machine.groups[slot.Gang]; g.phase == Starting {
-			p.Check = s.Machine.nodesToCheck(g)
+			p.Check = g.nodesToCheck()
 		}
 		places[mem.ID] = p
 	}
@@ -328,11 +328,11 @@ func minimumIsKept(s Seen) error {
 		if g.phase != Started {
 			continue
 		}
-		n, have := s.Machine.need(g), 0
+		n, have := g.need(), 0
 		for _, slot := range s.Machine.book.OfGang(id) {
 			if !slot.Elastic {
 				have++
-			} else if s.Machine.slotsLacking(g, slot.Role) > 0 {
+			} else if g.slotsLacking(slot.Role) > 0 {
 				return fmt.Errorf("%s lacks a %s, and has one above its minimum", id, slot.Role)
 			}
 		}
@@ -357,7 +357,7 @@ func slotsDoNotBlockOwnMembers(s Seen) error {
 			continue
 		}
 		for _, mem := range g.order {
-			if mem.isPresent() && s.Machine.book.ClaimedBy(mem.ID) == nil && s.Machine.slotsLacking(g, mem.Role) > 0 {
+			if mem.isPresent() && s.Machine.book.ClaimedBy(mem.ID) == nil && g.slotsLacking(mem.Role) > 0 {
 				return fmt.Errorf("%s of %s waits, nothing of it runs, and it holds %d slots", mem.ID, id, len(s.Machine.book.Holding(id).Slots))
 			}
 		}

@@ -33,10 +33,10 @@ func (s Seen) started() []*group {
 // waitsForCapacityUncached reports whether a waiting gang will fit once other gangs have ended, ignoring cached plans.
 // A gang that was vetoed too often has backed off, and a gang whose Reservation could not be stored keeps its turn.
 func (m *Machine) waitsForCapacityUncached(g *group) bool {
-	if g.phase != Waiting || m.steppedBack(g) || g.quota.lacks != nil || m.mayNotStart(g) || g.isNonBlocking() || m.isAsGoodAsServed(g) {
+	if g.phase != Waiting || m.steppedBack(g) || g.quota.lacks != nil || g.mayNotStart() || g.isNonBlocking() || m.isAsGoodAsServed(g) {
 		return false
 	}
-	r := m.request(g, m.need(g)).Request
+	r := m.request(g, g.need()).Request
 	// With many shapes, or with topology constraints on roles, the planner can find a placement on a few nodes that it
 	// misses on all nodes.
 	return fits(m.book.Without(m.endsByItself, nil), r) || (g.attempt.blocksOthers && fits(m.book.Without(m.endsByItself, g.attempt.awaitedNodes), r))
@@ -59,7 +59,7 @@ func (m *Machine) steppedBack(g *group) bool {
 func (m *Machine) shortOfCapacity() *group {
 	for e := range m.belowMinimum.All() {
 		g := m.groups[e.Gang]
-		if g.preempts == nil && !m.awaitsQuota(g) && fits(m.book.Without(func(id gang.ID) bool { return id != e.Gang && m.endsByItself(id) }, nil), m.request(g, m.need(g)).Request) {
+		if g.preempts == nil && !g.awaitsQuota() && fits(m.book.Without(func(id gang.ID) bool { return id != e.Gang && m.endsByItself(id) }, nil), m.request(g, g.need()).Request) {
 			return g
 		}
 	}
@@ -75,7 +75,7 @@ func (s Seen) served() []*group {
 
 func firstComeFirstServed(s Seen) error {
 	for _, late := range s.served() {
-		own := s.Machine.queueEntry(late)
+		own := late.queueEntry()
 		for e := range s.Machine.queues.All() {
 			early := s.Machine.groups[e.Gang]
 			// A preemption can begin and start its gang in one step. The earlier gang was then still served by its own preemption.
@@ -144,7 +144,7 @@ func (m *Machine) firstWaitingForCapacity() *group {
 	turn := m.queues.ThoroughTurn()
 	for e, ok := turn.Next(); ok; e, ok = turn.Next() {
 		g := m.groups[e.Gang]
-		if !m.mayNotStart(g) && !m.refuses(turn, e, g) && m.waitsForCapacityUncached(g) {
+		if !g.mayNotStart() && !m.refuses(turn, e, g) && m.waitsForCapacityUncached(g) {
 			return g
 		}
 	}
@@ -154,10 +154,10 @@ func (m *Machine) firstWaitingForCapacity() *group {
 // refuses reports whether a turn refuses quota to a gang that can be helped at all. The turn remembers refusals that
 // apply to a whole queue.
 func (m *Machine) refuses(turn *queue.Turn, e queue.Entry, g *group) bool {
-	if m.exceedsCluster(g) {
+	if g.exceedsCluster() {
 		return false
 	}
-	return turn.RequestQuota(e, m.demand(g, m.need(g))) != nil
+	return turn.RequestQuota(e, g.demand(g.need())) != nil
 }
 
 // noGangWaitsNeedlessly offers the capacity again, ignoring cached plans, and checks that no gang gets any. Behind the
@@ -168,7 +168,7 @@ func noGangWaitsNeedlessly(s Seen) error {
 		return nil
 	}
 	for e := range m.belowMinimum.All() {
-		if g := m.groups[e.Gang]; g.pinned == nil && m.fitsOne(g, m.need(g).expected, nil) {
+		if g := m.groups[e.Gang]; g.pinned == nil && m.fitsOne(g, g.need().expected, nil) {
 			return fmt.Errorf("%s is short, and there is capacity for one of its members", e.Gang)
 		}
 	}
@@ -178,7 +178,7 @@ func noGangWaitsNeedlessly(s Seen) error {
 	turn := m.queues.ThoroughTurn()
 	for e, ok := turn.Next(); ok; e, ok = turn.Next() {
 		g := m.groups[e.Gang]
-		if m.mayNotStart(g) {
+		if g.mayNotStart() {
 			continue
 		}
 		if g.awaitsReturns() || g.preempts != nil {
@@ -193,12 +193,12 @@ func noGangWaitsNeedlessly(s Seen) error {
 		if ahead := m.holds.Bookings().Where(func(h *admission.Hold) bool { return h.Gang != e.Gang }); len(ahead) > 0 {
 			return s.noGangCouldBeBackfilled(m.groups[ahead[0].Gang], m.queues.ThoroughTurn())
 		}
-		if lacks := m.queues.CheckLimits(e.Queue, m.demand(g, m.need(g))); (lacks == nil || g.checks.obstacle == admission.HeldQuota) && m.sharesLimitWithHold(g) ||
+		if lacks := m.queues.CheckLimits(e.Queue, g.demand(g.need())); (lacks == nil || g.checks.obstacle == admission.HeldQuota) && m.sharesLimitWithHold(g) ||
 			lacks != nil && g.quota.lacks != nil && m.awaitsNodes(g) {
 			return nil // TestGuaranteeOfBackfill covers the gangs behind a wait for quota.
 		}
-		if m.usesPools(g) && m.inSomePool(g, func() bool {
-			return turn.Predict(e.Queue, m.demand(g, m.need(g))) == nil && fits(m.book.View(), m.request(g, m.need(g)).Request)
+		if g.usesPools() && m.inSomePool(g, func() bool {
+			return turn.Predict(e.Queue, g.demand(g.need())) == nil && fits(m.book.View(), m.request(g, g.need()).Request)
 		}) {
 			return fmt.Errorf("%s waits, and one of its flavors has quota and capacity", e.Gang)
 		}
@@ -207,7 +207,7 @@ func noGangWaitsNeedlessly(s Seen) error {
 		} else if g.quota.lacks != nil {
 			return fmt.Errorf("%s waits for quota, and there is some: %s", e.Gang, g.quota.lacks)
 		}
-		if r := m.request(g, m.need(g)).Request; fits(m.beginFor(g).View(), r) {
+		if r := m.request(g, g.need()).Request; fits(g.beginFor().View(), r) {
 			return fmt.Errorf("%s waits, and there is capacity for it", e.Gang)
 		}
 		if m.waitsForCapacityUncached(g) {
@@ -237,12 +237,12 @@ func skippedGangsCannotStart(s Seen) error {
 		if m.queues.Admits(e) || g.preempts != nil {
 			continue
 		}
-		n := m.need(g)
+		n := g.need()
 		if g.exceedsLimit() {
-			if now := m.queues.CheckLimits(e.Queue, m.demand(g, n)); now == nil || now.Words().Summary != g.quota.lacks.Words().Summary {
+			if now := m.queues.CheckLimits(e.Queue, g.demand(n)); now == nil || now.Words().Summary != g.quota.lacks.Words().Summary {
 				return fmt.Errorf("%s is skipped with the reason %q, and the current reason is %v", e.Gang, g.quota.lacks, now)
 			}
-		} else if _, big := m.exceedsEmptyCluster(m.request(g, n).Request); !big || !m.exceedsCluster(g) {
+		} else if _, big := m.pools.exceedsEmptyCluster(m.request(g, n).Request); !big || !g.exceedsCluster() {
 			return fmt.Errorf("%s is skipped, and is not known to be too big for the cluster", e.Gang)
 		}
 	}
@@ -258,16 +258,16 @@ func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 	}
 	free := m.book.View()
 	free = cluster.View{Rows: slices.DeleteFunc(slices.Clone(free.Rows), func(row cluster.Row) bool { return m.holds.All().Covers(row.Node.Name) })}
-	turn.Stop(m.queueOf(first))
+	turn.Stop(first.queueName())
 	for e, ok := turn.Next(); ok; e, ok = turn.Next() {
 		g := m.groups[e.Gang]
-		if seen[e.Queue] || m.mayNotStart(g) || g.awaitsReturns() || !g.retryAt.IsZero() {
+		if seen[e.Queue] || g.mayNotStart() || g.awaitsReturns() || !g.retryAt.IsZero() {
 			seen[e.Queue] = true
 			continue
 		}
 		seen[e.Queue] = true
-		r := m.request(g, m.need(g)).Request
-		if more := m.demand(g, m.need(g)); turn.RequestQuota(e, more) == nil && !m.sharesLimitWithHold(g) && len(r.NearByRole) == 0 && fits(free, r) {
+		r := m.request(g, g.need()).Request
+		if more := g.demand(g.need()); turn.RequestQuota(e, more) == nil && !m.sharesLimitWithHold(g) && len(r.NearByRole) == 0 && fits(free, r) {
 			return fmt.Errorf("%s waits behind %s, and it fits into the unreserved capacity", e.Gang, first.decl.ID)
 		}
 	}
@@ -277,17 +277,17 @@ func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 // fitsOne reports whether one more member fits. Without a turn it considers the minimum. With a turn it considers
 // members above the minimum, within their queue's quota.
 func (m *Machine) fitsOne(g *group, expected []expectation, turn *queue.Turn) bool {
-	r := m.request(g, need{members: m.heldWithoutSlot(g), expected: expected, elastic: turn != nil})
+	r := m.request(g, need{members: g.heldWithoutSlot(), expected: expected, elastic: turn != nil})
 	for _, w := range r.Wants {
 		one := r.Request
 		one.Wants = []planner.Want{w}
-		if turn != nil && turn.CountWithinQuota(m.queueOf(g), m.quotaOf(&w.Shape), 1) == 0 {
+		if turn != nil && turn.CountWithinQuota(g.queueName(), m.pools.quotaOf(&w.Shape), 1) == 0 {
 			continue
 		}
-		if turn == nil && g.needsQuota && m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: m.quotaOf(&w.Shape)}) != nil {
+		if turn == nil && g.needsQuota && m.queues.CheckLimits(g.queueName(), queue.Demand{All: m.pools.quotaOf(&w.Shape)}) != nil {
 			continue
 		}
-		if m.slotsAllowed(g, w.Role, turn != nil) > 0 && len(planner.Fill(m.book.View(), one)) > 0 {
+		if g.slotsAllowed(w.Role, turn != nil) > 0 && len(planner.Fill(m.book.View(), one)) > 0 {
 			return true
 		}
 	}
@@ -303,6 +303,6 @@ func (m *Machine) outlastsHold(slot *ledger.Slot) bool {
 // sharesLimitWithHold reports whether another gang holds quota that a gang might need.
 func (m *Machine) sharesLimitWithHold(g *group) bool {
 	return slices.ContainsFunc(m.othersHolds(g), func(h *admission.Hold) bool {
-		return m.queues.CommonLimit(h.Queue, &h.Demand, m.queueOf(g), &h.Demand) != ""
+		return m.queues.CommonLimit(h.Queue, &h.Demand, g.queueName(), &h.Demand) != ""
 	})
 }

@@ -25,11 +25,11 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	mem.sentTo = s.Node
 	p := &Placement{Gang: s.Gang, Role: s.Role, Node: s.Node, Epoch: mem.epoch, Check: check}
 	if mem.roams {
-		p.Roams, p.Except, p.Within = true, m.vetoedNodes(mem), m.withLentCapacity(s, m.withinPool(mem, s, m.nodesWithin(s)))
 		g := m.groups[s.Gang]
-		avoided := append(m.heldNodes(g), m.bookedNodesFor(g, &s.Shape)...)
+		p.Roams, p.Except, p.Within = true, g.vetoedNodes(mem), withLentCapacity(m.book, s, g.withinPool(mem, s, g.nodesWithin(s)))
+		avoided := append(m.pinHolds.nodesAgainst(g), m.bookedNodesFor(g, &s.Shape)...)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left
-			avoided = append(avoided, m.failedNodes(g)...)
+			avoided = append(avoided, m.failures.nodesToAvoid(g)...)
 		}
 		p.Except = append(p.Except, slices.DeleteFunc(avoided, func(node string) bool { return node == s.Node })...)
 	}
@@ -84,10 +84,10 @@ func (m *Machine) openLatch(g *group) {
 	m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
 	for _, s := range m.book.OfGang(g.decl.ID) {
 		if s.Claimant == "" {
-			m.setDeadline(g, s.ID, m.memberTimeout(g))
+			m.setDeadline(g, s.ID, g.memberTimeout())
 		}
 	}
-	m.restoreWithin(g, m.memberTimeout(g))
+	m.restoreWithin(g, g.memberTimeout())
 	m.touch(g)
 }
 
@@ -105,13 +105,13 @@ func (m *Machine) parked(e Parked) {
 	if g.futile.evictedFor != "" && (e.BindFailed || e.Veto && mem.state >= reserved) {
 		g.futile.rejected = true
 	}
-	if m.triesAgain(g, mem, e) {
+	if g.triesAgain(mem, e) {
 		mem.retries, g.preBinds = mem.retries+1, false
-		m.releaseMember(mem, m.book.ClaimedBy(mem.ID), g.epoch, m.nodesToCheck(g))
+		m.releaseMember(mem, m.book.ClaimedBy(mem.ID), g.epoch, g.nodesToCheck())
 		return
 	}
 	g.set(mem, held)
-	m.memberReturned(g, mem)
+	g.memberReturned(mem)
 	m.touch(g)
 	s := m.book.ClaimedBy(mem.ID)
 	if s == nil || g.epoch != e.Epoch {
@@ -131,7 +131,7 @@ func (m *Machine) parked(e Parked) {
 		g.allRoam = true
 	case e.Veto && mem.roams && g.phase == Starting && e.Node == "" && m.excludeDomain(g, mem):
 	case e.Veto && mem.roams:
-		m.noteRejectedPool(g, s.Shape.Pool, &e)
+		g.noteRejectedPool(s.Shape.Pool, &e)
 		m.vetoAllNodes(g, mem)
 	case e.Veto && !e.Passing && mem.Shape.NeedsFullCycle:
 		g.roaming[mem.want()] = true
@@ -153,10 +153,10 @@ func (m *Machine) parked(e Parked) {
 // triesAgain reports whether a member of a starting gang should try its node again, because one of its volume or
 // resource claims has changed or kube-scheduler's cache may still contain the evicted pods. If the start were aborted,
 // other pods could take the capacity.
-func (m *Machine) triesAgain(g *group, mem *member, e Parked) bool {
+func (g *group) triesAgain(mem *member, e Parked) bool {
 	staleCache := e.Passing && g.futile.evictedFor != "" && mem.state == released && !mem.roams
 	return (staleCache || e.ClaimChanged) && g.phase == Starting && g.epoch == e.Epoch &&
-		!mem.terminating && mem.retries < maxRetries && m.book.ClaimedBy(mem.ID) != nil
+		!mem.terminating && mem.retries < maxRetries && g.book.ClaimedBy(mem.ID) != nil
 }
 
 // retryMember schedules a member of a started gang again after a failed cycle: on the same node or, if that node was
@@ -170,6 +170,6 @@ func (m *Machine) retryMember(g *group, mem *member, s *ledger.Slot) {
 	case mem.retries > 0 && mem.retries <= maxRetries:
 		m.releaseMember(mem, s, g.epoch, nil)
 	default:
-		m.freeSlots(g, s.ID)
+		g.freeSlots(s.ID)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -29,8 +30,8 @@ func (m *Machine) Later(id gang.ID) Estimate {
 		return Estimate{}
 	}
 	start, estimate := m.startOf(g), Estimate{}
-	if start.At.IsZero() || m.usesPools(g) {
-		estimate = m.estimate(g, m.queueEntry(g), m.verdictCode(g), maxLine)
+	if start.At.IsZero() || g.usesPools() {
+		estimate = m.estimate(g, g.queueEntry(), g.verdictCode(), maxLine)
 	}
 	if estimate.At.IsZero() || !start.At.IsZero() && !estimate.At.Before(start.At) {
 		return Estimate{At: start.Estimate}
@@ -48,16 +49,16 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	if len(line) == 0 || len(line) > limit {
 		return Estimate{}
 	}
-	starts := m.supposeStarts(line[0])
+	starts := admission.NewLine(m.outlook(line[0].decl.ID, queue.Root), m.queues)
 	var at time.Time
 	for _, next := range line {
-		at = starts.add(next)
+		at = starts.Add(m.waiterOf(next))
 	}
 	if at.IsZero() {
 		return Estimate{}
 	}
 	h := m.holds.Booking(line[0].decl.ID)
-	if h != nil && (!h.Known || !m.usesPools(g)) { // With flavors, the booking does not cover the jobs in other flavors.
+	if h != nil && (!h.Known || !g.usesPools()) { // With flavors, the booking does not cover the jobs in other flavors.
 		return Estimate{At: at, Partial: !h.Known}
 	}
 	return Estimate{At: at, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
@@ -72,13 +73,13 @@ func waitsForTurn(code gang.Code) bool {
 // gangs, or if these gangs wait for something other than capacity or quota.
 func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	var line []*group
-	demand := m.demand(g, m.need(g))
+	demand := g.demand(g.need())
 	competes := func(other *group) bool {
-		name := m.queueOf(other)
-		return m.opts.Backfill == 0 || m.usesPools(g) || m.classOf(g).Overlaps(m.classOf(other)) ||
-			name == e.Queue && !m.queues.Backfills(name) || m.queues.CommonLimit(e.Queue, &demand, name, new(m.demand(other, m.need(other)))) != ""
+		name := other.queueName()
+		return m.opts.Backfill == 0 || g.usesPools() || m.classOf(g).Overlaps(m.classOf(other)) ||
+			name == e.Queue && !m.queues.Backfills(name) || m.queues.CommonLimit(e.Queue, &demand, name, new(other.demand(other.need()))) != ""
 	}
-	rank := m.rankOf(g)
+	rank := g.rank()
 	rank.Asks = demand.All
 	for _, h := range m.holds.Against(&rank) {
 		switch other := m.groups[h.Gang]; {
@@ -101,7 +102,7 @@ func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
 	}
 	for _, before := range m.queues.Before(e, maxLine) {
 		other := m.groups[before.Gang]
-		switch code := m.verdictCode(other); {
+		switch code := other.verdictCode(); {
 		case position(other) >= 0, other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff, !competes(other):
 		case waitsForTurn(code):
 			line = append(line, other)
@@ -124,7 +125,7 @@ func (m *Machine) hasUnknownRuntimes(name string, ownQueue bool) bool {
 		if other.phase != Started || other.decl.RunsForever || ownQueue && m.queues.ChargedTo(id) != name {
 			continue
 		}
-		if m.knownEnd(other).IsZero() {
+		if other.knownEnd().IsZero() {
 			return true
 		}
 	}
@@ -133,8 +134,8 @@ func (m *Machine) hasUnknownRuntimes(name string, ownQueue bool) bool {
 
 // knownEnd returns the expected end of a gang that has capacity. It returns the zero time if the gang's runtime is
 // unknown or exceeded.
-func (m *Machine) knownEnd(g *group) time.Time {
-	if at, known := m.expectedEnd(g); known && at.After(m.now) {
+func (g *group) knownEnd() time.Time {
+	if at, known := g.expectedEnd(); known && at.After(g.now) {
 		return at
 	}
 	return time.Time{}

@@ -68,7 +68,7 @@ func (m *Machine) beginEviction(g *group, why string) {
 	m.expectReturns(g)
 	for _, s := range m.book.OfGang(g.decl.ID) {
 		if mem := m.members[s.Claimant]; mem == nil || mem.state != bound {
-			m.freeSlots(g, s.ID)
+			g.freeSlots(s.ID)
 		}
 	}
 	m.closeReserve(g)
@@ -84,7 +84,7 @@ func (m *Machine) beginEviction(g *group, why string) {
 // continueEviction takes the next step in the eviction of a gang. When all bound members are gone, the gang is reset
 // and waits to start again as a whole.
 func (m *Machine) continueEviction(g *group) {
-	m.adoptBound(g)
+	g.adoptBound()
 	switch {
 	case g.all[bound] == 0:
 		g.retryAt = time.Time{}

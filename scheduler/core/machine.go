@@ -4,77 +4,12 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
-	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
-	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
-
-// Options configures a Machine.
-type Options struct {
-	// ExpectedTimeout is how long capacity is held for a member that has no pod yet. The timeout begins when the gang
-	// starts, or when the driver that creates the member begins to run.
-	ExpectedTimeout time.Duration
-	// BackOff is the delay for a tenant whose expected pods were not created within ExpectedTimeout. The tenant's next
-	// gang with expected members waits this long. The delay doubles with each repetition. Zero disables the backoff.
-	BackOff time.Duration
-	// BelowMinimum is the default policy for gangs that lose required members.
-	BelowMinimum gang.BelowMinimum
-	// MaxAttempts is the number of times that a gang is planned again after kube-scheduler's checks reject its nodes.
-	// After these attempts the gang waits for the cluster to change, and other gangs can overtake it.
-	MaxAttempts int
-	// VetoTimeout is the longest time for which a node stays excluded after a member's scheduling cycle has rejected
-	// the node.
-	VetoTimeout time.Duration
-	// CollectTimeout is how long the pods of a gang may take to be created before the gang is reported as waiting for
-	// pods.
-	CollectTimeout time.Duration
-	// RetryAfter is how long a gang waits after its Reservation could not be
-	// stored.
-	RetryAfter time.Duration
-	// AskAfter is how long a gang must lack the same capacity before that capacity is requested from autoscalers. Zero
-	// disables capacity requests.
-	AskAfter time.Duration
-	// Strategy builds the placement strategy from samples of the typical resource requests of pods that use devices.
-	// Defaults to planner.Pack. A journal records the strategy by name.
-	Strategy func(usual []planner.Sample) planner.Strategy `json:"-"`
-	// Backfill is the number of distinct requests for the same nodes that are considered for backfill.
-	// Zero disables backfill.
-	Backfill int
-	// ForecastGrace is how long a backfilled gang that outlasts its predicted runtime may delay the first waiting gang.
-	// After that time the backfilled gang is evicted, within the Reclaim limits. If ForecastGrace is zero or Reclaim is
-	// disabled, such gangs are never evicted, and predicted runtimes are used only when the start time of the first
-	// waiting gang is unknown.
-	ForecastGrace time.Duration `json:",omitempty"`
-	// MaxStarts is the maximum number of gangs that start in one step, or zero for no limit. A new leader might find
-	// capacity for thousands of gangs, and the first gangs should be bound while it plans the rest.
-	MaxStarts int
-	// MaxChoosing is the maximum number of single pods that choose their nodes at the same time, or zero for no limit.
-	// Each such pod has reserved capacity that the scheduling cycles of all other such pods must inspect.
-	MaxChoosing int `json:",omitempty"`
-	// Consolidation limits the eviction of pods that fit elsewhere. Reclaim limits the eviction of pods whose queue or
-	// priority is less entitled to the capacity. By default no pod is evicted.
-	Consolidation preemption.Limits `json:"Moves"`
-	Reclaim       preemption.Limits
-	// RunningGangsReclaim lets running gangs evict other pods, within the limits of Reclaim.
-	RunningGangsReclaim bool `json:",omitempty"`
-	// CheckPlans requires a CheckPlan before every eviction for another gang.
-	CheckPlans bool `json:",omitempty"`
-	// BindNamespaces restricts each namespace to its own queues: see queue.Tree.
-	BindNamespaces bool `json:",omitempty"`
-}
-
-// DefaultOptions returns options that suit most clusters.
-func DefaultOptions() Options {
-	return Options{
-		ExpectedTimeout: 5 * time.Minute, BackOff: time.Minute, BelowMinimum: gang.BelowMinimum{Policy: gang.Continue, Timeout: 5 * time.Minute},
-		MaxStarts: 4, MaxChoosing: 500, Backfill: 100, ForecastGrace: 5 * time.Minute, MaxAttempts: 10,
-		VetoTimeout: 30 * time.Second, CollectTimeout: 10 * time.Second, RetryAfter: time.Second,
-	}
-}
 
 // Machine is the state machine of all gangs. It is not safe for concurrent use.
 //
@@ -82,8 +17,7 @@ func DefaultOptions() Options {
 // time proportional to its largest size, so the step that loads the whole cluster would otherwise slow down every later
 // step.
 type Machine struct {
-	opts   Options
-	now    time.Time
+	*environment
 	synced bool
 	// resuming is true in the step that takes over the state of a previous leader.
 	resuming bool
@@ -91,15 +25,12 @@ type Machine struct {
 	resumesLeft int
 	epoch       Epoch
 
-	book    *ledger.Book
 	groups  map[gang.ID]*group
 	cohorts cohorts
 	members map[gang.PodID]*member
-	queues  *queue.Tree
 	// totalAt is the version of the ledger at which the total capacity was last reported to the queues.
 	totalAt   ledger.Changes
 	usualWork workload
-	poolIndex poolIndex
 	// tolerances decides which tainted nodes count as capacity.
 	tolerances tolerances
 	// quotaAwaited is true if a gang waits for quota in the current pass over the waiting gangs.
@@ -116,12 +47,9 @@ type Machine struct {
 	inadmissible   map[gang.ID]*group
 	inadmissibleIn clusterVersion
 
-	nodes        map[string]uint64 // number of changes to each node's own state
-	changedNodes map[string]bool   // nodes whose change is not on the Board yet
+	changedNodes map[string]bool // nodes whose change is not on the Board yet
 	// assumed holds the pods that belong to no gang and whose binding is not confirmed yet.
 	assumed map[gang.PodID]bool
-	// backoffs holds the tenant backoffs by namespace.
-	backoffs map[string]backoff
 	// budgets holds the number of evictions that each disruption budget currently allows.
 	budgets map[string]int
 	// preemptions holds the preemptions in progress. searcher is the one gang for which this step has searched for
@@ -133,15 +61,13 @@ type Machine struct {
 	// sleeping holds the searches that are not repeated until something changes.
 	sleeping map[search]bool
 	// pinHolds keep other gangs off the nodes on which a preempting gang must start.
-	pinHolds []pinHold
+	pinHolds pinHolds
 	// vacancies holds the slots that each started gang lost together with their node, and must get again on another
 	// node.
 	vacancies map[gang.ID][]vacancy
 	// reserving holds the gangs that hold, or might get, extra capacity (placeholders) for their MinResources.
 	reserving map[gang.ID]bool
-	// failures holds the pod failures of each workload. Old entries were last removed at failuresSweptAt.
-	failures        map[string]*failures
-	failuresSweptAt time.Time
+	failures  failures
 	// holds reserves nodes and quota for waiting gangs. holdsIn is the version of the nodes for which their classes are valid.
 	holds   *admission.Table
 	holdsIn uint64
@@ -151,7 +77,6 @@ type Machine struct {
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration
-	history       booking.History
 	// learnedBy is the time at which a previous leader saved its runtime history. earlierBackfilled holds the gangs
 	// that were backfilled because of a predicted runtime before that time, and unsaved counts such gangs and the
 	// promises after that time.
@@ -161,10 +86,6 @@ type Machine struct {
 
 	// unsettled holds the gangs that must be reconciled before the step ends.
 	unsettled map[gang.ID]bool
-	// belowMinimum holds the started gangs that lack required members. withUnplaced holds the started gangs that have a
-	// waiting member without reserved capacity.
-	belowMinimum *queue.FIFO
-	withUnplaced *queue.FIFO
 	// grantsToReview holds the started gangs that have changed and that are non-preemptible or ask to be
 	// non-preemptible.
 	grantsToReview map[gang.ID]bool
@@ -205,20 +126,19 @@ func NewMachine(opts Options) *Machine {
 		queues.Bind()
 	}
 	m := &Machine{
-		opts: opts, book: ledger.New(), queues: queues, turn: queues.Turn(), inadmissible: map[gang.ID]*group{}, blocking: map[gang.ID]bool{},
+		environment: newEnvironment(opts, queues), turn: queues.Turn(), inadmissible: map[gang.ID]*group{}, blocking: map[gang.ID]bool{},
 		cohorts: newCohorts(),
 		groups:  map[gang.ID]*group{}, members: map[gang.PodID]*member{},
-		nodes: map[string]uint64{}, changedNodes: map[string]bool{}, assumed: map[gang.PodID]bool{},
-		backoffs: map[string]backoff{}, budgets: map[string]int{},
-		unsettled: map[gang.ID]bool{}, belowMinimum: queue.NewFIFO(), withUnplaced: queue.NewFIFO(),
+		changedNodes: map[string]bool{}, assumed: map[gang.PodID]bool{},
+		budgets:        map[string]int{},
+		unsettled:      map[gang.ID]bool{},
 		grantsToReview: map[gang.ID]bool{}, noCapacityFor: map[string]bool{}, alarms: ordered.NewHeap(sooner),
 		reviewed: map[gang.ID]bool{}, choosing: map[gang.PodID]bool{},
 		placed: map[gang.PodID]*Placement{}, earlierBackfilled: map[gang.ID]Backfilled{},
-		tolerances: tolerances{sets: map[string]*tolerance{}}, reserving: map[gang.ID]bool{}, failures: map[string]*failures{},
+		tolerances: tolerances{sets: map[string]*tolerance{}}, reserving: map[gang.ID]bool{},
 		blocked: map[string]bool{}, sleeping: map[search]bool{}, vacancies: map[gang.ID][]vacancy{},
 		notices: notices{gangs: map[gang.ID]bool{}},
 	}
-	m.book.SetIndex(&planner.Index{MinNodes: minIndexedNodes})
 	queues.KeepCharged(m.recharge)
 	queues.SetPolicy(queue.Policy{Reclaims: opts.Reclaim.MaxPods > 0, Backfills: opts.Backfill > 0})
 	m.holds = admission.NewTable(admission.Cluster{
@@ -380,7 +300,7 @@ func (m *Machine) nextEpoch() Epoch {
 func (m *Machine) ensureGroup(id gang.ID) *group {
 	g, ok := m.groups[id]
 	if !ok {
-		g = newGroup(id)
+		g = newGroup(id, m.environment)
 		m.groups[id] = g
 	}
 	return g

@@ -80,9 +80,9 @@ func (m *Machine) gangGone(id gang.ID) {
 	m.withdrawNotices(g)
 	m.dropReservation(g)
 	m.freeAllSlots(g)
-	fresh := newGroup(id)
+	fresh := newGroup(id, m.environment)
 	fresh.wasDeclared = g.declared || g.wasDeclared
-	fresh.launched, fresh.decl.Runtime = g.launched, m.expectedRuntime(g) // Holds still wait for the remaining pods.
+	fresh.launched, fresh.decl.Runtime = g.launched, g.expectedRuntime() // Holds still wait for the remaining pods.
 	for _, mem := range g.order {
 		m.withdrawPlacement(mem)
 		fresh.join(mem)
@@ -125,7 +125,7 @@ func (m *Machine) terminate(g *group, mem *member) {
 	m.touch(g)
 	if mem.state != bound {
 		m.withdrawPlacement(mem)
-		m.memberReturned(g, mem)
+		g.memberReturned(mem)
 		m.vacateSlot(g, mem, Deleted)
 	}
 }
@@ -140,7 +140,7 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.members[t.ID] = mem
 		m.usualWork.note(&mem.Shape)
 		m.tolerances.count(&mem.Shape, 1)
-		m.noteRevision(g, mem)
+		g.noteRevision(mem)
 		// The plan changes if the member sorts before other members, or if the gang's flavors stop applying to them.
 		firstGPUs := len(g.decl.Flavors) > 0 && g.withGPUs == 0 && t.Shape.Request.HasGPUs()
 		if youngest := g.join(mem); !youngest || firstGPUs {
@@ -174,7 +174,7 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.tolerances.count(&t.Shape, 1)
 		m.tolerances.count(&mem.Shape, -1)
 		g.change(mem, t.Role, t.Shape)
-		m.noteRevision(g, mem)
+		g.noteRevision(mem)
 		g.attempt.invalidate()
 		m.touch(g)
 		if g.starting() {
@@ -197,8 +197,8 @@ func (m *Machine) forgetOldTemplate(g *group) {
 
 // noteRevision records that a waiting member was created or has changed. Additional optional members do not affect the
 // plans of a running gang.
-func (m *Machine) noteRevision(g *group, mem *member) {
-	if g.phase != Started || m.slotsLacking(g, mem.Role) > 0 {
+func (g *group) noteRevision(mem *member) {
+	if g.phase != Started || g.slotsLacking(mem.Role) > 0 {
 		g.revision++
 	}
 }
@@ -241,7 +241,7 @@ func (m *Machine) podGone(e PodGone) {
 	}
 	g := m.groups[mem.Gang]
 	if e.End == Failed && mem.state == bound && !mem.terminating && !mem.evicting && mem.notice.IsZero() {
-		m.noteFailure(g, mem)
+		m.failures.note(g, mem)
 	}
 	if e.End != Succeeded && mem.state == bound && !mem.evicting && g.phase == Started {
 		m.openReserve(g, m.now)
@@ -269,7 +269,7 @@ func (m *Machine) vacateSlot(g *group, mem *member, end End) {
 	}
 	if s == nil {
 		if end == Succeeded {
-			m.noteEndedUnseen(g, mem.Role)
+			g.noteEndedUnseen(mem.Role)
 		}
 		return
 	}
@@ -281,12 +281,12 @@ func (m *Machine) vacateSlot(g *group, mem *member, end End) {
 			g.lost[s.Role]--
 			g.ended[s.Role]++
 		}
-		m.freeSlots(g, s.ID)
+		g.freeSlots(s.ID)
 	case end == Succeeded, end == Deleted && role.ScalesDown:
 		g.ended[s.Role]++
-		m.freeSlots(g, s.ID)
+		g.freeSlots(s.ID)
 	case g.phase == Leaving, end == Deleted && m.book.Holding(g.decl.ID).Roles[s.Role].Elastic > 0:
-		m.freeSlots(g, s.ID) // an optional member replaces the member that is gone
+		g.freeSlots(s.ID) // an optional member replaces the member that is gone
 	default:
 		m.book.Unclaim(s.ID)
 		m.setDeadline(g, s.ID, g.decl.BelowMinimum.Timeout)
@@ -297,9 +297,9 @@ func (m *Machine) vacateSlot(g *group, mem *member, end End) {
 // noteEndedUnseen counts a member that succeeded without having a slot. In this case, binding the pod appeared to fail
 // but succeeded, and the pod was never seen running. If the gang is missing a member, this pod counts as that member
 // and needs no replacement.
-func (m *Machine) noteEndedUnseen(g *group, role string) {
-	lacked := m.need(g).absent
-	if g.ended[role]++; m.need(g).absent == lacked {
+func (g *group) noteEndedUnseen(role string) {
+	lacked := g.need().absent
+	if g.ended[role]++; g.need().absent == lacked {
 		g.ended[role]--
 	}
 }

@@ -36,8 +36,8 @@ func (g *group) minResources() resource.Vector {
 }
 
 // exceedsMinimum reports whether the MinResources of a waiting gang exceed the total requests of its required members.
-func (m *Machine) exceedsMinimum(g *group) bool {
-	return g.phase == Waiting && !g.minResources().IsZero() && !g.minResources().Fits(m.need(g).sum())
+func (g *group) exceedsMinimum() bool {
+	return g.phase == Waiting && !g.minResources().IsZero() && !g.minResources().Fits(g.need().sum())
 }
 
 // withMinResources raises each resource of a request to the gang's MinResources.
@@ -85,7 +85,7 @@ func (m *Machine) reviewReserve(g *group) {
 		m.openReserve(g, m.now)
 		m.settleGroup(g)
 	}
-	id, held, needed := g.decl.ID, m.heldInReserve(g), m.unusedMinResources(g)
+	id, held, needed := g.decl.ID, g.heldInReserve(), g.unusedMinResources()
 	switch more := needed.Short(held); {
 	case needed.IsZero():
 		m.closeReserve(g)
@@ -93,33 +93,33 @@ func (m *Machine) reviewReserve(g *group) {
 	case !held.Short(needed).IsZero():
 		m.book.Release(m.book.Placeholders(id)...)
 		m.holdPlaceholders(g, needed.Sub(more))
-	case !more.IsZero() && !g.reserve.lent && m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: more, Expected: more}) == nil:
-		if m.holdPlaceholders(g, more); !m.heldInReserve(g).Equal(held) {
+	case !more.IsZero() && !g.reserve.lent && m.queues.CheckLimits(g.queueName(), queue.Demand{All: more, Expected: more}) == nil:
+		if m.holdPlaceholders(g, more); !g.heldInReserve().Equal(held) {
 			return // The next review places the replacements that already wait.
 		}
 	}
 	g.reserve.triedAt = m.book.Changes()
 }
 
-func (m *Machine) heldInReserve(g *group) resource.Vector {
+func (g *group) heldInReserve() resource.Vector {
 	var sum resource.Vector
-	for _, id := range m.book.Placeholders(g.decl.ID) {
-		sum = sum.Add(m.book.Slot(id).Shape.Request)
+	for _, id := range g.book.Placeholders(g.decl.ID) {
+		sum = sum.Add(g.book.Slot(id).Shape.Request)
 	}
 	return sum
 }
 
 // unusedMinResources returns the part of a gang's MinResources that no member uses.
-func (m *Machine) unusedMinResources(g *group) resource.Vector {
-	return g.minResources().Short(m.book.Charge(g.decl.ID).Sub(m.heldInReserve(g)))
+func (g *group) unusedMinResources() resource.Vector {
+	return g.minResources().Short(g.book.Charge(g.decl.ID).Sub(g.heldInReserve()))
 }
 
 // growthWithinReserve returns how many waiting optional members are covered by the gang's MinResources.
-func (m *Machine) growthWithinReserve(g *group) int {
+func (g *group) growthWithinReserve() int {
 	if g.reserve.until.IsZero() {
 		return 0
 	}
-	members, unused := m.growthMembers(g), m.unusedMinResources(g)
+	members, unused := g.growthMembers(), g.unusedMinResources()
 	for i, mem := range members {
 		rest := unused.Short(mem.Shape.Request)
 		if rest.Equal(unused) {
@@ -138,7 +138,7 @@ func (m *Machine) growthWithinReserve(g *group) int {
 // the gang to use, and yet be the only reason why other queues stay within their shares. Once other queues borrow the
 // released capacity, the gang can reclaim capacity on which its members fit.
 func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
-	held := m.heldInReserve(g)
+	held := g.heldInReserve()
 	if held.IsZero() {
 		return func() {}
 	}
@@ -148,8 +148,8 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 	return func() {
 		switch {
 		case g.preempts != nil:
-			held = held.Short(m.claim(g).sum())
-		case searchedBefore && g.check == nil && m.queues.IsShared() && m.growthWithinReserve(g) > 0:
+			held = held.Short(g.claim().sum())
+		case searchedBefore && g.check == nil && m.queues.IsShared() && g.growthWithinReserve() > 0:
 			held, g.reserve.lent = resource.Vector{}, true
 		}
 		m.holdPlaceholders(g, held)
@@ -161,12 +161,12 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 // placeOnReserve places waiting members on the capacity of the placeholders, and reports whether it
 // placed any. Members need quota only for their requests beyond the placeholders.
 func (m *Machine) placeOnReserve(g *group) (placed bool) {
-	m.inEachPool(g, func() need { return need{members: m.heldWithoutSlot(g)} }, func(n need, r *request, w int) {
+	m.inEachPool(g, func() need { return need{members: g.heldWithoutSlot()} }, func(n need, r *request, w int) {
 		want := r.Wants[w]
-		held, each := m.heldInReserve(g), m.quotaOf(&want.Shape)
-		want.Count = sort.Search(min(want.Count, max(m.slotsAllowed(g, want.Role, true), 0)), func(before int) bool {
+		held, each := g.heldInReserve(), m.pools.quotaOf(&want.Shape)
+		want.Count = sort.Search(min(want.Count, max(g.slotsAllowed(want.Role, true), 0)), func(before int) bool {
 			usesReserve := !held.Short(each.Scale(int64(before))).Equal(held.Short(each.Scale(int64(before + 1))))
-			return !usesReserve || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: each.Scale(int64(before + 1)).Short(held)}) != nil
+			return !usesReserve || m.queues.CheckLimits(g.queueName(), queue.Demand{All: each.Scale(int64(before + 1)).Short(held)}) != nil
 		})
 		if want.Count == 0 {
 			return

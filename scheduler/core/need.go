@@ -37,14 +37,14 @@ func (n need) empty() bool { return len(n.members) == 0 && len(n.expected) == 0 
 
 // withoutSlot returns the members without a slot, oldest first. It searches from the youngest member, because members
 // without a slot are usually young.
-func (m *Machine) withoutSlot(g *group) []*member {
-	n := len(g.order) - m.book.Holding(g.decl.ID).Claimed
+func (g *group) withoutSlot() []*member {
+	n := len(g.order) - g.book.Holding(g.decl.ID).Claimed
 	if n == 0 || n == len(g.order) {
 		return g.order[:n]
 	}
 	out := make([]*member, 0, n)
 	for i := len(g.order) - 1; len(out) < n; i-- {
-		if m.book.ClaimedBy(g.order[i].ID) == nil {
+		if g.book.ClaimedBy(g.order[i].ID) == nil {
 			out = append(out, g.order[i])
 		}
 	}
@@ -53,9 +53,9 @@ func (m *Machine) withoutSlot(g *group) []*member {
 }
 
 // heldWithoutSlot returns the members that have no slot and wait outside kube-scheduler's queue.
-func (m *Machine) heldWithoutSlot(g *group) []*member {
+func (g *group) heldWithoutSlot() []*member {
 	var out []*member
-	for _, mem := range m.withoutSlot(g) {
+	for _, mem := range g.withoutSlot() {
 		if mem.state == held && !mem.terminating {
 			out = append(out, mem)
 		}
@@ -64,11 +64,11 @@ func (m *Machine) heldWithoutSlot(g *group) []*member {
 }
 
 // need returns the required members for which a gang still lacks capacity.
-func (m *Machine) need(g *group) need {
+func (g *group) need() need {
 	var n need
-	have := m.book.Holding(g.decl.ID).Roles
+	have := g.book.Holding(g.decl.ID).Roles
 	free := map[string][]*member{}
-	for _, mem := range supersededLast(m.withoutSlot(g)) {
+	for _, mem := range supersededLast(g.withoutSlot()) {
 		if mem.state != bound && mem.isPresent() {
 			free[mem.Role] = append(free[mem.Role], mem)
 		}
@@ -147,8 +147,8 @@ func (g *group) slotsLackingOfAnyRole(have map[string]ledger.Tally) int {
 
 // slotsLacking returns how many more slots for required members a role can take, including the slots that any role can
 // fill. A negative result is the number of surplus slots.
-func (m *Machine) slotsLacking(g *group, role string) int {
-	have := m.book.Holding(g.decl.ID).Roles
+func (g *group) slotsLacking(role string) int {
+	have := g.book.Holding(g.decl.ID).Roles
 	r, _ := g.decl.Role(role)
 	own, others := g.minimum(r)-have[role].Minimum, g.slotsLackingOfAnyRole(have)
 	if own > 0 || others > 0 {
@@ -167,7 +167,7 @@ type request struct {
 // request converts the needed members into a planner request. Existing and expected members with the same role and
 // shape form one planner.Want.
 func (m *Machine) request(g *group, n need) request {
-	r := request{Request: planner.Request{Excluded: m.respectingHolds(g, m.vetoTest(g))}}
+	r := request{Request: planner.Request{Excluded: m.pinHolds.excluding(g, g.vetoTest())}}
 	if m.opts.Strategy != nil {
 		r.Strategy = m.opts.Strategy(m.usualWork.samples)
 	}
@@ -175,8 +175,8 @@ func (m *Machine) request(g *group, n need) request {
 	if g.phase == Waiting && !g.minResources().IsZero() && !g.minResources().Fits(n.sum()) {
 		r.MinFree = g.minResources()
 	}
-	m.addTopology(g, &r.Request)
-	r.Wants, r.keys = m.wants(g, n)
+	g.addTopology(&r.Request)
+	r.Wants, r.keys = g.wants(n)
 	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.
 		r.MinFreeInPool = true
 		r.MinFreeInPool = r.MissingFree(m.book.Empty()).IsZero()
@@ -185,7 +185,7 @@ func (m *Machine) request(g *group, n need) request {
 }
 
 // wants groups the needed members by role and shape, and returns the key of each group.
-func (m *Machine) wants(g *group, n need) (wants []planner.Want, keys []string) {
+func (g *group) wants(n need) (wants []planner.Want, keys []string) {
 	index := map[string]int{}
 	add := func(key, role string, s *gang.Shape, count int) {
 		i, known := index[key]
@@ -193,7 +193,7 @@ func (m *Machine) wants(g *group, n need) (wants []planner.Want, keys []string) 
 			i = len(wants)
 			index[key], keys = i, append(keys, key)
 			wants = append(wants, planner.Want{Role: role, Shape: *s})
-			wants[i].Shape.Pool = m.poolOf(g, role, s, n.elastic)
+			wants[i].Shape.Pool = g.poolOf(role, s, n.elastic)
 		}
 		wants[i].Count += count
 	}

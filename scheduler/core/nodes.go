@@ -65,20 +65,20 @@ func (m *Machine) checkSlots(name string) {
 		if m.book.Slot(s.ID) == nil {
 			continue // released together with an earlier slot
 		}
-		if m.book.Counts(s) && !m.canServe(name, s) {
+		if m.book.Counts(s) && !canServe(m.book, name, s) {
 			m.loseSlot(s)
 		}
 	}
 }
 
-func (m *Machine) canServe(name string, s *ledger.Slot) bool {
-	node := m.book.Node(name)
+func canServe(book *ledger.Book, name string, s *ledger.Slot) bool {
+	node := book.Node(name)
 	if node == nil || !cluster.Takes(node, &s.Shape) {
 		return false
 	}
-	free, _ := m.book.Free(name)
-	return s.Shape.Request.Fits(free.Add(s.Shape.Request)) && (s.Shape.Aligned == nil || m.book.Aligned(name)) &&
-		(node.GPUMemory == 0 || !s.NeedsGPUs() || m.book.GPUsFit(name))
+	free, _ := book.Free(name)
+	return s.Shape.Request.Fits(free.Add(s.Shape.Request)) && (s.Shape.Aligned == nil || book.Aligned(name)) &&
+		(node.GPUMemory == 0 || !s.NeedsGPUs() || book.GPUsFit(name))
 }
 
 // loseSlot releases one slot. A gang that has not started is planned again, and a started gang gets the slot again on
@@ -99,6 +99,6 @@ func (m *Machine) loseSlot(s *ledger.Slot) {
 		m.expectReturns(g)
 	}
 	m.noteVacancy(g, s)
-	m.freeSlots(g, s.ID)
+	g.freeSlots(s.ID)
 	m.touch(g)
 }

@@ -60,14 +60,14 @@ type notices struct {
 func (mem *member) isOnNotice() bool { return !mem.notice.IsZero() && mem.runs() && !mem.evicting }
 
 // noticePeriod returns the notice period that a gang's queue grants.
-func (m *Machine) noticePeriod(g *group) time.Duration {
-	return m.queues.Notice(m.queues.ChargedTo(g.decl.ID))
+func (g *group) noticePeriod() time.Duration {
+	return g.queues.Notice(g.queues.ChargedTo(g.decl.ID))
 }
 
 // giveNotice announces the eviction of a victim. A single member that drains when it is deleted, such as a Spark
 // executor, gets the period as its termination grace period instead.
 func (m *Machine) giveNotice(g *group, u *preemption.Unit, why string) {
-	period := m.noticePeriod(g)
+	period := g.noticePeriod()
 	n := Notice{Given: m.now.Truncate(time.Second), Until: m.now.Add(period).Round(time.Second), Whole: u.Whole, Reason: why}
 	switch mem := m.members[u.Pods[0].ID]; {
 	case u.Whole:
@@ -173,7 +173,7 @@ func (m *Machine) reviewGangNotice(g *group) {
 		m.withdrawNotices(g)
 		g.phase, g.epoch, g.eviction, g.needsQuota = Started, m.nextEpoch(), gangEviction{}, true
 		m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
-		m.restoreWithin(g, m.memberTimeout(g))
+		m.restoreWithin(g, g.memberTimeout())
 		m.touch(g)
 	}
 }

@@ -91,10 +91,10 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 // widest rights that a search can use, so that an unrelated change does not end a valid preemption.
 func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 	m.recharge()
-	demand := m.demand(g, m.claim(g))
+	demand := g.demand(g.claim())
 	if !g.preempts.Exclusive {
 		m.queues.Withdraw(g.decl.ID)
-		defer m.queues.Promise(g.decl.ID, m.queueOf(g), demand)
+		defer m.queues.Promise(g.decl.ID, g.queueName(), demand)
 	}
 	confined := m.confinementOf(g.preempts.Layout.Wants)
 	var leaving, losses []queue.Loss
@@ -111,7 +111,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 			continue
 		}
 		other := m.groups[pod.Gang]
-		l.Priority, l.Elastic, l.Confined = m.queueEntry(other).Priority, !other.isOnNotice(), confined.isSharedBy(other)
+		l.Priority, l.Elastic, l.Confined = other.queueEntry().Priority, !other.isOnNotice(), confined.isSharedBy(other)
 		l.Late = m.holdsUp(other, g) ||
 			slices.ContainsFunc(g.preempts.Victims, func(u preemption.Unit) bool { return u.Gang == pod.Gang && u.Loss.Late })
 		if !l.Elastic {
@@ -119,7 +119,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		}
 		losses = append(losses, l)
 	}
-	rights := m.queues.ReclaimRights(m.queueEntry(g), demand.All, false, leaving)
+	rights := m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving)
 	if confined != nil {
 		rights.Confine(confined.stranded)
 	}

@@ -54,7 +54,7 @@ func (m *Machine) admit(belowMinimum *group) bool {
 		if m.unfinished = m.opts.MaxStarts > 0 && m.starts >= m.opts.MaxStarts; m.unfinished {
 			return false
 		}
-		e := m.queueEntry(g)
+		e := g.queueEntry()
 		if !grown && m.queues.WouldBorrow(e) {
 			m.growWithinShares(true)
 			grown = true
@@ -84,7 +84,7 @@ func (p *pass) consider(g *group, e queue.Entry) outcome {
 	m := p.m
 	// 1. May the gang start now?
 	switch {
-	case m.mayNotStart(g):
+	case g.mayNotStart():
 		return nextGang
 	case g.preempts != nil: // this preemption keeps other gangs from starting; gangs with other preemptions are skipped earlier
 		return backfillBehind
@@ -138,11 +138,11 @@ func (p *pass) consider(g *group, e queue.Entry) outcome {
 // not wait for that round. It returns false if a round is due.
 func (p *pass) defersQueue(g *group) bool {
 	m, next := p.m, p.m.backfilledAt.Add(p.m.backfillPause)
-	if g.checks.obstacle != admission.HeldQuota || len(m.holds.Against(new(m.rankOf(g)))) == 0 || !next.After(m.now) {
+	if g.checks.obstacle != admission.HeldQuota || len(m.holds.Against(new(g.rank()))) == 0 || !next.After(m.now) {
 		return false
 	}
 	m.alarmAt(g, next)
-	m.turn.End(m.queueOf(g))
+	m.turn.End(g.queueName())
 	p.deferred = true
 	return true
 }
@@ -183,7 +183,7 @@ func (m *Machine) wouldFailAgain(g *group) bool {
 	if !g.attempt.blocksOthers || now.Taken == g.attempt.changes.Taken {
 		return true
 	}
-	if !m.stillFitsLater(g, m.request(g, m.need(g)).Request) {
+	if !m.stillFitsLater(g, m.request(g, g.need()).Request) {
 		return false
 	}
 	g.attempt.changes = now

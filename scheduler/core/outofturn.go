@@ -16,17 +16,17 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if m.opts.Reclaim.MaxPods == 0 || g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
 		return false
 	}
-	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(m.queueEntry(g))
-	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[m.kindsOf(g).request] {
+	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(g.queueEntry())
+	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[g.kinds().request] {
 		return false
 	}
-	if n := m.need(g); !isFirst {
+	if n := g.need(); !isFirst {
 		if first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]; first != nil &&
-			(!first.foundNoVictims || m.isBeyondShare(first)) {
+			(!first.foundNoVictims || first.isBeyondShare()) {
 			return false
 		}
 	}
-	key := m.kindsOf(g).request
+	key := g.kinds().request
 	if p.round != nil && !isFirst && g.check == nil && g.pace[preemption.Reclaim].WasInVain() {
 		p.round.retries, p.searched[key] = append(p.round.retries, g), true
 		return false
@@ -63,7 +63,7 @@ func (m *Machine) mightPreempt(g *group) bool {
 	if m.holds.Booking(g.decl.ID) != nil || g.needsFilters() {
 		return true // A search also finds late gangs, and constraints that can never be met.
 	}
-	claim := &preemption.Claim{Entry: m.queueEntry(g), More: m.queues.Request(g.decl.ID)}
+	claim := &preemption.Claim{Entry: g.queueEntry(), More: m.queues.Request(g.decl.ID)}
 	for range m.notRuledOut(g, preemption.NewReclaimRights(m.book, m.queues, claim, nil)) {
 		return true
 	}
@@ -77,7 +77,7 @@ func (m *Machine) findBesideHolds(g *group, q *preemption.Query) (preemption.Fou
 		if ok = ok && m.leavesPromisedQuota(g, q, found.Units); !ok || g.growth > 0 {
 			return found, ok
 		}
-		n := m.claim(g)
+		n := g.claim()
 		c := m.claimOf(g, n, new(m.request(g, n)))
 		delayed := m.holds.Delayed(c, found.Shares, func(h *admission.Hold) bool { return mayDelay(h, c.Queue, found.Units, q.Units) })
 		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {

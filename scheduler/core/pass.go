@@ -70,7 +70,7 @@ func (p *pass) next() *group {
 		case more && h.Gang == e.Gang:
 			m.turn.Take(e, nil)
 			return p.take(e.Gang)
-		case m.turn.IsNext(h.Entry) && (!more || !m.holds.Outranks(new(m.rankOf(m.groups[e.Gang])), h)):
+		case m.turn.IsNext(h.Entry) && (!more || !m.holds.Outranks(new(m.groups[e.Gang].rank()), h)):
 			return p.take(h.Gang)
 		}
 	}
@@ -94,7 +94,7 @@ func (p *pass) take(id gang.ID) *group {
 func (p *pass) skips(e queue.Entry) bool {
 	g := p.m.groups[e.Gang]
 	skipped := g.passed != p.m.passes && p.round != nil && p.isBeyondDepth(g)
-	if skipped && !p.m.queues.Backfills(e.Queue) && !p.m.mayNotStart(g) {
+	if skipped && !p.m.queues.Backfills(e.Queue) && !g.mayNotStart() {
 		p.m.turn.Stop(e.Queue)
 	}
 	return skipped || g.passed == p.m.passes
@@ -137,7 +137,7 @@ func (p *pass) isOverQuota(e queue.Entry) bool {
 func (p *pass) sortByCost(gangs []queue.Entry) []queue.Entry {
 	all, costs := p.m.book.ForGangs(), make(map[gang.ID]float64, len(gangs))
 	for _, e := range gangs {
-		run := p.m.runOf(p.m.groups[e.Gang])
+		run := p.m.groups[e.Gang].run()
 		end := p.m.history.Ending(&run, p.m.now).At
 		costs[e.Gang] = p.m.queues.Request(e.Gang).Share(all) * (end.Sub(p.m.now) - booking.Startup).Seconds()
 	}

@@ -23,7 +23,7 @@ func (m *Machine) pin(g *group, c *planCheck) {
 	clear(g.vetoes)
 	clear(g.excludedDomains)
 	g.attempts, g.retryAt = 0, time.Time{}
-	if len(c.result.Blockers) > 0 || m.claim(g).hasPodAffinity() {
+	if len(c.result.Blockers) > 0 || g.claim().hasPodAffinity() {
 		m.holdPins(g, c.result.Blockers)
 	}
 }
@@ -41,7 +41,7 @@ func (m *Machine) startPinned(g *group) {
 		m.startElsewhere(g)
 		return
 	}
-	switch c := m.checkOf(g); {
+	switch c := g.activeCheck(); {
 	case c == nil && pre.TriedAt.Add(planInterval).After(m.now):
 		m.alarmAt(g, pre.TriedAt.Add(planInterval))
 	case c == nil:
@@ -54,7 +54,7 @@ func (m *Machine) startPinned(g *group) {
 		g.check, g.rechecks, pre.Obstacle = nil, g.rechecks+1, c.result.Rejection.Reason
 		m.alarmAt(g, m.now.Add(planInterval))
 	default:
-		if g.check = nil; !m.hasQuotaNow(g) || !m.placePinned(g) {
+		if g.check = nil; !g.hasQuotaNow() || !m.placePinned(g) {
 			m.cancelPreemption(pre, tookCapacity)
 		}
 	}
@@ -67,12 +67,12 @@ const elsewhereInterval = 5 * time.Second
 // filters accept the new nodes.
 func (m *Machine) startElsewhere(g *group) {
 	pre := g.preempts
-	switch c := m.checkOf(g); {
+	switch c := g.activeCheck(); {
 	case c != nil && c.result == nil:
 	case c != nil:
 		pinned, assigned := g.pinned, g.assigned
 		g.check, g.pinned, g.assigned = nil, c.members, c.assigned
-		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !m.hasQuotaNow(g) || !m.placePinned(g) {
+		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !g.hasQuotaNow() || !m.placePinned(g) {
 			g.pinned, g.assigned = pinned, assigned
 			m.alarmAt(g, m.now.Add(elsewhereInterval)) // The filters can lag behind, such as after a device recovers.
 		}
@@ -90,10 +90,10 @@ func (m *Machine) startElsewhere(g *group) {
 
 // checkFreeNodes requests a check of a plan without evictions, and reports whether there is such a plan.
 func (m *Machine) checkFreeNodes(g *group) bool {
-	n := m.claim(g)
+	n := g.claim()
 	r := m.request(g, n)
 	d := m.holds.Decide(m.jobOf(g, n, &r))
-	if d.Obstacle != admission.None || !m.hasQuotaNow(g) {
+	if d.Obstacle != admission.None || !g.hasQuotaNow() {
 		return false
 	}
 	members := plannedMembers(r.slots(g, n, d.Shares), d.Shares)
@@ -102,8 +102,8 @@ func (m *Machine) checkFreeNodes(g *group) bool {
 }
 
 func (m *Machine) placePinned(g *group) bool {
-	r, simulation := m.request(g, m.claim(g)), m.book.Suppose()
-	simulation.Release(m.keptSlots(g.preempts)...)
+	r, simulation := m.request(g, g.claim()), m.book.Suppose()
+	simulation.Release(keptSlots(m.book, g.preempts)...)
 	var slots []ledger.Slot
 	for _, p := range g.pinned {
 		want := &r.Wants[p.Want]
@@ -117,7 +117,7 @@ func (m *Machine) placePinned(g *group) bool {
 	if g.phase == Started {
 		return m.placeClaimOn(g, slots)
 	}
-	return g.minResources().Fits(m.beginFor(g).View().Total()) && m.startOn(g, slots) == nil
+	return g.minResources().Fits(g.beginFor().View().Total()) && m.startOn(g, slots) == nil
 }
 
 // pinHold protects the nodes that were fixed for a preempting gang until the gang's members are bound. Reserving
@@ -130,6 +130,8 @@ type pinHold struct {
 	// blockers holds the namespace and shape signature of each pod that was evicted because it violated a constraint.
 	blockers map[[2]string]bool
 }
+
+type pinHolds []pinHold
 
 func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
 	h := pinHold{g, map[string]bool{}, map[[2]string]bool{}}
@@ -151,19 +153,19 @@ func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
 	m.book.NoteTaken() // a gang that waits for these nodes must check again whether it will fit
 }
 
-// holdsAgainst returns the node holds of other gangs that g must respect. A gang with its own preemption is exempt,
+// against returns the node holds of other gangs that g must respect. A gang with its own preemption is exempt,
 // because its plan does not interfere with those holds.
-func (m *Machine) holdsAgainst(g *group) []pinHold {
-	if len(m.pinHolds) == 0 || g.preempts != nil {
+func (all pinHolds) against(g *group) []pinHold {
+	if len(all) == 0 || g.preempts != nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(m.pinHolds), func(h pinHold) bool { return h.claimant == g })
+	return slices.DeleteFunc(slices.Clone(all), func(h pinHold) bool { return h.claimant == g })
 }
 
-// respectingHolds returns a node filter that excludes the nodes held for other gangs, in addition to the nodes for
+// excluding returns a node filter that excludes the nodes held for other gangs, in addition to the nodes for
 // which excluded returns true. excluded may be nil.
-func (m *Machine) respectingHolds(g *group, excluded func(*gang.Shape, string) bool) func(*gang.Shape, string) bool {
-	holds := m.holdsAgainst(g)
+func (all pinHolds) excluding(g *group, excluded func(*gang.Shape, string) bool) func(*gang.Shape, string) bool {
+	holds := all.against(g)
 	if len(holds) == 0 {
 		return excluded
 	}
@@ -182,7 +184,7 @@ func (m *Machine) respectingHolds(g *group, excluded func(*gang.Shape, string) b
 // members of the preempting gang only after they are bound. A conflicting plan waits until then, because evicting pods
 // elsewhere instead might be unnecessary.
 func (m *Machine) interferes(g *group, r *planner.Request, shares []planner.Share) bool {
-	held, hasPodAffinity := m.respectingHolds(g, nil), m.claim(g).hasPodAffinity()
+	held, hasPodAffinity := m.pinHolds.excluding(g, nil), g.claim().hasPodAffinity()
 	return slices.ContainsFunc(shares, func(s planner.Share) bool {
 		return held != nil && held(&r.Wants[s.Want].Shape, s.Node) ||
 			hasPodAffinity && slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return pre.IsOn(s.Node) })
@@ -193,9 +195,9 @@ func (n need) hasPodAffinity() bool {
 	return slices.ContainsFunc(n.members, func(mem *member) bool { return mem.Shape.HasPodAffinity })
 }
 
-// heldNodes returns the nodes that a gang must avoid because they are held for other preempting gangs.
-func (m *Machine) heldNodes(g *group) (nodes []string) {
-	for _, h := range m.holdsAgainst(g) {
+// nodesAgainst returns the nodes that a gang must avoid because they are held for other preempting gangs.
+func (all pinHolds) nodesAgainst(g *group) (nodes []string) {
+	for _, h := range all.against(g) {
 		nodes = append(nodes, ordered.Keys(h.nodes)...)
 	}
 	return nodes

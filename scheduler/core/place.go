@@ -20,7 +20,7 @@ func (m *Machine) stillFitsLater(g *group, r planner.Request) bool {
 
 // tryStart starts a waiting gang if it is admitted, and otherwise records why it lacks capacity.
 func (m *Machine) tryStart(g *group) {
-	n := m.need(g)
+	n := g.need()
 	r := m.request(g, n)
 	g.checks.obstacle = admission.None
 	d := m.startIfFits(g, n, &r)
@@ -34,16 +34,16 @@ func (m *Machine) tryStart(g *group) {
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
 	}
-	m.noteHeldPools(g, &r.Request)
+	g.noteHeldPools(&r.Request)
 	m.reviewed[g.decl.ID] = true
 }
 
 // startsNow starts a waiting gang if there is capacity, and reports whether it did. It records no failure.
 func (m *Machine) startsNow(g *group) bool {
-	n := m.need(g)
+	n := g.need()
 	r := m.request(g, n)
 	r.Unexplained = true
-	return (g.preempts != nil || !m.lacksPoolCapacity(&r.Request)) && m.startIfFits(g, n, &r).Obstacle == admission.None
+	return (g.preempts != nil || !m.pools.lacksCapacity(&r.Request)) && m.startIfFits(g, n, &r).Obstacle == admission.None
 }
 
 // startIfFits starts a gang if it is admitted.
@@ -68,26 +68,26 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 
 // startOn holds the given slots for a gang and starts it. It returns an error if the slots cannot be held.
 func (m *Machine) startOn(g *group, slots []ledger.Slot) error {
-	txn := m.beginFor(g)
+	txn := g.beginFor()
 	txn.Hold(slots...)
 	if _, err := txn.Commit(); err != nil {
 		return err
 	}
 	m.start(g)
-	m.holds.NoteStart(m.queueOf(g), slots)
+	m.holds.NoteStart(g.queueName(), slots)
 	return nil
 }
 
 // plan chooses nodes for a gang, and can use the capacity that is reserved for that gang. If possible, it avoids nodes
 // on which the gang's pods have failed.
 func (m *Machine) plan(g *group, r planner.Request) ([]planner.Share, gang.Verdict) {
-	return (&admission.Job{Kept: m.keptSlots(g.preempts), Failed: m.failedNodes(g)}).Plan(m.book, r)
+	return (&admission.Job{Kept: keptSlots(m.book, g.preempts), Failed: m.failures.nodesToAvoid(g)}).Plan(m.book, r)
 }
 
 // beginFor starts a transaction in which the slots reserved for a gang's preemption are free.
-func (m *Machine) beginFor(g *group) *ledger.Txn {
-	txn := m.book.Begin()
-	txn.Release(m.keptSlots(g.preempts)...)
+func (g *group) beginFor() *ledger.Txn {
+	txn := g.book.Begin()
+	txn.Release(keptSlots(g.book, g.preempts)...)
 	return txn
 }
 
@@ -99,15 +99,15 @@ func (m *Machine) whyNotPlaced(g *group, r planner.Request, v gang.Verdict) gang
 	if g.attempt.blocksOthers && !g.attempt.heldByServices && m.stillFitsLater(g, r) {
 		return v
 	}
-	if g.attempt.blocksOthers, g.attempt.heldByServices = m.fitsWithout(g, r, m.endsByItself), false; g.attempt.blocksOthers {
+	if g.attempt.blocksOthers, g.attempt.heldByServices = g.fitsWithout(r, m.endsByItself), false; g.attempt.blocksOthers {
 		return v
 	}
-	if g.attempt.blocksOthers = m.fitsWithout(g, r, func(gang.ID) bool { return true }); g.attempt.blocksOthers {
+	if g.attempt.blocksOthers = g.fitsWithout(r, func(gang.ID) bool { return true }); g.attempt.blocksOthers {
 		g.attempt.heldByServices = true
 		v.HeldBy = gang.Services
 		return v
 	}
-	if w, big := m.exceedsEmptyCluster(r); big {
+	if w, big := m.pools.exceedsEmptyCluster(r); big {
 		return w
 	}
 	if v = g.blameVetoes(v); v.Code == gang.NoRoom {
@@ -130,8 +130,8 @@ func (g *group) blameVetoes(v gang.Verdict) gang.Verdict {
 
 // fitsWithout reports whether a gang will fit once the gangs selected by gone have ended, and records the nodes that it
 // would use.
-func (m *Machine) fitsWithout(g *group, r planner.Request, gone func(gang.ID) bool) bool {
-	shares, v := m.planWithout(r, gone)
+func (g *group) fitsWithout(r planner.Request, gone func(gang.ID) bool) bool {
+	shares, v := planWithout(g.book, r, gone)
 	if v.Code != "" {
 		return false
 	}
@@ -163,17 +163,17 @@ func sampleRows(v cluster.View, r *planner.Request) []cluster.Row {
 }
 
 // planWithout returns some placement for a request once the gangs selected by gone have ended.
-func (m *Machine) planWithout(r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
+func planWithout(book *ledger.Book, r planner.Request, gone func(gang.ID) bool) ([]planner.Share, gang.Verdict) {
 	sample := map[string]bool{}
-	m.book.Read(func(v cluster.View) {
+	book.Read(func(v cluster.View) {
 		for _, row := range sampleRows(v, &r) {
 			sample[row.Node.Name] = true
 		}
 	})
 	if len(sample) > 0 {
-		if shares, v := planner.Plan(m.book.Without(gone, sample), r); v.Code == "" {
+		if shares, v := planner.Plan(book.Without(gone, sample), r); v.Code == "" {
 			return shares, v
 		}
 	}
-	return planner.Plan(m.book.Without(gone, nil), r)
+	return planner.Plan(book.Without(gone, nil), r)
 }

@@ -83,11 +83,11 @@ func (m *Machine) movePlaceholdersFor(g *group) bool {
 	if len(others) == 0 {
 		return false
 	}
-	if !m.isGrowing(g) {
-		return m.movePlaceholders(g, m.need(g), others)
+	if !g.isGrowing() {
+		return m.movePlaceholders(g, g.need(), others)
 	}
-	members := m.growthMembers(g)
-	for count := min(max(m.growthWithinReserve(g), 1), len(members)); count > 0; count /= 2 {
+	members := g.growthMembers()
+	for count := min(max(g.growthWithinReserve(), 1), len(members)); count > 0; count /= 2 {
 		if m.movePlaceholders(g, need{members: members[:count]}, others) {
 			return true
 		}
@@ -126,7 +126,7 @@ func (m *Machine) movePlaceholders(g *group, n need, others []*group) bool {
 	}
 	for _, other := range others {
 		view := trial.View()
-		pieces, rest := m.planPlaceholders(other, view, m.heldInReserve(other), m.worstPenalty(other, view))
+		pieces, rest := m.planPlaceholders(other, view, other.heldInReserve(), m.worstPenalty(other, view))
 		if !rest.IsZero() {
 			return false
 		}

@@ -73,9 +73,9 @@ type planCheck struct {
 	maxGrowth int
 }
 
-// checkOf returns the gang's plan check, or nil if the gang has no valid check.
-func (m *Machine) checkOf(g *group) *planCheck {
-	if g.check != nil && (!g.check.expires.After(m.now) || g.check.revision != g.revision) {
+// activeCheck returns the gang's plan check, or nil if the gang has no valid check.
+func (g *group) activeCheck() *planCheck {
+	if g.check != nil && (!g.check.expires.After(g.now) || g.check.revision != g.revision) {
 		g.check = nil
 	}
 	return g.check
@@ -102,7 +102,7 @@ func (m *Machine) planChecked(e PlanChecked) {
 
 // requestCheck asks kube-scheduler's filters to check the plan that a search for victims has found.
 func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.Found, c *planCheck) {
-	n := m.claim(g)
+	n := g.claim()
 	r := m.request(g, n)
 	c.members, c.victims = plannedMembers(r.slots(g, n, found.Shares), found.Shares), nil
 	slices.SortStableFunc(c.members, func(a, b preemption.PlannedMember) int {
@@ -113,7 +113,7 @@ func (m *Machine) requestCheck(g *group, q *preemption.Query, found *preemption.
 	}
 	check := preemption.Check{Members: c.members, Leaving: q.Leaving, Victims: found.Pods()}
 	if c.alternatives {
-		check.Victims, check.Alternatives = nil, q.Alternatives(m.book, m.inPlannedDomains(g, &r, c.members))
+		check.Victims, check.Alternatives = nil, q.Alternatives(m.book, g.inPlannedDomains(&r, c.members))
 	}
 	c.kind = q.Kind
 	m.sendCheck(g, c, check)
@@ -138,10 +138,10 @@ func (m *Machine) sendCheck(g *group, c *planCheck, check preemption.Check) {
 
 // inPlannedDomains returns a function that reports whether a node is in the same required topology domains as the nodes
 // that are planned for a group of identical members.
-func (m *Machine) inPlannedDomains(g *group, r *request, members []preemption.PlannedMember) func(int, *cluster.Node) bool {
+func (g *group) inPlannedDomains(r *request, members []preemption.PlannedMember) func(int, *cluster.Node) bool {
 	planned := make([]*cluster.Node, len(r.Wants))
 	for _, mem := range members {
-		planned[mem.Want] = m.book.Node(mem.Node)
+		planned[mem.Want] = g.book.Node(mem.Node)
 	}
 	return func(w int, n *cluster.Node) bool {
 		return !slices.ContainsFunc(g.topologyRules(r.Wants[w].Role), func(t topologyRule) bool {
@@ -173,7 +173,7 @@ func (m *Machine) checkedPlan(g *group, q *preemption.Query, c *planCheck) (pree
 
 // isPlanOf reports whether a plan has exactly the members that a gang claims capacity for now.
 func (m *Machine) isPlanOf(g *group, members []preemption.PlannedMember) bool {
-	n := m.claim(g)
+	n := g.claim()
 	r := m.request(g, n)
 	wantOf := make(map[gang.PodID]string, len(n.members))
 	for _, mem := range n.members {
@@ -223,7 +223,7 @@ func (m *Machine) nextRound(g *group, c *planCheck) bool {
 // placeLast makes the next check place a rejected member, and the members with the same role and shape, after all other
 // members. It reports whether the new order can change the result.
 func (m *Machine) placeLast(g *group, c *planCheck, rejected string) bool {
-	members := m.claim(g).members
+	members := g.claim().members
 	i := slices.IndexFunc(members, func(mem *member) bool { return mem.Name == rejected && mem.Shape.HasPodAffinity })
 	if i < 0 || slices.Contains(c.last, members[i].want()) {
 		return false
@@ -243,8 +243,8 @@ func (m *Machine) avoidPlannedDomains(g *group, c *planCheck) (limited bool) {
 		slices.ContainsFunc(c.members, func(p preemption.PlannedMember) bool { return m.book.Node(p.Node) == nil }) {
 		return false
 	}
-	r := m.request(g, m.claim(g))
-	inDomain := m.inPlannedDomains(g, &r, c.members)
+	r := m.request(g, g.claim())
+	inDomain := g.inPlannedDomains(&r, c.members)
 	for w := range r.Wants {
 		if len(g.topologyRules(r.Wants[w].Role)) == 0 {
 			continue

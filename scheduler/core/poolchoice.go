@@ -26,10 +26,10 @@ type choice struct {
 	pools []gang.Pool
 }
 
-// choices returns the options of the needed members, or nil if no part has more than one.
-func (m *Machine) choices(g *group, n need) []choice {
+// poolChoices returns the options of the needed members, or nil if no part has more than one.
+func (g *group) poolChoices(n need) []choice {
 	var all []choice
-	wants, _ := m.wants(g, n)
+	wants, _ := g.wants(n)
 	index, open := map[part]int{}, false
 	for _, w := range wants {
 		if w.Shape.Pool == nil {
@@ -37,7 +37,7 @@ func (m *Machine) choices(g *group, n need) []choice {
 		}
 		p := partOf(w.Role, &w.Shape, n.elastic)
 		if _, known := index[p]; !known {
-			pools := m.options(g, p, &w.Shape)
+			pools := g.poolOptions(p, &w.Shape)
 			index[p], all, open = len(all), append(all, choice{part: p, pools: pools}), open || len(pools) > 1
 		}
 		w.Shape.Pool = nil
@@ -49,37 +49,13 @@ func (m *Machine) choices(g *group, n need) []choice {
 	return all
 }
 
-// mightFit reports whether a pool has capacity for each kind of member of a part, optionally without its suspected nodes. v must
-// have all nodes.
-func (m *Machine) mightFit(v cluster.View, c *choice, pool gang.Pool, avoidSuspected bool) bool {
-	return !slices.ContainsFunc(c.wants, func(w planner.Want) bool {
-		for _, i := range m.poolIndex.rows[pool] {
-			if row := &v.Rows[i]; w.Shape.Request.Times(&row.Free, 1) > 0 && (!avoidSuspected || !row.Node.Suspected) {
-				if w.Count -= row.Times(&w.Shape, w.Count); w.Count == 0 {
-					return false
-				}
-			}
-		}
-		return true
-	})
-}
-
-func (m *Machine) mightFitNow(c *choice, pool gang.Pool) (fits bool) {
-	m.book.Read(func(v cluster.View) { fits = m.mightFit(v, c, pool, false) })
-	return fits
-}
-
-func (m *Machine) mightFitLater(c *choice, pool gang.Pool) bool {
-	return m.mightFit(m.book.Empty(), c, pool, false)
-}
-
 // firstAssignment gives a gang each combination of suitable pools in order of preference, until try returns true. It
 // restores the gang's assignment if try never does. It tries nothing if the gang has no choice.
-func (m *Machine) firstAssignment(g *group, suitable func(*choice, gang.Pool) bool, try func() bool) bool {
-	if !m.usesPools(g) {
+func (g *group) firstAssignment(suitable func(*choice, gang.Pool) bool, try func() bool) bool {
+	if !g.usesPools() {
 		return false
 	}
-	all, before, next, tries := m.choices(g, m.nextMembers(g)), g.assigned, assignment{}, maxAssignments
+	all, before, next, tries := g.poolChoices(g.nextMembers()), g.assigned, assignment{}, maxAssignments
 	var assign func(rest []choice) bool
 	assign = func(rest []choice) bool {
 		if len(rest) == 0 {
@@ -108,31 +84,31 @@ func (m *Machine) firstAssignment(g *group, suitable func(*choice, gang.Pool) bo
 
 // firstFreeAssignment is like firstAssignment, for the pools that might fit now. Pools in which the gang needs a suspected node
 // come last, because the quarantine can identify a bad node only if the retries of failed jobs run elsewhere.
-func (m *Machine) firstFreeAssignment(g *group, try func() bool) bool {
+func (g *group) firstFreeAssignment(try func() bool) bool {
 	skipped := false
 	withoutSuspected := func(c *choice, pool gang.Pool) (fits bool) {
-		m.book.Read(func(v cluster.View) {
-			fits = m.mightFit(v, c, pool, v.Soft)
-			skipped = skipped || !fits && v.Soft && m.mightFit(v, c, pool, false)
+		g.book.Read(func(v cluster.View) {
+			fits = g.pools.mightFit(v, c, pool, v.Soft)
+			skipped = skipped || !fits && v.Soft && g.pools.mightFit(v, c, pool, false)
 		})
 		return fits
 	}
-	return m.firstAssignment(g, withoutSuspected, try) || skipped && m.firstAssignment(g, m.mightFitNow, try)
+	return g.firstAssignment(withoutSuspected, try) || skipped && g.firstAssignment(g.pools.mightFitNow, try)
 }
 
 // nextMembers returns the missing required members of a gang or, if there are none, its next optional member.
-func (m *Machine) nextMembers(g *group) need {
-	if !m.isGrowing(g) {
-		return m.need(g)
+func (g *group) nextMembers() need {
+	if !g.isGrowing() {
+		return g.need()
 	}
-	members := m.growthMembers(g)
+	members := g.growthMembers()
 	return need{members: members[:min(len(members), 1)], elastic: true}
 }
 
 // startInAnyPool calls start for each assignment of a waiting gang that has quota in this turn, until the gang starts.
 func (m *Machine) startInAnyPool(g *group, start func() bool) bool {
-	return m.firstFreeAssignment(g, func() bool {
-		return m.turn.Predict(m.queueOf(g), m.demand(g, m.need(g))) == nil && start()
+	return g.firstFreeAssignment(func() bool {
+		return m.turn.Predict(g.queueName(), g.demand(g.need())) == nil && start()
 	})
 }
 
@@ -140,11 +116,11 @@ func (m *Machine) startInAnyPool(g *group, start func() bool) bool {
 func (m *Machine) inAnyPoolOfPreemptor(g *group, try func() bool) bool {
 	var promised resource.Vector
 	if !g.preempts.Exclusive {
-		promised = m.demand(g, m.need(g)).All
+		promised = g.demand(g.need()).All
 	}
-	return m.firstFreeAssignment(g, func() bool {
-		more := queue.Demand{All: m.demand(g, m.need(g)).All.Short(promised)}
-		return m.hasQuotaNow(g) && m.turn.Predict(m.queueOf(g), more) == nil && try()
+	return g.firstFreeAssignment(func() bool {
+		more := queue.Demand{All: g.demand(g.need()).All.Short(promised)}
+		return g.hasQuotaNow() && m.turn.Predict(g.queueName(), more) == nil && try()
 	})
 }
 
@@ -161,10 +137,10 @@ const (
 
 // prospectOf ranks the current assignment of a gang, and returns the limit that the assignment exceeds.
 func (m *Machine) prospectOf(g *group) (prospect, *queue.Refusal) {
-	n := m.nextMembers(g)
-	r, lacks := m.request(g, n).Request, m.queues.CheckLimits(m.queueOf(g), m.demand(g, n))
+	n := g.nextMembers()
+	r, lacks := m.request(g, n).Request, m.queues.CheckLimits(g.queueName(), g.demand(n))
 	switch {
-	case !m.fitsEmptyPools(r):
+	case !m.pools.fitsEmptyPools(r):
 		return exceedsPool, nil
 	case lacks != nil && lacks.Never:
 		return exceedsQueue, nil
@@ -176,17 +152,10 @@ func (m *Machine) prospectOf(g *group) (prospect, *queue.Refusal) {
 	return awaitsCapacity, nil
 }
 
-func (m *Machine) fitsEmptyPools(r planner.Request) bool {
-	if r = r.Unvetoed(); len(r.Wants) == 1 && r.Anywhere() && r.MinFree.IsZero() {
-		return m.mightFitLater(&choice{wants: r.Wants}, *r.Wants[0].Shape.Pool)
-	}
-	return m.poolIndex.fitsEmpty(r, m.book)
-}
-
 // assignBestPools gives a gang the assignment that is best to wait for, and reports whether that is a change. Among equal
 // assignments it keeps the current one, so that the gang keeps its booking.
 func (m *Machine) assignBestPools(g *group) (changed bool) {
-	if !m.usesPools(g) || m.choices(g, m.nextMembers(g)) == nil {
+	if !g.usesPools() || g.poolChoices(g.nextMembers()) == nil {
 		return false
 	}
 	best := g.assigned
@@ -194,7 +163,7 @@ func (m *Machine) assignBestPools(g *group) (changed bool) {
 	if rank == awaitsCapacity {
 		return false
 	}
-	m.firstAssignment(g, m.mightFitLater, func() bool {
+	g.firstAssignment(m.pools.mightFitLater, func() bool {
 		// A refusal is cached until its queue changes, and an ancestor changes whenever its descendants do.
 		other, otherLacks := m.prospectOf(g)
 		if other < rank || other == rank && lacks != nil && (otherLacks == nil || !m.queues.IsIn(otherLacks.Queue, lacks.Queue)) {
@@ -209,7 +178,7 @@ func (m *Machine) assignBestPools(g *group) (changed bool) {
 // awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts or has a valid booking keeps its
 // assignment.
 func (m *Machine) awaitBestPools(g *group) (changed bool) {
-	if changed = m.usesPools(g) && g.preempts == nil && m.checkOf(g) == nil && !m.keepsBooking(g) && m.assignBestPools(g); changed {
+	if changed = g.usesPools() && g.preempts == nil && g.activeCheck() == nil && !m.keepsBooking(g) && m.assignBestPools(g); changed {
 		m.poolsChanged(g)
 	}
 	return changed
@@ -219,9 +188,9 @@ func (m *Machine) awaitBestPools(g *group) (changed bool) {
 func (m *Machine) poolsChanged(g *group) {
 	g.checks, g.fillResults, g.unplaceable, g.probed = checks{}, fillResults{}, gang.Verdict{}, 0
 	if g.phase == Waiting {
-		demand := m.demand(g, m.need(g))
+		demand := g.demand(g.need())
 		g.attempt.invalidate()
-		g.quota = quotaResult{lacks: m.queues.CheckLimits(m.queueOf(g), demand)}
+		g.quota = quotaResult{lacks: m.queues.CheckLimits(g.queueName(), demand)}
 		m.queues.SetRequest(g.decl.ID, demand.All)
 		m.queues.Changed(g.decl.ID)
 	}
@@ -231,7 +200,7 @@ func (m *Machine) poolsChanged(g *group) {
 }
 
 // noteHeldPools records whether waiting for other jobs would let a gang start in the pools of its failed request.
-func (m *Machine) noteHeldPools(g *group, r *planner.Request) {
+func (g *group) noteHeldPools(r *planner.Request) {
 	if g.attempt.verdict.Code != gang.NoRoom || g.attempt.blocksOthers && !g.attempt.heldByServices {
 		return
 	}
@@ -248,22 +217,22 @@ func (m *Machine) noteHeldPools(g *group, r *planner.Request) {
 // searchInAnyPool is like search, but gives the gang the assignment whose victims come first in the order of evictions.
 func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) (*preemption.Query, preemption.Found, bool) {
 	q, found, ok := m.search(g, kind, c)
-	if ok && (kind == preemption.Consolidate || !found.EvictsGang()) || c.round > 0 || !m.usesPools(g) {
+	if ok && (kind == preemption.Consolidate || !found.EvictsGang()) || c.round > 0 || !g.usesPools() {
 		return q, found, ok
 	}
 	best, growth, changed := g.assigned, g.growth, false
-	searched, _ := m.wants(g, m.nextMembers(g))
-	m.firstAssignment(g, m.mightFitLater, func() bool {
-		n := m.nextMembers(g)
-		wants, _ := m.wants(g, n)
-		lacks := m.queues.CheckLimits(m.queueOf(g), m.demand(g, n))
+	searched, _ := g.wants(g.nextMembers())
+	g.firstAssignment(m.pools.mightFitLater, func() bool {
+		n := g.nextMembers()
+		wants, _ := g.wants(n)
+		lacks := m.queues.CheckLimits(g.queueName(), g.demand(n))
 		if slices.EqualFunc(wants, searched, samePool) || lacks != nil && (lacks.Never || lacks.OfPart() || kind == preemption.Consolidate) {
 			return false
 		}
 		m.notePending(g)
 		other, victims, exist := m.search(g, kind, c)
 		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
-		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found, m.queueOf(g))) {
+		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found, g.queueName())) {
 			q, found, ok, best, growth, changed = other, victims, true, g.assigned, g.growth, true
 		}
 		return ok && (kind == preemption.Consolidate || !found.EvictsGang())
@@ -282,7 +251,7 @@ func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.P
 func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool {
 	reachesFurther := func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }
 	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, reachesFurther) ||
-		g.isVetoed() || m.queues.CheckLimits(m.queueOf(g), queue.Demand{All: m.claim(g).sum()}) != nil {
+		g.isVetoed() || m.queues.CheckLimits(g.queueName(), queue.Demand{All: g.claim().sum()}) != nil {
 		return func(*group) bool { return true }
 	}
 	return func(other *group) bool {
@@ -293,12 +262,11 @@ func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool 
 	}
 }
 
-// lacksPoolCapacity reports whether a pool is too full for a request. It is much cheaper than a failed plan.
-func (m *Machine) lacksPoolCapacity(r *planner.Request) bool {
-	for i := range r.Wants {
-		if pool := r.Wants[i].Shape.Pool; pool != nil && !m.mightFitNow(&choice{wants: r.Wants[i : i+1]}, *pool) {
-			return true
-		}
+// inEachAssignment calls visit for each assignment of a waiting gang to pools, or once if the gang has no choice.
+func (g *group) inEachAssignment(visit func()) {
+	if g.usesPools() && g.poolChoices(g.need()) != nil {
+		g.firstAssignment(g.pools.mightFitLater, func() bool { visit(); return false })
+	} else {
+		visit()
 	}
-	return false
 }

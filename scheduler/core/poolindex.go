@@ -15,6 +15,7 @@ import (
 
 // poolIndex groups the nodes into pools. It is empty unless some node has a flavor or shares its GPUs.
 type poolIndex struct {
+	book *ledger.Book
 	// flavored counts the nodes on which the quota of a pod can differ from its request. stale is true if the index must be rebuilt.
 	flavored int
 	stale    bool
@@ -49,7 +50,7 @@ const maxSelectors = 4096
 
 // notePools marks the index as stale if the change of a node affects it. Either version of the node can be nil.
 func (m *Machine) notePools(old, n *cluster.Node) {
-	x, was := &m.poolIndex, m.poolIndex.flavored
+	x, was := &m.pools, m.pools.flavored
 	if old != nil && (old.Flavor != "" || old.GPUMemory > 0) {
 		x.flavored--
 	}
@@ -72,33 +73,32 @@ func (m *Machine) notePools(old, n *cluster.Node) {
 
 // refreshPools rebuilds a stale index, and reevaluates all gangs if their options may have changed.
 func (m *Machine) refreshPools() {
-	old := m.poolIndex
+	old := m.pools
 	if !old.stale && len(old.matching) <= maxSelectors {
 		return
 	}
-	m.indexPools()
-	same := len(old.matching) <= maxSelectors && maps.EqualFunc(old.counted, m.poolIndex.counted, slices.Equal) &&
-		maps.EqualFunc(old.gpuSizes, m.poolIndex.gpuSizes, slices.Equal)
+	m.pools.rebuild()
+	same := len(old.matching) <= maxSelectors && maps.EqualFunc(old.counted, m.pools.counted, slices.Equal) &&
+		maps.EqualFunc(old.gpuSizes, m.pools.gpuSizes, slices.Equal)
 	for key, was := range old.matching {
-		same = same && slices.Equal(was.pools, m.poolsMatching(key, was.affinity))
+		same = same && slices.Equal(was.pools, m.pools.poolsMatching(key, was.affinity))
 	}
 	if same {
 		return
 	}
-	clear(m.poolIndex.matching)
+	clear(m.pools.matching)
 	for _, g := range m.groups {
 		m.touch(g)
 	}
 }
 
-func (m *Machine) indexPools() {
-	x := &m.poolIndex
-	if *x = (poolIndex{flavored: x.flavored}); x.flavored == 0 {
+func (x *poolIndex) rebuild() {
+	if *x = (poolIndex{book: x.book, flavored: x.flavored}); x.flavored == 0 {
 		return
 	}
 	x.rows, x.counted, x.gpuSizes = map[gang.Pool][]int{}, map[string][]string{}, map[gang.Pool][]int64{}
 	x.matching, x.names = map[selector]matchingPools{}, map[gang.Pool][]string{}
-	m.book.Read(func(v cluster.View) {
+	x.book.Read(func(v cluster.View) {
 		for i := range v.Rows {
 			n := v.Rows[i].Node
 			x.rows[n.Pool(false)] = append(x.rows[n.Pool(false)], i)
@@ -133,14 +133,13 @@ func (x *poolIndex) smallestGPU(p gang.Pool, d *gpushare.Demand) int64 {
 }
 
 // poolsMatching returns the pools that have a node for a selector, whose node affinity is given. The result is shared.
-func (m *Machine) poolsMatching(key selector, affinity []gang.Term) []gang.Pool {
-	x := &m.poolIndex
+func (x *poolIndex) poolsMatching(key selector, affinity []gang.Term) []gang.Pool {
 	found, known := x.matching[key]
 	if known || len(x.pools) == 0 {
 		return found.pools
 	}
 	shape := gang.Shape{Affinity: affinity}
-	m.book.Read(func(v cluster.View) {
+	x.book.Read(func(v cluster.View) {
 		admits := func(i int) bool { return shape.Admits(v.Rows[i].Node.Name, v.Rows[i].Node.Labels) }
 		for _, p := range x.pools {
 			if p.OneModel == key.gpus && slices.ContainsFunc(x.rows[p], admits) {
@@ -160,11 +159,10 @@ func (x *poolIndex) keepSelectors() (restore func()) {
 	return func() { x.matching = kept }
 }
 
-// nodesInPool returns the sorted names of a pool's nodes. The result is shared.
-func (m *Machine) nodesInPool(p gang.Pool) []string {
-	x := &m.poolIndex
+// nodesIn returns the sorted names of a pool's nodes. The result is shared.
+func (x *poolIndex) nodesIn(p gang.Pool) []string {
 	if x.names[p] == nil {
-		m.book.Read(func(v cluster.View) {
+		x.book.Read(func(v cluster.View) {
 			for _, i := range x.rows[p] {
 				x.names[p] = append(x.names[p], v.Rows[i].Node.Name)
 			}
@@ -185,8 +183,8 @@ func (x *poolIndex) isCounted(s *gang.Shape) bool {
 
 // fitsEmpty reports whether a request fits the empty cluster. Results are cached until a node changes, because every
 // gang that waits for quota asks for each of its assignments.
-func (x *poolIndex) fitsEmpty(r planner.Request, book *ledger.Book) bool {
-	if now := book.Changes().Nodes; x.fitting == nil || x.fittingIn != now || len(x.fitting) > maxSelectors {
+func (x *poolIndex) fitsEmpty(r planner.Request) bool {
+	if now := x.book.Changes().Nodes; x.fitting == nil || x.fittingIn != now || len(x.fitting) > maxSelectors {
 		x.fitting, x.fittingIn = map[string]bool{}, now
 	}
 	key := fmt.Sprint(r.MinFree, r.Near, r.NearByRole)
@@ -196,9 +194,50 @@ func (x *poolIndex) fitsEmpty(r planner.Request, book *ledger.Book) bool {
 	}
 	fits, known := x.fitting[key]
 	if !known {
-		_, v := planner.Plan(book.Empty(), r)
+		_, v := planner.Plan(x.book.Empty(), r)
 		fits = v.Code == ""
 		x.fitting[key] = fits
 	}
 	return fits
+}
+
+// mightFit reports whether a pool has capacity for each kind of member of a part, optionally without its suspected nodes. v must
+// have all nodes.
+func (x *poolIndex) mightFit(v cluster.View, c *choice, pool gang.Pool, avoidSuspected bool) bool {
+	return !slices.ContainsFunc(c.wants, func(w planner.Want) bool {
+		for _, i := range x.rows[pool] {
+			if row := &v.Rows[i]; w.Shape.Request.Times(&row.Free, 1) > 0 && (!avoidSuspected || !row.Node.Suspected) {
+				if w.Count -= row.Times(&w.Shape, w.Count); w.Count == 0 {
+					return false
+				}
+			}
+		}
+		return true
+	})
+}
+
+func (x *poolIndex) mightFitNow(c *choice, pool gang.Pool) (fits bool) {
+	x.book.Read(func(v cluster.View) { fits = x.mightFit(v, c, pool, false) })
+	return fits
+}
+
+func (x *poolIndex) mightFitLater(c *choice, pool gang.Pool) bool {
+	return x.mightFit(x.book.Empty(), c, pool, false)
+}
+
+func (x *poolIndex) fitsEmptyPools(r planner.Request) bool {
+	if r = r.Unvetoed(); len(r.Wants) == 1 && r.Anywhere() && r.MinFree.IsZero() {
+		return x.mightFitLater(&choice{wants: r.Wants}, *r.Wants[0].Shape.Pool)
+	}
+	return x.fitsEmpty(r)
+}
+
+// lacksCapacity reports whether a pool is too full for a request. It is much cheaper than a failed plan.
+func (x *poolIndex) lacksCapacity(r *planner.Request) bool {
+	for i := range r.Wants {
+		if pool := r.Wants[i].Shape.Pool; pool != nil && !x.mightFitNow(&choice{wants: r.Wants[i : i+1]}, *pool) {
+			return true
+		}
+	}
+	return false
 }

@@ -39,8 +39,8 @@ type pooling struct {
 const poolRetryTime = 20 * time.Second
 
 // usesPools reports whether any member of a gang might be assigned to a pool.
-func (m *Machine) usesPools(g *group) bool {
-	return m.poolIndex.flavored+len(g.decl.Flavors)+len(g.decl.ElasticFlavors) > 0
+func (g *group) usesPools() bool {
+	return g.pools.flavored+len(g.decl.Flavors)+len(g.decl.ElasticFlavors) > 0
 }
 
 func partOf(role string, s *gang.Shape, elastic bool) part {
@@ -68,14 +68,14 @@ func (g *group) hasGPUs() bool {
 	return g.withGPUs > 0 || slices.ContainsFunc(g.decl.Roles, func(r gang.Role) bool { return r.Shape.Request.HasGPUs() })
 }
 
-// options returns the pools that members of a part can use, in order of preference. The result is empty if the members
+// poolOptions returns the pools that members of a part can use, in order of preference. The result is empty if the members
 // need no pool, and must not be modified.
-func (m *Machine) options(g *group, p part, s *gang.Shape) []gang.Pool {
+func (g *group) poolOptions(p part, s *gang.Shape) []gang.Pool {
 	flavors := g.accepted(p)
-	if len(flavors) == 0 && !p.gpus && !m.poolIndex.isCounted(s) {
+	if len(flavors) == 0 && !p.gpus && !g.pools.isCounted(s) {
 		return nil
 	}
-	matching := m.poolsMatching(p.selector, s.Affinity)
+	matching := g.pools.poolsMatching(p.selector, s.Affinity)
 	pools, fallback := matching, gang.Pool{}
 	if len(flavors) > 0 {
 		pools, fallback.Flavor = nil, flavors[0]
@@ -89,7 +89,7 @@ func (m *Machine) options(g *group, p part, s *gang.Shape) []gang.Pool {
 			}
 		}
 	}
-	if running, exists := m.runningPool(g, p); exists {
+	if running, exists := g.runningPool(p); exists {
 		// Nodes that report no model might differ, so only the gang's own list for elastic members can mix their flavors.
 		mayMix := running.GPUModel != "" || len(g.decl.ElasticFlavors) > 0
 		pools = slices.DeleteFunc(slices.Clone(pools), func(o gang.Pool) bool {
@@ -107,12 +107,12 @@ func (m *Machine) options(g *group, p part, s *gang.Shape) []gang.Pool {
 }
 
 // runningPool returns the pool in which a part already has GPUs.
-func (m *Machine) runningPool(g *group, p part) (gang.Pool, bool) {
+func (g *group) runningPool(p part) (gang.Pool, bool) {
 	if !p.gpus {
 		return gang.Pool{}, false
 	}
-	for _, s := range m.book.Holding(g.decl.ID).Slots {
-		if n := m.book.Node(s.Node); s.Role == p.role && n != nil && partOf(s.Role, &s.Shape, p.elastic) == p {
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
+		if n := g.book.Node(s.Node); s.Role == p.role && n != nil && partOf(s.Role, &s.Shape, p.elastic) == p {
 			return n.Pool(true), true
 		}
 	}
@@ -121,18 +121,18 @@ func (m *Machine) runningPool(g *group, p part) (gang.Pool, bool) {
 
 // slotMoved reevaluates a gang whose result of runningPool may have changed.
 func (m *Machine) slotMoved(g *group) {
-	if m.usesPools(g) {
+	if g.usesPools() {
 		m.touch(g)
 	}
 }
 
 // poolOf returns the pool to which members are assigned, or nil if they need no pool.
-func (m *Machine) poolOf(g *group, role string, s *gang.Shape, elastic bool) *gang.Pool {
-	if !m.usesPools(g) {
+func (g *group) poolOf(role string, s *gang.Shape, elastic bool) *gang.Pool {
+	if !g.usesPools() {
 		return nil
 	}
 	p := partOf(role, s, elastic)
-	pools := m.options(g, p, s)
+	pools := g.poolOptions(p, s)
 	if len(pools) == 0 {
 		return nil
 	}
@@ -143,21 +143,21 @@ func (m *Machine) poolOf(g *group, role string, s *gang.Shape, elastic bool) *ga
 }
 
 // quotaOf returns the quota that one member uses in the pool of its shape.
-func (m *Machine) quotaOf(s *gang.Shape) resource.Vector {
+func (x *poolIndex) quotaOf(s *gang.Shape) resource.Vector {
 	if s.Pool == nil {
 		return s.Request
 	}
-	return s.GPUs.Charge(s.Request, m.poolIndex.smallestGPU(*s.Pool, s.GPUs)).WithFlavor(s.Pool.Flavor, m.poolIndex.counted[s.Pool.Flavor])
+	return s.GPUs.Charge(s.Request, x.smallestGPU(*s.Pool, s.GPUs)).WithFlavor(s.Pool.Flavor, x.counted[s.Pool.Flavor])
 }
 
 // quotaFor returns the quota that the needed members use in their pools.
-func (m *Machine) quotaFor(g *group, n need) (sum resource.Vector) {
-	if !m.usesPools(g) {
+func (g *group) quotaFor(n need) (sum resource.Vector) {
+	if !g.usesPools() {
 		return n.sum()
 	}
-	wants, _ := m.wants(g, n)
+	wants, _ := g.wants(n)
 	for i := range wants {
-		sum = sum.Add(m.quotaOf(&wants[i].Shape).Scale(int64(wants[i].Count)))
+		sum = sum.Add(g.pools.quotaOf(&wants[i].Shape).Scale(int64(wants[i].Count)))
 	}
 	return sum
 }
@@ -165,14 +165,14 @@ func (m *Machine) quotaFor(g *group, n need) (sum resource.Vector) {
 // requestBeside returns a request that moves a member's slot within its pool, so that the gang's quota stays the same.
 func (m *Machine) requestBeside(g *group, mem *member, s *ledger.Slot) planner.Request {
 	r := m.request(g, need{members: []*member{mem}}).Request
-	r.Wants[0].Shape.Pool = m.poolOfSlot(g, mem, s)
+	r.Wants[0].Shape.Pool = g.poolOfSlot(mem, s)
 	return r
 }
 
 // poolOfSlot returns the pool that a member must stay in if it leaves the node of its slot, or nil.
-func (m *Machine) poolOfSlot(g *group, mem *member, s *ledger.Slot) *gang.Pool {
-	n := m.book.Node(s.Node)
-	if n == nil || s.Shape.Pool == nil && m.poolOf(g, mem.Role, &mem.Shape, s.Elastic) == nil {
+func (g *group) poolOfSlot(mem *member, s *ledger.Slot) *gang.Pool {
+	n := g.book.Node(s.Node)
+	if n == nil || s.Shape.Pool == nil && g.poolOf(mem.Role, &mem.Shape, s.Elastic) == nil {
 		return s.Shape.Pool
 	}
 	pool := n.Pool(mem.Shape.Request.HasGPUs())
@@ -180,12 +180,12 @@ func (m *Machine) poolOfSlot(g *group, mem *member, s *ledger.Slot) *gang.Pool {
 }
 
 // withinPool restricts the nodes that a member may choose to the pool of its slot. A nil list means all nodes.
-func (m *Machine) withinPool(mem *member, s *ledger.Slot, within []string) []string {
-	pool := m.poolOfSlot(m.groups[s.Gang], mem, s)
+func (g *group) withinPool(mem *member, s *ledger.Slot, within []string) []string {
+	pool := g.poolOfSlot(mem, s)
 	if pool == nil {
 		return within
 	}
-	nodes := m.nodesInPool(*pool)
+	nodes := g.pools.nodesIn(*pool)
 	if within == nil {
 		return nodes
 	}
@@ -193,12 +193,12 @@ func (m *Machine) withinPool(mem *member, s *ledger.Slot, within []string) []str
 }
 
 // noteRejectedPool makes a gang prefer other pools, because constraints such as volumes can rule out a whole pool.
-func (m *Machine) noteRejectedPool(g *group, pool *gang.Pool, e *Parked) {
+func (g *group) noteRejectedPool(pool *gang.Pool, e *Parked) {
 	if pool == nil || e.Everywhere {
 		return
 	}
 	if g.rejectedIn == nil {
-		g.rejectedIn, g.retriesPoolUntil = map[gang.Pool]int{}, m.now.Add(poolRetryTime)
+		g.rejectedIn, g.retriesPoolUntil = map[gang.Pool]int{}, g.now.Add(poolRetryTime)
 	}
 	g.rejectedIn[*pool]++
 	g.assigned = nil
@@ -214,7 +214,7 @@ func (m *Machine) inEachPool(g *group, waiting func() need, place func(n need, r
 		more = false
 		for w, key := range r.keys {
 			if want := &r.Wants[w]; want.Shape.Pool != nil {
-				left := slices.DeleteFunc(slices.Clone(m.options(g, partOf(want.Role, &want.Shape, n.elastic), &want.Shape)),
+				left := slices.DeleteFunc(slices.Clone(g.poolOptions(partOf(want.Role, &want.Shape, n.elastic), &want.Shape)),
 					func(p gang.Pool) bool { return slices.Contains(tried[key], p) })
 				if len(left) == 0 {
 					continue

@@ -33,16 +33,16 @@ func (m *Machine) preemptForCapacity(g *group) bool {
 // would not let that gang start.
 func (m *Machine) preemptForQuota(g *group) bool {
 	lacks := g.quota.lacks
-	return !lacks.Never && !lacks.OfPart() && (!lacks.Behind || m.isOwedQuota(g)) && m.preemptions.Exclusive() == nil &&
+	return !lacks.Never && !lacks.OfPart() && (!lacks.Behind || g.isOwedQuota()) && m.preemptions.Exclusive() == nil &&
 		m.tryPreempt(g, preemption.Reclaim)
 }
 
 // isOwedQuota reports whether a gang within its fair share lacks quota because its parent queue is above the parent's
 // share. Such a gang is ordered behind the gangs under other parent queues, although reclaiming capacity from a sibling
 // queue takes nothing from those gangs.
-func (m *Machine) isOwedQuota(g *group) bool {
-	e := m.queueEntry(g)
-	return m.queues.IsBorrowedBySiblings(e) && m.queues.CheckLimits(e.Queue, m.demand(g, m.need(g))) != nil
+func (g *group) isOwedQuota() bool {
+	e := g.queueEntry()
+	return g.queues.IsBorrowedBySiblings(e) && g.queues.CheckLimits(e.Queue, g.demand(g.need())) != nil
 }
 
 // preemptBlockers preempts pods for a waiting gang if kube-scheduler's filters reject all nodes that have free capacity
@@ -52,7 +52,7 @@ func (m *Machine) preemptBlockers(g *group) {
 	if !m.opts.CheckPlans || g.phase != Waiting || !g.isVetoed() || m.preemptions.Exclusive() != nil {
 		return
 	}
-	if key := workloadOf(g); !m.blocked[key] && !m.exceedsMinimum(g) {
+	if key := workloadOf(g); !m.blocked[key] && !g.exceedsMinimum() {
 		m.blocked[key] = !m.tryPreempt(g, preemption.Reclaim)
 	}
 }
@@ -64,7 +64,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	if kind == preemption.Reclaim && m.resumePreemption(g) {
 		return true
 	}
-	limits, c := m.evictionLimits(kind), m.checkOf(g)
+	limits, c := m.evictionLimits(kind), g.activeCheck()
 	if limits.MaxPods == 0 || len(m.preemptions) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
 		!m.mayEvictAgain(g, kind) || !m.isSearchDue(g, kind) {
 		return false
@@ -76,7 +76,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	}
 	if g.check, m.searchTook = nil, 0; c == nil {
 		c = &planCheck{avoid: map[string]bool{}, alternatives: kind == preemption.Reclaim && g.isVetoed()}
-	} else if q := m.victimsQuery(g, m.queueEntry(g), kind); m.preemptAsChecked(g, q, c) {
+	} else if q := m.victimsQuery(g, g.queueEntry(), kind); m.preemptAsChecked(g, q, c) {
 		return true
 	} else if !m.nextRound(g, c) {
 		if g.growth <= 1 {
@@ -95,7 +95,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q):
 	case m.interferes(g, &q.Request, found.Shares), kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
-	case m.opts.CheckPlans && len(m.claim(g).members) > 0 && (len(found.Units) > 0 || c.alternatives || m.claim(g).hasPodAffinity()):
+	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
 		m.requestCheck(g, q, &found, c)
 	default:
 		m.startPreemption(g, q, &found, nil)
@@ -127,15 +127,15 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 // because a victim might have caused them. Earlier rejections still apply if all members are only expected, because
 // there is no pod to check.
 func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preemption.Query, found preemption.Found, ok bool) {
-	if g.growth = 0; m.isGrowing(g) {
-		g.growth = max(min(cmp.Or(m.growthWithinReserve(g), m.growthWithinShare(g)), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
+	if g.growth = 0; g.isGrowing() {
+		g.growth = max(min(cmp.Or(g.growthWithinReserve(), g.growthWithinShare()), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
 	}
 	for ; ; g.growth /= 2 {
-		q = m.victimsQuery(g, m.queueEntry(g), kind)
+		q = m.victimsQuery(g, g.queueEntry(), kind)
 		requests := []planner.Request{q.Request}
-		if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() && len(m.claim(g).members) > 0 {
+		if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() && len(g.claim().members) > 0 {
 			requests = []planner.Request{q.Request.Unvetoed(), q.Request.Unvetoed()}
-			requests[0].Excluded = m.nodeVetoTest(g)
+			requests[0].Excluded = g.nodeVetoTest()
 		}
 		for _, r := range requests {
 			if q.Request = r; len(c.avoid) > 0 {
@@ -163,7 +163,7 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 			g.borrower = m.describeBorrower(g, q)
 			m.reviewed[g.decl.ID] = true
 		}
-		if beyond := m.isBeyondShare(g); beyond != g.beyondShare {
+		if beyond := g.isBeyondShare(); beyond != g.beyondShare {
 			g.beyondShare, m.reviewed[g.decl.ID] = beyond, true
 		}
 		m.probe(g)
@@ -174,7 +174,7 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 		}
 	}
 	if g.growth > 0 {
-		m.growOtherMembers(g)
+		g.growOtherMembers()
 	}
 	g.growth = 0
 	pace.NoteVain(m.now, until, m.evictionLimits(q.Kind))
@@ -217,14 +217,14 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 	}
 	limits := m.evictionLimits(kind)
 	pause := max(min(m.searchTook, max(limits.After/10, longestPause)), time.Millisecond)
-	if kind == preemption.Reclaim && g.beyondShare && !m.isBeyondShare(g) { // the queue's fair share has grown since the last search
+	if kind == preemption.Reclaim && g.beyondShare && !g.isBeyondShare() { // the queue's fair share has grown since the last search
 		g.beyondShare, g.pace[kind], m.reviewed[g.decl.ID] = false, preemption.Pace{}, true
 	}
 	if !g.pace[kind].IsDue(m.now, g.waitsSince, pause, limits) {
 		m.alarmAt(g, g.pace[kind].Next)
 		return false
 	}
-	if left := g.retriesPoolUntil.Sub(m.now); left > 0 && m.choices(g, m.nextMembers(g)) != nil {
+	if left := g.retriesPoolUntil.Sub(m.now); left > 0 && g.poolChoices(g.nextMembers()) != nil {
 		m.searchLater(g, kind, left)
 		return false
 	}
@@ -246,10 +246,10 @@ func (m *Machine) searchLater(g *group, kind preemption.Kind, after time.Duratio
 func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *preemption.Query {
 	limits := m.evictionLimits(kind)
 	q := &preemption.Query{
-		Kind: kind, Request: m.request(g, m.claim(g)).Request, Leaving: m.departingPods(), Promised: m.preemptions.Promised(m.book, g.preempts),
+		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(), Promised: m.preemptions.Promised(m.book, g.preempts),
 		Budgets: m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}
-	q.Request.Excluded = m.vetoTest(g) // ignores the nodes that are held for other gangs: see interferes
+	q.Request.Excluded = g.vetoTest() // ignores the nodes that are held for other gangs: see interferes
 	if kind == preemption.Consolidate {
 		m.addConsolidatable(q)
 	} else {
@@ -294,7 +294,7 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 	}
 	q := *strict
 	q.Units, q.MaxTries = nil, 0
-	m.addReclaimable(g, m.queueEntry(g), &q, true)
+	m.addReclaimable(g, g.queueEntry(), &q, true)
 	if guarded := q.LiftBudgets(); len(q.Units) == len(strict.Units) && !guarded {
 		return gang.Words{} // neither a budget nor a queue is the obstacle
 	}
@@ -308,12 +308,12 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 	case budget == "":
 		return gang.NotReclaimable(kept.Loss.Queue)
 	default:
-		return gang.KeptByBudget(kept.Loss.Queue, m.budgetName(g, budget), m.budgets[budget], m.budgetsHoldUntil(g.blockedSince))
+		return gang.KeptByBudget(kept.Loss.Queue, g.budgetName(budget), m.budgets[budget], m.budgetsHoldUntil(g.blockedSince))
 	}
 }
 
 // budgetName returns the name of a disruption budget as shown to a gang, or "" if the budget belongs to another tenant.
-func (m *Machine) budgetName(g *group, budget string) string {
+func (g *group) budgetName(budget string) string {
 	if namespace, name, _ := strings.Cut(budget, "/"); namespace == g.decl.Owner.Namespace {
 		return name
 	}

@@ -19,8 +19,8 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	if c != nil {
 		m.pin(g, c)
 	}
-	n := m.claim(g)
-	lacksQuota := g.quota.lacks != nil || g.phase == Started && !m.hasQuotaNow(g)
+	n := g.claim()
+	lacksQuota := g.quota.lacks != nil || g.phase == Started && !g.hasQuotaNow()
 	pre := preemption.New(m.book, g.decl.ID, q, found, lacksQuota)
 	if g.forRunning = g.phase == Started; len(found.Units) > 0 && len(n.members) > 0 {
 		g.futile.evictedFor = n.members[0].ID
@@ -28,7 +28,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	pre.Until = m.now.Add(m.evictionLimits(pre.Kind).Timeout)
 	pre.Words = gang.WaitingForVictims(m.victimsOf(g, pre.Victims), pre.Kind == preemption.Consolidate)
 	for _, u := range pre.Victims {
-		m.freeSlots(m.groups[u.Gang], u.Slots...)
+		m.groups[u.Gang].freeSlots(u.Slots...)
 	}
 	m.extendTrail(g, q, pre.Victims)
 	m.preemptions, g.preempts = append(m.preemptions, pre), pre
@@ -39,7 +39,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		g.attempt.invalidate() // the last attempt predates the quota shortage, so it is stale
 	}
 	if !pre.Exclusive {
-		m.queues.Promise(g.decl.ID, m.queueOf(g), m.demand(g, n))
+		m.queues.Promise(g.decl.ID, g.queueName(), g.demand(n))
 		if h := m.holds.Of(g.decl.ID); h != nil && !h.Promised { // A promise must outlast a failed preemption.
 			m.holds.Drop(g.decl.ID)
 		}
@@ -70,7 +70,7 @@ func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
 	if preemptor.preempts.Kind == preemption.Consolidate {
 		since = time.Time{} // consolidation never overrides budgets
 	}
-	if m.noticePeriod(g) > 0 {
+	if g.noticePeriod() > 0 {
 		m.giveNotice(g, u, why)
 		return
 	}
@@ -101,7 +101,7 @@ func (m *Machine) startPreemptors() {
 			m.alarmAt(g, next)
 		case g.phase == Waiting && len(pre.Departing) > 0 && m.inAnyPoolOfPreemptor(g, func() bool { return m.startsNow(g) }):
 		default:
-			if pre.TriedAt = m.now; !m.hasQuotaNow(g) {
+			if pre.TriedAt = m.now; !g.hasQuotaNow() {
 				break
 			}
 			if g.phase == Started {
@@ -119,15 +119,15 @@ func (m *Machine) stillWaits(pre *preemption.Preemption) bool {
 	case g == nil || g.preempts != pre || g.pinned != nil && !m.isPlanOf(g, g.pinned):
 		return false
 	case g.forRunning:
-		return g.phase == Started && m.isGrowing(g) == (g.growth > 0) && !m.claim(g).empty()
+		return g.phase == Started && g.isGrowing() == (g.growth > 0) && !g.claim().empty()
 	default:
-		return g.phase == Waiting && !m.mayNotStart(g)
+		return g.phase == Waiting && !g.mayNotStart()
 	}
 }
 
 // hasQuotaNow reports whether the quota that was promised to a gang is available now.
-func (m *Machine) hasQuotaNow(g *group) bool {
-	return g.replacesAdmitted() || m.queues.HasQuota(m.queueOf(g), m.demand(g, m.claim(g)))
+func (g *group) hasQuotaNow() bool {
+	return g.replacesAdmitted() || g.queues.HasQuota(g.queueName(), g.demand(g.claim()))
 }
 
 // cancelFailedPreemptions cancels the preemptions that can no longer start their gang.
@@ -157,7 +157,7 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 		return "it would not help any more"
 	case planned && ended && g.attempt.failed && g.attempt.changes.Freed == m.book.Changes().Freed:
 		return tookCapacity
-	case ended && !m.hasQuotaNow(g):
+	case ended && !g.hasQuotaNow():
 		return "others took the quota"
 	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
 		return tookCapacity

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -21,7 +22,7 @@ func (m *Machine) probe(g *group) {
 	}
 	var p preemption.Probe
 	wants := map[string]int{}
-	lacking := m.need(g)
+	lacking := g.need()
 	for _, mem := range lacking.members {
 		if !mem.Shape.NeedsFullCycle {
 			continue
@@ -29,7 +30,7 @@ func (m *Machine) probe(g *group) {
 		want, known := wants[mem.want()]
 		if !known {
 			want, wants[mem.want()] = len(p.Nodes), len(p.Nodes)
-			nodes, fit := m.nodesLargeEnough(&mem.Shape, len(lacking.members))
+			nodes, fit := nodesLargeEnough(m.book, &mem.Shape, len(lacking.members))
 			p.Nodes, p.Fit = append(p.Nodes, nodes), append(p.Fit, fit)
 		}
 		p.Members = append(p.Members, preemption.PlannedMember{Pod: mem.ID, Want: want})
@@ -50,8 +51,8 @@ func (m *Machine) probe(g *group) {
 
 // nodesLargeEnough returns the nodes that would accept a shape if they were empty, and how many members fit on each, up
 // to limit. The nodes that fit the most members come first.
-func (m *Machine) nodesLargeEnough(s *gang.Shape, limit int) (nodes []string, fit []int) {
-	rows, times := m.book.Empty().Rows, map[string]int{}
+func nodesLargeEnough(book *ledger.Book, s *gang.Shape, limit int) (nodes []string, fit []int) {
+	rows, times := book.Empty().Rows, map[string]int{}
 	for i := range rows {
 		if rows[i].Takes(s) && s.Request.Fits(rows[i].Free) {
 			name := rows[i].Node.Name
@@ -67,7 +68,7 @@ func (m *Machine) nodesLargeEnough(s *gang.Shape, limit int) (nodes []string, fi
 
 // noteProbe records whether kube-scheduler's filters would accept a gang if all other gangs ended.
 func (m *Machine) noteProbe(g *group, r *preemption.Result) {
-	if g.probed = 0; r.Rejection == nil || g.phase != Waiting || m.need(g).mayNeedOtherMembers(r.Rejection) {
+	if g.probed = 0; r.Rejection == nil || g.phase != Waiting || g.need().mayNeedOtherMembers(r.Rejection) {
 		m.setUnplaceable(g, gang.Verdict{})
 	} else {
 		m.setUnplaceable(g, gang.Unplaceable(r.Rejection.Veto, r.Placed))

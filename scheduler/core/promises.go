@@ -38,12 +38,12 @@ func (p *pass) confirmHolds() {
 // isContested reports whether a preemptor, or an earlier gang that waits for another flavor, might take the nodes of a booking.
 func (p *pass) isContested(h *admission.Hold) bool {
 	m := p.m
-	isBooked := func(pool gang.Pool) bool { return slices.ContainsFunc(m.nodesInPool(pool), h.IsOn) }
+	isBooked := func(pool gang.Pool) bool { return slices.ContainsFunc(m.pools.nodesIn(pool), h.IsOn) }
 	return slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return slices.ContainsFunc(h.On, pre.IsOn) }) ||
 		slices.ContainsFunc(p.pooled, func(g *group) bool {
-			goesFirst := m.holds.Outranks(new(m.rankOf(g)), h) || slices.Contains(m.holds.Against(&h.Rank), m.holds.Of(g.decl.ID))
+			goesFirst := m.holds.Outranks(new(g.rank()), h) || slices.Contains(m.holds.Against(&h.Rank), m.holds.Of(g.decl.ID))
 			return goesFirst && m.deservesHold(g) &&
-				slices.ContainsFunc(m.choices(g, m.need(g)), func(c choice) bool { return slices.ContainsFunc(c.pools, isBooked) })
+				slices.ContainsFunc(g.poolChoices(g.need()), func(c choice) bool { return slices.ContainsFunc(c.pools, isBooked) })
 		})
 }
 
@@ -54,8 +54,8 @@ func (m *Machine) restorePromises() {
 		if g == nil || !m.deservesHold(g) || p.At.Before(m.now) {
 			continue
 		}
-		n := m.need(g)
-		if m.firstAssignment(g, m.mightFitLater, func() bool {
+		n := g.need()
+		if g.firstAssignment(m.pools.mightFitLater, func() bool {
 			_, v := planner.Plan(m.book.Empty(), m.request(g, n).Excluding(func(node string) bool { return !slices.Contains(p.Nodes, node) }))
 			return v.Code == ""
 		}) {
@@ -81,9 +81,9 @@ func (m *Machine) promisesAgainst(g *group, q *preemption.Query) admission.Holds
 	}
 	var notice time.Duration
 	for i := range q.Units {
-		notice = max(notice, m.noticePeriod(m.groups[q.Units[i].Gang]))
+		notice = max(notice, m.groups[q.Units[i].Gang].noticePeriod())
 	}
-	j := m.jobOf(g, m.claim(g), &request{})
+	j := m.jobOf(g, g.claim(), &request{})
 	j.End.At = j.End.At.Add(notice + m.evictionLimits(q.Kind).Timeout)
 	return m.holds.Against(&j.Rank).Where(func(h *admission.Hold) bool { return h.Promised && !m.holds.EndsBefore(j, h) })
 }
@@ -91,7 +91,7 @@ func (m *Machine) promisesAgainst(g *group, q *preemption.Query) admission.Holds
 // leavesPromisedQuota reports whether all promised gangs keep their quota if a gang replaces its victims.
 func (m *Machine) leavesPromisedQuota(g *group, q *preemption.Query, victims []preemption.Unit) bool {
 	return !slices.ContainsFunc(m.promisesAgainst(g, q), func(h *admission.Hold) bool {
-		c := m.claimOf(g, m.claim(g), &request{})
+		c := m.claimOf(g, g.claim(), &request{})
 		c.Evicts = map[gang.ID]resource.Vector{}
 		for i := range victims {
 			c.Evicts[victims[i].Gang] = c.Evicts[victims[i].Gang].Add(victims[i].Loss.Of)

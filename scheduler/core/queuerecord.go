@@ -22,8 +22,8 @@ func (m *Machine) QueueRecords() []QueueRecord {
 		byName[r.Name] = &out[i]
 	}
 	for _, g := range m.groups {
-		if r := byName[m.queueOf(g)]; r != nil && g.declared {
-			r.Gangs[m.verdictCode(g)]++
+		if r := byName[g.queueName()]; r != nil && g.declared {
+			r.Gangs[g.verdictCode()]++
 		}
 	}
 	return out
@@ -33,12 +33,12 @@ func (m *Machine) QueueRecords() []QueueRecord {
 // its existing and expected members, and with at least its MinResources. The totals include the waiting members of
 // running gangs.
 func (m *Machine) Pending() map[string]resource.Vector {
-	defer m.poolIndex.keepSelectors()()
+	defer m.pools.keepSelectors()()
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
-		switch name := m.queueOf(g); g.phase {
+		switch name := g.queueName(); g.phase {
 		case Waiting:
-			out[name] = out[name].Add(g.withMinResources(m.requestInAll(g)))
+			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
 		case Started:
 			out[name] = out[name].Add(m.queues.Pending(g.decl.ID))
 		}
@@ -49,18 +49,18 @@ func (m *Machine) Pending() map[string]resource.Vector {
 // Blocked returns, for each queue, the part of Pending that belongs to gangs that cannot start until a person changes
 // something.
 func (m *Machine) Blocked() map[string]resource.Vector {
-	defer m.poolIndex.keepSelectors()()
+	defer m.pools.keepSelectors()()
 	out := map[string]resource.Vector{}
 	for _, g := range m.groups {
-		if g.phase == Waiting && cannotStart(g, m.verdictCode(g)) {
-			name := m.queueOf(g)
-			out[name] = out[name].Add(g.withMinResources(m.requestInAll(g)))
+		if g.phase == Waiting && cannotStart(g, g.verdictCode()) {
+			name := g.queueName()
+			out[name] = out[name].Add(g.withMinResources(g.requestInAll()))
 		}
 	}
 	return out
 }
 
-func (m *Machine) requestInAll(g *group) resource.Vector {
+func (g *group) requestInAll() resource.Vector {
 	var n need
 	for _, mem := range g.order {
 		if mem.state != bound && mem.isPresent() {
@@ -72,5 +72,5 @@ func (m *Machine) requestInAll(g *group) resource.Vector {
 			n.expected = append(n.expected, expectation{r, max(g.minimum(r)-g.waiting[r.Name], 0)})
 		}
 	}
-	return m.quotaFor(g, n)
+	return g.quotaFor(n)
 }

@@ -51,27 +51,27 @@ type admitted struct{ named string }
 // queue, the gang is charged to the namespace's default queue.
 func (m *Machine) admitBound(g *group) {
 	g.admission = &admitted{g.decl.Queue}
-	if m.queueOf(g) != m.queues.Charged(g.decl.Queue, g.decl.Owner.Namespace) {
+	if g.queueName() != m.queues.Charged(g.decl.Queue, g.decl.Owner.Namespace) {
 		g.admission.named = ""
 	}
 	m.charge(g.decl.ID)
 }
 
-// queueOf returns the queue that a gang is charged to.
-func (m *Machine) queueOf(g *group) string {
+// queueName returns the queue that a gang is charged to.
+func (g *group) queueName() string {
 	if g.admission != nil {
-		return m.queues.Of(g.admission.named, g.decl.Owner.Namespace)
+		return g.queues.Of(g.admission.named, g.decl.Owner.Namespace)
 	}
-	return m.queues.Of(g.decl.Queue, g.decl.Owner.Namespace)
+	return g.queues.Of(g.decl.Queue, g.decl.Owner.Namespace)
 }
 
-func (m *Machine) queueEntry(g *group) queue.Entry {
-	e := queue.Entry{Gang: g.decl.ID, Queue: m.queueOf(g), Created: g.decl.Created}
+func (g *group) queueEntry() queue.Entry {
+	e := queue.Entry{Gang: g.decl.ID, Queue: g.queueName(), Created: g.decl.Created}
 	if g.batched != nil {
 		e.Created = g.batched.created
 	}
 	if priority, known := g.priority(); known {
-		e.Priority = m.queues.Priority(e.Queue, priority)
+		e.Priority = g.queues.Priority(e.Queue, priority)
 	}
 	return e
 }
@@ -96,13 +96,13 @@ func (g *group) topPriority() *member {
 }
 
 // deniedReason returns why a gang may not use its queue, or "" if it may.
-func (m *Machine) deniedReason(g *group) string {
-	return m.queues.DeniedReason(m.queueOf(g), g.decl.Owner.Namespace)
+func (g *group) deniedReason() string {
+	return g.queues.DeniedReason(g.queueName(), g.decl.Owner.Namespace)
 }
 
 // mayNotStart reports whether a gang is barred from starting, regardless of capacity and quota.
-func (m *Machine) mayNotStart(g *group) bool {
-	return !m.backedOffUntil(g).IsZero() || m.deniedReason(g) != ""
+func (g *group) mayNotStart() bool {
+	return !g.backedOffUntil().IsZero() || g.deniedReason() != ""
 }
 
 // recharge updates the queues with the current usage of gangs. The queue tree also calls it before each query: see
@@ -128,7 +128,7 @@ func (m *Machine) charge(id gang.ID) {
 		_, namespace, _ := id.Split()
 		name = m.queues.Of("", namespace)
 	default:
-		if name = m.queueOf(g); g.admission == nil && !usage.All.IsZero() {
+		if name = g.queueName(); g.admission == nil && !usage.All.IsZero() {
 			name = m.queues.Charged(g.decl.Queue, g.decl.Owner.Namespace)
 		}
 		if g.grant.queue != name {

@@ -24,8 +24,8 @@ func (m *Machine) lacksQuota(g *group, e queue.Entry) bool {
 // requestQuota returns why a gang gets no quota in this pass over the waiting gangs, or nil if the gang gets quota. The
 // missing quota is withheld from later gangs, unless the gang could not use that quota.
 func (m *Machine) requestQuota(g *group, e queue.Entry) *queue.Refusal {
-	more := m.demand(g, m.need(g))
-	more.Flexible = m.usesPools(g) && m.choices(g, m.need(g)) != nil
+	more := g.demand(g.need())
+	more.Flexible = g.usesPools() && g.poolChoices(g.need()) != nil
 	if g.isUnplaceable() {
 		if lacks := m.queues.CheckLimits(e.Queue, more); lacks != nil {
 			return lacks
@@ -56,7 +56,7 @@ func (m *Machine) noteQuota(g *group, lacks *queue.Refusal) {
 // gangs. Only a pass over the waiting gangs can find out whether an earlier gang still waits for the same quota.
 func (m *Machine) recheckLimits(g *group) {
 	m.awaitBestPools(g)
-	old, lacks := g.quota.lacks, m.queues.CheckLimits(m.queueOf(g), m.demand(g, m.need(g)))
+	old, lacks := g.quota.lacks, m.queues.CheckLimits(g.queueName(), g.demand(g.need()))
 	if sameRefusal(old, lacks) || old != nil && old.Behind && (lacks == nil || !lacks.Never) {
 		return
 	}
@@ -96,24 +96,24 @@ func quotaCode(r *queue.Refusal) gang.Code {
 // countWithinQuota returns how many of the identical members in w fit the quota of a started gang's queue. Optional
 // members must also leave the quota that waiting gangs need.
 func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool, holds admission.Holds) int {
-	name := m.queueOf(g)
+	name := g.queueName()
 	if !elastic {
-		return m.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
+		return m.pools.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
 	}
-	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, m.quotaOf(&w.Shape), w.Count)}
-	return m.countWhile(&within, func(sum resource.Vector) bool {
+	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, m.pools.quotaOf(&w.Shape), w.Count)}
+	return m.pools.countWhile(&within, func(sum resource.Vector) bool {
 		c := admission.Claim{Rank: admission.Rank{Entry: queue.Entry{Queue: name}}, Demand: queue.Demand{All: sum}}
 		return !slices.ContainsFunc(holds, func(h *admission.Hold) bool { return !m.holds.KeepsQuota(h, &c) })
 	})
 }
 
 // demand returns the quota that a gang requests from its queue.
-func (m *Machine) demand(g *group, n need) queue.Demand {
-	d := queue.Demand{All: m.quotaFor(g, n), Expected: need{expected: n.expected}.sum()}
+func (g *group) demand(n need) queue.Demand {
+	d := queue.Demand{All: g.quotaFor(n), Expected: need{expected: n.expected}.sum()}
 	if g.phase == Started {
 		return queue.Demand{All: d.All}
 	}
-	if m.wantsNonPreemptible(g) {
+	if g.wantsNonPreemptible() {
 		d.NonPreemptible = d.All
 	}
 	if rest := g.minResources().Short(d.All); !rest.IsZero() {

@@ -35,22 +35,22 @@ func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 		return nil
 	}
 	first := g
-	if head, waits := m.queues.Head(id); waits && m.verdictCode(g) == gang.Behind {
+	if head, waits := m.queues.Head(id); waits && g.verdictCode() == gang.Behind {
 		first = m.groups[head.Gang]
 	}
-	if m.verdictCode(first) != gang.OverQuota || first.quota.lacks == nil {
+	if first.verdictCode() != gang.OverQuota || first.quota.lacks == nil {
 		return nil
 	}
 	limit := m.exceededLimit(first.quota.lacks)
 	if limit == nil {
 		return nil
 	}
-	asked := m.demand(g, m.need(g)).All.Get(limit.Resource)
+	asked := g.demand(g.need()).All.Get(limit.Resource)
 	use := &QuotaUse{Queue: limit.Queue, Resource: limit.Resource, Limit: limit.Limit, Used: limit.Used, Asked: asked}
 	for id, amount := range m.queues.Holders(limit) {
 		holder := QuotaHolder{Gang: id, Amount: amount}
 		if other := m.groups[id]; other != nil {
-			holder.Owner, holder.Ends = other.decl.Owner, m.knownEnd(other)
+			holder.Owner, holder.Ends = other.decl.Owner, other.knownEnd()
 		}
 		use.Holders = append(use.Holders, holder)
 	}

@@ -68,7 +68,7 @@ func (m *Machine) Record(id gang.ID) (Record, bool) {
 
 func (m *Machine) record(g *group) Record {
 	r := m.brief(g)
-	r.Extra, r.WaitsForLent = m.extraOf(g, true), m.need(g).sum().HasLent()
+	r.Extra, r.WaitsForLent = m.extraOf(g, true), g.need().sum().HasLent()
 	r.Verdict = m.withRuledOutNodes(g, r.Verdict)
 	for _, s := range m.book.Holding(g.decl.ID).Slots {
 		slot := SlotRecord{Role: s.Role, Node: s.Node, Elastic: s.Elastic, Request: s.Shape.Request}
@@ -94,7 +94,7 @@ func (g *group) created() time.Time {
 // brief returns a gang's record without its slots.
 func (m *Machine) brief(g *group) Record {
 	r := Record{
-		Gang: g.decl.ID, Owner: g.decl.Owner, Queue: m.queueOf(g), Phase: g.phase, Verdict: m.verdict(g), Created: g.created(),
+		Gang: g.decl.ID, Owner: g.decl.Owner, Queue: g.queueName(), Phase: g.phase, Verdict: m.verdict(g), Created: g.created(),
 		Position: m.queues.Position(g.decl.ID), Bound: g.all[bound], Min: g.minimumInAll(),
 		NonPreemptible: g.isNonPreemptible(),
 	}
@@ -105,9 +105,9 @@ func (m *Machine) brief(g *group) Record {
 	if g.since.code == r.Verdict.Code {
 		r.Since = g.since.at
 	}
-	r.Start, r.Forecast = m.startOf(g), m.forecastOf(g)
+	r.Start, r.Forecast = m.startOf(g), g.forecast()
 	if g.phase == Started {
-		if at, known := m.expectedEnd(g); known {
+		if at, known := g.expectedEnd(); known {
 			r.Ends = at
 		}
 	}

@@ -35,18 +35,18 @@ func (m *Machine) resume(g *group) {
 	m.queues.Remove(g.decl.ID)
 	m.admitBound(g)
 	m.endClaim(g)
-	g.launched, g.needsQuota = m.firstBoundAt(g), !m.resuming
+	g.launched, g.needsQuota = g.firstBoundAt(), !m.resuming
 	m.openReserve(g, g.launched)
 	m.restoreBackfilled(g)
 	if g.found != nil {
-		m.restoreMinimum(g)
+		g.restoreMinimum()
 	}
-	m.adoptBound(g)
+	g.adoptBound()
 	if g.found != nil {
 		m.restoreSlots(g)
 	}
 	g.found = nil
-	m.restoreWithin(g, m.memberTimeout(g))
+	m.restoreWithin(g, g.memberTimeout())
 	if m.resuming {
 		g.resumeMinimum(g.storedLost)
 	}
@@ -70,7 +70,7 @@ func (m *Machine) resumePreemption(g *group) bool {
 		m.resumesLeft = 0
 		return false
 	}
-	q := m.victimsQuery(g, m.queueEntry(g), preemption.Reclaim)
+	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
 	q.Units = nil
 	found, ok := m.findBesideHolds(g, q)
 	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
@@ -80,8 +80,8 @@ func (m *Machine) resumePreemption(g *group) bool {
 }
 
 // firstBoundAt returns the earliest time at which one of the gang's bound members was bound.
-func (m *Machine) firstBoundAt(g *group) time.Time {
-	first := m.now
+func (g *group) firstBoundAt() time.Time {
+	first := g.now
 	for _, mem := range g.order {
 		if mem.state == bound && mem.since.Before(first) {
 			first = mem.since
@@ -92,7 +92,7 @@ func (m *Machine) firstBoundAt(g *group) time.Time {
 
 // restoreMinimum lowers the gang's minimum size to the size of the stored reservation, so that the gang does not wait
 // for members that ended permanently under the previous leader.
-func (m *Machine) restoreMinimum(g *group) {
+func (g *group) restoreMinimum() {
 	if g.stored == nil { // otherwise the reservation was rewritten in the meantime
 		g.stored, g.storedLost = append([]ReservedSlot{}, g.found.Slots...), g.found.Lost
 	}
@@ -118,7 +118,7 @@ func (m *Machine) restoreSlots(g *group) {
 	}
 	for _, r := range left {
 		role, ok := g.decl.Role(r.Role)
-		if !ok || !role.Expected || m.slotsLacking(g, r.Role) <= 0 {
+		if !ok || !role.Expected || g.slotsLacking(r.Role) <= 0 {
 			continue
 		}
 		txn := m.book.Begin()
@@ -127,7 +127,7 @@ func (m *Machine) restoreSlots(g *group) {
 		if err != nil {
 			continue
 		}
-		m.setDeadline(g, slots[0].ID, m.memberTimeout(g))
+		m.setDeadline(g, slots[0].ID, g.memberTimeout())
 		m.checkSlots(r.Node)
 	}
 }

@@ -36,7 +36,7 @@ func (t *shown) recordUpdate(summary string, now time.Time) {
 func (m *Machine) shouldRepublish(g *group) bool {
 	summary := g.shown.summary
 	switch {
-	case g.phase == Started && g.explained == gang.Short && !m.waitsForNode(g.shown.pod) && len(m.need(g).members) > 0:
+	case g.phase == Started && g.explained == gang.Short && !m.waitsForNode(g.shown.pod) && len(g.need().members) > 0:
 		// A new pod of the gang is waiting. The pod needs its condition now, because autoscalers act on that condition.
 	case g.phase != Collecting && g.phase != Waiting || g.isRetrying():
 		return false // in the other states the code is sufficient
@@ -85,7 +85,7 @@ func (m *Machine) explainExtra(g *group) {
 		}
 		return
 	}
-	waiting := m.extraMembers(g)
+	waiting := g.extraMembers()
 	if len(waiting) == 0 {
 		return // the extra members have been released to kube-scheduler
 	}

@@ -7,9 +7,9 @@ import (
 
 // slotsToStore returns the slots that a Reservation stores: the slots for required members of roles whose pods are
 // created after the start. The slots of other roles can be recovered from their pods.
-func (m *Machine) slotsToStore(g *group) []ReservedSlot {
+func (g *group) slotsToStore() []ReservedSlot {
 	out := []ReservedSlot{}
-	for _, s := range m.book.Holding(g.decl.ID).Slots {
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
 		if r, _ := g.decl.Role(s.Role); r.Expected && !s.Elastic {
 			out = append(out, ReservedSlot{Role: s.Role, Node: s.Node})
 		}
@@ -22,10 +22,10 @@ func (m *Machine) slotsToStore(g *group) []ReservedSlot {
 
 // noteReservation records the current slots as stored, and reports whether they differ from the previously stored
 // slots.
-func (m *Machine) noteReservation(g *group) bool {
-	now, lost := m.slotsToStore(g), g.lostNow()
+func (g *group) noteReservation() bool {
+	now, lost := g.slotsToStore(), g.lostNow()
 	same := g.stored != nil && slices.Equal(now, g.stored) && lost == g.storedLost
-	g.stored, g.storedLost, g.storedAt = now, lost, m.book.Holding(g.decl.ID).Version
+	g.stored, g.storedLost, g.storedAt = now, lost, g.book.Holding(g.decl.ID).Version
 	return !same
 }
 
@@ -37,7 +37,7 @@ func (m *Machine) updateReservation(g *group) {
 	case g.phase != Started, lost == g.storedLost && (g.stored == nil || g.storedAt == m.book.Holding(g.decl.ID).Version):
 	case lost == 0 && !g.decl.Expects():
 		m.dropReservation(g)
-	case m.noteReservation(g):
+	case g.noteReservation():
 		m.decide(StoreReservation{Gang: g.decl.ID, Owner: g.decl.Owner, Slots: g.stored, Lost: lost})
 	}
 }

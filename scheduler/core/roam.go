@@ -76,11 +76,11 @@ func (m *Machine) followChoice(g *group, mem *member, node string) {
 	}
 	moved := *s
 	moved.Node, moved.Shape = node, mem.Shape // the member's shape can be smaller than the slot's
-	moved.Shape.Pool = m.poolOfSlot(g, mem, s)
+	moved.Shape.Pool = g.poolOfSlot(mem, s)
 	s = m.book.Adopt(moved)
 	m.slotMoved(g)
 	m.updatePlacement(g, mem)
-	for !m.canServe(node, s) && m.moveAway(g, node) {
+	for !canServe(m.book, node, s) && m.moveAway(g, node) {
 	}
 	m.checkSlots(node)
 	switch {
@@ -122,7 +122,7 @@ func (m *Machine) moveAway(g *group, node string) bool {
 func (m *Machine) updatePlacement(g *group, mem *member) {
 	var check []string
 	if g.phase == Starting {
-		check = m.nodesToCheck(g)
+		check = g.nodesToCheck()
 	}
 	m.publishPlacement(mem, m.book.ClaimedBy(mem.ID), check)
 }

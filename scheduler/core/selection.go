@@ -19,8 +19,8 @@ type Selection struct {
 func (m *Machine) selects(s Selection, g *group) bool {
 	_, namespace, _ := g.decl.ID.Split()
 	return (s.Namespace == "" || namespace == s.Namespace) &&
-		(s.Queue == "" || m.queueOf(g) == s.Queue) &&
-		(s.Code == "" || m.verdictCode(g) == s.Code)
+		(s.Queue == "" || g.queueName() == s.Queue) &&
+		(s.Code == "" || g.verdictCode() == s.Code)
 }
 
 // Census counts gangs by namespace and verdict code.
@@ -37,7 +37,7 @@ func (m *Machine) Census(s Selection) Census {
 		if out[namespace] == nil {
 			out[namespace] = map[gang.Code]int{}
 		}
-		out[namespace][m.verdictCode(g)]++
+		out[namespace][g.verdictCode()]++
 	}
 	return out
 }

@@ -18,7 +18,7 @@ func (m *Machine) settleGroup(g *group) {
 	if g.phase == Started {
 		m.updateSlots(g)
 		m.noteComplete(g)
-		if m.isOver(g) {
+		if g.isOver() {
 			m.reset(g)
 		} else {
 			m.enforceMinimum(g)
@@ -46,8 +46,8 @@ func (m *Machine) settleGroup(g *group) {
 }
 
 // isOver reports whether a started gang has no bound members and no slots.
-func (m *Machine) isOver(g *group) bool {
-	return g.all[bound] == 0 && len(m.book.Holding(g.decl.ID).Slots) == 0
+func (g *group) isOver() bool {
+	return g.all[bound] == 0 && len(g.book.Holding(g.decl.ID).Slots) == 0
 }
 
 // reset returns a finished or evicted gang to Collecting, so that it can start again as a whole.
@@ -101,11 +101,11 @@ func (m *Machine) enqueue(g *group) {
 	}
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
-	m.queues.Add(m.queueEntry(g))
-	m.queues.SetRequest(g.decl.ID, g.withMinResources(m.quotaFor(g, m.need(g))))
+	m.queues.Add(g.queueEntry())
+	m.queues.SetRequest(g.decl.ID, g.withMinResources(g.quotaFor(g.need())))
 	m.recheckInadmissible(g)
 	m.skipInTurns(g)
-	if until := m.backedOffUntil(g); !until.IsZero() {
+	if until := g.backedOffUntil(); !until.IsZero() {
 		m.alarmAt(g, until)
 	}
 }
@@ -113,17 +113,17 @@ func (m *Machine) enqueue(g *group) {
 // updateSlots reconciles the slots of a started gang. Newly created members take the slots that have no pod. If
 // required members are missing or other members are still waiting, the gang is listed as waiting for capacity.
 func (m *Machine) updateSlots(g *group) {
-	m.adoptBound(g)
+	g.adoptBound()
 	m.claimSlots(g)
-	m.rebalance(g)
-	m.refillMinimum(g)
-	missing := m.need(g)
+	g.rebalance()
+	g.refillMinimum()
+	missing := g.need()
 	m.setListed(m.belowMinimum, g, !missing.empty())
-	if !missing.empty() && m.usesPools(g) { // A replacement can run in another flavor than the member that the queue admitted.
-		wants, _ := m.wants(g, need{members: m.heldWithoutSlot(g), expected: missing.expected})
+	if !missing.empty() && g.usesPools() { // A replacement can run in another flavor than the member that the queue admitted.
+		wants, _ := g.wants(need{members: g.heldWithoutSlot(), expected: missing.expected})
 		g.needsQuota = g.needsQuota || slices.ContainsFunc(wants, func(w planner.Want) bool { return w.Shape.Pool != nil })
 	}
-	m.setListed(m.withUnplaced, g, len(m.heldWithoutSlot(g)) > 0)
+	m.setListed(m.withUnplaced, g, len(g.heldWithoutSlot()) > 0)
 	g.fillResults = fillResults{}
 	if m.belowMinimum.Position(g.decl.ID)+m.withUnplaced.Position(g.decl.ID) == 0 {
 		m.endClaim(g)
@@ -132,7 +132,7 @@ func (m *Machine) updateSlots(g *group) {
 
 func (m *Machine) setListed(q *queue.FIFO, g *group, in bool) {
 	if in {
-		q.Add(m.queueEntry(g))
+		q.Add(g.queueEntry())
 	} else {
 		q.Remove(g.decl.ID)
 	}
@@ -140,14 +140,14 @@ func (m *Machine) setListed(q *queue.FIFO, g *group, in bool) {
 
 // adoptBound creates slots for bound members that have none, because a previous leader or another component bound them.
 // Departing members go last, so that an evicted member does not join the minimum and keep its capacity for a replacement.
-func (m *Machine) adoptBound(g *group) {
-	members := slices.Clone(m.withoutSlot(g))
+func (g *group) adoptBound() {
+	members := slices.Clone(g.withoutSlot())
 	for _, terminating := range []bool{false, true} {
 		for _, mem := range members {
 			if mem.state == bound && (mem.terminating || !mem.notice.IsZero() && !mem.notice.Whole) == terminating {
-				m.book.Adopt(ledger.Slot{
+				g.book.Adopt(ledger.Slot{
 					Gang: g.decl.ID, Role: mem.Role, Node: mem.node, Shape: mem.Shape, Claimant: mem.ID,
-					Elastic: m.slotsLacking(g, mem.Role) <= 0,
+					Elastic: g.slotsLacking(mem.Role) <= 0,
 				})
 			}
 		}
@@ -159,10 +159,10 @@ func (m *Machine) claimSlots(g *group) {
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		return
 	}
-	excluded := m.vetoTest(g)
-	for _, mem := range m.heldWithoutSlot(g) {
+	excluded := g.vetoTest()
+	for _, mem := range g.heldWithoutSlot() {
 		slots := m.book.Holding(g.decl.ID).Slots
-		i := slices.IndexFunc(slots, func(s *ledger.Slot) bool { return s.Claimant == "" && m.mayClaim(mem, s, excluded) })
+		i := slices.IndexFunc(slots, func(s *ledger.Slot) bool { return s.Claimant == "" && mayClaim(m.book, mem, s, excluded) })
 		if i < 0 {
 			continue
 		}
@@ -173,8 +173,8 @@ func (m *Machine) claimSlots(g *group) {
 	}
 }
 
-func (m *Machine) mayClaim(mem *member, s *ledger.Slot, excluded func(*gang.Shape, string) bool) bool {
-	node := m.book.Node(s.Node)
+func mayClaim(book *ledger.Book, mem *member, s *ledger.Slot, excluded func(*gang.Shape, string) bool) bool {
+	node := book.Node(s.Node)
 	return s.Role == mem.Role && mem.Shape.Covers(&s.Shape) && node != nil &&
 		cluster.Takes(node, &mem.Shape) && aligns(node, &mem.Shape, &s.Shape) && (excluded == nil || !excluded(&mem.Shape, s.Node))
 }
@@ -187,47 +187,47 @@ func aligns(n *cluster.Node, s, held *gang.Shape) bool {
 // rebalance reclassifies a gang's slots as required or optional (elastic). An optional member takes the place of a lost
 // required member. If the gang has more required slots than its minimum size, the slots without a pod are freed first,
 // and the remaining surplus slots become optional.
-func (m *Machine) rebalance(g *group) {
-	if m.isBalanced(g) {
+func (g *group) rebalance() {
+	if g.isBalanced() {
 		return
 	}
-	slots := m.book.OfGang(g.decl.ID)
+	slots := g.book.OfGang(g.decl.ID)
 	slices.SortStableFunc(slots, func(a, b *ledger.Slot) int { return cmp.Compare(min(len(a.Claimant), 1), min(len(b.Claimant), 1)) })
 	for _, s := range slots {
-		lack := m.slotsLacking(g, s.Role)
+		lack := g.slotsLacking(s.Role)
 		switch {
 		case s.Elastic && lack > 0:
-			m.book.SetElastic(s.ID, false)
+			g.book.SetElastic(s.ID, false)
 		case !s.Elastic && lack < 0 && s.Claimant == "":
-			m.freeSlots(g, s.ID)
+			g.freeSlots(s.ID)
 		case !s.Elastic && lack < 0:
-			m.book.SetElastic(s.ID, true)
+			g.book.SetElastic(s.ID, true)
 		}
 	}
 }
 
 // refillMinimum turns running optional members into required members, in place of required members that have succeeded.
-func (m *Machine) refillMinimum(g *group) {
+func (g *group) refillMinimum() {
 	if !g.decl.Refills || sum(g.ended) == 0 {
 		return
 	}
-	for _, s := range m.book.OfGang(g.decl.ID) {
-		mem := m.members[s.Claimant]
+	for _, s := range g.book.OfGang(g.decl.ID) {
+		mem := g.members[s.Claimant]
 		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting || mem.isOnNotice() {
 			continue
 		}
-		if g.ended[s.Role]--; m.slotsLacking(g, s.Role) > 0 && g.meetsMinimum() {
-			m.book.SetElastic(s.ID, false)
+		if g.ended[s.Role]--; g.slotsLacking(s.Role) > 0 && g.meetsMinimum() {
+			g.book.SetElastic(s.ID, false)
 		} else {
 			g.ended[s.Role]++ // MaxNeeded allows no more required members, or the gang would then count as lacking required members.
 		}
 	}
-	m.rebalance(g) // With MaxNeeded, a member that its own role requires takes the place of a required member of another role.
+	g.rebalance() // With MaxNeeded, a member that its own role requires takes the place of a required member of another role.
 }
 
-func (m *Machine) isBalanced(g *group) bool {
-	for role, t := range m.book.Holding(g.decl.ID).Roles {
-		if lack := m.slotsLacking(g, role); (lack > 0 && t.Elastic > 0) || (lack < 0 && t.Minimum > 0) {
+func (g *group) isBalanced() bool {
+	for role, t := range g.book.Holding(g.decl.ID).Roles {
+		if lack := g.slotsLacking(role); (lack > 0 && t.Elastic > 0) || (lack < 0 && t.Minimum > 0) {
 			return false
 		}
 	}

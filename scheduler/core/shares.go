@@ -13,49 +13,49 @@ import (
 
 // notePending reports a gang's pending requests to the queues.
 func (m *Machine) notePending(g *group) {
-	g.cannotStart = m.cannotStart(g)
-	m.queues.SetPending(g.decl.ID, m.queueOf(g), m.pending(g))
+	g.addsNoDemand = g.cannotStart()
+	m.queues.SetPending(g.decl.ID, g.queueName(), g.pending())
 }
 
 // pending returns the requests of a gang's members that wait for capacity, up to the maximum size of each role. It
 // omits the requests that the gang's MinResources placeholders cover, because the queue is already charged for those.
-func (m *Machine) pending(g *group) resource.Vector {
+func (g *group) pending() resource.Vector {
 	switch {
-	case g.phase == Collecting, g.phase == Leaving, g.cannotStart:
+	case g.phase == Collecting, g.phase == Leaving, g.addsNoDemand:
 		return resource.Vector{}
 	case g.phase == Waiting:
-		expected := m.expected(g)
-		return g.withMinResources(m.quotaFor(g, need{members: m.allowedMembers(g, expected), expected: expected}))
-	case len(g.order) == m.book.Holding(g.decl.ID).Claimed && m.belowMinimum.Position(g.decl.ID) == 0:
+		expected := g.expected()
+		return g.withMinResources(g.quotaFor(need{members: g.allowedMembers(expected), expected: expected}))
+	case len(g.order) == g.book.Holding(g.decl.ID).Claimed && g.belowMinimum.Position(g.decl.ID) == 0:
 		return resource.Vector{}
 	}
-	expected := m.expected(g)
-	return m.quotaFor(g, need{members: m.allowedMembers(g, expected), expected: expected, elastic: m.isGrowing(g)}).Short(m.heldInReserve(g))
+	expected := g.expected()
+	return g.quotaFor(need{members: g.allowedMembers(expected), expected: expected, elastic: g.isGrowing()}).Short(g.heldInReserve())
 }
 
-func (m *Machine) expected(g *group) []expectation {
+func (g *group) expected() []expectation {
 	if !g.decl.Expects() {
 		return nil
 	}
-	return m.need(g).expected
+	return g.need().expected
 }
 
 // cannotStart reports whether a waiting gang could not start even if its queue had all capacity.
 // Such a gang adds no demand, so it does not reduce the shares of other queues.
-func (m *Machine) cannotStart(g *group) bool {
+func (g *group) cannotStart() bool {
 	return g.phase == Waiting &&
-		(m.mayNotStart(g) || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.exceedsLimit())
+		(g.mayNotStart() || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.exceedsLimit())
 }
 
 // isBeyondShare reports whether a waiting gang needs more than the fair share of its queue.
-func (m *Machine) isBeyondShare(g *group) bool {
-	return g.phase == Waiting && !m.cannotStart(g) && m.queues.IsShared() && m.queues.WouldBorrow(m.queueEntry(g))
+func (g *group) isBeyondShare() bool {
+	return g.phase == Waiting && !g.cannotStart() && g.queues.IsShared() && g.queues.WouldBorrow(g.queueEntry())
 }
 
 // reviewPending updates the demand of gangs whose ability to start changed in the last pass over the waiting gangs.
 func (m *Machine) reviewPending() {
 	for id := range m.reviewed {
-		if g := m.groups[id]; g != nil && g.cannotStart != m.cannotStart(g) {
+		if g := m.groups[id]; g != nil && g.addsNoDemand != g.cannotStart() {
 			m.notePending(g)
 		}
 	}

@@ -21,16 +21,16 @@ func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
 	}
 	var endings []booking.Ending
 	for other := range m.gangsIn(func(c cohort) bool { return c.ends }) {
-		if at, known := m.expectedEnd(other); known && other.phase == Started && at.After(m.now) && !at.After(m.now.Add(spareTime)) {
+		if at, known := other.expectedEnd(); known && other.phase == Started && at.After(m.now) && !at.After(m.now.Add(spareTime)) {
 			endings = append(endings, booking.Ending{Gang: other.decl.ID, At: at, Known: true})
 		}
 	}
 	slices.SortFunc(endings, func(a, b booking.Ending) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Gang, b.Gang)) })
 	future := booking.Future{Book: m.book, Leaving: q.Leaving, Promised: q.Promised, Endings: endings}
 	soon, fits := future.Earliest(q.Request)
-	if !fits && len(endings) > 0 && g.phase == Waiting && m.usesPools(g) {
-		m.inEachAssignment(g, func() {
-			if n := m.need(g); !fits && m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)) == nil {
+	if !fits && len(endings) > 0 && g.phase == Waiting && g.usesPools() {
+		g.inEachAssignment(func() {
+			if n := g.need(); !fits && m.queues.CheckLimits(g.queueName(), g.demand(n)) == nil {
 				soon, fits = future.Earliest(m.request(g, n).Request)
 			}
 		})

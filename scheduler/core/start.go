@@ -13,16 +13,16 @@ func (m *Machine) start(g *group) {
 	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}
-	m.classesOf(g) // cache the classes while all members exist
+	g.runtimeClasses() // cache the classes while all members exist
 	g.quota.lacks = nil
 	g.attempt.end()
 	m.endClaim(g)
 	m.queues.Remove(g.decl.ID)
 	g.admission = &admitted{g.decl.Queue}
 	m.openReserve(g, m.now)
-	m.holdPlaceholders(g, g.minResources().Short(m.capacityOfMinimum(g)))
+	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	m.notePending(g)
-	m.grantAtStart(g)
+	g.grantAtStart()
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		if g.stored == nil {
 			m.dropReservation(g) // a previous leader left this Reservation from an earlier start
@@ -30,7 +30,7 @@ func (m *Machine) start(g *group) {
 		m.releaseMembers(g)
 		return
 	}
-	m.noteReservation(g)
+	g.noteReservation()
 	m.decide(StoreReservation{Gang: g.decl.ID, Owner: g.decl.Owner, Epoch: g.epoch, Slots: g.stored})
 	m.reviewed[g.decl.ID] = true
 }
@@ -57,7 +57,7 @@ func (m *Machine) reservationStored(e ReservationStored) {
 // releaseMembers hands a gang's existing pods to kube-scheduler.
 func (m *Machine) releaseMembers(g *group) {
 	g.phase, g.preBinds = Starting, false
-	check := m.nodesToCheck(g)
+	check := g.nodesToCheck()
 	sent, slots := 0, m.book.OfGang(g.decl.ID)
 	if len(g.roaming) > 0 {
 		m.constrainedFirst(slots)
@@ -75,9 +75,9 @@ func (m *Machine) releaseMembers(g *group) {
 }
 
 // nodesToCheck returns the nodes that hold capacity for members without a pod.
-func (m *Machine) nodesToCheck(g *group) []string {
+func (g *group) nodesToCheck() []string {
 	var nodes []string
-	for _, s := range m.book.OfGang(g.decl.ID) {
+	for _, s := range g.book.OfGang(g.decl.ID) {
 		if s.Claimant == "" {
 			nodes = append(nodes, s.Node)
 		}

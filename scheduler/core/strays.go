@@ -45,11 +45,11 @@ func (m *Machine) callBackStrays(g *group) {
 }
 
 // memberReturned records that a member has returned from kube-scheduler, or never will.
-func (m *Machine) memberReturned(g *group, mem *member) {
+func (g *group) memberReturned(mem *member) {
 	if mem.stray {
 		g.setStray(mem, false)
 		g.attempt.invalidate() // the member can be planned again
-		m.book.RemovePod(mem.ID)
+		g.book.RemovePod(mem.ID)
 	}
 	if !g.inFlight() {
 		g.returnBy = time.Time{}

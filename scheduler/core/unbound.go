@@ -29,7 +29,7 @@ type Unbound struct {
 func (m *Machine) Unbound(singles map[string]Singles) []Unbound {
 	outsiders, charges := map[string]map[string]bool{}, map[string]Singles{}
 	for _, g := range m.groups {
-		name, namespace := m.queueOf(g), g.decl.Owner.Namespace
+		name, namespace := g.queueName(), g.decl.Owner.Namespace
 		if !g.declared || !m.queues.WouldDeny(name, namespace) {
 			continue
 		}

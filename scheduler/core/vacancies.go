@@ -37,7 +37,7 @@ func (m *Machine) fillVacancies() {
 	for _, id := range ordered.Keys(m.vacancies) {
 		g := m.groups[id]
 		m.vacancies[id] = slices.DeleteFunc(m.vacancies[id], func(v vacancy) bool {
-			return g.phase != Started || !v.until.After(m.now) || m.need(g).absent == 0 || m.slotsLacking(g, v.role.Name) <= 0 || m.fillVacancy(g, v)
+			return g.phase != Started || !v.until.After(m.now) || g.need().absent == 0 || g.slotsLacking(v.role.Name) <= 0 || m.fillVacancy(g, v)
 		})
 		if len(m.vacancies[id]) == 0 {
 			delete(m.vacancies, id)
@@ -48,8 +48,8 @@ func (m *Machine) fillVacancies() {
 // fillVacancy tries to hold a slot for a vacancy, and reports whether it succeeded.
 func (m *Machine) fillVacancy(g *group, v vacancy) bool {
 	n := need{expected: []expectation{{v.role, 1}}}
-	demand := queue.Demand{All: m.quotaFor(g, n), Expected: v.role.Shape.Request}
-	if g.preempts != nil || m.queues.CheckLimits(m.queueOf(g), demand) != nil {
+	demand := queue.Demand{All: g.quotaFor(n), Expected: v.role.Shape.Request}
+	if g.preempts != nil || m.queues.CheckLimits(g.queueName(), demand) != nil {
 		return false
 	}
 	r, txn := m.request(g, n), m.book.Begin()

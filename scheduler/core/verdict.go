@@ -11,7 +11,7 @@ import (
 )
 
 // verdictCode returns the code of a gang's verdict.
-func (m *Machine) verdictCode(g *group) gang.Code {
+func (g *group) verdictCode() gang.Code {
 	switch {
 	case !g.declared && g.refused.Code != "":
 		return g.refused.Code
@@ -21,9 +21,9 @@ func (m *Machine) verdictCode(g *group) gang.Code {
 		return g.explained
 	case g.preempts != nil && g.phase == Waiting:
 		return gang.MakingRoom
-	case g.phase == Waiting && m.deniedReason(g) != "":
+	case g.phase == Waiting && g.deniedReason() != "":
 		return gang.Barred
-	case g.phase == Waiting && !m.backedOffUntil(g).IsZero():
+	case g.phase == Waiting && !g.backedOffUntil().IsZero():
 		return gang.BackedOff
 	case g.phase == Waiting && g.quota.lacks != nil:
 		return quotaCode(g.quota.lacks)
@@ -33,9 +33,9 @@ func (m *Machine) verdictCode(g *group) gang.Code {
 		return g.attempt.verdict.Code
 	case g.phase == Leaving:
 		return g.evictionVerdict(time.Time{}).Code
-	case g.phase != Started || m.isStarting(g):
+	case g.phase != Started || g.isStarting():
 		return gang.Reserved
-	case m.isBelowMinimum(g):
+	case g.isBelowMinimum():
 		return gang.Short
 	default:
 		return gang.Running
@@ -57,8 +57,8 @@ func (g *group) isRetrying() bool {
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.reason(g)
-	v = v.Add(m.describeUnknownFlavors(g)...).Add(m.describeNotices(g)...)
-	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && m.exceedsMinimum(g) {
+	v = v.Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...)
+	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && g.exceedsMinimum() {
 		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}
 	switch v.Code {
@@ -72,7 +72,7 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 
 // withRuledOutNodes adds the reasons why the missing members of a running gang fit on no node.
 func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
-	if n := m.need(g); v.Code == gang.Short && !n.empty() {
+	if n := g.need(); v.Code == gang.Short && !n.empty() {
 		_, why := m.plan(g, m.request(g, n).Request)
 		v.RuledOut, v.Nodes = why.RuledOut, why.Nodes
 	}
@@ -81,26 +81,26 @@ func (m *Machine) withRuledOutNodes(g *group, v gang.Verdict) gang.Verdict {
 
 // reason returns a gang's verdict without the details that are expensive to compute.
 func (m *Machine) reason(g *group) gang.Verdict {
-	switch code := m.verdictCode(g); {
+	switch code := g.verdictCode(); {
 	case code == g.refused.Code:
 		return g.refused
 	case code == gang.Collecting:
-		return m.whyCollecting(g)
+		return g.whyCollecting()
 	case code == gang.Behind:
 		return gang.Verdict{
-			Code: code, Queue: m.queueOf(g), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g), HasRuntime: g.decl.Runtime > 0,
+			Code: code, Queue: g.queueName(), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g), HasRuntime: g.decl.Runtime > 0,
 		}
 	case code == gang.Barred:
-		name := m.queueOf(g)
-		return gang.Verdict{Code: code, Queue: name, Detail: m.deniedReason(g), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
+		name := g.queueName()
+		return gang.Verdict{Code: code, Queue: name, Detail: g.deniedReason(), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
 	case code == gang.BackedOff:
-		return gang.Verdict{Code: code, Queue: m.queueOf(g), Words: m.explainBackoff(g)}
+		return gang.Verdict{Code: code, Queue: g.queueName(), Words: g.explainBackoff()}
 	case g.isUnplaceable() && (code == gang.NoRoom || code == gang.OverQuota || code == gang.Vetoed): // capacity and quota are irrelevant
 		v := g.unplaceable
-		v.Code, v.Queue = code, m.queueOf(g)
+		v.Code, v.Queue = code, g.queueName()
 		return v
 	case code == gang.OverQuota, code == gang.NeverInQueue:
-		return g.preferBorrower(gang.Verdict{Code: code, Queue: m.queueOf(g), Words: g.quota.lacks.Words()})
+		return g.preferBorrower(gang.Verdict{Code: code, Queue: g.queueName(), Words: g.quota.lacks.Words()})
 	case code == gang.MakingRoom:
 		return gang.Verdict{Code: code, Words: g.preempts.Words}
 	case g.phase == Waiting && g.attempt.failed, code == gang.Vetoed, code == gang.NotStored:
@@ -114,7 +114,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	}
 }
 
-func (m *Machine) whyCollecting(g *group) gang.Verdict {
+func (g *group) whyCollecting() gang.Verdict {
 	if !g.declared {
 		return gang.Verdict{Code: gang.Collecting, Words: gang.Undeclared(g.decl.ID)}
 	}
@@ -179,9 +179,9 @@ func (m *Machine) head(g *group) gang.Object {
 }
 
 // isBelowMinimum reports whether a started gang holds fewer slots than the number of members that it requires.
-func (m *Machine) isBelowMinimum(g *group) bool {
+func (g *group) isBelowMinimum() bool {
 	have := 0
-	for _, t := range m.book.Holding(g.decl.ID).Roles {
+	for _, t := range g.book.Holding(g.decl.ID).Roles {
 		have += t.Minimum
 	}
 	return have < g.minimumInAll()
@@ -189,13 +189,13 @@ func (m *Machine) isBelowMinimum(g *group) bool {
 
 // isStarting reports whether a started gang has slots for all required members, but some of those members are not
 // running yet. It checks the newest slots first, because they are filled last.
-func (m *Machine) isStarting(g *group) bool {
-	slots := m.book.Holding(g.decl.ID).Slots
-	if len(slots) == g.all[bound] || m.isBelowMinimum(g) {
+func (g *group) isStarting() bool {
+	slots := g.book.Holding(g.decl.ID).Slots
+	if len(slots) == g.all[bound] || g.isBelowMinimum() {
 		return false
 	}
 	for _, s := range slices.Backward(slots) {
-		if !s.Elastic && m.book.Counts(s) {
+		if !s.Elastic && g.book.Counts(s) {
 			return true
 		}
 	}
@@ -206,7 +206,7 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 	v := gang.Verdict{Code: code}
 	switch code {
 	case gang.Short:
-		n := m.need(g)
+		n := g.need()
 		v.Wanted = n.absent
 		for _, mem := range n.members {
 			v.Role, v.Wanted = mem.Role, v.Wanted+1
@@ -219,8 +219,8 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 		}
 		if g.preempts != nil {
 			v.Words.Fix = "The missing pods will start when the preempted pods have terminated."
-		} else if m.awaitsQuota(g) {
-			quota := m.queues.CheckLimits(m.queueOf(g), m.demand(g, n)).Words()
+		} else if g.awaitsQuota() {
+			quota := m.queues.CheckLimits(g.queueName(), g.demand(n)).Words()
 			v.Words.Evidence, v.Words.Fix = append(v.Words.Evidence, "The missing pods are "+quota.Summary+"."), quota.Fix
 		}
 	case gang.Reserved:
@@ -236,13 +236,13 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 			v = v.Add(gang.Plural(lost, "expected pod was not created in time, so its reserved capacity was released.",
 				"expected pods were not created in time, so their reserved capacity was released."))
 		}
-		if n := len(m.extraMembers(g)); n > 0 {
+		if n := len(g.extraMembers()); n > 0 {
 			v = v.Add(gang.Plural(n, "more pod is waiting.", "more pods are waiting."))
 		}
-		if held := m.heldInReserve(g); !held.IsZero() {
+		if held := g.heldInReserve(); !held.IsZero() {
 			v = v.Add("Capacity is reserved for minResources until " + gang.Clock(g.reserve.until) + ": " + held.Describe() + ".")
 		}
-		v = v.Add(m.describeGrant(g)...).Add(m.describeBackfilled(g)...)
+		v = v.Add(g.describeGrant()...).Add(m.describeBackfilled(g)...)
 	}
 	return v
 }

@@ -49,23 +49,23 @@ func (g *group) dropVetoes(now time.Time) bool {
 
 // vetoTest returns the function that excludes vetoed nodes from a gang's plans, or nil if there are no vetoes. The
 // function computes the signature of each shape only once.
-func (m *Machine) vetoTest(g *group) func(*gang.Shape, string) bool {
+func (g *group) vetoTest() func(*gang.Shape, string) bool {
 	if len(g.vetoes) == 0 {
 		return nil
 	}
-	return m.shapeTest(func(signature string) map[string]veto { return g.vetoes[signature] })
+	return g.shapeTest(func(signature string) map[string]veto { return g.vetoes[signature] })
 }
 
 // nodeVetoTest is like vetoTest, but ignores the vetoes that apply to all nodes.
-func (m *Machine) nodeVetoTest(g *group) func(*gang.Shape, string) bool {
-	return m.shapeTest(func(signature string) map[string]veto {
+func (g *group) nodeVetoTest() func(*gang.Shape, string) bool {
+	return g.shapeTest(func(signature string) map[string]veto {
 		nodes := maps.Clone(g.vetoes[signature])
 		delete(nodes, allNodes)
 		return nodes
 	})
 }
 
-func (m *Machine) shapeTest(vetoesOf func(signature string) map[string]veto) func(*gang.Shape, string) bool {
+func (g *group) shapeTest(vetoesOf func(signature string) map[string]veto) func(*gang.Shape, string) bool {
 	known := map[*gang.Shape]map[string]veto{}
 	return func(s *gang.Shape, node string) bool {
 		nodes, ok := known[s]
@@ -73,7 +73,7 @@ func (m *Machine) shapeTest(vetoesOf func(signature string) map[string]veto) fun
 			nodes = vetoesOf(s.Signature())
 			known[s] = nodes
 		}
-		return m.excludes(nodes, node)
+		return g.excludes(nodes, node)
 	}
 }
 
@@ -100,11 +100,11 @@ func (m *Machine) vetoHeld(g *group, node string, lasts time.Duration) {
 }
 
 // vetoedNodes lists the nodes that are vetoed for a member.
-func (m *Machine) vetoedNodes(mem *member) []string {
-	vetoed := m.groups[mem.Gang].vetoes[mem.Shape.Signature()]
+func (g *group) vetoedNodes(mem *member) []string {
+	vetoed := g.vetoes[mem.Shape.Signature()]
 	var names []string
 	for _, name := range ordered.Keys(vetoed) {
-		if name != allNodes && m.excludes(vetoed, name) {
+		if name != allNodes && g.excludes(vetoed, name) {
 			names = append(names, name)
 		}
 	}
@@ -126,10 +126,10 @@ func (m *Machine) vetoAllNodes(g *group, mem *member) {
 }
 
 // excludes reports whether a valid veto applies to a node.
-func (m *Machine) excludes(nodes map[string]veto, node string) bool {
+func (g *group) excludes(nodes map[string]veto, node string) bool {
 	if _, all := nodes[allNodes]; all {
 		return true
 	}
 	v, was := nodes[node]
-	return was && v.change == m.nodes[node]
+	return was && v.change == g.nodes[node]
 }

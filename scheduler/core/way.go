@@ -63,7 +63,7 @@ func (m *Machine) Way(id gang.ID) Timeline {
 	if b == nil || b.Repairs || !b.Found {
 		return Timeline{}
 	}
-	n, outlook := m.need(g), m.outlook(id, queue.Root)
+	n, outlook := g.need(), m.outlook(id, queue.Root)
 	r, f, after := m.request(g, n), holds.Future(b), b.After
 	if !b.Known {
 		known := outlook.KnownFuture()
@@ -72,9 +72,9 @@ func (m *Machine) Way(id gang.ID) Timeline {
 		}
 	}
 	steps, shares := m.steps(r.Request, f, after)
-	way := Timeline{Steps: steps, Placings: m.placings(r.Request, shares)}
+	way := Timeline{Steps: steps, Placings: placings(m.book, r.Request, shares)}
 	if slots := r.slots(g, n, shares); len(slots) <= maxPlannedMembers {
-		way.Members = m.plannedMembers(slots, f, steps)
+		way.Members = g.plannedMembers(slots, f, steps)
 	}
 	return way
 }
@@ -112,12 +112,12 @@ func (m *Machine) steps(r planner.Request, f *booking.Future, awaited []booking.
 }
 
 // plannedMembers returns the members of a placement, each with the step after which it fits on its node.
-func (m *Machine) plannedMembers(slots []ledger.Slot, f *booking.Future, steps []Step) []PlannedMember {
+func (g *group) plannedMembers(slots []ledger.Slot, f *booking.Future, steps []Step) []PlannedMember {
 	members := make([]PlannedMember, len(slots))
 	txn := f.Present()
 	for i, s := range slots {
 		members[i] = PlannedMember{Role: s.Role, Node: s.Node, Step: len(steps)}
-		if mem := m.members[s.Claimant]; mem != nil {
+		if mem := g.members[s.Claimant]; mem != nil {
 			members[i].Role, members[i].Pod = mem.task(), mem.Name
 		}
 	}

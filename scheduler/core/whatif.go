@@ -6,6 +6,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
@@ -37,12 +38,12 @@ type Placing struct {
 // WhatIf predicts the outcome for a gang with the given priority whose pods do not exist yet. It changes nothing. The
 // prediction can include nodes that kube-scheduler would reject because of volumes or pod affinity.
 func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
-	defer m.poolIndex.keepSelectors()()
+	defer m.pools.keepSelectors()()
 	defer m.supposeTolerations(&decl)()
-	g := newGroup(decl.ID)
+	g := newGroup(decl.ID, m.environment)
 	g.decl, g.declared, g.phase = decl, true, Waiting
 	g.decl.Priority = &priority
-	e := m.queueEntry(g)
+	e := g.queueEntry()
 	f := m.predict(g, e)
 	if f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
@@ -59,7 +60,7 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 	if old == nil || old.phase != Waiting {
 		return Prediction{}, false
 	}
-	defer m.poolIndex.keepSelectors()()
+	defer m.pools.keepSelectors()()
 	g := old.withRoles(roles)
 	g.decl.Queue = cmp.Or(queue, old.decl.Queue)
 	if len(flavors) > 0 {
@@ -79,10 +80,10 @@ func (f *Prediction) setEvicted(victims string) {
 // simulates at most line starts.
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 	f := m.predictWithout(g, line)
-	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && m.queueOf(g) == m.queueOf(old) {
+	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
 		departing := ordered.Keys(old.preempts.Departing)
-		starts := func() bool { return m.startsAfter(g, m.request(g, m.need(g)).Request, departing) }
-		if starts() || m.firstAssignment(g, m.mightFitLater, starts) {
+		starts := func() bool { return m.startsAfter(g, m.request(g, g.need()).Request, departing) }
+		if starts() || g.firstAssignment(m.pools.mightFitLater, starts) {
 			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old)}
 		}
 	}
@@ -91,7 +92,7 @@ func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 
 // predictWithout predicts the outcome for the hypothetical gang g, as if the waiting gang with its ID blocked no other gang.
 func (m *Machine) predictWithout(g *group, line int) Prediction {
-	e := m.queueEntry(g)
+	e := g.queueEntry()
 	f := m.predict(g, e)
 	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
@@ -102,7 +103,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 
 // withRoles returns a hypothetical copy of a waiting gang that has the given roles and no pods.
 func (g *group) withRoles(roles []gang.Role) *group {
-	variant := newGroup(g.decl.ID)
+	variant := newGroup(g.decl.ID, g.environment)
 	variant.decl, variant.declared, variant.phase, variant.preempts = g.decl, true, Waiting, g.preempts
 	variant.decl.Roles, variant.decl.MinMember, variant.decl.MinResources, variant.decl.MaxNeeded = roles, 0, resource.Vector{}, nil
 	if first := g.topPriority(); variant.decl.Priority == nil && first != nil {
@@ -113,18 +114,18 @@ func (g *group) withRoles(roles []gang.Role) *group {
 
 func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	f := Prediction{Queue: e.Queue}
-	if why := m.deniedReason(g); why != "" {
+	if why := g.deniedReason(); why != "" {
 		f.Verdict = gang.Verdict{Code: gang.Barred, Queue: f.Queue, Detail: why}
 		return f
 	}
-	if why := m.explainBackoff(g); !why.IsZero() {
+	if why := g.explainBackoff(); !why.IsZero() {
 		f.Verdict = gang.Verdict{Code: gang.BackedOff, Queue: f.Queue, Words: why}
 		return f
 	}
 	f.Ahead = m.queues.Ahead(e)
 	m.supposePools(g)
-	n := m.need(g)
-	demand := queue.Demand{All: g.withMinResources(m.quotaFor(g, n))}
+	n := g.need()
+	demand := queue.Demand{All: g.withMinResources(g.quotaFor(n))}
 	refusal := m.turn.Predict(f.Queue, demand)
 	if refusal != nil && refusal.Behind {
 		if own := m.queues.CheckLimits(f.Queue, demand); own != nil || !m.withholdsQuotaBefore(g, e, refusal) {
@@ -140,18 +141,18 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	}
 	switch r, d := m.request(g, n).Request, m.supposeDecision(g); {
 	case d.Obstacle == admission.Capacity:
-		f.Verdict = m.whyNotPlaced(g, r, d.Verdict).Add(m.describeUnknownFlavors(g)...)
+		f.Verdict = m.whyNotPlaced(g, r, d.Verdict).Add(g.describeUnknownFlavors()...)
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
 		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
 	default:
-		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, m.placings(r, d.Shares)
+		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}
 	return f
 }
 
 // supposeDecision returns the admission decision for a hypothetical gang.
 func (m *Machine) supposeDecision(g *group) admission.Decision {
-	n, holds := m.need(g), m.holds.Clone()
+	n, holds := g.need(), m.holds.Clone()
 	j := m.jobOf(g, n, new(m.request(g, n)))
 	defer m.queues.SupposePending(j.Gang, j.Queue, j.Asks)()
 	holds.RenewQuota(&j.Rank)
@@ -162,7 +163,7 @@ func (m *Machine) supposeDecision(g *group) admission.Decision {
 func (m *Machine) withholdsQuotaBefore(hypothetical *group, e queue.Entry, r *queue.Refusal) bool {
 	return m.waitsBefore(hypothetical, e, func(g *group) bool {
 		lacks := g.quota.lacks
-		return lacks != nil && !lacks.Never && (m.queueOf(g) == e.Queue || !lacks.Behind && lacks.Queue == r.Queue)
+		return lacks != nil && !lacks.Never && (g.queueName() == e.Queue || !lacks.Behind && lacks.Queue == r.Queue)
 	})
 }
 
@@ -170,7 +171,7 @@ func (m *Machine) withholdsQuotaBefore(hypothetical *group, e queue.Entry, r *qu
 // line. The first gang of a queue can also preempt while a gang of another queue waits. A what-if query skips the search
 // for the cheapest victims.
 func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
-	if quota && m.lacksQuotaOfPart(g) || m.queues.Ahead(e) > 0 && m.isBlockedBefore(g, e) {
+	if quota && g.lacksQuotaOfPart() || m.queues.Ahead(e) > 0 && m.isBlockedBefore(g, e) {
 		return ""
 	}
 	// After a search for reclaim has failed, the next search may choose more victims.
@@ -192,7 +193,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 			return found != nil && !found.EvictsGang()
 		}
 		if !find() && search.kind == preemption.Reclaim {
-			m.firstAssignment(g, m.mightFitLater, find)
+			g.firstAssignment(m.pools.mightFitLater, find)
 		}
 		if found != nil {
 			return m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
@@ -203,8 +204,8 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 
 // lacksQuotaOfPart reports whether a gang exceeds its queue's separate limit for expected or non-preemptible capacity,
 // so that reclaiming quota would not let the gang start.
-func (m *Machine) lacksQuotaOfPart(g *group) bool {
-	r := m.queues.CheckLimits(m.queueOf(g), m.demand(g, m.need(g)))
+func (g *group) lacksQuotaOfPart() bool {
+	r := g.queues.CheckLimits(g.queueName(), g.demand(g.need()))
 	return r != nil && r.OfPart()
 }
 
@@ -212,7 +213,7 @@ func (m *Machine) lacksQuotaOfPart(g *group) bool {
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	backfills := m.opts.Backfill > 0 && m.preemptions.Exclusive() == nil
 	return m.waitsBefore(hypothetical, e, func(g *group) bool {
-		if m.queueOf(g) == e.Queue && !m.queues.Backfills(e.Queue) {
+		if g.queueName() == e.Queue && !m.queues.Backfills(e.Queue) {
 			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
 		}
 		return !backfills && g.attempt.blocksOthers && m.deservesHold(g)
@@ -221,7 +222,7 @@ func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 
 // waitsBefore reports whether a matching gang would have its turn before the hypothetical gang.
 func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*group) bool) bool {
-	more := hypothetical.withMinResources(m.quotaFor(hypothetical, m.need(hypothetical)))
+	more := hypothetical.withMinResources(hypothetical.quotaFor(hypothetical.need()))
 	for _, g := range m.groups {
 		if g.phase != Waiting || g.decl.ID == e.Gang || !matches(g) {
 			continue
@@ -229,7 +230,7 @@ func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*
 		if h := m.holds.Booking(g.decl.ID); h != nil && !m.holds.Outranks(&admission.Rank{Entry: e, Asks: more}, h) {
 			return true
 		}
-		if other := m.queueEntry(g); other.Queue == e.Queue && other.Before(e) ||
+		if other := g.queueEntry(); other.Queue == e.Queue && other.Before(e) ||
 			other.Queue != e.Queue && !m.turn.GoesBefore(e, more, other) {
 			return true
 		}
@@ -237,10 +238,10 @@ func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*
 	return false
 }
 
-func (m *Machine) placings(r planner.Request, shares []planner.Share) []Placing {
+func placings(book *ledger.Book, r planner.Request, shares []planner.Share) []Placing {
 	var out []Placing
 	for _, s := range shares {
-		out = append(out, Placing{Role: r.Wants[s.Want].Role, Node: s.Node, Count: s.Count, Flavor: m.book.Node(s.Node).Flavor})
+		out = append(out, Placing{Role: r.Wants[s.Want].Role, Node: s.Node, Count: s.Count, Flavor: book.Node(s.Node).Flavor})
 	}
 	return out
 }

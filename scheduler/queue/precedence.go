@@ -37,6 +37,9 @@ type Policy struct {
 	Backfills bool
 }
 
+// Policy returns the current Policy.
+func (t *Tree) Policy() Policy { return t.policy }
+
 // SetPolicy sets the Policy.
 func (t *Tree) SetPolicy(p Policy) { t.policy = p }
 
