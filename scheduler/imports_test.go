@@ -37,7 +37,7 @@ var rules = map[string]rule{
 	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare", library: "github.com/google/btree"},
 	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpushare"},
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
-	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking"},
+	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
 	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission queue internal/gpushare"},
 	"journal":    {pure: true, knows: "resource core"},

@@ -67,15 +67,17 @@ func TestTheIdealIsFair(t *testing.T) {
 	})
 }
 
-// Backfilled gangs never postpone a booking unless they exceed their declared runtime. In a single queue, every
-// booking is a promise.
+// Backfilled gangs never postpone a booking unless they exceed their declared runtime.
 func TestOnlyOverrunsMoveBookings(t *testing.T) {
-	d := Day{Nodes: 30, Queues: 1, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
+	d := Day{Nodes: 30, Queues: 3, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
 	strict := d
 	strict.Depth = 0
 	kept, none := simulate(d, 1), simulate(strict, 1)
 	if kept.Overran+kept.Moved > 0 {
 		t.Errorf("%d bookings moved because of overruns, and %d without a reason", kept.Overran, kept.Moved)
+	}
+	if kept.Promised == 0 || kept.Missed > 0 {
+		t.Errorf("%d of %d promises were missed", kept.Missed, kept.Promised)
 	}
 	if kept.Busy <= none.Busy {
 		t.Errorf("%.3f of all GPU time was used with backfill, and %.3f without", kept.Busy, none.Busy)
@@ -83,18 +85,6 @@ func TestOnlyOverrunsMoveBookings(t *testing.T) {
 	d.Overrun = .1
 	if o := simulate(d, 1); o.Overran == 0 || o.Moved > 0 {
 		t.Errorf("bookings moved %d times because of overruns, and %d times for other reasons", o.Overran, o.Moved)
-	}
-}
-
-func TestPromisesHoldWhenQueuesCompete(t *testing.T) {
-	d := Day{Nodes: 30, Queues: 3, Lasts: 6 * time.Hour, Declared: 1, Depth: 100}
-	o := simulate(d, 1)
-	if o.Promised == 0 || o.Missed+o.Overran > 0 {
-		t.Errorf("%d of %d promises were missed, and %d bookings moved because of overruns", o.Missed, o.Promised, o.Overran)
-	}
-	d.Depth = 0
-	if none := simulate(d, 1); o.Busy <= none.Busy {
-		t.Errorf("%.3f of all GPU time was used with backfill, and %.3f without", o.Busy, none.Busy)
 	}
 }
 

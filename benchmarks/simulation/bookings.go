@@ -2,7 +2,6 @@ package simulation
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
@@ -42,10 +41,10 @@ func (b *Bookings) note(m *core.Machine, now time.Time, decisions []core.Decisio
 			b.notePromise(id, start.At)
 		case was.IsZero():
 		case at.IsZero() && start.Nodes == 0 && start.Moved == "": // The gang preempts instead of waiting.
+		case start.Overrun:
+			b.Overran++
 		case start.Moved == booking.TookCapacity:
 			b.Before++
-		case strings.Contains(start.Moved, "longer than expected"):
-			b.Overran++
 		default:
 			b.Moved++
 		}

@@ -77,14 +77,15 @@ type Indexes struct {
 
 // Forecast predicts whether a job would start now, or explains why no prediction is available.
 type Forecast struct {
-	Starts  bool               `json:"starts" doc:"True if the job would start immediately."`
-	Queue   string             `json:"queue,omitempty" doc:"The queue that the job would be charged to."`
-	Place   int                `json:"place,omitempty" doc:"The job's position among the waiting jobs of the queue, starting at 1."`
-	Nodes   int                `json:"nodes,omitempty" doc:"The number of nodes on which the job would start."`
-	Start   string             `json:"start" example:"now" doc:"When the job would start: now, never (unless the job or the cluster changes), or unknown."`
-	Verdict *explainv1.Verdict `json:"verdict,omitempty" doc:"The reason why the job would wait, including the missing resources."`
-	Evicted string             `json:"evicted,omitempty" doc:"The pods that would be preempted so that the job can start, in words."`
-	Unknown string             `json:"unknown,omitempty" doc:"The reason why no forecast is available."`
+	Starts   bool               `json:"starts" doc:"True if the job would start immediately."`
+	Queue    string             `json:"queue,omitempty" doc:"The queue that the job would be charged to."`
+	Place    int                `json:"place,omitempty" doc:"The job's position among the waiting jobs of the queue, starting at 1."`
+	Nodes    int                `json:"nodes,omitempty" doc:"The number of nodes on which the job would start."`
+	Start    string             `json:"start" example:"now" doc:"When the job would start: now, never (unless the job or the cluster changes), or unknown."`
+	Verdict  *explainv1.Verdict `json:"verdict,omitempty" doc:"The reason why the job would wait, including the missing resources."`
+	Evicted  string             `json:"evicted,omitempty" doc:"The pods that would be preempted so that the job can start, in words."`
+	Warnings []string           `json:"warnings,omitempty" doc:"Probable mistakes in a job that would start."`
+	Unknown  string             `json:"unknown,omitempty" doc:"The reason why no forecast is available."`
 
 	Estimate *explainv1.Start `json:"estimate,omitempty" doc:"The estimated start of a job that would wait, in supposed or by. Omitted if the runtimes of other jobs allow no estimate."`
 }

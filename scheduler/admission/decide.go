@@ -23,6 +23,8 @@ type Job struct {
 	Preempts bool
 	Planned  []string
 	Kept     []ledger.SlotID
+	// Grows is true if the job consists of optional members of a running gang.
+	Grows bool
 	// Failed lists the nodes on which the job's pods have failed. They are used only if no other nodes fit.
 	Failed []string
 }
@@ -71,8 +73,12 @@ func (j *Job) Plan(book *ledger.Book, r planner.Request) (shares []planner.Share
 	return shares, v
 }
 
-// EndsBefore reports whether a job ends before a hold begins, without relying on an eviction.
+// EndsBefore reports whether a job ends before a hold begins, without relying on an eviction. The runtimes of unrelated gangs
+// are no reason to start a job that the hold's gang could preempt.
 func (t *Table) EndsBefore(j *Job, h *Hold) bool {
+	if !j.End.Known && j.End.Runs == 0 && j.Queue == h.Queue && j.Priority < h.Priority && t.cluster.Queues.Policy().Reclaims {
+		return false
+	}
 	return h.EndsBefore(j.End, j.RunsForever, false, t.cluster.Launched)
 }
 
@@ -145,12 +151,4 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||
 		t.Future(h).Keeps(&h.Booking, h.Request, slotsOf(l))
-}
-
-// Delayed returns the holds that a claim must respect, and would delay by running on the given nodes indefinitely.
-func (t *Table) Delayed(c *Claim, shares []planner.Share, isExempt func(*Hold) bool) Holds {
-	return t.Against(&c.Rank).Where(func(h *Hold) bool {
-		return h.Found && !isExempt(h) && (!t.KeepsQuota(h, c) || t.lacksMinFree(&c.Request, Holds{h}) ||
-			!t.KeepsNodes(h, planner.Layout{Wants: c.Request.Wants, Shares: shares}))
-	})
 }

@@ -33,8 +33,8 @@ type Claim struct {
 	Class   Class
 	Request planner.Request
 	Demand  queue.Demand
-	// Evicts holds the quota that the gang frees by evicting other gangs.
-	Evicts map[gang.ID]resource.Vector
+	// evicts holds the quota that the gang frees by evicting other gangs.
+	evicts map[gang.ID]resource.Vector
 }
 
 // Hold reserves quota for a waiting gang from the gang's expected start. Unless the gang waits only for a limit, the hold also

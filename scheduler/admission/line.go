@@ -54,9 +54,9 @@ func NewLine(o *booking.Outlook, queues *queue.Tree) *Line {
 	return &Line{now: o.Now, queues: queues, capacity: o.KnownFuture(), quota: queues.Future()}
 }
 
-// Add simulates the start of a gang with the option that becomes available first. It returns the start time, or the zero time
-// if that time is unknown.
-func (l *Line) Add(w *Waiter) time.Time {
+// Add simulates the start of a gang with the option that becomes available first. It returns the start time, which is zero
+// if it is unknown, and the flavor if the gang uses only one.
+func (l *Line) Add(w *Waiter) (start time.Time, flavor string) {
 	best, capacity, demand := supposedStart{queue: w.Queue, wants: w.Awaited.Request.Wants}, l.capacity, w.Awaited.Demand
 	for i := range w.Options {
 		o, after := &w.Options[i], *l.capacity
@@ -70,11 +70,24 @@ func (l *Line) Add(w *Waiter) time.Time {
 		at, fits := after.Suppose(&booking.Coming{Gang: w.Gang, Request: o.Request, Runtime: w.Runtime}, from)
 		if fits && (best.at.IsZero() || at.Before(best.at)) {
 			best.at, best.wants, capacity, demand = at, slices.Concat(w.Awaited.Request.Wants, o.Request.Wants), &after, o.Demand
+			flavor = onlyFlavor(o.Request.Wants)
 		}
 	}
 	l.quota.Start(w.Gang, w.Queue, demand)
 	l.capacity, l.earlier = capacity, append(l.earlier, best)
-	return best.at
+	return best.at, flavor
+}
+
+func onlyFlavor(wants []planner.Want) (flavor string) {
+	for i := range wants {
+		if pool := wants[i].Shape.Pool; pool != nil {
+			if flavor != "" && flavor != pool.Flavor {
+				return ""
+			}
+			flavor = pool.Flavor
+		}
+	}
+	return flavor
 }
 
 // turnOf returns the time by which all earlier gangs that block the given members have started, or the zero time if that

@@ -106,7 +106,7 @@ func (q *quota) sufficesBeside(ended []booking.Ending, c *Claim) bool {
 	suffices := func(more []booking.Ending) bool {
 		for _, e := range more {
 			gone[e.Gang] = true
-			if c != nil && !c.Evicts[e.Gang].IsZero() {
+			if c != nil && !c.evicts[e.Gang].IsZero() {
 				gone[evicted+e.Gang] = true // The quota must not be freed twice.
 			}
 		}
@@ -114,7 +114,7 @@ func (q *quota) sufficesBeside(ended []booking.Ending, c *Claim) bool {
 	}
 	if c != nil {
 		future.Start("", c.Queue, c.Demand)
-		for id, freed := range c.Evicts {
+		for id, freed := range c.evicts {
 			future.Start(evicted+id, q.table.cluster.Queues.ChargedTo(id), queue.Demand{All: freed.Scale(-1)})
 		}
 	}

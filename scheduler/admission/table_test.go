@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/scheduler/gang/gangtest"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -37,6 +38,7 @@ func newFixture() *fixture {
 	f.queues.SetTotal(f.book.ForGangs())
 	f.Table = admission.NewTable(admission.Cluster{
 		Book: f.book, Queues: f.queues, Now: func() time.Time { return now },
+		Launched: func(gang.ID) (time.Time, bool) { return now.Add(-time.Second), true },
 		Outlook: func(gang.ID, string) *booking.Outlook {
 			return &booking.Outlook{Now: now, Book: f.book, History: &booking.History{}, Runs: slices.Values(f.runs)}
 		},
@@ -141,6 +143,50 @@ func TestOnlyAGangWithinItsShareGetsAPromise(t *testing.T) {
 		f.run(blocker, "n0", 2, time.Hour)
 		if got := f.CanPromise(f.hold(f.job("a", "n0", 4, time.Hour))); got != want {
 			t.Errorf("behind a job of queue %s: got %t", blocker, got)
+		}
+	}
+}
+
+func TestAGuessedRuntimeDoesNotPassAHigherPriority(t *testing.T) {
+	f := newFixture()
+	f.queues.SetPolicy(queue.Policy{Reclaims: true, Backfills: true})
+	f.run("a", "n0", 2, 0)
+	urgent := f.job("a", "n0", 4, time.Hour)
+	urgent.Priority = 1
+	f.hold(urgent)
+	for runs, want := range []admission.Obstacle{admission.HeldNodes, admission.None} {
+		low := f.job("a", "n0", 1, time.Second)
+		low.End.Known, low.End.Runs = false, runs
+		f.want(t, low, want)
+	}
+}
+
+func TestVictimsDoNotDelayAnEarlierGangOfTheQueue(t *testing.T) {
+	for victims, allowed := range map[string]bool{"a": false, "b": true} {
+		f := newFixture()
+		f.run(victims, "n0", 4, time.Hour)
+		f.hold(f.job("a", "n0", 4, time.Hour))
+		j, id := f.job("a", "n0", 1, 2*time.Hour), f.runs[0].Gang
+		unit := preemption.Unit{Gang: id, Whole: true, Cost: 1, Pods: []preemption.Pod{{ID: gang.PodID(id)}}, Loss: queue.Loss{Queue: victims}}
+		if _, ok := f.Victims(j, &preemption.Query{Request: j.Request, Units: []preemption.Unit{unit}, MaxPods: 1}); ok != allowed {
+			t.Errorf("a victim in queue %s is allowed: %t, want %t", victims, ok, allowed)
+		}
+	}
+}
+
+func TestALineStartsEachGangWithItsEarliestOption(t *testing.T) {
+	f := newFixture()
+	f.run("a", "n0", 4, 4*time.Hour)
+	f.run("a", "n1", 4, time.Hour)
+	line := admission.NewLine(&booking.Outlook{Now: now, Book: f.book, History: &booking.History{}, Runs: slices.Values(f.runs)}, f.queues)
+	for _, want := range []time.Duration{time.Hour, 3 * time.Hour, 4 * time.Hour} {
+		w := admission.Waiter{Queue: "a", Runtime: 2 * time.Hour}
+		for _, node := range []string{"n0", "n1"} {
+			j := f.job("a", node, 4, w.Runtime)
+			w.Gang, w.Options = j.Gang, append(w.Options, admission.Option{Request: j.Request, Demand: j.Demand})
+		}
+		if at, _ := line.Add(&w); at.Sub(now).Round(time.Hour) != want {
+			t.Errorf("%s starts after %s, want %s", w.Gang, at.Sub(now), want)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
@@ -102,8 +103,10 @@ func (m *Machine) dropHold(id gang.ID) {
 // renew recomputes a booking, unless it is still valid.
 func (m *Machine) renew(h *admission.Hold) {
 	why, nodes := h.WhyStale(m.now), h.On
+	overran := false
 	if h.IsDue(m.now) {
-		why = m.whyMissed(h)
+		late := m.describeLateGangs(h)
+		why, overran = cmp.Or(late, why), late != ""
 	}
 	if why == "" {
 		return
@@ -112,6 +115,13 @@ func (m *Machine) renew(h *admission.Hold) {
 	promised := h.Promised
 	if m.holds.Renew(h, why); promised && (!h.Promised || !slices.Equal(nodes, h.On)) {
 		m.unsaved++
+	}
+	g := m.groups[h.Gang]
+	if !g.bookedFor.IsZero() && (!h.Known || h.At.After(g.bookedFor)) { // The gang might have lost its earlier hold.
+		h.WhyLater, g.delayedByOverrun = why, overran
+	}
+	if g.bookedFor = (time.Time{}); h.Known && !h.Repairs {
+		g.bookedFor = h.At
 	}
 }
 
@@ -160,9 +170,9 @@ func (m *Machine) reviewHolds(repairs *group) {
 	m.holdsIn = nodes
 }
 
-// whyMissed returns the reason why a gang missed its booked start, and records the gangs that have exceeded their
-// runtime.
-func (m *Machine) whyMissed(b *admission.Hold) string {
+// describeLateGangs names the gangs that should have ended before a booked start, or returns "". It records the gangs that have
+// exceeded their runtime.
+func (m *Machine) describeLateGangs(b *admission.Hold) string {
 	var names []string
 	n, owner := 0, m.groups[b.Gang]
 	for _, e := range b.After {
@@ -185,7 +195,7 @@ func (m *Machine) whyMissed(b *admission.Hold) string {
 		}
 	}
 	if n == 0 {
-		return booking.TookCapacity
+		return ""
 	}
 	late := gang.Plural(n, "job runs longer than expected", "jobs run longer than expected")
 	if len(names) > 0 {
@@ -221,11 +231,9 @@ func (m *Machine) othersHolds(g *group) admission.Holds {
 // bookedNodesFor returns the nodes that a member must not choose instead of its planned node. After kube-scheduler has rejected
 // a node, a booked node might be the only choice left, so the member must only keep promises.
 func (m *Machine) bookedNodesFor(g *group, s *gang.Shape) (nodes []string) {
-	for _, h := range m.holds.All() {
-		if len(h.On) == 0 || h.Gang == g.decl.ID {
-			continue
-		}
-		switch j := m.jobOf(g, need{}, &request{}); {
+	j := m.jobOf(g, need{}, &request{})
+	for _, h := range m.othersHolds(g) {
+		switch {
 		case m.holds.EndsBefore(j, h):
 		case g.veto == gang.Veto{}:
 			nodes = append(nodes, h.On...)

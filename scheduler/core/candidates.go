@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"unique"
 
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // This file describes gangs in the terms of package admission.
@@ -97,4 +99,16 @@ func (m *Machine) waiterOf(g *group) *admission.Waiter {
 		w.Options = append(w.Options, o)
 	})
 	return w
+}
+
+// preemptorOf describes the start of a gang after evictions, if its victims are as slow to end as they can be.
+func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
+	var notice time.Duration
+	for i := range q.Units {
+		notice = max(notice, m.groups[q.Units[i].Gang].noticePeriod())
+	}
+	n := g.claim()
+	j := m.jobOf(g, n, new(m.request(g, n)))
+	j.End.At, j.Grows = j.End.At.Add(notice+m.evictionLimits(q.Kind).Timeout), g.growth > 0
+	return j
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -125,7 +126,7 @@ func (m *Machine) waitsForCapacity(g *group) bool {
 	case gang.OverQuota, gang.NeverInQueue:
 		return g.quota.lacks.OfCluster()
 	case gang.Behind:
-		return m.capacityAwaited && !g.awaitsHeldQuota
+		return m.capacityAwaited && g.heldBack != admission.HeldQuota
 	}
 	return false
 }

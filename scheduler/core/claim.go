@@ -70,7 +70,8 @@ const growthWindow = time.Minute
 
 // reclaimForRunning preempts pods on behalf of the running gangs that need more capacity.
 func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
-	if !m.opts.RunningGangsReclaim || m.opts.Reclaim.MaxPods == 0 {
+	reclaims := m.opts.RunningGangsReclaim && m.opts.Reclaim.MaxPods > 0
+	if !reclaims && len(m.reserving) == 0 {
 		return
 	}
 	for e := range gangs.All() {
@@ -80,6 +81,10 @@ func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 		}
 		if grows && !g.mayGrow() {
 			g.pace[preemption.Reclaim], g.check, g.growth = preemption.Pace{}, nil, 0
+			continue
+		}
+		if !reclaims {
+			m.moveWithoutReclaim(g)
 			continue
 		}
 		if !grows {
@@ -146,8 +151,8 @@ func (m *Machine) endClaim(g *group) {
 	if g.preempts != nil {
 		m.endPreemption(g.preempts)
 	}
-	g.pace, g.hasSpared, g.check, g.growth = [preemption.Kinds]preemption.Pace{}, false, nil, 0
-	g.sparesUntil = time.Time{}
+	g.pace, g.spared, g.check, g.growth = [preemption.Kinds]preemption.Pace{}, period{}, nil, 0
+	g.awaitsBindUntil = time.Time{}
 	if g.phase == Started {
 		g.blockedSince = time.Time{}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -346,5 +347,22 @@ func TestAPassingRejectionInAFreeFlavorEvictsNothing(t *testing.T) {
 		s.run(10 * time.Minute)
 		s.wantFlavors(submitted, podsIn{"free": 1})
 		s.wantEvictions(0)
+	}
+}
+
+func TestTheMinimumReturnsToItsFlavorAfterADrain(t *testing.T) {
+	s := newFleet(t, "stable", "spot")
+	job := train("job", "", 1, "stable")
+	job.replicas, job.elasticFlavors = 3, []string{"spot", "stable"}
+	w := s.submit(job)
+	s.end(s.pods(w, true)[0], core.Deleted)
+	for range 2 {
+		s.run(time.Minute)
+		s.want(3)
+		r, _ := s.Machine.Record(w.id())
+		if slices.ContainsFunc(r.Slots, func(slot core.SlotRecord) bool { return slot.Elastic != (slot.Flavor == "spot") }) {
+			t.Fatalf("got the slots %+v, want only optional pods on the spot node", r.Slots)
+		}
+		s.Restart()
 	}
 }

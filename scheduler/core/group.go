@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -112,8 +113,11 @@ type queueing struct {
 	// firstSince is the time at which the gang became the first of its line. passed is the last pass that considered the gang.
 	firstSince time.Time
 	passed     uint64
-	// awaitsHeldQuota is true if the gang last failed to start only because another gang holds its quota.
-	awaitsHeldQuota bool
+	// heldBack is the obstacle of the last admission decision.
+	heldBack admission.Obstacle
+	// bookedFor is the last booked start time. delayedByOverrun is true if that time last moved because other gangs ran late.
+	bookedFor        time.Time
+	delayedByOverrun bool
 	// entitled is the value of admission.Rank.Entitled.
 	entitled bool
 	// addsNoDemand is the result of cannotStart when the gang's demand was last reported.
@@ -154,10 +158,10 @@ type searches struct {
 	pace [preemption.Kinds]preemption.Pace
 	// reclaimEnded is the time at which the gang's last reclaim ended.
 	reclaimEnded time.Time
-	// hasSpared is true once the gang has waited for other gangs to end instead of evicting them.
-	hasSpared bool
-	// sparesUntil is the end of the period in which the gang waits for possible victims to be bound.
-	sparesUntil time.Time
+	// spared is the period in which the gang waits for other gangs to end instead of evicting them.
+	spared period
+	// awaitsBindUntil is the end of the period in which the gang waits for possible victims to be bound.
+	awaitsBindUntil time.Time
 	// preemptionFailure is the reason why the last preemption failed.
 	preemptionFailure string
 	// borrower describes the queue that uses the capacity to which the gang's queue is entitled, if the gang waits for
@@ -166,6 +170,8 @@ type searches struct {
 	// blockedSince is the time since which only disruption budgets have protected the victims.
 	blockedSince time.Time
 }
+
+type period struct{ since, until time.Time }
 
 // choosing records the nodes that kube-scheduler's checks rejected (vetoes), and which members may choose their own
 // node (roam) as a result.

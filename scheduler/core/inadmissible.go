@@ -118,8 +118,14 @@ func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) 
 	_, v := planner.Plan(empty, r.Unvetoed())
 	big := v.Code != ""
 	if big {
-		v = v.OrBetter(whyNotLent(empty, r)).OrBetter(x.whyNoPool(r))
+		if v = v.OrBetter(whyNotLent(empty, r)); v.Placed > 0 || v.RuledOut[gang.SmallGPUs] == 0 {
+			v = v.OrBetter(x.whyNoPool(r))
+		}
 		v = v.OrBetter(whyUnhealthy(empty, r)).OrBetter(whyQuarantined(empty, r, v.RuledOut))
+		if why := whyUnderPressure(empty, r, v.RuledOut); why.Summary != "" {
+			v = v.OrBetter(why)
+			v.Temporary = true
+		}
 	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {
 		return v, big

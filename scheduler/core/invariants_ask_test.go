@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/queue"
@@ -57,7 +58,7 @@ func (m *Machine) lacksRightly(g *group, lacks []Lack) error {
 		}
 	case gang.Behind:
 		// The queue waits either for capacity to be freed or for something else.
-		if want = g.minimumInAll(); !m.queueWaitsForCapacity() || g.awaitsHeldQuota {
+		if want = g.minimumInAll(); !m.queueWaitsForCapacity() || g.heldBack == admission.HeldQuota {
 			want = 0
 		}
 	case gang.Short, gang.Running, gang.Reserved:

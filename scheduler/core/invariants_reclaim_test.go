@@ -25,9 +25,6 @@ func takesByRight(s Seen) error {
 		if d := v.maxRuntime(); u.Loss.Late && (d == 0 || m.now.Sub(v.launched) >= booking.Startup+d) {
 			continue // the gang exceeded its runtime limit or its forecast: see OnForecasts
 		}
-		if u.Relocates {
-			continue
-		}
 		theirs := m.chain(v)
 		if own[0].Name == theirs[0].Name {
 			preemptorPriority, victimPriority := g.queueEntry().Priority, v.queueEntry().Priority
@@ -43,12 +40,12 @@ func takesByRight(s Seen) error {
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if s.Before.gangs[g.decl.ID].foundNoVictims && m.confinementOf(m.request(g, g.claim()).Wants) != nil {
+				if c := m.confinementOf(m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))
 			})
-		}) && s.leavesShares() {
+		}) {
 			return fmt.Errorf("%v is preempted by %s, and no resource is borrowed there and within the share of %s", *u, g.decl.ID, top.Name)
 		}
 	}
@@ -67,15 +64,6 @@ func (s Seen) shareRange(q queue.Record, name string) (low, high int64) {
 		}
 	}
 	return low, high
-}
-
-// leavesShares reports whether the event of a step cannot have changed the shares before the search.
-func (s Seen) leavesShares() bool {
-	switch s.Event.(type) {
-	case Tick, PlanChecked:
-		return true
-	}
-	return false
 }
 
 // apart returns the queues of one path to the root that are not on the other path.
@@ -130,7 +118,7 @@ func (s Seen) addUp(used map[string]resource.Vector, u *preemption.Unit, v resou
 func (s Seen) without(k int, name string, used map[string]resource.Vector) resource.Vector {
 	m, gone := s.Machine, map[string]resource.Vector{}
 	for i, u := range s.moved() {
-		if i != k && !u.Relocates {
+		if i != k && !u.Relocates && !s.moved()[k].Relocates { // A victim that moves must only be a borrower.
 			s.addUp(gone, &u, s.has(&u))
 		}
 	}

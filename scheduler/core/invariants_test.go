@@ -47,21 +47,19 @@ type Snapshot struct {
 }
 
 type gangBefore struct {
-	group     *group
-	phase     Phase
-	epoch     Epoch
-	done      int
-	deadline  time.Time // of the first slot
-	pace      [preemption.Kinds]preemption.Pace
-	restoreBy time.Time
-	grant     grant
-	quota     *queue.Refusal
-	queue     string
-	check     planCheck
-	reserve   resource.Vector
-	// foundNoVictims is cleared when a preemption begins.
-	foundNoVictims bool
-	noticeUntil    time.Time
+	group       *group
+	phase       Phase
+	epoch       Epoch
+	done        int
+	deadline    time.Time // of the first slot
+	pace        [preemption.Kinds]preemption.Pace
+	restoreBy   time.Time
+	grant       grant
+	quota       *queue.Refusal
+	queue       string
+	check       planCheck
+	reserve     resource.Vector
+	noticeUntil time.Time
 }
 
 // Snap takes a Snapshot.
@@ -75,7 +73,7 @@ func (m *Machine) Snap() Snapshot {
 		s.queues = m.queues.Records()
 	}
 	for id, g := range m.groups {
-		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, g.queueName(), *cmp.Or(g.check, &planCheck{}), g.heldInReserve(), g.foundNoVictims, g.eviction.notice.Until}
+		s.gangs[id] = gangBefore{g, g.phase, g.epoch, g.doneInAll(), g.firstDeadline(), g.pace, g.restoreBy, g.grant, g.quota.lacks, g.queueName(), *cmp.Or(g.check, &planCheck{}), g.heldInReserve(), g.eviction.notice.Until}
 		for _, slot := range m.book.OfGang(id) {
 			s.slots[slot.ID] = slot
 		}

@@ -19,6 +19,8 @@ type Estimate struct {
 	// Partial is true if the gang also waits for gangs with an unknown runtime. The estimate assumes that those gangs
 	// keep running, so the start can be earlier.
 	Partial bool
+	// Flavor is the flavor in which the gang starts, if it uses only one.
+	Flavor string
 }
 
 // Later estimates the start of a waiting gang that has no promised start time, or that can start before that time in another
@@ -51,17 +53,18 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	}
 	starts := admission.NewLine(m.outlook(line[0].decl.ID, queue.Root), m.queues)
 	var at time.Time
+	var flavor string
 	for _, next := range line {
-		at = starts.Add(m.waiterOf(next))
+		at, flavor = starts.Add(m.waiterOf(next))
 	}
 	if at.IsZero() {
 		return Estimate{}
 	}
 	h := m.holds.Booking(line[0].decl.ID)
 	if h != nil && (!h.Known || !g.usesPools()) { // With flavors, the booking does not cover the jobs in other flavors.
-		return Estimate{At: at, Partial: !h.Known}
+		return Estimate{At: at, Flavor: flavor, Partial: !h.Known}
 	}
-	return Estimate{At: at, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
+	return Estimate{At: at, Flavor: flavor, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
 }
 
 // waitsForTurn reports whether a gang with the given verdict starts by itself when other gangs end.

@@ -223,11 +223,14 @@ func (m *Machine) apply(e Event) {
 	case BudgetGone:
 		delete(m.budgets, e.Name)
 	case QueueSet:
-		m.queueSet(e.Queue)
+		m.queues.Set(e.Queue)
+		m.queuesChanged()
 	case QueueGone:
-		m.queueGone(e.Name)
+		m.queues.Unset(e.Name)
+		m.queuesChanged()
 	case NamespaceSet:
-		m.namespaceSet(e)
+		m.queues.SetHome(e.Name, e.Queue)
+		m.quotasChanged()
 	case NodeChosen:
 		m.nodeChosen(e)
 	case AtPreBind:

@@ -227,7 +227,7 @@ func (m *Machine) memberBound(g *group, mem *member, node string) {
 		m.slotMoved(g)
 	}
 	m.openIfReady(g)
-	if s == nil || g.phase != Started {
+	if s == nil || g.phase != Started || len(g.decl.ElasticFlavors) > 0 && g.misplaced(s.Role) != nil {
 		m.touch(g)
 	}
 }

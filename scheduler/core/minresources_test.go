@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -347,4 +348,12 @@ func TestARestartDuringReclaimEvictsNoFurtherPods(t *testing.T) {
 			t.Fatalf("%d pods were evicted, want 5 and a start\n%s", len(s.evictions), s.describe())
 		}
 	})
+}
+
+func TestPlaceholdersMoveWithoutReclaim(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim = preemption.Limits{} })
+	s.nodes(3, 8, 4)
+	s.submit(workload{name: "manager", minimum: 1, replicas: 1, shape: one, minResources: resource.Vector{}.With(gpu, 4)})
+	s.submit(workload{name: "confined", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+	s.want(1, 2)
 }

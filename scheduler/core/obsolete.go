@@ -22,9 +22,7 @@ func (m *Machine) endObsoletePreemptions() {
 		return
 	}
 	for _, pre := range slices.Clone(m.preemptions) {
-		noticed := slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {
-			return m.members[id] == nil || !m.members[id].isOnNotice()
-		})
+		noticed := m.noticedFor(pre)
 		if len(noticed) == 0 || !m.stillWaits(pre) {
 			continue
 		}
@@ -35,6 +33,13 @@ func (m *Machine) endObsoletePreemptions() {
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues or nodes changed during the notice")
 	}
+}
+
+// noticedFor returns the sorted pods with a notice that a preemption waits for.
+func (m *Machine) noticedFor(pre *preemption.Preemption) []gang.PodID {
+	return slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {
+		return m.members[id] == nil || !m.members[id].isOnNotice()
+	})
 }
 
 // searchAgain ends a preemption during its notices. Its gang searches for victims again without a cooldown.
@@ -88,14 +93,19 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 }
 
 // queuesStillAllow reports whether a preemptor may still evict the given pods, and has quota afterward. It grants the
-// widest rights that a search can use, so that an unrelated change does not end a valid preemption.
+// widest rights that a search can use, so that an unrelated change does not end a valid preemption. Later preemptions that
+// can still be withdrawn do not count, so that the oldest notices stay.
 func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 	m.recharge()
 	demand := g.demand(g.claim())
-	if !g.preempts.Exclusive {
-		m.queues.Withdraw(g.decl.ID)
-		defer m.queues.Promise(g.decl.ID, g.queueName(), demand)
+	var revocable []gang.PodID
+	for _, pre := range m.preemptions[slices.Index(m.preemptions, g.preempts):] {
+		if noticed := m.noticedFor(pre); len(noticed) > 0 {
+			revocable = append(revocable, m.ownVictims(pre, noticed)...)
+			defer m.queues.SupposeWithdrawn(pre.For)()
+		}
 	}
+	slices.Sort(revocable)
 	confined := m.confinementOf(g.preempts.Layout.Wants)
 	var leaving, losses []queue.Loss
 	whole := map[gang.ID]int{}
@@ -103,7 +113,9 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		pod, _ := m.book.Pod(id)
 		l := queue.Loss{Queue: m.queues.ChargedTo(pod.Gang), Of: m.book.PodQuota(&pod)}
 		if _, own := slices.BinarySearch(victims, id); !own {
-			leaving = append(leaving, l)
+			if _, later := slices.BinarySearch(revocable, id); !later {
+				leaving = append(leaving, l)
+			}
 			continue
 		}
 		if i, listed := whole[pod.Gang]; listed {

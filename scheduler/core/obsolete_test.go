@@ -88,3 +88,22 @@ func TestANewLeaderKeepsTheNoticeOfAGangOnSeveralNodes(t *testing.T) {
 	s.run(period / 2)
 	s.want(0, 1)
 }
+
+func TestTheOlderNoticeStaysIfAShareShrinks(t *testing.T) {
+	s, period := newSteady(t.Fatalf), 10*time.Minute
+	s.nodes(3, 8, 4)
+	share := func(gpus int64) {
+		s.queues(queue.Spec{Name: "owner", Backfill: true, Deserved: gpusOf(gpus)}, queue.Spec{Name: "borrower", Notice: &period, Deserved: gpusOf(12 - gpus)})
+	}
+	share(8)
+	for i, name := range []string{"borrower", "borrower", "borrower", "owner", "owner"} {
+		s.submit(workload{name: fmt.Sprint(name, i), queue: name, minimum: 1, replicas: 1, shape: withGPUs(1, 4)})
+	}
+	if s.run(period / 2); s.noticed() != 2 {
+		t.Fatalf("%d pods have a notice, want 2", s.noticed())
+	}
+	share(4)
+	s.run(period / 2)
+	s.want(1, 1, 0, 1, 0)
+	s.wantEvictions(1)
+}

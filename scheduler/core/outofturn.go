@@ -4,8 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"muster.sh/muster/scheduler/admission"
-	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -20,7 +18,8 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[g.kinds().request] {
 		return false
 	}
-	if n := g.need(); !isFirst {
+	if !isFirst {
+		n := g.need()
 		if first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]; first != nil &&
 			(!first.foundNoVictims || first.isBeyondShare()) {
 			return false
@@ -68,33 +67,4 @@ func (m *Machine) mightPreempt(g *group) bool {
 		return true
 	}
 	return false
-}
-
-// findBesideHolds searches for victims, and avoids the nodes of the holds that the gang may not delay.
-func (m *Machine) findBesideHolds(g *group, q *preemption.Query) (preemption.Found, bool) {
-	for barred := admission.Holds(nil); ; {
-		found, ok := q.Find(m.book)
-		if ok = ok && m.leavesPromisedQuota(g, q, found.Units); !ok || g.growth > 0 {
-			return found, ok
-		}
-		n := g.claim()
-		c := m.claimOf(g, n, new(m.request(g, n)))
-		delayed := m.holds.Delayed(c, found.Shares, func(h *admission.Hold) bool { return mayDelay(h, c.Queue, found.Units, q.Units) })
-		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
-			return found, len(delayed) == 0
-		}
-		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
-	}
-}
-
-// mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
-// the same queue. A gang that needs no victims must at least be able to reclaim from a gang that the hold waits for. A hold has
-// a finite number of those, so its gang does not starve.
-func mayDelay(h *admission.Hold, own string, victims, candidates []preemption.Unit) bool {
-	if len(victims) > 0 {
-		return h.Queue != own || slices.ContainsFunc(victims, func(u preemption.Unit) bool { return u.Loss.Queue != own })
-	}
-	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
-		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang })
-	})
 }

@@ -51,9 +51,10 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 	j := m.jobOf(g, n, r)
 	m.holds.RenewQuota(&j.Rank)
 	d := m.holds.Decide(j)
-	if held := d.Obstacle == admission.HeldQuota; held != g.awaitsHeldQuota {
-		g.awaitsHeldQuota, m.reviewed[g.decl.ID] = held, true
+	if (d.Obstacle == admission.HeldQuota) != (g.heldBack == admission.HeldQuota) {
+		m.reviewed[g.decl.ID] = true
 	}
+	g.heldBack = d.Obstacle
 	if g.checks.obstacle = max(g.checks.obstacle, d.Obstacle); d.Obstacle != admission.None {
 		return d
 	}

@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // holdPlaceholders holds up to the given amount of free capacity for a gang.
@@ -48,9 +49,10 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		part    float64
 	}
 	var options []option
+	promised := m.promisesAgainstReserve(g)
 	for _, row := range v.Rows {
 		o := option{Row: row, penalty: m.nodePenalty(g, &row), part: partThatFits(amount, row.Free)}
-		if row.Node.Ready && !row.Node.Unschedulable && o.penalty <= maxPenalty {
+		if row.Node.Ready && !row.Node.Unschedulable && o.penalty <= maxPenalty && !promised.Covers(row.Node.Name) {
 			options = append(options, o)
 		}
 	}
@@ -69,6 +71,16 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		}
 	}
 	return pieces, amount
+}
+
+// moveWithoutReclaim calls movePlaceholdersFor at the pace of a search for victims, for a gang that may not search.
+func (m *Machine) moveWithoutReclaim(g *group) {
+	hasOthers := len(m.reserving) > 1 || len(m.reserving) == 1 && !m.reserving[g.decl.ID]
+	if hasOthers && m.isSearchDue(g, preemption.Reclaim) {
+		defer m.suspendPlaceholders(g)()
+		m.movePlaceholdersFor(g)
+		m.searchLater(g, preemption.Reclaim, elsewhereInterval)
+	}
 }
 
 // movePlaceholdersFor moves the placeholders of other gangs to other nodes, if that lets the waiting members of g

@@ -56,12 +56,53 @@ func partOf(role string, s *gang.Shape, elastic bool) part {
 func (g *group) accepted(p part) []string {
 	flavors := g.decl.Flavors
 	if p.elastic && len(g.decl.ElasticFlavors) > 0 {
-		flavors = g.decl.ElasticFlavors
+		if flavors = g.decl.ElasticFlavors; g.misplaced(p.role) != nil { // The next member can then take over that slot's place.
+			isOnlyElastic := func(flavor string) bool { return !slices.Contains(g.decl.Flavors, flavor) }
+			isRequired := func(flavor string) bool { return !isOnlyElastic(flavor) }
+			flavors = append(slices.DeleteFunc(slices.Clone(flavors), isOnlyElastic), slices.DeleteFunc(slices.Clone(flavors), isRequired)...)
+		}
 	}
 	if len(flavors) > 0 && !p.gpus && g.hasGPUs() {
 		return nil
 	}
 	return flavors
+}
+
+// suitsMinimum reports whether a slot is in a flavor that the gang's required members accept.
+func (g *group) suitsMinimum(s *ledger.Slot) bool {
+	flavors, n := g.accepted(part{selector: selector{gpus: s.Shape.Request.HasGPUs()}}), g.book.Node(s.Node)
+	return len(flavors) == 0 || n == nil || slices.Contains(flavors, n.Flavor)
+}
+
+// misplaced returns a slot that has joined the minimum of a role from an elastic flavor, or nil.
+func (g *group) misplaced(role string) *ledger.Slot {
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
+		if !s.Elastic && s.Role == role && s.Claimant != "" && !g.suitsMinimum(s) {
+			return s
+		}
+	}
+	return nil
+}
+
+// restoreMinimumFlavors exchanges misplaced members for equal optional members in the flavors of the minimum. Otherwise the loss of
+// one spot node would evict the whole gang.
+func (g *group) restoreMinimumFlavors() {
+	if len(g.decl.ElasticFlavors) == 0 {
+		return
+	}
+	settled := map[string]bool{}
+	for _, s := range g.book.OfGang(g.decl.ID) {
+		mem := g.members[s.Claimant]
+		if !s.Elastic || settled[s.Role] || mem == nil || !mem.runs() || mem.evicting || mem.isOnNotice() || !g.suitsMinimum(s) {
+			continue
+		}
+		if other := g.misplaced(s.Role); other == nil {
+			settled[s.Role] = true
+		} else if other.Shape.Request.Equal(s.Shape.Request) {
+			g.book.SetElastic(other.ID, true)
+			g.book.SetElastic(s.ID, false)
+		}
+	}
 }
 
 func (g *group) hasGPUs() bool {

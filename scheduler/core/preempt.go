@@ -61,7 +61,11 @@ func (m *Machine) preemptBlockers(g *group) {
 // reports whether a preemption began. If kube-scheduler's filters must check the plan, tryPreempt is called again when
 // the result arrives.
 func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
-	if kind == preemption.Reclaim && m.resumePreemption(g) {
+	switch {
+	case kind != preemption.Reclaim:
+	case m.opts.Reclaim.MaxPods == 0:
+		m.moveWithoutReclaim(g)
+	case m.resumePreemption(g):
 		return true
 	}
 	limits, c := m.evictionLimits(kind), g.activeCheck()
@@ -92,7 +96,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 			g.rejection, m.reviewed[g.decl.ID] = gang.Veto{}, true
 		}
 		m.noteVainSearch(g, q)
-	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q):
+	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q, found.Units):
 	case m.interferes(g, &q.Request, found.Shares), kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
 	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
@@ -141,7 +145,7 @@ func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preem
 			if q.Request = r; len(c.avoid) > 0 {
 				q.Request = r.Excluding(func(node string) bool { return c.avoid[node] })
 			}
-			if found, ok = m.findBesideHolds(g, q); !ok && kind == preemption.Reclaim {
+			if found, ok = m.holds.Victims(m.preemptorOf(g, q), q); !ok && kind == preemption.Reclaim {
 				found, ok = m.searchDespiteBudgets(g, q)
 			}
 			if ok {
@@ -255,7 +259,9 @@ func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *p
 	} else {
 		m.addReclaimable(g, e, q, false)
 	}
-	q.Promised = append(q.Promised, m.promisesAgainst(g, q).Barriers()...)
+	if len(m.holds.All().Promised()) > 0 {
+		q.Promised = append(q.Promised, m.holds.PromisesAgainst(m.preemptorOf(g, q)).Barriers()...)
+	}
 	return q
 }
 
@@ -266,7 +272,7 @@ func (m *Machine) searchDespiteBudgets(g *group, q *preemption.Query) (preemptio
 	if m.opts.Reclaim.BudgetsFor == 0 || !lifted.LiftBudgets() {
 		return preemption.Found{}, false
 	}
-	found, ok := m.findBesideHolds(g, &lifted)
+	found, ok := m.holds.Victims(m.preemptorOf(g, q), &lifted)
 	if q.Work = lifted.Work; ok && g.blockedSince.IsZero() {
 		g.blockedSince = m.now
 		m.storeBlockedSince(g)

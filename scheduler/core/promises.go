@@ -2,12 +2,11 @@ package core
 
 import (
 	"slices"
-	"time"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -35,9 +34,16 @@ func (p *pass) confirmHolds() {
 	}
 }
 
-// isContested reports whether a preemptor, or an earlier gang that waits for another flavor, might take the nodes of a booking.
+// isContested reports whether another gang might take the nodes of a booking: a started gang for its MinResources, a preemptor, or
+// an earlier gang that waits for another flavor.
 func (p *pass) isContested(h *admission.Hold) bool {
 	m := p.m
+	for id := range m.reserving {
+		if m.groups[id].growthWithinReserve() > 0 ||
+			slices.ContainsFunc(m.book.Placeholders(id), func(s ledger.SlotID) bool { return h.IsOn(m.book.Slot(s).Node) }) {
+			return true
+		}
+	}
 	isBooked := func(pool gang.Pool) bool { return slices.ContainsFunc(m.pools.nodesIn(pool), h.IsOn) }
 	return slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return slices.ContainsFunc(h.On, pre.IsOn) }) ||
 		slices.ContainsFunc(p.pooled, func(g *group) bool {
@@ -74,28 +80,10 @@ func (m *Machine) restorePromises() {
 	}
 }
 
-// promisesAgainst returns the promises that a preempting gang could break, even if its victims are slow to end.
-func (m *Machine) promisesAgainst(g *group, q *preemption.Query) admission.Holds {
+// promisesAgainstReserve returns the promises whose nodes a started gang must not use for its MinResources.
+func (m *Machine) promisesAgainstReserve(g *group) admission.Holds {
 	if len(m.holds.All().Promised()) == 0 {
 		return nil
 	}
-	var notice time.Duration
-	for i := range q.Units {
-		notice = max(notice, m.groups[q.Units[i].Gang].noticePeriod())
-	}
-	j := m.jobOf(g, g.claim(), &request{})
-	j.End.At = j.End.At.Add(notice + m.evictionLimits(q.Kind).Timeout)
-	return m.holds.Against(&j.Rank).Where(func(h *admission.Hold) bool { return h.Promised && !m.holds.EndsBefore(j, h) })
-}
-
-// leavesPromisedQuota reports whether all promised gangs keep their quota if a gang replaces its victims.
-func (m *Machine) leavesPromisedQuota(g *group, q *preemption.Query, victims []preemption.Unit) bool {
-	return !slices.ContainsFunc(m.promisesAgainst(g, q), func(h *admission.Hold) bool {
-		c := m.claimOf(g, g.claim(), &request{})
-		c.Evicts = map[gang.ID]resource.Vector{}
-		for i := range victims {
-			c.Evicts[victims[i].Gang] = c.Evicts[victims[i].Gang].Add(victims[i].Loss.Of)
-		}
-		return !m.holds.KeepsQuota(h, c)
-	})
+	return m.holds.PromisesAgainst(m.jobOf(g, need{}, &request{}))
 }

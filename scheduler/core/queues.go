@@ -3,6 +3,7 @@ package core
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
@@ -10,22 +11,10 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-func (m *Machine) queueSet(s queue.Spec) {
-	m.queues.Set(s)
+// queuesChanged makes all gangs earn their promises and their protection from repeated reclaims again.
+func (m *Machine) queuesChanged() {
 	m.trail = preemption.Trail{}
 	m.holds.NoteQueueChange()
-	m.quotasChanged()
-}
-
-func (m *Machine) queueGone(name string) {
-	m.queues.Unset(name)
-	m.trail = preemption.Trail{}
-	m.holds.NoteQueueChange()
-	m.quotasChanged()
-}
-
-func (m *Machine) namespaceSet(e NamespaceSet) {
-	m.queues.SetHome(e.Name, e.Queue)
 	m.quotasChanged()
 }
 
@@ -36,9 +25,12 @@ func (m *Machine) quotasChanged() {
 	for _, id := range ordered.Keys(m.groups) {
 		m.charge(id)
 		m.touch(m.groups[id])
-		m.groups[id].entitled = false
-		if g := m.groups[id]; g.preempts != nil { // The gang might have quota in another flavor now.
+		g := m.groups[id]
+		if g.entitled = false; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
+		} else if g.spared.until.After(m.now) {
+			g.spared.until = time.Time{}
+			m.searchLater(g, preemption.Reclaim, planInterval)
 		}
 	}
 }

@@ -122,6 +122,16 @@ func (g *group) demand(n need) queue.Demand {
 	return d
 }
 
+// describeRefusal explains a lack of quota, unless more quota would not help because a GPU share fits no GPU.
+func (m *Machine) describeRefusal(g *group, lacks *queue.Refusal) gang.Words {
+	if g.hasGPUs() && g.need().sum().HasDeviceMemory() {
+		if why, never := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request); never && why.RuledOut[gang.SmallGPUs] > 0 {
+			return why.Describe()
+		}
+	}
+	return lacks.Words()
+}
+
 // describeHeldQuota returns a note on how much of a gang's missing quota is held for pods that do not exist yet. The
 // note names one gang from the same namespace that holds such quota, if there is one.
 func (m *Machine) describeHeldQuota(g *group) []string {

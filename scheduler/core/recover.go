@@ -62,7 +62,7 @@ func (m *Machine) resume(g *group) {
 // evictions, and reports whether it did. Preemptions are not stored. Without this step, the victims' replacements would
 // take the freed capacity before the new leader's first search for victims is due.
 func (m *Machine) resumePreemption(g *group) bool {
-	if !m.resuming || m.resumesLeft == 0 || g.phase != Waiting || m.opts.Reclaim.MaxPods == 0 {
+	if !m.resuming || m.resumesLeft == 0 || g.phase != Waiting {
 		return false
 	}
 	m.resumesLeft--
@@ -72,7 +72,7 @@ func (m *Machine) resumePreemption(g *group) bool {
 	}
 	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
 	q.Units = nil
-	found, ok := m.findBesideHolds(g, q)
+	found, ok := m.holds.Victims(m.preemptorOf(g, q), q)
 	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
 		m.startPreemption(g, q, &found, nil)
 	}

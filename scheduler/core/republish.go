@@ -98,6 +98,7 @@ func (m *Machine) explainExtra(g *group) {
 	if summary := v.Describe().Summary; summary != x.summary || !m.waitsForNode(x.pod) {
 		x.recordUpdate(summary, m.now)
 		x.verdict, x.pod = v, waiting[len(waiting)-1].ID
+		v.Elastic = true // The status of a job repeats the message of its pod.
 		m.decide(ExplainExtra{Gang: g.decl.ID, Pod: x.pod, Verdict: v})
 	}
 }

@@ -77,7 +77,7 @@ func TestElasticMembersShowWhyTheyWait(t *testing.T) {
 	_, published := publishedVerdicts(w, "")
 	id := inQueue(w, "g", "q", 2, 6)
 	w.Pass(2 * time.Second)
-	if want := "[g-5: OverQuota: waiting for quota: 1 CPU in queue q]"; fmt.Sprint(*published) != want {
+	if want := "[g-5: OverQuota: running, but another pod is waiting for quota: 1 CPU in queue q]"; fmt.Sprint(*published) != want {
 		t.Errorf("published for members: %q, want %q", *published, want)
 	}
 	r, _ := w.Machine.Record(id)
@@ -103,7 +103,7 @@ func TestVetoedElasticMemberShowsTheVeto(t *testing.T) {
 	_, published := publishedVerdicts(w, id)
 	w.Pod(id, "", "third", constrained())
 	w.Pass(10 * time.Minute)
-	if len(*published) != 1 || !strings.Contains((*published)[0], "third: Vetoed: can't start yet: apart") {
+	if len(*published) != 1 || !strings.Contains((*published)[0], "third: Vetoed: running, but another pod can't start yet: apart") {
 		t.Errorf("published %q", *published)
 	}
 }

@@ -98,6 +98,7 @@ func (m *Machine) enqueue(g *group) {
 	}
 	if g.phase != Waiting {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
+		g.bookedFor, g.delayedByOverrun = time.Time{}, false
 	}
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
@@ -117,6 +118,7 @@ func (m *Machine) updateSlots(g *group) {
 	m.claimSlots(g)
 	g.rebalance()
 	g.refillMinimum()
+	g.restoreMinimumFlavors()
 	missing := g.need()
 	m.setListed(m.belowMinimum, g, !missing.empty())
 	if !missing.empty() && g.usesPools() { // A replacement can run in another flavor than the member that the queue admitted.

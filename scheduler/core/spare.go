@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -13,15 +14,26 @@ import (
 // take just as long to terminate.
 const spareTime = 30 * time.Second
 
-// startsAnyway reports whether a gang can start without evictions, because other gangs are expected to end within
-// spareTime and free enough capacity. A gang waits for this reason only once, even if the other gangs keep running.
-func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
-	if g.hasSpared || g.quota.lacks != nil || g.isVetoed() {
+// startsAnyway postpones the evictions for a gang if waiting for other gangs to end costs less, and reports whether it did.
+func (m *Machine) startsAnyway(g *group, q *preemption.Query, victims []preemption.Unit) bool {
+	if g.spared.until = m.fitsWithoutEvictions(g, q, victims); g.spared.until.IsZero() {
 		return false
 	}
+	g.spared.since = cmp.Or(g.spared.since, m.now)
+	m.searchLater(g, preemption.Reclaim, g.spared.until.Sub(m.now)+planInterval)
+	return true
+}
+
+// fitsWithoutEvictions returns the time by which gangs with a known runtime free enough capacity for a gang. It returns the
+// zero time if the gang's total wait for such ends would exceed its patience.
+func (m *Machine) fitsWithoutEvictions(g *group, q *preemption.Query, victims []preemption.Unit) time.Time {
+	if g.quota.lacks != nil || g.isVetoed() {
+		return time.Time{}
+	}
+	limit := cmp.Or(g.spared.since, m.now).Add(max(m.patience(g, victims), spareTime))
 	var endings []booking.Ending
 	for other := range m.gangsIn(func(c cohort) bool { return c.ends }) {
-		if at, known := other.expectedEnd(); known && other.phase == Started && at.After(m.now) && !at.After(m.now.Add(spareTime)) {
+		if at, known := other.expectedEnd(); known && other.phase == Started && at.After(m.now) && !at.After(limit) {
 			endings = append(endings, booking.Ending{Gang: other.decl.ID, At: at, Known: true})
 		}
 	}
@@ -35,10 +47,33 @@ func (m *Machine) startsAnyway(g *group, q *preemption.Query) bool {
 			}
 		})
 	}
-	if g.hasSpared = fits; fits {
-		m.searchLater(g, preemption.Reclaim, soon.At.Sub(m.now)+planInterval)
+	return soon.At
+}
+
+// patience returns the time in which a waiting gang would do as much work as its victims would lose. Only a claim to a share by
+// weight can wait. Priorities, overruns, and deserved or guaranteed amounts are enforced at once.
+func (m *Machine) patience(g *group, victims []preemption.Unit) time.Duration {
+	all, asks, lost := m.book.ForGangs(), g.demand(g.need()).All, 0.0
+	if g.phase != Waiting || asks.Share(all) == 0 || m.queues.IsOwed(g.queueName(), asks) {
+		return 0
 	}
-	return fits
+	for i := range victims {
+		switch u, victim := &victims[i], m.groups[victims[i].Gang]; {
+		case u.Loss.Late || u.Loss.Queue == g.queueName():
+			return 0
+		case u.Whole && victim.endsByItself() && victim.noticePeriod() == 0: // Other victims keep their work.
+			lost += u.Loss.Of.Share(all) * float64(max(m.now.Sub(latest(victim.launched, victim.savedAt())), 0))
+		}
+	}
+	return time.Duration(min(lost/asks.Share(all), float64(m.opts.Reclaim.MaxDelay)))
+}
+
+// describeSpared returns a note on postponed evictions.
+func (g *group) describeSpared() []string {
+	if g.preempts != nil || !g.spared.until.After(g.now) {
+		return nil
+	}
+	return []string{"Other jobs free enough capacity by " + gang.Clock(g.spared.until) + ", so no pods are evicted before then."}
 }
 
 // bindTime is how long a gang waits for possible victims that are being bound.
@@ -47,7 +82,7 @@ const bindTime = 5 * time.Second
 // awaitsNewerVictim postpones evictions while a gang of a victim's queue is being bound. That gang cannot be evicted yet, but
 // would lose less work. A gang waits for this reason during only one period.
 func (m *Machine) awaitsNewerVictim(g *group, victims []preemption.Unit) bool {
-	if len(victims) == 0 || !g.sparesUntil.IsZero() && !g.sparesUntil.After(m.now) {
+	if len(victims) == 0 || !g.awaitsBindUntil.IsZero() && !g.awaitsBindUntil.After(m.now) {
 		return false
 	}
 	losing := func(c cohort) bool {
@@ -57,7 +92,7 @@ func (m *Machine) awaitsNewerVictim(g *group, victims []preemption.Unit) bool {
 	}
 	for other := range m.gangsIn(losing) {
 		if other != g && (other.starting() || other.inFlight()) && other.launched.Add(bindTime).After(m.now) {
-			g.sparesUntil = cmp.Or(g.sparesUntil, m.now.Add(bindTime))
+			g.awaitsBindUntil = cmp.Or(g.awaitsBindUntil, m.now.Add(bindTime))
 			return true
 		}
 	}

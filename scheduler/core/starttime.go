@@ -17,6 +17,8 @@ type Start struct {
 	Estimate time.Time `json:"estimate,omitzero"`
 	// Moved is the reason why the start is now later than the start that was reported before.
 	Moved string `json:"moved,omitempty"`
+	// Overrun is true if that reason is a gang that runs longer than expected.
+	Overrun bool `json:"-"`
 }
 
 // startOf returns the expected start of a gang, or nil if the gang is not waiting.
@@ -33,11 +35,11 @@ func (m *Machine) startOf(g *group) *Start {
 	case b == nil:
 		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
 	case !b.Known:
-		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater}
+		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater, Overrun: g.delayedByOverrun}
 	case !b.Promised:
-		return &Start{Estimate: b.At, Nodes: len(b.On), Unknown: "other jobs can still go first", Moved: b.WhyLater}
+		return &Start{Estimate: b.At, Nodes: len(b.On), Unknown: "other jobs can still go first", Moved: b.WhyLater, Overrun: g.delayedByOverrun}
 	default:
-		return &Start{At: b.At, Nodes: len(b.On), Moved: b.WhyLater}
+		return &Start{At: b.At, Nodes: len(b.On), Moved: b.WhyLater, Overrun: g.delayedByOverrun}
 	}
 }
 

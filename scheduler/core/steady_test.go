@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -53,7 +54,7 @@ type steady struct {
 func newSteady(fail func(string, ...any), change ...func(*core.Options)) *steady {
 	o := core.DefaultOptions()
 	o.Reclaim = preemption.Limits{MaxPods: 5000, MaxTries: 200, After: time.Second, Cooldown: time.Minute, Timeout: 5 * time.Minute, AtOnce: 16}
-	o.RunningGangsReclaim, o.CheckPlans = true, true
+	o.RunningGangsReclaim, o.CheckPlans, o.Reclaim.MaxDelay = true, true, 15*time.Minute
 	for _, c := range change {
 		c(&o)
 	}
@@ -226,6 +227,13 @@ func (s *steady) want(running ...int) {
 func (s *steady) wantEvictions(n int) {
 	if s.run(time.Hour); len(s.evictions) != n {
 		s.fail("%d pods were evicted, want %d\n%s", len(s.evictions), n, s.describe())
+	}
+}
+
+// wantMessage checks that the explanation of a workload contains a text.
+func (s *steady) wantMessage(w *workload, text string) {
+	if r, _ := s.Machine.Record(w.id()); !strings.Contains(r.Verdict.String(), text) {
+		s.fail("the explanation of %s lacks %q\n%s", w.name, text, s.describe())
 	}
 }
 

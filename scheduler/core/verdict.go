@@ -6,8 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // verdictCode returns the code of a gang's verdict.
@@ -56,8 +58,8 @@ func (g *group) isRetrying() bool {
 
 // verdict returns the full explanation of a gang's state, including the evidence.
 func (m *Machine) verdict(g *group) gang.Verdict {
-	v := m.reason(g)
-	v = v.Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...)
+	v := m.withLimitsOfNodes(g, m.reason(g))
+	v = v.Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
 	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && g.exceedsMinimum() {
 		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}
@@ -66,6 +68,33 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 		return v.Add(m.describeHeldQuota(g)...).Add(g.describePreemptionFailure()...)
 	case gang.NoRoom, gang.TooBig, gang.Vetoed, gang.Short:
 		return v.Add(g.describePreemptionFailure()...)
+	}
+	return v
+}
+
+// heldReasons explains why a gang that fits does not start.
+var heldReasons = map[admission.Obstacle][]string{
+	admission.HeldNodes: {"The free capacity is reserved for a job that goes first."},
+	admission.HeldQuota: {"The remaining quota is reserved for a job that goes first."},
+	admission.HeldShare: {"An earlier job needs the rest of the queue's fair share."},
+}
+
+// withLimitsOfNodes adds the causes of a wait that the figures of the queues hide.
+func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
+	if v.Code != gang.OverQuota && v.Code != gang.NeverInQueue && v.Code != gang.NoRoom || v.Unplaceable {
+		return v
+	}
+	demand := g.demand(g.need())
+	if v.Code == gang.NoRoom {
+		if m.queues.IsGuaranteed(g.queueName(), demand.All) {
+			return v.Add("The queue's guarantee reserves an amount, which can be spread over nodes on which the pods do not fit.")
+		}
+		return v
+	}
+	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
+		if lost := m.Unavailable().Get(lacks.Resource); lost > 0 {
+			return v.Add("Nodes that are cordoned or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
+		}
 	}
 	return v
 }
@@ -89,7 +118,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.Behind:
 		return gang.Verdict{
 			Code: code, Queue: g.queueName(), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g), HasRuntime: g.decl.Runtime > 0,
-		}
+		}.Add(heldReasons[g.heldBack]...)
 	case code == gang.Barred:
 		name := g.queueName()
 		return gang.Verdict{Code: code, Queue: name, Detail: g.deniedReason(), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}
@@ -100,11 +129,15 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		v.Code, v.Queue = code, g.queueName()
 		return v
 	case code == gang.OverQuota, code == gang.NeverInQueue:
-		return g.preferBorrower(gang.Verdict{Code: code, Queue: g.queueName(), Words: g.quota.lacks.Words()})
+		return g.preferBorrower(gang.Verdict{Code: code, Queue: g.queueName(), Words: m.describeRefusal(g, g.quota.lacks)})
 	case code == gang.MakingRoom:
 		return gang.Verdict{Code: code, Words: g.preempts.Words}
 	case g.phase == Waiting && g.attempt.failed, code == gang.Vetoed, code == gang.NotStored:
-		return g.preferBorrower(g.attempt.verdict)
+		v := g.attempt.verdict
+		if pace := &g.pace[preemption.Reclaim]; v.HeldBy == gang.Services && !pace.Next.IsZero() && !pace.WasInVain() && m.mightPreempt(g) {
+			v.HeldBy = "" // The first search might find services that can be evicted.
+		}
+		return g.preferBorrower(v)
 	case g.phase == Started:
 		return m.startedVerdict(g, code)
 	case g.phase == Leaving:

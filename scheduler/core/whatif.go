@@ -43,13 +43,7 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	g := newGroup(decl.ID, m.environment)
 	g.decl, g.declared, g.phase = decl, true, Waiting
 	g.decl.Priority = &priority
-	e := g.queueEntry()
-	f := m.predict(g, e)
-	if f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota {
-		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
-	}
-	f.Start = m.estimate(g, e, f.Verdict.Code, maxLine)
-	return f
+	return m.predictWithout(g, maxLine)
 }
 
 // WhatIfInstead predicts the outcome for a waiting gang if it had the given roles and, unless queue is empty, were
@@ -97,7 +91,10 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
 		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
 	}
-	f.Start = m.estimate(g, e, f.Verdict.Code, line)
+	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
+		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
+	}
+	f.Verdict = m.withLimitsOfNodes(g, f.Verdict).Add(g.describeUnknownFlavors()...)
 	return f
 }
 
@@ -133,7 +130,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		}
 	}
 	if refusal != nil {
-		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: refusal.Words()}
+		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
 		if refusal.Behind {
 			f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
 		}
@@ -141,9 +138,10 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	}
 	switch r, d := m.request(g, n).Request, m.supposeDecision(g); {
 	case d.Obstacle == admission.Capacity:
-		f.Verdict = m.whyNotPlaced(g, r, d.Verdict).Add(g.describeUnknownFlavors()...)
+		f.Verdict = m.whyNotPlaced(g, r, d.Verdict)
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
 		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
+		f.Verdict = f.Verdict.Add(heldReasons[d.Obstacle]...)
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}
@@ -184,18 +182,24 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 		}
 		g.foundNoVictims = search.afterFailure
 		var found *preemption.Found
+		var query *preemption.Query
 		find := func() (done bool) {
 			q := m.victimsQuery(g, e, search.kind)
 			q.MaxTries = 0
-			if victims, ok := q.Find(m.book); ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
-				found = &victims
+			victims, ok := m.holds.Clone().Victims(m.preemptorOf(g, q), q)
+			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
+				found, query = &victims, q
 			}
 			return found != nil && !found.EvictsGang()
 		}
 		if !find() && search.kind == preemption.Reclaim {
 			g.firstAssignment(m.pools.mightFitLater, find)
 		}
-		if found != nil {
+		switch {
+		case found == nil:
+		case search.kind == preemption.Reclaim && !quota && !m.fitsWithoutEvictions(g, query, found.Units).IsZero():
+			return ""
+		default:
 			return m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
 		}
 	}

@@ -90,6 +90,8 @@ func predictionOf(f *core.Prediction) v1.Foretold {
 	if !out.Starts {
 		v := verdictOf(&f.Verdict)
 		out.Verdict = &v
+	} else {
+		out.Warnings = f.Verdict.Words.Evidence
 	}
 	if !f.Start.At.IsZero() {
 		out.Estimate = &v1.Start{}

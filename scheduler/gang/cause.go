@@ -21,7 +21,7 @@ func (v Verdict) Cause() cause.Code {
 		return cause.QueueClosed
 	case (v.Code == Vetoed || v.Unplaceable) && strings.HasPrefix(v.Veto.Check, "Volume"): // the names of kube-scheduler's plugins
 		return cause.VolumeUnavailable
-	case v.Code == TooBig && v.lacksLent():
+	case v.Code == TooBig && (v.Temporary || v.LacksLent()):
 		return cause.InsufficientCapacity
 	case v.Unplaceable:
 		return cause.ConstraintsCannotBeMet

@@ -114,6 +114,8 @@ type Verdict struct {
 	HeldBy Holder `json:"heldBy,omitempty"`
 	// Unsure is true if a placement may exist although the search did not find one.
 	Unsure bool `json:"unsure,omitempty"`
+	// Temporary is true if the cause of the code TooBig ends without any action.
+	Temporary bool `json:"temporary,omitempty"`
 	// Closed is true if the only reason for the code Barred is that the gang's queue is currently closed.
 	Closed bool `json:"closed,omitempty"`
 	// Unplaceable is true if the rejection in the Veto field would still occur after all other gangs ended.
@@ -189,7 +191,7 @@ func (v Verdict) Describe() Words {
 		w.Summary, w.Evidence = v.Words.Summary, slices.Concat(v.Words.Evidence, w.Evidence)
 	}
 	if v.Elastic {
-		w.Summary = "running, but another pod " + strings.Replace(w.Summary, "waiting for", "waits for", 1)
+		w.Summary = "running, but another pod " + strings.Replace(w.Summary, "waiting", "is waiting", 1)
 	}
 	w.Fix = cmp.Or(v.Words.Fix, w.Fix)
 	return w.fit()

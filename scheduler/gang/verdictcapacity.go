@@ -33,7 +33,7 @@ func (v Verdict) tooBig() Words {
 			Summary: "waiting for nodes: none is ready",
 			Fix:     "The job can start once enough are ready. To start sooner, add nodes.",
 		}
-	case v.lacksLent():
+	case v.LacksLent():
 		w.Summary = fmt.Sprintf("waiting for lent capacity: %s%s", Count(v.Wanted, v.Role), v.each())
 		w.Fix = "Wait until latency-sensitive services leave enough unused, or submit the job again without muster.sh/lent-capacity."
 	case v.Unsure:
@@ -75,8 +75,8 @@ func (v Verdict) hasNoFlavor() bool {
 	return true
 }
 
-// lacksLent reports whether a node was excluded because it lends too little. Such a gang can fit later without any action.
-func (v Verdict) lacksLent() bool {
+// LacksLent reports whether a node was excluded because it lends too little. Such a gang can fit later without any action.
+func (v Verdict) LacksLent() bool {
 	return v.RuledOut[Lacks(resource.LentCPU)]+v.RuledOut[Lacks(resource.LentMemory)] > 0
 }
 

@@ -44,9 +44,19 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 	return w
 }
 
+// ClaimGate, followed by the name of a ResourceClaimTemplate, is the implicit gate of a pod whose claim does not exist yet. The
+// name of a real gate has no space.
+const ClaimGate = "ResourceClaimTemplate "
+
 // Gated explains that scheduling gates block some of the gang's required pods. ungated is the number of pods without a
 // gate.
 func Gated(minimum, ungated int, gates []string) Words {
+	if template, implicit := strings.CutPrefix(gates[0], ClaimGate); implicit {
+		return Words{
+			Summary: "waiting for a claim from ResourceClaimTemplate " + template,
+			Fix:     "Check that the template exists in the namespace: kubectl get resourceclaimtemplates.",
+		}
+	}
 	summary := "waiting for scheduling gate " + gates[0] + " to be removed"
 	if len(gates) > 1 {
 		summary = "waiting for scheduling gates to be removed: " + strings.Join(gates, ", ")

@@ -25,6 +25,8 @@ type Limits struct {
 	// After is how long a gang must wait before any pod is evicted for that gang. After is also the interval between
 	// searches for victims, and this interval grows when searches fail.
 	After time.Duration
+	// MaxDelay is how long a reclaim can wait for other gangs to end, if evictions would waste more work than the wait.
+	MaxDelay time.Duration `json:",omitempty"`
 	// MinRuntime is how long a pod must have run before it can be evicted.
 	MinRuntime time.Duration
 	// Cooldown is how long a gang must wait to preempt again after a failed preemption.

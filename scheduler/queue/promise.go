@@ -15,6 +15,16 @@ func (t *Tree) Withdraw(to gang.ID) {
 	t.Charge(promised+to, t.ChargedTo(promised+to), Demand{})
 }
 
+// SupposeWithdrawn withdraws the promise to a gang, if there is one, until restore is called.
+func (t *Tree) SupposeWithdrawn(to gang.ID) (restore func()) {
+	if !t.promises[promised+to] {
+		return func() {}
+	}
+	a := t.accounts[promised+to]
+	t.Withdraw(to)
+	return func() { t.Promise(to, a.queue, a.charge) }
+}
+
 // promised is the prefix that turns a gang's ID into the ID of the account for its promise.
 const promised = "promised to "
 

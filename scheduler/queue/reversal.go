@@ -20,6 +20,17 @@ func (r *ReclaimRights) Grievance() Grievance {
 	return g
 }
 
+// IsOwed reports whether a request stays within the deserved or guaranteed amounts of a queue or of one of its ancestors.
+func (t *Tree) IsOwed(queue string, more resource.Vector) bool {
+	t.update()
+	for n := t.nodes[queue]; n != nil && n != t.root; n = n.parent {
+		if n.staysWithin(more, n.namedAmount) {
+			return true
+		}
+	}
+	return false
+}
+
 // staysWithin reports whether a queue has a positive amount for some resources of a request, and exceeds none of them.
 func (n *node) staysWithin(more resource.Vector, amountOf func(name string) int64) bool {
 	named, within := false, true

@@ -108,6 +108,9 @@ func (r *Refusal) fix() string {
 	if r.OfCluster() {
 		return text + " To start sooner, add nodes."
 	}
+	if r.Reserved {
+		return text + fmt.Sprintf(" To start sooner, ask for less, or lower the unused guarantees of the queues below %s.", r.Queue)
+	}
 	return text + fmt.Sprintf(" To start sooner, ask for less, or raise %s.", r.field())
 }
 

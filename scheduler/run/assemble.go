@@ -148,7 +148,7 @@ func machineOptions(c *config.SchedulerConfiguration) core.Options {
 		o.Reclaim = preemption.Limits{
 			MaxPods: int(takes.MaxEvictions), MaxTries: int(*takes.MaxTries), After: takes.After.Duration,
 			MinRuntime: takes.MinRuntime.Duration, Cooldown: takes.Cooldown.Duration, Timeout: takes.Timeout.Duration,
-			AtOnce: int(takes.AtOnce),
+			AtOnce: int(takes.AtOnce), MaxDelay: takes.MaxDelay.Duration,
 		}
 	}
 	o.CheckPlans, o.RunningGangsReclaim = true, *c.Reclaim.ForRunningGangs

@@ -303,6 +303,9 @@ func (c *collector) reconsider(p *pod, before *v1.Pod) {
 	case p.isBound():
 		c.keepCharge(p, before)
 	case kindOf(p.gang) != kindPod:
+		if was == is && declaredByMembers(is.kind) {
+			c.redeclare(p, before)
+		}
 	case is.kind == kindPod:
 		g := c.groups[p.gang]
 		g.mergeDeclaration(singleDeclaration(p.obj))
@@ -326,7 +329,7 @@ func (c *collector) update(p *pod) {
 		c.storeQueue(p)
 	}
 	c.emitPod(p)
-	c.trackGates(p, p.obj.Spec.SchedulingGates)
+	c.trackGates(p, gatesOfPod(p.obj))
 }
 
 // emitPod emits an event for a pod that uses capacity or is a waiting gang member, if the event differs from the pod's

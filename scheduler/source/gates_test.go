@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/scheduler/core"
 )
 
 func gatedBy(names ...string) podOption {
@@ -37,5 +39,26 @@ func TestApplicationNamesTheGateOfItsDriver(t *testing.T) {
 	v.setPod(newPod("d", driverOf("app")))
 	if got := v.sync().gangs["spark/team/app"].Gates; got != nil {
 		t.Errorf("the gates are %v after their removal", got)
+	}
+}
+
+func TestGangNamesAMissingClaimTemplate(t *testing.T) {
+	v, template := newView(t), "typo"
+	v.setPod(newPod("a", ofJob("1"), func(p *v1.Pod) {
+		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu", ResourceClaimTemplateName: &template}}
+	}))
+	v.expectGang("job/team/j/1", "default 0..-1; min 1; gates ResourceClaimTemplate typo")
+}
+
+func TestAnEditOfAWaitingPodChangesItsGang(t *testing.T) {
+	s := newScenario(t)
+	for _, flavor := range []string{"typo", "h100"} {
+		s.setPod(newPod("a", ofJob("1"), func(p *v1.Pod) { p.Annotations["muster.sh/flavors"] = flavor }))
+		if events, _ := s.take(); !slices.ContainsFunc(events, func(e core.Event) bool {
+			set, is := e.(core.GangSet)
+			return is && slices.Equal(set.Gang.Flavors, []string{flavor})
+		}) {
+			t.Errorf("got %v, want a gang with the flavor %s", events, flavor)
+		}
 	}
 }

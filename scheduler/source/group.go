@@ -179,6 +179,14 @@ func (c *collector) joinGroup(p *pod, of membership) {
 	}
 }
 
+// redeclare applies an edit of the settings on a waiting pod to its gang.
+func (c *collector) redeclare(p *pod, before *v1.Pod) {
+	if g, d := c.groups[p.gang], memberDeclaration(p.obj); g != nil && d.gang.ID == p.gang && !reflect.DeepEqual(d, memberDeclaration(before)) {
+		g.mergeDeclaration(d)
+		c.declareGroup(p.gang, g)
+	}
+}
+
 // leaveGroup removes a member that has ended. A gang that is defined only by its pods ends when its last pod ends, so
 // later pods must again start together.
 func (c *collector) leaveGroup(p *pod, g *group) {

@@ -68,16 +68,25 @@ func HasEnded(p *v1.Pod) bool {
 	return p.Status.Phase == v1.PodSucceeded || p.Status.Phase == v1.PodFailed
 }
 
-// gated reports whether an unbound pod has scheduling gates, or resource claims that have not been created yet. Such a
-// pod cannot start, so its gang treats the pod as missing.
-func gated(p *v1.Pod) bool {
-	return p.Spec.NodeName == "" && (len(p.Spec.SchedulingGates) > 0 || slices.ContainsFunc(p.Spec.ResourceClaims,
-		func(c v1.PodResourceClaim) bool {
-			return c.ResourceClaimTemplateName != nil &&
-				!slices.ContainsFunc(p.Status.ResourceClaimStatuses, func(made v1.PodResourceClaimStatus) bool {
-					return made.Name == c.Name
-				})
-		}))
+// gated reports whether a pod cannot start because of its gates. Its gang treats the pod as missing.
+func gated(p *v1.Pod) bool { return len(gatesOfPod(p)) > 0 }
+
+// gatesOfPod returns the scheduling gates of an unbound pod or, if it has none, a gate for each resource claim that has not been
+// created yet.
+func gatesOfPod(p *v1.Pod) (gates []v1.PodSchedulingGate) {
+	if p.Spec.NodeName != "" {
+		return nil
+	}
+	if len(p.Spec.SchedulingGates) > 0 {
+		return p.Spec.SchedulingGates
+	}
+	for _, c := range p.Spec.ResourceClaims {
+		created := slices.ContainsFunc(p.Status.ResourceClaimStatuses, func(s v1.PodResourceClaimStatus) bool { return s.Name == c.Name })
+		if c.ResourceClaimTemplateName != nil && !created {
+			gates = append(gates, v1.PodSchedulingGate{Name: gang.ClaimGate + *c.ResourceClaimTemplateName})
+		}
+	}
+	return gates
 }
 
 // end returns how a pod ended. deletion is true if the pod was marked for deletion before it ended. In that case the

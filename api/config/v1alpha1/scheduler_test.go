@@ -130,6 +130,7 @@ func TestInvalidFileIsRejectedWithCause(t *testing.T) {
 		"an atOnce that is too large":     {header + "reclaim: {atOnce: 101}\n", "reclaim.atOnce"},
 		"a negative runtime":              {header + "reclaim: {minRuntime: -1s}\n", "reclaim.minRuntime"},
 		"a negative reclaim timeout":      {header + "reclaim: {timeout: -1s}\n", "reclaim.timeout"},
+		"a negative maxDelay":             {header + "reclaim: {maxDelay: -1s}\n", "reclaim.maxDelay"},
 		"a negative budgetsFor":           {header + "reclaim: {budgetsFor: -1s}\n", "reclaim.budgetsFor"},
 		"a negative depth":                {header + "backfill: {depth: -1}\n", "backfill.depth"},
 		"an unknown field of a record":    {header + "record: {path: /x}\n", `unknown field "record.path"`},

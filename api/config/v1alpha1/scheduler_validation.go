@@ -152,6 +152,9 @@ func (r *Reclaim) validate(path *field.Path) field.ErrorList {
 	if *r.MaxTries < 0 {
 		errs = append(errs, field.Invalid(path.Child("maxTries"), *r.MaxTries, "must not be negative"))
 	}
+	if r.MaxDelay != nil && r.MaxDelay.Duration < 0 {
+		errs = append(errs, field.Invalid(path.Child("maxDelay"), r.MaxDelay.Duration.String(), "must not be negative"))
+	}
 	if r.MinRuntime.Duration < 0 {
 		errs = append(errs, field.Invalid(path.Child("minRuntime"), r.MinRuntime.Duration.String(), "must not be negative"))
 	}

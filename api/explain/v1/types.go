@@ -522,6 +522,8 @@ type Foretold struct {
 	Starts bool `json:"starts"`
 	// Placings lists the nodes on which the members would start.
 	Placings []Placing `json:"placings,omitempty"`
+	// Warnings lists probable mistakes in the request of a gang that would start.
+	Warnings []string `json:"warnings,omitempty"`
 	// Verdict is the reason why the gang would wait.
 	Verdict *Verdict `json:"verdict,omitempty"`
 	// Evicted describes the workloads that would be preempted for the gang, unless other workloads finish first.

@@ -60,6 +60,7 @@ its position in the queue.`,
 			if format != "" {
 				return output.PrintAs(cmd.OutOrStdout(), format, result)
 			}
+			output.PrintNotes(cmd, result.Warnings...)
 			t := output.TerminalOf(cmd.OutOrStdout())
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(s.lines(t, result), "\n"))
 			return err
@@ -250,6 +251,7 @@ func (s *whatIfOptions) lines(t output.Terminal, result *forecast) []string {
 	}
 	v := result.Verdict
 	summary := cmp.Or(v.Summary, v.Message)
-	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v, Start: result.Estimate}
+	start := cmp.Or(result.Estimate, &explainv1.Start{Unknown: "it depends on jobs whose start or end cannot be predicted"})
+	g := &explainv1.Gang{Queue: result.Queue, Minimum: s.workers, Place: result.Ahead + 1, Verdict: *v, Start: start}
 	return append(append(t.Sentence(toneOfVerdict(v), summary), ""), t.Lines(gangDetails(g))...)
 }

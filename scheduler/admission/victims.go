@@ -1,0 +1,62 @@
+package admission
+
+import (
+	"slices"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// Victims returns the evictions with which a job can start, and their placement. It avoids the nodes of the holds that the job
+// may not delay, by adding barriers to the query. The job's end must allow for the time that victims take to terminate.
+func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
+	for barred := Holds(nil); ; {
+		found, ok := q.Find(t.cluster.Book)
+		if ok = ok && t.KeepsPromisedQuota(j, found.Units); !ok || j.Grows {
+			return found, ok
+		}
+		delayed := t.Against(&j.Rank).Where(func(h *Hold) bool {
+			return h.Found && !mayDelay(h, j.Queue, found.Units, q.Units) && t.delays(&j.Claim, found.Shares, h)
+		})
+		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
+			return found, len(delayed) == 0
+		}
+		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
+	}
+}
+
+// delays reports whether a claim would delay a hold by running on the given nodes indefinitely.
+func (t *Table) delays(c *Claim, shares []planner.Share, h *Hold) bool {
+	return !t.KeepsQuota(h, c) || t.lacksMinFree(&c.Request, Holds{h}) ||
+		!t.KeepsNodes(h, planner.Layout{Wants: c.Request.Wants, Shares: shares})
+}
+
+// mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
+// the same queue. A gang that needs no victims must at least be able to reclaim from a gang that the hold waits for. A hold has
+// a finite number of those, so its gang does not starve.
+func mayDelay(h *Hold, own string, victims, candidates []preemption.Unit) bool {
+	if len(victims) > 0 {
+		return h.Queue != own || slices.ContainsFunc(victims, func(u preemption.Unit) bool { return u.Loss.Queue != own })
+	}
+	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
+		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang })
+	})
+}
+
+// PromisesAgainst returns the promises that a job must keep, and could break.
+func (t *Table) PromisesAgainst(j *Job) Holds {
+	return t.Against(&j.Rank).Where(func(h *Hold) bool { return h.Promised && !t.EndsBefore(j, h) })
+}
+
+// KeepsPromisedQuota reports whether all promised gangs keep their quota if a job replaces its victims.
+func (t *Table) KeepsPromisedQuota(j *Job, victims []preemption.Unit) bool {
+	c := j.Claim
+	c.evicts = map[gang.ID]resource.Vector{}
+	for i := range victims {
+		c.evicts[victims[i].Gang] = c.evicts[victims[i].Gang].Add(victims[i].Loss.Of)
+	}
+	return !slices.ContainsFunc(t.PromisesAgainst(j), func(h *Hold) bool { return !t.KeepsQuota(h, &c) })
+}
