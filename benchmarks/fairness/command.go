@@ -111,7 +111,7 @@ func writeSums(out io.Writer, outcomes []Outcome) error {
 gangs waited %s on average, large ones %s
 bookings moved %d times because a gang ran longer than expected, %d times for gangs earlier in the order, and %d times for other reasons
 small gangs waited %s on average
-%d of %d booked gangs were promised a start time, and %d started later
+%d of %d gangs with a known start time (see --declared) got a promise, and %d started later
 `, sum.Gangs, 100*sum.Busy, 100*sum.Lost, sum.Wait.Round(time.Second), sum.Largest.Round(time.Second), sum.Overran, sum.Before, sum.Moved,
 		sum.Smallest.Round(time.Second), sum.Promised, sum.Booked, sum.Missed)
 	return err

@@ -115,7 +115,7 @@ func Options() core.Options {
 	options := core.DefaultOptions()
 	options.Reclaim = preemption.Limits{
 		MaxPods: 5000, MaxTries: 2000, After: time.Second, Cooldown: time.Minute, Timeout: 5 * time.Minute, AtOnce: 16,
-		MaxDelay: 15 * time.Minute,
+		MaxDelay: 30 * time.Minute,
 	}
 	options.RunningGangsReclaim = true
 	return options

@@ -7,7 +7,7 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
-// Class identifies what a gang waits for: either a set of nodes, or one resource under the limit of a queue.
+// Class identifies the set of nodes that a gang waits for, or the limit of a queue for one resource.
 //
 // One hold for each class is enough. The first gang books the nodes that become free first, so the next gang could book
 // only later nodes, which would then be idle for longer.
@@ -30,6 +30,27 @@ func (c Class) Overlaps(other Class) bool {
 		}
 	}
 	return false
+}
+
+// Union returns the class that has the nodes of both classes.
+func (c Class) Union(other Class) Class {
+	nodes := make([]byte, max(len(c.nodes), len(other.nodes)))
+	copy(nodes, c.nodes)
+	for i := range len(other.nodes) {
+		nodes[i] |= other.nodes[i]
+	}
+	return Class{nodes: string(nodes)}
+}
+
+// Nodes returns the names of the nodes in a class.
+func (c Class) Nodes(book *ledger.Book) (names []string) {
+	rows := book.Empty().Rows
+	for i := range min(len(rows), 8*len(c.nodes)) {
+		if c.nodes[i/8]&(1<<(i%8)) != 0 {
+			names = append(names, rows[i].Node.Name)
+		}
+	}
+	return names
 }
 
 // Classes computes the classes of requests. A result is valid until a node changes. The zero value is ready to use.

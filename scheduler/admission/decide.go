@@ -93,8 +93,10 @@ func (t *Table) Decide(j *Job) Decision {
 	case !j.Preempts && t.ShareOwner(j) != "":
 		return Decision{Obstacle: HeldShare}
 	}
-	outlasted := t.holds.Where(func(h *Hold) bool { return h.Found && h.Gang != j.Gang && (j.mayRisk(h) || !t.EndsBefore(j, h)) })
-	binding := t.Against(&j.Rank).Where(func(h *Hold) bool {
+	outlasted := t.holds.withNodes().Where(func(h *Hold) bool {
+		return h.Found && h.Gang != j.Gang && (j.mayRisk(h) || !t.EndsBefore(j, h))
+	})
+	binding := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
 		return slices.Contains(outlasted, h) && (h.Promised || !slices.ContainsFunc(j.Planned, h.Covers))
 	})
 	d := t.placeBeside(j, shares, binding, outlasted)

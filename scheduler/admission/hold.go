@@ -37,8 +37,8 @@ type Claim struct {
 	evicts map[gang.ID]resource.Vector
 }
 
-// Hold reserves quota for a waiting gang from the gang's expected start. Unless the gang waits only for a limit, the hold also
-// reserves capacity on nodes. It reserves nothing while Found is false.
+// Hold reserves quota for a waiting gang from the gang's expected start. It also reserves capacity on nodes. If the gang
+// waits for a limit, the hold binds only the gangs under that limit. It reserves nothing while Found is false.
 type Hold struct {
 	Claim
 	booking.Forecast
@@ -49,6 +49,10 @@ type Hold struct {
 	// Drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
 	// start time, backfill keeps the nodes in use.
 	Drains bool
+	// Pods is the request of a gang that waits for a limit, and onNodes is its booking. The quota has a forecast of its own,
+	// because other queues may keep taking the nodes, and must not thereby postpone the quota forever.
+	Pods    planner.Request
+	onNodes *Hold
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
 	disturbed bool
 	book      *ledger.Book
@@ -96,6 +100,16 @@ func (all Holds) Where(matches func(*Hold) bool) (out Holds) {
 	for _, h := range all {
 		if matches(h) {
 			out = append(out, h)
+		}
+	}
+	return out
+}
+
+// withNodes returns the holds, and the bookings of those that wait for a limit.
+func (all Holds) withNodes() (out Holds) {
+	for _, h := range all {
+		if out = append(out, h); h.onNodes != nil {
+			out = append(out, h.onNodes)
 		}
 	}
 	return out

@@ -23,6 +23,11 @@ func (t *Table) Renew(h *Hold, why string) {
 	h.Renew(earlier.Promised().Avoid(h.Request), t.outlook(h, earlier), why)
 	h.Promised = h.Promised && h.Known && !h.At.After(before.At)
 	h.Drains, h.disturbed = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false
+	if h.onNodes = nil; h.Found && len(h.Pods.Wants) > 0 {
+		h.onNodes = &Hold{Claim: h.Claim, Forecast: booking.NewForecast(h.Since), book: h.book}
+		h.onNodes.Request = h.Pods
+		h.onNodes.Renew(earlier.Promised().Avoid(h.Pods), t.outlook(h.onNodes, earlier), why)
+	}
 	t.version++
 	for _, other := range slices.Clone(t.holds) {
 		if other != h && h.Found && other.Class == h.Class && !slices.Contains(earlier, other) {
@@ -59,7 +64,7 @@ func (t *Table) Future(h *Hold) *booking.Future {
 // outlook returns the input of a hold's forecast, in which the earlier holds keep their capacity and quota.
 func (t *Table) outlook(h *Hold, earlier Holds) *booking.Outlook {
 	limit, under := t.cluster.Queues.CommonLimit(h.Queue, &h.Demand, h.Queue, &h.Demand), queue.Root
-	if h.Class.IsQuota() {
+	if h.Class.IsQuota() && len(h.Request.Wants) == 0 {
 		under = limit
 	}
 	o := t.cluster.Outlook(h.Gang, under)

@@ -40,7 +40,8 @@ func newFixture() *fixture {
 		Book: f.book, Queues: f.queues, Now: func() time.Time { return now },
 		Launched: func(gang.ID) (time.Time, bool) { return now.Add(-time.Second), true },
 		Outlook: func(gang.ID, string) *booking.Outlook {
-			return &booking.Outlook{Now: now, Book: f.book, History: &booking.History{}, Runs: slices.Values(f.runs)}
+			exists := func(gang.ID) bool { return true }
+			return &booking.Outlook{Now: now, Book: f.book, History: &booking.History{}, Runs: slices.Values(f.runs), Exists: exists}
 		},
 	})
 	return f

@@ -13,12 +13,15 @@ import (
 // Victims returns the evictions with which a job can start, and their placement. It avoids the nodes of the holds that the job
 // may not delay, by adding barriers to the query. The job's end must allow for the time that victims take to terminate.
 func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
+	if len(q.Units) > 0 {
+		t.RenewQuota(&j.Rank)
+	}
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)
 		if ok = ok && t.KeepsPromisedQuota(j, found.Units); !ok || j.Grows {
 			return found, ok
 		}
-		delayed := t.Against(&j.Rank).Where(func(h *Hold) bool {
+		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
 			return h.Found && !mayDelay(h, j.Queue, found.Units, q.Units) && t.delays(&j.Claim, found.Shares, h)
 		})
 		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {

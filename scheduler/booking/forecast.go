@@ -77,6 +77,17 @@ func (f *Forecast) WhyStale(now time.Time, book ledger.Changes) string {
 	return ""
 }
 
+// NextCheck returns the time at which the booking becomes stale or due, if the ledger does not change again.
+func (f *Forecast) NextCheck(now time.Time, book ledger.Changes) time.Time {
+	switch soon := f.FoundAt.Add(rebookAfter); {
+	case !f.Known:
+		return f.Until
+	case f.FoundIn.Freed != book.Freed && soon.After(now) && soon.Before(f.At):
+		return soon
+	}
+	return f.At
+}
+
 func (f *Forecast) isPatienceOver(now time.Time) bool { return f.Awaited != nil && !f.Until.After(now) }
 
 // Renew recomputes the gang's start. An existing booking stays as long as it is

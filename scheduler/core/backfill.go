@@ -115,7 +115,7 @@ func (p *pass) backfill(first *group) bool {
 // blocksQueue starts a gang, or reserves or preempts for it. It reports whether later gangs of a FIFO queue must wait.
 func (p *pass) blocksQueue(g *group) bool {
 	m := p.m
-	if g.mayNotStart() || p.round.tryStart(g) || m.skipIfInadmissible(g) || g.quota.lacks == nil && m.checkFitsCluster(g) {
+	if g.mayNotStart() || p.round.tryStart(g) || m.skipIfInadmissible(g) || m.checkFitsCluster(g) {
 		return false
 	}
 	isFirst := p.await(g)

@@ -86,7 +86,11 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Asks.Equal(rank.Asks) {
 			return h
 		}
-		return m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(g.need())})
+		n := g.need()
+		h = m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(n)})
+		h.Pods = m.request(g, n).Request
+		h.Pods.MinFree = resource.Vector{} // Otherwise the booking would cover all nodes.
+		return h
 	}
 	n := g.need()
 	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))

@@ -49,6 +49,11 @@ func TestTheExplanationNamesTheCause(t *testing.T) {
 			changeNode(s, func(n *cluster.Node) { n.Ready = false })
 			return s.submit(job("next", "", 1))
 		},
+		"No node matches": func(s *steady) *workload {
+			s.queues(queue.Spec{Name: "idle", Guarantee: four})
+			s.submit(job("running", "", 4))
+			return s.submit(job("next", "", 1, "typo"))
+		},
 		"recover from resource pressure": func(s *steady) *workload {
 			changeNode(s, func(n *cluster.Node) {
 				n.Taints = []gang.Taint{{Key: "node.kubernetes.io/memory-pressure", Effect: "NoSchedule"}}

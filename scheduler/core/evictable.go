@@ -60,7 +60,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		more = more.Add(g.unusedMinResources().Short(more))
 	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
-		Entry: e, More: more, NeverPreempts: first != nil && first.NeverPreempts,
+		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: first != nil && first.NeverPreempts,
 		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
 	}, q.Leaving)
@@ -103,6 +103,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
+		}
+		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {
+			other.addReplaceable(v)
 		}
 		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
@@ -176,7 +179,7 @@ func (g *group) describe(v *preemption.Gang) {
 	v.Slots, v.Reserved = append(v.Slots, g.book.Placeholders(g.decl.ID)...), g.heldInReserve()
 	for _, s := range g.book.Holding(g.decl.ID).Slots {
 		mem := g.members[s.Claimant]
-		if rest := required.Short(s.Shape.Request); s.Elastic && !rest.Equal(required) {
+		if rest := required.Short(s.Shape.Request); s.Elastic && !rest.Equal(required) && (mem == nil || mem.state != bound || mem.stays()) {
 			required = rest
 		} else if s.Elastic && mem != nil {
 			v.Elastic = append(v.Elastic, g.asEvictable(mem, saved))

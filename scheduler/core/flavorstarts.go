@@ -95,7 +95,7 @@ func (x *poolIndex) whyNoPool(r planner.Request) gang.Words {
 	if pool == nil || !x.fitsEmpty(r) {
 		return gang.Words{}
 	}
-	w := gang.Words{Fix: "Submit the job again with other flavors, or add nodes."}
+	w := gang.Words{Fix: "Correct muster.sh/flavors on the job or on its PodGroup, or add nodes."}
 	switch {
 	case len(x.rows[gang.Pool{Flavor: pool.Flavor}]) == 0 && pool.Flavor != "":
 		w.Summary = "can't start: no node has the flavor " + pool.Flavor

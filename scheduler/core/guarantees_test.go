@@ -45,7 +45,13 @@ func TestGuaranteeOfReclaim(t *testing.T) {
 		share := c.number("share", 2, all/2)
 		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(int64(share))},
 			queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(int64(all - share)), Notice: c.Queues["q0"].Notice})
-		c.create(workload{queue: "borrower", replicas: all, shape: withGPUs(1, 1), priority: int64(c.number("priority", 0, 1))}, 1)
+		minimum := 0
+		if len(c.flavors) == 1 { // A gang cannot fill several flavors.
+			minimum = c.number("minimum", 0, all/2)
+		}
+		c.create(workload{
+			queue: "borrower", minimum: minimum, replicas: all, shape: withGPUs(1, 1), priority: int64(c.number("priority", 0, 1)),
+		}, 1)
 		for range c.number("large jobs", 1, 3) {
 			large := c.job(1, 1, time.Hour)
 			large.queue, large.minimum = "team", c.number("large", share+1, all)
@@ -179,4 +185,33 @@ func TestGuaranteeOfPromises(t *testing.T) {
 	if t.Logf("%d promises", promises); enough() && promises == 0 {
 		t.Error("no start time was promised")
 	}
+}
+
+// The oracle is the outcome of submitting the job. The prediction need not hold if the new demand lets another job go first.
+func TestWhatIfAgreesWithASubmission(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt)
+		for range c.number("jobs", 2, 6) {
+			c.create(c.anyJob(48*time.Hour), 1)
+		}
+		c.settle()
+		job := c.job(3, gpusPerNode, time.Duration(c.number("hours", 1, 96))*time.Hour)
+		f, evictions := c.Machine.WhatIf(gang.Gang{
+			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: job.queue, Created: c.Now, Runtime: job.runtime, Flavors: job.flavors,
+			Roles: []gang.Role{{Min: job.minimum, Max: job.minimum, Expected: true, Shape: job.shape}},
+		}, 0), len(c.evictions)
+		before, w, observe, rivals := c.describe(), c.addCopy(job), c.Observe, false
+		c.Observe = func(e core.Stamped, out []core.Decision) {
+			observe(e, out)
+			rivals = rivals || w.started.IsZero() && slices.ContainsFunc(out, func(d core.Decision) bool {
+				check, preempts := d.(core.CheckPlan)
+				release, starts := d.(core.Release)
+				return preempts && check.Gang != w.id() || starts && release.Gang != w.id() && len(c.evictions) == evictions
+			})
+		}
+		c.run(7 * time.Minute)
+		if starts := f.Verdict.Code == gang.Reserved || f.Evicted != ""; !rivals && starts == w.started.IsZero() {
+			c.fail("predicted %q for %+v\nbefore:\n%safter:\n%s", f.Verdict, *w, before, c.describe())
+		}
+	})
 }

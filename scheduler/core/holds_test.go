@@ -165,3 +165,16 @@ func TestAPodStartsBesideAPromiseOnTheNodeOfItsVolume(t *testing.T) {
 	s.submit(database)
 	s.want(3, 0, 1)
 }
+
+func TestAGangThatWaitsForQuotaKeepsItsNodes(t *testing.T) {
+	for _, nodes := range [][]string{nil, {"n0"}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(3, 8, 4)
+		s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(6)})
+		s.submit(workload{name: "running", queue: "q", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), "n1"), runtime: 10 * time.Minute})
+		s.submit(workload{name: "large", queue: "q", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), "n0"), runtime: time.Hour})
+		s.submit(workload{name: "long", queue: "q", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 1), nodes...), runtime: 10 * time.Hour})
+		s.run(10 * time.Minute)
+		s.want(0, 1, 1-len(nodes))
+	}
+}

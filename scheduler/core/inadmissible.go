@@ -33,10 +33,13 @@ func (m *Machine) skipIfInadmissible(g *group) bool {
 
 // checkFitsCluster checks whether a gang would fit the empty cluster, before the gang reaches the front of its queue.
 // It returns true if the gang is too big. The gang is then reported as too big immediately, and does not block its
-// queue.
+// queue. A lack of quota comes first, unless it only means that the cluster is full.
 func (m *Machine) checkFitsCluster(g *group) bool {
+	if g.quota.lacks != nil && !g.quota.lacks.OfCluster() {
+		return false
+	}
 	nodes := m.book.Changes().Nodes
-	checked := g.attempt.failed && g.attempt.changes.Nodes == nodes || g.checks.fits && g.checks.fitsIn == nodes
+	checked := g.attempt.failed && !g.isTooBig() && g.attempt.changes.Nodes == nodes || g.checks.fits && g.checks.fitsIn == nodes
 	if checked || g.awaitsReturns() || !g.retryAt.IsZero() {
 		return false
 	}
@@ -47,7 +50,7 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 		return false
 	}
 	g.attempt.fail(m.book.Changes(), v)
-	m.reviewed[g.decl.ID] = true
+	g.checks.fits, g.quota, m.reviewed[g.decl.ID] = false, quotaResult{}, true
 	return m.skipIfInadmissible(g)
 }
 

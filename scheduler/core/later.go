@@ -9,8 +9,8 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// maxLine limits the number of consecutive starts that an estimate simulates.
-const maxLine = 8
+// maxLine limits the number of consecutive starts that an estimate simulates, and maxAhead the gangs that it examines.
+const maxLine, maxAhead = 8, 256
 
 // Estimate is the expected start of a waiting gang. No scheduling decision depends on it.
 type Estimate struct {
@@ -32,7 +32,7 @@ func (m *Machine) Later(id gang.ID) Estimate {
 		return Estimate{}
 	}
 	start, estimate := m.startOf(g), Estimate{}
-	if start.At.IsZero() || g.usesPools() {
+	if start.At.IsZero() && start.Estimate.IsZero() || g.usesPools() { // A booking does not foresee gangs that change their flavor.
 		estimate = m.estimate(g, g.queueEntry(), g.verdictCode(), maxLine)
 	}
 	if estimate.At.IsZero() || !start.At.IsZero() && !estimate.At.Before(start.At) {
@@ -60,11 +60,7 @@ func (m *Machine) estimate(g *group, e queue.Entry, code gang.Code, limit int) E
 	if at.IsZero() {
 		return Estimate{}
 	}
-	h := m.holds.Booking(line[0].decl.ID)
-	if h != nil && (!h.Known || !g.usesPools()) { // With flavors, the booking does not cover the jobs in other flavors.
-		return Estimate{At: at, Flavor: flavor, Partial: !h.Known}
-	}
-	return Estimate{At: at, Flavor: flavor, Partial: m.hasUnknownRuntimes(e.Queue, code != gang.NoRoom)}
+	return Estimate{At: at, Flavor: flavor, Partial: m.awaitsUnknownRuntimes(line)}
 }
 
 // waitsForTurn reports whether a gang with the given verdict starts by itself when other gangs end.
@@ -72,48 +68,45 @@ func waitsForTurn(code gang.Code) bool {
 	return code == gang.Behind || code == gang.NoRoom || code == gang.OverQuota
 }
 
-// lineTo returns the competing gangs that are booked or ahead of g in its queue, and g. It returns nil if there are too many such
-// gangs, or if these gangs wait for something other than capacity or quota.
+// lineTo returns g, after the gangs that are booked or ahead of g in its queue and that can delay g, directly or through each
+// other. It returns nil if there are too many such gangs, or if they wait for something other than capacity or quota.
 func (m *Machine) lineTo(g *group, e queue.Entry) []*group {
-	var line []*group
-	demand := g.demand(g.need())
-	competes := func(other *group) bool {
-		name := other.queueName()
-		return m.opts.Backfill == 0 || g.usesPools() || m.classOf(g).Overlaps(m.classOf(other)) ||
-			name == e.Queue && !m.queues.Backfills(name) || m.queues.CommonLimit(e.Queue, &demand, name, new(other.demand(other.need()))) != ""
-	}
-	rank := g.rank()
-	rank.Asks = demand.All
-	for _, h := range m.holds.Against(&rank) {
-		switch other := m.groups[h.Gang]; {
-		case !competes(other):
-		case h.Repairs:
-			return nil
-		default:
-			line = append(line, other)
-		}
-	}
-	position := func(other *group) int {
-		return slices.IndexFunc(line, func(first *group) bool { return first.decl.ID == other.decl.ID })
-	}
-	ahead := m.queues.Ahead(e)
-	if ahead > maxLine {
+	rank, ahead := g.rank(), m.queues.Ahead(e)
+	if rank.Asks = g.demand(g.need()).All; ahead > maxAhead {
 		return nil
 	}
-	if ahead == 0 {
-		return append(line, g)
+	var earlier []*group
+	for _, h := range m.holds.Against(&rank) {
+		earlier = append(earlier, m.groups[h.Gang])
 	}
-	for _, before := range m.queues.Before(e, maxLine) {
-		other := m.groups[before.Gang]
-		switch code := other.verdictCode(); {
-		case position(other) >= 0, other.decl.ID == g.decl.ID, cannotStart(other, code), code == gang.BackedOff, !competes(other):
-		case waitsForTurn(code):
-			line = append(line, other)
-		default:
-			return nil
+	booked := len(earlier)
+	if ahead > 0 {
+		for _, before := range m.queues.Before(e, maxAhead) {
+			if other := m.groups[before.Gang]; before.Gang != g.decl.ID && !slices.Contains(earlier[:booked], other) {
+				earlier = append(earlier, other)
+			}
 		}
 	}
-	return append(line, g)
+	line, reach := []*group{g}, m.reachOf(g)
+	for i, other := range slices.Backward(earlier) {
+		code, nodes := other.verdictCode(), m.reachOf(other)
+		switch {
+		case cannotStart(other, code), code == gang.BackedOff:
+		case !reach.Overlaps(nodes) && !slices.ContainsFunc(line, other.sharesTurnWith):
+		case other.phase != Waiting, i >= booked && !waitsForTurn(code), len(line) == maxLine:
+			return nil
+		default:
+			line, reach = slices.Insert(line, 0, other), reach.Union(nodes)
+		}
+	}
+	return line
+}
+
+// sharesTurnWith reports whether two gangs wait for each other even if they use different nodes.
+func (g *group) sharesTurnWith(other *group) bool {
+	name := g.queueName()
+	return g.opts.Backfill == 0 || name == other.queueName() && !g.queues.Backfills(name) ||
+		g.queues.CommonLimit(name, new(g.demand(g.need())), other.queueName(), new(other.demand(other.need()))) != ""
 }
 
 // cannotStart reports whether a waiting gang with the given verdict starts only after a person changes something.
@@ -121,18 +114,34 @@ func cannotStart(g *group, code gang.Code) bool {
 	return code == gang.TooBig || code == gang.Barred || code == gang.NeverInQueue || g.isUnplaceable()
 }
 
-// hasUnknownRuntimes reports whether a running job has an unknown runtime. If ownQueue is true, only the jobs of the
-// named queue count.
-func (m *Machine) hasUnknownRuntimes(name string, ownQueue bool) bool {
-	for id, other := range m.groups {
-		if other.phase != Started || other.decl.RunsForever || ownQueue && m.queues.ChargedTo(id) != name {
+// awaitsUnknownRuntimes reports whether a job with an unknown runtime uses nodes or quota that a gang in the line can use.
+func (m *Machine) awaitsUnknownRuntimes(line []*group) bool {
+	for _, g := range line {
+		if h := m.holds.Booking(g.decl.ID); h != nil && h.Known && !g.usesPools() && g == m.groups[h.Gang] {
 			continue
 		}
-		if other.knownEnd().IsZero() {
-			return true
+		class, lacks := m.reachOf(g), m.queues.CheckLimits(g.queueName(), g.demand(g.need()))
+		onNodes := m.book.GangsOn(class.Nodes(m.book))
+		for id, other := range m.groups {
+			blocks := onNodes[id]
+			if lacks != nil {
+				blocks = m.queues.IsIn(m.queues.ChargedTo(id), lacks.Queue)
+			}
+			if blocks && other.phase == Started && !other.decl.RunsForever && other.knownEnd().IsZero() {
+				return true
+			}
 		}
 	}
 	return false
+}
+
+// reachOf returns the nodes that a waiting gang can use in any of its pools.
+func (m *Machine) reachOf(g *group) (reach admission.Class) {
+	g.inEachAssignment(func() {
+		wants, keys := g.wants(g.need())
+		reach = reach.Union(m.classes.Of(m.book, wants, keys))
+	})
+	return reach
 }
 
 // knownEnd returns the expected end of a gang that has capacity. It returns the zero time if the gang's runtime is

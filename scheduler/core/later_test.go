@@ -180,3 +180,21 @@ func TestExplanationsDoNotChangeDecisions(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEstimateMatchesTheStartInOverlappingPools(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 1, 0)
+	job := func(name string, runtime time.Duration, nodes ...string) *workload {
+		return s.submit(workload{name: name, minimum: len(nodes), replicas: len(nodes), shape: onNodes(one, nodes...), runtime: runtime})
+	}
+	job("unrelated", 0, "n3")
+	job("long", 2*time.Hour, "n0")
+	job("short", time.Hour, "n2")
+	job("first", time.Hour, "n0", "n1")
+	job("second", 3*time.Hour, "n1", "n2")
+	last := job("last", 9*time.Hour, "n2")
+	estimate := s.Machine.Later(last.id())
+	if s.run(10 * time.Hour); estimate.Partial || estimate.At.Sub(last.started).Abs() > 5*time.Minute {
+		t.Errorf("got the estimate %+v for a start at %s", estimate, last.started)
+	}
+}

@@ -106,7 +106,7 @@ func (p *pass) consider(g *group, e queue.Entry) outcome {
 	m.awaitBestPools(g)
 	// 2. Does its queue have quota?
 	if m.lacksQuota(g, e) {
-		if m.skipIfInadmissible(g) {
+		if m.skipIfInadmissible(g) || m.checkFitsCluster(g) {
 			return nextGang
 		}
 		return p.awaitQuota(g, e)

@@ -18,12 +18,8 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[g.kinds().request] {
 		return false
 	}
-	if !isFirst {
-		n := g.need()
-		if first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]; first != nil &&
-			(!first.foundNoVictims || first.isBeyondShare()) {
-			return false
-		}
+	if !isFirst && m.mustLeaveShare(g) {
+		return false
 	}
 	key := g.kinds().request
 	if p.round != nil && !isFirst && g.check == nil && g.pace[preemption.Reclaim].WasInVain() {
@@ -32,6 +28,13 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	}
 	p.searched[key] = !m.reclaimFor(g)
 	return !p.searched[key]
+}
+
+// mustLeaveShare reports whether a gang would reclaim the share that an earlier gang of its queue can still use.
+func (m *Machine) mustLeaveShare(g *group) bool {
+	n := g.need()
+	first := m.groups[m.holds.ShareOwner(m.jobOf(g, n, new(m.request(g, n))))]
+	return first != nil && (!first.foundNoVictims || first.isBeyondShare())
 }
 
 func (m *Machine) reclaimFor(g *group) bool {

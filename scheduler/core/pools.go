@@ -93,7 +93,7 @@ func (g *group) restoreMinimumFlavors() {
 	settled := map[string]bool{}
 	for _, s := range g.book.OfGang(g.decl.ID) {
 		mem := g.members[s.Claimant]
-		if !s.Elastic || settled[s.Role] || mem == nil || !mem.runs() || mem.evicting || mem.isOnNotice() || !g.suitsMinimum(s) {
+		if !s.Elastic || settled[s.Role] || mem == nil || !mem.stays() || !g.suitsMinimum(s) {
 			continue
 		}
 		if other := g.misplaced(s.Role); other == nil {

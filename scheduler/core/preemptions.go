@@ -30,6 +30,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	for _, u := range pre.Victims {
 		m.groups[u.Gang].freeSlots(u.Slots...)
 	}
+	m.replaceInMinimums(pre)
 	m.extendTrail(g, q, pre.Victims)
 	m.preemptions, g.preempts = append(m.preemptions, pre), pre
 	g.pace[pre.Kind].Next = pre.Until

@@ -24,11 +24,7 @@ func (p *pass) confirmHolds() {
 		}
 	}
 	for _, h := range m.holds.All() {
-		at := h.Until
-		if h.Known {
-			at = h.At
-		}
-		if at.After(m.now) {
+		if at := h.NextCheck(m.now, m.book.Changes()); at.After(m.now) {
 			m.alarmAt(m.groups[h.Gang], at)
 		}
 	}

@@ -122,10 +122,10 @@ func (g *group) demand(n need) queue.Demand {
 	return d
 }
 
-// describeRefusal explains a lack of quota, unless more quota would not help because a GPU share fits no GPU.
+// describeRefusal explains a lack of quota, unless more quota would not help because no node has the flavor or the GPU size.
 func (m *Machine) describeRefusal(g *group, lacks *queue.Refusal) gang.Words {
-	if g.hasGPUs() && g.need().sum().HasDeviceMemory() {
-		if why, never := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request); never && why.RuledOut[gang.SmallGPUs] > 0 {
+	if unknown := g.describeUnknownFlavors() != nil; unknown || g.hasGPUs() && g.need().sum().HasDeviceMemory() {
+		if why, never := m.pools.exceedsEmptyCluster(m.request(g, g.need()).Request); never && (unknown || why.RuledOut[gang.SmallGPUs] > 0) {
 			return why.Describe()
 		}
 	}

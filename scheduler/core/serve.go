@@ -215,7 +215,7 @@ func (g *group) refillMinimum() {
 	}
 	for _, s := range g.book.OfGang(g.decl.ID) {
 		mem := g.members[s.Claimant]
-		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || mem.state != bound || mem.terminating || mem.evicting || mem.isOnNotice() {
+		if !s.Elastic || g.ended[s.Role] == 0 || mem == nil || !mem.stays() {
 			continue
 		}
 		if g.ended[s.Role]--; g.slotsLacking(s.Role) > 0 && g.meetsMinimum() {

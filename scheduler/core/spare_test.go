@@ -33,7 +33,7 @@ func TestAReclaimWaitsIfEvictionsWouldWasteMore(t *testing.T) {
 		waits     bool
 	}{
 		"ends soon":            {ran: 30 * time.Minute, left: 10 * time.Minute, waits: true},
-		"ends after the limit": {ran: 30 * time.Minute, left: 20 * time.Minute},
+		"ends after the limit": {ran: 30 * time.Minute, left: 40 * time.Minute},
 		"loses little":         {ran: time.Minute, left: 10 * time.Minute},
 		"deserved":             {ran: 30 * time.Minute, left: 10 * time.Minute, team: queue.Spec{Deserved: queue.Limits{{Name: resource.CPU, Value: 2000}}}},
 	} {
@@ -61,7 +61,7 @@ func TestAReclaimDoesNotWaitForAJobThatRunsLate(t *testing.T) {
 	g := s.Gangs[s.add(workload{name: "old", queue: "borrower", minimum: 4, replicas: 4, shape: one}).id()]
 	s.run(time.Hour)
 	s.add(workload{name: "new", queue: "team", minimum: 2, replicas: 2, shape: one})
-	for g.Runtime = 62 * time.Minute; g.Runtime < 78*time.Minute; g.Runtime += time.Minute { // The end is always two minutes away.
+	for g.Runtime = 62 * time.Minute; g.Runtime < 93*time.Minute; g.Runtime += time.Minute { // The end is always two minutes away.
 		s.Declare(g)
 		s.run(time.Minute)
 	}

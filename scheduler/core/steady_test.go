@@ -54,7 +54,7 @@ type steady struct {
 func newSteady(fail func(string, ...any), change ...func(*core.Options)) *steady {
 	o := core.DefaultOptions()
 	o.Reclaim = preemption.Limits{MaxPods: 5000, MaxTries: 200, After: time.Second, Cooldown: time.Minute, Timeout: 5 * time.Minute, AtOnce: 16}
-	o.RunningGangsReclaim, o.CheckPlans, o.Reclaim.MaxDelay = true, true, 15*time.Minute
+	o.RunningGangsReclaim, o.CheckPlans, o.Reclaim.MaxDelay = true, true, 30*time.Minute
 	for _, c := range change {
 		c(&o)
 	}

@@ -195,7 +195,11 @@ func (g *group) describePreemptionFailure() []string {
 	if g.preemptionFailure == "" {
 		return nil
 	}
-	return []string{"Preemption failed: " + g.preemptionFailure + "."}
+	notes := []string{"Preemption failed: " + g.preemptionFailure + "."}
+	if f := &g.futile; f.until.After(g.now) && f.stuckAt == nil {
+		notes = append(notes, "The next attempt is at "+gang.ExactClock(f.until)+".")
+	}
+	return notes
 }
 
 // head returns the owner of the first gang in g's queue, if that is another gang of the same namespace.

@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
@@ -63,13 +64,6 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 	return m.predictVariant(old, g, maxLine), true
 }
 
-// setEvicted records the victims of a predicted preemption, if there are any.
-func (f *Prediction) setEvicted(victims string) {
-	if f.Evicted = victims; victims != "" {
-		f.Verdict.Words.Fix = "No action is needed: Muster would evict " + victims + "."
-	}
-}
-
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
 // simulates at most line starts.
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
@@ -88,8 +82,15 @@ func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 func (m *Machine) predictWithout(g *group, line int) Prediction {
 	e := g.queueEntry()
 	f := m.predict(g, e)
-	if g.preempts == nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) {
-		f.setEvicted(m.predictEvictions(g, e, f.Verdict.Code == gang.OverQuota))
+	if g.preempts == nil && waitsForTurn(f.Verdict.Code) {
+		switch q, found := m.predictEvictions(g, e, f.Verdict.Code); {
+		case found == nil:
+		case len(found.Units) > 0:
+			f.Evicted = m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
+			f.Verdict.Words.Fix = "No action is needed: Muster would evict " + f.Evicted + "."
+		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
+			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
+		}
 	}
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {
 		f.Verdict = f.Verdict.Add("The flavor " + f.Start.Flavor + " becomes available first.")
@@ -129,6 +130,11 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			refusal = own
 		}
 	}
+	if refusal != nil && refusal.OfCluster() && !refusal.Never {
+		if v, big := m.pools.exceedsEmptyCluster(m.request(g, n).Request); big && !v.Unsure {
+			refusal = nil
+		}
+	}
 	if refusal != nil {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
 		if refusal.Behind {
@@ -165,27 +171,29 @@ func (m *Machine) withholdsQuotaBefore(hypothetical *group, e queue.Entry, r *qu
 	})
 }
 
-// predictEvictions describes the pods that would be evicted for a gang that lacks capacity or quota, if it were next in
-// line. The first gang of a queue can also preempt while a gang of another queue waits. A what-if query skips the search
-// for the cheapest victims.
-func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
-	if quota && g.lacksQuotaOfPart() || m.queues.Ahead(e) > 0 && m.isBlockedBefore(g, e) {
-		return ""
+// predictEvictions returns the victims of a hypothetical gang with the given verdict, and their query, or nil.
+func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*preemption.Query, *preemption.Found) {
+	quota := code == gang.OverQuota
+	if quota && g.lacksQuotaOfPart() || (code == gang.Behind || m.queues.Ahead(e) > 0) && m.isBlockedBefore(g, e) {
+		return nil, nil
 	}
 	// After a search for reclaim has failed, the next search may choose more victims.
 	for _, search := range []struct {
 		kind         preemption.Kind
 		afterFailure bool
 	}{{preemption.Consolidate, false}, {preemption.Reclaim, false}, {preemption.Reclaim, true}} {
-		if m.evictionLimits(search.kind).MaxPods == 0 || quota && search.kind == preemption.Consolidate {
+		if m.evictionLimits(search.kind).MaxPods == 0 || code != gang.NoRoom && search.kind == preemption.Consolidate {
 			continue
 		}
 		g.foundNoVictims = search.afterFailure
 		var found *preemption.Found
 		var query *preemption.Query
 		find := func() (done bool) {
+			defer m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)()
+			if !m.wouldSearch(g, e) {
+				return false
+			}
 			q := m.victimsQuery(g, e, search.kind)
-			q.MaxTries = 0
 			victims, ok := m.holds.Clone().Victims(m.preemptorOf(g, q), q)
 			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found, query = &victims, q
@@ -197,13 +205,27 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, quota bool) string {
 		}
 		switch {
 		case found == nil:
-		case search.kind == preemption.Reclaim && !quota && !m.fitsWithoutEvictions(g, query, found.Units).IsZero():
-			return ""
+		case search.kind == preemption.Reclaim && !quota && len(found.Units) > 0 && !m.fitsWithoutEvictions(g, query, found.Units).IsZero():
+			return nil, nil
 		default:
-			return m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
+			return query, found
 		}
 	}
-	return ""
+	return nil, nil
+}
+
+// wouldSearch reports whether a hypothetical gang would be the first of its line, or could reclaim out of turn.
+func (m *Machine) wouldSearch(g *group, e queue.Entry) bool {
+	demand, class := g.demand(g.need()), m.classOf(g)
+	lacks := m.queues.CheckLimits(e.Queue, demand)
+	isLimited := func(r *queue.Refusal) bool { return r != nil && !r.OfCluster() }
+	isFirst := m.queues.Ahead(e) == 0 || !slices.ContainsFunc(m.queues.Before(e, maxAhead), func(before queue.Entry) bool {
+		other := m.groups[before.Gang]
+		return before.Gang != e.Gang && m.deservesHold(other) && isLimited(lacks) == isLimited(other.quota.lacks) &&
+			(isLimited(lacks) || m.classOf(other) == class)
+	})
+	return isFirst && m.supposeDecision(g).Obstacle != admission.HeldShare ||
+		m.queues.IsShared() && m.queues.IsWithinShare(e.Queue, demand.All) && !m.mustLeaveShare(g)
 }
 
 // lacksQuotaOfPart reports whether a gang exceeds its queue's separate limit for expected or non-preemptible capacity,

@@ -21,7 +21,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 	for want, v := range map[string]gang.Verdict{
 		"waiting for pods to be created: 4 start together. 1 exists, 3 are missing. Check that parallelism is at least 4. A Job replaces lost pods after a delay. For details, run kubectl describe job train -n team": {
 			Code: gang.Collecting, Words: gang.Incomplete(4, 1, 3, gang.Object{Kind: "Job", Namespace: "team", Name: "train"})},
-		"waiting for PodGroup train in namespace team, which declares the gang. Create it, or correct the group name in the pod template.": {
+		"waiting for PodGroup train in namespace team, which declares the gang. Create it, and install its CRD if necessary, or correct the group name in the pod template.": {
 			Code: gang.Collecting, Words: gang.Undeclared("podgroup/team/train")},
 		"can't start: spark.executor.memory=much is not a quantity. Write it like 4g.": {
 			Code: gang.Refused, Detail: "spark.executor.memory=much is not a quantity; write it like 4g"},
@@ -41,7 +41,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.TooBig, Placed: 4, Wanted: 5, Together: "HyperNode of tier 1"},
 		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Checked 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Role: "worker", Placed: 5, Wanted: 8, Nodes: 1, Missing: gpus, RuledOut: map[gang.Constraint]int{gang.Lacks(gpu): 1}},
-		"waiting for capacity: 6 CPUs free in all. 4 CPUs more must be free. Wait, or ask for fewer or smaller pods.": {
+		"waiting for capacity: 6 CPUs free on suitable nodes. 4 CPUs more must be free. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Missing: cores, MinFree: resource.Vector{MilliCPU: 6000}},
 		"can't start yet: services hold the capacity. None of them fits now. Scale one down, or add nodes.": {
 			Code: gang.NoRoom, Wanted: 2, HeldBy: gang.Services},

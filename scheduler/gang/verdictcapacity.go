@@ -108,7 +108,7 @@ func (v Verdict) noRoom() Words {
 		w.Summary = fmt.Sprintf("can't start yet: %s hold the capacity", v.HeldBy)
 		w.Fix = "Scale one down, or add nodes."
 	case !v.MinFree.IsZero():
-		w.Summary = fmt.Sprintf("waiting for capacity: %s free in all", v.MinFree.Describe())
+		w.Summary = fmt.Sprintf("waiting for capacity: %s free on suitable nodes", v.MinFree.Describe())
 		w.Evidence = append(w.Evidence, v.Missing.Describe()+" more must be free.")
 	case v.Wanted == 0:
 		w.Summary = "waiting for capacity"

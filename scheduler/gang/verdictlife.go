@@ -10,7 +10,7 @@ import (
 // exist yet.
 func Undeclared(id ID) Words {
 	kind, namespace, name := id.Split()
-	fix := "Create it, or correct the group name in the pod template."
+	fix := "Create it, and install its CRD if necessary, or correct the group name in the pod template."
 	switch {
 	case strings.HasPrefix(kind, "spark"):
 		kind, fix = "the driver of Spark application", ""

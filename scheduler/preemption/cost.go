@@ -22,6 +22,8 @@ const (
 	// OfGang is the factor that multiplies the eviction cost of pods that are evicted with their whole gang. With this
 	// factor, one whole gang costs more than all individually evicted pods together.
 	OfGang = 1 << 40
+	// ofReplaceable is the factor for a required pod whose place an optional pod takes.
+	ofReplaceable = 1 << 20
 	// perPriority is the ratio between the eviction costs of adjacent priority levels, as a power of two. With this
 	// ratio, one gang costs more than all gangs of the next lower priority together. Only the lowest maxPriorities
 	// levels get distinct costs; all higher levels cost the same.

@@ -25,6 +25,8 @@ type Gang struct {
 	// Members lists all pods of the gang, oldest first. Elastic lists only the optional pods (beyond the gang's
 	// minimum), in the order of their slots.
 	Members, Elastic []Member
+	// Replaceable lists the required pods that may be evicted individually if an optional pod of their Kind takes their place.
+	Replaceable []Member
 	// Slots lists the gang's reservations for pods that are not bound yet.
 	Slots []ledger.SlotID
 	// Reserved is the total capacity of the reservations in Slots.
@@ -37,6 +39,8 @@ type Gang struct {
 // Member is a member of a Gang.
 type Member struct {
 	ID gang.PodID
+	// Kind is equal for members that can take each other's place. It is needed only if the gang has Replaceable members.
+	Kind string
 	// Budgets lists the disruption budgets that cover the member.
 	Budgets                      []string
 	Request                      resource.Vector
@@ -105,13 +109,23 @@ func (g *Gang) reclaimable(l *Limits, all resource.Vector) []Unit {
 	return units
 }
 
-// elastic returns one Unit for each optional pod (beyond the gang's minimum) that can be evicted individually.
+// elastic returns one Unit for each pod that can be evicted individually.
 func (g *Gang) elastic(l *Limits, all resource.Vector) []Unit {
 	var units []Unit
+	spare := map[string]int{}
 	for i := range g.Elastic {
 		if m := &g.Elastic[i]; m.mayLeave(l) {
-			units = append(units, Unit{Gang: g.ID, Pods: []Pod{m.pod()}, Cost: Cost(m.Request, all, m.Lost)})
+			units = append(units, Unit{Gang: g.ID, Pods: []Pod{m.pod()}, Cost: Cost(m.Request, all, m.Lost), kind: m.Kind})
+			spare[m.Kind]++
 		}
+	}
+	for i := range g.Replaceable {
+		if m := &g.Replaceable[i]; m.mayLeave(l) && spare[m.Kind] > 0 {
+			units = append(units, Unit{Gang: g.ID, Pods: []Pod{m.pod()}, Cost: Cost(m.Request, all, m.Lost) * ofReplaceable, kind: m.Kind})
+		}
+	}
+	for i := range units {
+		units[i].spare = spare[units[i].kind]
 	}
 	return units
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
 )
 
 const (
@@ -20,11 +21,32 @@ const (
 func (s *search) greedily() []int {
 	var best []int
 	for _, inside := range s.parts() {
-		if set := s.inPart(inside); set != nil && (best == nil || s.cost(set) < s.cost(best)) {
+		clear(s.banned)
+		set := s.inPart(inside)
+		if set == nil && s.banPartsOfGangs() {
+			set = s.inPart(inside)
+		}
+		if set != nil && (best == nil || s.cost(set) < s.cost(best)) {
 			best = set
 		}
 	}
 	return best
+}
+
+// banPartsOfGangs excludes the single pods of the gangs that can be evicted as a whole, and reports whether there are any. Such
+// pods are chosen first because they are cheap, and then rule out their gang.
+func (s *search) banPartsOfGangs() bool {
+	whole := map[gang.ID]bool{}
+	for _, u := range s.units {
+		whole[u.Gang] = whole[u.Gang] || u.Whole
+	}
+	clear(s.banned)
+	for k, u := range s.units {
+		if !u.Whole && whole[u.Gang] {
+			s.banned[k] = true
+		}
+	}
+	return len(s.banned) > 0
 }
 
 // parts returns one node filter for each network domain that the waiting gang might use. If the gang has no required
@@ -57,7 +79,6 @@ func (s *search) parts() []func(int) bool {
 // inPart searches for victims in one network domain. If a chosen victim cannot be placed on any other node, inPart
 // excludes that victim and chooses again.
 func (s *search) inPart(inside func(int) bool) []int {
-	clear(s.banned)
 	for range maxBans {
 		g := s.collect(inside)
 		if g == nil {

@@ -1,10 +1,13 @@
 package preemption
 
 import (
+	"slices"
+
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -27,6 +30,8 @@ type ReclaimRights struct {
 type Claim struct {
 	queue.Entry
 	More resource.Vector
+	// Wants describes the pods of the claim. It may be nil.
+	Wants []planner.Want
 	// NeverPreempts is true if the gang must not preempt gangs of lower priority.
 	NeverPreempts bool
 	// Separable is true if the claim is for optional members or for a single pod.
@@ -58,7 +63,35 @@ func NewReclaimRights(book *ledger.Book, queues *queue.Tree, c *Claim, leaving [
 	}
 	r.rights = queues.ReclaimRights(c.Entry, c.More, c.NeverPreempts, losses)
 	r.rights.IgnoreReclaimable = c.IgnoreReclaimable
+	if c.Wants != nil {
+		r.rights.UsedElsewhere = usedElsewhere(book, queues, c.Wants)
+	}
 	return r
+}
+
+// usedElsewhere returns a cached function for the usage of a queue on the nodes that suit none of the given pods.
+func usedElsewhere(book *ledger.Book, queues *queue.Tree, wants []planner.Want) func(string) resource.Vector {
+	var ofLeaf map[string]resource.Vector
+	return func(name string) (sum resource.Vector) {
+		if ofLeaf == nil {
+			ofLeaf = map[string]resource.Vector{}
+			for _, row := range book.Empty().Rows {
+				if slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) {
+					continue
+				}
+				for _, s := range book.OnNode(row.Node.Name) {
+					leaf := queues.ChargedTo(s.Gang)
+					ofLeaf[leaf] = ofLeaf[leaf].Add(book.SlotQuota(s))
+				}
+			}
+		}
+		for leaf, used := range ofLeaf {
+			if queues.IsIn(leaf, name) {
+				sum = sum.Add(used)
+			}
+		}
+		return sum
+	}
 }
 
 // Confine allows additional evictions for a waiting gang that can run on only some of the nodes. See

@@ -32,7 +32,7 @@ type search struct {
 	// fit is the number of pods of each Want that fit on each node, and total is the sum over all nodes.
 	fit   [][]int
 	total []int
-	// banned holds the victims that the search has excluded because they cannot be placed on any other node.
+	// banned holds the victims that the search has excluded, for example because they cannot be placed on any other node.
 	banned map[int]bool
 	// work counts the work done so far: see maxWork.
 	work int
@@ -171,7 +171,7 @@ func (s *search) alike(a, b *unit) bool {
 	if len(a.Pods) != 1 || len(b.Pods) != 1 || a.Slots != nil || b.Slots != nil {
 		return false
 	}
-	if a.Gang != b.Gang || a.Cost != b.Cost || !slices.Equal(a.rows, b.rows) || a.Pods[0].Budget != b.Pods[0].Budget {
+	if a.Gang != b.Gang || a.kind != b.kind || a.Cost != b.Cost || !slices.Equal(a.rows, b.rows) || a.Pods[0].Budget != b.Pods[0].Budget {
 		return false
 	}
 	p, _ := s.book.Pod(a.Pods[0].ID)
@@ -203,7 +203,7 @@ func (s *search) allowed(set []int) bool {
 	for _, k := range set {
 		pods += len(s.units[k].Pods)
 	}
-	if pods > s.q.MaxPods {
+	if pods > s.q.MaxPods || !s.keepsMinimums(set) {
 		return false
 	}
 	gone, parts := map[string]int{}, make(map[gang.ID]bool, len(set)) // a value in parts is true if the whole gang is evicted
@@ -222,6 +222,20 @@ func (s *search) allowed(set []int) bool {
 		}
 	}
 	return s.q.Rights == nil || s.ignoresRights || s.q.Rights.Allow(s.unitsOf(set))
+}
+
+// keepsMinimums reports whether each replaceable pod in a set leaves an optional pod to take its place.
+func (s *search) keepsMinimums(set []int) bool {
+	gone := map[[2]string]int{}
+	return !slices.ContainsFunc(set, func(k int) bool {
+		u := s.units[k]
+		if u.kind == "" {
+			return false
+		}
+		key := [2]string{string(u.Gang), u.kind}
+		gone[key]++
+		return gone[key] > u.spare
+	})
 }
 
 // unitsOf returns the units of a set.

@@ -37,6 +37,9 @@ type Unit struct {
 	// Relocates is true in a search result if the Unit can move to other nodes, and therefore does not count toward the
 	// amount that the waiting gang may reclaim. See Query.Relocate.
 	Relocates bool
+	// If kind is set, at most spare units of that kind may be evicted from the gang, so that it keeps its minimum.
+	kind  string
+	spare int
 }
 
 // Pod is a pod that would be evicted.

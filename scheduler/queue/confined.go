@@ -46,3 +46,12 @@ func (r *ReclaimRights) confinedGrounds(own *node, part resource.Vector) (ground
 	}
 	return append(grounds, guaranteed...)
 }
+
+// borrowsOnlyElsewhere reports whether most of a victim is within the amount that its queue deserves, and the queue exceeds that
+// amount only on nodes that the gang cannot use. used includes the victim. Without this rule, one pod in an idle pool would expose
+// the queue's largest job in a busy pool.
+func (r *ReclaimRights) borrowsOnlyElsewhere(n *node, name string, used int64, l Loss) bool {
+	borrowed := used - n.namedAmount(name)
+	return r.UsedElsewhere != nil && !l.Elastic && n.namedAmount(name) > 0 && 2*borrowed < l.Of.Get(name)-l.AboveMinimum.Get(name) &&
+		borrowed <= r.UsedElsewhere(n.Name).Get(name)
+}

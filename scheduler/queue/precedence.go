@@ -141,12 +141,18 @@ func (t *Tree) UnusedShare(queue string) resource.Vector {
 
 // SupposePending replaces the demand of a gang, which need not exist, until restore is called.
 func (t *Tree) SupposePending(id gang.ID, queue string, more resource.Vector) (restore func()) {
-	old := t.pending[id]
+	old, had := t.pending[id]
 	change := func(sign int64) {
 		t.addPending(old.queue, old.charge.All.Scale(-sign))
 		t.addPending(queue, more.Scale(sign))
 		t.dividedAt = 0
 	}
 	change(1)
-	return func() { change(-1) }
+	t.pending[id] = account{queue, Demand{All: more}}
+	return func() {
+		if t.pending[id] = old; !had {
+			delete(t.pending, id)
+		}
+		change(-1)
+	}
 }

@@ -34,6 +34,8 @@ type ReclaimRights struct {
 	grounds map[*node][]ground
 	// IgnoreReclaimable allows taking borrowed capacity back even from queues that are marked as not reclaimable.
 	IgnoreReclaimable bool
+	// UsedElsewhere, if set, returns the usage of a queue and its descendants on the nodes that the gang cannot use.
+	UsedElsewhere func(queue string) resource.Vector
 }
 
 // Loss is capacity that a queue would lose through an eviction.
@@ -261,7 +263,7 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 			return fallsBelow(name) || slices.ContainsFunc(n.parent.contended, fallsBelow)
 		}
 		left := n.used.All.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
-		return left <= share
+		return left <= share || (g.share == staticShare || g.share == confinedShare) && r.borrowsOnlyElsewhere(n, name, left, l)
 	})
 }
 

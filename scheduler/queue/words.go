@@ -82,14 +82,17 @@ func (r *Refusal) part() string {
 
 // used returns a sentence that states how much of the limit is in use.
 func (r *Refusal) used() string {
-	are := "are"
-	if resource.IsSingular(r.Resource, r.Used) || r.Used == 0 {
+	are, used := "are", r.Used
+	if r.OfCluster() {
+		used = min(used, r.Limit) // Victims and their preemptor count twice.
+	}
+	if resource.IsSingular(r.Resource, used) || used == 0 {
 		are = "is"
 	}
-	text := fmt.Sprintf("%s of the queue's %s %s in use", resource.Number(r.Resource, r.Used), resource.Number(r.Resource, r.Limit), are)
+	text := fmt.Sprintf("%s of the queue's %s %s in use", resource.Number(r.Resource, used), resource.Number(r.Resource, r.Limit), are)
 	if r.OfCluster() {
 		text = fmt.Sprintf("%s of the %s in the cluster %s in use",
-			resource.Number(r.Resource, r.Used), resource.Describe(r.Resource, r.Limit), are)
+			resource.Number(r.Resource, used), resource.Describe(r.Resource, r.Limit), are)
 	}
 	if r.Reserved {
 		text += " or guaranteed to others"

@@ -26,7 +26,7 @@ func TestRefusalNamesResourceQueueAndFix(t *testing.T) {
 	for want, r := range map[string]queue.Refusal{
 		"waiting for quota: 16 GPUs in queue vision. 40 of the queue's 48 are in use. The job can start once 8 are released. To start sooner, ask for less, or raise capability.": {
 			Queue: "vision", Resource: gpu, Asked: 16_000, Used: 40_000, Limit: 48_000},
-		"waiting for quota: 0.5 CPU in queue a. 1 of the queue's 1 is in use or guaranteed to others. The job can start once 0.5 is released. To start sooner, ask for less, or raise capability.": {
+		"waiting for quota: 0.5 CPU in queue a. 1 of the queue's 1 is in use or guaranteed to others. The job can start once 0.5 is released. To start sooner, ask for less, or lower the unused guarantees of the queues below a.": {
 			Queue: "a", Resource: "cpu", Asked: 500, Used: 1000, Limit: 1000, Reserved: true},
 		"waiting for quota: 8 GiB of memory not guaranteed to other queues. 60 GiB of the 64 GiB of memory in the cluster is in use or guaranteed to others. The job can start once 4 GiB is released. To start sooner, add nodes.": {
 			Queue: queue.Root, Resource: "memory", Asked: 8 << 30, Used: 60 << 30, Limit: 64 << 30, Reserved: true},

@@ -305,6 +305,8 @@ func (c *collector) reconsider(p *pod, before *v1.Pod) {
 	case kindOf(p.gang) != kindPod:
 		if was == is && declaredByMembers(is.kind) {
 			c.redeclare(p, before)
+		} else {
+			c.noticePodFlavors(p, before)
 		}
 	case is.kind == kindPod:
 		g := c.groups[p.gang]

@@ -87,3 +87,12 @@ func (c *collector) noticeJobFlavors(job *batchv1.Job, template *v1.Pod) {
 	about := gang.Object{APIVersion: "batch/v1", Kind: "Job", Namespace: job.Namespace, Name: job.Name, UID: string(job.UID)}
 	c.notice(about, job.ResourceVersion, notes)
 }
+
+// noticePodFlavors warns about an edit of the flavors on a pod whose gang is declared by another object.
+func (c *collector) noticePodFlavors(p *pod, before *v1.Pod) {
+	const key = v1alpha1.FlavorsAnnotation
+	if g := c.groups[p.gang]; g != nil && g.declared != nil && p.obj.Annotations[key] != before.Annotations[key] {
+		owner := g.declared.gang.Owner
+		c.notice(owner, g.declared.version, []string{"annotation " + key + " has no effect on a member; set it on the " + owner.Kind})
+	}
+}

@@ -229,7 +229,7 @@ type Reclaim struct {
 	// After is the time that a gang waits at the head of its queue before pods are evicted for it. Defaults to 1s.
 	After metav1.Duration `json:"after,omitzero"`
 	// MaxDelay is the maximum time for which a gang waits for other jobs to end, if reclaiming its share would waste more work
-	// than the wait. It does not apply to deserved or guaranteed amounts. 0s disables the delay. Defaults to 15m.
+	// than the wait. It does not apply to deserved or guaranteed amounts. 0s disables the delay. Defaults to 30m.
 	MaxDelay *metav1.Duration `json:"maxDelay,omitempty"`
 	// MinRuntime is the minimum time that a pod runs before it can be preempted. Defaults to 0s.
 	MinRuntime metav1.Duration `json:"minRuntime,omitzero"`

@@ -50,7 +50,7 @@ func (c *SchedulerConfiguration) Default() {
 	}
 	orPointer(&c.Reclaim.MaxTries, 2000)
 	orDuration(&c.Reclaim.After, time.Second)
-	orPointer(&c.Reclaim.MaxDelay, metav1.Duration{Duration: 15 * time.Minute})
+	orPointer(&c.Reclaim.MaxDelay, metav1.Duration{Duration: 30 * time.Minute})
 	orDuration(&c.Reclaim.Cooldown, time.Minute)
 	orDuration(&c.Reclaim.Timeout, 5*time.Minute)
 

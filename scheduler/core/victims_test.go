@@ -1,0 +1,50 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+func TestAMinimumYieldsItsNodesToAnotherQueue(t *testing.T) {
+	for _, notice := range []time.Duration{0, 5 * time.Minute} {
+		for _, minGPUs := range []int64{0, 6} {
+			s := newSteady(t.Fatalf)
+			s.nodes(3, 8, 4)
+			s.queues(queue.Spec{Name: "borrower", Notice: &notice}, queue.Spec{Name: "owner", Deserved: gpusOf(6)})
+			elastic := s.submit(workload{
+				name: "elastic", queue: "borrower", minimum: 2, replicas: 6, shape: withGPUs(1, 2), minResources: resource.Vector{}.With(gpu, minGPUs),
+			})
+			node := s.Bound[s.pods(elastic, true)[0]]
+			s.submit(workload{name: "confined", queue: "owner", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), node)})
+			s.Restart()
+			s.run(notice + time.Minute)
+			s.want(4, 1)
+			s.wantEvictions(2)
+		}
+	}
+}
+
+func TestAGreedySearchEvictsAWholeElasticGang(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.MaxTries = 0 })
+	s.nodes(2, 8, 4)
+	s.submit(workload{name: "elastic", minimum: 2, replicas: 4, shape: withGPUs(1, 2)})
+	s.submit(workload{name: "urgent", minimum: 2, replicas: 2, shape: withGPUs(1, 4), priority: 1})
+	s.want(0, 2)
+}
+
+func TestAPodInAnIdlePoolDoesNotExposeALargeJob(t *testing.T) {
+	for elsewhere, want := range map[int64][]int{1: {1, 0, 1}, 4: {0, 1, 1}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(3, 8, 4)
+		s.queues(queue.Spec{Name: "z", Deserved: gpusOf(4)}, queue.Spec{Name: "x", Deserved: gpusOf(8)})
+		s.submit(workload{name: "large", queue: "z", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), "n0")})
+		s.submit(workload{name: "claimant", queue: "x", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 1), "n0")})
+		s.submit(workload{name: "elsewhere", queue: "z", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, elsewhere), "n1")})
+		s.run(10 * time.Minute)
+		s.want(want...)
+	}
+}
