@@ -135,3 +135,21 @@ func TestWaitingGangsNeedNoTimerWhileNothingChanges(t *testing.T) {
 	s.run(5 * time.Second)
 	s.want(0, 1)
 }
+
+func TestAPreemptorKeepsTheCapacityOfItsOwnVictims(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "q0", Backfill: true, Deserved: gpusOf(5), Notice: new(5 * time.Minute)})
+	for _, w := range []workload{
+		{name: "a", replicas: 11, shape: onNodes(sized(2, 9, 1), "n0")},
+		{name: "b", queue: "q0", minimum: 1, replicas: 6, shape: sized(2, 124, 1), priority: 1},
+		{name: "c", minimum: 1, replicas: 2, shape: sized(8, 16, 1)},
+		{name: "d", queue: "q0", replicas: 4, shape: onNodes(sized(2, 9, 1), "n0")},
+		{name: "e", minimum: 1, replicas: 3, shape: sized(1, 62, 2)},
+	} {
+		s.add(w)
+		s.run(20 * time.Second)
+	}
+	s.run(time.Hour)
+	s.wantEvictions(len(s.evictions))
+}

@@ -10,12 +10,12 @@ import (
 )
 
 // Terminating pods free capacity. As soon as that capacity is free, it is reserved for the preempting gangs, starting
-// with the oldest preemption.
+// with the preemption that evicted the pod, and then the oldest. A preemptor that lost its victims' capacity would evict again.
 
 // keepForPreemptions reserves a node's free capacity for the preempting gangs to which that capacity is promised. A
 // gang that needs all resources of the ended pod also gets that pod's NUMA zones.
-func (m *Machine) keepForPreemptions(node string, ended *gang.Shape) {
-	for _, pre := range m.preemptions {
+func (m *Machine) keepForPreemptions(node string, ended *gang.Shape, order preemption.UnderWay) {
+	for _, pre := range order {
 		held, tookZones := pre.Keep(m.book, node, ended)
 		if tookZones {
 			ended = nil
@@ -30,7 +30,7 @@ func (m *Machine) keepForPreemptions(node string, ended *gang.Shape) {
 func (m *Machine) keepFreedBy(mem *member) {
 	m.preemptions.Drop(mem.ID)
 	if len(m.preemptions) > 0 {
-		m.keepForPreemptions(mem.node, &mem.Shape)
+		m.keepForPreemptions(mem.node, &mem.Shape, m.preemptions.EvictorFirst(mem.Gang, mem.ID))
 	}
 }
 

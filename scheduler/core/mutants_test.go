@@ -320,7 +320,7 @@ var (
 	mutantOfZones = mutant{"a roaming member takes a node whose kubelet rejects it", "nodes.go",
 		"(s.Shape.Aligned == nil || book.Aligned(name))", "(true || m.book.Aligned(name))"}
 	mutantOfKept = mutant{"capacity that victims leave is not kept", "departing.go",
-		"		m.keepForPreemptions(mem.node, &mem.Shape)\n", ""}
+		"		m.keepForPreemptions(mem.node, &mem.Shape, m.preemptions.EvictorFirst(mem.Gang, mem.ID))\n", ""}
 	mutantOfGrowth = mutant{"a pod that is larger than its slot is taken to fit into it", "../ledger/book.go",
 		"&& takes.Covers(&has)", "&& (takes.Covers(&has) || true)"}
 	mutantOfEnds = mutant{"a member that ended unseen is waited for", "members.go",

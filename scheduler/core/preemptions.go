@@ -47,7 +47,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	m.skipInTurns(g)
 	for _, node := range ordered.Keys(pre.Takes) {
-		m.keepForPreemptions(node, nil)
+		m.keepForPreemptions(node, nil, m.preemptions)
 	}
 	m.alarmAt(g, pre.Until)
 	for i := range pre.Victims {

@@ -95,6 +95,16 @@ func (all UnderWay) CountsOn(pod gang.PodID, except *Preemption) *Preemption {
 	return all.first(func(p *Preemption) bool { _, counts := p.Departing[pod]; return counts && p != except })
 }
 
+// EvictorFirst returns the preemptions, beginning with the one that chose a gang's pod as its victim.
+func (all UnderWay) EvictorFirst(of gang.ID, pod gang.PodID) UnderWay {
+	for i := 1; i < len(all); i++ {
+		if slices.ContainsFunc(all[i].Victims, func(u Unit) bool { return u.Gang == of && (u.Whole || u.Pods[0].ID == pod) }) {
+			return slices.Concat(all[i:i+1], all[:i], all[i+1:])
+		}
+	}
+	return all
+}
+
 func (all UnderWay) first(matches func(*Preemption) bool) *Preemption {
 	if i := slices.IndexFunc(all, matches); i >= 0 {
 		return all[i]

@@ -3413,6 +3413,7 @@ export interface components {
             queue: string;
             starts: boolean;
             verdict?: components["schemas"]["Verdict"];
+            warnings?: string[] | null;
         };
         PlannedMember: {
             node: string;
@@ -4122,6 +4123,8 @@ export interface components {
             unknown?: string;
             /** @description The reason why the job would wait, including the missing resources. */
             verdict?: components["schemas"]["Verdict"];
+            /** @description Probable mistakes in a job that would start. */
+            warnings?: string[] | null;
         };
         StartPlan: {
             /** Format: date-time */
