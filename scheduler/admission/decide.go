@@ -74,7 +74,7 @@ func (j *Job) Plan(book *ledger.Book, r planner.Request) (shares []planner.Share
 }
 
 // EndsBefore reports whether a job ends before a hold begins, without relying on an eviction. The runtimes of unrelated gangs
-// are no reason to start a job that the hold's gang could preempt.
+// do not justify starting a job that the hold's gang could preempt.
 func (t *Table) EndsBefore(j *Job, h *Hold) bool {
 	if !j.End.Known && j.End.Runs == 0 && j.Queue == h.Queue && j.Priority < h.Priority && t.cluster.Queues.Policy().Reclaims {
 		return false

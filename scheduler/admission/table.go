@@ -7,6 +7,7 @@ import (
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -26,6 +27,9 @@ type Table struct {
 	cluster Cluster
 	holds   Holds
 	byOwner map[gang.ID]*Hold
+	// preemptions and pins hold the capacity of the gangs for which pods are being evicted.
+	preemptions preemption.UnderWay
+	pins        Pins
 	// unbooked holds the first gangs of each queue whose class is booked for another gang.
 	unbooked      map[string][]Claim
 	version, step uint64
@@ -40,6 +44,7 @@ func NewTable(c Cluster) *Table {
 func (t *Table) Clone() *Table {
 	c := NewTable(t.cluster)
 	c.unbooked, c.version, c.step = t.unbooked, t.version, t.step+1
+	c.preemptions, c.pins = t.preemptions, t.pins
 	for _, h := range t.holds {
 		c.byOwner[h.Gang] = new(*h)
 		c.holds = append(c.holds, c.byOwner[h.Gang])

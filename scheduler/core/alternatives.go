@@ -60,7 +60,7 @@ func (m *Machine) Alternatives(id gang.ID) []Alternative {
 		return nil
 	}
 	v := variants{m: m, g: g, wants: wantsByTask(g.need())}
-	if v.resized = m.resizable(v.wants); v.resized < 0 {
+	if v.resized = resizable(v.wants, m.Capacity()); v.resized < 0 {
 		return nil
 	}
 	was, current, behind := v.wants[v.resized], cmp.Or(m.Later(id).At, m.startOf(g).At), g.waitingBehind()
@@ -122,10 +122,10 @@ func wantsByTask(n need) []planner.Want {
 
 // resizable returns the index of the role that requests the largest share of the cluster and may have any number of
 // members, or -1 if there is no such role.
-func (m *Machine) resizable(wants []planner.Want) int {
+func resizable(wants []planner.Want, capacity resource.Vector) int {
 	largest, most := -1, -1.0
 	for i := range wants {
-		share := wants[i].Shape.Request.Scale(int64(wants[i].Count)).Share(m.Capacity())
+		share := wants[i].Shape.Request.Scale(int64(wants[i].Count)).Share(capacity)
 		if share > most && !slices.Contains(singleRoles, wants[i].Role) {
 			largest, most = i, share
 		}

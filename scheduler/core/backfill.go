@@ -85,7 +85,7 @@ func (p *pass) backfill(first *group) bool {
 	p.await(first)
 	defer p.confirmHolds()
 	m.recheckLimitsBehind(first)
-	if m.opts.Backfill == 0 || m.preemptions.Exclusive() != nil {
+	if m.opts.Backfill == 0 || m.holds.Preemptions().Exclusive() != nil {
 		return false
 	}
 	m.growWithinShares(true)
@@ -167,7 +167,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 		}
 		g.checks.notBackfilledIn = r.stateOf(g)
 	}
-	if isReady && !g.isVetoed() && len(m.pinHolds) == 0 {
+	if isReady && !g.isVetoed() && len(m.holds.Pins()) == 0 {
 		r.failed[k.run] = true
 		r.failed[k.request] = r.failed[k.request] || g.checks.obstacle == admission.Capacity
 	}

@@ -223,7 +223,7 @@ func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
 			}
 		},
 		Exists:  func(id gang.ID) bool { return m.groups[id] != nil },
-		Leaving: m.terminatingPodsFor(g), Kept: keptSlots(m.book, g.preempts), Promised: m.preemptions.Promised(m.book, g.preempts),
+		Leaving: m.terminatingPodsFor(g), Kept: keptSlots(m.book, g.preempts), Promised: m.holds.Preemptions().Promised(m.book, g.preempts),
 	}
 }
 

@@ -76,7 +76,7 @@ func (m *Machine) reclaimForRunning(gangs *queue.FIFO, grows bool) {
 	}
 	for e := range gangs.All() {
 		g := m.groups[e.Gang]
-		if g.phase != Started || g.preempts != nil || g.inFlight() || m.preemptions.Exclusive() != nil || grows != g.isGrowing() {
+		if g.phase != Started || g.preempts != nil || g.inFlight() || m.holds.Preemptions().Exclusive() != nil || grows != g.isGrowing() {
 			continue
 		}
 		if grows && !g.mayGrow() {

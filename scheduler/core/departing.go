@@ -28,9 +28,9 @@ func (m *Machine) keepForPreemptions(node string, ended *gang.Shape, order preem
 
 // keepFreedBy reserves the capacity of an ended member for preemptions.
 func (m *Machine) keepFreedBy(mem *member) {
-	m.preemptions.Drop(mem.ID)
-	if len(m.preemptions) > 0 {
-		m.keepForPreemptions(mem.node, &mem.Shape, m.preemptions.EvictorFirst(mem.Gang, mem.ID))
+	m.holds.Preemptions().Drop(mem.ID)
+	if len(m.holds.Preemptions()) > 0 {
+		m.keepForPreemptions(mem.node, &mem.Shape, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))
 	}
 }
 
@@ -60,12 +60,12 @@ func (m *Machine) terminatingPods() []gang.PodID {
 // terminatingPodsFor returns the terminating pods whose capacity g can get, because that capacity is not promised to
 // another gang's preemption.
 func (m *Machine) terminatingPodsFor(g *group) []gang.PodID {
-	return slices.DeleteFunc(m.terminatingPods(), func(id gang.PodID) bool { return m.preemptions.CountsOn(id, g.preempts) != nil })
+	return slices.DeleteFunc(m.terminatingPods(), func(id gang.PodID) bool { return m.holds.Preemptions().CountsOn(id, g.preempts) != nil })
 }
 
 // departingPods returns the terminating pods and all pods that are being evicted for waiting gangs.
 func (m *Machine) departingPods() []gang.PodID {
-	return m.preemptions.Departing(append(m.terminatingPods(), m.podsOnNotice()...))
+	return m.holds.Preemptions().Departing(append(m.terminatingPods(), m.podsOnNotice()...))
 }
 
 // noteStuckVictims keeps later preemptions from relying on the terminating pods that a gang has awaited in vain. It returns a

@@ -29,7 +29,7 @@ func (m *Machine) releaseVictims(ended *preemption.Preemption) {
 		}
 	}
 	m.notices.checkRights = m.notices.checkRights || len(units) > 0
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		for _, key := range ordered.Keys(units) {
 			m.releaseIfUnneeded(pre, units[key])
 		}
@@ -57,7 +57,7 @@ func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodI
 func (m *Machine) startsAfter(g *group, r planner.Request, pods []gang.PodID) bool {
 	after := m.book.Suppose()
 	after.Release(keptSlots(m.book, g.preempts)...)
-	after.Hold(m.preemptions.Promised(m.book, g.preempts)...)
+	after.Hold(m.holds.Preemptions().Promised(m.book, g.preempts)...)
 	after.Evict(pods...)
 	if _, v := planner.Plan(after.View(), r); v.Code != "" {
 		return false

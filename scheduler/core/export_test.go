@@ -102,7 +102,7 @@ func (m *Machine) Kept() int { return len(m.book.Kept()) }
 // Preemptions returns the current preemptors, each with whether one of its victims is a whole gang.
 func (m *Machine) Preemptions() map[gang.ID]bool {
 	out := map[gang.ID]bool{}
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		out[pre.For] = slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Whole })
 	}
 	return out
@@ -129,7 +129,7 @@ func (m *Machine) Lacks(id gang.ID, role string) int { return m.groups[id].slots
 // nodes of a checked plan, or for a gang that has evicted similar pods.
 func (m *Machine) MayWait(id gang.ID) bool {
 	g := m.groups[id]
-	return g.awaitsQuota() || g.pinned != nil || len(m.pinHolds) > 0
+	return g.awaitsQuota() || g.pinned != nil || len(m.holds.Pins()) > 0
 }
 
 // Futile returns a gang whose preemption failed, with the reason, or "".
@@ -162,7 +162,7 @@ func (m *Machine) Left() string {
 	for what, n := range map[string]int{
 		"gangs": len(m.groups), "members": len(m.members), "slots": len(m.allSlots()), "waiting": m.queues.Len(),
 		"short": m.belowMinimum.Len(), "elastic": m.withUnplaced.Len(), "reserving": len(m.reserving), "tolerations": len(m.tolerances.sets),
-		"holds": len(m.pinHolds) + len(m.holds.All()), "cores charged": int(m.queues.Used(queue.Root).MilliCPU),
+		"holds": len(m.holds.Pins()) + len(m.holds.All()), "cores charged": int(m.queues.Used(queue.Root).MilliCPU),
 	} {
 		if n > 0 {
 			return fmt.Sprintf("%d %s", n, what)

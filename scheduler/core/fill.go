@@ -90,7 +90,7 @@ func (m *Machine) growStarted() {
 // growWithinShares gives capacity to the optional members of started gangs, as long as their queues stay within their
 // fair shares. If beforeWaiting is set, it skips queues that have waiting gangs.
 func (m *Machine) growWithinShares(beforeWaiting bool) {
-	if m.withUnplaced.Len() == 0 || m.preemptions.Exclusive() != nil || !m.queues.IsShared() {
+	if m.withUnplaced.Len() == 0 || m.holds.Preemptions().Exclusive() != nil || !m.queues.IsShared() {
 		return
 	}
 	for e := range m.withUnplaced.All() {

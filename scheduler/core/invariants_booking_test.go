@@ -192,7 +192,7 @@ func (m *Machine) then(b bookedStart, more map[gang.ID]bool) cluster.View {
 	txn := m.book.Suppose()
 	txn.Evict(m.terminatingPodsFor(b.group)...)
 	txn.Release(keptSlots(m.book, b.group.preempts)...)
-	txn.Hold(m.preemptions.Promised(m.book, b.group.preempts)...)
+	txn.Hold(m.holds.Preemptions().Promised(m.book, b.group.preempts)...)
 	for id, g := range m.groups {
 		if !m.endsInTime(id, b) && !more[id] {
 			continue

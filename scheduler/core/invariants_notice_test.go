@@ -34,8 +34,8 @@ func noticesAreKept(s Seen) error {
 			continue
 		}
 		for _, mem := range g.order {
-			if mem.isOnNotice() && (len(m.preemptions) == 0 || !mem.notice.Until.After(m.now) || g.alarm.IsZero() || g.alarm.After(mem.notice.Until)) {
-				return fmt.Errorf("%s has the notice %+v, with %d preemptions and an alarm at %s", mem.ID, mem.notice, len(m.preemptions), g.alarm)
+			if mem.isOnNotice() && (len(m.holds.Preemptions()) == 0 || !mem.notice.Until.After(m.now) || g.alarm.IsZero() || g.alarm.After(mem.notice.Until)) {
+				return fmt.Errorf("%s has the notice %+v, with %d preemptions and an alarm at %s", mem.ID, mem.notice, len(m.holds.Preemptions()), g.alarm)
 			}
 		}
 	}

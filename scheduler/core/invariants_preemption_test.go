@@ -14,7 +14,7 @@ import (
 
 // begun returns the preemption that this step began, or nil.
 func (s Seen) begun() *preemption.Preemption {
-	for _, pre := range s.Machine.preemptions {
+	for _, pre := range s.Machine.holds.Preemptions() {
 		if !slices.Contains(s.Before.preemptions, pre) {
 			return pre
 		}
@@ -32,14 +32,14 @@ func (s Seen) moved() []preemption.Unit {
 
 // movesWhole reports whether a gang is evicted as a whole.
 func (m *Machine) movesWhole(id gang.ID) bool {
-	return slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool {
+	return slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
 		return slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Whole && u.Gang == id })
 	})
 }
 
 // movedAlone returns the preemption that evicts a member individually, or nil.
 func (m *Machine) movedAlone(pod gang.PodID) *preemption.Preemption {
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		if pre.Departing[pod] {
 			return pre
 		}
@@ -140,7 +140,7 @@ func (s Seen) fitsWithout(units []preemption.Unit) bool {
 	}
 	txn := m.book.Suppose()
 	txn.Release(keptSlots(m.book, pre)...)
-	for _, p := range m.preemptions.Promised(m.book, nil) {
+	for _, p := range m.holds.Preemptions().Promised(m.book, nil) {
 		if p.KeptFor != pre.For {
 			txn.Hold(p)
 		}
@@ -231,7 +231,7 @@ func enter(txn *ledger.WhatIf, r planner.Request) bool {
 
 func movesEndForAReason(s Seen) error {
 	for _, pre := range s.Before.preemptions {
-		if slices.Contains(s.Machine.preemptions, pre) {
+		if slices.Contains(s.Machine.holds.Preemptions(), pre) {
 			continue
 		}
 		if err := s.endsForAReason(pre); err != nil {
@@ -267,10 +267,10 @@ func (s Seen) endsForAReason(pre *preemption.Preemption) error {
 
 func capacityIsKeptForWaitingPreemptor(s Seen) error {
 	m, kept, alone := s.Machine, 0, map[gang.PodID]gang.ID{}
-	if most := max(m.opts.Reclaim.AtOnce, 1); len(m.preemptions) > most {
-		return fmt.Errorf("others are evicted for %d gangs at once, and may be for %d", len(m.preemptions), most)
+	if most := max(m.opts.Reclaim.AtOnce, 1); len(m.holds.Preemptions()) > most {
+		return fmt.Errorf("others are evicted for %d gangs at once, and may be for %d", len(m.holds.Preemptions()), most)
 	}
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		id := pre.For
 		g := m.groups[id]
 		switch kept += len(keptSlots(m.book, pre)); {
@@ -302,7 +302,7 @@ func nothingIsPromisedTwice(s Seen) error {
 	}
 	txn := m.book.Suppose()
 	txn.Evict(m.departingPods()...)
-	txn.Hold(m.preemptions.Promised(m.book, nil)...)
+	txn.Hold(m.holds.Preemptions().Promised(m.book, nil)...)
 	for node, takes := range pre.Takes {
 		row, _ := txn.Row(node)
 		if !takes.Request.Fits(row.Free.Add(takes.Request)) {
@@ -318,7 +318,7 @@ func promisesAreKept(s Seen) error {
 		return nil // the gang gets the capacity in the next step
 	}
 	m := s.Machine
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		g := m.groups[pre.For]
 		if g.pinned != nil || g.awaitsReturns() || !g.retryAt.IsZero() || m.shortOfCapacity() != nil || len(pre.Incomplete) > 0 && len(pre.Departing) > 0 && pre.TriedAt.Add(planInterval).After(m.now) {
 			continue

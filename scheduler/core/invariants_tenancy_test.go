@@ -133,7 +133,7 @@ func sumsOf(records []queue.Record, parent, name string) (used, committed int64)
 // that capacity fulfills their guarantee.
 func (m *Machine) recordsWithPromises() []queue.Record {
 	records := m.queues.Records()
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		for _, at := range m.chain(m.groups[pre.For]) {
 			i := slices.IndexFunc(records, func(r queue.Record) bool { return r.Name == at.Name })
 			if !pre.Exclusive {

@@ -64,7 +64,7 @@ type gangBefore struct {
 
 // Snap takes a Snapshot.
 func (m *Machine) Snap() Snapshot {
-	s := Snapshot{now: m.now, preemptions: slices.Clone(m.preemptions), booked: m.snapBooking(), backfilledAt: m.backfilledAt, synced: m.synced, gangs: map[gang.ID]gangBefore{}, slots: map[ledger.SlotID]*ledger.Slot{}, evicting: map[gang.PodID]bool{}}
+	s := Snapshot{now: m.now, preemptions: slices.Clone(m.holds.Preemptions()), booked: m.snapBooking(), backfilledAt: m.backfilledAt, synced: m.synced, gangs: map[gang.ID]gangBefore{}, slots: map[ledger.SlotID]*ledger.Slot{}, evicting: map[gang.PodID]bool{}}
 	s.promised = map[gang.ID]bool{}
 	for _, h := range m.holds.All() {
 		s.promised[h.Gang] = h.Promised

@@ -214,7 +214,7 @@ func noGangWaitsNeedlessly(s Seen) error {
 			return s.noGangCouldBeBackfilled(g, turn)
 		}
 	}
-	if m.preemptions.Exclusive() != nil || len(m.holds.All().Promised()) > 0 {
+	if m.holds.Preemptions().Exclusive() != nil || len(m.holds.All().Promised()) > 0 {
 		return nil // A consolidation blocks members above a minimum, and a promise keeps its nodes during a preemption or a backoff.
 	}
 	for id, g := range m.groups {
@@ -253,7 +253,7 @@ func skippedGangsCannotStart(s Seen) error {
 func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 	m, seen := s.Machine, map[string]bool{}
 	evicts := slices.ContainsFunc(s.Out, func(d Decision) bool { _, ok := d.(Evict); return ok })
-	if !s.looked() || m.holds.Booking(first.decl.ID) == nil || first.attempt.changes.Freed != m.book.Changes().Freed || m.opts.Backfill < 100 || evicts || len(s.Before.preemptions)+len(m.preemptions) > 0 {
+	if !s.looked() || m.holds.Booking(first.decl.ID) == nil || first.attempt.changes.Freed != m.book.Changes().Freed || m.opts.Backfill < 100 || evicts || len(s.Before.preemptions)+len(m.holds.Preemptions()) > 0 {
 		return nil // a delay of milliseconds is acceptable
 	}
 	free := m.book.View()

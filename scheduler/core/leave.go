@@ -192,7 +192,7 @@ func (m *Machine) cancelEvictions(g *group) {
 	for _, mem := range g.order {
 		if mem.evicting && !mem.terminating {
 			m.cancelEviction(mem)
-			m.preemptions.Drop(mem.ID)
+			m.holds.Preemptions().Drop(mem.ID)
 		}
 		mem.evicting, mem.evictionError = false, ""
 	}

@@ -52,16 +52,12 @@ type Machine struct {
 	assumed map[gang.PodID]bool
 	// budgets holds the number of evictions that each disruption budget currently allows.
 	budgets map[string]int
-	// preemptions holds the preemptions in progress. searcher is the one gang for which this step has searched for
-	// victims, and searchTook is the estimated duration of that search.
-	preemptions preemption.UnderWay
-	searcher    *group
-	searchTook  time.Duration
-	notices     notices
+	// searcher is the one gang for which this step has searched for victims, and searchTook is the estimated duration of that search.
+	searcher   *group
+	searchTook time.Duration
+	notices    notices
 	// sleeping holds the searches that are not repeated until something changes.
 	sleeping map[search]bool
-	// pinHolds keep other gangs off the nodes on which a preempting gang must start.
-	pinHolds pinHolds
 	// vacancies holds the slots that each started gang lost together with their node, and must get again on another
 	// node.
 	vacancies map[gang.ID][]vacancy

@@ -193,9 +193,9 @@ var mutantsOfReclaim = []mutant{
 	{"disruption budgets are ignored", "budgets.go",
 		"!until.IsZero() && !until.After(m.now)", "!until.IsZero()"},
 	{"capacity is promised to two gangs", "preempt.go",
-		"Promised: m.preemptions.Promised(m.book, g.preempts),", ""},
+		"Promised: m.holds.Preemptions().Promised(m.book, g.preempts),", ""},
 	{"more preemptions are under way than allowed", "preempt.go",
-		"len(m.preemptions) >= max(limits.AtOnce, 1)", "false"},
+		"len(m.holds.Preemptions()) >= max(limits.AtOnce, 1)", "false"},
 }
 
 // mutantsOfShares are bugs in fair shares and growth. The reference shares expose them.
@@ -295,6 +295,8 @@ var mutantsOfTurns = map[string]mutant{
 }
 
 var mutantsOfGuarantees = map[string]mutant{
+	"TestWhatIfAgreesWithASubmission": {"a prediction ignores the rights that follow a failed search", "whatif.go",
+		"g.foundNoVictims = search.afterFailure", "g.foundNoVictims = false"},
 	"TestGuaranteeOfBackfill": {"copies of a request use up the backfill depth", "backfill.go",
 		"if isReady && !g.isVetoed()", "if false && !g.isVetoed()"},
 	"TestGuaranteeOfReclaim": {"only the first gang of a queue reclaims", "outofturn.go",
@@ -320,7 +322,7 @@ var (
 	mutantOfZones = mutant{"a roaming member takes a node whose kubelet rejects it", "nodes.go",
 		"(s.Shape.Aligned == nil || book.Aligned(name))", "(true || m.book.Aligned(name))"}
 	mutantOfKept = mutant{"capacity that victims leave is not kept", "departing.go",
-		"		m.keepForPreemptions(mem.node, &mem.Shape, m.preemptions.EvictorFirst(mem.Gang, mem.ID))\n", ""}
+		"		m.keepForPreemptions(mem.node, &mem.Shape, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))\n", ""}
 	mutantOfGrowth = mutant{"a pod that is larger than its slot is taken to fit into it", "../ledger/book.go",
 		"&& takes.Covers(&has)", "&& (takes.Covers(&has) || true)"}
 	mutantOfEnds = mutant{"a member that ended unseen is waited for", "members.go",

@@ -167,7 +167,7 @@ type request struct {
 // request converts the needed members into a planner request. Existing and expected members with the same role and
 // shape form one planner.Want.
 func (m *Machine) request(g *group, n need) request {
-	r := request{Request: planner.Request{Excluded: m.pinHolds.excluding(g, g.vetoTest())}}
+	r := request{Request: planner.Request{Excluded: m.holds.PinsAgainst(g.decl.ID).Excluding(g.decl.Owner.Namespace, g.vetoTest())}}
 	if m.opts.Strategy != nil {
 		r.Strategy = m.opts.Strategy(m.usualWork.samples)
 	}

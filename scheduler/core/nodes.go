@@ -86,7 +86,7 @@ func canServe(book *ledger.Book, name string, s *ledger.Slot) bool {
 func (m *Machine) loseSlot(s *ledger.Slot) {
 	if s.KeptFor != "" {
 		m.book.Release(s.ID)
-		m.preemptions.NoteLost(s)
+		m.holds.Preemptions().NoteLost(s)
 		return
 	}
 	g := m.groups[s.Gang]

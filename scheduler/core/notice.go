@@ -158,7 +158,7 @@ func (g *group) isOnNotice() bool { return g.phase == Leaving && !g.eviction.not
 
 func (m *Machine) reviewGangNotice(g *group) {
 	n := g.eviction.notice
-	needed := slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool {
+	needed := slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
 		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
 	})
 	switch {
@@ -185,17 +185,17 @@ func (g *group) hasCheckpointed() bool {
 }
 
 func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
-	pre, slot := m.preemptions.Evicts(mem.ID), m.book.ClaimedBy(mem.ID)
+	pre, slot := m.holds.Preemptions().Evicts(mem.ID), m.book.ClaimedBy(mem.ID)
 	if pre == nil {
-		pre = m.preemptions.CountsOn(mem.ID, nil)
+		pre = m.holds.Preemptions().CountsOn(mem.ID, nil)
 	}
 	switch n := mem.notice; {
 	case slot != nil && !slot.Elastic && pre != nil && m.stillWaits(pre): // The member has joined the minimum of its gang.
-		m.preemptions.Drop(mem.ID)
+		m.holds.Preemptions().Drop(mem.ID)
 		m.setNotice(mem, Notice{})
 		m.searchAgain(pre, "a pod with a notice became part of its job's minimum")
 	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil.After(m.now):
-		m.preemptions.Drop(mem.ID)
+		m.holds.Preemptions().Drop(mem.ID)
 		m.setNotice(mem, Notice{})
 	case pre == nil:
 		m.alarmAt(g, m.notices.keptUntil)
@@ -210,7 +210,7 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 func (m *Machine) withdrawNotices(g *group) {
 	for _, mem := range g.order {
 		if mem.isOnNotice() {
-			m.preemptions.Drop(mem.ID)
+			m.holds.Preemptions().Drop(mem.ID)
 			m.setNotice(mem, Notice{})
 		}
 	}
@@ -268,7 +268,7 @@ func (m *Machine) victimsGoneBy(g *group) time.Time {
 
 // awaitNotices starts the timeout of each preemption at the end of its notices.
 func (m *Machine) awaitNotices() {
-	for _, pre := range m.preemptions {
+	for _, pre := range m.holds.Preemptions() {
 		if end, g := m.noticesEnd(pre), m.groups[pre.For]; end.After(m.now) && g != nil && g.preempts == pre {
 			pre.Until = latest(pre.Until, end.Add(m.evictionLimits(pre.Kind).Timeout))
 			g.pace[pre.Kind].Next = pre.Until

@@ -21,7 +21,7 @@ func (m *Machine) endObsoletePreemptions() {
 	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 || !nodes && !queues {
 		return
 	}
-	for _, pre := range slices.Clone(m.preemptions) {
+	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		noticed := m.noticedFor(pre)
 		if len(noticed) == 0 || !m.stillWaits(pre) {
 			continue
@@ -64,7 +64,7 @@ func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) (own
 		} else if g.isOnNotice() {
 			unit, seen[g] = g.order, true
 		}
-		earlier := m.preemptions[:slices.Index(m.preemptions, pre)]
+		earlier := m.holds.Preemptions()[:slices.Index(m.holds.Preemptions(), pre)]
 		if slices.ContainsFunc(unit, func(mem *member) bool { return earlier.CountsOn(mem.ID, nil) != nil }) {
 			continue
 		}
@@ -99,7 +99,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 	m.recharge()
 	demand := g.demand(g.claim())
 	var revocable []gang.PodID
-	for _, pre := range m.preemptions[slices.Index(m.preemptions, g.preempts):] {
+	for _, pre := range m.holds.Preemptions()[slices.Index(m.holds.Preemptions(), g.preempts):] {
 		if noticed := m.noticedFor(pre); len(noticed) > 0 {
 			revocable = append(revocable, m.ownVictims(pre, noticed)...)
 			defer m.queues.SupposeWithdrawn(pre.For)()

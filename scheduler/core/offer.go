@@ -67,7 +67,7 @@ func (m *Machine) admit(belowMinimum *group) bool {
 		}
 	}
 	m.holds.ForgetShares()
-	return m.preemptions.Exclusive() == nil && !p.deferred
+	return m.holds.Preemptions().Exclusive() == nil && !p.deferred
 }
 
 // outcome determines how the pass over the waiting gangs continues after one gang was considered.

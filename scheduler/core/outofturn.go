@@ -11,7 +11,7 @@ import (
 // The gang must be the first of its line, or within its queue's share. It reports whether a preemption began.
 func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	m := p.m
-	if m.opts.Reclaim.MaxPods == 0 || g.awaitsReturns() || !g.retryAt.IsZero() || m.preemptions.Exclusive() != nil {
+	if m.opts.Reclaim.MaxPods == 0 || g.awaitsReturns() || !g.retryAt.IsZero() || m.holds.Preemptions().Exclusive() != nil {
 		return false
 	}
 	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(g.queueEntry())

@@ -7,7 +7,6 @@ import (
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
-	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -120,23 +119,10 @@ func (m *Machine) placePinned(g *group) bool {
 	return g.minResources().Fits(g.beginFor().View().Total()) && m.startOn(g, slots) == nil
 }
 
-// pinHold protects the nodes that were fixed for a preempting gang until the gang's members are bound. Reserving
-// capacity is not enough, because a pod that needs none of that capacity can still violate a constraint such as
-// anti-affinity. Other gangs therefore stay off these nodes. If a pod was evicted because it violated a constraint, its
-// replacement does not start at all in the meantime.
-type pinHold struct {
-	claimant *group
-	nodes    map[string]bool
-	// blockers holds the namespace and shape signature of each pod that was evicted because it violated a constraint.
-	blockers map[[2]string]bool
-}
-
-type pinHolds []pinHold
-
 func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
-	h := pinHold{g, map[string]bool{}, map[[2]string]bool{}}
+	h := admission.Pin{Gang: g.decl.ID, Blockers: map[admission.Blocker]bool{}}
 	for _, p := range g.pinned {
-		h.nodes[p.Node] = true
+		h.Nodes = append(h.Nodes, p.Node)
 	}
 	for _, b := range blockers {
 		blocker := m.groups[b.Gang]
@@ -145,49 +131,21 @@ func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
 		}
 		for _, mem := range blocker.order {
 			if b.Pod == "" || b.Pod == mem.ID {
-				h.blockers[[2]string{blocker.decl.Owner.Namespace, mem.Shape.Signature()}] = true
+				h.Blockers[admission.Blocker{Namespace: blocker.decl.Owner.Namespace, Signature: mem.Shape.Signature()}] = true
 			}
 		}
 	}
-	m.pinHolds = append(m.pinHolds, h)
-	m.book.NoteTaken() // a gang that waits for these nodes must check again whether it will fit
-}
-
-// against returns the node holds of other gangs that g must respect. A gang with its own preemption is exempt,
-// because its plan does not interfere with those holds.
-func (all pinHolds) against(g *group) []pinHold {
-	if len(all) == 0 || g.preempts != nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(all), func(h pinHold) bool { return h.claimant == g })
-}
-
-// excluding returns a node filter that excludes the nodes held for other gangs, in addition to the nodes for
-// which excluded returns true. excluded may be nil.
-func (all pinHolds) excluding(g *group, excluded func(*gang.Shape, string) bool) func(*gang.Shape, string) bool {
-	holds := all.against(g)
-	if len(holds) == 0 {
-		return excluded
-	}
-	signatures := map[*gang.Shape]string{}
-	return func(s *gang.Shape, node string) bool {
-		if signatures[s] == "" {
-			signatures[s] = s.Signature()
-		}
-		return excluded != nil && excluded(s, node) || slices.ContainsFunc(holds, func(h pinHold) bool {
-			return h.nodes[node] || h.blockers[[2]string{g.decl.Owner.Namespace, signatures[s]}]
-		})
-	}
+	m.holds.Pin(h)
 }
 
 // interferes reports whether a plan could conflict with a preemption in progress. kube-scheduler's filters see the
 // members of the preempting gang only after they are bound. A conflicting plan waits until then, because evicting pods
 // elsewhere instead might be unnecessary.
 func (m *Machine) interferes(g *group, r *planner.Request, shares []planner.Share) bool {
-	held, hasPodAffinity := m.pinHolds.excluding(g, nil), g.claim().hasPodAffinity()
+	held, hasPodAffinity := m.holds.PinsAgainst(g.decl.ID).Excluding(g.decl.Owner.Namespace, nil), g.claim().hasPodAffinity()
 	return slices.ContainsFunc(shares, func(s planner.Share) bool {
 		return held != nil && held(&r.Wants[s.Want].Shape, s.Node) ||
-			hasPodAffinity && slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return pre.IsOn(s.Node) })
+			hasPodAffinity && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return pre.IsOn(s.Node) })
 	})
 }
 
@@ -195,23 +153,11 @@ func (n need) hasPodAffinity() bool {
 	return slices.ContainsFunc(n.members, func(mem *member) bool { return mem.Shape.HasPodAffinity })
 }
 
-// nodesAgainst returns the nodes that a gang must avoid because they are held for other preempting gangs.
-func (all pinHolds) nodesAgainst(g *group) (nodes []string) {
-	for _, h := range all.against(g) {
-		nodes = append(nodes, ordered.Keys(h.nodes)...)
-	}
-	return nodes
-}
-
 // dropPinHolds releases the nodes that are held for preempting gangs whose members are bound, or whose preemption has
 // failed.
 func (m *Machine) dropPinHolds() {
-	m.pinHolds = slices.DeleteFunc(m.pinHolds, func(h pinHold) bool {
-		g := h.claimant
-		over := m.groups[g.decl.ID] != g || g.pinned == nil && !g.starting() && !g.inFlight()
-		if over {
-			m.book.NoteFreed()
-		}
-		return over
+	m.holds.Unpin(func(id gang.ID) bool {
+		g := m.groups[id]
+		return g == nil || g.pinned == nil && !g.starting() && !g.inFlight()
 	})
 }

@@ -217,18 +217,18 @@ func (m *Machine) nextRound(g *group, c *planCheck) bool {
 		c.alternatives = true
 		return true
 	}
-	return m.placeLast(g, c, r.Pod) || m.avoidPlannedDomains(g, c)
+	return g.placeLast(c, r.Pod) || m.avoidPlannedDomains(g, c)
 }
 
 // placeLast makes the next check place a rejected member, and the members with the same role and shape, after all other
 // members. It reports whether the new order can change the result.
-func (m *Machine) placeLast(g *group, c *planCheck, rejected string) bool {
+func (g *group) placeLast(c *planCheck, rejected string) bool {
 	members := g.claim().members
-	i := slices.IndexFunc(members, func(mem *member) bool { return mem.Name == rejected && mem.Shape.HasPodAffinity })
+	i := indexWithAffinity(members, rejected)
 	if i < 0 || slices.Contains(c.last, members[i].want()) {
 		return false
 	}
-	final := m.members[c.members[len(c.members)-1].Pod]
+	final := g.members[c.members[len(c.members)-1].Pod]
 	if final == nil || final.want() == members[i].want() {
 		return false
 	}

@@ -19,7 +19,7 @@ func (m *Machine) evictionLimits(kind preemption.Kind) *preemption.Limits {
 // preemptForCapacity preempts for the first gang that waits for capacity, if that lets the gang start. It reports
 // whether the gang will start on capacity that is reserved for it, in which case the next gang can be considered.
 func (m *Machine) preemptForCapacity(g *group) bool {
-	switch pre := m.preemptions.Exclusive(); {
+	switch pre := m.holds.Preemptions().Exclusive(); {
 	case pre == nil: // consolidation comes first, because its victims run again elsewhere
 		return (m.tryPreempt(g, preemption.Consolidate) || m.tryPreempt(g, preemption.Reclaim)) && !g.preempts.Exclusive
 	case pre != g.preempts && !g.isNonBlocking(): // the other preemptor is later in the queue
@@ -33,7 +33,7 @@ func (m *Machine) preemptForCapacity(g *group) bool {
 // would not let that gang start.
 func (m *Machine) preemptForQuota(g *group) bool {
 	lacks := g.quota.lacks
-	return !lacks.Never && !lacks.OfPart() && (!lacks.Behind || g.isOwedQuota()) && m.preemptions.Exclusive() == nil &&
+	return !lacks.Never && !lacks.OfPart() && (!lacks.Behind || g.isOwedQuota()) && m.holds.Preemptions().Exclusive() == nil &&
 		m.tryPreempt(g, preemption.Reclaim)
 }
 
@@ -49,7 +49,7 @@ func (g *group) isOwedQuota() bool {
 // for the gang. Among the single pods of one workload, only the first pod in each pass over the queues searches for
 // victims.
 func (m *Machine) preemptBlockers(g *group) {
-	if !m.opts.CheckPlans || g.phase != Waiting || !g.isVetoed() || m.preemptions.Exclusive() != nil {
+	if !m.opts.CheckPlans || g.phase != Waiting || !g.isVetoed() || m.holds.Preemptions().Exclusive() != nil {
 		return
 	}
 	if key := workloadOf(g); !m.blocked[key] && !g.exceedsMinimum() {
@@ -69,7 +69,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		return true
 	}
 	limits, c := m.evictionLimits(kind), g.activeCheck()
-	if limits.MaxPods == 0 || len(m.preemptions) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
+	if limits.MaxPods == 0 || len(m.holds.Preemptions()) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
 		!m.mayEvictAgain(g, kind) || !m.isSearchDue(g, kind) {
 		return false
 	}
@@ -250,7 +250,7 @@ func (m *Machine) searchLater(g *group, kind preemption.Kind, after time.Duratio
 func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *preemption.Query {
 	limits := m.evictionLimits(kind)
 	q := &preemption.Query{
-		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(), Promised: m.preemptions.Promised(m.book, g.preempts),
+		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(), Promised: m.holds.Preemptions().Promised(m.book, g.preempts),
 		Budgets: m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}
 	q.Request.Excluded = g.vetoTest() // ignores the nodes that are held for other gangs: see interferes

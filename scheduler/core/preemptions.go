@@ -32,22 +32,17 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	m.replaceInMinimums(pre)
 	m.extendTrail(g, q, pre.Victims)
-	m.preemptions, g.preempts = append(m.preemptions, pre), pre
+	g.preempts = pre
 	g.pace[pre.Kind].Next = pre.Until
 	g.forgetObstacles()
 	if g.quota.lacks != nil {
 		g.quota.lacks = nil
 		g.attempt.invalidate() // the last attempt predates the quota shortage, so it is stale
 	}
-	if !pre.Exclusive {
-		m.queues.Promise(g.decl.ID, g.queueName(), g.demand(n))
-		if h := m.holds.Of(g.decl.ID); h != nil && !h.Promised { // A promise must outlast a failed preemption.
-			m.holds.Drop(g.decl.ID)
-		}
-	}
+	m.holds.Begin(pre, g.queueName(), g.demand(n))
 	m.skipInTurns(g)
 	for _, node := range ordered.Keys(pre.Takes) {
-		m.keepForPreemptions(node, nil, m.preemptions)
+		m.keepForPreemptions(node, nil, m.holds.Preemptions())
 	}
 	m.alarmAt(g, pre.Until)
 	for i := range pre.Victims {
@@ -91,7 +86,7 @@ func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
 // startPreemptors starts the preemptors that fit now, on capacity from their victims or from elsewhere. While victims
 // are still terminating, it tries at most once per planInterval.
 func (m *Machine) startPreemptors() {
-	for _, pre := range slices.Clone(m.preemptions) {
+	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		g := m.groups[pre.For]
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
@@ -133,7 +128,7 @@ func (g *group) hasQuotaNow() bool {
 
 // cancelFailedPreemptions cancels the preemptions that can no longer start their gang.
 func (m *Machine) cancelFailedPreemptions() {
-	for _, pre := range slices.Clone(m.preemptions) {
+	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		if g := m.groups[pre.For]; g != nil && g.preempts == pre && g.forRunning && !m.stillWaits(pre) {
 			g.futile.evictedFor = "" // the gang's members found other capacity, or are gone
 			m.endClaim(g)
@@ -182,7 +177,6 @@ func (m *Machine) cancelPreemption(pre *preemption.Preemption, why string) {
 // endPreemption releases the reserved capacity and cancels the pending evictions, except evictions that another
 // preempting gang relies on.
 func (m *Machine) endPreemption(pre *preemption.Preemption) {
-	m.preemptions = slices.DeleteFunc(m.preemptions, func(o *preemption.Preemption) bool { return o == pre })
 	if g := m.groups[pre.For]; g != nil && g.preempts == pre {
 		g.preempts, g.pinned, g.check, g.growth = nil, nil, nil, 0
 		if pre.Kind == preemption.Reclaim {
@@ -190,16 +184,15 @@ func (m *Machine) endPreemption(pre *preemption.Preemption) {
 		}
 	}
 	m.nothingToOffer = m.nothingToOffer && len(m.notices.gangs) == 0
-	m.queues.Withdraw(pre.For)
+	m.holds.End(pre)
 	m.queues.Requeue(pre.For)
-	m.book.Release(pre.Kept(m.book)...)
 	m.releaseVictims(pre)
 	for _, id := range ordered.Keys(pre.Departing) {
 		mem := m.members[id]
 		if !pre.Departing[id] || mem == nil || !m.isEvictedAlone(mem) {
 			continue
 		}
-		if other := m.preemptions.CountsOn(id, nil); other != nil {
+		if other := m.holds.Preemptions().CountsOn(id, nil); other != nil {
 			other.Departing[id] = true
 		} else if mem.evicting = false; mem.runs() {
 			m.cancelEviction(mem)
@@ -215,7 +208,7 @@ func (m *Machine) isEvictedAlone(mem *member) bool {
 // handleVictimEviction handles the result of the eviction of a single member. It returns false if the eviction is not
 // part of a preemption.
 func (m *Machine) handleVictimEviction(mem *member, e Evicted) bool {
-	pre := m.preemptions.Evicts(mem.ID)
+	pre := m.holds.Preemptions().Evicts(mem.ID)
 	if pre == nil || !m.isEvictedAlone(mem) {
 		return false
 	}
@@ -230,7 +223,7 @@ func (m *Machine) handleVictimEviction(mem *member, e Evicted) bool {
 		if mem.evicting = false; mem.isOnNotice() {
 			m.setNotice(mem, Notice{})
 		}
-		m.preemptions.Drop(mem.ID)
+		m.holds.Preemptions().Drop(mem.ID)
 		m.cancelPreemption(pre, pre.Obstacle)
 	}
 	return true

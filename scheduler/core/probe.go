@@ -78,9 +78,14 @@ func (m *Machine) noteProbe(g *group, r *preemption.Result) {
 // mayNeedOtherMembers reports whether a pod's rejection might be caused by its affinity to other members that the
 // filter check had not placed.
 func (n need) mayNeedOtherMembers(r *preemption.Rejection) bool {
-	i := slices.IndexFunc(n.members, func(mem *member) bool { return mem.Name == r.Pod && mem.Shape.HasPodAffinity })
+	i := indexWithAffinity(n.members, r.Pod)
 	return i >= 0 && r.Unresolvable && !r.IsFinal() &&
 		slices.ContainsFunc(n.members, func(mem *member) bool { return mem.want() != n.members[i].want() })
+}
+
+// indexWithAffinity returns the index of the named member if it has pod affinity, or -1.
+func indexWithAffinity(members []*member, name string) int {
+	return slices.IndexFunc(members, func(mem *member) bool { return mem.Name == name && mem.Shape.HasPodAffinity })
 }
 
 func (m *Machine) setUnplaceable(g *group, why gang.Verdict) {

@@ -41,7 +41,7 @@ func (p *pass) isContested(h *admission.Hold) bool {
 		}
 	}
 	isBooked := func(pool gang.Pool) bool { return slices.ContainsFunc(m.pools.nodesIn(pool), h.IsOn) }
-	return slices.ContainsFunc(m.preemptions, func(pre *preemption.Preemption) bool { return slices.ContainsFunc(h.On, pre.IsOn) }) ||
+	return slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return slices.ContainsFunc(h.On, pre.IsOn) }) ||
 		slices.ContainsFunc(p.pooled, func(g *group) bool {
 			goesFirst := m.holds.Outranks(new(g.rank()), h) || slices.Contains(m.holds.Against(&h.Rank), m.holds.Of(g.decl.ID))
 			return goesFirst && m.deservesHold(g) &&

@@ -16,7 +16,7 @@ type Selection struct {
 	Code gang.Code
 }
 
-func (m *Machine) selects(s Selection, g *group) bool {
+func selects(s Selection, g *group) bool {
 	_, namespace, _ := g.decl.ID.Split()
 	return (s.Namespace == "" || namespace == s.Namespace) &&
 		(s.Queue == "" || g.queueName() == s.Queue) &&
@@ -30,7 +30,7 @@ type Census map[string]map[gang.Code]int
 func (m *Machine) Census(s Selection) Census {
 	out := Census{}
 	for id, g := range m.groups {
-		if !m.selects(s, g) {
+		if !selects(s, g) {
 			continue
 		}
 		_, namespace, _ := id.Split()
@@ -47,7 +47,7 @@ func (m *Machine) Census(s Selection) Census {
 func (m *Machine) Page(s Selection, in func(namespace string) bool, after gang.ID, limit int) []Record {
 	var ids []gang.ID
 	for id, g := range m.groups {
-		if _, namespace, _ := id.Split(); id > after && in(namespace) && m.selects(s, g) {
+		if _, namespace, _ := id.Split(); id > after && in(namespace) && selects(s, g) {
 			ids = append(ids, id)
 		}
 	}

@@ -120,19 +120,19 @@ func (m *Machine) updateSlots(g *group) {
 	g.refillMinimum()
 	g.restoreMinimumFlavors()
 	missing := g.need()
-	m.setListed(m.belowMinimum, g, !missing.empty())
+	g.setListed(m.belowMinimum, !missing.empty())
 	if !missing.empty() && g.usesPools() { // A replacement can run in another flavor than the member that the queue admitted.
 		wants, _ := g.wants(need{members: g.heldWithoutSlot(), expected: missing.expected})
 		g.needsQuota = g.needsQuota || slices.ContainsFunc(wants, func(w planner.Want) bool { return w.Shape.Pool != nil })
 	}
-	m.setListed(m.withUnplaced, g, len(g.heldWithoutSlot()) > 0)
+	g.setListed(m.withUnplaced, len(g.heldWithoutSlot()) > 0)
 	g.fillResults = fillResults{}
 	if m.belowMinimum.Position(g.decl.ID)+m.withUnplaced.Position(g.decl.ID) == 0 {
 		m.endClaim(g)
 	}
 }
 
-func (m *Machine) setListed(q *queue.FIFO, g *group, in bool) {
+func (g *group) setListed(q *queue.FIFO, in bool) {
 	if in {
 		q.Add(g.queueEntry())
 	} else {

@@ -108,13 +108,9 @@ func (s *search) placeElsewhere(set []int, shares []planner.Share) missing {
 		if len(r.Wants) == 0 {
 			continue
 		}
-		r.Quick = !s.thorough
-		s.work += len(s.rows)
-		shares, v := planner.Plan(txn.View(), r)
-		if v.Code != "" {
+		if r.Quick = !s.thorough; !s.placeOn(txn, r) {
 			return missing{want: -1, unit: u}
 		}
-		hold(txn, r.Wants, shares)
 	}
 	return nothing
 }
@@ -140,4 +136,14 @@ func hold(txn *ledger.WhatIf, wants []planner.Want, shares []planner.Share) {
 			txn.Hold(ledger.Slot{Role: wants[share.Want].Role, Node: share.Node, Shape: wants[share.Want].Shape})
 		}
 	}
+}
+
+// placeOn holds capacity for a request in a simulation, and reports whether the request fits.
+func (s *search) placeOn(txn *ledger.WhatIf, r planner.Request) bool {
+	s.work += len(s.rows)
+	shares, v := planner.Plan(txn.View(), r)
+	if v.Code == "" {
+		hold(txn, r.Wants, shares)
+	}
+	return v.Code == ""
 }

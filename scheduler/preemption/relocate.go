@@ -31,15 +31,10 @@ func (s *search) relocate(set []int, shares []planner.Share) (Found, bool) {
 	var lost []*Unit
 	for i, u := range slices.Backward(s.unitsOf(set)) { // The most expensive units are usually the largest.
 		r := s.q.Relocate(u)
-		if r.Quick = true; len(r.Wants) > 0 && !s.isExhausted() {
-			s.work += len(s.rows)
-			if placed, v := planner.Plan(txn.View(), r); v.Code == "" {
-				hold(txn, r.Wants, placed)
-				found.Units[i].Relocates = true
-				continue
-			}
+		r.Quick = true
+		if found.Units[i].Relocates = len(r.Wants) > 0 && !s.isExhausted() && s.placeOn(txn, r); !found.Units[i].Relocates {
+			lost = append(lost, u)
 		}
-		lost = append(lost, u)
 	}
 	return found, s.q.Rights.Allow(lost) && s.q.Rights.MissingQuota(lost) == 0
 }

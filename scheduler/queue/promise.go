@@ -51,8 +51,7 @@ func (t *Tree) withoutPromises() (restore func()) {
 func (t *Tree) suppose(more []account) (restore func()) {
 	// The caller decides which victims count as gone, so no extra quota is withheld for guarantees that the victims
 	// might be using.
-	promises := t.root.promises
-	t.root.promises = nil
+	t.supposing++
 	versions := map[*node]uint64{}
 	for _, a := range more {
 		n := t.nodes[a.queue]
@@ -66,7 +65,7 @@ func (t *Tree) suppose(more []account) (restore func()) {
 		}
 	}
 	return func() {
-		t.root.promises = promises
+		t.supposing--
 		for _, a := range more {
 			if n := t.nodes[a.queue]; n != nil {
 				n.add(a.charge.negative())

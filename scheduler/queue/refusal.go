@@ -149,7 +149,7 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 // capacity is reserved again when the victims are gone, so other gangs must not take the quota that is promised to the
 // preempting gang.
 func (n *node) guaranteeMayFallIdle(name string) bool {
-	return len(n.promises) > 0 && n.idle.committed.Get(name) > 0
+	return n.hasPromises() && n.idle.committed.Get(name) > 0
 }
 
 // exceedsParts compares the expected and non-preemptible usage that a queue would have with the queue's limits for

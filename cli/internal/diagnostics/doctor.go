@@ -35,12 +35,12 @@ func NewDoctorCommand(c *apiclient.Caller) *cobra.Command {
 	a, format, preflight := &apiclient.Scheduler{Caller: c}, "", false
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Check the cluster for problems and suggest fixes", Args: cobra.NoArgs,
-		Long: `Check Muster's components, CRDs, RBAC and queues, and what they depend on: nodes, container runtimes,
+		Long: `Check Muster's components, CRDs, RBAC and queues, and their dependencies: nodes, container runtimes,
 GPUs, Pod Security, storage, Gateways, webhooks and the aggregated API. It also finds competing schedulers and
 operators, and checks the service accounts of Spark drivers in the namespace. It changes nothing. Run it as an
 administrator; for other users it lists the checks that it could not run.
 
-If Muster is not installed, or with --preflight, it also warns about what each optional component would lack.
+If Muster is not installed, or with --preflight, it also warns about missing prerequisites of optional components.
 
 The exit status is 2 if there is a fault, and 0 if there are only warnings.`,
 		Example: "  muster doctor\n  muster doctor --preflight\n  muster doctor -o json",

@@ -32,7 +32,7 @@ that --role or --executor selects. For a schedule, print the log of the latest r
 --grep implies --all unless you select a pod.
 
 --follow waits for the pod, includes pods that start later, and continues after a broken connection.
-If lines are lost, the command says so and exits with an error.
+If lines are lost, the command reports the loss and exits with an error.
 
 After "muster login", the command also reads the log store, if it is enabled. The store has the logs of
 deleted pods and jobs. To select an earlier job with the same name, pass its ID instead of the name.`,

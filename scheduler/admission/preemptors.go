@@ -1,0 +1,98 @@
+package admission
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// Preemptions returns the preemptions in progress. The list is valid until the table changes.
+func (t *Table) Preemptions() preemption.UnderWay { return t.preemptions }
+
+// Begin holds the capacity and the quota that a preemption frees, in place of the booking of its gang. A promised booking stays,
+// because the preemption can fail. An exclusive preemption needs no quota, because no other gang starts meanwhile.
+func (t *Table) Begin(pre *preemption.Preemption, in string, demand queue.Demand) {
+	if t.preemptions = append(t.preemptions, pre); pre.Exclusive {
+		return
+	}
+	t.cluster.Queues.Promise(pre.For, in, demand)
+	if h := t.Of(pre.For); h != nil && !h.Promised {
+		t.Drop(pre.For)
+	}
+}
+
+// End releases the capacity and the quota of a preemption.
+func (t *Table) End(pre *preemption.Preemption) {
+	t.preemptions = slices.DeleteFunc(t.preemptions, func(other *preemption.Preemption) bool { return other == pre })
+	t.cluster.Queues.Withdraw(pre.For)
+	t.cluster.Book.Release(pre.Kept(t.cluster.Book)...)
+}
+
+// Pin holds whole nodes for a preempting gang until its members are bound. Capacity is not enough, because a pod that needs none
+// of it can still violate a constraint such as anti-affinity.
+type Pin struct {
+	Gang  gang.ID
+	Nodes []string
+	// Blockers describes the pods that were evicted because they violated a constraint. Their replacements do not start at all.
+	Blockers map[Blocker]bool
+}
+
+// Blocker identifies the pods of a namespace by the signature of their shape.
+type Blocker struct{ Namespace, Signature string }
+
+// Pins is a list of pins.
+type Pins []Pin
+
+// Pin adds a pin.
+func (t *Table) Pin(p Pin) {
+	slices.Sort(p.Nodes)
+	p.Nodes = slices.Compact(p.Nodes)
+	t.pins = append(t.pins, p)
+	t.cluster.Book.NoteTaken() // A gang that waits for these nodes must check again whether it will fit.
+}
+
+// Unpin removes the pins of the matching gangs.
+func (t *Table) Unpin(matches func(gang.ID) bool) {
+	before := len(t.pins)
+	if t.pins = slices.DeleteFunc(t.pins, func(p Pin) bool { return matches(p.Gang) }); len(t.pins) < before {
+		t.cluster.Book.NoteFreed()
+	}
+}
+
+// Pins returns all pins.
+func (t *Table) Pins() Pins { return t.pins }
+
+// PinsAgainst returns the pins that a gang must respect. A preempting gang is exempt, because its plan conflicts with no pin.
+func (t *Table) PinsAgainst(id gang.ID) Pins {
+	if len(t.pins) == 0 || slices.ContainsFunc(t.preemptions, func(pre *preemption.Preemption) bool { return pre.For == id }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(t.pins), func(p Pin) bool { return p.Gang == id })
+}
+
+// Nodes returns the pinned nodes.
+func (all Pins) Nodes() (nodes []string) {
+	for _, p := range all {
+		nodes = append(nodes, p.Nodes...)
+	}
+	return nodes
+}
+
+// Excluding extends a node filter for the pods of a namespace. The filter may be nil.
+func (all Pins) Excluding(namespace string, excluded func(*gang.Shape, string) bool) func(*gang.Shape, string) bool {
+	if len(all) == 0 {
+		return excluded
+	}
+	signatures := map[*gang.Shape]string{}
+	return func(s *gang.Shape, node string) bool {
+		if signatures[s] == "" {
+			signatures[s] = s.Signature()
+		}
+		return excluded != nil && excluded(s, node) || slices.ContainsFunc(all, func(p Pin) bool {
+			_, pinned := slices.BinarySearch(p.Nodes, node)
+			return pinned || p.Blockers[Blocker{namespace, signatures[s]}]
+		})
+	}
+}
