@@ -10,6 +10,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -53,6 +54,8 @@ type Hold struct {
 	// because other queues may keep taking the nodes, and must not thereby postpone the quota forever.
 	Pods    planner.Request
 	onNodes *Hold
+	// passedBy lists the preemptions that were admitted on the nodes or quota of a promise.
+	passedBy preemption.UnderWay
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
 	disturbed bool
 	book      *ledger.Book
@@ -75,8 +78,15 @@ func (h *Hold) suits(node string) bool {
 	return n != nil && slices.ContainsFunc(h.Request.Wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
 }
 
+// IsPassed reports whether a preemptor that keeps a promise uses its nodes or quota in the meantime. A new forecast would not know
+// when that gang ends, so the old forecast stands until the gang has started.
+func (h *Hold) IsPassed() bool { return h.Promised && len(h.passedBy) > 0 }
+
 // WhyStale returns the reason why the forecast must be renewed, or "" if it is still valid.
 func (h *Hold) WhyStale(now time.Time) string {
+	if h.IsPassed() && !h.IsDue(now) && h.FoundIn.Nodes == h.book.Changes().Nodes {
+		return ""
+	}
 	if h.disturbed || h.IsDue(now) {
 		return booking.TookCapacity
 	}

@@ -5,7 +5,6 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
-	"muster.sh/muster/scheduler/queue"
 )
 
 // Preemptions returns the preemptions in progress. The list is valid until the table changes.
@@ -13,11 +12,16 @@ func (t *Table) Preemptions() preemption.UnderWay { return t.preemptions }
 
 // Begin holds the capacity and the quota that a preemption frees, in place of the booking of its gang. A promised booking stays,
 // because the preemption can fail. An exclusive preemption needs no quota, because no other gang starts meanwhile.
-func (t *Table) Begin(pre *preemption.Preemption, in string, demand queue.Demand) {
+func (t *Table) Begin(pre *preemption.Preemption, c *Claim) {
+	for _, h := range t.Against(&c.Rank).Promised() {
+		if slices.ContainsFunc(h.On, pre.IsOn) || t.shareLimit(&h.Claim, c) {
+			h.passedBy = append(h.passedBy, pre)
+		}
+	}
 	if t.preemptions = append(t.preemptions, pre); pre.Exclusive {
 		return
 	}
-	t.cluster.Queues.Promise(pre.For, in, demand)
+	t.cluster.Queues.Promise(pre.For, c.Queue, c.Demand)
 	if h := t.Of(pre.For); h != nil && !h.Promised {
 		t.Drop(pre.For)
 	}
@@ -25,7 +29,11 @@ func (t *Table) Begin(pre *preemption.Preemption, in string, demand queue.Demand
 
 // End releases the capacity and the quota of a preemption.
 func (t *Table) End(pre *preemption.Preemption) {
-	t.preemptions = slices.DeleteFunc(t.preemptions, func(other *preemption.Preemption) bool { return other == pre })
+	isEnded := func(other *preemption.Preemption) bool { return other == pre }
+	t.preemptions = slices.DeleteFunc(t.preemptions, isEnded)
+	for _, h := range t.holds {
+		h.passedBy = slices.DeleteFunc(h.passedBy, isEnded)
+	}
 	t.cluster.Queues.Withdraw(pre.For)
 	t.cluster.Book.Release(pre.Kept(t.cluster.Book)...)
 }

@@ -107,8 +107,9 @@ func (t *Table) Against(r *Rank) Holds {
 			return false
 		case h.Class.IsQuota() && !t.countsToward(r, h.Class):
 			return false
-		case own != nil && own.Promised && !h.Promised:
-			return t.Outranks(&h.Rank, own)
+		case own != nil && own.Promised && !h.Promised: // A promise gives no right to other nodes.
+			return t.Outranks(&h.Rank, own) ||
+				earlier && !t.Outranks(r, h) && !slices.ContainsFunc(own.On, h.Covers) && !t.shareLimit(&own.Claim, &h.Claim)
 		}
 		return (earlier || h.Promised || own.Class.IsQuota() && !h.Class.IsQuota()) && !t.Outranks(r, h)
 	})
@@ -208,11 +209,15 @@ func (t *Table) shareLimit(a, b *Claim) bool {
 
 // CanPromise reports whether the start time of a booking can now be guaranteed without denying another gang its rights.
 func (t *Table) CanPromise(h *Hold) bool {
-	if h.Promised || !h.Known || h.disturbed || h.Repairs || len(h.After) == 0 || !h.Request.MinFree.IsZero() ||
-		!t.cluster.Queues.IsUnrivaled(h.standing()) {
+	if h.Promised || !h.Known || h.disturbed || h.Repairs || len(h.After) == 0 || !h.Request.MinFree.IsZero() {
 		return false
 	}
-	return !slices.ContainsFunc(t.Against(&h.Rank), func(earlier *Hold) bool {
+	against := t.Against(&h.Rank)
+	ahead := make([]queue.Standing, len(against))
+	for i, earlier := range against {
+		ahead[i] = earlier.standing()
+	}
+	return t.cluster.Queues.IsUnrivaled(h.standing(), ahead) && !slices.ContainsFunc(against, func(earlier *Hold) bool {
 		return t.shareLimit(&h.Claim, &earlier.Claim) || slices.ContainsFunc(h.On, earlier.Covers) ||
 			!earlier.Promised && slices.ContainsFunc(h.On, earlier.suits)
 	})

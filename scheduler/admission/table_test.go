@@ -191,3 +191,14 @@ func TestALineStartsEachGangWithItsEarliestOption(t *testing.T) {
 		}
 	}
 }
+
+func TestAPromiseGivesNoRightToOtherNodes(t *testing.T) {
+	f := newFixture()
+	f.run("a", "n0", 2, time.Hour)
+	f.run("a", "n1", 4, time.Hour)
+	f.hold(f.job("a", "n0", 4, time.Hour))
+	later := f.job("a", "n1", 1, 2*time.Hour)
+	f.hold(later).Promised = true
+	later.Request = f.job("a", "n0", 1, 0).Request
+	f.want(t, later, admission.HeldNodes)
+}

@@ -18,7 +18,7 @@ func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
 	}
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)
-		if ok = ok && t.KeepsPromisedQuota(j, found.Units); !ok || j.Grows {
+		if ok = ok && t.keepsHeldQuota(j, found.Units); !ok || j.Grows {
 			return found, ok
 		}
 		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
@@ -54,12 +54,15 @@ func (t *Table) PromisesAgainst(j *Job) Holds {
 	return t.Against(&j.Rank).Where(func(h *Hold) bool { return h.Promised && !t.EndsBefore(j, h) })
 }
 
-// KeepsPromisedQuota reports whether all promised gangs keep their quota if a job replaces its victims.
-func (t *Table) KeepsPromisedQuota(j *Job, victims []preemption.Unit) bool {
+// keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the gangs of its
+// queue that wait for a limit. A reclaim frees nodes, but no quota of the job's own queue.
+func (t *Table) keepsHeldQuota(j *Job, victims []preemption.Unit) bool {
 	c := j.Claim
 	c.evicts = map[gang.ID]resource.Vector{}
 	for i := range victims {
 		c.evicts[victims[i].Gang] = c.evicts[victims[i].Gang].Add(victims[i].Loss.Of)
 	}
-	return !slices.ContainsFunc(t.PromisesAgainst(j), func(h *Hold) bool { return !t.KeepsQuota(h, &c) })
+	return !slices.ContainsFunc(t.Against(&j.Rank), func(h *Hold) bool {
+		return (h.Promised || h.Found && h.Class.IsQuota() && h.Queue == j.Queue) && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
+	})
 }

@@ -80,6 +80,17 @@ func (m *Machine) isEntitled(g *group) bool {
 	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
 }
 
+// revokeEntitlements makes the booked gangs behind a starting gang earn their entitlement again, because that gang uses their
+// queue's share first.
+func (m *Machine) revokeEntitlements(starting *group) {
+	for _, h := range m.holds.All() {
+		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && starting.queueEntry().Before(h.Entry) {
+			g.entitled = m.isEntitled(g)
+			h.Entitled = g.entitled
+		}
+	}
+}
+
 // hold creates or updates the hold of a gang.
 func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 	if h, rank := m.holds.Of(g.decl.ID), g.rank(); class.IsQuota() {
@@ -139,7 +150,7 @@ func (m *Machine) awaitsNodes(g *group) bool {
 // keepsBooking reports whether a waiting gang has booked nodes, and will have quota by its booked start.
 func (m *Machine) keepsBooking(g *group) bool {
 	h := m.holds.Booking(g.decl.ID)
-	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || m.holds.KeepsQuota(h, nil))
+	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || h.IsPassed() || m.holds.KeepsQuota(h, nil))
 }
 
 // deservesHold reports whether a waiting gang would start sooner if other gangs left it nodes or quota.

@@ -64,6 +64,8 @@ type group struct {
 	batched *batched
 	// eviction is the progress of the eviction of the whole gang.
 	eviction gangEviction
+	// wasEvicted is true if the last run ended with such an eviction.
+	wasEvicted bool
 	// grant is the non-preemptible capacity that the gang's queue has granted.
 	grant grant
 	// alarm is the next time at which the gang must be reevaluated.

@@ -178,3 +178,15 @@ func TestAGangThatWaitsForQuotaKeepsItsNodes(t *testing.T) {
 		s.want(0, 1, 1-len(nodes))
 	}
 }
+
+func TestAReclaimLeavesTheQuotaOfAnEarlierGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(4)}, queue.Spec{Name: "borrower"})
+	s.submit(workload{name: "running", queue: "q", minimum: 2, replicas: 2, shape: withGPUs(1, 1), runtime: 10 * time.Minute})
+	s.submit(workload{name: "borrower", queue: "borrower", replicas: 6, shape: withGPUs(1, 1)})
+	s.submit(workload{name: "large", queue: "q", minimum: 4, replicas: 4, shape: withGPUs(1, 1), runtime: time.Hour})
+	s.submit(workload{name: "long", queue: "q", minimum: 1, replicas: 1, shape: withGPUs(1, 1), runtime: 10 * time.Hour})
+	s.run(10 * time.Minute)
+	s.want(0, 4, 4, 0)
+}

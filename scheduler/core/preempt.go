@@ -314,7 +314,11 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 	case budget == "":
 		return gang.NotReclaimable(kept.Loss.Queue)
 	default:
-		return gang.KeptByBudget(kept.Loss.Queue, g.budgetName(budget), m.budgets[budget], m.budgetsHoldUntil(g.blockedSince))
+		w := gang.KeptByBudget(kept.Loss.Queue, g.budgetName(budget), m.budgets[budget], m.budgetsHoldUntil(g.blockedSince))
+		if kept.Loss.Queue == g.queueName() {
+			w.Summary = "waiting to preempt pods that a disruption budget protects"
+		}
+		return w
 	}
 }
 

@@ -39,7 +39,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		g.quota.lacks = nil
 		g.attempt.invalidate() // the last attempt predates the quota shortage, so it is stale
 	}
-	m.holds.Begin(pre, g.queueName(), g.demand(n))
+	m.holds.Begin(pre, m.claimOf(g, n, &request{}))
 	m.skipInTurns(g)
 	for _, node := range ordered.Keys(pre.Takes) {
 		m.keepForPreemptions(node, nil, m.holds.Preemptions())

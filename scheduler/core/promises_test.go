@@ -105,3 +105,36 @@ func TestABookingMovesAsSoonAsAnotherQueueTakesItsNodes(t *testing.T) {
 		t.Errorf("got the start %+v at %s, want a start that has moved to three hours from now", record.Start, s.Now)
 	}
 }
+
+func TestAPromiseSurvivesAShortPreemptor(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(6, 8, 4)
+	s.queues(queue.Spec{Name: "a", Backfill: true, Notice: new(5 * time.Minute)}, queue.Spec{Name: "b"})
+	job := func(name, in string, gpus int64, runtime time.Duration) *workload {
+		return s.submit(workload{name: name, queue: in, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), "n0"), runtime: runtime})
+	}
+	s.submit(workload{name: "elastic", queue: "a", minimum: 1, replicas: 4, shape: onNodes(withGPUs(1, 1), "n0"), runtime: time.Hour})
+	large := job("large", "a", 4, time.Hour)
+	promised := start(t, s.World, large.id()).At
+	job("short", "b", 1, time.Minute)
+	s.submit(workload{name: "unrelated", queue: "a", minimum: 1, replicas: 1, shape: onNodes(one, "n1"), runtime: time.Second})
+	if got := start(t, s.World, large.id()); s.noticed() == 0 || promised.IsZero() || !got.At.Equal(promised) {
+		t.Errorf("got the start %+v during %d notices, want %s", got, s.noticed(), promised)
+	}
+}
+
+func TestPromisesTogetherStayWithinTheShare(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "a", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "b", Backfill: true, Deserved: gpusOf(4)})
+	job := func(in string, gpus int64, runtime time.Duration, nodes ...string) {
+		s.submit(workload{name: fmt.Sprint("job", len(s.workloads)), queue: in, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime})
+	}
+	job("b", 1, time.Hour, "n0")
+	job("b", 1, 20*time.Hour, "n1")
+	job("a", 4, 48*time.Hour, "n0")
+	job("a", 4, 48*time.Hour, "n1")
+	s.run(time.Hour)
+	job("b", 2, 24*time.Hour)
+	s.want(0, 1, 1, 0, 1)
+}

@@ -56,6 +56,7 @@ func (m *Machine) reset(g *group) {
 		m.decide(ShutLatch{Gang: g.decl.ID, Epoch: g.epoch, Reason: "nothing of the gang runs any more"})
 	}
 	m.noteRun(g)
+	g.wasEvicted = g.phase == Leaving
 	m.dropReservation(g)
 	clear(g.lost)
 	g.restoreBy, g.raised, g.wasComplete = time.Time{}, raise{}, false

@@ -22,6 +22,7 @@ func (m *Machine) start(g *group) {
 	m.openReserve(g, m.now)
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	m.notePending(g)
+	m.revokeEntitlements(g)
 	g.grantAtStart()
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		if g.stored == nil {

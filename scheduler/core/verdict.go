@@ -91,6 +91,11 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		}
 		return v
 	}
+	if m.holds.Booking(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
+		if _, why := m.plan(g, m.request(g, g.need()).Request); why.Code != "" {
+			v.Words.Fix = "The job also lacks free nodes, so quota alone would not start it. " + why.Describe().Fix
+		}
+	}
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
 		if lost := m.Unavailable().Get(lacks.Resource); lost > 0 {
 			return v.Add("Nodes that are cordoned or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
@@ -155,6 +160,9 @@ func (g *group) whyCollecting() gang.Verdict {
 		return gang.Verdict{Code: gang.Collecting, Words: gang.Gated(g.minimumInAll(), len(g.members), g.decl.Gates)}
 	}
 	v := gang.Verdict{Code: gang.Collecting, Words: gang.Incomplete(g.minimumInAll(), len(g.members), g.missing(), g.decl.Owner)}
+	if g.wasEvicted {
+		v = v.Add("The job was evicted. A controller can take minutes to replace evicted pods.")
+	}
 	return v.Add(g.describeMissingRoles()...).Add(g.describeStrays()...)
 }
 

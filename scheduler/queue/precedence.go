@@ -94,11 +94,18 @@ func (t *Tree) IsEntitled(queue string, more, ignored resource.Vector) bool {
 }
 
 // IsUnrivaled reports whether no other queue has a share or a guarantee by which a future gang could precede this gang. The
-// default queue always exists, so it counts only if it is in use or deserves something.
-func (t *Tree) IsUnrivaled(s Standing) bool {
+// default queue always exists, so it counts only if it is in use or deserves something. The gangs in ahead use their
+// queues' shares first.
+func (t *Tree) IsUnrivaled(s Standing, ahead []Standing) bool {
 	t.update()
 	for at := t.nodes[s.Queue]; at != nil && at != t.root; at = at.parent {
-		borrows := !s.Entitled && !at.isEntitledTo(at.forShares(s.Asks))
+		asks, entitled := s.Asks, s.Entitled
+		for _, other := range ahead {
+			if at.isAbove(t.nodes[other.Queue]) {
+				asks, entitled = asks.Add(other.Asks), false
+			}
+		}
+		borrows := !entitled && !at.isEntitledTo(at.forShares(asks))
 		if slices.ContainsFunc(at.parent.children, func(n *node) bool {
 			unused := n.Name == Default && len(n.Deserved)+len(n.children)+n.waiting.Len() == 0 && n.used.All.IsZero()
 			return n != at && (!n.idle.committed.IsZero() || borrows && n.weight() > 0 && !unused)
