@@ -2,6 +2,7 @@ package admission
 
 import (
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
@@ -23,6 +24,8 @@ type Job struct {
 	Preempts bool
 	Planned  []string
 	Kept     []ledger.SlotID
+	// VictimsEnd is the time by which the victims of a new preemption would have ended.
+	VictimsEnd time.Time
 	// Grows is true if the job consists of optional members of a running gang.
 	Grows bool
 	// Failed lists the nodes on which the job's pods have failed. They are used only if no other nodes fit.

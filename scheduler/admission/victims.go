@@ -55,14 +55,20 @@ func (t *Table) PromisesAgainst(j *Job) Holds {
 }
 
 // keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the gangs of its
-// queue that wait for a limit. A reclaim frees nodes, but no quota of the job's own queue.
+// queue that wait for a limit. The latter yield if the job reclaims from another queue under that limit.
 func (t *Table) keepsHeldQuota(j *Job, victims []preemption.Unit) bool {
-	c := j.Claim
-	c.evicts = map[gang.ID]resource.Vector{}
+	evicts := map[gang.ID]resource.Vector{}
 	for i := range victims {
-		c.evicts[victims[i].Gang] = c.evicts[victims[i].Gang].Add(victims[i].Loss.Of)
+		evicts[victims[i].Gang] = evicts[victims[i].Gang].Add(victims[i].Loss.Of)
 	}
 	return !slices.ContainsFunc(t.Against(&j.Rank), func(h *Hold) bool {
-		return (h.Promised || h.Found && h.Class.IsQuota() && h.Queue == j.Queue) && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
+		binds := h.Promised || h.Found && h.Class.IsQuota() && h.Queue == j.Queue && !slices.ContainsFunc(victims, func(u preemption.Unit) bool {
+			return u.Loss.Queue != j.Queue && t.cluster.Queues.IsIn(u.Loss.Queue, h.Class.Queue)
+		})
+		c := j.Claim
+		if !j.VictimsEnd.After(h.At) { // Until then, both the job and its victims are charged.
+			c.evicts = evicts
+		}
+		return binds && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
 	})
 }

@@ -9,7 +9,9 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -69,22 +71,31 @@ func (p *pass) hasNodesLater(g *group) bool {
 }
 
 // isEntitled reports whether a waiting gang is within its static share, apart from the gangs of its own queue that have passed
-// it. Otherwise those gangs could make it a borrower forever.
+// it on its nodes. Otherwise those gangs could make it a borrower forever.
 func (m *Machine) isEntitled(g *group) bool {
 	e, passed := g.queueEntry(), resource.Vector{}
+	wants, _ := g.wants(g.need())
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
-		if other.launched.After(g.waitsSince) && other.decl.Created.After(e.Created) {
+		if other.hasOvertaken(g, wants) {
 			passed = passed.Add(m.book.Charge(other.decl.ID))
 		}
 	}
 	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
 }
 
-// revokeEntitlements makes the booked gangs behind a starting gang earn their entitlement again, because that gang uses their
-// queue's share first.
+// hasOvertaken reports whether a younger gang has started on a node that a waiting gang with the given pods can use.
+func (g *group) hasOvertaken(waiting *group, wants []planner.Want) bool {
+	return g.launched.After(waiting.waitsSince) && g.decl.Created.After(waiting.queueEntry().Created) &&
+		slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
+			n := g.book.Node(s.Node)
+			return n != nil && slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
+		})
+}
+
+// revokeEntitlements makes booked gangs earn their entitlement again, if a starting gang uses their queue's share in its own right.
 func (m *Machine) revokeEntitlements(starting *group) {
 	for _, h := range m.holds.All() {
-		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && starting.queueEntry().Before(h.Entry) {
+		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants) {
 			g.entitled = m.isEntitled(g)
 			h.Entitled = g.entitled
 		}

@@ -109,6 +109,7 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	}
 	n := g.claim()
 	j := m.jobOf(g, n, new(m.request(g, n)))
-	j.End.At, j.Grows = j.End.At.Add(notice+m.evictionLimits(q.Kind).Timeout), g.growth > 0
+	delay := notice + m.evictionLimits(q.Kind).Timeout
+	j.VictimsEnd, j.End.At, j.Grows = m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
 	return j
 }

@@ -87,11 +87,22 @@ func TestGuaranteeOfAStart(t *testing.T) {
 				c.create(w, 1+c.backlog())
 			}
 		}
-		var streams []*workload
+		// Other queues may keep claiming their guarantees from any queue, and their shares from a borrower. A queue can also borrow
+		// on nodes that the large job does not wait for.
+		var jobs []workload
 		for range c.number("streams", 1, 3) {
 			small := c.job(1, 1, time.Duration(c.number("minutes", 5, 11))*time.Minute)
-			// Other queues may keep claiming their shares from a borrower, and their guarantees from any queue.
-			if small.undeclared = c.chance("undeclared", 2); isBorrower || isRelated(&small) || c.committed(small.queue[:2], nil) > 0 {
+			if small.undeclared = c.chance("undeclared", 2); isRelated(&small) || c.committed(small.queue[:2], nil) > 0 {
+				small.queue = large.queue
+				for node := range c.Nodes {
+					isBorrower = isBorrower || c.accepts(&small, node) && (!c.accepts(&large, node) || len(c.flavors) > 1 && len(large.flavors) != 1)
+				}
+			}
+			jobs = append(jobs, small)
+		}
+		var streams []*workload
+		for _, small := range jobs {
+			if isBorrower {
 				small.queue = large.queue
 			}
 			streams = append(streams, c.create(small, 1))
@@ -113,12 +124,6 @@ func TestGuaranteeOfAStart(t *testing.T) {
 		w := c.create(large, 1)
 		for deadline := c.Now.Add(3 * time.Hour); w.started.IsZero() && c.fits(w, func(o *workload) bool { return o.runtime > time.Hour }); flow() {
 			if c.Now.After(deadline) {
-				// An earlier job of the queue never ends if other queues keep reclaiming its capacity.
-				if slices.ContainsFunc(c.workloads, func(o *workload) bool {
-					return o.queue == w.queue && o.name < w.name && o.replicas > 0 && o.created > 5*o.replicas
-				}) {
-					return
-				}
 				c.fail("%s starves\n%s", w.name, c.describe())
 			}
 		}

@@ -121,10 +121,13 @@ func (m *Machine) awaitsUnknownRuntimes(line []*group) bool {
 			continue
 		}
 		class, lacks := m.reachOf(g), m.queues.CheckLimits(g.queueName(), g.demand(g.need()))
+		if _, v := m.plan(g, m.request(g, g.need()).Request); v.Code == "" && lacks == nil {
+			continue // The gang waits only for the gangs ahead of it.
+		}
 		onNodes := m.book.GangsOn(class.Nodes(m.book))
 		for id, other := range m.groups {
 			blocks := onNodes[id]
-			if lacks != nil {
+			if lacks != nil && !lacks.OfCluster() {
 				blocks = m.queues.IsIn(m.queues.ChargedTo(id), lacks.Queue)
 			}
 			if blocks && other.phase == Started && !other.decl.RunsForever && other.knownEnd().IsZero() {

@@ -126,9 +126,9 @@ func TestAPromiseSurvivesAShortPreemptor(t *testing.T) {
 func TestPromisesTogetherStayWithinTheShare(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(2, 8, 4)
-	s.queues(queue.Spec{Name: "a", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "b", Backfill: true, Deserved: gpusOf(4)})
+	s.queues(queue.Spec{Name: "a", Backfill: true, Weight: 1000}, queue.Spec{Name: "b", Backfill: true, Weight: 1000})
 	job := func(in string, gpus int64, runtime time.Duration, nodes ...string) {
-		s.submit(workload{name: fmt.Sprint("job", len(s.workloads)), queue: in, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime})
+		s.submit(onePod(fmt.Sprint("job", len(s.workloads)), in, gpus, runtime, nodes...))
 	}
 	job("b", 1, time.Hour, "n0")
 	job("b", 1, 20*time.Hour, "n1")
@@ -137,4 +137,20 @@ func TestPromisesTogetherStayWithinTheShare(t *testing.T) {
 	s.run(time.Hour)
 	job("b", 2, 24*time.Hour)
 	s.want(0, 1, 1, 0, 1)
+}
+
+func TestABookingYieldsIfItsQueueUsesItsShareElsewhere(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "a", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "b", Backfill: true, Deserved: gpusOf(4)})
+	s.submit(onePod("running", "b", 1, 20*time.Hour, "n1"))
+	s.submit(onePod("booked", "a", 4, 48*time.Hour, "n1"))
+	s.submit(onePod("elsewhere", "a", 4, 48*time.Hour, "n0"))
+	s.submit(onePod("deserved", "b", 2, 24*time.Hour))
+	s.want(1, 0, 1, 1)
+	s.wantEvictions(0)
+}
+
+func onePod(name, in string, gpus int64, runtime time.Duration, nodes ...string) workload {
+	return workload{name: name, queue: in, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime}
 }

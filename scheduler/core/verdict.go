@@ -72,6 +72,15 @@ func (m *Machine) verdict(g *group) gang.Verdict {
 	return v
 }
 
+// behind returns the verdict of a gang that waits for its turn at a position in its queue.
+func (g *group) behind(position int) gang.Verdict {
+	name := g.queueName()
+	return gang.Verdict{
+		Code: gang.Behind, Queue: name, Position: position, HasRuntime: g.decl.Runtime > 0,
+		InOrder: g.opts.Backfill == 0 || position > 1 && !g.queues.Backfills(name),
+	}
+}
+
 // heldReasons explains why a gang that fits does not start.
 var heldReasons = map[admission.Obstacle][]string{
 	admission.HeldNodes: {"The free capacity is reserved for a job that goes first."},
@@ -121,9 +130,9 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.Collecting:
 		return g.whyCollecting()
 	case code == gang.Behind:
-		return gang.Verdict{
-			Code: code, Queue: g.queueName(), Position: m.queues.Position(g.decl.ID), WaitingFor: m.head(g), HasRuntime: g.decl.Runtime > 0,
-		}.Add(heldReasons[g.heldBack]...)
+		v := g.behind(m.queues.Position(g.decl.ID))
+		v.WaitingFor = m.head(g)
+		return v.Add(heldReasons[g.heldBack]...)
 	case code == gang.Barred:
 		name := g.queueName()
 		return gang.Verdict{Code: code, Queue: name, Detail: g.deniedReason(), Closed: m.queues.IsOnlyClosed(name, g.decl.Owner.Namespace)}

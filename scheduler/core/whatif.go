@@ -86,6 +86,13 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		switch q, found := m.predictEvictions(g, e, f.Verdict.Code); {
 		case found == nil:
 		case len(found.Units) > 0:
+			if q.Kind == preemption.Reclaim && f.Verdict.Code != gang.OverQuota {
+				g.spared.until = m.fitsWithoutEvictions(g, q, found.Units)
+			}
+			if notes := g.describeSpared(); notes != nil {
+				f.Verdict = f.Verdict.Add(notes...)
+				break
+			}
 			f.Evicted = m.describeVictims(g, found.Units) + m.describeNoticePeriod(found.Units)
 			f.Verdict.Words.Fix = "No action is needed: Muster would evict " + f.Evicted + "."
 		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
@@ -138,7 +145,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	if refusal != nil {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
 		if refusal.Behind {
-			f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
+			f.Verdict = g.behind(f.Ahead + 1)
 		}
 		return f
 	}
@@ -146,8 +153,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	case d.Obstacle == admission.Capacity:
 		f.Verdict = m.whyNotPlaced(g, r, d.Verdict)
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
-		f.Verdict = gang.Verdict{Code: gang.Behind, Queue: f.Queue, Position: f.Ahead + 1, HasRuntime: g.decl.Runtime > 0}
-		f.Verdict = f.Verdict.Add(heldReasons[d.Obstacle]...)
+		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...)
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}
@@ -203,11 +209,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 		if !find() && search.kind == preemption.Reclaim {
 			g.firstAssignment(m.pools.mightFitLater, find)
 		}
-		switch {
-		case found == nil:
-		case search.kind == preemption.Reclaim && !quota && len(found.Units) > 0 && !m.fitsWithoutEvictions(g, query, found.Units).IsZero():
-			return nil, nil
-		default:
+		if found != nil {
 			return query, found
 		}
 	}

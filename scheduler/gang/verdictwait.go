@@ -28,7 +28,7 @@ func (v Verdict) notStored() Words {
 // behind explains that the gang is waiting because other gangs are ahead of it in the queue.
 func (v Verdict) behind() Words {
 	w := Words{Summary: "waiting for its turn in queue " + v.Queue}
-	if !v.HasRuntime {
+	if !v.HasRuntime && !v.InOrder {
 		w.Fix = "A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m."
 	}
 	switch {

@@ -98,7 +98,9 @@ func (all UnderWay) CountsOn(pod gang.PodID, except *Preemption) *Preemption {
 // EvictorFirst returns the preemptions, beginning with the one that chose a gang's pod as its victim.
 func (all UnderWay) EvictorFirst(of gang.ID, pod gang.PodID) UnderWay {
 	for i := 1; i < len(all); i++ {
-		if slices.ContainsFunc(all[i].Victims, func(u Unit) bool { return u.Gang == of && (u.Whole || u.Pods[0].ID == pod) }) {
+		if slices.ContainsFunc(all[i].Victims, func(u Unit) bool {
+			return u.Gang == of && slices.ContainsFunc(u.Pods, func(p Pod) bool { return p.ID == pod })
+		}) {
 			return slices.Concat(all[i:i+1], all[:i], all[i+1:])
 		}
 	}

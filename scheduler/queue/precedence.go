@@ -108,12 +108,21 @@ func (t *Tree) IsUnrivaled(s Standing, ahead []Standing) bool {
 		borrows := !entitled && !at.isEntitledTo(at.forShares(asks))
 		if slices.ContainsFunc(at.parent.children, func(n *node) bool {
 			unused := n.Name == Default && len(n.Deserved)+len(n.children)+n.waiting.Len() == 0 && n.used.All.IsZero()
-			return n != at && (!n.idle.committed.IsZero() || borrows && n.weight() > 0 && !unused)
+			return n != at && (!n.idle.committed.IsZero() || at.mayBorrowFrom(n, s.Asks) || borrows && n.weight() > 0 && !unused)
 		}) {
 			return false
 		}
 	}
 	return true
+}
+
+// mayBorrowFrom reports whether later gangs could take a queue above its static share of a requested resource that a sibling
+// deserves. A promise would then keep the sibling from that amount.
+func (n *node) mayBorrowFrom(sibling *node, asks resource.Vector) bool {
+	return slices.ContainsFunc(sibling.Deserved, func(a resource.Amount) bool {
+		limit, limited := n.Capability.Get(a.Name)
+		return a.Value > 0 && asks.Get(a.Name) > 0 && (!limited || limit > n.entitled.Get(a.Name))
+	})
 }
 
 // CommonLimit returns the highest queue that has a limit toward which both demands count, or "" if there is none. Guarantees
