@@ -3,8 +3,10 @@ package admission
 import (
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // Preemptions returns the preemptions in progress. The list is valid until the table changes.
@@ -36,6 +38,20 @@ func (t *Table) End(pre *preemption.Preemption) {
 	}
 	t.cluster.Queues.Withdraw(pre.For)
 	t.cluster.Book.Release(pre.Kept(t.cluster.Book)...)
+}
+
+// VictimsUsage returns, for each queue, the quota of the pods that the preemptions wait for.
+func (t *Table) VictimsUsage() (losses []queue.Loss) {
+	usage := map[string]resource.Vector{}
+	for _, id := range t.preemptions.Departing(nil) {
+		pod, _ := t.cluster.Book.Pod(id)
+		name := t.cluster.Queues.ChargedTo(pod.Gang)
+		usage[name] = usage[name].Add(t.cluster.Book.PodQuota(&pod))
+	}
+	for name, used := range usage {
+		losses = append(losses, queue.Loss{Queue: name, Of: used})
+	}
+	return losses
 }
 
 // Pin holds whole nodes for a preempting gang until its members are bound. Capacity is not enough, because a pod that needs none

@@ -190,3 +190,18 @@ func TestAReclaimLeavesTheQuotaOfAnEarlierGang(t *testing.T) {
 	s.run(10 * time.Minute)
 	s.want(0, 4, 4, 0)
 }
+
+func TestANoticeWithholdsNoOtherCapacityBesideAGuarantee(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "q", Backfill: true, Notice: new(time.Hour)}, queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu, 1)})
+	s.submit(onePod("victim", "q", 4, 0, "n0"))
+	urgent := onePod("urgent", "q", 4, 0, "n0")
+	urgent.priority = 1
+	s.submit(urgent)
+	s.submit(onePod("elsewhere", "q", 3, 0))
+	s.submit(onePod("beyond", "q", 1, 0))
+	s.want(1, 0, 1, 0)
+	s.run(time.Hour)
+	s.want(0, 1, 1, 0)
+}

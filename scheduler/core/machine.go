@@ -146,6 +146,7 @@ func NewMachine(opts Options) *Machine {
 			return time.Time{}, false
 		},
 	})
+	queues.SetVictims(m.holds.VictimsUsage)
 	return m
 }
 

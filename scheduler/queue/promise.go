@@ -36,6 +36,28 @@ func (t *Tree) HasQuota(queue string, more Demand) bool {
 	return t.ensureQueue(queue).refusal(more, t.total) == nil
 }
 
+// SetVictims sets the function that returns the usage of the pods that the preemptions wait for.
+func (t *Tree) SetVictims(victims func() []Loss) { t.victims = victims }
+
+// countsTwice reports whether the usage includes both the victims of a preemption and the gang that replaces them.
+func (t *Tree) countsTwice() bool { return len(t.promises) > 0 && t.supposing == 0 }
+
+// fitsBesidePreemptions reports whether a queue has quota for a demand both before and after the preemptions in progress.
+func (t *Tree) fitsBesidePreemptions(n *node, more Demand) bool {
+	fitsUntil := func(restore func()) bool {
+		defer restore()
+		return n.refuses(more, t.total, (*node).now) == nil
+	}
+	if t.victims == nil || !t.countsTwice() || !fitsUntil(t.withoutPromises()) {
+		return false
+	}
+	var gone []account
+	for _, l := range t.victims() {
+		gone = append(gone, account{l.Queue, Demand{All: l.Of.Scale(-1)}})
+	}
+	return fitsUntil(t.suppose(gone))
+}
+
 // withoutPromises temporarily removes all promises from the queues' charges: see suppose.
 func (t *Tree) withoutPromises() (restore func()) {
 	var off []account

@@ -57,6 +57,9 @@ func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
 		return never
 	}
 	r := n.refuses(more, total, (*node).now)
+	if r != nil && r.OfCluster() && r.at.tree.fitsBesidePreemptions(n, more) {
+		return nil
+	}
 	if r != nil && more.Flexible {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()
 	}
@@ -149,7 +152,7 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 // capacity is reserved again when the victims are gone, so other gangs must not take the quota that is promised to the
 // preempting gang.
 func (n *node) guaranteeMayFallIdle(name string) bool {
-	return n.hasPromises() && n.idle.committed.Get(name) > 0
+	return n.tree.countsTwice() && n.idle.committed.Get(name) > 0
 }
 
 // exceedsParts compares the expected and non-preemptible usage that a queue would have with the queue's limits for

@@ -30,6 +30,8 @@ type Tree struct {
 	namedDevices map[string]bool
 	// dividedAt is the version for which the fair shares were computed.
 	dividedAt uint64
+	// victims returns the usage of the pods that the preemptions wait for. It may be nil.
+	victims func() []Loss
 	// supposing counts the calls of suppose that have not been restored.
 	supposing int
 	// promises marks the accounts that hold capacity promised by a preemption, rather than actual usage.
@@ -73,8 +75,8 @@ type node struct {
 	// list is a version counter that changes when a gang of the queue starts waiting, stops waiting or changes.
 	list    uint64
 	refused *refusedQueue
-	// hasPromises is set only at the root. It reports whether victims of a preemption are still charged.
-	hasPromises func() bool
+	// tree is set only at the root.
+	tree *Tree
 
 	tally
 	// version changes with the queue's limits and usage.
@@ -336,7 +338,7 @@ func (t *Tree) rebuild() {
 	t.parts++
 	t.built++
 	t.root = t.node(Root)
-	t.root.hasPromises = func() bool { return len(t.promises) > 0 && t.supposing == 0 }
+	t.root.tree = t
 	t.node(Default)
 	t.list = slices.SortedFunc(maps.Values(t.nodes), func(a, b *node) int { return strings.Compare(a.Name, b.Name) })
 	for _, n := range t.list {

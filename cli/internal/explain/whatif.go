@@ -23,6 +23,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/quantity"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/pod/gpushare"
 )
 
@@ -32,6 +33,8 @@ type whatIfOptions struct {
 	gpus                             int64
 	cpus, memory, gpuMemory, flavors string
 	queue, inPlaceOf, gpuResource    string
+	priorityClass, runtime           string
+	nodeSelector                     map[string]string
 	lent                             bool
 }
 
@@ -76,6 +79,9 @@ its position in the queue.`,
 	f.StringVar(&s.queue, "queue", "", "queue that the workers are charged to (default: the queue of the namespace or the job)")
 	f.StringVar(&s.inPlaceOf, "in-place-of", "", "waiting job that the workers would replace, as [KIND/]NAME")
 	f.StringVar(&s.flavors, "flavors", "", "flavors that the workers accept, in order, such as h100,a100")
+	f.StringVar(&s.runtime, "runtime", "", "maximum runtime that the workers declare, such as 20m")
+	f.StringVar(&s.priorityClass, "priority-class", "", "PriorityClass of the workers")
+	f.StringToStringVar(&s.nodeSelector, "node-selector", nil, "labels that the nodes must have, as KEY=VALUE")
 	f.BoolVar(&s.lent, "lent", false, "run the workers on lent capacity (default: like the job in --in-place-of)")
 	f.StringVarP(&format, "output", "o", "", "output format: json or yaml")
 	return cmd
@@ -106,6 +112,28 @@ func (s *whatIfOptions) requests(cmd *cobra.Command) (corev1.ResourceList, error
 		all[corev1.ResourceName(s.gpuResource)] = *resource.NewQuantity(s.gpus, resource.DecimalSI)
 	}
 	return all, nil
+}
+
+// template returns the pod template of the workers.
+func (s *whatIfOptions) template(requests corev1.ResourceList) (corev1.PodTemplateSpec, error) {
+	var pod corev1.PodTemplateSpec
+	if s.flavors != "" {
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.FlavorsAnnotation, s.flavors)
+	}
+	if s.lent {
+		metav1.SetMetaDataLabel(&pod.ObjectMeta, v1alpha1.LentCapacityLabel, "true")
+	}
+	pod.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
+		Name: "main", Image: "none", Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests},
+	}}}
+	pod.Spec.PriorityClassName, pod.Spec.NodeSelector = s.priorityClass, s.nodeSelector
+	if s.runtime != "" {
+		if d, err := timespan.Parse(s.runtime); err != nil || d <= 0 {
+			return pod, fmt.Errorf("--runtime: invalid duration %.40q: use a value such as 20m or 2h", s.runtime)
+		}
+		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.RuntimeAnnotation, s.runtime)
+	}
+	return pod, nil
 }
 
 // normalizeGPUShare validates --gpu-memory, and rewrites it as a Kubernetes quantity.
@@ -159,16 +187,10 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 		query.InPlaceOf = &explainv1.Named{Kind: g.Kind, Name: g.Name}
 		s.lent = s.lent || g.WaitsForLent && !cmd.Flags().Changed("lent")
 	}
-	var pod corev1.PodTemplateSpec
-	if s.flavors != "" {
-		metav1.SetMetaDataAnnotation(&pod.ObjectMeta, v1alpha1.FlavorsAnnotation, s.flavors)
+	pod, err := s.template(requests)
+	if err != nil {
+		return nil, err
 	}
-	if s.lent {
-		metav1.SetMetaDataLabel(&pod.ObjectMeta, v1alpha1.LentCapacityLabel, "true")
-	}
-	pod.Spec = corev1.PodSpec{RestartPolicy: corev1.RestartPolicyNever, Containers: []corev1.Container{{
-		Name: "main", Image: "none", Resources: corev1.ResourceRequirements{Requests: requests, Limits: requests},
-	}}}
 	remote, err := a.Caller.Server()
 	if err != nil {
 		return nil, err
