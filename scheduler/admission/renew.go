@@ -17,6 +17,10 @@ type state struct {
 	queues, holds, step uint64
 }
 
+func (t *Table) state() state {
+	return state{t.cluster.Book.Changes(), t.cluster.Queues.Version(), t.version, t.step}
+}
+
 // Renew recomputes the forecast of a hold. If the start moves later, why is recorded as the cause.
 func (t *Table) Renew(h *Hold, why string) {
 	earlier, before := t.Against(&h.Rank), h.Booking
@@ -55,7 +59,7 @@ func (t *Table) BeginStep() { t.step++ }
 
 // Future returns the capacity that a hold expects to become free.
 func (t *Table) Future(h *Hold) *booking.Future {
-	if now := (state{h.book.Changes(), t.cluster.Queues.Version(), t.version, t.step}); h.future == nil || h.futureIn != now {
+	if now := t.state(); h.future == nil || h.futureIn != now {
 		h.future, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank))), now
 	}
 	return h.future

@@ -41,11 +41,22 @@ func (t *Table) needsShare(first *Claim, j *Job) bool {
 	}
 	// The job may use the share until enough gangs of the queue have ended. If that never happens, the first gang must borrow anyway.
 	endsSooner := false
-	for _, e := range (&booking.Forecast{}).Future(t.cluster.Outlook(first.Gang, j.Queue)).Endings {
+	for _, e := range t.endingsBefore(first) {
 		if first.Asks.Fits(unused) {
 			break
 		}
 		unused, endsSooner = unused.Add(t.cluster.Book.Charge(e.Gang)), e.Known && j.End.Known && !j.End.At.After(e.At)
 	}
 	return first.Asks.Fits(unused) && !endsSooner
+}
+
+// endingsBefore returns the expected ends in the queue of a waiting gang. All later gangs of the queue ask for them in one pass.
+func (t *Table) endingsBefore(first *Claim) []booking.Ending {
+	if now := t.state(); t.endings == nil || t.endingsIn != now {
+		t.endings, t.endingsIn = map[gang.ID][]booking.Ending{}, now
+	}
+	if t.endings[first.Gang] == nil {
+		t.endings[first.Gang] = (&booking.Forecast{}).Future(t.cluster.Outlook(first.Gang, first.Queue)).Endings
+	}
+	return t.endings[first.Gang]
 }

@@ -33,6 +33,9 @@ type Table struct {
 	// unbooked holds the first gangs of each queue whose class is booked for another gang.
 	unbooked      map[string][]Claim
 	version, step uint64
+	// endings caches endingsBefore for the state in endingsIn.
+	endings   map[gang.ID][]booking.Ending
+	endingsIn state
 }
 
 // NewTable returns an empty Table.

@@ -250,8 +250,9 @@ func (m *Machine) searchLater(g *group, kind preemption.Kind, after time.Duratio
 func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *preemption.Query {
 	limits := m.evictionLimits(kind)
 	q := &preemption.Query{
-		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(), Promised: m.holds.Preemptions().Promised(m.book, g.preempts),
-		Budgets: m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
+		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(),
+		Promised: m.holds.Preemptions().Promised(m.book, g.preempts),
+		Budgets:  m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}
 	q.Request.Excluded = g.vetoTest() // ignores the nodes that are held for other gangs: see interferes
 	if kind == preemption.Consolidate {

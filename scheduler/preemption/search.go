@@ -34,6 +34,8 @@ type search struct {
 	total []int
 	// banned holds the victims that the search has excluded, for example because they cannot be placed on any other node.
 	banned map[int]bool
+	// emptied caches the results of without.
+	emptied map[rowVictims]cluster.Row
 	// work counts the work done so far: see maxWork.
 	work int
 	// thorough enables the planner's slower exhaustive search, which finds placements that the heuristics miss. The
@@ -67,7 +69,7 @@ type unit struct {
 // nothing that the waiting gang needs.
 func newSearch(book *ledger.Book, q *Query, allUnits bool) *search {
 	s := &search{
-		q: q, book: book, at: map[string]int{},
+		q: q, book: book, at: map[string]int{}, emptied: map[rowVictims]cluster.Row{},
 		leaving: map[int][]gang.PodID{}, promised: map[int][]ledger.Slot{}, banned: map[int]bool{},
 	}
 	txn := book.Suppose()
@@ -247,9 +249,24 @@ func (s *search) unitsOf(set []int) []*Unit {
 	return out
 }
 
+// rowVictims identifies a node, and has one bit for each of the node's victims in search.onRow.
+type rowVictims struct {
+	row     int
+	victims uint64
+}
+
 // without returns the free capacity that node i would have after the given set of victims is evicted.
 func (s *search) without(i int, set []int) cluster.Row {
 	s.work += rowWork
+	key, cacheable := rowVictims{row: i}, len(s.onRow[i]) <= 64
+	for _, u := range set {
+		if at, here := slices.BinarySearch(s.onRow[i], u); here {
+			key.victims |= 1 << at
+		}
+	}
+	if row, known := s.emptied[key]; known {
+		return row
+	}
 	txn := s.book.Suppose()
 	txn.Evict(s.leaving[i]...)
 	txn.Hold(s.promised[i]...)
@@ -258,6 +275,9 @@ func (s *search) without(i int, set []int) cluster.Row {
 		txn.Release(s.units[u].held[i]...)
 	}
 	row, _ := txn.Row(s.rows[i].Node.Name)
+	if cacheable {
+		s.emptied[key] = row
+	}
 	return row
 }
 

@@ -61,7 +61,12 @@ type Loss struct {
 }
 
 // all returns the total of the identical losses.
-func (l *Loss) all() resource.Vector { return l.Of.Scale(max(l.Times, 1)) }
+func (l *Loss) all() resource.Vector {
+	if l.Times <= 1 {
+		return l.Of
+	}
+	return l.Of.Scale(l.Times)
+}
 
 // ReclaimRights returns the rights of a gang that requests the resources in more. leaving lists the evictions that are
 // already in progress. If neverPreempts is set, the gang may not evict gangs because of their lower priority.
@@ -143,7 +148,7 @@ func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector {
 	for _, l := range slices.Concat(r.leaving, losses) {
 		all := l.all()
 		for at := r.tree.nodes[l.Queue]; at != nil; at = at.parent {
-			gone[at] = gone[at].Add(all)
+			gone[at] = all.Add(gone[at]) // This order allocates nothing for the first loss.
 		}
 	}
 	return gone

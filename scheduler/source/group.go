@@ -181,7 +181,8 @@ func (c *collector) joinGroup(p *pod, of membership) {
 
 // redeclare applies an edit of the settings on a waiting pod to its gang.
 func (c *collector) redeclare(p *pod, before *v1.Pod) {
-	if g, d := c.groups[p.gang], memberDeclaration(p.obj); g != nil && d.gang.ID == p.gang && !reflect.DeepEqual(d, memberDeclaration(before)) {
+	g, d := c.groups[p.gang], memberDeclaration(p.obj)
+	if g != nil && d.gang.ID == p.gang && !reflect.DeepEqual(d, memberDeclaration(before)) {
 		g.mergeDeclaration(d)
 		c.declareGroup(p.gang, g)
 	}
