@@ -50,7 +50,7 @@ func (g *group) cohort() cohort {
 
 // gangsIn yields the gangs of the matching cohorts, in unspecified order.
 func (m *Machine) gangsIn(matches func(cohort) bool) iter.Seq[*group] {
-	m.indexCohorts()
+	m.cohorts.index(m.groups)
 	return func(yield func(*group) bool) {
 		for key, gangs := range m.cohorts.gangs {
 			if !matches(key) {
@@ -65,21 +65,20 @@ func (m *Machine) gangsIn(matches func(cohort) bool) iter.Seq[*group] {
 	}
 }
 
-func (m *Machine) indexCohorts() {
-	c := &m.cohorts
+func (c *cohorts) index(groups map[gang.ID]*group) {
 	changed := c.changed
 	if len(changed) == 0 {
 		return
 	}
 	c.changed = map[gang.ID]bool{}
 	for id := range changed {
-		if c.remove(id); m.groups[id] == nil {
+		if c.remove(id); groups[id] == nil {
 			continue
 		}
-		key := m.groups[id].cohort()
+		key := groups[id].cohort()
 		if c.gangs[key] == nil {
 			c.gangs[key] = map[gang.ID]*group{}
 		}
-		c.gangs[key][id], c.of[id] = m.groups[id], key
+		c.gangs[key][id], c.of[id] = groups[id], key
 	}
 }

@@ -102,3 +102,12 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 	}
 	return e, count
 }
+
+// relearn restores the state that a previous leader got from Learned.
+func (m *Machine) relearn(e RunsLearned) {
+	m.history.Relearn(e.Runs)
+	m.learnedBy, m.earlierPromises = e.At, e.Promises
+	for _, b := range e.Backfilled {
+		m.earlierBackfilled[b.Gang] = b
+	}
+}

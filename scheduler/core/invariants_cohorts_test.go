@@ -5,7 +5,7 @@ import "fmt"
 // cohortsAreCurrent checks that a search by cohort finds every gang with running pods that a full scan would find.
 func cohortsAreCurrent(s Seen) error {
 	m := s.Machine
-	m.indexCohorts()
+	m.cohorts.index(m.groups)
 	for id, g := range m.groups {
 		got, want := m.cohorts.of[id], g.cohort()
 		want.elastic, want.backfilled, want.terminating = want.elastic || got.elastic, want.backfilled || got.backfilled, want.terminating || got.terminating

@@ -202,11 +202,7 @@ func (m *Machine) apply(e Event) {
 	case GangGone:
 		m.gangGone(e.ID)
 	case RunsLearned:
-		m.history.Relearn(e.Runs)
-		m.learnedBy, m.earlierPromises = e.At, e.Promises
-		for _, b := range e.Backfilled {
-			m.earlierBackfilled[b.Gang] = b
-		}
+		m.relearn(e)
 	case PastRun:
 		m.pastRun(e)
 	case ReservationFound:

@@ -44,7 +44,7 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 	return w
 }
 
-// ClaimGate, followed by the name of a ResourceClaimTemplate, is the implicit gate of a pod whose claim does not exist yet. The
+// ClaimGate prefixes the name of a ResourceClaimTemplate, as the implicit gate of a pod whose claim does not exist yet. The
 // name of a real gate has no space.
 const ClaimGate = "ResourceClaimTemplate "
 
