@@ -34,6 +34,8 @@ type Claim struct {
 	Class   Class
 	Request planner.Request
 	Demand  queue.Demand
+	// Runtime is the time for which the gang needs its claim, or zero if that is unknown.
+	Runtime time.Duration
 	// evicts holds the quota that the gang frees by evicting other gangs.
 	evicts map[gang.ID]resource.Vector
 }
@@ -54,6 +56,8 @@ type Hold struct {
 	// because other queues may keep taking the nodes, and must not thereby postpone the quota forever.
 	Pods    planner.Request
 	onNodes *Hold
+	// precedes lists the earlier holds that begin only after this gang has ended.
+	precedes Holds
 	// passedBy lists the preemptions that were admitted on the nodes or quota of a promise.
 	passedBy preemption.UnderWay
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
@@ -113,6 +117,13 @@ func (all Holds) Where(matches func(*Hold) bool) (out Holds) {
 		}
 	}
 	return out
+}
+
+// without returns the holds of the gangs that have no hold in others.
+func (all Holds) without(others Holds) Holds {
+	return all.Where(func(h *Hold) bool {
+		return !slices.ContainsFunc(others, func(o *Hold) bool { return o.Gang == h.Gang })
+	})
 }
 
 // withNodes returns the holds, and the bookings of those that wait for a limit.

@@ -3,6 +3,7 @@ package admission
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
@@ -24,13 +25,13 @@ func (t *Table) state() state {
 // Renew recomputes the forecast of a hold. If the start moves later, why is recorded as the cause.
 func (t *Table) Renew(h *Hold, why string) {
 	earlier, before := t.Against(&h.Rank), h.Booking
-	h.Renew(earlier.Promised().Avoid(h.Request), t.outlook(h, earlier), why)
+	binding := t.forecast(h, earlier, why)
 	h.Promised = h.Promised && h.Known && !h.At.After(before.At)
 	h.Drains, h.disturbed = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false
 	if h.onNodes = nil; h.Found && len(h.Pods.Wants) > 0 {
-		h.onNodes = &Hold{Claim: h.Claim, Forecast: booking.NewForecast(h.Since), book: h.book}
+		h.onNodes = &Hold{Claim: h.Claim, Forecast: booking.NewForecast(h.Since), book: h.book, precedes: h.precedes}
 		h.onNodes.Request = h.Pods
-		h.onNodes.Renew(earlier.Promised().Avoid(h.Pods), t.outlook(h.onNodes, earlier), why)
+		h.onNodes.Renew(binding.Promised().Avoid(h.Pods), t.outlook(h.onNodes, binding), why)
 	}
 	t.version++
 	for _, other := range slices.Clone(t.holds) {
@@ -39,6 +40,25 @@ func (t *Table) Renew(h *Hold, why string) {
 			h.disturbed = false
 		} else if other != h && !slices.Equal(before.On, h.On) && slices.ContainsFunc(h.On, other.IsOn) && !slices.Contains(earlier, other) {
 			other.disturbed = true
+		}
+	}
+}
+
+// forecast finds the start of a hold, and returns the earlier holds that limit it. A gang with a known runtime can be booked in the
+// gap before an earlier hold, so that a long wait in one pool does not leave it unprotected in another.
+func (t *Table) forecast(h *Hold, earlier Holds, why string) (binding Holds) {
+	fitsGap := func(start time.Time, e *Hold) bool {
+		return e.Known && !start.Add(booking.Startup+h.Runtime).After(e.At)
+	}
+	h.precedes = earlier.Where(func(e *Hold) bool {
+		return h.Runtime > 0 && !h.Promised && fitsGap(t.cluster.Now(), e) && (h.Class.Overlaps(e.Class) || t.shareLimit(&h.Claim, &e.Claim))
+	})
+	for old := h.Forecast; ; h.Forecast = old {
+		binding = earlier.without(h.precedes)
+		h.Renew(binding.Promised().Avoid(h.Request), t.outlook(h, binding), why)
+		assumed := len(h.precedes)
+		if h.precedes = h.precedes.Where(func(e *Hold) bool { return h.Found && fitsGap(h.At, e) }); len(h.precedes) == assumed {
+			return binding
 		}
 	}
 }
@@ -60,7 +80,7 @@ func (t *Table) BeginStep() { t.step++ }
 // Future returns the capacity that a hold expects to become free.
 func (t *Table) Future(h *Hold) *booking.Future {
 	if now := t.state(); h.future == nil || h.futureIn != now {
-		h.future, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank))), now
+		h.future, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank).without(h.precedes))), now
 	}
 	return h.future
 }

@@ -9,9 +9,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
-	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -33,7 +31,8 @@ func (p *pass) await(g *group) (isFirst bool) {
 	if first, exists := p.first[key]; exists && first.Before(rank.Entry) && m.holds.Of(id) == nil && !rank.Repairs {
 		return false
 	}
-	g.firstSince, g.entitled = cmp.Or(g.firstSince, m.now), g.entitled || wantsNodes && m.isEntitled(g)
+	competes := wantsNodes || len(m.holds.Bookings()) > 0
+	g.firstSince, g.entitled = cmp.Or(g.firstSince, m.now), g.entitled || competes && m.isEntitled(g)
 	rank = g.rank()
 	canHold := m.holds.CanHold(&rank, key.class)
 	if canHold && p.round != nil && lacks == nil && g.retryAt.IsZero() && !g.awaitsReturns() && !m.wouldFailAgain(g) {
@@ -70,46 +69,14 @@ func (p *pass) hasNodesLater(g *group) bool {
 	return c.fitsLater
 }
 
-// isEntitled reports whether a waiting gang is within its static share, apart from the gangs of its own queue that have passed
-// it on its nodes. Otherwise those gangs could make it a borrower forever.
-func (m *Machine) isEntitled(g *group) bool {
-	e, passed := g.queueEntry(), resource.Vector{}
-	wants, _ := g.wants(g.need())
-	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
-		if other.hasOvertaken(g, wants) {
-			passed = passed.Add(m.book.Charge(other.decl.ID))
-		}
-	}
-	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
-}
-
-// hasOvertaken reports whether a younger gang has started on a node that a waiting gang with the given pods can use.
-func (g *group) hasOvertaken(waiting *group, wants []planner.Want) bool {
-	return g.launched.After(waiting.waitsSince) && g.decl.Created.After(waiting.queueEntry().Created) &&
-		slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
-			n := g.book.Node(s.Node)
-			return n != nil && slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
-		})
-}
-
-// revokeEntitlements makes booked gangs earn their entitlement again, if a starting gang uses their queue's share in its own right.
-func (m *Machine) revokeEntitlements(starting *group) {
-	for _, h := range m.holds.All() {
-		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants) {
-			g.entitled = m.isEntitled(g)
-			h.Entitled = g.entitled
-		}
-	}
-}
-
 // hold creates or updates the hold of a gang.
 func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 	if h, rank := m.holds.Of(g.decl.ID), g.rank(); class.IsQuota() {
-		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Asks.Equal(rank.Asks) {
+		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Entitled == rank.Entitled && h.Asks.Equal(rank.Asks) {
 			return h
 		}
 		n := g.need()
-		h = m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(n)})
+		h = m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(n), Runtime: g.expectedRuntime()})
 		h.Pods = m.request(g, n).Request
 		h.Pods.MinFree = resource.Vector{} // Otherwise the booking would cover all nodes.
 		return h

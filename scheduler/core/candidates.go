@@ -45,7 +45,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 }
 
 func (m *Machine) claimOf(g *group, n need, r *request) *admission.Claim {
-	c := &admission.Claim{Rank: g.rank(), Request: r.Request, Demand: g.demand(n)}
+	c := &admission.Claim{Rank: g.rank(), Request: r.Request, Demand: g.demand(n), Runtime: g.expectedRuntime()}
 	if c.Asks = c.Demand.All; m.opts.Backfill > 0 {
 		c.Class = m.classes.Of(m.book, r.Wants, r.keys)
 	}

@@ -120,6 +120,8 @@ type queueing struct {
 	// bookedFor is the last booked start time. delayedByOverrun is true if that time last moved because other gangs ran late.
 	bookedFor        time.Time
 	delayedByOverrun bool
+	// wasBooked is true if the gang had a hold when it last started.
+	wasBooked bool
 	// entitled is the value of admission.Rank.Entitled.
 	entitled bool
 	// addsNoDemand is the result of cannotStart when the gang's demand was last reported.

@@ -205,3 +205,31 @@ func TestANoticeWithholdsNoOtherCapacityBesideAGuarantee(t *testing.T) {
 	s.run(time.Hour)
 	s.want(0, 1, 1, 0)
 }
+
+func TestAGangIsBookedInTheGapBeforeAnEarlierBooking(t *testing.T) {
+	for name, limit := range map[string]int64{"nodes": 12, "quota": 8} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(3, 8, 4)
+			s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(limit)}, queue.Spec{Name: "other", NotReclaimable: true})
+			stream := func(pods int) {
+				for range pods {
+					s.add(onePod(fmt.Sprint("small", len(s.workloads)), "q", 2, 8*time.Minute, "n1", "n2"))
+					s.run(2 * time.Minute)
+				}
+			}
+			s.submit(onePod("long", "other", 4, 48*time.Hour, "n0"))
+			stream(4)
+			first, second := onePod("first", "q", 4, time.Hour, "n0"), onePod("second", "q", 4, time.Hour, "n1", "n2")
+			if second.minimum, second.replicas = 2, 2; name == "nodes" {
+				first.shape.Affinity, first.minimum, first.replicas = nil, 3, 3
+			}
+			s.add(first)
+			w := s.add(second)
+			stream(15)
+			if w.started.IsZero() {
+				t.Errorf("the second gang still waits\n%s", s.describe())
+			}
+		})
+	}
+}

@@ -151,10 +151,10 @@ func (m *Machine) parked(e Parked) {
 }
 
 // triesAgain reports whether a member of a starting gang should try its node again, because one of its volume or
-// resource claims has changed or kube-scheduler's cache may still contain the evicted pods. If the start were aborted,
-// other pods could take the capacity.
+// resource claims has changed or kube-scheduler's cache may still contain the pods that the gang has waited for. If the start
+// were aborted, other pods could take the capacity.
 func (g *group) triesAgain(mem *member, e Parked) bool {
-	staleCache := e.Passing && g.futile.evictedFor != "" && mem.state == released && !mem.roams
+	staleCache := e.Passing && (g.futile.evictedFor != "" || g.wasBooked) && mem.state == released && !mem.roams
 	return (staleCache || e.ClaimChanged) && g.phase == Starting && g.epoch == e.Epoch &&
 		!mem.terminating && mem.retries < maxRetries && g.book.ClaimedBy(mem.ID) != nil
 }

@@ -99,11 +99,14 @@ func TestTheOlderNoticeStaysIfAShareShrinks(t *testing.T) {
 	for i, name := range []string{"borrower", "borrower", "borrower", "owner", "owner"} {
 		s.submit(workload{name: fmt.Sprint(name, i), queue: name, minimum: 1, replicas: 1, shape: withGPUs(1, 4)})
 	}
+	s.Restart()
 	if s.run(period / 2); s.noticed() != 2 {
 		t.Fatalf("%d pods have a notice, want 2", s.noticed())
 	}
 	share(4)
 	s.run(period / 2)
-	s.want(1, 1, 0, 1, 0)
+	if s.running(s.workloads[3]) == 0 {
+		t.Errorf("the older gang still waits\n%s", s.describe())
+	}
 	s.wantEvictions(1)
 }

@@ -10,6 +10,7 @@ import (
 func (m *Machine) start(g *group) {
 	m.starts++
 	m.updateBatch(g)
+	g.wasBooked = m.holds.Of(g.decl.ID) != nil
 	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}

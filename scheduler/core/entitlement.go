@@ -1,0 +1,48 @@
+package core
+
+import (
+	"slices"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
+)
+
+// isEntitled reports whether a waiting gang is within its static share, apart from the gangs of its own queue that have passed
+// it. Otherwise those gangs could make it a borrower forever.
+func (m *Machine) isEntitled(g *group) bool {
+	e, passed := g.queueEntry(), resource.Vector{}
+	wants, _ := g.wants(g.need())
+	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
+		if other.hasOvertaken(g, wants) {
+			passed = passed.Add(m.book.Charge(other.decl.ID))
+		}
+	}
+	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
+}
+
+// hasOvertaken reports whether a younger gang of the same queue has taken quota that a waiting gang lacks, or a node that its pods
+// can use.
+func (g *group) hasOvertaken(waiting *group, wants []planner.Want) bool {
+	if !g.launched.After(waiting.waitsSince) || !g.decl.Created.After(waiting.queueEntry().Created) {
+		return false
+	}
+	if lacks := waiting.quota.lacks; lacks != nil && !lacks.OfCluster() {
+		return true
+	}
+	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
+		n := g.book.Node(s.Node)
+		return n != nil && slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
+	})
+}
+
+// revokeEntitlements makes booked gangs earn their entitlement again, if a starting gang uses their queue's share in its own right.
+func (m *Machine) revokeEntitlements(starting *group) {
+	for _, h := range m.holds.All() {
+		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants) {
+			g.entitled = m.isEntitled(g)
+			h.Entitled = g.entitled
+		}
+	}
+}
