@@ -24,6 +24,8 @@ type Job struct {
 	Preempts bool
 	Planned  []string
 	Kept     []ledger.SlotID
+	// AwaitsVictims is true while those pods still run. The job has no right to held quota until then.
+	AwaitsVictims bool
 	// VictimsEnd is the time by which the victims of a new preemption would have ended.
 	VictimsEnd time.Time
 	// Grows is true if the job consists of optional members of a running gang.
@@ -118,7 +120,7 @@ func (j *Job) mayRisk(h *Hold) bool { return j.Evictable && !h.Repairs && !h.Cla
 // placeBeside returns a placement that leaves the binding holds their quota and capacity. If possible, it uses no nodes of the
 // avoided holds. shares is the placement that ignores all holds.
 func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Holds) Decision {
-	if !j.Preempts && slices.ContainsFunc(binding, func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) }) {
+	if (!j.Preempts || j.AwaitsVictims) && slices.ContainsFunc(binding, func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) }) {
 		return Decision{Obstacle: HeldQuota}
 	}
 	r := j.Request

@@ -38,7 +38,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 		j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
 		j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
 		if j.Preempts {
-			j.Planned = ordered.Keys(g.preempts.Takes)
+			j.Planned, j.AwaitsVictims = ordered.Keys(g.preempts.Takes), len(g.preempts.Departing) > 0
 		}
 	}
 	return j

@@ -233,3 +233,20 @@ func TestAGangIsBookedInTheGapBeforeAnEarlierBooking(t *testing.T) {
 		})
 	}
 }
+
+func TestABookedGangKeepsItsNodesWhileTheCacheIsStale(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.CheckPlans = false })
+	s.nodes(1, 8, 4)
+	s.submit(onePod("running", "", 2, 5*time.Minute))
+	large, stale := s.submit(onePod("large", "", 4, time.Hour)), 2
+	s.submit(onePod("small", "", 2, time.Hour))
+	s.Passing, s.Veto = true, func(m *core.Member, _ string) string {
+		if s.of[m.ID] == large && stale > 0 {
+			stale--
+			return "Insufficient example.com/gpu"
+		}
+		return ""
+	}
+	s.run(10 * time.Minute)
+	s.want(0, 1, 0)
+}

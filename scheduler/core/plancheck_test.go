@@ -309,7 +309,6 @@ func TestAGangGrowsAsFarAsTheFiltersAllow(t *testing.T) {
 	s.wantEvictions(4)
 }
 
-// A gang with minResources preempts exclusively: no later gang starts in the meantime.
 func TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang(t *testing.T) {
 	s := occupied(t, 3)
 	s.queues(queue.Spec{Name: "a", Deserved: coresOf(16)})

@@ -2,6 +2,7 @@ package core
 
 import (
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/numa"
 	"muster.sh/muster/scheduler/ordered"
 )
@@ -19,7 +20,7 @@ func (m *Machine) Publish(b *Board) {
 		b.setHeld(node, held)
 	}
 	for _, node := range m.book.ZonesTouched() {
-		b.setZones(node, m.zones(node))
+		b.setZones(node, zones(m.book, node))
 	}
 	b.anyBelowMinimum.Store(m.belowMinimum.Len() > 0)
 	for name := range m.changedNodes {
@@ -42,14 +43,14 @@ func (m *Machine) Publish(b *Board) {
 }
 
 // zones returns the state of a node's NUMA zones for the Board.
-func (m *Machine) zones(node string) *Zones {
+func zones(book *ledger.Book, node string) *Zones {
 	z := &Zones{}
-	if z.Zones, z.Pods = m.book.Zones(node); z.Zones == nil {
+	if z.Zones, z.Pods = book.Zones(node); z.Zones == nil {
 		return z
 	}
 	z.Held = map[gang.PodID]*numa.Demand{}
-	for _, s := range m.book.OnNode(node) {
-		if s.Claimant != "" && s.Shape.Aligned != nil && m.book.Counts(s) {
+	for _, s := range book.OnNode(node) {
+		if s.Claimant != "" && s.Shape.Aligned != nil && book.Counts(s) {
 			z.Held[s.Claimant] = s.Shape.Aligned
 		}
 	}
