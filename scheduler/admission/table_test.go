@@ -141,9 +141,21 @@ func TestWhichGangsOutrankAHold(t *testing.T) {
 func TestOnlyAGangWithinItsShareGetsAPromise(t *testing.T) {
 	for blocker, want := range map[string]bool{"a": false, "b": true} {
 		f := newFixture()
+		f.queues.Set(queue.Spec{Name: "b", Weight: 1, Backfill: true})
 		f.run(blocker, "n0", 2, time.Hour)
 		if got := f.CanPromise(f.hold(f.job("a", "n0", 4, time.Hour))); got != want {
 			t.Errorf("behind a job of queue %s: got %t", blocker, got)
+		}
+	}
+}
+
+func TestNoPromiseCanKeepAQueueFromItsDeservedAmount(t *testing.T) {
+	for limit, want := range map[int64]bool{4: true, 5: false} {
+		f := newFixture()
+		f.queues.Set(queue.Spec{Name: "a", Weight: 1, Backfill: true, Deserved: cpus(4), Capability: cpus(limit)})
+		f.run("b", "n0", 2, time.Hour)
+		if got := f.CanPromise(f.hold(f.job("a", "n0", 4, time.Hour))); got != want {
+			t.Errorf("with a capability of %d CPUs: got %t", limit, got)
 		}
 	}
 }
