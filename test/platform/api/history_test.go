@@ -1,14 +1,17 @@
 package api
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 )
 
 // jobHistory is a job with its recorded history.
@@ -119,6 +122,15 @@ func (s *fixture) measures(t *testing.T) {
 	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
+	}
+	review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+		User: "system:serviceaccount:prometheus:user", NonResourceAttributes: &authorizationv1.NonResourceAttributes{Path: "/metrics", Verb: "get"},
+	}}
+	if err := wait.PollUntilContextCancel(s.ctx, 50*time.Millisecond, true, func(ctx context.Context) (bool, error) {
+		result, err := s.Client().AuthorizationV1().SubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+		return err == nil && result.Status.Allowed, err
+	}); err != nil {
+		t.Fatalf("the API server did not apply the binding: %v", err)
 	}
 	metrics := s.send(request{by: "prometheus", path: "/metrics"})
 	for _, want := range []string{`muster_api_requests_total{code="201",method="POST",route="/v1/jobs"}`, "muster_api_database_up 1", "muster_api_history_dropped_total 0", "go_goroutines"} {
