@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
@@ -91,8 +90,6 @@ func (m *Machine) startPreemptors() {
 		g := m.groups[pre.For]
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
-		case len(pre.Departing) == 0 && m.wouldBePreempted(g):
-			m.searchAgain(pre, "a job with a higher priority took the capacity")
 		case g.pinned != nil:
 			m.startPinned(g)
 		case g.phase == Waiting && m.wouldFailAgain(g):
@@ -110,22 +107,6 @@ func (m *Machine) startPreemptors() {
 			}
 		}
 	}
-}
-
-// wouldBePreempted reports whether a gang with a higher priority in the same queue can start on the capacity that was freed for g.
-func (m *Machine) wouldBePreempted(g *group) bool {
-	e := g.queueEntry()
-	return g.phase == Waiting && slices.ContainsFunc(m.holds.All(), func(h *admission.Hold) bool {
-		urgent := m.groups[h.Gang]
-		if h.Queue != e.Queue || h.Priority <= e.Priority || urgent.phase != Waiting || urgent.preempts != nil || urgent.needsFilters() {
-			return false
-		}
-		n := urgent.need()
-		j := m.jobOf(urgent, n, new(m.request(urgent, n)))
-		j.Kept = keptSlots(m.book, g.preempts)
-		defer m.queues.SupposeWithdrawn(e.Gang)()
-		return m.queues.CheckLimits(e.Queue, j.Demand) == nil && m.holds.Decide(j).Obstacle == admission.None
-	})
 }
 
 // stillWaits reports whether the gang of a preemption still needs the capacity, and may use it.
