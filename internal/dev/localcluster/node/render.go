@@ -72,8 +72,9 @@ func (c *Config) kubelet(limits bool) ([]byte, error) {
 		MaxPods:                  maxPods,
 		FeatureGates:             c.FeatureGates,
 		// The node shares its disk with the host, and the host's disk usage must not cause pod evictions.
+		// The thresholds are absolute, because even 1% of a large disk is more than the cluster needs.
 		EvictionHard: map[string]string{
-			"memory.available": "50Mi", "nodefs.available": "1%", "nodefs.inodesFree": "1%", "imagefs.available": "1%",
+			"memory.available": "50Mi", "nodefs.available": "100Mi", "nodefs.inodesFree": "1000", "imagefs.available": "100Mi",
 		},
 		// Disable image garbage collection, because local nodes cannot pull a deleted image again.
 		ImageGCHighThresholdPercent: ptr.To[int32](100),
