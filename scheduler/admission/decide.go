@@ -120,7 +120,8 @@ func (j *Job) mayRisk(h *Hold) bool { return j.Evictable && !h.Repairs && !h.Cla
 // placeBeside returns a placement that leaves the binding holds their quota and capacity. If possible, it uses no nodes of the
 // avoided holds. shares is the placement that ignores all holds.
 func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Holds) Decision {
-	if (!j.Preempts || j.AwaitsVictims) && slices.ContainsFunc(binding, func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) }) {
+	needsQuota := func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) && !t.lendsQuotaTo(h, j) }
+	if (!j.Preempts || j.AwaitsVictims) && slices.ContainsFunc(binding, needsQuota) {
 		return Decision{Obstacle: HeldQuota}
 	}
 	r := j.Request
@@ -158,4 +159,20 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||
 		t.Future(h).Keeps(&h.Booking, h.Request, slotsOf(l))
+}
+
+// LendsQuota reports whether a booking waits for a gang of another queue that has no known end. Its quota
+// could then stay unused for any length of time. Only gangs older than the booking count, so the lending ends.
+func (t *Table) LendsQuota(h *Hold) bool {
+	queues := t.cluster.Queues
+	limit := queues.CommonLimit(h.Queue, &h.Demand, h.Queue, &h.Demand)
+	return limit != "" && !h.Class.IsQuota() && slices.ContainsFunc(h.After, func(e booking.Ending) bool {
+		launched, exists := t.cluster.Launched(e.Gang)
+		return exists && !e.Known && !launched.After(h.Since) && queues.ChargedTo(e.Gang) != h.Queue
+	})
+}
+
+// lendsQuotaTo reports whether a job for other nodes may use the quota of a booking. Its runtime bounds the delay.
+func (t *Table) lendsQuotaTo(h *Hold, j *Job) bool {
+	return j.End.Known && j.Queue == h.Queue && j.Priority == h.Priority && !j.Class.Overlaps(h.Class) && t.LendsQuota(h)
 }

@@ -128,7 +128,7 @@ func (m *Machine) awaitsNodes(g *group) bool {
 // keepsBooking reports whether a waiting gang has booked nodes, and will have quota by its booked start.
 func (m *Machine) keepsBooking(g *group) bool {
 	h := m.holds.Booking(g.decl.ID)
-	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || h.IsPassed() || m.holds.KeepsQuota(h, nil))
+	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || h.IsPassed() || m.holds.LendsQuota(h) || m.holds.KeepsQuota(h, nil))
 }
 
 // deservesHold reports whether a waiting gang would start sooner if other gangs left it nodes or quota.

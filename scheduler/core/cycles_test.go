@@ -31,7 +31,7 @@ func TestQueuesDoNotEvictEachOtherInTurn(t *testing.T) {
 			{queue: "a", replicas: 2, shape: onNodes(sized(4, 16, 2), "n1")},
 			{queue: "b", replicas: 2, shape: onNodes(sized(4, 128, 1), "n0")},
 			{queue: "a", replicas: 3, shape: onNodes(sized(8, 16, 1), "n0")},
-		}, 4},
+		}, 0},
 		"memory and GPUs": {18, 6, []queue.Spec{{Name: "a", Weight: 3, Deserved: gpusOf(2)}, {Name: queue.Default}}, []workload{
 			{queue: "a", minimum: 1, replicas: 7, shape: sized(2, 124, 1)},
 			{minimum: 1, replicas: 2, priority: 1, shape: sized(1, 62, 2)},

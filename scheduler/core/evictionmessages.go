@@ -47,9 +47,10 @@ func (m *Machine) victimsOf(g *group, units []preemption.Unit) []gang.Victims {
 	return out
 }
 
-// evictionReason returns the message for a victim gang. The message names the preemptor and, if late is set, the
-// runtime that the victim exceeded.
-func (m *Machine) evictionReason(preemptor *group, victim gang.ID, late bool) string {
+// evictionReason returns the message for a victim gang. The message names the preemptor and any runtime that the
+// victim exceeded.
+func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
+	victim, late := u.Gang, u.Loss.Late
 	name, g := "another tenant", m.groups[victim]
 	if owner := preemptor.decl.Owner; owner.Namespace == g.decl.Owner.Namespace {
 		name = owner.Name
@@ -63,6 +64,8 @@ func (m *Machine) evictionReason(preemptor *group, victim gang.ID, late bool) st
 		return "moved to other nodes to free capacity for " + name
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
+	case u.Loss.Confined && m.queues.UnusedShare(other).Scale(-1).Positive().IsZero():
+		return fmt.Sprintf("queue %s is reclaiming capacity for %s, by its share of the nodes that both jobs need", own, name)
 	default:
 		return fmt.Sprintf("queue %s is reclaiming capacity for %s", own, name)
 	}

@@ -93,19 +93,17 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 }
 
 // queuesStillAllow reports whether a preemptor may still evict the given pods, and has quota afterward. It grants the
-// widest rights that a search can use, so that an unrelated change does not end a valid preemption. Later preemptions that
-// can still be withdrawn do not count, so that the oldest notices stay.
+// widest rights that a search can use, so that an unrelated change does not end a valid preemption. Notices that no earlier
+// preemption needs do not count, so that the oldest notices stay.
 func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 	m.recharge()
 	demand := g.demand(g.claim())
-	var revocable []gang.PodID
+	revocable := m.ownVictims(g.preempts, m.podsOnNotice())
 	for _, pre := range m.holds.Preemptions()[slices.Index(m.holds.Preemptions(), g.preempts):] {
-		if noticed := m.noticedFor(pre); len(noticed) > 0 {
-			revocable = append(revocable, m.ownVictims(pre, noticed)...)
+		if len(m.noticedFor(pre)) > 0 {
 			defer m.queues.SupposeWithdrawn(pre.For)()
 		}
 	}
-	slices.Sort(revocable)
 	confined := m.confinementOf(g.preempts.Layout.Wants)
 	var leaving, losses []queue.Loss
 	whole := map[gang.ID]int{}

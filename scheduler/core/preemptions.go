@@ -5,9 +5,11 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // tookCapacity is the failure reason of a preemption whose freed capacity was taken by other pods.
@@ -62,7 +64,7 @@ func (m *Machine) skipInTurns(g *group) {
 }
 
 func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
-	why, g, since := m.evictionReason(preemptor, u.Gang, u.Loss.Late), m.groups[u.Gang], preemptor.blockedSince
+	why, g, since := m.evictionReason(preemptor, u), m.groups[u.Gang], preemptor.blockedSince
 	if preemptor.preempts.Kind == preemption.Consolidate {
 		since = time.Time{} // consolidation never overrides budgets
 	}
@@ -90,6 +92,7 @@ func (m *Machine) startPreemptors() {
 		g := m.groups[pre.For]
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
+		case len(pre.Departing) == 0 && m.yieldToUrgent(g):
 		case g.pinned != nil:
 			m.startPinned(g)
 		case g.phase == Waiting && m.wouldFailAgain(g):
@@ -107,6 +110,36 @@ func (m *Machine) startPreemptors() {
 			}
 		}
 	}
+}
+
+// yieldToUrgent starts a gang with a higher priority in g's queue on the capacity that was freed for g, and reports whether it did.
+// That gang would otherwise preempt g, so the trail records the same step.
+func (m *Machine) yieldToUrgent(g *group) bool {
+	for _, h := range m.holds.All() {
+		if urgent := m.groups[h.Gang]; m.canReplace(urgent, g) {
+			m.trail.Add(trailKey(urgent), trailKey(g), queue.Grievance{})
+			m.searchAgain(g.preempts, "a job with a higher priority took the capacity")
+			m.tryStart(urgent)
+			return true
+		}
+	}
+	return false
+}
+
+func (m *Machine) canReplace(urgent, g *group) bool {
+	e, u := g.queueEntry(), urgent.queueEntry()
+	if g.phase != Waiting || u.Queue != e.Queue || u.Priority <= e.Priority {
+		return false
+	}
+	if urgent.phase != Waiting || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() {
+		return false
+	}
+	n := urgent.need()
+	j := m.jobOf(urgent, n, new(m.request(urgent, n)))
+	j.Kept = keptSlots(m.book, g.preempts)
+	m.recharge()
+	defer m.queues.SupposeWithdrawn(e.Gang)()
+	return m.queues.CheckLimits(e.Queue, j.Demand) == nil && m.holds.Decide(j).Obstacle == admission.None
 }
 
 // stillWaits reports whether the gang of a preemption still needs the capacity, and may use it.

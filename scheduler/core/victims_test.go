@@ -48,3 +48,17 @@ func TestAPodInAnIdlePoolDoesNotExposeALargeJob(t *testing.T) {
 		s.want(want...)
 	}
 }
+
+func TestAHigherPriorityTakesOverAReclaim(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), 5*time.Minute
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: queue.Root, Notice: &notice}, queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y", Deserved: gpusOf(4)})
+	urgent := onePod("urgent", "x", 4, 0)
+	urgent.priority = 1
+	for _, w := range []workload{onePod("a", "y", 4, 0), onePod("b", "y", 4, 0), onePod("low", "x", 4, 0), urgent} {
+		s.submit(w)
+	}
+	s.run(notice)
+	s.want(1, 0, 0, 1)
+	s.wantEvictions(1)
+}

@@ -12,7 +12,7 @@ import (
 )
 
 // Gang is a started gang that might be preempted. Pods beyond the gang's required minimum can be evicted individually.
-// The required pods can be evicted only together with the whole gang.
+// The required pods can be evicted only together with the whole gang, unless they are Replaceable.
 type Gang struct {
 	ID gang.ID
 	// RunsMinimum is true if all required pods of the gang are running. If RunsMinimum is false, the gang's optional

@@ -51,7 +51,16 @@ func (r *ReclaimRights) IsReversible(l Loss) bool {
 	}
 	defer r.tree.suppose([]account{{n.Name, Demand{All: r.more}}, {l.Queue, Demand{All: l.Of.Scale(-1)}}})()
 	back := ReclaimRights{tree: r.tree, claimant: from, more: l.Of.Short(l.AboveMinimum), leaving: r.leaving, grounds: map[*node][]ground{}}
-	return back.Allows([]Loss{{Queue: n.Name, Of: r.more}})
+	claim := []Loss{{Queue: n.Name, Of: r.more}}
+	if reversible := back.Allows(claim); reversible || !l.Confined {
+		return reversible
+	}
+	// In a node pool, the victim's rights depend on which resources are lacking once the gangs behind this gang have started too.
+	back.confined, back.grounds, claim[0].Confined = r.confined, map[*node][]ground{}, true
+	restore := r.tree.suppose([]account{{n.Name, Demand{All: r.tree.pendingIn[n.Name].Short(r.more)}}})
+	back.groundsAt(from.below(n))
+	restore()
+	return back.Allows(claim)
 }
 
 // tipsBalance reports whether the gang takes the queue own above a share of some resource, while the sibling other is within
