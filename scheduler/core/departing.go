@@ -73,11 +73,7 @@ func (m *Machine) departingPods() []gang.PodID {
 func (m *Machine) noteStuckVictims(g *group) (clause string) {
 	for _, id := range ordered.Keys(g.preempts.Departing) {
 		if mem := m.members[id]; mem != nil && mem.terminating {
-			name := "a pod of another tenant"
-			if mem.stuck = true; mem.Namespace == g.decl.Owner.Namespace {
-				name = "pod " + mem.Name
-			}
-			clause = "; " + name + " on node " + mem.node + " is still terminating"
+			mem.stuck, clause = true, "; "+g.describePod(mem)+" is still terminating"
 		}
 	}
 	return clause

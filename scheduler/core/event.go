@@ -52,6 +52,8 @@ type Member struct {
 	// ReportsCheckpoint is true if the pod signals a checkpoint during a notice, and Checkpointed is true once it has.
 	ReportsCheckpoint bool `json:"reportsCheckpoint,omitempty"`
 	Checkpointed      bool `json:"checkpointed,omitempty"`
+	// AwaitsResize is true if the node has no room for the new size of the pod.
+	AwaitsResize bool `json:"awaitsResize,omitempty"`
 	// Drains is true if the pod hands its data to other members while it terminates.
 	Drains bool `json:"drains,omitempty"`
 	// Controller is the UID of the pod's controller, if the pod is a single-pod gang.

@@ -107,6 +107,8 @@ type Machine struct {
 	crowded  bool
 	// blocking holds the gangs that wait for capacity that other gangs must not take. Some entries can be stale.
 	blocking map[gang.ID]bool
+	// resizing holds the members that await a resize.
+	resizing map[gang.PodID]*member
 	// capacityAwaited is true if a gang waits for capacity to be freed: see isCapacityAwaited.
 	capacityAwaited bool
 
@@ -123,8 +125,9 @@ func NewMachine(opts Options) *Machine {
 	}
 	m := &Machine{
 		environment: newEnvironment(opts, queues), turn: queues.Turn(), inadmissible: map[gang.ID]*group{}, blocking: map[gang.ID]bool{},
-		cohorts: newCohorts(),
-		groups:  map[gang.ID]*group{}, members: map[gang.PodID]*member{},
+		resizing: map[gang.PodID]*member{},
+		cohorts:  newCohorts(),
+		groups:   map[gang.ID]*group{}, members: map[gang.PodID]*member{},
 		changedNodes: map[string]bool{}, assumed: map[gang.PodID]bool{},
 		budgets:        map[string]int{},
 		unsettled:      map[gang.ID]bool{},

@@ -154,6 +154,9 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.touch(g)
 	}
 	mem.Budgets, mem.Bound, mem.Saved = t.Budgets, t.Bound, t.Saved
+	if delete(m.resizing, t.ID); t.AwaitsResize {
+		m.resizing[t.ID] = mem
+	}
 	m.noteStoredNotice(mem, &t)
 	if t.RestartsGang && g.phase == Started { // The replacements must start together.
 		m.beginEviction(g, "a pod has lost its GPU")
@@ -250,6 +253,7 @@ func (m *Machine) podGone(e PodGone) {
 		m.trail.Forget(trailKey(g))
 	}
 	delete(m.members, e.ID)
+	delete(m.resizing, e.ID)
 	m.tolerances.count(&mem.Shape, -1)
 	g.leave(mem)
 	g.attempt.invalidate() // another member replaces this member in the plan

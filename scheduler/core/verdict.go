@@ -9,6 +9,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -95,6 +96,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}
 	demand := g.demand(g.need())
 	if v.Code == gang.NoRoom {
+		v = v.Add(g.describeResize(m.resizing)...)
 		if m.queues.IsGuaranteed(g.queueName(), demand.All) {
 			return v.Add("The queue's guarantee reserves an amount, which can be spread over nodes on which the pods do not fit.")
 		}
@@ -106,11 +108,33 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		}
 	}
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
-		if lost := m.Unavailable().Get(lacks.Resource); lost > 0 {
-			return v.Add("Nodes that are cordoned or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
+		lost := m.Unavailable().Get(lacks.Resource)
+		if lost > 0 {
+			v = v.Add("Nodes that are cordoned or not ready have another " + resource.Describe(lacks.Resource, lost) + ".")
+		}
+		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
+			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}
 	}
 	return v
+}
+
+// describeResize names a pending resize on the nodes that a gang waits for.
+func (g *group) describeResize(resizing map[gang.PodID]*member) []string {
+	for _, id := range ordered.Keys(resizing) {
+		if mem := resizing[id]; g.attempt.awaitedNodes[mem.node] {
+			return []string{"The new size of " + g.describePod(mem) + " counts, although its resize is still pending."}
+		}
+	}
+	return nil
+}
+
+// describePod identifies a bound pod, without revealing the names of other tenants.
+func (g *group) describePod(mem *member) string {
+	if mem.Namespace != g.decl.Owner.Namespace {
+		return "a pod of another tenant on node " + mem.node
+	}
+	return "pod " + mem.Name + " on node " + mem.node
 }
 
 // withRuledOutNodes adds the reasons why the missing members of a running gang fit on no node.

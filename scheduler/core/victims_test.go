@@ -62,3 +62,48 @@ func TestAHigherPriorityTakesOverAReclaim(t *testing.T) {
 	s.want(1, 0, 0, 1)
 	s.wantEvictions(1)
 }
+
+func TestOneNoticeStaysIfTwoEditsFollowARestart(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), 5*time.Minute
+	s.nodes(3, 8, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(8)}, queue.Spec{Name: "y", Deserved: gpusOf(4), Notice: &notice})
+	s.submit(workload{name: "borrower", queue: "y", replicas: 3, shape: withGPUs(1, 4)})
+	end := s.Now.Add(notice + 10*time.Second)
+	s.add(onePod("first", "x", 4, 0))
+	s.submit(onePod("second", "x", 4, 0))
+	s.Restart()
+	s.run(2 * time.Second)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4)})
+	s.run(time.Second)
+	s.queues(queue.Spec{Name: "y", Deserved: gpusOf(8), Notice: &notice})
+	s.run(end.Sub(s.Now))
+	s.want(2, 1, 0)
+	s.wantEvictions(1)
+}
+
+func TestABookingWithoutAKnownStartLendsItsQuotaToAnotherPool(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4), Capability: gpusOf(4)}, queue.Spec{Name: "z", Deserved: gpusOf(4)})
+	on := func(node string, w workload) workload {
+		w.shape, w.undeclared = onNodes(w.shape, node), w.queue == "z"
+		return w
+	}
+	s.submit(on("n0", onePod("blocker", "z", 4, time.Hour)))
+	s.submit(on("n0", onePod("booked", "x", 4, time.Hour)))
+	s.submit(on("n1", onePod("elsewhere", "x", 3, 2*time.Hour)))
+	s.submit(on("n1", onePod("next", "x", 3, 2*time.Hour)))
+	s.submit(on("n0", onePod("rival", "z", 4, 9*time.Hour)))
+	s.want(1, 0, 1, 0, 0)
+	s.run(2 * time.Hour)
+	s.want(0, 1, 0, 0, 0)
+}
+
+func TestAPendingResizeIsNamed(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 4)
+	vm := s.pods(s.submit(onePod("vm", "", 4, 0)), true)[0]
+	s.Members[vm].AwaitsResize = true
+	s.SendPod(vm)
+	s.wantMessage(s.submit(onePod("job", "", 1, 0)), "The new size of pod vm-001 on node n0")
+}

@@ -73,6 +73,8 @@ type collector struct {
 	// jobs are all Jobs by UID, and jobsOf the Jobs of each gang.
 	jobs   map[types.UID]*job
 	jobsOf map[gang.ID]map[*job]bool
+	// onNotice holds the pods that have a preemption notice. The value is true if their Job was cancelled.
+	onNotice map[types.UID]bool
 	// gates counts, for each gang, the members that have each scheduling gate.
 	gates map[gang.ID]map[string]int
 	// nodeGroups holds the node groups that each queue sets itself, without inherited node groups. nodeGroupsByPod maps
@@ -159,7 +161,7 @@ func newCollector(s settings) *collector {
 		settings: s, lenders: map[string]*v1alpha1.ColocationState{},
 		nodes: map[string]*v1.Node{}, zones: [zoneAPIs]map[string]*zoned{{}, {}},
 		hyperNodes: map[string]hyperNode{}, at: map[string]map[string]string{},
-		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{},
+		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{}, onNotice: map[types.UID]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
 		devices: newDevices(), queues: map[string]queue.Spec{}, homes: map[string]string{},
 		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
@@ -345,6 +347,7 @@ func (c *collector) emitPod(p *pod) {
 	e.Pod.OnGPUs = claimed.OnGPUs()
 	if e.Member != nil {
 		e.Member.Budgets = c.budgetsOf(p)
+		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {
 		return
@@ -356,6 +359,7 @@ func (c *collector) emitPod(p *pod) {
 // endPod handles a pod that no longer uses capacity. Later changes to the object are ignored.
 func (c *collector) endPod(p *pod, last *v1.Pod) {
 	delete(c.pods, p.obj.UID)
+	delete(c.onNotice, p.obj.UID)
 	c.uncountPod(p)
 	c.trackClaims(p, nil)
 	c.recordNodeGroups(p, nil)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
@@ -51,6 +52,29 @@ func readEvictionNotice(p *v1.Pod, m *core.Member) {
 	// Spark adds the hook if spark.decommission.enabled is set.
 	m.Drains = m.Role == RoleExecutor &&
 		slices.ContainsFunc(p.Spec.Containers, func(c v1.Container) bool { return c.Lifecycle != nil && c.Lifecycle.PreStop != nil })
+}
+
+// trackNotice records whether a member has a notice. The member of a cancelled Job needs no checkpoint.
+func (c *collector) trackNotice(p *pod, m *core.Member) {
+	switch uid := p.obj.UID; {
+	case m.Notice.IsZero():
+		delete(c.onNotice, uid)
+	case c.onNotice[uid]:
+		m.Checkpointed = true
+	default:
+		c.onNotice[uid] = false
+	}
+}
+
+// endNotices ends the notices of a cancelled Job. During a notice, the admission policy for grace periods can keep the Job's
+// controller from deleting the pods.
+func (c *collector) endNotices(job types.UID) {
+	for uid := range c.onNotice {
+		if by := controller(c.pods[uid].obj); by != nil && by.UID == job {
+			c.onNotice[uid] = true
+			c.emitPod(c.pods[uid])
+		}
+	}
 }
 
 // checkpointSignalNotes returns a warning about an invalid checkpoint signal.

@@ -23,3 +23,21 @@ func TestExecutorsMayExitDuringANotice(t *testing.T) {
 		}
 	}
 }
+
+func TestCancellingAJobEndsItsNotice(t *testing.T) {
+	for name, cancel := range map[string]func(*view){
+		"suspended": func(v *view) { v.setJob(newJob("a", 1, 1, suspended)) },
+		"deleted":   func(v *view) { v.removeJob("a") },
+	} {
+		v := newView(t)
+		for _, job := range []string{"a", "b"} {
+			p := newPod(job, inGroup(job), ownedByJob(job, job))
+			p.Status.Conditions = []v1.PodCondition{{Type: v1alpha1.NoticePodCondition, Status: v1.ConditionTrue, LastProbeTime: metav1.Now()}}
+			v.setJob(newJob(job, 1, 1))
+			v.setPod(p)
+		}
+		if cancel(v); !v.sync().pods["a"].Member.Checkpointed || v.pods["b"].Member.Checkpointed {
+			t.Errorf("%s: got %+v and %+v, want only the first notice to end", name, v.pods["a"].Member, v.pods["b"].Member)
+		}
+	}
+}

@@ -117,6 +117,9 @@ func (c *collector) setJob(obj *batchv1.Job) {
 	} else if *j.state == state {
 		return
 	}
+	if state.paused && !slices.Contains(obj.Finalizers, metav1.FinalizerOrphanDependents) {
+		c.endNotices(obj.UID)
+	}
 	j.state, j.peak = &state, max(j.peak, state.parallelism)
 	// A Job that has no pods left can be assigned to a gang only by its template.
 	if of := classify(template); j.gang == "" && c.ours(template) && of.inGroup() && of.kind != kindPod && of.kind != kindController {
@@ -126,6 +129,7 @@ func (c *collector) setJob(obj *batchv1.Job) {
 }
 
 func (c *collector) removeJob(uid types.UID) {
+	c.endNotices(uid)
 	if j := c.jobs[uid]; j != nil {
 		j.state = nil
 		id := j.gang

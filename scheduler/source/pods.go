@@ -41,6 +41,7 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 			e.Member.Deployment, e.Member.Template = cmp.Or(deploymentOf(p, by.Name), by.Name), hash
 		}
 		e.Member.RestartsGang = e.Terminating && !changedAt(p, nodeeviction.RestartsGangCondition, v1.ConditionTrue).IsZero()
+		e.Member.AwaitsResize = !changedAt(p, v1.PodResizePending, v1.ConditionTrue).IsZero()
 		readEvictionNotice(p, e.Member)
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {

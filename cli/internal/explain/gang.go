@@ -120,7 +120,7 @@ func endOf(g *explainv1.Gang) string {
 		if at.IsZero() {
 			at = forecast.End
 		}
-		from = ", estimated from " + output.Count(forecast.Runs, "earlier run")
+		from = ", estimated from " + output.Count(forecast.Runs, "finished job")
 	}
 	if at.IsZero() {
 		return ""
