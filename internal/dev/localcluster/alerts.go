@@ -36,7 +36,7 @@ func ReadAlerts(path string) (config.Alerts, error) {
 		return c.Alerts, err
 	}
 	if err := yaml.UnmarshalStrict(data, &c.Alerts); err != nil {
-		return c.Alerts, fmt.Errorf("%s: %w; see docs/dev/local-cluster.md for an example", path, err)
+		return c.Alerts, fmt.Errorf("%s: %w; see docs/dev/local-components.md for an example", path, err)
 	}
 	if err := c.Validate().ToAggregate(); err != nil {
 		return c.Alerts, fmt.Errorf("%s: %w", path, err)

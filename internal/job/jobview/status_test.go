@@ -143,13 +143,13 @@ func TestKindNamesAreUnique(t *testing.T) {
 }
 
 func TestTheManualListsEveryCause(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/concepts/status.md")
+	page, err := os.ReadFile("../../../docs/reference/causes.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, info := range cause.All {
 		if row := "| `" + string(info.Code) + "` | " + info.Description + " |"; !strings.Contains(string(page), row) {
-			t.Errorf("docs/concepts/status.md lacks the row %s", row)
+			t.Errorf("docs/reference/causes.md lacks the row %s", row)
 		}
 	}
 }

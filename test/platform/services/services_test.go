@@ -24,7 +24,11 @@ import (
 	"muster.sh/muster/test/testcluster"
 )
 
-const guide = "../../../docs/guides/services.md"
+const (
+	guide         = "../../../docs/guides/services.md"
+	trafficGuide  = "../../../docs/guides/service-traffic.md"
+	rolloutsGuide = "../../../docs/guides/rollouts.md"
+)
 
 // gatewayAPI is the module with the CRDs of Gateways and HTTPRoutes.
 const gatewayAPI = "sigs.k8s.io/gateway-api"
@@ -97,7 +101,9 @@ func (s *fixture) deploys() {
 		}
 	}
 	s.requireOutput("web", "queues")
-	s.must(s.Apply(s.ctx, testcluster.Examples(s.T, guide, "Microservice")...))
+	for _, page := range []string{guide, trafficGuide, rolloutsGuide} {
+		s.must(s.Apply(s.ctx, testcluster.Examples(s.T, page, "Microservice")...))
+	}
 	s.awaitMessage("orders", v1alpha1.MicroserviceUpToDate, "all pods have version 1")
 	s.requireOutput("orders", "service", "list")
 }
