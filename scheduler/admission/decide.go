@@ -84,7 +84,7 @@ func (t *Table) EndsBefore(j *Job, h *Hold) bool {
 	if !j.End.Known && j.End.Runs == 0 && j.Queue == h.Queue && j.Priority < h.Priority && t.cluster.Queues.Policy().Reclaims {
 		return false
 	}
-	return h.EndsBefore(j.End, j.RunsForever, false, t.cluster.Launched)
+	return h.EndsBefore(j.End, j.RunsForever, false, t.cluster.Launched) || j.End.Known && t.LacksNodesAt(h, j.End.At)
 }
 
 // Decide returns the placement with which a job that has quota can start now, or the obstacle. It changes no hold.
@@ -159,20 +159,4 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||
 		t.Future(h).Keeps(&h.Booking, h.Request, slotsOf(l))
-}
-
-// LendsQuota reports whether a booking waits for a gang of another queue that has no known end. Its quota
-// could then stay unused for any length of time. Only gangs older than the booking count, so the lending ends.
-func (t *Table) LendsQuota(h *Hold) bool {
-	queues := t.cluster.Queues
-	limit := queues.CommonLimit(h.Queue, &h.Demand, h.Queue, &h.Demand)
-	return limit != "" && !h.Class.IsQuota() && slices.ContainsFunc(h.After, func(e booking.Ending) bool {
-		launched, exists := t.cluster.Launched(e.Gang)
-		return exists && !e.Known && !launched.After(h.Since) && queues.ChargedTo(e.Gang) != h.Queue
-	})
-}
-
-// lendsQuotaTo reports whether a job for other nodes may use the quota of a booking. Its runtime bounds the delay.
-func (t *Table) lendsQuotaTo(h *Hold, j *Job) bool {
-	return j.End.Known && j.Queue == h.Queue && j.Priority == h.Priority && !j.Class.Overlaps(h.Class) && t.LendsQuota(h)
 }

@@ -119,10 +119,18 @@ func (m *Machine) renew(h *admission.Hold) {
 }
 
 // awaitsNodes reports whether a gang that lacks quota is booked like a gang that lacks capacity. Unused guarantees only make
-// the cluster smaller, and backfilled gangs can use the quota of a booked gang until its start.
+// the cluster smaller, and a limit is no obstacle if the quota returns before the nodes are free.
 func (m *Machine) awaitsNodes(g *group) bool {
-	lacks := g.quota.lacks
-	return !g.isUnplaceable() && (lacks.OfCluster() && m.queues.IsBookable(lacks) || !lacks.Behind && !lacks.Never && m.keepsBooking(g))
+	switch lacks := g.quota.lacks; {
+	case g.isUnplaceable():
+		return false
+	case lacks.OfCluster() && m.queues.IsBookable(lacks):
+		return true
+	case lacks.Behind || lacks.Never:
+		return false
+	}
+	h := m.holds.Of(g.decl.ID)
+	return m.keepsBooking(g) || h != nil && m.holds.LacksNodesAt(h, h.At) && m.holds.CanHold(&h.Rank, m.classOf(g))
 }
 
 // keepsBooking reports whether a waiting gang has booked nodes, and will have quota by its booked start.

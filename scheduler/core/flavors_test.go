@@ -282,8 +282,8 @@ func TestNoTimeIsPromisedIfAnEarlierGangGetsQuotaFirst(t *testing.T) {
 		s.Declare(g)
 		s.run(time.Second)
 	}
-	if booked, start, _ := s.Machine.FirstBooked(); booked != ids[2] || start.Estimate.IsZero() {
-		t.Fatalf("%s is booked with %+v, want a time for the small gang", booked, start)
+	if booked, start, _ := s.Machine.FirstBooked(); booked != ids[1] || start.Estimate.IsZero() {
+		t.Fatalf("%s is booked with %+v, want a time for the earlier gang", booked, start)
 	}
 	if r, _ := s.Machine.Record(ids[2]); !r.Start.At.IsZero() {
 		t.Errorf("the small gang is promised a start at %s", r.Start.At)

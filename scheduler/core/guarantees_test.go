@@ -18,7 +18,7 @@ import (
 // All other jobs run for days, so a job of one minute cannot delay any of them.
 func TestGuaranteeOfBackfill(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt)
+		c := newSite(rt).withFlavorShares()
 		for range c.number("jobs", 2, 6) {
 			c.create(c.anyJob(48*time.Hour), c.backlog())
 		}
@@ -66,6 +66,35 @@ func TestGuaranteeOfReclaim(t *testing.T) {
 		w := c.create(small, 1)
 		if c.run(10 * time.Minute); w.started.IsZero() {
 			c.fail("the last job is within its share, and waits\n%s", c.describe())
+		}
+	})
+}
+
+// Each of two queues deserves half of both flavors, and fills one. The team's earlier jobs wait for the flavor that it fills.
+func TestGuaranteeOfReclaimInAnyFlavor(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newFleet(t, "a", "a", "b", "b"), t: rt}
+		c.fail, c.NoLog = rt.Fatalf, true
+		half := slices.Concat(gpusIn("a", 4), gpusIn("b", 4))
+		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: half}, queue.Spec{Name: "other", Backfill: true, Deserved: half})
+		submit := func(name string, gpus, copies int, flavors ...string) *workload {
+			w := train("", name, gpus, flavors...)
+			w.runtime = 48 * time.Hour
+			return c.create(w, copies)
+		}
+		submit("team", 8, 1, "a")
+		submit("other", 1, 8, "b")
+		accepted := rapid.SampledFrom([][]string{nil, {"a", "b"}, {"b", "a"}, {"b"}})
+		for range c.number("earlier jobs", 1, 3) {
+			if c.chance("too large", 1) {
+				submit("team", c.number("gpus", 5, 8), c.number("copies", 1, 3), accepted.Draw(rt, "flavors")...)
+			} else {
+				submit("team", c.number("gpus", 1, 8), c.number("copies", 1, 3), "a")
+			}
+		}
+		w := submit("team", c.number("gpus", 1, 4), 1, accepted.Draw(rt, "flavors")...)
+		if c.run(time.Minute); w.started.IsZero() {
+			c.fail("the last job is within its share of a flavor, and waits\n%s", c.describe())
 		}
 	})
 }
@@ -139,7 +168,7 @@ func TestGuaranteeOfAStart(t *testing.T) {
 // CPUs, memory and GPUs can all be scarce, and no workload ends.
 func TestGuaranteeThatEvictionsEnd(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt)
+		c := newSite(rt).withFlavorShares()
 		for i := range c.number("workloads", 4, 6) {
 			w := c.anyJob(0)
 			if i%2 == 0 { // Cycles need two queues that compete.
@@ -160,7 +189,7 @@ func TestGuaranteeThatEvictionsEnd(t *testing.T) {
 func TestGuaranteeOfPromises(t *testing.T) {
 	promises := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt)
+		c := newSite(rt).withFlavorShares()
 		promised, observe := map[gang.ID]time.Time{}, c.Observe
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)
@@ -201,7 +230,7 @@ func TestGuaranteeOfPromises(t *testing.T) {
 // The oracle is the outcome of submitting the job. The prediction need not hold if the new demand lets another job go first.
 func TestWhatIfAgreesWithASubmission(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt)
+		c := newSite(rt).withFlavorShares()
 		for range c.number("jobs", 2, 6) {
 			c.create(c.anyJob(48*time.Hour), 1)
 		}

@@ -15,19 +15,35 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 		return false
 	}
 	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(g.queueEntry())
-	if !withinShare && (!isFirst || !m.mightPreempt(g)) || m.holds.Of(g.decl.ID) == nil && p.searched[g.kinds().request] {
-		return false
-	}
-	if !isFirst && m.mustLeaveShare(g) {
+	hasTurn := withinShare || isFirst && m.mightPreempt(g)
+	if !hasTurn && !g.usesPools() {
 		return false
 	}
 	key := g.kinds().request
+	if m.holds.Of(g.decl.ID) == nil && (p.searched[key] || !isFirst && p.shareless[key]) {
+		return false
+	}
+	if (!hasTurn || !isFirst && m.mustLeaveShare(g)) && !m.hasShareInAnyPool(g) {
+		p.shareless[key] = !hasTurn
+		return false
+	}
 	if p.round != nil && !isFirst && g.check == nil && g.pace[preemption.Reclaim].WasInVain() {
 		p.round.retries, p.searched[key] = append(p.round.retries, g), true
 		return false
 	}
 	p.searched[key] = !m.reclaimFor(g)
 	return !p.searched[key]
+}
+
+// hasShareInAnyPool reports whether a gang with a choice of pools could reclaim its queue's share of one of them.
+func (m *Machine) hasShareInAnyPool(g *group) bool {
+	assigned := g.assigned
+	defer func() { g.assigned = assigned }()
+	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool {
+		asks := g.demand(g.need()).All
+		defer m.queues.SupposePending(g.decl.ID, g.queueName(), asks)()
+		return m.queues.IsWithinShare(g.queueName(), asks) && !m.mustLeaveShare(g)
+	})
 }
 
 // mustLeaveShare reports whether a gang would reclaim the share that an earlier gang of its queue can still use.

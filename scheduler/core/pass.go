@@ -20,8 +20,8 @@ type pass struct {
 	first    map[line]queue.Entry
 	searched map[kind]bool
 	refused  map[string]bool
-	// hopeless holds the kinds of gangs for which hasNodesLater is false.
-	hopeless map[kind]bool
+	// hopeless and shareless hold the kinds of gangs for which hasNodesLater and hasShareInAnyPool are false.
+	hopeless, shareless map[kind]bool
 	// deferred is true if the pass has left a queue to the next backfill round.
 	deferred bool
 	// pooled lists the waiting gangs that might have a choice of pools.
@@ -46,7 +46,7 @@ func newPass(m *Machine) *pass {
 	m.passes++
 	return &pass{
 		m: m, bookings: m.holds.Bookings(), first: map[line]queue.Entry{},
-		searched: map[kind]bool{}, refused: map[string]bool{}, hopeless: map[kind]bool{},
+		searched: map[kind]bool{}, refused: map[string]bool{}, hopeless: map[kind]bool{}, shareless: map[kind]bool{},
 	}
 }
 

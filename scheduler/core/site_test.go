@@ -55,12 +55,31 @@ func newSite(t *rapid.T) *site {
 			c.leaves = append(c.leaves, top)
 		}
 	}
+	return c.valid()
+}
+
+func (c *site) valid() *site {
 	for _, q := range c.Machine.QueueRecords() {
 		if q.Problem != "" {
-			t.Skip(q.Problem)
+			c.t.Skip(q.Problem)
 		}
 	}
 	return c
+}
+
+// withFlavorShares sometimes lets the top queues deserve GPUs of particular flavors. staticShare does not model that.
+func (c *site) withFlavorShares() *site {
+	if len(c.flavors) == 1 || c.chance("plain shares", 2) {
+		return c
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Queues)) {
+		if spec := c.Queues[name]; spec.Parent == "" && len(spec.Deserved) == 0 {
+			spec.Deserved = slices.Concat(gpusIn("a", int64(c.number("in a", 0, 3))), gpusIn("b", int64(c.number("in b", 1, 3))))
+			c.t.Logf("queue %s: deserved %v", name, spec.Deserved)
+			c.SetQueue(spec)
+		}
+	}
+	return c.valid()
 }
 
 func (c *site) number(label string, low, high int) int {

@@ -102,7 +102,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		}
 		return v
 	}
-	if m.holds.Booking(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
+	if m.holds.Of(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
 		if _, why := m.plan(g, m.request(g, g.need()).Request); why.Code != "" {
 			v.Words.Fix = "The job also lacks free nodes, so quota alone would not start it. " + why.Describe().Fix
 		}

@@ -97,6 +97,12 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 			f.Verdict.Words.Fix = "No action is needed: Muster would evict " + f.Evicted + "."
 		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
+		case len(q.Leaving) > 0:
+			f.Verdict.Words.Fix = "No action is needed: the job would replace " + m.describeVictims(g, nil) + "."
+			if end := m.noticesEnd(preemption.New(m.book, e.Gang, q, found, f.Verdict.Code == gang.OverQuota)); end.After(m.now) {
+				f.Start.At = end.Add(GraceAfterNotice)
+				return f
+			}
 		}
 	}
 	if f.Start = m.estimate(g, e, f.Verdict.Code, line); f.Start.Flavor != "" && len(g.decl.Flavors) != 1 {

@@ -145,6 +145,16 @@ func (t *Tree) CommonLimit(queue string, d *Demand, other string, od *Demand) (h
 	return highest
 }
 
+// FairShare returns the fair share of a queue.
+func (t *Tree) FairShare(queue string) resource.Vector {
+	t.update()
+	t.divide()
+	if n := t.nodes[queue]; n != nil {
+		return n.fair
+	}
+	return resource.Vector{}
+}
+
 // UnusedShare returns a queue's fair share minus its usage. Borrowed resources are negative.
 func (t *Tree) UnusedShare(queue string) resource.Vector {
 	t.update()
