@@ -40,7 +40,7 @@ func hostAccess(pod *corev1.PodSpec, c *corev1.Container) string {
 	return may + ", " + strings.Join(all, ", ")
 }
 
-// TestMusterNodeHostAccessMatchesTheDocs pins the access that docs/admin/security.md describes. Update both together.
+// TestMusterNodeHostAccessMatchesTheDocs pins the access that docs/reference/permissions.md describes. Update both together.
 func TestMusterNodeHostAccessMatchesTheDocs(t *testing.T) {
 	const sees = "drops [ALL] adds [], has the token, reads /proc/meminfo, reads /sys, reads /var/lib/kubelet/pod-resources"
 	const gpus = "privileged, reads /, writes /var/lib/muster"
@@ -106,7 +106,7 @@ func TestCNIInstallerNeedsNoPodNetwork(t *testing.T) {
 	}
 }
 
-// TestNetworkDaemonHostAccessFollowsTheMode also pins the access that docs/admin/security.md describes.
+// TestNetworkDaemonHostAccessFollowsTheMode also pins the access that docs/reference/permissions.md describes.
 func TestNetworkDaemonHostAccessFollowsTheMode(t *testing.T) {
 	for mode, want := range map[string]string{
 		"observe": "drops [ALL] adds [], has the token, reads /proc/irq, reads /proc/meminfo, reads /sys, reads /var/lib/kubelet/pod-resources",

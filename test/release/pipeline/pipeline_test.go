@@ -11,7 +11,7 @@ import (
 
 func TestGuide(t *testing.T) {
 	slowtest.Skip(t)
-	guidetest.Run(t, "../../../docs/guides/schedules.md", 7)
+	guidetest.Run(t, "../../../docs/guides/nightly-pipeline.md", 7)
 }
 
 func TestLogsGuide(t *testing.T) {
