@@ -91,11 +91,12 @@ func onlyFlavor(wants []planner.Want) (flavor string) {
 }
 
 // turnOf returns the time by which all earlier gangs that block the given members have started, or the zero time if that
-// time is unknown. Backfill lets a gang pass the gangs in other flavors.
+// time is unknown. Backfill lets a gang pass the gangs in other flavors, and those whose capacity is already set aside.
 func (l *Line) turnOf(queue string, wants []planner.Want) time.Time {
 	from := l.now
 	for _, e := range l.earlier {
-		if l.queues.Policy().Backfills && (e.queue != queue || l.queues.Backfills(queue)) && useOtherFlavors(e.wants, wants) {
+		backfills := l.queues.Policy().Backfills && (e.queue != queue || l.queues.Backfills(queue))
+		if backfills && (!e.at.IsZero() || useOtherFlavors(e.wants, wants)) {
 			continue
 		}
 		if e.at.IsZero() {

@@ -6,6 +6,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 )
 
@@ -21,13 +22,13 @@ type confinement struct {
 
 // confinementOf describes the otherwise usable nodes that the given members cannot run on. It returns nil if there are
 // no such nodes.
-func (m *Machine) confinementOf(wants []planner.Want) *confinement {
+func confinementOf(book *ledger.Book, t *tolerances, wants []planner.Want) *confinement {
 	c := &confinement{shared: map[string]bool{}}
-	m.book.Read(func(v cluster.View) {
+	book.Read(func(v cluster.View) {
 		for i := range v.Rows {
 			row := &v.Rows[i]
 			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&
-				!m.book.IsUnusable(row.Node.Name, m.tolerances.tolerate) {
+				!book.IsUnusable(row.Node.Name, t.tolerate) {
 				c.stranded, c.others = c.stranded.Add(row.Node.Quota(row.Free.Positive())), append(c.others, *row)
 			} else if pieces := strandedPieces(row, wants); !pieces.IsZero() {
 				c.stranded = c.stranded.Add(row.Node.Quota(pieces))

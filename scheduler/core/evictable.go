@@ -66,7 +66,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	}, q.Leaving)
 	var confined *confinement
 	if g.foundNoVictims { // Queues that exceed their share of the whole cluster lose pods first.
-		if confined = m.confinementOf(q.Request.Wants); confined != nil {
+		if confined = confinementOf(m.book, &m.tolerances, q.Request.Wants); confined != nil {
 			rights.Confine(confined.stranded)
 		}
 		if !grows {

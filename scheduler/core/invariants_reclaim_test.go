@@ -40,7 +40,7 @@ func takesByRight(s Seen) error {
 			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if c := m.confinementOf(m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
+				if c := confinementOf(m.book, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))

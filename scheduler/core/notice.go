@@ -99,10 +99,10 @@ func (m *Machine) setNotice(mem *member, n Notice) {
 	m.reviewed[mem.Gang], m.nothingToOffer = true, false
 }
 
-// adoptNotices takes over the notices of a previous leader.
-func (m *Machine) adoptNotices() {
-	if len(m.notices.gangs) > 0 {
-		m.notices.keptUntil = m.now.Add(m.opts.Reclaim.After + adoptionTime)
+// adopt takes over the notices of a previous leader.
+func (n *notices) adopt(firstSearch time.Time) {
+	if len(n.gangs) > 0 {
+		n.keptUntil = firstSearch.Add(adoptionTime)
 	}
 }
 
@@ -247,9 +247,10 @@ func (m *Machine) budgetsAfterNotices() map[string]int {
 }
 
 // noticesEnd returns the end of the last notice that a preemption waits for, or the zero time.
+// It ignores notices that ended early.
 func (m *Machine) noticesEnd(pre *preemption.Preemption) (end time.Time) {
 	for id := range pre.Departing {
-		if mem := m.members[id]; mem != nil {
+		if mem := m.members[id]; mem != nil && (mem.isOnNotice() || mem.Drains || !mem.notice.Until.After(m.now)) {
 			end = latest(end, mem.notice.Until)
 		}
 	}

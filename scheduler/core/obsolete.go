@@ -104,7 +104,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 			defer m.queues.SupposeWithdrawn(pre.For)()
 		}
 	}
-	confined := m.confinementOf(g.preempts.Layout.Wants)
+	confined := confinementOf(m.book, &m.tolerances, g.preempts.Layout.Wants)
 	var leaving, losses []queue.Loss
 	whole := map[gang.ID]int{}
 	for _, id := range m.departingPods() {

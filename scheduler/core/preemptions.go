@@ -126,20 +126,22 @@ func (m *Machine) yieldToUrgent(g *group) bool {
 	return false
 }
 
+// outranks reports whether a waiting gang has a higher priority than another in the same queue. other can be nil.
+func (g *group) outranks(other *group) bool {
+	return other != nil && g.phase == Waiting && other.phase == Waiting && g.queueName() == other.queueName() &&
+		g.queueEntry().Priority > other.queueEntry().Priority
+}
+
 func (m *Machine) canReplace(urgent, g *group) bool {
-	e, u := g.queueEntry(), urgent.queueEntry()
-	if g.phase != Waiting || u.Queue != e.Queue || u.Priority <= e.Priority {
-		return false
-	}
-	if urgent.phase != Waiting || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() {
+	if !urgent.outranks(g) || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() {
 		return false
 	}
 	n := urgent.need()
 	j := m.jobOf(urgent, n, new(m.request(urgent, n)))
 	j.Kept = keptSlots(m.book, g.preempts)
 	m.recharge()
-	defer m.queues.SupposeWithdrawn(e.Gang)()
-	return m.queues.CheckLimits(e.Queue, j.Demand) == nil && m.holds.Decide(j).Obstacle == admission.None
+	defer m.queues.SupposeWithdrawn(g.decl.ID)()
+	return m.queues.CheckLimits(j.Queue, j.Demand) == nil && m.holds.Decide(j).Obstacle == admission.None
 }
 
 // stillWaits reports whether the gang of a preemption still needs the capacity, and may use it.

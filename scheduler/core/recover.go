@@ -17,7 +17,7 @@ func (m *Machine) takeOver() {
 		return
 	}
 	m.synced, m.resuming = true, true
-	m.adoptNotices()
+	m.notices.adopt(m.now.Add(m.opts.Reclaim.After))
 	m.resumesLeft = max(m.opts.Reclaim.AtOnce, 1)
 	if len(m.groups) > 0 {
 		m.backfilledAt, m.backfillPause = m.now, planInterval // gangs at the front of the queues start immediately, but backfill can wait

@@ -6,7 +6,6 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
-	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -59,6 +58,7 @@ func TestAHigherPriorityTakesOverAReclaim(t *testing.T) {
 	for _, w := range []workload{onePod("a", "y", 4, 0), onePod("b", "y", 4, 0), onePod("low", "x", 4, 0), urgent} {
 		s.submit(w)
 	}
+	s.wantMessage(s.workloads[3], "gets it first")
 	s.run(notice)
 	s.want(1, 0, 0, 1)
 	s.wantEvictions(1)
@@ -80,72 +80,4 @@ func TestOneNoticeStaysIfTwoEditsFollowARestart(t *testing.T) {
 	s.run(end.Sub(s.Now))
 	s.want(2, 1, 0)
 	s.wantEvictions(1)
-}
-
-func TestABookingWithoutAKnownStartLendsItsQuotaToAnotherPool(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 8, 4)
-	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4), Capability: gpusOf(4)}, queue.Spec{Name: "z", Deserved: gpusOf(4)})
-	on := func(node string, w workload) workload {
-		w.shape, w.undeclared = onNodes(w.shape, node), w.queue == "z"
-		return w
-	}
-	s.submit(on("n0", onePod("blocker", "z", 4, time.Hour)))
-	s.submit(on("n0", onePod("booked", "x", 4, time.Hour)))
-	s.submit(on("n1", onePod("elsewhere", "x", 3, 2*time.Hour)))
-	s.submit(on("n1", onePod("next", "x", 3, 2*time.Hour)))
-	s.submit(on("n0", onePod("rival", "z", 4, 9*time.Hour)))
-	s.want(1, 0, 1, 0, 0)
-	s.run(2 * time.Hour)
-	s.want(0, 1, 0, 0, 0)
-}
-
-func TestAPendingResizeIsNamed(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(1, 8, 4)
-	vm := s.pods(s.submit(onePod("vm", "", 4, 0)), true)[0]
-	s.Members[vm].AwaitsResize = true
-	s.SendPod(vm)
-	s.wantMessage(s.submit(onePod("job", "", 1, 0)), "The new size of pod vm-001 on node n0")
-}
-
-func TestAWaitForQuotaAndNodesAllowsBackfillUntilBothAreFree(t *testing.T) {
-	for _, runtime := range []time.Duration{0, 5 * time.Minute} {
-		s := newSteady(t.Fatalf)
-		s.nodes(2, 8, 8)
-		s.queues(queue.Spec{Name: "v", Backfill: true, Deserved: gpusOf(8), Capability: gpusOf(12)}, queue.Spec{Name: "s", Deserved: gpusOf(8)})
-		s.submit(onePod("blocker", "s", 8, 48*time.Hour))
-		s.submit(onePod("one", "v", 1, runtime))
-		big := s.submit(workload{name: "big", queue: "v", minimum: 3, replicas: 3, shape: withGPUs(1, 4), runtime: time.Hour})
-		s.submit(onePod("short", "v", 1, time.Hour))
-		s.submit(onePod("long", "v", 1, 72*time.Hour))
-		s.want(1, 1, 0, 1, 0)
-		s.wantMessage(big, "also lacks free nodes")
-	}
-}
-
-func TestAWaitForQuotaDoesNotCountOnNodesThatItCanReclaim(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 8, 8)
-	s.queues(queue.Spec{Name: "v", Backfill: true, Deserved: gpusOf(12), Capability: gpusOf(12)}, queue.Spec{Name: "s", Deserved: gpusOf(4)})
-	s.submit(onePod("borrower", "s", 8, 48*time.Hour))
-	s.submit(onePod("one", "v", 1, 5*time.Minute))
-	s.submit(workload{name: "big", queue: "v", minimum: 3, replicas: 3, shape: withGPUs(1, 4), runtime: time.Hour})
-	s.submit(onePod("later", "v", 1, 9*time.Hour))
-	s.run(6 * time.Minute)
-	s.want(0, 0, 3, 0)
-}
-
-func TestWhatIfCountsOnPodsWithANotice(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(1, 8, 8)
-	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "y", Notice: new(5 * time.Minute)})
-	s.submit(onePod("borrower", "y", 8, 0))
-	first, _ := s.Machine.Record(s.submit(onePod("first", "x", 4, 0)).id())
-	f := s.Machine.WhatIf(gang.Gang{
-		ID: "supposed/default/", Queue: "x", Created: s.Now, Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, 2)}},
-	}, 0)
-	if f.Start.At.IsZero() || !f.Start.At.Equal(first.Start.Estimate) {
-		t.Errorf("got %+v, want a start at %s", f, first.Start.Estimate)
-	}
 }

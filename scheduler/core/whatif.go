@@ -98,6 +98,10 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
 		case len(q.Leaving) > 0:
+			if d := m.supposeDecision(g); d.Obstacle == admission.None && g.hasQuotaNow() { // A preemptor and its victims were both counted.
+				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, d.Shares)
+				break
+			}
 			f.Verdict.Words.Fix = "No action is needed: the job would replace " + m.describeVictims(g, nil) + "."
 			if end := m.noticesEnd(preemption.New(m.book, e.Gang, q, found, f.Verdict.Code == gang.OverQuota)); end.After(m.now) {
 				f.Start.At = end.Add(GraceAfterNotice)

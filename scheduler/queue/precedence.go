@@ -157,12 +157,11 @@ func (t *Tree) FairShare(queue string) resource.Vector {
 
 // UnusedShare returns a queue's fair share minus its usage. Borrowed resources are negative.
 func (t *Tree) UnusedShare(queue string) resource.Vector {
-	t.update()
-	t.divide()
+	fair := t.FairShare(queue)
 	if n := t.nodes[queue]; n != nil {
-		return n.fair.Sub(n.used.All)
+		return fair.Sub(n.used.All)
 	}
-	return resource.Vector{}
+	return fair
 }
 
 // SupposePending replaces the demand of a gang, which need not exist, until restore is called.

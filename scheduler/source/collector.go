@@ -359,7 +359,6 @@ func (c *collector) emitPod(p *pod) {
 // endPod handles a pod that no longer uses capacity. Later changes to the object are ignored.
 func (c *collector) endPod(p *pod, last *v1.Pod) {
 	delete(c.pods, p.obj.UID)
-	delete(c.onNotice, p.obj.UID)
 	c.uncountPod(p)
 	c.trackClaims(p, nil)
 	c.recordNodeGroups(p, nil)
@@ -372,6 +371,7 @@ func (c *collector) endPod(p *pod, last *v1.Pod) {
 		g.vacancy.lost = true
 	}
 	c.leave(p)
+	delete(c.onNotice, p.obj.UID)
 }
 
 // leave removes an ended pod from its gang.

@@ -1,0 +1,53 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"muster.sh/muster/scheduler/queue"
+)
+
+func TestABookingWithoutAKnownStartLendsItsQuotaToAnotherPool(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4), Capability: gpusOf(4)}, queue.Spec{Name: "z", Deserved: gpusOf(4)})
+	on := func(node string, w workload) workload {
+		w.shape, w.undeclared = onNodes(w.shape, node), w.queue == "z"
+		return w
+	}
+	s.submit(on("n0", onePod("blocker", "z", 4, time.Hour)))
+	s.submit(on("n0", onePod("booked", "x", 4, time.Hour)))
+	s.submit(on("n1", onePod("elsewhere", "x", 3, 2*time.Hour)))
+	s.submit(on("n1", onePod("next", "x", 3, 2*time.Hour)))
+	s.submit(on("n0", onePod("rival", "z", 4, 9*time.Hour)))
+	s.want(1, 0, 1, 0, 0)
+	s.run(2 * time.Hour)
+	s.want(0, 1, 0, 0, 0)
+}
+
+func TestAWaitForQuotaAndNodesAllowsBackfillUntilBothAreFree(t *testing.T) {
+	for _, runtime := range []time.Duration{0, 5 * time.Minute} {
+		s := newSteady(t.Fatalf)
+		s.nodes(2, 8, 8)
+		s.queues(queue.Spec{Name: "v", Backfill: true, Deserved: gpusOf(8), Capability: gpusOf(12)}, queue.Spec{Name: "s", Deserved: gpusOf(8)})
+		s.submit(onePod("blocker", "s", 8, 48*time.Hour))
+		s.submit(onePod("one", "v", 1, runtime))
+		big := s.submit(workload{name: "big", queue: "v", minimum: 3, replicas: 3, shape: withGPUs(1, 4), runtime: time.Hour})
+		s.submit(onePod("short", "v", 1, time.Hour))
+		s.submit(onePod("long", "v", 1, 72*time.Hour))
+		s.want(1, 1, 0, 1, 0)
+		s.wantMessage(big, "also lacks free nodes")
+	}
+}
+
+func TestAWaitForQuotaDoesNotCountOnNodesThatItCanReclaim(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 8)
+	s.queues(queue.Spec{Name: "v", Backfill: true, Deserved: gpusOf(12), Capability: gpusOf(12)}, queue.Spec{Name: "s", Deserved: gpusOf(4)})
+	s.submit(onePod("borrower", "s", 8, 48*time.Hour))
+	s.submit(onePod("one", "v", 1, 5*time.Minute))
+	s.submit(workload{name: "big", queue: "v", minimum: 3, replicas: 3, shape: withGPUs(1, 4), runtime: time.Hour})
+	s.submit(onePod("later", "v", 1, 9*time.Hour))
+	s.run(6 * time.Minute)
+	s.want(0, 0, 3, 0)
+}
