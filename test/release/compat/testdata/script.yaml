@@ -136,7 +136,10 @@
 # Notebooks, services and VMs over HTTP
 - {do: POST /v1/notebooks, body: '{"name": "web", "image": "lab"}', save: NOTEBOOK}
 - {do: GET /v1/notebooks/$NOTEBOOK, until: '"web"', vary: &starting [state, reason, cause, message, home]}
-- {do: "POST /v1/notebooks/$NOTEBOOK:stop", vary: *starting}
+- do: "POST /v1/notebooks/$NOTEBOOK:stop"
+  # A notebook that is stopped before its first start has no home.
+  given: muster-local kubectl wait notebooks.muster.sh/web --for=jsonpath=.status.claimName=web-home --timeout=2m
+  vary: *starting
 - {do: GET /v1/notebooks, until: '"Stopped"'}
 - {do: "DELETE /v1/notebooks/$NOTEBOOK?home=true"}
 - {do: POST /v1/services, body: '{"name": "orders", "image": "orders:1", "ports": ["80"], "memory": "512Mi"}', since: 4b7bad1f}
