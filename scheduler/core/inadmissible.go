@@ -50,8 +50,13 @@ func (m *Machine) checkFitsCluster(g *group) bool {
 		return false
 	}
 	g.attempt.fail(m.book.Changes(), v)
+	withheld := g.quota.lacks != nil
 	g.checks.fits, g.quota, m.reviewed[g.decl.ID] = false, quotaResult{}, true
-	return m.skipIfInadmissible(g)
+	skipped := m.skipIfInadmissible(g)
+	if skipped && withheld { // This pass still keeps the gang's missing quota from other gangs.
+		m.nothingToOffer = false
+	}
+	return skipped
 }
 
 // clusterVersion identifies the nodes and the most that queues can get from them.
