@@ -133,7 +133,8 @@ func (g *group) outranks(other *group) bool {
 }
 
 func (m *Machine) canReplace(urgent, g *group) bool {
-	if !urgent.outranks(g) || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() {
+	if !urgent.outranks(g) || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() ||
+		urgent.needsFilters() || g.needsFilters() {
 		return false
 	}
 	n := urgent.need()
