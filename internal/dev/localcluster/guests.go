@@ -13,7 +13,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/remotecommand"
+	spdyclient "k8s.io/client-go/transport/spdy"
 	kubeletconfig "k8s.io/kubelet/config/v1beta1"
+	"k8s.io/streaming/pkg/httpstream/spdy"
 
 	"muster.sh/muster/internal/dev/localcluster/guest"
 	"muster.sh/muster/internal/dev/localcluster/node"
@@ -122,7 +124,16 @@ func (c *Cluster) ExecInGuest(ctx context.Context, pod *corev1.Pod, command ...s
 		Insecure: true, // the kubelet's certificate is self-signed
 		CertFile: c.plan.ca.CertFile("kubelet-client"), KeyFile: c.plan.ca.KeyFile("kubelet-client"),
 	}}
-	executor, err := remotecommand.NewSPDYExecutor(config, http.MethodPost, &url.URL{
+	tlsConfig, err := rest.TLSConfigFor(config)
+	if err != nil {
+		return "", err
+	}
+	// The default transport sends pings, which can cut off the end of the output (kubernetes/kubernetes#60140).
+	transport, err := spdy.NewRoundTripper(tlsConfig)
+	if err != nil {
+		return "", err
+	}
+	executor, err := remotecommand.NewSPDYExecutorForTransports(transport, spdyclient.NewUpgraderForStreaming(transport), http.MethodPost, &url.URL{
 		Scheme: "https", Host: fmt.Sprintf("%s:%d", loopback, c.state.Ports[kubeletPortName(pod.Spec.NodeName)]),
 		Path:     path.Join("/exec", pod.Namespace, pod.Name, pod.Spec.Containers[0].Name),
 		RawQuery: url.Values{"command": command, "output": {"1"}, "error": {"1"}}.Encode(),
