@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/discovery/cached/memory"
@@ -92,13 +93,26 @@ func (c *Cluster) Apply(ctx context.Context, objects ...*unstructured.Unstructur
 			return fmt.Errorf("apply %s %s: %w", object.GetKind(), object.GetName(), err)
 		}
 		if isDefinition(object) {
-			if err := awaitCondition(ctx, client, crdResource, object.GetName(), "Established"); err != nil {
+			if err := establish(ctx, client, object.GetName()); err != nil {
 				return err
 			}
 			mapper.Reset() // the cached discovery data lacks the new kind
 		}
 	}
 	return nil
+}
+
+// establish waits until a CRD is served. If the API server stopped just after accepting the names, only an update makes it continue.
+func establish(ctx context.Context, client dynamic.Interface, name string) error {
+	crd, err := client.Resource(crdResource).Get(ctx, name, metav1.GetOptions{})
+	if err == nil && hasCondition(crd, "NamesAccepted") && !hasCondition(crd, "Established") {
+		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"muster-local/retried":%q}}}`, crd.GetResourceVersion())
+		_, err = client.Resource(crdResource).Patch(ctx, name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
+	}
+	if err != nil {
+		return fmt.Errorf("establish the CRD %s: %w", name, err)
+	}
+	return awaitCondition(ctx, client, crdResource, name, "Established")
 }
 
 func applyOne(ctx context.Context, client dynamic.Interface, mapper meta.RESTMapper, object *unstructured.Unstructured) error {
