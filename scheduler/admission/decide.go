@@ -30,6 +30,8 @@ type Job struct {
 	VictimsEnd time.Time
 	// Grows is true if the job consists of optional members of a running gang.
 	Grows bool
+	// Admitted is true if the job replaces members whose quota the queue has already granted.
+	Admitted bool
 	// Failed lists the nodes on which the job's pods have failed. They are used only if no other nodes fit.
 	Failed []string
 }
@@ -41,6 +43,8 @@ type Obstacle int
 const (
 	None Obstacle = iota
 	Capacity
+	// Quota means that the job would exceed a limit of its queue or of an ancestor.
+	Quota
 	// HeldNodes and HeldQuota mean that the job would delay a hold.
 	HeldNodes
 	HeldQuota
@@ -87,8 +91,22 @@ func (t *Table) EndsBefore(j *Job, h *Hold) bool {
 	return h.EndsBefore(j.End, j.RunsForever, false, t.cluster.Launched) || j.End.Known && t.LacksNodesAt(h, j.End.At)
 }
 
-// Decide returns the placement with which a job that has quota can start now, or the obstacle. It changes no hold.
+// hasQuota reports whether a job is within the limits of its queue and the queue's ancestors.
+func (t *Table) hasQuota(j *Job) bool {
+	switch {
+	case j.Admitted:
+		return true
+	case j.Preempts:
+		return t.cluster.Queues.HasQuota(j.Queue, j.Demand)
+	}
+	return t.cluster.Queues.CheckLimits(j.Queue, j.Demand) == nil
+}
+
+// Decide returns the placement with which a job can start now, or the obstacle. It changes no hold.
 func (t *Table) Decide(j *Job) Decision {
+	if !t.hasQuota(j) {
+		return Decision{Obstacle: Quota}
+	}
 	shares, v := j.Plan(t.cluster.Book, j.Request)
 	switch {
 	case v.Code != "":

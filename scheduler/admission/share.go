@@ -13,6 +13,9 @@ import (
 // AwaitShare makes later gangs of a queue leave its fair share to a gang that has no hold, until ForgetShares.
 func (t *Table) AwaitShare(c *Claim) { t.unbooked[c.Queue] = append(t.unbooked[c.Queue], *c) }
 
+// Unbooked returns the claims in a queue that were passed to AwaitShare.
+func (t *Table) Unbooked(name string) []Claim { return t.unbooked[name] }
+
 // ForgetShares undoes all calls of AwaitShare.
 func (t *Table) ForgetShares() { clear(t.unbooked) }
 

@@ -58,6 +58,11 @@ func (t *Table) Clone() *Table {
 // All returns all holds. The list is valid until the table changes.
 func (t *Table) All() Holds { return t.holds }
 
+// Others returns the holds of all gangs but one.
+func (t *Table) Others(id gang.ID) Holds {
+	return t.holds.Where(func(h *Hold) bool { return h.Gang != id })
+}
+
 // Bookings returns the holds of the gangs that wait for nodes.
 func (t *Table) Bookings() Holds {
 	return t.holds.Where(func(h *Hold) bool { return !h.Class.IsQuota() })

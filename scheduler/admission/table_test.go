@@ -104,6 +104,7 @@ func TestAHoldOnALimitReservesOnlyQuota(t *testing.T) {
 	large := f.job("a", "n1", 3, time.Hour)
 	large.Class, large.Request = admission.Class{Queue: "a", Resource: resource.CPU}, planner.Request{}
 	f.hold(large)
+	f.want(t, f.job("a", "n1", 3, time.Minute), admission.Quota)
 	f.want(t, f.job("a", "n0", 2, 2*time.Hour), admission.HeldQuota)
 	f.want(t, f.job("a", "n0", 2, time.Minute), admission.None)
 	f.want(t, f.job("a", "n0", 1, 2*time.Hour), admission.None)

@@ -19,6 +19,7 @@ import (
 func (p *pass) await(g *group) (isFirst bool) {
 	m, id, lacks := p.m, g.decl.ID, g.quota.lacks
 	rank, key := g.rank(), line{queue: g.queueName()}
+	g.leads = line{}
 	if g.usesPools() {
 		p.pooled = append(p.pooled, g)
 	}
@@ -55,6 +56,7 @@ func (p *pass) await(g *group) (isFirst bool) {
 	if first, exists := p.first[key]; !exists || rank.Before(first) {
 		p.first[key] = rank.Entry
 	}
+	g.leads = key
 	return true
 }
 
@@ -119,7 +121,7 @@ func (m *Machine) renew(h *admission.Hold) {
 }
 
 // awaitsNodes reports whether a gang that lacks quota is booked like a gang that lacks capacity. Unused guarantees only make
-// the cluster smaller, and a limit is no obstacle if the quota returns before the nodes are free.
+// the cluster smaller, and a limit does not delay the gang if the quota returns before the nodes are free.
 func (m *Machine) awaitsNodes(g *group) bool {
 	switch lacks := g.quota.lacks; {
 	case g.isUnplaceable():
@@ -224,16 +226,11 @@ func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
 	}
 }
 
-// othersHolds returns the holds of all other gangs.
-func (m *Machine) othersHolds(g *group) admission.Holds {
-	return m.holds.All().Where(func(h *admission.Hold) bool { return h.Gang != g.decl.ID })
-}
-
 // bookedNodesFor returns the nodes that a member must not choose instead of its planned node. After kube-scheduler has rejected
 // a node, a booked node might be the only choice left, so the member must only keep promises.
 func (m *Machine) bookedNodesFor(g *group, s *gang.Shape) (nodes []string) {
 	j := m.jobOf(g, need{}, &request{})
-	for _, h := range m.othersHolds(g) {
+	for _, h := range m.holds.Others(g.decl.ID) {
 		switch {
 		case m.holds.EndsBefore(j, h):
 		case g.veto == gang.Veto{}:

@@ -33,13 +33,15 @@ func (m *Machine) classOf(g *group) admission.Class {
 // jobOf describes the start of the needed members.
 func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 	j := &admission.Job{Preempts: g.preempts != nil, Kept: keptSlots(m.book, g.preempts), Failed: m.failures.nodesToAvoid(g)}
-	if j.Request = r.Request; len(m.holds.All()) > 0 {
-		run := g.run()
-		j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
-		j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
-		if j.Preempts {
-			j.Planned, j.AwaitsVictims = ordered.Keys(g.preempts.Takes), len(g.preempts.Departing) > 0
-		}
+	if j.Admitted = g.replacesAdmitted(); len(m.holds.All()) == 0 { // Only holds need the other fields, which are expensive.
+		j.Gang, j.Queue, j.Request, j.Demand = g.decl.ID, g.queueName(), r.Request, g.demand(n)
+		return j
+	}
+	run := g.run()
+	j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
+	j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
+	if j.Preempts {
+		j.Planned, j.AwaitsVictims = ordered.Keys(g.preempts.Takes), len(g.preempts.Departing) > 0
 	}
 	return j
 }
@@ -109,7 +111,7 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	}
 	n := g.claim()
 	j := m.jobOf(g, n, new(m.request(g, n)))
-	delay := notice + m.evictionLimits(q.Kind).Timeout
+	delay := notice + m.opts.limitsOf(q.Kind).Timeout
 	j.VictimsEnd, j.End.At, j.Grows = m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
 	return j
 }

@@ -97,7 +97,7 @@ func (m *Machine) moveOffFailedNode(g *group, mem *member, s *ledger.Slot) *ledg
 	if !slices.Contains(m.failures.nodesToAvoid(g), s.Node) {
 		return s
 	}
-	r, _ := m.failures.avoid(g, m.othersHolds(g).Avoid(m.requestBeside(g, mem, s)))
+	r, _ := m.failures.avoid(g, m.holds.Others(g.decl.ID).Avoid(m.requestBeside(g, mem, s)))
 	var shares []planner.Share
 	m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 	if len(shares) == 0 {

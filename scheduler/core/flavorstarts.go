@@ -61,10 +61,7 @@ func (g *group) usableFlavors() []string {
 
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
-	if !g.firstFreeAssignment(func() bool {
-		n := g.need()
-		return m.queues.CheckLimits(g.queueName(), g.demand(n)) == nil && m.supposeDecision(g).Obstacle == admission.None
-	}) {
+	if !g.firstFreeAssignment(func() bool { return m.supposeDecision(g, false).Obstacle == admission.None }) {
 		m.assignBestPools(g)
 	}
 }

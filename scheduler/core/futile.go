@@ -46,7 +46,7 @@ func (m *Machine) noteFutile(g *group, kind preemption.Kind, why string) {
 		f.stuckAt = &now
 		why += "; nothing more is evicted until the job's pods or a node change"
 	}
-	f.cooldown = max(m.evictionLimits(kind).Cooldown, min(2*f.cooldown, maxCooldown))
+	f.cooldown = max(m.opts.limitsOf(kind).Cooldown, min(2*f.cooldown, maxCooldown))
 	f.pausedFor, f.evictedFor, f.rejected, f.until = f.evictedFor, "", false, m.now.Add(f.cooldown)
 	g.preemptionFailure = why
 	for kind := range preemption.Kinds {

@@ -115,6 +115,8 @@ type queueing struct {
 	// firstSince is the time at which the gang became the first of its line. passed is the last pass that considered the gang.
 	firstSince time.Time
 	passed     uint64
+	// leads is the line of which the last pass found the gang to be the first, if any.
+	leads line
 	// heldBack is the obstacle of the last admission decision.
 	heldBack admission.Obstacle
 	// bookedFor is the last booked start time. delayedByOverrun is true if that time last moved because other gangs ran late.

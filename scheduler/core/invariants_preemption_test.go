@@ -62,7 +62,7 @@ func evictsTheMovable(s Seen) error {
 			if s.Before.evicting[p.ID] && mem.runs() && !slices.Contains(s.Out, Decision(CancelEviction{Gang: u.Gang, Pod: p.ID})) {
 				return fmt.Errorf("%s is evicted already", p.ID)
 			}
-			if least := m.evictionLimits(s.begun().Kind).MinRuntime; mem.since.Add(least).After(m.now) {
+			if least := m.opts.limitsOf(s.begun().Kind).MinRuntime; mem.since.Add(least).After(m.now) {
 				return fmt.Errorf("%s runs since %s, and now it is %s", p.ID, mem.since, m.now)
 			}
 			if m.haveBudgetsExpired(m.groups[s.begun().For].blockedSince) {
@@ -114,7 +114,7 @@ func movesAreNeeded(s Seen) error {
 		pods += len(u.Pods)
 	}
 	switch {
-	case pods > m.evictionLimits(pre.Kind).MaxPods:
+	case pods > m.opts.limitsOf(pre.Kind).MaxPods:
 		return fmt.Errorf("%d pods are moved", pods)
 	case s.Before.gangs[pre.For].pace[pre.Kind].Next.After(m.now) && s.Before.gangs[pre.For].check.epoch == 0:
 		return fmt.Errorf("%v are moved although a recent preemption failed", units)

@@ -302,7 +302,7 @@ func (m *Machine) outlastsHold(slot *ledger.Slot) bool {
 
 // sharesLimitWithHold reports whether another gang holds quota that a gang might need.
 func (m *Machine) sharesLimitWithHold(g *group) bool {
-	return slices.ContainsFunc(m.othersHolds(g), func(h *admission.Hold) bool {
+	return slices.ContainsFunc(m.holds.Others(g.decl.ID), func(h *admission.Hold) bool {
 		return m.queues.CommonLimit(h.Queue, &h.Demand, g.queueName(), &h.Demand) != ""
 	})
 }

@@ -224,6 +224,8 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestHistoriesOfGPUShares": {"a gang that is too big keeps withholding quota", "inadmissible.go",
+		"if skipped && withheld {", "if skipped && withheld && false {"},
 	"TestQueuesReachTheirShares": {"a gang is evicted whole although only its elastic members borrow", "../queue/reclaim.go",
 		" - l.AboveMinimum.Get(name)", ""},
 	"TestEvictionsStopAfterAStartThatFailed": {"a gang evicts again after a failed bind", "futile.go",

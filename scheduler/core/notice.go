@@ -271,7 +271,7 @@ func (m *Machine) victimsGoneBy(g *group) time.Time {
 func (m *Machine) awaitNotices() {
 	for _, pre := range m.holds.Preemptions() {
 		if end, g := m.noticesEnd(pre), m.groups[pre.For]; end.After(m.now) && g != nil && g.preempts == pre {
-			pre.Until = latest(pre.Until, end.Add(m.evictionLimits(pre.Kind).Timeout))
+			pre.Until = latest(pre.Until, end.Add(m.opts.limitsOf(pre.Kind).Timeout))
 			g.pace[pre.Kind].Next = pre.Until
 		}
 	}

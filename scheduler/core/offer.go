@@ -11,8 +11,8 @@ import (
 func (m *Machine) offer() {
 	m.restorePromises()
 	m.dropPinHolds()
-	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Version() {
-		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Version()
+	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Changes() {
+		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Changes()
 		m.endObsoletePreemptions()
 		m.reviewNotices()
 		m.reviewReserves()
@@ -153,9 +153,9 @@ func (p *pass) awaitQuota(g *group, e queue.Entry) outcome {
 	m.quotaAwaited = m.quotaAwaited || !g.isUnplaceable() && !books
 	switch {
 	case g.quota.lacks.OfPart():
-	case !p.refused[e.Queue] || books:
-		p.refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable()
-	case g.quota.lacks.Queue != e.Queue && len(p.searched) < m.opts.Backfill:
+	case books || !p.refused[e.Queue] && !p.hopeless[g.kinds().request]:
+		p.refused[e.Queue] = !m.preemptForQuota(g) && !g.isUnplaceable() && (books || p.hasNodesLater(g))
+	case !g.isOwnLimit(g.quota.lacks) && len(p.searched) < m.opts.Backfill:
 		p.preemptOutOfTurn(g, false)
 	}
 	switch {

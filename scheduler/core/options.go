@@ -70,3 +70,7 @@ func DefaultOptions() Options {
 		VetoTimeout: 30 * time.Second, CollectTimeout: 10 * time.Second, RetryAfter: time.Second,
 	}
 }
+
+func (o *Options) limitsOf(kind preemption.Kind) *preemption.Limits {
+	return [preemption.Kinds]*preemption.Limits{preemption.Reclaim: &o.Reclaim, preemption.Consolidate: &o.Consolidation}[kind]
+}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // preemptOutOfTurn starts a preemption for a gang although an earlier gang waits, so that a queue gets its share immediately.
@@ -14,7 +15,7 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if m.opts.Reclaim.MaxPods == 0 || g.awaitsReturns() || !g.retryAt.IsZero() || m.holds.Preemptions().Exclusive() != nil {
 		return false
 	}
-	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(g.queueEntry())
+	withinShare := m.queues.IsShared() && !m.queues.WouldBorrow(g.queueEntry()) && (isFirst || !g.isOwnLimit(g.quota.lacks))
 	hasTurn := withinShare || isFirst && m.mightPreempt(g)
 	if !hasTurn && !g.usesPools() {
 		return false
@@ -39,11 +40,20 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 func (m *Machine) hasShareInAnyPool(g *group) bool {
 	assigned := g.assigned
 	defer func() { g.assigned = assigned }()
-	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool {
-		asks := g.demand(g.need()).All
-		defer m.queues.SupposePending(g.decl.ID, g.queueName(), asks)()
-		return m.queues.IsWithinShare(g.queueName(), asks) && !m.mustLeaveShare(g)
-	})
+	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool { return m.mayClaimShare(g) })
+}
+
+// mayClaimShare reports whether a gang fits the fair share that the earlier gangs of its queue leave to it.
+func (m *Machine) mayClaimShare(g *group) bool {
+	asks := g.demand(g.need()).All
+	defer m.queues.SupposePending(g.decl.ID, g.queueName(), asks)()
+	return m.queues.IsShared() && m.queues.IsWithinShare(g.queueName(), asks) &&
+		!g.isOwnLimit(m.queues.CheckLimits(g.queueName(), queue.Demand{All: asks})) && !m.mustLeaveShare(g)
+}
+
+// isOwnLimit reports whether a refusal comes from the gang's own queue. Reclaiming from other queues does not lift it.
+func (g *group) isOwnLimit(lacks *queue.Refusal) bool {
+	return lacks != nil && lacks.Queue == g.queueName()
 }
 
 // mustLeaveShare reports whether a gang would reclaim the share that an earlier gang of its queue can still use.

@@ -92,7 +92,7 @@ func (m *Machine) checkFreeNodes(g *group) bool {
 	n := g.claim()
 	r := m.request(g, n)
 	d := m.holds.Decide(m.jobOf(g, n, &r))
-	if d.Obstacle != admission.None || !g.hasQuotaNow() {
+	if d.Obstacle != admission.None {
 		return false
 	}
 	members := plannedMembers(r.slots(g, n, d.Shares), d.Shares)

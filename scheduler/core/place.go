@@ -24,6 +24,9 @@ func (m *Machine) tryStart(g *group) {
 	r := m.request(g, n)
 	g.checks.obstacle = admission.None
 	d := m.startIfFits(g, n, &r)
+	if d.Obstacle == admission.Quota {
+		return
+	}
 	if d.Obstacle != admission.Capacity {
 		m.reviewed[g.decl.ID] = true
 		g.attempt = attempt{}

@@ -34,7 +34,7 @@ func (m *Machine) nodePenalty(g *group, row *cluster.Row) (penalty int) {
 	if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) {
 		penalty = 2
 	}
-	if m.othersHolds(g).Covers(row.Node.Name) {
+	if m.holds.Others(g.decl.ID).Covers(row.Node.Name) {
 		penalty++
 	}
 	return penalty

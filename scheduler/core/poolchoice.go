@@ -120,7 +120,7 @@ func (m *Machine) inAnyPoolOfPreemptor(g *group, try func() bool) bool {
 	}
 	return g.firstFreeAssignment(func() bool {
 		more := queue.Demand{All: g.demand(g.need()).All.Short(promised)}
-		return g.hasQuotaNow() && m.turn.Predict(g.queueName(), more) == nil && try()
+		return m.turn.Predict(g.queueName(), more) == nil && try()
 	})
 }
 

@@ -12,10 +12,6 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-func (m *Machine) evictionLimits(kind preemption.Kind) *preemption.Limits {
-	return [preemption.Kinds]*preemption.Limits{preemption.Reclaim: &m.opts.Reclaim, preemption.Consolidate: &m.opts.Consolidation}[kind]
-}
-
 // preemptForCapacity preempts for the first gang that waits for capacity, if that lets the gang start. It reports
 // whether the gang will start on capacity that is reserved for it, in which case the next gang can be considered.
 func (m *Machine) preemptForCapacity(g *group) bool {
@@ -68,7 +64,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case m.resumePreemption(g):
 		return true
 	}
-	limits, c := m.evictionLimits(kind), g.activeCheck()
+	limits, c := m.opts.limitsOf(kind), g.activeCheck()
 	if limits.MaxPods == 0 || len(m.holds.Preemptions()) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
 		!m.mayEvictAgain(g, kind) || !m.isSearchDue(g, kind) {
 		return false
@@ -181,9 +177,9 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 		g.growOtherMembers()
 	}
 	g.growth = 0
-	pace.NoteVain(m.now, until, m.evictionLimits(q.Kind))
+	pace.NoteVain(m.now, until, m.opts.limitsOf(q.Kind))
 	// The scheduler receives no events for the passing of time, or for the objects that kube-scheduler's filters read.
-	polls := until.After(m.now) || m.evictionLimits(q.Kind).MinRuntime > 0 || g.needsFilters() || g.growsFirst != ""
+	polls := until.After(m.now) || m.opts.limitsOf(q.Kind).MinRuntime > 0 || g.needsFilters() || g.growsFirst != ""
 	if m.alarmAt(g, pace.Next); !polls && pace.IsSlowest() {
 		m.sleeping[search{g.decl.ID, q.Kind}] = true
 	}
@@ -219,7 +215,7 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 	if m.sleeping[search{g.decl.ID, kind}] {
 		return false
 	}
-	limits := m.evictionLimits(kind)
+	limits := m.opts.limitsOf(kind)
 	pause := max(min(m.searchTook, max(limits.After/10, longestPause)), time.Millisecond)
 	if kind == preemption.Reclaim && g.beyondShare && !g.isBeyondShare() { // the queue's fair share has grown since the last search
 		g.beyondShare, g.pace[kind], m.reviewed[g.decl.ID] = false, preemption.Pace{}, true
@@ -248,7 +244,7 @@ func (m *Machine) searchLater(g *group, kind preemption.Kind, after time.Duratio
 // victimsQuery builds the query for the victims that would let a gang start. Pods that are already being evicted for
 // other gangs count as gone, and the capacity promised to those gangs counts as used.
 func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *preemption.Query {
-	limits := m.evictionLimits(kind)
+	limits := m.opts.limitsOf(kind)
 	q := &preemption.Query{
 		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(),
 		Promised: m.holds.Preemptions().Promised(m.book, g.preempts),

@@ -27,7 +27,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	if g.forRunning = g.phase == Started; len(found.Units) > 0 && len(n.members) > 0 {
 		g.futile.evictedFor = n.members[0].ID
 	}
-	pre.Until = m.now.Add(m.evictionLimits(pre.Kind).Timeout)
+	pre.Until = m.now.Add(m.opts.limitsOf(pre.Kind).Timeout)
 	pre.Words = gang.WaitingForVictims(m.victimsOf(g, pre.Victims), pre.Kind == preemption.Consolidate)
 	for _, u := range pre.Victims {
 		m.groups[u.Gang].freeSlots(u.Slots...)
@@ -100,10 +100,7 @@ func (m *Machine) startPreemptors() {
 			m.alarmAt(g, next)
 		case g.phase == Waiting && len(pre.Departing) > 0 && m.inAnyPoolOfPreemptor(g, func() bool { return m.startsNow(g) }):
 		default:
-			if pre.TriedAt = m.now; !g.hasQuotaNow() {
-				break
-			}
-			if g.phase == Started {
+			if pre.TriedAt = m.now; g.phase == Started {
 				m.placeClaim(g)
 			} else {
 				m.tryStart(g)
@@ -126,15 +123,14 @@ func (m *Machine) yieldToUrgent(g *group) bool {
 	return false
 }
 
-// outranks reports whether a waiting gang has a higher priority than another in the same queue. other can be nil.
-func (g *group) outranks(other *group) bool {
+// mayTakeOver reports whether a waiting gang has the right to the capacity that is freed for another gang. other can be nil.
+func (g *group) mayTakeOver(other *group) bool {
 	return other != nil && g.phase == Waiting && other.phase == Waiting && g.queueName() == other.queueName() &&
-		g.queueEntry().Priority > other.queueEntry().Priority
+		g.queueEntry().Priority > other.queueEntry().Priority && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns()
 }
 
 func (m *Machine) canReplace(urgent, g *group) bool {
-	if !urgent.outranks(g) || urgent.preempts != nil || urgent.mayNotStart() || urgent.attempts > 0 || urgent.awaitsReturns() ||
-		urgent.needsFilters() || g.needsFilters() {
+	if !urgent.mayTakeOver(g) {
 		return false
 	}
 	n := urgent.need()
@@ -142,7 +138,7 @@ func (m *Machine) canReplace(urgent, g *group) bool {
 	j.Kept = keptSlots(m.book, g.preempts)
 	m.recharge()
 	defer m.queues.SupposeWithdrawn(g.decl.ID)()
-	return m.queues.CheckLimits(j.Queue, j.Demand) == nil && m.holds.Decide(j).Obstacle == admission.None
+	return m.holds.Decide(j).Obstacle == admission.None
 }
 
 // stillWaits reports whether the gang of a preemption still needs the capacity, and may use it.
@@ -194,7 +190,7 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
 		return tookCapacity
 	case !pre.Until.After(m.now):
-		return pre.WhyTimedOut(m.evictionLimits(pre.Kind)) + m.noteStuckVictims(g)
+		return pre.WhyTimedOut(m.opts.limitsOf(pre.Kind)) + m.noteStuckVictims(g)
 	}
 	return ""
 }

@@ -104,7 +104,7 @@ func (m *Machine) moveAway(g *group, node string) bool {
 			continue
 		}
 		var shares []planner.Share
-		r := m.othersHolds(g).Promised().Avoid(m.requestBeside(g, o, s))
+		r := m.holds.Others(g.decl.ID).Promised().Avoid(m.requestBeside(g, o, s))
 		m.book.Read(func(v cluster.View) { shares = planner.Fill(v, r) })
 		if len(shares) == 0 || shares[0].Node == node {
 			continue

@@ -175,7 +175,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		if pace := &g.pace[preemption.Reclaim]; v.HeldBy == gang.Services && !pace.Next.IsZero() && !pace.WasInVain() && m.mightPreempt(g) {
 			v.HeldBy = "" // The first search might find services that can be evicted.
 		}
-		if slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return g.outranks(m.groups[pre.For]) }) {
+		if slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }) {
 			return v.Add("A job with a lower priority in this queue is freeing capacity. This job gets it first if it fits there.")
 		}
 		return g.preferBorrower(v)

@@ -49,19 +49,23 @@ func TestAPodInAnIdlePoolDoesNotExposeALargeJob(t *testing.T) {
 	}
 }
 
-func TestAHigherPriorityTakesOverAReclaim(t *testing.T) {
-	s, notice := newSteady(t.Fatalf), 5*time.Minute
-	s.nodes(2, 8, 4)
-	s.queues(queue.Spec{Name: queue.Root, Notice: &notice}, queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y", Deserved: gpusOf(4)})
-	urgent := onePod("urgent", "x", 4, 0)
-	urgent.priority = 1
-	for _, w := range []workload{onePod("a", "y", 4, 0), onePod("b", "y", 4, 0), onePod("low", "x", 4, 0), urgent} {
-		s.submit(w)
+func TestAHigherPriorityTakesOverAReclaimIfItFits(t *testing.T) {
+	for _, hasVolumes := range []bool{false, true} {
+		for pods, want := range map[int][]int{1: {1, 0, 0, 1}, 2: {1, 0, 1, 0}} {
+			s, notice := newSteady(t.Fatalf), 5*time.Minute
+			s.nodes(2, 8, 4)
+			s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4), Notice: &notice}, queue.Spec{Name: "y", Deserved: gpusOf(4), Notice: &notice})
+			urgent := workload{name: "urgent", queue: "x", minimum: pods, replicas: pods, shape: withGPUs(1, 4), priority: 1}
+			for _, w := range []workload{onePod("a", "y", 4, 0), onePod("b", "y", 4, 0), onePod("low", "x", 4, 0), urgent} {
+				w.shape.NeedsFullCycle = hasVolumes
+				s.submit(w)
+			}
+			s.wantMessage(s.workloads[3], "gets it first")
+			s.run(notice)
+			s.want(want...)
+			s.wantEvictions(1)
+		}
 	}
-	s.wantMessage(s.workloads[3], "gets it first")
-	s.run(notice)
-	s.want(1, 0, 0, 1)
-	s.wantEvictions(1)
 }
 
 func TestOneNoticeStaysIfTwoEditsFollowARestart(t *testing.T) {
@@ -80,4 +84,17 @@ func TestOneNoticeStaysIfTwoEditsFollowARestart(t *testing.T) {
 	s.run(end.Sub(s.Now))
 	s.want(2, 1, 0)
 	s.wantEvictions(1)
+}
+
+func TestAJobWithoutNodesDoesNotKeepLaterJobsFromPreemptingForQuota(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 8, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Capability: gpusOf(8)})
+	s.submit(workload{name: "elastic", queue: "x", minimum: 1, replicas: 5, shape: withGPUs(1, 1)})
+	s.submit(workload{name: "impossible", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 3), "n2")})
+	if f := s.whatIf("x", 4); f.Evicted == "" {
+		t.Errorf("got %s, want an eviction", f.Verdict)
+	}
+	s.submit(onePod("next", "x", 4, 0))
+	s.want(4, 0, 1)
 }

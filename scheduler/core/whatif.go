@@ -98,7 +98,8 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
 		case len(q.Leaving) > 0:
-			if d := m.supposeDecision(g); d.Obstacle == admission.None && g.hasQuotaNow() { // A preemptor and its victims were both counted.
+			// The verdict has counted the quota of both a preemptor and its victims.
+			if d := m.supposeDecision(g, g.hasQuotaNow()); d.Obstacle == admission.None {
 				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, d.Shares)
 				break
 			}
@@ -149,7 +150,8 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	}
 	if refusal != nil && refusal.OfCluster() && !refusal.Never {
 		if v, big := m.pools.exceedsEmptyCluster(m.request(g, n).Request); big && !v.Unsure {
-			refusal = nil
+			f.Verdict = v
+			return f
 		}
 	}
 	if refusal != nil {
@@ -159,7 +161,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		}
 		return f
 	}
-	switch r, d := m.request(g, n).Request, m.supposeDecision(g); {
+	switch r, d := m.request(g, n).Request, m.supposeDecision(g, false); {
 	case d.Obstacle == admission.Capacity:
 		f.Verdict = m.whyNotPlaced(g, r, d.Verdict)
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
@@ -170,13 +172,26 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	return f
 }
 
-// supposeDecision returns the admission decision for a hypothetical gang.
-func (m *Machine) supposeDecision(g *group) admission.Decision {
-	n, holds := g.need(), m.holds.Clone()
-	j := m.jobOf(g, n, new(m.request(g, n)))
-	defer m.queues.SupposePending(j.Gang, j.Queue, j.Asks)()
+// supposeDecision returns the admission decision for a hypothetical gang. If hasQuota is true, it checks no limits.
+func (m *Machine) supposeDecision(g *group, hasQuota bool) admission.Decision {
+	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
+	j.Admitted = hasQuota
+	defer m.queues.SupposePending(j.Gang, j.Queue, j.Demand.All)()
+	holds := m.supposeHolds(g)
 	holds.RenewQuota(&j.Rank)
 	return holds.Decide(j)
+}
+
+// supposeHolds returns a copy of the holds for a hypothetical gang whose demand is pending. That demand can raise the queue's
+// share, so that an earlier gang wins a booking.
+func (m *Machine) supposeHolds(g *group) *admission.Table {
+	holds, e := m.holds.Clone(), g.queueEntry()
+	for _, c := range holds.Unbooked(e.Queue) {
+		if first := m.groups[c.Gang]; first != nil && c.Before(e) && m.deservesHold(first) && holds.CanHold(&c.Rank, c.Class) {
+			holds.Renew(holds.Hold(m.claimOf(first, first.need(), new(m.request(first, first.need())))), "")
+		}
+	}
+	return holds
 }
 
 // withholdsQuotaBefore reports whether a gang ahead of the hypothetical gang waits for the quota that a refusal names.
@@ -198,7 +213,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 		kind         preemption.Kind
 		afterFailure bool
 	}{{preemption.Consolidate, false}, {preemption.Reclaim, false}, {preemption.Reclaim, true}} {
-		if m.evictionLimits(search.kind).MaxPods == 0 || code != gang.NoRoom && search.kind == preemption.Consolidate {
+		if m.opts.limitsOf(search.kind).MaxPods == 0 || code != gang.NoRoom && search.kind == preemption.Consolidate {
 			continue
 		}
 		g.foundNoVictims = search.afterFailure
@@ -210,7 +225,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 				return false
 			}
 			q := m.victimsQuery(g, e, search.kind)
-			victims, ok := m.holds.Clone().Victims(m.preemptorOf(g, q), q)
+			victims, ok := m.supposeHolds(g).Victims(m.preemptorOf(g, q), q)
 			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found, query = &victims, q
 			}
@@ -228,16 +243,13 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 
 // wouldSearch reports whether a hypothetical gang would be the first of its line, or could reclaim out of turn.
 func (m *Machine) wouldSearch(g *group, e queue.Entry) bool {
-	demand, class := g.demand(g.need()), m.classOf(g)
-	lacks := m.queues.CheckLimits(e.Queue, demand)
-	isLimited := func(r *queue.Refusal) bool { return r != nil && !r.OfCluster() }
+	own, lacks := line{e.Queue, m.classOf(g)}, m.queues.CheckLimits(e.Queue, g.demand(g.need()))
+	isLimited := lacks != nil && !lacks.OfCluster()
 	isFirst := m.queues.Ahead(e) == 0 || !slices.ContainsFunc(m.queues.Before(e, maxAhead), func(before queue.Entry) bool {
 		other := m.groups[before.Gang]
-		return before.Gang != e.Gang && m.deservesHold(other) && isLimited(lacks) == isLimited(other.quota.lacks) &&
-			(isLimited(lacks) || m.classOf(other) == class)
+		return before.Gang != e.Gang && other.leads.class.IsQuota() == isLimited && (isLimited || other.leads == own) && m.deservesHold(other)
 	})
-	return isFirst && m.supposeDecision(g).Obstacle != admission.HeldShare ||
-		m.queues.IsShared() && m.queues.IsWithinShare(e.Queue, demand.All) && !m.mustLeaveShare(g)
+	return isFirst && m.supposeDecision(g, false).Obstacle != admission.HeldShare || m.mayClaimShare(g)
 }
 
 // lacksQuotaOfPart reports whether a gang exceeds its queue's separate limit for expected or non-preemptible capacity,

@@ -46,3 +46,16 @@ func (n *node) ownEntitlement() resource.Vector {
 	}
 	return own
 }
+
+// borrowed returns a queue's usage beyond its static share. Usage within the share of a flavor is not borrowed.
+func (n *node) borrowed() resource.Vector {
+	beyond := n.used.All.Short(n.entitled)
+	rest := n.used.All
+	for _, a := range n.used.All.Extra {
+		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
+			rest = rest.With(plain, rest.Get(plain)-a.Value+beyond.Get(a.Name))
+			beyond = beyond.With(plain, min(beyond.Get(plain), max(rest.Get(plain), 0)))
+		}
+	}
+	return beyond
+}

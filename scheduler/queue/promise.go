@@ -20,9 +20,12 @@ func (t *Tree) SupposeWithdrawn(to gang.ID) (restore func()) {
 	if !t.promises[promised+to] {
 		return func() {}
 	}
-	a := t.accounts[promised+to]
+	a, changes := t.accounts[promised+to], t.Changes()
 	t.Withdraw(to)
-	return func() { t.Promise(to, a.queue, a.charge) }
+	return func() {
+		t.Promise(to, a.queue, a.charge)
+		t.supposed = t.Version() - changes
+	}
 }
 
 // promised is the prefix that turns a gang's ID into the ID of the account for its promise.

@@ -67,7 +67,7 @@ func (n *node) record() Record {
 		Name: n.Name, Declared: n.declared, Created: n.Created, Problem: n.problem,
 		Closed: n.Closed, Weight: n.Weight, Priority: n.Priority, Backfill: n.Backfill,
 		Guaranteed: n.guarantee(), Entitled: n.ownEntitlement(), FairShare: n.fair, Capability: n.Capability,
-		Used: n.used.All, Borrowed: n.used.All.Short(n.entitled), NotReclaimable: n.NotReclaimable,
+		Used: n.used.All, Borrowed: n.borrowed(), NotReclaimable: n.NotReclaimable,
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),

@@ -41,7 +41,9 @@ type Tree struct {
 	requests map[gang.ID]resource.Vector
 	// version changes with anything that can affect the queue order or a quota decision.
 	version uint64
-	policy  Policy
+	// supposed is the part of version that SupposeWithdrawn has caused.
+	supposed uint64
+	policy   Policy
 	// arrivals changes when a gang starts or stops waiting.
 	arrivals uint64
 	// parts is a version counter that changes with the limits and the usage of expected and non-preemptible capacity.
@@ -253,6 +255,9 @@ func (t *Tree) Version() uint64 {
 	t.update()
 	return t.version
 }
+
+// Changes is like Version, but ignores the changes that a query has made and undone.
+func (t *Tree) Changes() uint64 { return t.Version() - t.supposed }
 
 // LimitsVersion identifies the state on which Refusal.Never depends, apart from the demand and the specs of the queues.
 type LimitsVersion struct {

@@ -491,3 +491,32 @@ func TestDeservedCannotExceedAncestorCapability(t *testing.T) {
 		t.Error(problem)
 	}
 }
+
+func TestTheGuaranteeOfAFlavorIsNotBorrowed(t *testing.T) {
+	const fast = resource.CPU + "@fast"
+	tr := tree(queue.Spec{Name: "a", Weight: 1, Guarantee: resource.Vector{}.With(fast, 2000)}, queue.Spec{Name: "b", Weight: 100})
+	tr.SetTotal(cores(4).With(fast, 4000))
+	for used, want := range map[int64]int64{2: 0, 3: 1000} {
+		tr.Charge("job", "a", queue.Demand{All: cores(used).With(fast, used*1000)})
+		if got := tr.Records()[0]; got.Borrowed.MilliCPU != want {
+			t.Errorf("queue %s has borrowed %s of %s, want %dm", got.Name, got.Borrowed, got.Used, want)
+		}
+	}
+}
+
+func TestASuppositionIsNotAChange(t *testing.T) {
+	tr := tree(queue.Spec{Name: "a", Weight: 1, Capability: limit(4)})
+	tr.Promise("first", "a", whole(2))
+	tr.Promise("second", "a", whole(2))
+	before := tr.Changes()
+	func() {
+		defer tr.SupposeWithdrawn("first")()
+		defer tr.SupposeWithdrawn("second")()
+	}()
+	if tr.Changes() != before {
+		t.Error("a query counts as a change, so the scheduler would repeat its pass forever")
+	}
+	if tr.Withdraw("first"); tr.Changes() == before {
+		t.Error("a withdrawal does not count as a change")
+	}
+}
