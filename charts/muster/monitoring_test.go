@@ -164,5 +164,5 @@ func TestTheReferenceHasAllAlerts(t *testing.T) {
 	for _, rule := range file.Groups[0].Rules {
 		table += fmt.Sprintf("| `%s` | %s | %s |\n", rule.Alert, rule.For, rule.Annotations["description"])
 	}
-	metricsdoc.RequireTable(t, "../../docs/admin/metrics.md", "alerts", table)
+	metricsdoc.RequireTable(t, "../../docs/reference/metrics.md", "alerts", table)
 }

@@ -32,7 +32,7 @@ func example() View {
 }
 
 func TestTheReferenceHasAllMetrics(t *testing.T) {
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of GPUs", metricsdoc.Complete{Collector: &Collector{Look: example}})
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of GPUs", metricsdoc.Complete{Collector: &Collector{Look: example}})
 }
 
 func TestMetricsNameThePodThatHasAGPU(t *testing.T) {

@@ -11,5 +11,5 @@ import (
 
 func TestTheReferenceHasAllMetrics(t *testing.T) {
 	s, recorder := server.New(server.Options{}), history.NewRecorder(&history.Store{}, 0, nil)
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of muster-api", slices.Concat(s.Collectors(), recorder.Collectors())...)
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of muster-api", slices.Concat(s.Collectors(), recorder.Collectors())...)
 }

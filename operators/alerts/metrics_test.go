@@ -7,5 +7,5 @@ import (
 )
 
 func TestTheReferenceHasAllMetricsOfAlertRules(t *testing.T) {
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of AlertRules", deliveriesTotal, rulesByState)
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of AlertRules", deliveriesTotal, rulesByState)
 }

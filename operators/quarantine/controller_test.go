@@ -19,7 +19,7 @@ import (
 )
 
 func TestMetricsAreDocumented(t *testing.T) {
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of the quarantine", nodesByState)
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of the quarantine", nodesByState)
 }
 
 func must(t *testing.T, err error) {

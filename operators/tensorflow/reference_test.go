@@ -35,5 +35,5 @@ func TestTheReferenceHasAllMetricsOfTFJobs(t *testing.T) {
 		}
 		all = append(all, prometheus.NewCounterVec(prometheus.CounterOpts{Name: f.GetName(), Help: f.GetHelp()}, labels))
 	}
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of TFJobs", all...)
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of TFJobs", all...)
 }

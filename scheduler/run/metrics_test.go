@@ -7,5 +7,5 @@ import (
 )
 
 func TestTheReferenceHasAllMetricsOfTheScheduler(t *testing.T) {
-	metricsdoc.Require(t, "../../docs/admin/metrics.md", "metrics of muster-scheduler", collectors()...)
+	metricsdoc.Require(t, "../../docs/reference/metrics.md", "metrics of muster-scheduler", collectors()...)
 }

@@ -25,5 +25,5 @@ func TestTheReferenceHasAllMetricsOfSparkApplications(t *testing.T) {
 	if _, err := New(registry, nil); err != nil {
 		t.Fatal(err)
 	}
-	metricsdoc.Require(t, "../../../docs/admin/metrics.md", "metrics of SparkApplications", registry.all...)
+	metricsdoc.Require(t, "../../../docs/reference/metrics.md", "metrics of SparkApplications", registry.all...)
 }
