@@ -22,7 +22,7 @@ const sparkOperator = "github.com/kubeflow/spark-operator/v2/pkg/common"
 
 // writeEvents writes the table of event reasons.
 func writeEvents(s *strings.Builder, root string) error {
-	s.WriteString("\n## Events\n\nFor the causes and fixes, see [troubleshooting](../guides/troubleshooting.md).\n\n")
+	s.WriteString("\n## Events\n\nFor the causes and fixes, see [Events](events.md).\n\n")
 	var rows [][]string
 	for _, program := range []struct{ objects, dir string }{
 		{"Gangs, queues and pods (by the scheduler)", "scheduler"},

@@ -220,11 +220,11 @@ func TestGeneratedReferenceIsCurrent(t *testing.T) {
 }
 
 func TestEveryEventIsExplained(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "docs/guides/troubleshooting.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs/reference/events.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := read("docs/guides/troubleshooting.md", string(text))
+	p := read("docs/reference/events.md", string(text))
 	_, harmless, _ := strings.Cut(p.text, "\n## Events that need no action\n")
 	count := 0
 	for _, program := range []string{"scheduler", "operators/spark", "operators/tensorflow", "operators/lifecycle", "operators/notebook", "operators/microservice", "operators/lightvm", "operators/alerts"} {
