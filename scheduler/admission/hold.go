@@ -47,8 +47,6 @@ type Hold struct {
 	booking.Forecast
 	// Promised is true if the start time is guaranteed. Only a higher priority then goes first.
 	Promised bool
-	// Overrunning holds the gangs that had to end before the start, but have exceeded their declared runtime.
-	Overrunning map[gang.ID]bool
 	// Drains is true if the gang has waited for several gangs on several nodes, without a known start time. With a known
 	// start time, backfill keeps the nodes in use.
 	Drains bool

@@ -155,7 +155,7 @@ func (t *Table) Hold(c *Claim) *Hold {
 	h := t.byOwner[c.Gang]
 	if h == nil || h.Queue != c.Queue || h.Class != c.Class || !h.Asks.Equal(c.Asks) && !c.Repairs {
 		t.Drop(c.Gang)
-		h = &Hold{Forecast: booking.NewForecast(t.cluster.Now()), Overrunning: map[gang.ID]bool{}, disturbed: true, book: t.cluster.Book}
+		h = &Hold{Forecast: booking.NewForecast(t.cluster.Now()), disturbed: true, book: t.cluster.Book}
 		t.holds, t.byOwner[c.Gang] = append(t.holds, h), h
 		t.version++
 	}

@@ -131,17 +131,22 @@ func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
 // booking waits for those gangs for a limited period. The period doubles each time, so that it eventually exceeds the
 // runtime of most gangs.
 func (f *Forecast) awaitEnds(now time.Time) {
-	open := 0
+	open, late := 0, 0
 	for _, e := range f.After {
-		if !e.Known {
+		if e.Late {
+			late++
+		} else if !e.Known {
 			open++
 		}
 	}
-	if f.Known = open == 0; f.Known {
+	if f.Known = open+late == 0; f.Known {
 		return
 	}
 	f.Awaited, f.Until, f.patience = f.After, now.Add(f.patience), 2*f.patience
 	f.WhyUnknown = gang.Plural(open, "job on these nodes doesn't declare a runtime", "jobs on these nodes don't declare a runtime")
+	if open == 0 {
+		f.WhyUnknown = gang.Plural(late, "job on these nodes runs longer than expected", "jobs on these nodes run longer than expected")
+	}
 }
 
 // Future returns the capacity that the gang can expect to become free.

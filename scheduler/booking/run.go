@@ -42,6 +42,8 @@ type Ending struct {
 	At   time.Time
 	// Known is true if the end follows from the gang's declared runtime or from earlier runs of its application.
 	Known bool
+	// Late is true if the gang has exceeded that runtime, so that its end is no longer known.
+	Late bool
 	// Runs is the number of earlier runs of similar gangs that the estimate is based on, if any.
 	Runs int
 }
@@ -57,5 +59,5 @@ func (h *History) Ending(r *Run, now time.Time) Ending {
 		ran = now.Sub(r.Launched)
 	}
 	left, runs := h.remaining(ran, r.Classes...)
-	return Ending{Gang: r.Gang, At: now.Add(Startup + left + time.Duration(r.Start)*endSpacing), Runs: runs}
+	return Ending{Gang: r.Gang, At: now.Add(Startup + left + time.Duration(r.Start)*endSpacing), Runs: runs, Late: r.Runtime > 0}
 }

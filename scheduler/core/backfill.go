@@ -22,7 +22,8 @@ const (
 // pauseAfter returns the pause after a backfill round that considered the given number of gangs. The pause varies
 // because a fixed second would be most of a gang's wait in a small cluster, while with thousands of gangs the event
 // loop needs time for other work.
-func (m *Machine) pauseAfter(gangs int) time.Duration {
+func (p *pass) pauseAfter(gangs int) time.Duration {
+	m := p.m
 	pause := time.Duration(gangs)*(pauseGang+time.Duration(len(m.nodes))*pauseOther) + time.Duration(len(m.groups))*pauseOther
 	return max(leastPause, min(pause, planInterval))
 }
@@ -80,7 +81,7 @@ func (p *pass) backfill(first *group) bool {
 		m.alarmAt(first, next)
 		return false
 	}
-	m.backfilledAt, m.backfillPause = m.now, m.pauseAfter(1)
+	m.backfilledAt, m.backfillPause = m.now, p.pauseAfter(1)
 	m.holds.ForgetShares()
 	p.await(first)
 	defer p.confirmHolds()
@@ -105,7 +106,7 @@ func (p *pass) backfill(first *group) bool {
 		if p.round.considered++; !p.round.competitorsOf(g).class.IsQuota() {
 			p.round.planned++
 		}
-		m.backfillPause = m.pauseAfter(1 + p.round.considered)
+		m.backfillPause = p.pauseAfter(1 + p.round.considered)
 		if p.blocksQueue(g) {
 			m.turn.Stop(g.queueName())
 		}

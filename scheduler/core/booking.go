@@ -11,7 +11,6 @@ import (
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
-	"muster.sh/muster/scheduler/preemption"
 )
 
 // await gives a gang that cannot start a hold, if it is the first of its class. It reports whether no earlier gang of its queue
@@ -173,8 +172,7 @@ func (m *Machine) reviewHolds(repairs *group) {
 	m.holdsIn = nodes
 }
 
-// describeLateGangs names the gangs that should have ended before a booked start, or returns "". It records the gangs that have
-// exceeded their runtime.
+// describeLateGangs names the gangs that should have ended before a booked start, or returns "".
 func (m *Machine) describeLateGangs(b *admission.Hold) string {
 	var names []string
 	n, owner := 0, m.groups[b.Gang]
@@ -187,12 +185,6 @@ func (m *Machine) describeLateGangs(b *admission.Hold) string {
 			continue
 		}
 		n++
-		if g.overruns() && !b.Overrunning[e.Gang] {
-			b.Overrunning[e.Gang] = true
-			if owner.preempts == nil {
-				m.searchLater(owner, preemption.Reclaim, planInterval)
-			}
-		}
 		if g.decl.Owner.Namespace == owner.decl.Owner.Namespace {
 			names = append(names, g.decl.Owner.Name)
 		}

@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -55,10 +56,25 @@ func (g *group) expectedEnd() (time.Time, bool) {
 	return r.End()
 }
 
-// overruns reports whether a gang has exceeded its runtime limit.
-func (g *group) overruns() bool {
-	limit := g.maxRuntime()
-	return limit > 0 && g.phase == Started && !g.launched.Add(booking.Startup+limit).After(g.now)
+// overrunsFrom returns the time from which a running gang has exceeded both its runtime limit and its application's earlier runs.
+// It returns the zero time if there is no limit.
+func (g *group) overrunsFrom() time.Time {
+	if g.phase != Started && g.phase != Leaving || g.maxRuntime() == 0 {
+		return time.Time{}
+	}
+	return g.launched.Add(booking.Startup + g.expectedRuntime())
+}
+
+// noteOverrun records whether a gang has exceeded its runtime, which lets the gangs that have a hold evict it.
+func (m *Machine) noteOverrun(g *group) {
+	from, before := g.overrunsFrom(), g.overruns
+	if g.overruns = !from.IsZero() && !from.After(m.now); from.After(m.now) {
+		m.alarmAt(g, from)
+	}
+	if g.overruns && !before {
+		m.nothingToOffer = false
+		m.hastenSearches(func(*admission.Hold) bool { return true })
+	}
 }
 
 // endsByItself reports whether a gang is expected to end without intervention. The remaining pods of a deleted gang are

@@ -117,9 +117,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 
 // notRuledOut yields at least the gangs that a gang's rights allow it to evict.
 func (m *Machine) notRuledOut(g *group, rights *preemption.ReclaimRights) iter.Seq[*group] {
-	h := m.holds.Booking(g.decl.ID)
+	holds := m.holds.Of(g.decl.ID) != nil || g.wouldHold
 	return m.gangsIn(func(c cohort) bool {
-		late := h != nil && (c.backfilled || len(h.Overrunning) > 0)
+		late := holds && (c.backfilled || c.overruns)
 		return !rights.RulesOut(queue.Loss{Queue: c.charged, Priority: m.queues.Priority(c.queue, c.priority), Elastic: c.elastic, Late: late})
 	})
 }

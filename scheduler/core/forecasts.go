@@ -72,15 +72,15 @@ func (m *Machine) backfilledOnForecast() []Backfilled {
 func (m *Machine) restoreBackfilled(g *group) {
 	b, noted := m.earlierBackfilled[g.decl.ID]
 	first := m.groups[b.Before]
-	if !noted || !m.resuming || first == nil || m.hasLaterMembers(g) || m.hasLaterMembers(first) {
+	if !noted || !m.resuming || first == nil || g.hasMembersAfter(m.learnedBy) || first.hasMembersAfter(m.learnedBy) {
 		return
 	}
 	g.backfilled = backfilled{before: b.Before, since: m.now, until: b.Until, runs: b.Runs}
 }
 
-// hasLaterMembers reports whether a gang has members that were created after the previous leader saved its history.
-func (m *Machine) hasLaterMembers(g *group) bool {
-	return slices.ContainsFunc(g.order, func(mem *member) bool { return mem.Created.After(m.learnedBy) })
+// hasMembersAfter reports whether a gang has members that were created after a time.
+func (g *group) hasMembersAfter(t time.Time) bool {
+	return slices.ContainsFunc(g.order, func(mem *member) bool { return mem.Created.After(t) })
 }
 
 // preemptibleFrom returns the time from which a gang can be evicted, if the gang was backfilled because of its
@@ -97,14 +97,10 @@ func (g *group) hasPassed(first *group) bool {
 	return g.backfilled.before == first.decl.ID && g.backfilled.since.Equal(first.waitsSince)
 }
 
-// holdsUp reports whether g delays the booked gang by running longer than its declared or predicted runtime. It returns
-// false while earlier gangs wait for quota, because those gangs would get the freed quota and start first.
+// holdsUp reports whether g can be evicted for a gang that has a hold, because it runs longer than its declared or predicted runtime.
 func (m *Machine) holdsUp(g, first *group) bool {
-	h := m.holds.Booking(first.decl.ID)
-	if h == nil || m.quotaAwaited {
-		return false
-	}
-	return h.Overrunning[g.decl.ID] && g.overruns() || g.hasPassed(first) && !g.preemptibleFrom().After(m.now)
+	isLate := g.overruns || g.hasPassed(first) && !g.preemptibleFrom().After(m.now)
+	return isLate && (m.holds.Of(first.decl.ID) != nil || first.preempts != nil && first.growth == 0 || first.wouldHold)
 }
 
 // nextLate returns the next time at which a gang that was backfilled ahead of first becomes preemptible, or the zero

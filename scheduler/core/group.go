@@ -115,6 +115,10 @@ type queueing struct {
 	// firstSince is the time at which the gang became the first of its line. passed is the last pass that considered the gang.
 	firstSince time.Time
 	passed     uint64
+	// overruns is true if the gang has exceeded its runtime.
+	overruns bool
+	// wouldHold is true for a hypothetical gang that would get a hold.
+	wouldHold bool
 	// leads is the line of which the last pass found the gang to be the first, if any.
 	leads line
 	// heldBack is the obstacle of the last admission decision.

@@ -224,6 +224,7 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestHistoriesOfOverruns": {"an overrun goes unnoticed", "endings.go", "		m.alarmAt(g, from)\n", ""},
 	"TestHistoriesOfGPUShares": {"a gang that is too big keeps withholding quota", "inadmissible.go",
 		"if skipped && withheld {", "if skipped && withheld && false {"},
 	"TestQueuesReachTheirShares": {"a gang is evicted whole although only its elastic members borrow", "../queue/reclaim.go",

@@ -122,8 +122,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		}
 		other := m.groups[pod.Gang]
 		l.Priority, l.Elastic, l.Confined = other.queueEntry().Priority, !other.isOnNotice(), confined.isSharedBy(other)
-		l.Late = m.holdsUp(other, g) ||
-			slices.ContainsFunc(g.preempts.Victims, func(u preemption.Unit) bool { return u.Gang == pod.Gang && u.Loss.Late })
+		l.Late = m.holdsUp(other, g)
 		if !l.Elastic {
 			whole[pod.Gang] = len(losses)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
@@ -182,6 +183,17 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 	polls := until.After(m.now) || m.opts.limitsOf(q.Kind).MinRuntime > 0 || g.needsFilters() || g.growsFirst != ""
 	if m.alarmAt(g, pace.Next); !polls && pace.IsSlowest() {
 		m.sleeping[search{g.decl.ID, q.Kind}] = true
+	}
+}
+
+// hastenSearches ends the pause after a failed search for the gangs of the matching holds, because there might be new victims.
+func (m *Machine) hastenSearches(matches func(*admission.Hold) bool) {
+	for _, h := range m.holds.All() {
+		g := m.groups[h.Gang]
+		if pace := &g.pace[preemption.Reclaim]; g.preempts == nil && pace.WasInVain() && g.futile.until.Before(m.now) && matches(h) {
+			delete(m.sleeping, search{h.Gang, preemption.Reclaim})
+			m.searchLater(g, preemption.Reclaim, min(planInterval, max(pace.Next.Sub(m.now), time.Millisecond)))
+		}
 	}
 }
 

@@ -37,6 +37,7 @@ func (m *Machine) settleGroup(g *group) {
 		m.awaitBestPools(g)
 	}
 	m.notePending(g)
+	m.noteOverrun(g)
 	m.cohorts.note(g)
 	m.reviewed[g.decl.ID] = true
 	if len(g.members) == 0 && !g.declared && g.refused.Code == "" {

@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -17,6 +18,9 @@ func (m *Machine) start(g *group) {
 	g.runtimeClasses() // cache the classes while all members exist
 	g.quota.lacks = nil
 	g.attempt.end()
+	if g.preempts != nil { // Capacity that was only promised to the gang could not be reclaimed.
+		m.hastenSearches(func(h *admission.Hold) bool { return h.Queue != g.queueName() && m.queues.IsOwed(h.Queue, h.Asks) })
+	}
 	m.endClaim(g)
 	m.queues.Remove(g.decl.ID)
 	g.admission = &admitted{g.decl.Queue}

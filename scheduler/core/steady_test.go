@@ -30,8 +30,10 @@ type workload struct {
 
 	flavors, elasticFlavors []string
 	// runtime, if set, is how long the gang runs. The gang declares its runtime unless undeclared is true.
-	runtime      time.Duration
-	undeclared   bool
+	runtime    time.Duration
+	undeclared bool
+	// hangs is true if the gang never ends, despite its runtime.
+	hangs        bool
 	minResources resource.Vector
 	// started is the time of the first start, and ends is the end of the current run.
 	started, ends time.Time
@@ -155,7 +157,7 @@ func (s *steady) finishJobs(limit time.Time) time.Time {
 		runs[s.of[id]] = runs[s.of[id]] || !s.Dying[id]
 	}
 	for _, w := range s.workloads {
-		if !runs[w] || w.runtime == 0 {
+		if !runs[w] || w.runtime == 0 || w.hangs {
 			w.ends = time.Time{}
 			continue
 		}

@@ -95,6 +95,13 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		return v
 	}
 	demand := g.demand(g.need())
+	if v.Code != gang.NeverInQueue && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
+		other := m.groups[pre.For]
+		return other != nil && other.queueName() != g.queueName() && m.queues.IsOwed(g.queueName(), demand.All) &&
+			slices.ContainsFunc(m.classOf(g).Nodes(m.book), pre.IsOn)
+	}) {
+		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim from it once it has started.")
+	}
 	if v.Code == gang.NoRoom {
 		v = v.Add(g.describeResize(m.resizing)...)
 		if m.queues.IsGuaranteed(g.queueName(), demand.All) {

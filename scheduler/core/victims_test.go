@@ -98,3 +98,47 @@ func TestAJobWithoutNodesDoesNotKeepLaterJobsFromPreemptingForQuota(t *testing.T
 	s.submit(onePod("next", "x", 4, 0))
 	s.want(4, 0, 1)
 }
+
+func TestAShortJobInAnotherPoolDoesNotCostItsQueueABooking(t *testing.T) {
+	for _, capability := range []queue.Limits{nil, gpusOf(8)} {
+		for _, undeclared := range []bool{false, true} {
+			s, first := newSteady(t.Fatalf), onePod("first", "blue", 2, 10*time.Minute, "n0")
+			first.undeclared = undeclared
+			s.nodes(4, 8, 4)
+			s.queues(queue.Spec{Name: "red", Backfill: true, Deserved: gpusOf(8), Capability: capability}, queue.Spec{Name: "blue", Deserved: gpusOf(8)})
+			s.submit(first)
+			s.submit(workload{name: "large", queue: "red", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1"), runtime: time.Hour})
+			s.submit(onePod("day", "blue", 4, 24*time.Hour, "n0", "n1"))
+			s.submit(onePod("short", "red", 1, time.Minute, "n2"))
+			s.want(1, 0, 0, 1)
+			s.run(10 * time.Minute)
+			s.want(0, 2, 0, 0)
+		}
+	}
+}
+
+func TestAnOwnerReclaimsAsSoonAsAnotherPreemptorHasStarted(t *testing.T) {
+	for restarts := range 2 {
+		s, notice := newFleet(t, "a", "a", "a", "b", "b"), 5*time.Minute
+		s.queues(queue.Spec{Name: "red", Backfill: true, Deserved: append(gpusIn("a", 4), gpusIn("b", 4)...), Capability: gpusOf(18), Notice: &notice},
+			queue.Spec{Name: "blue", Backfill: true, Deserved: append(gpusIn("a", 8), gpusIn("b", 3)...), Capability: gpusOf(15)},
+			queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu+"@b", 1)})
+		for _, w := range []workload{
+			{name: "fixed", queue: "red", minimum: 2, replicas: 2, shape: withGPUs(1, 2), flavors: []string{"a"}, priority: 1},
+			{name: "in-a", queue: "red", minimum: 2, replicas: 8, shape: withGPUs(1, 1), flavors: []string{"a"}, priority: 1},
+			{name: "in-b", queue: "red", minimum: 1, replicas: 8, shape: withGPUs(1, 1), flavors: []string{"b"}},
+			{name: "either", queue: "red", minimum: 2, replicas: 2, shape: withGPUs(1, 2), flavors: []string{"a", "b"}},
+			{name: "owner-a", queue: "blue", minimum: 2, replicas: 2, shape: withGPUs(1, 2), flavors: []string{"a"}},
+			{name: "owner-b", queue: "blue", minimum: 1, replicas: 1, shape: withGPUs(1, 3), flavors: []string{"b"}},
+		} {
+			s.submit(w)
+		}
+		s.wantMessage(s.workloads[5], "once it has started")
+		if restarts > 0 {
+			s.Restart()
+		}
+		s.run(2*notice - 85*time.Second)
+		s.wantFlavors(s.workloads[5], podsIn{"b": 1})
+		s.wantEvictions(10)
+	}
+}

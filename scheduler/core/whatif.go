@@ -241,7 +241,8 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 	return nil, nil
 }
 
-// wouldSearch reports whether a hypothetical gang would be the first of its line, or could reclaim out of turn.
+// wouldSearch reports whether a hypothetical gang would be the first of its line, or could reclaim out of turn. It
+// also sets wouldHold.
 func (m *Machine) wouldSearch(g *group, e queue.Entry) bool {
 	own, lacks := line{e.Queue, m.classOf(g)}, m.queues.CheckLimits(e.Queue, g.demand(g.need()))
 	isLimited := lacks != nil && !lacks.OfCluster()
@@ -249,6 +250,9 @@ func (m *Machine) wouldSearch(g *group, e queue.Entry) bool {
 		other := m.groups[before.Gang]
 		return before.Gang != e.Gang && other.leads.class.IsQuota() == isLimited && (isLimited || other.leads == own) && m.deservesHold(other)
 	})
+	rank := g.rank()
+	rank.Asks = g.demand(g.need()).All
+	g.wouldHold = isFirst && (isLimited || m.holds.CanHold(&rank, own.class))
 	return isFirst && m.supposeDecision(g, false).Obstacle != admission.HeldShare || m.mayClaimShare(g)
 }
 

@@ -47,15 +47,19 @@ func (n *node) ownEntitlement() resource.Vector {
 	return own
 }
 
-// borrowed returns a queue's usage beyond its static share. Usage within the share of a flavor is not borrowed.
-func (n *node) borrowed() resource.Vector {
-	beyond := n.used.All.Short(n.entitled)
-	rest := n.used.All
-	for _, a := range n.used.All.Extra {
+// withFlavorTotals returns a queue's static share for display. If flavors divide a resource, its total is the sum of their shares
+// and of the share on the remaining nodes.
+func (n *node) withFlavorTotals(share, total resource.Vector) resource.Vector {
+	rest := n.forShares(total)
+	for _, a := range total.Extra {
 		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
-			rest = rest.With(plain, rest.Get(plain)-a.Value+beyond.Get(a.Name))
-			beyond = beyond.With(plain, min(beyond.Get(plain), max(rest.Get(plain), 0)))
+			share = share.With(plain, min(share.Get(plain), rest.Get(plain)))
 		}
 	}
-	return beyond
+	for _, a := range n.entitled.Extra {
+		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
+			share = share.With(plain, share.Get(plain)+a.Value)
+		}
+	}
+	return share
 }

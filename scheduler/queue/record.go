@@ -56,18 +56,18 @@ func (t *Tree) Records() []Record {
 	out := make([]Record, 0, len(t.list))
 	for _, n := range t.list {
 		if n != t.root {
-			out = append(out, n.record())
+			out = append(out, n.record(t.nominal))
 		}
 	}
 	return out
 }
 
-func (n *node) record() Record {
+func (n *node) record(total resource.Vector) Record {
 	r := Record{
 		Name: n.Name, Declared: n.declared, Created: n.Created, Problem: n.problem,
 		Closed: n.Closed, Weight: n.Weight, Priority: n.Priority, Backfill: n.Backfill,
-		Guaranteed: n.guarantee(), Entitled: n.ownEntitlement(), FairShare: n.fair, Capability: n.Capability,
-		Used: n.used.All, Borrowed: n.borrowed(), NotReclaimable: n.NotReclaimable,
+		Guaranteed: n.guarantee(), Entitled: n.withFlavorTotals(n.ownEntitlement(), total), FairShare: n.fair, Capability: n.Capability,
+		Used: n.used.All, Borrowed: n.used.All.Short(n.withFlavorTotals(n.entitled, total)), NotReclaimable: n.NotReclaimable,
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),

@@ -125,6 +125,9 @@ func endOf(g *explainv1.Gang) string {
 	if at.IsZero() {
 		return ""
 	}
+	if late := time.Since(at); late >= time.Second {
+		return "expected at " + clock(at) + ", " + duration.HumanDuration(late) + " ago" + from
+	}
 	return "about " + clock(at) + ", in " + duration.HumanDuration(max(time.Until(at), 0)) + from
 }
 

@@ -1,0 +1,54 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/queue"
+)
+
+// An overrun is evicted once, whenever it begins, whatever else waits, and even if the scheduler restarts.
+func TestHistoriesOfOverruns(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		s, notice := newSteady(rt.Fatalf), 2*time.Minute
+		minutes := func(name string) time.Duration {
+			return time.Duration(rapid.IntRange(1, 20).Draw(rt, name)) * time.Minute
+		}
+		s.nodes(4, 8, 4)
+		limits := queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4), Notice: &notice}
+		late, large := onePod("late", "y", 2, minutes("declared"), "n0"), onePod("large", "x", 4, 48*time.Hour, "n0")
+		if late.hangs = true; rapid.Bool().Draw(rt, "waits for quota") {
+			limits.Capability, late.queue, large.shape = gpusOf(4), "x", onNodes(withGPUs(1, 4), "n1")
+		}
+		s.queues(limits, queue.Spec{Name: "y", Deserved: gpusOf(4), Notice: &notice}, queue.Spec{Name: "full", Capability: gpusOf(1)})
+		s.submit(workload{name: "backlog", queue: "full", replicas: rapid.IntRange(1, 2).Draw(rt, "backlog"), shape: onNodes(withGPUs(1, 1), "n3")})
+		punctual := onePod("punctual", late.queue, 2, minutes("punctual"), "n0")
+		s.submit(punctual)
+		s.submit(late)
+		arrival := minutes("arrival")
+		due := s.Now.Add(max(arrival, late.runtime, punctual.runtime) + notice + 90*time.Second)
+		s.run(arrival)
+		w := s.add(large)
+		s.run(min(minutes("restart"), due.Sub(s.Now)))
+		s.Restart()
+		if s.run(due.Sub(s.Now)); w.started.IsZero() {
+			s.fail("the overrun still delays the large gang\n%s", s.describe())
+		}
+		s.wantEvictions(1)
+	})
+}
+
+func TestWhatIfPredictsTheEvictionOfAnOverrun(t *testing.T) {
+	s, late := newSteady(t.Fatalf), onePod("late", "", 4, time.Minute)
+	late.hangs = true
+	s.nodes(1, 8, 4)
+	s.submit(late)
+	for _, want := range []bool{false, true} {
+		if f := s.whatIf("", 4); f.Evicted != "" != want {
+			t.Errorf("got %s, want an eviction: %v", f.Verdict, want)
+		}
+		s.run(5 * time.Minute)
+	}
+}
