@@ -40,6 +40,10 @@ func TestSettingsInDocsAreValid(t *testing.T) {
 				if err = yaml.Unmarshal([]byte(b.code), &given); err == nil {
 					sameKeys(t, p.path, given, chart)
 				}
+				if settings, ok := given["config"].(map[string]any); ok {
+					err = validateScheduler(settings)
+					files++
+				}
 				values++
 			}
 			if err != nil {
@@ -66,4 +70,14 @@ func sameKeys(t *testing.T, page string, given, chart map[string]any) {
 			sameKeys(t, page, below, of)
 		}
 	}
+}
+
+// validateScheduler parses the chart value config as the scheduler would.
+func validateScheduler(settings map[string]any) error {
+	settings["apiVersion"], settings["kind"] = "config.muster.sh/v1alpha1", config.SchedulerKind
+	file, err := yaml.Marshal(settings)
+	if err == nil {
+		_, err = config.ParseScheduler(file)
+	}
+	return err
 }
