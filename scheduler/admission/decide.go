@@ -28,6 +28,8 @@ type Job struct {
 	AwaitsVictims bool
 	// VictimsEnd is the time by which the victims of a new preemption would have ended.
 	VictimsEnd time.Time
+	// Noticed lists the nodes of other queues' pods that a previous leader has given notice, and that no preemption has taken over.
+	Noticed []string
 	// Grows is true if the job consists of optional members of a running gang.
 	Grows bool
 	// Admitted is true if the job replaces members whose quota the queue has already granted.

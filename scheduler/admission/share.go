@@ -16,6 +16,22 @@ func (t *Table) AwaitShare(c *Claim) { t.unbooked[c.Queue] = append(t.unbooked[c
 // Unbooked returns the claims in a queue that were passed to AwaitShare.
 func (t *Table) Unbooked(name string) []Claim { return t.unbooked[name] }
 
+// QueuesBehind returns the queues that wait for the nodes of a gang, if the gang has booked them within its static share.
+func (t *Table) QueuesBehind(id gang.ID) map[string]bool {
+	h := t.Booking(id)
+	if h == nil || !h.Entitled {
+		return nil
+	}
+	queues := map[string]bool{}
+	for name, claims := range t.unbooked {
+		queues[name] = slices.ContainsFunc(claims, func(c Claim) bool { return c.Class.Overlaps(h.Class) })
+	}
+	for _, other := range t.holds {
+		queues[other.Queue] = queues[other.Queue] || other.Class.Overlaps(h.Class)
+	}
+	return queues
+}
+
 // ForgetShares undoes all calls of AwaitShare.
 func (t *Table) ForgetShares() { clear(t.unbooked) }
 

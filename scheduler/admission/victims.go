@@ -18,7 +18,7 @@ func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
 	}
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)
-		if ok = ok && t.keepsHeldQuota(j, found.Units); !ok || j.Grows {
+		if ok = ok && t.keepsHeldQuota(j, found.Units); !ok || j.Grows || j.resumesReclaim(found.Shares) {
 			return found, ok
 		}
 		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
@@ -29,6 +29,11 @@ func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
 		}
 		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
 	}
+}
+
+// resumesReclaim reports whether a placement uses the victims of a previous leader, which count like the job's own.
+func (j *Job) resumesReclaim(shares []planner.Share) bool {
+	return slices.ContainsFunc(shares, func(s planner.Share) bool { return slices.Contains(j.Noticed, s.Node) })
 }
 
 // delays reports whether a claim would delay a hold by running on the given nodes indefinitely.

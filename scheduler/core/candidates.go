@@ -113,5 +113,12 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	j := m.jobOf(g, n, new(m.request(g, n)))
 	delay := notice + m.opts.limitsOf(q.Kind).Timeout
 	j.VictimsEnd, j.End.At, j.Grows = m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
+	if m.notices.keptUntil.After(m.now) && !g.isBeyondShare() {
+		for _, id := range m.podsOnNotice() {
+			if mem := m.members[id]; m.queues.ChargedTo(mem.Gang) != j.Queue && m.holds.Preemptions().CountsOn(id, nil) == nil {
+				j.Noticed = append(j.Noticed, mem.node)
+			}
+		}
+	}
 	return j
 }

@@ -107,7 +107,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {
 			other.addReplaceable(v)
 		}
-		v.Loss.Confined = confined.isSharedBy(other)
+		v.Loss.Confined, v.Loss.WentFirst = confined.isSharedBy(other), other.wentBefore[e.Queue] && other.endsByItself()
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
 	}
 	preemption.RankByPriority(q.Units, e.Queue)

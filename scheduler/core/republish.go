@@ -79,10 +79,8 @@ func (m *Machine) explainExtra(g *group) {
 	case g.phase != Started || g.all[bound] == len(g.order):
 		*x = extraShown{}
 		return
-	case x.next.After(m.now):
-		if !m.waitsForNode(x.pod) {
-			m.explainAt(g, x.next)
-		}
+	case x.next.After(m.now) && (x.verdict.Code != gang.MakingRoom || g.preempts != nil):
+		m.explainAt(g, x.next)
 		return
 	}
 	waiting := g.extraMembers()

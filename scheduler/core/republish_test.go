@@ -161,3 +161,23 @@ func TestTheFirstPodOfARefusedGangShowsWhy(t *testing.T) {
 		t.Errorf("the verdict is shown on a pod %d times", shownOn)
 	}
 }
+
+func TestElasticMembersStopReportingAPreemptionThatHasEnded(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "red", Deserved: gpusOf(4), Notice: new(15 * time.Second)}, queue.Spec{Name: "blue", Deserved: gpusOf(4)})
+	s.submit(workload{name: "first", queue: "red", minimum: 1, replicas: 8, shape: withGPUs(1, 1)})
+	w, observe := s.add(workload{name: "second", queue: "blue", minimum: 1, replicas: 8, shape: withGPUs(1, 1)}), s.Observe
+	var codes []gang.Code
+	s.Observe = func(e core.Stamped, out []core.Decision) {
+		observe(e, out)
+		for _, d := range out {
+			if x, ok := d.(core.ExplainExtra); ok && x.Gang == w.id() {
+				codes = append(codes, x.Verdict.Code)
+			}
+		}
+	}
+	if s.run(time.Minute); fmt.Sprint(codes) != "[MakingRoom NoRoom]" {
+		t.Errorf("published %v", codes)
+	}
+}

@@ -11,7 +11,7 @@ import (
 func (m *Machine) start(g *group) {
 	m.starts++
 	m.updateBatch(g)
-	g.wasBooked = m.holds.Of(g.decl.ID) != nil
+	g.wasBooked, g.wentBefore = m.holds.Of(g.decl.ID) != nil, m.holds.QueuesBehind(g.decl.ID)
 	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}

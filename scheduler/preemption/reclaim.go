@@ -163,15 +163,15 @@ func (r *ReclaimRights) unusable(id gang.PodID) resource.Vector {
 // saves time, because the search repeatedly evaluates sets that are drawn from thousands of victims.
 func (r *ReclaimRights) Weigh(units []Unit) {
 	type key struct {
-		queue                   string
-		priority                int64
-		elastic, late, confined bool
-		of, above, unusable     string
+		queue                              string
+		priority                           int64
+		elastic, late, confined, wentFirst bool
+		of, above, unusable                string
 	}
 	known := map[key]int{}
 	for i := range units {
 		l := units[i].Loss
-		k := key{l.Queue, l.Priority, l.Elastic, l.Late, l.Confined, l.Of.String(), l.AboveMinimum.String(), l.Unusable.String()}
+		k := key{l.Queue, l.Priority, l.Elastic, l.Late, l.Confined, l.WentFirst, l.Of.String(), l.AboveMinimum.String(), l.Unusable.String()}
 		kind, alike := known[k]
 		if !alike {
 			kind = len(r.losses)

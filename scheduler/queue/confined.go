@@ -21,6 +21,9 @@ func (r *ReclaimRights) Confine(stranded resource.Vector) {
 	r.divide()
 }
 
+// isExposed reports whether the share without the stranded capacity applies to a victim.
+func (l *Loss) isExposed() bool { return l.Confined && (l.Elastic || !l.WentFirst) }
+
 // confinedGrounds returns the additional reclaim rights of a gang that can use only some nodes, for one part of its
 // request: see decisive.
 func (r *ReclaimRights) confinedGrounds(own *node, part resource.Vector) (grounds []ground) {

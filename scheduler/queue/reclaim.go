@@ -49,7 +49,10 @@ type Loss struct {
 	Late bool
 	// Confined is true if the victim's gang is also unable to use the free nodes that the waiting gang cannot use.
 	Confined bool
-	Of       resource.Vector
+	// WentFirst is true if the waiting gang's queue had to wait for the victim's booking. The share of a pool must not reverse that
+	// order, or the pool would be drained in vain.
+	WentFirst bool
+	Of        resource.Vector
 	// AboveMinimum is the capacity of the optional members, if the victim is a whole gang. This capacity is included in
 	// Of. The victim counts as borrowing only if its required members alone would borrow. Otherwise the victim could
 	// reclaim the capacity back for its required members.
@@ -252,7 +255,7 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 // their share of that resource after the other evictions in gone.
 func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*node]resource.Vector) bool {
 	name := g.resource
-	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.Confined) && !slices.ContainsFunc(path, func(n *node) bool {
+	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.isExposed()) && !slices.ContainsFunc(path, func(n *node) bool {
 		share := n.fair.Get(name)
 		switch g.share {
 		case staticShare:
