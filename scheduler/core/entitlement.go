@@ -46,7 +46,8 @@ func (g *group) hasOvertaken(waiting *group, wants []planner.Want, h *admission.
 // revokeEntitlements makes booked gangs earn their entitlement again, if a starting gang uses their queue's share in its own right.
 func (m *Machine) revokeEntitlements(starting *group) {
 	for _, h := range m.holds.All() {
-		if g := m.groups[h.Gang]; h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, m.holds.Booking(h.Gang)) {
+		g := m.groups[h.Gang]
+		if h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, m.holds.Booking(h.Gang)) {
 			g.entitled = m.isEntitled(g)
 			h.Entitled = g.entitled
 		}

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -54,5 +55,32 @@ func TestARestartKeepsTheNoticeOfAReclaimOutOfTurn(t *testing.T) {
 	s.Restart()
 	if s.run(3 * time.Minute); w.started.IsZero() {
 		t.Errorf("the notice has started again\n%s", s.describe())
+	}
+}
+
+func TestAJobNamesTheBookingInItsOwnPool(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	for _, node := range []string{"n0", "n1"} {
+		s.submit(onePod("running-"+node, "", 3, 48*time.Hour, node))
+		s.submit(onePod("booked-"+node, "", 4, time.Hour, node))
+	}
+	w := s.add(onePod("small", "", 1, 96*time.Hour, "n1"))
+	s.run(time.Minute)
+	s.wantMessage(w, "booked-n1 is first")
+}
+
+func TestWhatIfNamesAProtectedBorrower(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "red", Deserved: gpusOf(4), NotReclaimable: true}, queue.Spec{Name: "blue", Deserved: gpusOf(4)})
+	s.submit(onePod("a", "red", 4, 48*time.Hour))
+	s.submit(onePod("b", "red", 4, 48*time.Hour))
+	predicted := s.whatIf("blue", 4).Verdict.Describe().Summary
+	w := s.add(onePod("c", "blue", 4, time.Hour))
+	s.run(time.Minute)
+	s.wantMessage(w, predicted)
+	if !strings.Contains(predicted, "red") {
+		t.Errorf("predicted %q", predicted)
 	}
 }

@@ -61,6 +61,10 @@ func (g *group) isRetrying() bool {
 func (m *Machine) verdict(g *group) gang.Verdict {
 	v := m.withLimitsOfNodes(g, m.reason(g))
 	v = v.Add(g.describeUnknownFlavors()...).Add(m.describeNotices(g)...).Add(g.describeSpared()...)
+	takesOver := func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }
+	if waitsForTurn(v.Code) && slices.ContainsFunc(m.holds.Preemptions(), takesOver) {
+		v = v.Add("A job with a lower priority in this queue is freeing capacity. This job gets it first, with the quota, if it fits there.")
+	}
 	if (v.Code == gang.OverQuota || v.Code == gang.NeverInQueue) && g.exceedsMinimum() {
 		v = v.Add("The queue must have quota for all of the group's minResources: " + g.minResources().Describe() + ".")
 	}
@@ -182,9 +186,6 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		if pace := &g.pace[preemption.Reclaim]; v.HeldBy == gang.Services && !pace.Next.IsZero() && !pace.WasInVain() && m.mightPreempt(g) {
 			v.HeldBy = "" // The first search might find services that can be evicted.
 		}
-		if slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return g.mayTakeOver(m.groups[pre.For]) }) {
-			return v.Add("A job with a lower priority in this queue is freeing capacity. This job gets it first if it fits there.")
-		}
 		return g.preferBorrower(v)
 	case g.phase == Started:
 		return m.startedVerdict(g, code)
@@ -253,9 +254,16 @@ func (g *group) describePreemptionFailure() []string {
 	return notes
 }
 
-// head returns the owner of the first gang in g's queue, if that is another gang of the same namespace.
+// head returns the owner of the first gang in g's queue, or of the gang that has booked its nodes, if that is another gang of the
+// same namespace.
 func (m *Machine) head(g *group) gang.Object {
 	e, ok := m.queues.Head(g.decl.ID)
+	if g.heldBack == admission.HeldNodes {
+		class := m.classOf(g)
+		if booked := m.holds.Others(g.decl.ID).Where(func(h *admission.Hold) bool { return h.Class.Overlaps(class) }); len(booked) > 0 {
+			e = booked[0].Entry
+		}
+	}
 	if !ok || e.Gang == g.decl.ID || m.groups[e.Gang].isNonBlocking() {
 		return gang.Object{}
 	}

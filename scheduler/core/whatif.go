@@ -85,6 +85,12 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 	if g.preempts == nil && waitsForTurn(f.Verdict.Code) {
 		switch q, found := m.predictEvictions(g, e, f.Verdict.Code); {
 		case found == nil:
+			if m.opts.Reclaim.MaxPods > 0 && (len(m.budgets) > 0 || !m.queues.AllReclaimable()) {
+				restore := m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)
+				g.borrower = m.describeBorrower(g, m.victimsQuery(g, e, preemption.Reclaim))
+				f.Verdict = g.preferBorrower(f.Verdict)
+				restore()
+			}
 		case len(found.Units) > 0:
 			if q.Kind == preemption.Reclaim && f.Verdict.Code != gang.OverQuota {
 				g.spared.until = m.fitsWithoutEvictions(g, q, found.Units)

@@ -125,7 +125,7 @@ type Verdict struct {
 	// Queue is the queue whose quota the gang uses. The field is set only if the queue is relevant to the verdict.
 	Queue string `json:"queue,omitempty"`
 	// Position is the gang's 1-based position in its queue, and WaitingFor is the owner of the first gang in that
-	// queue. WaitingFor omits an owner in another namespace, because that name is private to another tenant.
+	// queue or for its nodes. WaitingFor omits an owner in another namespace, because that name is private to another tenant.
 	Position   int    `json:"position,omitempty"`
 	WaitingFor Object `json:"waitingFor,omitzero"`
 	// HasRuntime is true if the gang declares its runtime. The field is set only for the code Behind.

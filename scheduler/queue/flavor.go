@@ -51,14 +51,25 @@ func (n *node) ownEntitlement() resource.Vector {
 // and of the share on the remaining nodes.
 func (n *node) withFlavorTotals(share, total resource.Vector) resource.Vector {
 	rest := n.forShares(total)
-	for _, a := range total.Extra {
-		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
-			share = share.With(plain, min(share.Get(plain), rest.Get(plain)))
+	total.Each(func(name string, all int64) {
+		if left := rest.Get(name); left < all {
+			share = share.With(name, min(left, max(n.namedAmount(name), part(share.Get(name), left, all))))
 		}
-	}
+	})
 	for _, a := range n.entitled.Extra {
 		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
 			share = share.With(plain, share.Get(plain)+a.Value)
+		}
+	}
+	return share
+}
+
+// withinCapability limits the share of each flavor to the queue's capability for the plain resource, for display.
+func (n *node) withinCapability(share resource.Vector) resource.Vector {
+	for _, a := range share.Extra {
+		plain, _ := resource.CutFlavor(a.Name)
+		if limit, limited := n.Capability.Get(plain); limited && plain != a.Name && limit < a.Value {
+			share = share.With(a.Name, limit)
 		}
 	}
 	return share

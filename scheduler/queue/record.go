@@ -66,7 +66,8 @@ func (n *node) record(total resource.Vector) Record {
 	r := Record{
 		Name: n.Name, Declared: n.declared, Created: n.Created, Problem: n.problem,
 		Closed: n.Closed, Weight: n.Weight, Priority: n.Priority, Backfill: n.Backfill,
-		Guaranteed: n.guarantee(), Entitled: n.withFlavorTotals(n.ownEntitlement(), total), FairShare: n.fair, Capability: n.Capability,
+		Guaranteed: n.guarantee(), Entitled: n.withFlavorTotals(n.ownEntitlement(), total),
+		FairShare: n.withinCapability(n.fair), Capability: n.Capability,
 		Used: n.used.All, Borrowed: n.used.All.Short(n.withFlavorTotals(n.entitled, total)), NotReclaimable: n.NotReclaimable,
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,

@@ -224,7 +224,7 @@ type Verdict struct {
 	Nodes int `json:"nodes,omitempty"`
 	// RuledOut lists the constraints that excluded nodes, most frequent first.
 	RuledOut []RuledOut `json:"ruledOut,omitempty"`
-	// WaitingFor is the owner of the gang at the head of the queue, if that gang is in the same namespace.
+	// WaitingFor is the owner of the gang that is first in the queue or for the nodes, if it is in the same namespace.
 	WaitingFor *Object `json:"waitingFor,omitempty"`
 }
 

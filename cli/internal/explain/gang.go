@@ -149,9 +149,9 @@ func startOf(g *explainv1.Gang) string {
 	}
 	text := "unknown: " + s.Unknown
 	switch {
-	case !s.At.IsZero():
+	case !s.At.IsZero(): // An upper bound is rounded up.
 		text = fmt.Sprintf("%s at the latest, in %s, on %s",
-			clock(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
+			clock(s.At.Add(time.Minute-1)), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
 	case !s.Supposed.IsZero():
 		text = estimateText(s) + ", if the jobs ahead of it start and end on time, and no other job goes first"
 	case !s.By.IsZero():

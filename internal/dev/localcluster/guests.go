@@ -133,7 +133,8 @@ func (c *Cluster) ExecInGuest(ctx context.Context, pod *corev1.Pod, command ...s
 	if err != nil {
 		return "", err
 	}
-	executor, err := remotecommand.NewSPDYExecutorForTransports(transport, spdyclient.NewUpgraderForStreaming(transport), http.MethodPost, &url.URL{
+	upgrader := spdyclient.NewUpgraderForStreaming(transport)
+	executor, err := remotecommand.NewSPDYExecutorForTransports(transport, upgrader, http.MethodPost, &url.URL{
 		Scheme: "https", Host: fmt.Sprintf("%s:%d", loopback, c.state.Ports[kubeletPortName(pod.Spec.NodeName)]),
 		Path:     path.Join("/exec", pod.Namespace, pod.Name, pod.Spec.Containers[0].Name),
 		RawQuery: url.Values{"command": command, "output": {"1"}, "error": {"1"}}.Encode(),
