@@ -18,9 +18,14 @@ export function startTimeOf(start: Start | undefined): StartTime | undefined {
   return start?.at ? { at: new Date(start.at), basis: 'reserved' } : undefined
 }
 
+// formatStart rounds a reserved time up, because it is an upper bound.
+function formatStart({ at, basis }: StartTime, now: Date): string {
+  return formatTime(basis === 'reserved' ? new Date(Math.ceil(at.getTime() / 60_000) * 60_000) : at, now)
+}
+
 // shortTime returns a start time for a table or a chart, such as "by 14:30".
 export function shortTime({ at, basis }: StartTime, now: Date): string {
-  return `${basis === 'estimated' ? 'about' : 'by'} ${formatTime(at, now)}`
+  return `${basis === 'estimated' ? 'about' : 'by'} ${formatStart({ at, basis }, now)}`
 }
 
 const conditions = {
@@ -34,7 +39,7 @@ export function describeStart({ at, basis }: StartTime, now: Date) {
   const left = at.getTime() - now.getTime()
   const caption = basis === 'reserved' ? 'start at the latest' : 'estimated start'
   return {
-    at: `${basis === 'partial' ? 'by ' : ''}${formatTime(at, now)}`,
+    at: `${basis === 'partial' ? 'by ' : ''}${formatStart({ at, basis }, now)}`,
     caption: left > 0 ? `${caption}, in ${formatDuration(left)}` : caption,
     detail: conditions[basis],
   }
