@@ -54,6 +54,11 @@ func mayDelay(h *Hold, own string, victims, candidates []preemption.Unit) bool {
 	})
 }
 
+// Outlasted returns the holds that a job must not delay, and that begin before it ends.
+func (t *Table) Outlasted(j *Job) Holds {
+	return t.Against(&j.Rank).Where(func(h *Hold) bool { return h.Found && !t.EndsBefore(j, h) })
+}
+
 // PromisesAgainst returns the promises that a job must keep, and could break.
 func (t *Table) PromisesAgainst(j *Job) Holds {
 	return t.Against(&j.Rank).Where(func(h *Hold) bool { return h.Promised && !t.EndsBefore(j, h) })

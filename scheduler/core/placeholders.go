@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/internal/gpushare"
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -49,9 +50,15 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		part    float64
 	}
 	var options []option
-	promised := m.promisesAgainstReserve(g)
+	promised, passed := m.promisesAgainstReserve(g), admission.Holds(nil)
+	if g.phase == Storing && !g.wasBooked { // Admission has counted on the capacity beside these holds.
+		passed = m.holds.Outlasted(m.jobOf(g, need{}, &request{}))
+	}
 	for _, row := range v.Rows {
 		o := option{Row: row, penalty: m.nodePenalty(g, &row), part: partThatFits(amount, row.Free)}
+		if passed.Covers(row.Node.Name) {
+			o.penalty += 2
+		}
 		if row.Node.Ready && !row.Node.Unschedulable && o.penalty <= maxPenalty && !promised.Covers(row.Node.Name) {
 			options = append(options, o)
 		}
