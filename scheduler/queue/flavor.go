@@ -53,7 +53,7 @@ func (n *node) withFlavorTotals(share, total resource.Vector) resource.Vector {
 	rest := n.forShares(total)
 	total.Each(func(name string, all int64) {
 		if left := rest.Get(name); left < all {
-			share = share.With(name, min(left, max(n.namedAmount(name), part(share.Get(name), left, all))))
+			share = share.With(name, min(left, share.Get(name)))
 		}
 	})
 	for _, a := range n.entitled.Extra {
