@@ -27,7 +27,7 @@ const completionTimeout = 5 * time.Second
 var completedKinds = map[string][]*jobview.Kind{
 	"status": jobview.All, "logs": jobview.All, "explain": jobview.All, "top": jobview.All,
 	"kill": jobview.Jobs, "cancel": jobview.Jobs, "suspend": jobview.Jobs, "resume": jobview.Jobs,
-	"retry": jobview.Jobs, "run": jobview.Schedules,
+	"retry": jobview.Jobs, "wait": jobview.Jobs, "run": jobview.Schedules,
 	"ui":       {jobview.Spark, jobview.Submitted},
 	"notebook": {jobview.Notebook}, "service": {jobview.Microservice}, "vm": {jobview.LightVM},
 }

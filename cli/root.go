@@ -33,6 +33,9 @@ import (
 // not print the error.
 type ExitStatus = diagnostics.ExitStatus
 
+// ErrUnknownResult indicates that a command has stopped waiting before it learned the result of a job.
+var ErrUnknownResult = submit.ErrUnknownResult
+
 // NewRoot returns the root command. The parameter called is the path of the binary. If the binary's name starts with
 // "kubectl-", the help shows the command as a kubectl plugin.
 func NewRoot(called string) *cobra.Command {
@@ -53,7 +56,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	version.AddFlag(root)
 	c := &apiclient.Caller{Flags: flags, Note: func(text string) { fmt.Fprintln(root.ErrOrStderr(), "Note:", output.Sanitize(text)) }}
 	addGroup(root, "Run jobs",
-		submit.NewCommand(c), submit.NewRunCommand(c), submit.NewRetryCommand(c),
+		submit.NewCommand(c), submit.NewRunCommand(c), submit.NewRetryCommand(c), submit.NewWaitCommand(c),
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c))
 	addGroup(root, "Inspect workloads",
 		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c), explain.NewCommand(c), explain.NewStatusCommand(c))

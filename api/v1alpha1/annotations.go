@@ -18,7 +18,7 @@ var annotations = []string{
 	ElasticFlavorsAnnotation, FlavorsAnnotation, QueueNoticeAnnotation, EvictAtAnnotation, CheckpointSignalAnnotation,
 	ExposedGenerationAnnotation, GangLabel, GangMembersAnnotation, IdempotencyKeyAnnotation, IdleTimeoutAnnotation,
 	IgnoredFieldsAnnotation, InfrastructureRetriesAnnotation, KernelHeldAnnotation, KernelNotebookAnnotation,
-	LastCheckpointAnnotation, LastUsedAnnotation, LockedAnnotation, LossesAnnotation, MaxWaitAnnotation,
+	LastCheckpointAnnotation, LastUsedAnnotation, LockedAnnotation, LossesAnnotation, MaxMemoryAnnotation, MaxWaitAnnotation,
 	MinExecutorsAnnotation, MovableAnnotation, NonPreemptibleAnnotation, NotifyStateAnnotation, NotifyURLAnnotation,
 	PreferredTopologyAnnotation, ProgressAnnotation, QueueMaxExpectedAnnotation, QueueMaxNonPreemptibleAnnotation,
 	QueueMaxPriorityAnnotation, QueueMaxRuntimeAnnotation, QueueNamespacesAnnotation, RequestDigestAnnotation,
@@ -30,7 +30,7 @@ var annotations = []string{
 // OfRuns lists the annotations that a schedule copies to each job that it creates.
 var OfRuns = []string{
 	AfterAnnotation, AfterFailureAnnotation, InfrastructureRetriesAnnotation, MaxWaitAnnotation, NotifyURLAnnotation,
-	StartTimeoutAnnotation, TimeLimitAnnotation,
+	StartTimeoutAnnotation, TimeLimitAnnotation, MaxMemoryAnnotation,
 }
 
 // toolPrefixes are the annotation prefixes of Muster's simulator and benchmarks.

@@ -41,6 +41,9 @@ var operatorsClusterRules []byte
 //go:embed files/operators-global-rules.yaml
 var operatorsGlobalRules []byte
 
+//go:embed files/operators-config-map-rules.yaml
+var operatorsConfigMapRules []byte
+
 //go:embed files/operators-secret-rules.yaml
 var operatorsSecretRules []byte
 

@@ -32,6 +32,9 @@ func SchedulerRules(c *config.SchedulerConfiguration) []rbacv1.PolicyRule {
 // OperatorsRules returns the RBAC rules that muster-operators needs with the given configuration.
 func OperatorsRules(c *config.OperatorsConfiguration) []rbacv1.PolicyRule {
 	rules := OperatorsJobRules()
+	if c.Spark.ReadSparkConfigMaps {
+		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsConfigMapRules)...)
+	}
 	if !c.Spark.RestrictSparkConf {
 		rules = append(rules, OperatorsSecretRules()...)
 	}

@@ -139,6 +139,12 @@ operators:
   # installation. The default is false so that upgrades do not break applications; the event
   # SparkApplicationSettingRestricted identifies the applications to change first.
   restrictSparkConf: false
+  # Apply the file spark-defaults.conf of an application's sparkConfigMap. This lets the operators read all ConfigMaps in
+  # job namespaces.
+  readSparkConfigMaps: false
+  # Default Spark settings for all applications, with string values, such as spark.kubernetes.container.image. Every user
+  # can read them, so refer to Secrets instead of including credentials.
+  sparkDefaults: {}
   # Add the permissions to create and view jobs to the built-in ClusterRoles edit and view. If false, bind the
   # ClusterRoles <release>-jobs-edit and <release>-jobs-view yourself.
   aggregateRoles: true
@@ -810,6 +816,10 @@ historyServer:
   # The location of the event logs, which must match spark.eventLog.dir in the applications. Use a directory on
   # historyServer.volume, or a URL such as s3a://bucket/events that the image's Spark can read.
   logDirectory: file:/var/log/spark-events
+  # Namespaces that each get their own history server, and whose applications write event logs by default. The word
+  # NAMESPACE in historyServer.logDirectory and historyServer.url stands for the namespace, as in s3a://events-NAMESPACE/.
+  # Empty means one server for all.
+  namespaces: []
   # The volume that contains historyServer.logDirectory, such as {persistentVolumeClaim: {claimName: spark-events}}.
   volume: {}
   # The URL at which users reach the history server, for links to finished applications. Defaults to the in-cluster
@@ -849,4 +859,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-105d6006e361
+valuesDigest: sha256-7af8bd1303ec

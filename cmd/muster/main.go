@@ -30,5 +30,8 @@ func main() {
 	if interrupted {
 		os.Exit(128 + int(syscall.SIGINT)) // the status that a shell reports for an interrupted kubectl
 	}
+	if errors.Is(err, cli.ErrUnknownResult) {
+		os.Exit(3) // Scripts must not take this for a failed job.
+	}
 	os.Exit(1)
 }

@@ -58,6 +58,11 @@ func (a *API) findActive(ctx context.Context, c *Change) (*jobview.Job, error) {
 // cancelJob suspends a job permanently and records the user. Unlike a deleted job, a cancelled job can still be
 // inspected, and no controller recreates its pods.
 func (a *API) cancelJob(ctx context.Context, c *Change) (*JobResponse, error) {
+	if r := a.index.get(c.ID); r != nil && r.stored.Ended {
+		if patch := r.stored.StopLeftoversPatch(a.index.status(r).Pods); patch != nil {
+			return a.stopLeftovers(ctx, c, patch)
+		}
+	}
 	job, err := a.findActive(ctx, c)
 	if err != nil {
 		return nil, err
@@ -72,6 +77,17 @@ func (a *API) cancelJob(ctx context.Context, c *Change) (*JobResponse, error) {
 	}
 	by := auth.From(ctx).Name + " at " + time.Now().UTC().Format(time.RFC3339)
 	return a.suspend(ctx, c, job, true, by)
+}
+
+func (a *API) stopLeftovers(ctx context.Context, c *Change, patch []byte) (*JobResponse, error) {
+	r, o, err := a.find(ctx, c.ID)
+	if err == nil {
+		_, err = c.version(o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return a.applyPatch(ctx, new(r.kind.Stored(o)), patch)
 }
 
 func (a *API) suspendJob(ctx context.Context, c *Change) (*JobResponse, error) {
@@ -124,6 +140,10 @@ func (a *API) suspend(ctx context.Context, c *Change, job *jobview.Job, suspende
 	if err != nil {
 		return nil, err
 	}
+	return a.applyPatch(ctx, job, patch)
+}
+
+func (a *API) applyPatch(ctx context.Context, job *jobview.Job, patch []byte) (*JobResponse, error) {
 	patched, err := a.objects.Resource(job.Kind.Resource()).Namespace(job.Object.GetNamespace()).
 		Patch(ctx, job.Object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 	if apierrors.IsConflict(err) {

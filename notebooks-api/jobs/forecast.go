@@ -32,7 +32,7 @@ import (
 func (a *API) forecast(ctx context.Context, kind *jobview.Kind, o *unstructured.Unstructured,
 	inPlaceOf []schedulerclient.Candidate) *Forecast {
 	job := kind.Stored(o)
-	members, err := a.initialMembers(&job)
+	members, err := a.initialMembers(ctx, &job)
 	if err != nil {
 		return &Forecast{Start: "unknown", Unknown: err.Error()}
 	}
@@ -110,7 +110,7 @@ func (a *API) quickForecast(ctx context.Context, s *submission) *Forecast {
 var errNoPods = errors.New("the job does not create pods itself")
 
 // initialMembers returns the pods that a job starts with.
-func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
+func (a *API) initialMembers(ctx context.Context, job *jobview.Job) ([]explainv1.Members, error) {
 	switch o := job.Object.(type) {
 	case *batchv1.Job:
 		count, err := strconv.Atoi(o.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation])
@@ -123,7 +123,8 @@ func (a *API) initialMembers(job *jobview.Job) ([]explainv1.Members, error) {
 		}
 		return []explainv1.Members{{Count: count, Template: *template}}, nil
 	case *sparkv1beta2.SparkApplication:
-		planned, err := plan.Make(o, plan.NewSubmission(o), plan.Options{SchedulerName: a.schedulerName})
+		options := plan.Options{SchedulerName: a.schedulerName, Defaults: a.SparkDefaults(ctx, o.Namespace)}
+		planned, err := plan.Make(o, plan.NewSubmission(o), options)
 		if err != nil {
 			return nil, err
 		}

@@ -17,6 +17,7 @@ import (
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/report"
 )
 
 // Job is the API representation of a job of any kind.
@@ -53,6 +54,8 @@ type Job struct {
 	Actions        []string          `json:"actions,omitempty" doc:"The actions that the job supports: any of suspend, retry, run, changeQueue, changePriority and reshape."`
 
 	PodStatuses []jobview.PodStatus `json:"podStatuses,omitempty" doc:"The statuses of up to 200 of the job's pods. Pods with a problem come first. Omitted in lists."`
+
+	Report *report.SparkRun `json:"report,omitempty" doc:"The report of a SparkApplication's latest run. Lists include it only for deleted jobs."`
 
 	History []Phase     `json:"history,omitempty" doc:"The job's past and current states, oldest first. Omitted in lists."`
 	Waits   []JobWait   `json:"waits,omitempty" doc:"The reasons for which the job's pods waited during the last day, oldest first. Omitted in lists."`

@@ -28,6 +28,7 @@ type SubmitOptions struct {
 	TimeZone  string `json:",omitempty" query:"timeZone" maxLength:"64" example:"Europe/Paris" doc:"The time zone of the schedule. Defaults to UTC."`
 	GPUMemory string `json:",omitempty" query:"gpuMemory" maxLength:"64" example:"10Gi" doc:"Use only this much memory of each GPU that the job requests, so that other pods can share the GPU. Defaults to whole GPUs."`
 	Replace   bool   `json:",omitempty" query:"replace" doc:"If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced."`
+	Update    bool   `json:",omitempty" query:"update" doc:"Like replace, but also restart an unfinished SparkApplication that has the name with the new settings."`
 }
 
 // apply applies the options to a manifest.

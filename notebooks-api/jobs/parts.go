@@ -7,6 +7,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
+
+	"muster.sh/muster/internal/spark/defaults"
 )
 
 // The methods in this file are for packages that expose jobs through other APIs, such as Livy. They act with the
@@ -72,4 +74,9 @@ func (a *API) Log(ctx context.Context, id string, lines int64) (io.ReadCloser, e
 // Remove deletes a job and everything that belongs to it.
 func (a *API) Remove(ctx context.Context, id string) error {
 	return a.delete(ctx, &Change{One: One{id}})
+}
+
+// SparkDefaults returns the Spark defaults of a namespace that the caller may read.
+func (a *API) SparkDefaults(ctx context.Context, namespace string) defaults.Set {
+	return defaults.Peek(ctx, a.objects, namespace)
 }

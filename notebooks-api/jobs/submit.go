@@ -19,6 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/job/request"
@@ -34,8 +35,8 @@ type submission struct {
 	object   *unstructured.Unstructured
 	warnings []string
 	// key is the idempotency key, and digest is the hash of the request. Both are empty without a key.
-	key, digest     string
-	dryRun, replace bool
+	key, digest             string
+	dryRun, replace, update bool
 	// replaced is the ID of the job or schedule that the submission has replaced.
 	replaced types.UID
 	// inPlaceOf lists the names that the scheduler may use for a waiting job. The forecast assumes that this submission
@@ -47,7 +48,7 @@ type submission struct {
 
 // prepare parses, validates and completes the manifest of a request.
 func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error) {
-	s := &submission{key: r.Key, replace: r.Replace}
+	s := &submission{key: r.Key, replace: r.Replace || r.Update, update: r.Update}
 	o, err := a.requestManifest(r, s)
 	if err != nil {
 		return nil, err
@@ -69,7 +70,7 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 		return nil, at("query.gpuMemory", problem.New(http.StatusBadRequest, "gpuMemory: "+err.Error(), "Correct the request."))
 	}
 	s.warnings = slices.Concat(s.warnings, ignored, notes)
-	s.warnings = append(s.warnings, v1alpha1.UnknownAnnotations(o.GetAnnotations())...)
+	s.warnings = append(s.warnings, bookkeeping.UnknownAnnotations(o.GetAnnotations())...)
 	if err := checkAnnotations(o.GetAnnotations()); err != nil {
 		return nil, err
 	}
@@ -202,7 +203,7 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 	}
 	o = s.object.DeepCopy()
 	result, err := request.Create(ctx, callerObjects{a.objects}, &request.Submission{
-		Kind: s.kind, Object: o, Replace: s.replace, DryRun: s.dryRun,
+		Kind: s.kind, Object: o, Replace: s.replace, Update: s.update, DryRun: s.dryRun,
 		IsRepeated: func(existing *unstructured.Unstructured) bool { return s.hasKey(existing, user) },
 	})
 	s.replaced, s.warnings = result.Replaced, append(s.warnings, result.Warnings...)

@@ -1,7 +1,8 @@
 // Package passthrough proxies read requests for jobs to the Kubernetes API: lists, watches and logs, with the caller's
 // own permissions. With it, the muster CLI shows the same output as with a kubeconfig.
 //
-// The proxy is read-only, and is limited to jobs, their pods, events, logs and alert rules, and the scheduler's records.
+// The proxy is read-only, and is limited to jobs, their pods, events, logs, alert rules and Spark defaults, and the
+// scheduler's records.
 // A caller who may read Secrets still cannot read them through this server.
 package passthrough
 
@@ -21,6 +22,7 @@ import (
 
 	"muster.sh/muster/api/visibility/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -112,7 +114,7 @@ func parseResource(path string) (resource string, ok bool) {
 // isAllowed reports whether a path may be proxied.
 func (a *API) isAllowed(path string) bool {
 	resource, ok := parseResource(path)
-	return ok && (resource == "" || a.readable[resource])
+	return ok && (resource == "" || a.readable[resource] || resource == "/configmaps" && strings.HasSuffix(path, "/"+defaults.ConfigMap))
 }
 
 func (a *API) serve(c huma.Context) {

@@ -29,7 +29,7 @@ var controllers = map[config.Controller]func(ctrl.Manager, *config.OperatorsConf
 	config.SparkController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return spark.AddToManager(mgr, spark.Options{
 			Plan: plan.Options{
-				SchedulerName: c.Spark.SchedulerName, User: c.Spark.User,
+				SchedulerName: c.Spark.SchedulerName, User: c.Spark.User, SkipsSparkConfigMap: !c.Spark.ReadSparkConfigMaps,
 				RestrictSparkConf: c.Spark.RestrictSparkConf, Ingress: plan.IngressOptions(c.Spark.Ingress),
 			},
 			Namespaces:   c.Namespaces,

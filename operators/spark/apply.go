@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/internal/kube/eventnote"
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/operators/spark/life"
 )
 
@@ -58,6 +59,11 @@ func (r *Reconciler) applyStep(ctx context.Context, seen life.Seen, step life.St
 // cleanUp deletes or stops the objects that a step lists as no longer needed.
 func (r *Reconciler) cleanUp(ctx context.Context, app *v1beta2.SparkApplication, step life.Step) error {
 	for _, driver := range step.Delete {
+		if step.KeepCapacity {
+			if err := keepCapacity(ctx, r.Client, driver); err != nil {
+				return err
+			}
+		}
 		if err := deleteSeen(ctx, r.Client, driver); err != nil {
 			return err
 		}
@@ -73,15 +79,18 @@ func (r *Reconciler) cleanUp(ctx context.Context, app *v1beta2.SparkApplication,
 	return nil
 }
 
-// storeAnnotations stores a step's count of lost runs and its cause code in annotations of the application. It stores
+// storeAnnotations stores a step's losses, record and cause code in annotations of the application. It stores
 // nothing if the application has changed since it was read.
 func (r *Reconciler) storeAnnotations(ctx context.Context, app *v1beta2.SparkApplication, step life.Step) error {
-	if step.Losses == nil && step.Cause == "" {
+	if step.Losses == nil && step.Record == nil && step.Cause == "" {
 		return nil
 	}
 	old := app.DeepCopy()
 	if step.Losses != nil {
 		metav1.SetMetaDataAnnotation(&app.ObjectMeta, bookkeeping.Losses, step.Losses.Annotation())
+	}
+	if step.Record != nil {
+		metav1.SetMetaDataAnnotation(&app.ObjectMeta, bookkeeping.RunReport, step.Record.Annotation())
 	}
 	if step.Cause != "" {
 		metav1.SetMetaDataAnnotation(&app.ObjectMeta, v1alpha1.CauseAnnotation,
@@ -102,6 +111,8 @@ func (r *Reconciler) setStatus(ctx context.Context, app *v1beta2.SparkApplicatio
 	if err := r.storeAnnotations(ctx, app, step); err != nil {
 		return err
 	}
+	step.Status.AppState.State = sparkspec.StoredState(&step.Status)
+	app.Status.AppState.State = sparkspec.StoredState(&app.Status)
 	if !equality.Semantic.DeepEqual(app.Status, step.Status) {
 		app.Status = step.Status
 		version := app.ResourceVersion
@@ -110,6 +121,7 @@ func (r *Reconciler) setStatus(ctx context.Context, app *v1beta2.SparkApplicatio
 		}
 		r.written.record(client.ObjectKeyFromObject(app), version, time.Now())
 	}
+	app.Status.AppState.State = sparkspec.State(&app.Status)
 	for _, e := range step.Events {
 		r.Events.Eventf(app, nil, e.Type, e.Reason, "Reconcile", "%s", eventnote.Fit(e.Message))
 	}
@@ -126,6 +138,9 @@ func updateStatus(ctx context.Context, c client.Client, object client.Object) er
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
 	if err != nil {
 		return err
+	}
+	if app, ok := object.(*v1beta2.SparkApplication); ok && app.Status.AppState == (v1beta2.ApplicationState{}) {
+		unstructured.RemoveNestedField(fields, "status", "applicationState") // See sparkspec.State.
 	}
 	stored := &unstructured.Unstructured{Object: fields}
 	stored.SetGroupVersionKind(kind)
@@ -176,7 +191,9 @@ func (r *Reconciler) checkStored(ctx context.Context, app *v1beta2.SparkApplicat
 // retried. begun is true if the submission's driver pod already exists.
 func (r *Reconciler) submit(ctx context.Context, app *v1beta2.SparkApplication, begun bool) (life.Step, error) {
 	options, err := r.planOptions(ctx, app)
-	if err != nil {
+	if needsConfigMap(err) {
+		return life.Blocked(app, err, time.Now()), nil
+	} else if err != nil {
 		return life.Step{}, err
 	}
 	planned, err := plan.Make(app, plan.NewSubmission(app), options)

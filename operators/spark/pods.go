@@ -25,11 +25,11 @@ func slim(object any) (any, error) {
 	pod.ManagedFields = nil
 	containers := make([]corev1.Container, len(pod.Spec.Containers))
 	for i, c := range pod.Spec.Containers {
-		containers[i] = corev1.Container{Name: c.Name, Ports: c.Ports}
+		containers[i] = corev1.Container{Name: c.Name, Ports: c.Ports, TerminationMessagePolicy: c.TerminationMessagePolicy}
 	}
 	pod.Spec = corev1.PodSpec{
 		NodeName: pod.Spec.NodeName, SchedulerName: pod.Spec.SchedulerName, Containers: containers,
-		ActiveDeadlineSeconds: pod.Spec.ActiveDeadlineSeconds,
+		ActiveDeadlineSeconds: pod.Spec.ActiveDeadlineSeconds, RestartPolicy: pod.Spec.RestartPolicy,
 	}
 	return pod, nil
 }

@@ -3,7 +3,6 @@ package spark
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -68,15 +67,22 @@ func (r *Reconciler) refuseAboveQuota(ctx context.Context, app *v1beta2.SparkApp
 	if !sparkspec.HasWaitingClient(app) {
 		return nil
 	}
-	quotas, _ := r.quotas(ctx, app.Namespace) // awaitQuota logs the error.
+	if why := r.aboveQuota(ctx, app.Namespace, gang); why != "" {
+		return new(life.FailedForGood(app, errors.New("can't start: "+why), time.Now()))
+	}
+	return nil
+}
+
+// aboveQuota returns a message if a gang would exceed even an unused ResourceQuota.
+func (r *Reconciler) aboveQuota(ctx context.Context, namespace string, gang admission.Gang) string {
+	quotas, _ := r.quotas(ctx, namespace) // awaitQuota logs the error.
 	unused := make([]corev1.ResourceQuota, len(quotas))
 	for i := range quotas {
 		unused[i] = quotas[i]
 		unused[i].Status.Used = nil
 	}
-	shortage := admission.QuotaShortage(unused, gang.Pods(), nil)
-	if shortage == "" {
-		return nil
+	if shortage := admission.QuotaShortage(unused, gang.Pods(), nil); shortage != "" {
+		return shortage + ". Request less, or raise the ResourceQuota"
 	}
-	return new(life.FailedForGood(app, fmt.Errorf("can't start: %s. Request less, or raise the ResourceQuota", shortage), time.Now()))
+	return ""
 }

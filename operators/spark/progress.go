@@ -2,6 +2,7 @@ package spark
 
 import (
 	"context"
+	"maps"
 	"net"
 	"strconv"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/flowcontrol"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -21,6 +23,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/operators/spark/life"
 	"muster.sh/muster/operators/spark/progress"
@@ -37,6 +41,8 @@ const (
 	pollTimeout = 2 * time.Second
 	// backoffIntervals is the number of polling intervals to wait after a driver did not respond.
 	backoffIntervals = 6
+	// startupTime is how long a new driver may fail to respond without that wait.
+	startupTime = 3 * time.Minute
 )
 
 // ProgressReconciler polls the drivers of running applications for their progress. A missing response is not an error,
@@ -44,17 +50,21 @@ const (
 type ProgressReconciler struct {
 	Client client.Client
 	// Ask requests an application's progress from the driver at address. id is the Spark application ID.
-	Ask      func(ctx context.Context, address, id string) (progress.Progress, error)
+	Ask func(ctx context.Context, address, id string) (progress.Progress, error)
+	// Sample requests the slowest stages. It may be nil.
+	Sample   func(ctx context.Context, address, id string, last report.Sample, now time.Time) (report.Sample, error)
+	ReadLog  LogReader
 	Limit    flowcontrol.RateLimiter
 	Interval time.Duration
 }
 
-func addProgress(mgr ctrl.Manager, own cluster.Cluster, options Options) error {
+func addProgress(mgr ctrl.Manager, own cluster.Cluster, options Options, readLog LogReader) error {
 	if options.ProgressInterval == 0 {
 		return nil
 	}
 	r := &ProgressReconciler{
 		Client: own.GetClient(), Ask: progress.NewReader(pollTimeout).Read, Interval: options.ProgressInterval,
+		Sample: progress.NewReader(sampleTimeout).Sample, ReadLog: readLog,
 		Limit: flowcontrol.NewTokenBucketRateLimiter(pollsPerSecond, pollsPerSecond),
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named("sparkprogress").
@@ -88,7 +98,7 @@ func isRunning(app *v1beta2.SparkApplication) bool {
 	return app.Status.AppState.State == v1beta2.ApplicationStateRunning
 }
 
-// Reconcile polls one driver, and stores its progress if it has changed.
+// Reconcile polls one driver, and stores its progress and its run report if they have changed.
 func (r *ProgressReconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	if err := r.Limit.Wait(ctx); err != nil {
 		return ctrl.Result{}, err
@@ -100,46 +110,52 @@ func (r *ProgressReconciler) Reconcile(ctx context.Context, request ctrl.Request
 	if !isRunning(app) {
 		return ctrl.Result{}, nil // The application is enqueued again when it next runs.
 	}
-	address, err := r.address(ctx, app)
-	if err != nil {
+	driver := &corev1.Pod{}
+	err := r.Client.Get(ctx, client.ObjectKey{Namespace: app.Namespace, Name: app.Status.DriverInfo.PodName}, driver)
+	if client.IgnoreNotFound(err) != nil {
 		return ctrl.Result{}, err
 	}
-	if address == "" {
+	if life.CurrentDriver(app, []*corev1.Pod{driver}) == nil {
 		return ctrl.Result{RequeueAfter: backoffIntervals * r.Interval}, nil
 	}
+	changed, record, after := app.DeepCopy(), report.Read(app), r.Interval
+	record.NoteDriver(driver)
+	if current, ok := r.poll(ctx, app, driver, &record); ok {
+		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1alpha1.ProgressAnnotation, current.String())
+	} else if time.Since(record.Started) > startupTime {
+		after *= backoffIntervals
+	}
+	if !record.Started.IsZero() {
+		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, bookkeeping.RunReport, record.Annotation())
+	}
+	return ctrl.Result{RequeueAfter: after}, r.store(ctx, app, changed)
+}
+
+// poll returns the progress of a driver, and updates the record of its run.
+func (r *ProgressReconciler) poll(
+	ctx context.Context, app *v1beta2.SparkApplication, driver *corev1.Pod, record *report.Record,
+) (current progress.Progress, ok bool) {
+	port := sparkconf.UIPort(driver)
+	if driver.Status.PodIP == "" || port == 0 {
+		return current, false
+	}
+	address := net.JoinHostPort(driver.Status.PodIP, strconv.Itoa(int(port)))
 	current, err := r.Ask(ctx, address, app.Status.SparkApplicationID)
 	if err != nil {
 		ctrl.LoggerFrom(ctx).V(1).Info("cannot read the progress from a driver", "address", address, "reason", err.Error())
-		return ctrl.Result{RequeueAfter: backoffIntervals * r.Interval}, nil
+		r.detectStoppedContext(ctx, app, driver, err, record)
+		return current, false
 	}
-	return ctrl.Result{RequeueAfter: r.Interval}, r.store(ctx, app, current.String())
+	r.sample(ctx, app, address, record)
+	return current, true
 }
 
-// address returns the address of the web UI of an application's driver, or "".
-func (r *ProgressReconciler) address(ctx context.Context, app *v1beta2.SparkApplication) (string, error) {
-	driver := &corev1.Pod{}
-	key := client.ObjectKey{Namespace: app.Namespace, Name: app.Status.DriverInfo.PodName}
-	if err := r.Client.Get(ctx, key, driver); err != nil {
-		return "", client.IgnoreNotFound(err)
-	}
-	port := sparkconf.UIPort(driver)
-	if life.CurrentDriver(app, []*corev1.Pod{driver}) == nil || driver.Status.PodIP == "" || port == 0 {
-		return "", nil
-	}
-	return net.JoinHostPort(driver.Status.PodIP, strconv.Itoa(int(port))), nil
-}
-
-// store writes changed progress to an annotation. It drops the update if the application has changed meanwhile, because
+// store writes changed annotations. It drops the update if the application has changed meanwhile, because
 // the run may have ended.
-func (r *ProgressReconciler) store(ctx context.Context, app *v1beta2.SparkApplication, text string) error {
-	if app.Annotations[v1alpha1.ProgressAnnotation] == text {
+func (r *ProgressReconciler) store(ctx context.Context, app, changed *v1beta2.SparkApplication) error {
+	if maps.Equal(app.Annotations, changed.Annotations) {
 		return nil
 	}
-	changed := app.DeepCopy()
-	if changed.Annotations == nil {
-		changed.Annotations = map[string]string{}
-	}
-	changed.Annotations[v1alpha1.ProgressAnnotation] = text
 	err := r.Client.Patch(ctx, changed, client.MergeFromWithOptions(app, client.MergeFromWithOptimisticLock{}))
 	if apierrors.IsConflict(err) {
 		return nil

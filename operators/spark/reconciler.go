@@ -15,8 +15,10 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/operators/spark/life"
@@ -31,7 +33,10 @@ type Reconciler struct {
 	Live    client.Reader
 	Events  events.EventRecorder
 	Options Options
+	// ReadLog may be nil.
+	ReadLog LogReader
 
+	failed    failedExecutors
 	written   written
 	expected  expected
 	responses responseCache
@@ -63,14 +68,24 @@ func unlessStale(err error) error {
 // Reconcile computes and applies the next step for one application.
 func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
 	seen, err := r.observe(ctx, request.NamespacedName)
+	failed, recorded := r.failed.peek(request.NamespacedName)
 	switch {
 	case errors.Is(err, errStale):
 		return ctrl.Result{RequeueAfter: catchUp}, nil
 	case apierrors.IsNotFound(err):
 		r.written.forget(request.NamespacedName)
 		r.expected.forget(request.NamespacedName)
+		recorded()
 		return ctrl.Result{}, nil
 	case err != nil:
+		return ctrl.Result{}, err
+	}
+	for _, pod := range failed {
+		if pod.Labels[plan.LabelSubmissionID] == seen.App.Status.SubmissionID {
+			seen.FailedExecutors = append(seen.FailedExecutors, *pod)
+		}
+	}
+	if err := r.investigate(ctx, &seen); err != nil {
 		return ctrl.Result{}, err
 	}
 	r.expected.update(seen)
@@ -79,6 +94,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if err != nil {
 		return ctrl.Result{}, unlessStale(err)
 	}
+	recorded()
 	return ctrl.Result{RequeueAfter: after}, nil
 }
 
@@ -93,6 +109,7 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 	if r.written.isSuperseded(name, seen.App.ResourceVersion) {
 		return seen, errStale
 	}
+	seen.App.Status.AppState.State = sparkspec.State(&seen.App.Status)
 	pods, err := podsOf(ctx, r.Client, name)
 	if err != nil {
 		return seen, err
@@ -117,6 +134,29 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 		seen.StartObstacle = func() string { return starttimeout.Obstacle(ctx, r.Live, jobview.Spark, driver, seen.Now) }
 	}
 	return seen, err
+}
+
+// investigate adds the information that only some steps need.
+func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err error) {
+	app, driver := seen.App, life.CurrentDriver(seen.App, seen.Drivers)
+	seen.WritesEventLog = func() bool { return r.writesEventLog(ctx, app) }
+	if r.ReadLog != nil {
+		seen.DriverLog = func() string { return r.ReadLog(ctx, driver) }
+	}
+	if seen.SupersededBy, err = r.laterTry(ctx, app); err != nil {
+		return err
+	}
+	switch state := app.Status.AppState.State; {
+	case driver != nil && life.HasDriver(state) && plan.Edited(app):
+		seen.EditProblem, err = r.editProblem(ctx, app, driver)
+	case state == v1beta2.ApplicationStateFailing && app.Annotations[v1alpha1.MaxMemoryAnnotation] != "":
+		var options plan.Options
+		if options, err = r.planOptions(ctx, app); needsConfigMap(err) {
+			return nil
+		}
+		seen.MoreMemory = func(f report.Failure) (report.PodMemory, bool) { return plan.MoreMemory(app, options, f) }
+	}
+	return err
 }
 
 // lookForDriver checks the API server for a driver that is missing from the cache, because the cache may be stale.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -70,7 +71,15 @@ func AddToManager(mgr ctrl.Manager, options Options) error {
 	if err := indexPods(context.Background(), own.GetFieldIndexer()); err != nil {
 		return fmt.Errorf("index pods: %w", err)
 	}
-	if err := addApplications(mgr, own, options); err != nil {
+	if err := own.GetFieldIndexer().IndexField(context.Background(), &v1beta2.SparkApplication{}, byAirflowTask, airflowTask); err != nil {
+		return fmt.Errorf("index applications: %w", err)
+	}
+	core, err := typedcorev1.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return err
+	}
+	readLog := newLogReader(core)
+	if err := addApplications(mgr, own, options, readLog); err != nil {
 		return err
 	}
 	if err := addSchedules(mgr, own, options); err != nil {
@@ -79,23 +88,25 @@ func AddToManager(mgr ctrl.Manager, options Options) error {
 	if err := addConnects(mgr, own, options); err != nil {
 		return err
 	}
-	return addProgress(mgr, own, options)
+	return addProgress(mgr, own, options, readLog)
 }
 
-func addApplications(mgr ctrl.Manager, own cluster.Cluster, options Options) error {
+func addApplications(mgr ctrl.Manager, own cluster.Cluster, options Options, readLog LogReader) error {
 	counts, err := metrics.New(registry.Registry, options.MetricLabels)
 	if err != nil {
 		return fmt.Errorf("register metrics: %w", err)
 	}
 	r := &Reconciler{
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(OperatorName), Options: options,
-		responses: newResponseCache(), queues: starttimeout.NewDefaults(own.GetAPIReader()),
+		ReadLog: readLog, responses: newResponseCache(), queues: starttimeout.NewDefaults(own.GetAPIReader()),
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named("sparkapplication").
 		WithOptions(controller.Options{MaxConcurrentReconciles: options.Workers, UsePriorityQueue: ptr.To(true)}).
-		WatchesRawSource(source.Kind(own.GetCache(), &v1beta2.SparkApplication{},
-			&handler.TypedEnqueueRequestForObject[*v1beta2.SparkApplication]{})).
-		WatchesRawSource(source.Kind(own.GetCache(), &corev1.Pod{}, urgently(applicationOf))).
+		WatchesRawSource(source.Kind(own.GetCache(), &v1beta2.SparkApplication{}, handler.TypedEnqueueRequestsFromMapFunc(r.withEarlierTries))).
+		WatchesRawSource(source.Kind(own.GetCache(), &corev1.Pod{}, urgently(func(pod *corev1.Pod) []reconcile.Request {
+			r.failed.note(pod)
+			return applicationOf(pod)
+		}))).
 		WatchesRawSource(source.Kind(own.GetCache(), &v1beta2.SparkApplication{}, counting(func(before, now *v1beta2.SparkApplication) {
 			counts.Application(before, now, time.Now())
 		}))).

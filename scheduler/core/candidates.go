@@ -42,6 +42,8 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 	j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
 	if j.Preempts {
 		j.Planned, j.AwaitsVictims = ordered.Keys(g.preempts.Takes), len(g.preempts.Departing) > 0
+	} else if g.inherited != nil { // The gang has in effect preempted its predecessor.
+		j.Preempts, j.Planned = true, g.inherited
 	}
 	return j
 }

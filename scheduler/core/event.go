@@ -98,7 +98,11 @@ type PodGone struct {
 }
 
 // GangSet reports a new or changed gang.
-type GangSet struct{ Gang gang.Gang }
+type GangSet struct {
+	Gang gang.Gang
+	// Replaces is an earlier run of the same job, which ends with this event and leaves its capacity to Gang.
+	Replaces gang.ID `json:",omitempty"`
+}
 
 // GangRefused reports that a gang's declaration is invalid. Verdict names the invalid setting and how to fix it.
 type GangRefused struct {

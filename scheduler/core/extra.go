@@ -49,6 +49,9 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 	}
 	if g.slotsAllowed(want.Role, true) <= 0 {
 		role, _ := g.decl.Role(want.Role)
+		if role.Expected && slices.ContainsFunc(g.order, func(mem *member) bool { return mem.terminating && mem.Role == want.Role }) {
+			return gang.Verdict{Code: gang.Reserved, Role: want.Role, Words: gang.Words{Summary: "waiting for the pod that it replaces to end"}}
+		}
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
 	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.heldInReserve())}); lacks != nil {

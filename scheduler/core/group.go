@@ -130,6 +130,8 @@ type queueing struct {
 	delayedByOverrun bool
 	// wasBooked is true if the gang had a hold when it last started.
 	wasBooked bool
+	// inherited lists the nodes of the gang's predecessor, during replaceGang.
+	inherited []string
 	// entitled is the value of admission.Rank.Entitled.
 	entitled bool
 	// addsNoDemand is the result of cannotStart when the gang's demand was last reported.

@@ -77,6 +77,23 @@ func TestAReclaimForMinResourcesBlocksOnlyItsOwnCapacity(t *testing.T) {
 	s.want(0, 1, 0, 1)
 }
 
+func TestThePlaceholdersOfABackfilledGangDoNotDelayABooking(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.MaxPods = 0 })
+	s.nodes(2, 4, 0)
+	s.queues(queue.Spec{Name: "a", Backfill: true}, queue.Spec{Name: "b", Deserved: coresOf(8)}) // A borrower gets no promise.
+	s.submit(timed("runs", "a", 2, time.Hour, "n0"))
+	s.submit(timed("large", "a", 3, time.Hour, "n0"))
+	s.submit(timed("short", "a", 4, 57*time.Minute, "n1"))
+	w := timed("manager", "a", 1, 3*time.Hour, "n1")
+	w.minResources = resource.Vector{MilliCPU: 3000}
+	manager := s.submit(w)
+	manager.replicas, manager.shape = 2, onNodes(cores(3), "n0") // Placeholders prefer the nodes of the youngest pod.
+	s.run(57 * time.Minute)
+	s.want(2, 0, 0, 1)
+	s.run(2 * time.Minute)
+	s.want(0, 3, 0, 1)
+}
+
 func TestSmallGangsLeaveTheShareThatAnEarlierGangNeeds(t *testing.T) {
 	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.MaxPods = 0 })
 	s.nodes(4, 4, 0)

@@ -199,7 +199,11 @@ func (m *Machine) apply(e Event) {
 	case AssumeReverted:
 		m.unassume(e.ID)
 	case GangSet:
-		m.gangSet(e.Gang)
+		if e.Replaces == "" {
+			m.gangSet(e.Gang)
+		} else {
+			replaceGang(m, e.Replaces, e.Gang)
+		}
 	case GangRefused:
 		m.gangRefused(e)
 	case GangGone:

@@ -76,7 +76,8 @@ func (e *engine) connect(c *config.SchedulerConfiguration, on cluster) error {
 	in, err := source.New(source.Config{
 		Client: on.Kubernetes, Dynamic: on.Dynamic, Informers: on.informers, Pods: on.pods, SchedulerNames: c.GangSchedulerNames(),
 		ConfigMapTimeout: c.Spark.ConfigMapTimeout.Duration, MinExecutorsFloor: int(*c.Spark.MinExecutorsFloor),
-		SettleTime: c.Spark.SettleTime.Duration, EmptyPodGroups: takesEmptyGroups(c),
+		ExtendedResourceToleration: c.Spark.ExtendedResourceToleration,
+		SettleTime:                 c.Spark.SettleTime.Duration, EmptyPodGroups: takesEmptyGroups(c),
 		LearnedIn:      learnedIn,
 		Budgets:        c.Consolidation.Enabled || *c.Reclaim.Enabled,
 		BindNamespaces: c.Queues.BindNamespaces,

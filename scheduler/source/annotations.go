@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/kube/flavors"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/scheduler/gang"
@@ -83,7 +84,7 @@ func lastCheckpoint(annotations map[string]string) (at time.Time, fault string) 
 
 // settingsIgnored returns notes about the annotations of a gang or pod that have no effect.
 func settingsIgnored(annotations map[string]string) []string {
-	notes := append(v1alpha1.UnknownAnnotations(annotations), checkpointSignalNotes(annotations)...)
+	notes := append(bookkeeping.UnknownAnnotations(annotations), checkpointSignalNotes(annotations)...)
 	if _, fault := lastCheckpoint(annotations); fault != "" {
 		notes = append(notes, fault)
 	}

@@ -131,6 +131,7 @@ func (c *collector) wave(cl *client) (count int, until time.Time) {
 
 // woken runs the delayed work for a gang when the timer that a wake task requested has fired.
 func (c *collector) woken(id gang.ID) {
+	c.endRestart(id)
 	if cl := c.clients[id]; cl != nil {
 		c.settleClient(cl)
 	} else if g := c.groups[id]; g != nil {

@@ -30,6 +30,8 @@ type settings struct {
 	// minExecutorsFloor is the smallest number of executors that start together with the driver of a Spark application
 	// that uses dynamic allocation.
 	minExecutorsFloor int
+	// addsTolerations is Config.ExtendedResourceToleration, or the result of detectTolerationPlugin.
+	addsTolerations *bool
 	// settle is how long to wait for another executor before the gang of a client-mode Spark application is considered
 	// complete. settleMax limits the total wait.
 	settle, settleMax time.Duration
@@ -62,6 +64,8 @@ type collector struct {
 	at         map[string]map[string]string
 	pods       map[types.UID]*pod
 	apps       map[gang.ID]*app
+	// restarting holds the applications whose driver has ended and will be replaced.
+	restarting map[gang.ID]*app
 	clients    map[gang.ID]*client
 	groups     map[gang.ID]*group
 	// guarded holds the disruption budgets and their candidate pods, by namespace. budgetsSeen counts all budgets ever
@@ -165,7 +169,8 @@ func newCollector(s settings) *collector {
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
 		devices: newDevices(), queues: map[string]queue.Spec{}, homes: map[string]string{},
 		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
-		apps: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
+		apps:       map[gang.ID]*app{},
+		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
 		priorities: map[string]int64{}, noticed: lru.New(maxNoticed), flavors: flavors.Set{},
 		orphans: map[types.UID][]*pod{}, replay: map[types.UID]*v1.Pod{}, awaited: map[types.UID]bool{},
 	}
@@ -237,6 +242,7 @@ func (c *collector) setPod(p *v1.Pod) {
 	case known == nil:
 		known = &pod{obj: p, deletion: p.DeletionTimestamp != nil}
 		c.pods[p.UID] = known
+		c.detectTolerationPlugin(p)
 		c.countPod(known)
 		c.join(known)
 		c.checkNewPod(known)
@@ -249,6 +255,7 @@ func (c *collector) setPod(p *v1.Pod) {
 		c.countPod(known)
 		c.reconsider(known, before)
 		c.noteClass(known, before)
+		c.noteRestart(known)
 		c.update(known)
 	}
 }
@@ -364,6 +371,9 @@ func (c *collector) endPod(p *pod, last *v1.Pod) {
 	c.recordNodeGroups(p, nil)
 	c.warnOfEarlyExit(last)
 	how := end(last, p.deletion)
+	if c.isRestarting(p.gang) {
+		how = core.Failed // The gang keeps the slot of a failed member.
+	}
 	if p.emitted != nil {
 		c.emit(core.PodGone{ID: podID(p.obj), End: how})
 	}
@@ -381,6 +391,7 @@ func (c *collector) leave(p *pod) {
 	if app := c.apps[p.gang]; app != nil && app.driver.UID == string(p.obj.UID) {
 		c.endApp(app)
 	}
+	c.leaveRestart(p)
 	if client := c.clients[p.gang]; client != nil {
 		c.leaveClient(client, p)
 	}

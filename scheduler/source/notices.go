@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -81,7 +82,7 @@ func queueObject(u *unstructured.Unstructured) gang.Object {
 // anyway, so that a typo does not stop running workloads. If namespaces are bound to queues, an empty namespace list is
 // intentional and means that no namespace may use the queue.
 func queueNotes(annotations map[string]string, bound bool) []string {
-	notes := v1alpha1.UnknownAnnotations(annotations)
+	notes := bookkeeping.UnknownAnnotations(annotations)
 	list, set := annotations[v1alpha1.QueueNamespacesAnnotation]
 	for _, name := range namesIn(list) {
 		if len(validation.IsDNS1123Label(name)) > 0 {

@@ -57,7 +57,7 @@ func (c *collector) ancestry(name string) iter.Seq[string] {
 // expectedShape returns the shape of a pod that does not exist yet, in the queue that its gang names.
 func (c *collector) expectedShape(p *v1.Pod, named string) gang.Shape {
 	name := c.resolveQueue(named, p.Namespace)
-	if c.lending {
+	if p = c.withAdmittedTolerations(p); c.lending {
 		p = podclass.Admitted(p)
 	}
 	return c.withDevices(ShapeOf(c.nodeGroupsFor(name).apply(p)), c.expectedClaims(p, name))

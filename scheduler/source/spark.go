@@ -30,6 +30,13 @@ type app struct {
 	executor *v1.Pod
 	// posted is the gang specification that was sent in the last event.
 	posted gang.Gang
+
+	// controller is the UID of the driver's SparkApplication, and restarts is true if another driver will follow.
+	controller types.UID
+	restarts   bool
+	// replaces and successor link two such gangs. remaining holds the executors that outlive the driver.
+	replaces, successor gang.ID
+	remaining           map[types.UID]bool
 }
 
 // readConf is a request to read a Spark application's settings from the ConfigMaps that the driver mounts, as soon as
@@ -65,6 +72,10 @@ func (c *collector) joinDriver(p *pod, of membership) {
 		return
 	}
 	p.gang, p.role, c.apps[a.id] = a.id, RoleDriver, a
+	if by := controller(p.obj); by != nil {
+		a.controller = by.UID
+	}
+	c.findPredecessor(a)
 	properties, ok := sparkconf.PropertiesSource(p.obj)
 	if !ok {
 		c.refuse(a, "the driver pod has no volume spark-conf-volume-driver with a ConfigMap's spark.properties, which define the "+
@@ -124,7 +135,8 @@ func (c *collector) confRead(driver types.UID, in conf) {
 
 // declareApp emits an event for the gang of a Spark application if the gang has changed.
 func (c *collector) declareApp(a *app) {
-	if a.declared == nil {
+	old := c.restarting[a.replaces]
+	if a.declared == nil || old != nil && len(old.remaining) > 0 {
 		return
 	}
 	g := *a.declared
@@ -135,8 +147,12 @@ func (c *collector) declareApp(a *app) {
 		}
 	}
 	if !reflect.DeepEqual(a.posted, g) {
-		a.posted = g
-		c.emit(core.GangSet{Gang: g})
+		e := core.GangSet{Gang: g}
+		if a.posted = g; old != nil {
+			e.Replaces = old.id
+			delete(c.restarting, old.id)
+		}
+		c.emit(e)
 	}
 }
 
@@ -197,5 +213,9 @@ func (c *collector) refuse(a *app, detail string) {
 func (c *collector) endApp(a *app) {
 	delete(c.apps, a.id)
 	c.request(stopReading{types.UID(a.driver.UID)})
+	if a.restarts {
+		c.awaitSuccessor(a)
+		return
+	}
 	c.emit(core.GangGone{ID: a.id})
 }

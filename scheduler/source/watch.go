@@ -44,6 +44,8 @@ type Config struct {
 	// MinExecutorsFloor is the minimum number of executors that start with the driver of an application with dynamic
 	// allocation. Defaults to 1.
 	MinExecutorsFloor int
+	// ExtendedResourceToleration states whether the API server has that admission plugin. If it is nil, the plugin is detected.
+	ExtendedResourceToleration *bool
 	// SettleTime is how long to wait for another executor before the gang of a client-mode Spark application is
 	// considered complete. Defaults to 2s. The total wait is at most 15 times this value.
 	SettleTime time.Duration
@@ -113,6 +115,7 @@ func New(cfg Config) (*Source, error) {
 		collector: newCollector(settings{
 			schedulerNames: cfg.SchedulerNames, configMapTimeout: cfg.ConfigMapTimeout,
 			minExecutorsFloor: cfg.MinExecutorsFloor,
+			addsTolerations:   cfg.ExtendedResourceToleration,
 			settle:            cfg.SettleTime, settleMax: 15 * cfg.SettleTime,
 			emptyGroups: cfg.EmptyPodGroups, bound: cfg.BindNamespaces, watchesDevices: cfg.Devices,
 			classes: cfg.Classes, lending: cfg.Lending,

@@ -104,7 +104,7 @@ type SparkApplications struct {
 	// Progress configures progress reporting for running applications.
 	Progress SparkProgress `json:"progress,omitzero"`
 	// HistoryServer is the URL of the Spark history server. If a finished application wrote an event log, its
-	// webUIAddress points to this server.
+	// webUIAddress points to this server. NAMESPACE in the URL stands for the application's namespace.
 	HistoryServer string `json:"historyServer,omitempty"`
 	// Connect enables the SparkConnect controller if the SparkConnect CRD is installed when the operator starts.
 	// Defaults to true.
@@ -113,6 +113,10 @@ type SparkApplications struct {
 	// sparkConf. Users must set the corresponding spec fields, which admission policies can check. If false, the
 	// operator only records an event that names the field to use. Defaults to false.
 	RestrictSparkConf bool `json:"restrictSparkConf,omitempty"`
+	// ReadSparkConfigMaps applies the file spark-defaults.conf of an application's sparkConfigMap, below the
+	// application's own settings. The operators then need permission to get all ConfigMaps in job namespaces. Defaults
+	// to false.
+	ReadSparkConfigMaps bool `json:"readSparkConfigMaps,omitempty"`
 	// Ingress configures the Ingresses for drivers.
 	Ingress SparkIngress `json:"ingress,omitzero"`
 }

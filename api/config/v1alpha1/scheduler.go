@@ -292,6 +292,10 @@ type Spark struct {
 	// MinExecutorsFloor is the minimum number of executors that start together with their driver, regardless of the
 	// dynamic allocation settings. Defaults to 1.
 	MinExecutorsFloor *int32 `json:"minExecutorsFloor,omitempty"`
+	// ExtendedResourceToleration states whether the API server has the admission plugin of that name, which lets GPU
+	// executors run on tainted GPU nodes. By default, the scheduler assumes the plugin until it sees a pod that requests an
+	// extended resource and lacks the toleration.
+	ExtendedResourceToleration *bool `json:"extendedResourceToleration,omitempty"`
 	// ConfigMapTimeout is the time that a driver waits for the ConfigMap with its Spark properties before an event
 	// reports that the driver cannot start. Defaults to 30s.
 	ConfigMapTimeout metav1.Duration `json:"configMapTimeout,omitzero"`

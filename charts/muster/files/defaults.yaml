@@ -146,6 +146,7 @@ historyServer:
   image: ""
   logDirectory: file:/var/log/spark-events
   memory: 1g
+  namespaces: []
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 185
@@ -313,6 +314,7 @@ operators:
   notifications:
     hosts: []
     networks: []
+  readSparkConfigMaps: false
   refuseAtAdmission: true
   replicas: 1
   resources:
@@ -322,6 +324,7 @@ operators:
   restrictSparkConf: false
   serviceAccount:
     annotations: {}
+  sparkDefaults: {}
 podAnnotations: {}
 prePull:
   enabled: false
@@ -389,7 +392,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-105d6006e361
+valuesDigest: sha256-7af8bd1303ec
 visibility:
   annotations: {}
   certificate:

@@ -26,6 +26,14 @@
 - apiGroups: [""]
   resources: [pods]
   verbs: [patch]
+# The end of a failed driver's log shows the cause. The pod's status has only 2 KiB of it.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [muster-spark-defaults]
+  verbs: [get]
 # Before a driver uses any quota, the operators check that ResourceQuotas also allow its executors.
 - apiGroups: [""]
   resources: [resourcequotas]

@@ -125,7 +125,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
 {{- define "muster.sparkHistoryURL" -}}
-{{ .Values.historyServer.url | default (printf "http://%s.%s:18080" (include "muster.sparkHistory" .) .Release.Namespace) }}
+http://{{ include "muster.sparkHistory" . }}{{ if .Values.historyServer.namespaces }}-NAMESPACE{{ end }}.{{ .Release.Namespace }}:18080
 {{- end -}}
 
 {{- define "muster.monitoring" -}}

@@ -242,7 +242,7 @@ spec:
             - --bind-namespaces
             {{- end }}
             {{- if .Values.historyServer.enabled }}
-            - --history-server=http://{{ include "muster.sparkHistory" . }}.{{ .Release.Namespace }}:18080
+            - --history-server={{ include "muster.sparkHistoryURL" . }}
             {{- end }}
             {{- if (.Values.logs | default dict).enabled }}
             - --log-store={{ include "muster.logsURL" . }}

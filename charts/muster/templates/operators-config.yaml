@@ -51,6 +51,9 @@
 {{- $_ := set $fixed.lightVMs "runtimeClassName" (include "muster.lightVMs" $) }}
 {{- end }}
 {{- end -}}
+{{- if .Values.operators.readSparkConfigMaps }}
+{{- $_ := set $fixed.spark "readSparkConfigMaps" true }}
+{{- end -}}
 {{- if .Values.operators.restrictSparkConf }}
 {{- $_ := set $fixed.spark "restrictSparkConf" true }}
 {{- end -}}
@@ -70,7 +73,7 @@
 {{- $_ := merge $fixed.quarantine.probe (dict "image" (include "muster.ownImage" .) "imagePullSecrets" .Values.imagePullSecrets) }}
 {{- end -}}
 {{- if .Values.historyServer.enabled }}
-{{- $_ := set $fixed.spark "historyServer" (include "muster.sparkHistoryURL" .) }}
+{{- $_ := set $fixed.spark "historyServer" (.Values.historyServer.url | default (include "muster.sparkHistoryURL" .)) }}
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap

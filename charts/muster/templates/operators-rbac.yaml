@@ -22,6 +22,9 @@ rules:
 {{- if not (or .Values.operators.restrictSparkConf (dig "spark" "restrictSparkConf" false .Values.operators.config)) }}
 {{ .Files.Get "files/operators-secret-rules.yaml" }}
 {{- end }}
+{{- if or .Values.operators.readSparkConfigMaps (dig "spark" "readSparkConfigMaps" false .Values.operators.config) }}
+{{ .Files.Get "files/operators-config-map-rules.yaml" }}
+{{- end }}
 {{- if contains "tensorflow" (include "muster.controllers" .) }}
 {{ .Files.Get "files/operators-tensorflow-rules.yaml" }}
 {{- end }}

@@ -1,6 +1,9 @@
 {{- include "muster.defaults" . -}}
 {{- with .Values.historyServer }}
 {{- if .enabled }}
+{{- if and .namespaces (or .volume (not (contains "NAMESPACE" .logDirectory))) }}
+{{- fail "with historyServer.namespaces, historyServer.logDirectory must be in an object store and contain the word NAMESPACE, such as s3a://events-NAMESPACE/" }}
+{{- end }}
 {{- if and (hasPrefix "file:" .logDirectory) (not .volume) }}
 {{- fail "historyServer.volume is required if historyServer.logDirectory is a local directory: use a volume that the drivers also mount, such as {persistentVolumeClaim: {claimName: spark-events}}" }}
 {{- end }}
@@ -14,17 +17,32 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
   annotations: {{- toYaml .serviceAccount.annotations | nindent 4 }}
----
 {{- end }}
+{{- range $team := .namespaces | default (list "") }}
+{{- with $.Values.historyServer }}
+{{- $name := include "muster.sparkHistory" $ }}
+{{- $labels := include "muster.sparkHistoryLabels" $ }}
+{{- $directory := .logDirectory }}
+{{- $allowed := .allowedFrom | default list }}
+{{- if $team }}
+{{- $name = printf "%s-%s" $name $team }}
+{{- if gt (len $name) 63 }}
+{{- fail (printf "historyServer.namespaces: the Service name %s has more than 63 characters" $name) }}
+{{- end }}
+{{- $labels = printf "%s\nmuster.sh/history-of: %q" $labels $team }}
+{{- $directory = replace "NAMESPACE" $team $directory }}
+{{- $allowed = append $allowed (dict "namespaceSelector" (dict "matchLabels" (dict "kubernetes.io/metadata.name" $team))) }}
+{{- end }}
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "muster.sparkHistory" $ }}
+  name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
-  labels: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
+  labels: {{- $labels | nindent 4 }}
 data:
   spark.properties: |
-    {{- $fixed := dict "spark.history.fs.logDirectory" .logDirectory "spark.history.ui.port" "18080" }}
+    {{- $fixed := dict "spark.history.fs.logDirectory" $directory "spark.history.ui.port" "18080" }}
     {{- range $key, $value := merge $fixed .sparkConf }}
     {{ $key }}={{ $value }}
     {{- end }}
@@ -32,26 +50,26 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "muster.sparkHistory" $ }}
+  name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
-  labels: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
+  labels: {{- $labels | nindent 4 }}
 spec:
-  selector: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
+  selector: {{- $labels | nindent 4 }}
   ports:
     - name: http
       port: 18080
       targetPort: http
-{{- with .allowedFrom }}
+{{- with $allowed }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "muster.sparkHistory" $ }}
+  name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
-  labels: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
+  labels: {{- $labels | nindent 4 }}
 spec:
   podSelector:
-    matchLabels: {{- include "muster.sparkHistoryLabels" $ | nindent 6 }}
+    matchLabels: {{- $labels | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from:
@@ -67,16 +85,16 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ include "muster.sparkHistory" $ }}
+  name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
-  labels: {{- include "muster.sparkHistoryLabels" $ | nindent 4 }}
+  labels: {{- $labels | nindent 4 }}
 spec:
   replicas: 1
   selector:
-    matchLabels: {{- include "muster.sparkHistoryLabels" $ | nindent 6 }}
+    matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "muster.sparkHistoryLabels" $ | nindent 8 }}
+      labels: {{- $labels | nindent 8 }}
       annotations:
         # The settings are read only at startup, so this checksum restarts the pod when they change.
         checksum/config: {{ list .logDirectory .sparkConf | toJson | sha256sum }}
@@ -130,12 +148,14 @@ spec:
       volumes:
         - name: settings
           configMap:
-            name: {{ include "muster.sparkHistory" $ }}
+            name: {{ $name }}
         - name: scratch
           emptyDir: {}
         {{- if .volume }}
         - name: events
           {{- toYaml .volume | nindent 10 }}
         {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

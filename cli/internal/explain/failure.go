@@ -19,14 +19,14 @@ const (
 	logTailBytes = 1 << 20
 )
 
-// failureFromLog returns the error that the main pod of a failed job logged. The job's status may lack this error, for
+// failureFromLog returns the error in the log of the pod that failed a job. The job's status may lack this error, for
 // two reasons. The kubelet copies only 2 KiB of the log into the pod's status, and a Java stack trace fills that space.
 // For a pod that spark-submit created, the kubelet copies nothing. The result is empty if the user may not read logs.
 func failureFromLog(ctx context.Context, c *apiclient.Cluster, j *workload.Job, pods []corev1.Pod) string {
 	if !j.Failed {
 		return ""
 	}
-	pod, err := j.LogPod(pods, "")
+	pod, err := j.CausePod(pods)
 	if err != nil || !hasFailed(pod, j.Kind.Container(pod)) {
 		return ""
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -39,7 +40,7 @@ list includes the events of the deleted pods.`,
 				return err
 			}
 			s := workload.StatusOf(cmd.Context(), conn, j, pods)
-			if format != "" {
+			if s.Report = j.Report(time.Now()); format != "" {
 				return output.PrintAs(cmd.OutOrStdout(), format, s)
 			}
 			var hints output.Details
@@ -68,8 +69,12 @@ func showStatus(
 	if logged := failureFromLog(ctx, c, j, pods); !strings.Contains(text, logged) {
 		about.Add("Log", logged)
 	}
+	describeRun(about, s)
 	lines := append(t.Sentence(color, text), "")
 	lines = append(lines, t.Lines(&about.Table)...)
+	if s.Report != nil && len(s.Report.Stages) > 0 {
+		lines = append(append(lines, ""), t.Lines(stageTable(s.Report.Stages))...)
+	}
 	if len(pods) > 0 {
 		lines = append(lines, "")
 		lines = append(lines, t.Lines(podTable(s.Pods))...)

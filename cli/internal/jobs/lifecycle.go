@@ -1,11 +1,14 @@
 package jobs
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
@@ -35,11 +38,23 @@ func NewCancelCommand(c *apiclient.Caller) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return forEach(cmd, c, args, func(conn *apiclient.Cluster, j *workload.Job) (string, error) {
 				if j.Ended {
-					return "", fmt.Errorf("%s has already finished: it is %s", j.Name(), j.Phase())
+					return "has finished; its remaining pods are being stopped", stopLeftovers(cmd.Context(), conn, j)
 				}
 				return "cancelled", operationsFor(conn).cancel(cmd.Context(), j)
 			})
 		},
+	}
+}
+
+func stopLeftovers(ctx context.Context, conn *apiclient.Cluster, j *workload.Job) error {
+	pods, _ := workload.PodsOf(ctx, conn, j) // A user may be allowed to see only the job.
+	switch patch := j.StopLeftoversPatch(j.Kind.InspectAll(pods)); {
+	case patch == nil:
+		return fmt.Errorf("%s has already finished: it is %s", j.Name(), j.Phase())
+	case conn.Server != nil:
+		return operationsFor(conn).cancel(ctx, j)
+	default:
+		return conn.Patch(ctx, j.Object, client.RawPatch(types.MergePatchType, patch))
 	}
 }
 

@@ -37,6 +37,9 @@ func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submiss
 	if r.Replace {
 		q.Query.Set("replace", "true")
 	}
+	if r.Update {
+		q.Query.Set("update", "true")
+	}
 	if r.DryRun {
 		q.Query.Set("dryRun", "All")
 	} else if q.Path == apiclient.JobsPath { // The idempotency key prevents a retry from creating a second job.
@@ -63,7 +66,7 @@ func (s *submission) create(
 	if o.GetNamespace() == "" {
 		o.SetNamespace(conn.Namespace)
 	}
-	r := &request.Submission{Kind: kindOf(o), Object: o, Replace: s.options.replace, DryRun: dryRun}
+	r := &request.Submission{Kind: kindOf(o), Object: o, Replace: s.options.replace, Update: s.options.update, DryRun: dryRun}
 	if conn.Server != nil {
 		return createRemotely(ctx, conn.Server, r)
 	}

@@ -21,7 +21,7 @@ type submitOptions struct {
 	after              []string
 	schedule, timeZone string
 	gpuMemory          string
-	replace            bool
+	replace, update    bool
 }
 
 func (w *submitOptions) addFlags(cmd *cobra.Command) {
@@ -29,6 +29,7 @@ func (w *submitOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&w.schedule, "schedule", "", `run a SparkApplication or a Job on this cron schedule, such as "0 2 * * *"`)
 	cmd.Flags().StringVar(&w.timeZone, "time-zone", "", "time zone of --schedule, such as Europe/Paris (default: UTC)")
 	cmd.Flags().BoolVar(&w.replace, "replace", false, "update the schedule, or replace the finished job, that has the same name")
+	cmd.Flags().BoolVar(&w.update, "update", false, "like --replace, but also restart a running SparkApplication with the new settings")
 	cmd.Flags().StringVar(&w.TimeLimit, "time-limit", "", "stop the job if it runs longer than this, such as 2h, 90m or 1d")
 	cmd.Flags().StringVar(&w.MaxWait, "max-wait", "", "cancel the job if it has not started within this time, such as 10m")
 	cmd.Flags().StringVar(&w.InfrastructureRetries, "infrastructure-retries", "",
@@ -39,7 +40,7 @@ func (w *submitOptions) addFlags(cmd *cobra.Command) {
 
 // apply validates the flags and applies them to the jobs. With --schedule, it replaces each job with a schedule.
 func (w *submitOptions) apply(jobs []*unstructured.Unstructured) error {
-	w.After = strings.Join(w.after, ",")
+	w.After, w.replace = strings.Join(w.after, ","), w.replace || w.update
 	if err := jobview.Awaitable.Check(w.Annotations()); err != nil {
 		return fmt.Errorf("--after: %w", err)
 	}

@@ -7,74 +7,37 @@ import (
 	"fmt"
 	"path"
 	"regexp"
-	"strconv"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkconf"
-	"muster.sh/muster/internal/spark/sparkspec"
 )
-
-// sparkFlags holds the flags of "muster submit spark", which have the same names as in spark-submit.
-type sparkFlags struct {
-	name, class, image, version, queue, account, properties string
-	conf                                                    []string
-	jars, files, pyFiles, archives                          []string
-	packages, repositories, excluded                        []string
-	driverMemory, executorMemory                            string
-	driverCores, executorCores, executors                   int32
-}
 
 func newSparkCommand(c *apiclient.Caller) *cobra.Command {
 	s, f := &submission{Caller: c, manifests: manifests{kind: jobview.Spark}}, &sparkFlags{}
 	cmd := &cobra.Command{
 		Use:   "spark [flags] APPLICATION [ARGUMENT...] | -f FILE",
 		Short: "Submit a Spark application",
-		Long: `Submit a SparkApplication from spark-submit flags or from a manifest.
+		Long: `Submit a SparkApplication from a spark-submit command line, or from a manifest that the flags override.
+All flags of spark-submit are accepted. With --master yarn, settings for YARN are translated.
 
-The application and its dependencies must be in the image (local://) or have a URL. After "muster login",
-local files are uploaded to the server. Without a login, the only local file that is read is the properties file.`,
+Files must be in the image (local://) or have a URL. After "muster login", local files are uploaded.`,
 		Example: `  muster submit spark --image docker.io/library/spark:4.0.4 --num-executors 4 \
     --class org.apache.spark.examples.SparkPi local:///opt/spark/examples/jars/spark-examples.jar 1000
   muster submit spark --wait -f pi.yaml`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(s.files) > 0 {
-				if len(args) > 0 {
-					return fmt.Errorf("specify either -f or an application, not both: %s", args[0])
-				}
-				return s.submitFiles(cmd)
-			}
-			app, warnings, err := f.application(args)
-			if err != nil {
-				return err
-			}
-			if s.options.replace && f.name == "" {
-				return errors.New("--replace requires the name of the job or schedule: set --name")
-			}
-			s.warn(cmd, append(warnings, misplacedFlags(args[1:])...))
-			if *s.Flags.Namespace != "" {
-				app.Namespace = "" // The flag overrides the Spark setting.
-			}
-			if err := s.uploadFor(cmd.Context(), app); err != nil {
-				return err
-			}
-			fields, err := output.ManifestOf(app)
-			if err != nil {
-				return err
-			}
-			return s.submit(cmd, []*unstructured.Unstructured{{Object: fields}})
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return s.submitSpark(cmd, f, args) },
 	}
-	f.add(cmd)
+	f.add(cmd.Flags())
 	s.addFlags(cmd)
 	cmd.Flags().SetInterspersed(false) // Pass all arguments after the application file to the application.
 	return cmd
@@ -84,127 +47,104 @@ local files are uploaded to the server. Without a login, the only local file tha
 func misplacedFlags(args []string) (warnings []string) {
 	for _, arg := range args {
 		switch flag, _, _ := strings.Cut(arg, "="); flag {
-		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait", "--schedule", "--time-zone", "--replace", "--gpu-memory":
+		case "--dry-run", "--wait", "--after", "--time-limit", "--max-wait", "--schedule", "--time-zone", "--replace", "--gpu-memory",
+			"--update", "--restart-policy", "--max-memory":
 			warnings = append(warnings, flag+" is passed to the application; to pass it to muster, put it before the application")
 		}
 	}
 	return warnings
 }
 
-// uploadFor uploads the local files that an application references, if the user is signed in to Muster's server.
-func (s *submission) uploadFor(ctx context.Context, app *sparkv1beta2.SparkApplication) error {
-	remote, err := s.Server()
-	if remote == nil || err != nil || s.dryRun {
+// submitSpark submits the manifests or the application in args, overridden by the flags.
+func (s *submission) submitSpark(cmd *cobra.Command, f *sparkFlags, args []string) error {
+	if err := f.refuseOtherCommands(); err != nil {
 		return err
 	}
-	namespace, _, err := s.RestConfig()
+	objects, err := s.sparkManifests(cmd, f, args)
 	if err != nil {
 		return err
 	}
-	return upload(ctx, remote, cmp.Or(app.Namespace, namespace), app)
-}
-
-func (f *sparkFlags) add(cmd *cobra.Command) {
-	flags := cmd.Flags()
-	flags.StringVar(&f.name, "name", "", "name of the application (default: the file name with a random suffix)")
-	flags.StringVar(&f.class, "class", "", "main class, for JVM applications")
-	flags.StringVar(&f.image, "image", "", "container image for the driver and executors (default: spark.kubernetes.container.image)")
-	flags.StringVar(&f.version, "spark-version", "", "version of Spark in the image (default: the version in the image tag)")
-	flags.StringVar(&f.queue, "queue", "", "queue that the application is charged to")
-	flags.StringVar(&f.account, "service-account", "", "service account of the driver")
-	flags.StringVar(&f.properties, "properties-file", "", "file with Spark settings")
-	flags.StringArrayVarP(&f.conf, "conf", "c", nil, "Spark setting as KEY=VALUE (repeatable)")
-	flags.StringSliceVar(&f.jars, "jars", nil, "comma-separated list of JARs")
-	flags.StringSliceVar(&f.files, "files", nil, "comma-separated list of files")
-	flags.StringSliceVar(&f.pyFiles, "py-files", nil, "comma-separated list of Python files")
-	flags.StringSliceVar(&f.archives, "archives", nil, "comma-separated list of archives")
-	flags.StringSliceVar(&f.packages, "packages", nil, "comma-separated list of Maven coordinates")
-	flags.StringSliceVar(&f.repositories, "repositories", nil, "comma-separated list of repositories for --packages")
-	flags.StringSliceVar(&f.excluded, "exclude-packages", nil, "comma-separated list of packages to exclude")
-	flags.StringVar(&f.driverMemory, "driver-memory", "", "memory of the driver, such as 512m")
-	flags.StringVar(&f.executorMemory, "executor-memory", "", "memory of each executor, such as 2g")
-	flags.Int32Var(&f.driverCores, "driver-cores", 0, "cores of the driver")
-	flags.Int32Var(&f.executorCores, "executor-cores", 0, "cores of each executor")
-	flags.Int32Var(&f.executors, "num-executors", 0, "number of executors")
-}
-
-// application builds a SparkApplication from the flags and the remaining arguments.
-func (f *sparkFlags) application(args []string) (app *sparkv1beta2.SparkApplication, warnings []string, err error) {
-	if len(args) == 0 {
-		return nil, nil, errors.New("an application is required: specify a JAR, Python or R file as a path in the image (local://) or a URL")
-	}
-	conf, warnings, err := f.settings()
+	conf, err := f.settings()
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	image := cmp.Or(f.image, conf["spark.kubernetes.container.image"])
-	if image == "" {
-		return nil, nil, errors.New("an image is required: set --image")
+	if *s.Flags.Namespace != "" {
+		delete(conf, keyNamespace) // The flag overrides the Spark setting.
 	}
-	version, err := SparkVersion(f.version, image)
+	err = editSpark(objects, func(app *sparkv1beta2.SparkApplication) error {
+		err := f.apply(app, conf)
+		if s.warn(cmd, f.warnings); err == nil && len(args) > 0 {
+			err = s.addRequiredFields(cmd.Context(), app)
+		}
+		if err != nil {
+			return err
+		}
+		return s.completeSpark(cmd, app, f.verbose)
+	})
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	appName := cmp.Or(f.name, conf[keyAppName])
-	name := objectName(appName, args[0])
-	if appName != "" && name != appName {
-		conf[keyAppName] = appName // The Spark UI and the history server show this name.
-	} else {
-		delete(conf, keyAppName)
-	}
-	for _, memory := range []*string{&f.driverMemory, &f.executorMemory} { // The operator reports invalid sizes.
-		if size, ok := quantity.SparkSize(*memory); ok && size != *memory {
-			*memory, warnings = size, append(warnings, fmt.Sprintf("%q was taken as %s", *memory, size))
-		} else if mebibytes, err := strconv.Atoi(*memory); err == nil {
-			warnings = append(warnings, fmt.Sprintf("memory size %q has no unit, so it means %d MiB: use a value such as 512m or 4g",
-				*memory, mebibytes))
+	if f.verbose {
+		if err := printManifests(cmd.ErrOrStderr(), objects); err != nil {
+			return err
 		}
 	}
-	namespace := conf[keyNamespace]
-	delete(conf, keyNamespace)
-	app = &sparkv1beta2.SparkApplication{
-		TypeMeta:   metav1.TypeMeta{APIVersion: sparkv1beta2.SchemeGroupVersion.String(), Kind: jobview.Spark.API},
-		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: namespace},
+	return s.submit(cmd, objects)
+}
+
+func (s *submission) sparkManifests(cmd *cobra.Command, f *sparkFlags, args []string) ([]*unstructured.Unstructured, error) {
+	switch {
+	case len(s.files) > 0 && len(args) > 0:
+		return nil, fmt.Errorf("specify either -f or an application, not both: %s", args[0])
+	case len(s.files) > 0:
+		objects, warnings, err := s.read(cmd.InOrStdin())
+		if s.warn(cmd, warnings); len(objects) > 1 && f.name != "" {
+			f.name = ""
+			f.warnf("--name is ignored: the files contain several applications")
+		}
+		return objects, err
+	case len(args) == 0:
+		return nil, errors.New("an application is required: specify a JAR, Python or R file as a path in the image (local://) or a URL")
+	case s.options.replace && f.name == "":
+		return nil, errors.New("--replace requires the name of the job or schedule: set --name")
+	case s.options.update && validation.IsDNS1035Label(f.name) != nil:
+		return nil, errors.New("--update requires the name of the application, in lowercase letters, digits and hyphens: set --name")
+	}
+	s.warn(cmd, misplacedFlags(args[1:]))
+	fields, err := output.ManifestOf(&sparkv1beta2.SparkApplication{
+		TypeMeta: metav1.TypeMeta{APIVersion: sparkv1beta2.SchemeGroupVersion.String(), Kind: jobview.Spark.API},
 		Spec: sparkv1beta2.SparkApplicationSpec{
-			Type: typeOf(args[0]), Mode: sparkv1beta2.DeployModeCluster, SparkVersion: version, Image: &image,
-			MainClass: ptrIfSet(f.class), MainApplicationFile: &args[0], Arguments: args[1:], SparkConf: conf,
-			Deps: sparkv1beta2.Dependencies{
-				Jars: f.jars, Files: f.files, PyFiles: f.pyFiles, Archives: f.archives,
-				Packages: f.packages, Repositories: f.repositories, ExcludePackages: f.excluded,
-			},
+			Type: typeOf(args[0]), Mode: sparkv1beta2.DeployModeCluster, MainApplicationFile: &args[0], Arguments: args[1:],
 		},
-	}
-	app.Spec.Driver.Cores, app.Spec.Driver.Memory = ptrIfSet(f.driverCores), ptrIfSet(f.driverMemory)
-	app.Spec.Driver.ServiceAccount = ptrIfSet(f.account)
-	app.Spec.Executor.Cores, app.Spec.Executor.Memory = ptrIfSet(f.executorCores), ptrIfSet(f.executorMemory)
-	app.Spec.Executor.Instances = f.instances(conf)
-	if f.queue != "" {
-		app.Spec.BatchSchedulerOptions = &sparkv1beta2.BatchSchedulerConfiguration{Queue: &f.queue}
-	}
-	sparkspec.UseFields(&app.Spec) // A cluster may forbid the equivalent settings.
-	return app, warnings, nil
+	})
+	return []*unstructured.Unstructured{{Object: fields}}, err
 }
 
-// instances returns the value for spec.executor.instances, or nil if the Spark settings determine the number of
-// executors. It applies spark-submit's default, which differs from the default of a SparkApplication.
-func (f *sparkFlags) instances(conf map[string]string) *int32 {
-	_, given := conf["spark.executor.instances"]
-	if f.executors != 0 || given || strings.EqualFold(conf["spark.dynamicAllocation.enabled"], "true") {
-		return ptrIfSet(f.executors)
+// addRequiredFields sets the Spark version of an application from the command line, and spark-submit's default number of
+// executors, which differs from the default of a SparkApplication.
+func (s *submission) addRequiredFields(ctx context.Context, app *sparkv1beta2.SparkApplication) error {
+	set, err := s.sparkDefaults(ctx, app)
+	if err != nil {
+		return err
 	}
-	return ptr.To[int32](sparkconf.DefaultInstances)
+	spec := &app.Spec
+	setting := func(key string) string { return cmp.Or(spec.SparkConf[key], set[key].Text) }
+	if setting("spark.executor.instances") == "" && !strings.EqualFold(setting("spark.dynamicAllocation.enabled"), "true") {
+		spec.Executor.Instances = cmp.Or(spec.Executor.Instances, ptr.To[int32](sparkconf.DefaultInstances))
+	}
+	image := ptr.Deref(spec.Image, set[defaults.ImageKey].Text)
+	switch image {
+	case "":
+		return errors.New("an image is required: set --image, or " + defaults.ImageKey + " in the ConfigMap " + defaults.ConfigMap)
+	case set[defaults.ImageKey].Text:
+		spec.SparkVersion = cmp.Or(spec.SparkVersion, set[defaults.VersionKey].Text)
+	}
+	spec.SparkVersion, err = SparkVersion(spec.SparkVersion, image)
+	return err
 }
 
-// ptrIfSet returns a pointer to value, or nil for the zero value.
-func ptrIfSet[T comparable](value T) *T {
-	var none T
-	if value == none {
-		return nil
-	}
-	return ptr.To(value)
-}
-
-var versionInTag = regexp.MustCompile(`:v?(\d+\.\d+\.\d+)`)
+// versionInTag matches only versions of Spark 3 and 4, because a tag can also be the version of an application.
+var versionInTag = regexp.MustCompile(`:v?([34]\.\d+\.\d+)`)
 
 // SparkVersion returns the value of --spark-version, which is passed as explicit. If that value is empty, it returns
 // the version in the image's tag.

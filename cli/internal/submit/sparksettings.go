@@ -6,18 +6,23 @@ import (
 	"maps"
 	"os"
 	"path"
+	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"golang.org/x/text/runes"
 	"golang.org/x/text/transform"
 	"golang.org/x/text/unicode/norm"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkconf"
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 const (
@@ -32,29 +37,76 @@ var ignoredSettings = map[string]string{
 	"spark.submit.deployMode": "the driver runs in the cluster",
 }
 
-// settings returns the Spark settings from the properties file, overridden by --conf. The warnings name the settings
-// that are ignored.
-func (f *sparkFlags) settings() (conf map[string]string, warnings []string, err error) {
-	conf = map[string]string{}
-	if f.properties != "" {
-		text, err := os.ReadFile(f.properties)
+// settings returns the Spark settings from the properties files, overridden by --conf and by the settingFlags.
+func (f *sparkFlags) settings() (map[string]string, error) {
+	conf := map[string]string{}
+	for _, name := range slices.Concat([]string{f.localDefaults(), f.properties}, f.extraProperties) {
+		if name == "" {
+			continue
+		}
+		text, err := os.ReadFile(name)
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		props, err := sparkconf.ReadPropertiesFile(text)
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %w", f.properties, err)
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		maps.Copy(conf, props)
 	}
 	for _, setting := range f.conf {
 		key, value, ok := strings.Cut(setting, "=")
 		if !ok || key == "" {
-			return nil, nil, fmt.Errorf("invalid --conf %q: use KEY=VALUE", setting)
+			return nil, fmt.Errorf("invalid --conf %q: use KEY=VALUE", setting)
 		}
 		conf[key] = value
 	}
-	return conf, dropIgnored(conf), nil
+	for name, key := range settingFlags {
+		if flag := f.set.Lookup(name); flag.Changed {
+			conf[key] = flag.Value.String()
+		}
+	}
+	if name, isLocal := localPath(conf[settingFlags["keytab"]]); isLocal && f.set.Changed("keytab") {
+		return nil, fmt.Errorf(`a keytab is not uploaded: run "kubectl create secret generic keytab --from-file=keytab=%s", and set `+
+			"--conf spark.kubernetes.driver.secrets.keytab=/etc/keytab --keytab local:///etc/keytab/keytab", name)
+	}
+	if f.set.Changed("master") && strings.HasPrefix(conf["spark.master"], "yarn") {
+		delete(conf, "spark.master")
+		f.translateYARN(conf)
+	}
+	f.warnings = append(f.warnings, dropIgnored(conf)...)
+	return conf, nil
+}
+
+// localDefaults returns the file that --load-spark-defaults selects, or "".
+func (f *sparkFlags) localDefaults() string {
+	if !f.loadDefaults {
+		return ""
+	}
+	name := filepath.Join(cmp.Or(os.Getenv("SPARK_CONF_DIR"), filepath.Join(os.Getenv("SPARK_HOME"), "conf")), defaults.File)
+	if _, err := os.Stat(name); err != nil {
+		f.warnf("--load-spark-defaults is ignored: %s does not exist", name)
+		return ""
+	}
+	return name
+}
+
+// overrideSettings adds settings to a spec, and clears the fields that would override them.
+func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]string) {
+	fields := sparkspec.OverridingFields(spec)
+	for key, value := range conf {
+		if field, found := fields[key]; found {
+			reflect.ValueOf(field).Elem().SetZero()
+		}
+		if spec.SparkConf == nil {
+			spec.SparkConf = map[string]string{}
+		}
+		spec.SparkConf[key] = value
+		delete(spec.HadoopConf, strings.TrimPrefix(key, "spark.hadoop."))
+	}
+	if len(conf) > 0 {
+		sparkspec.UseFields(spec) // A cluster may forbid the equivalent settings.
+	}
 }
 
 // dropIgnored removes the settings that spark-submit would ignore and the ignoredSettings, and returns warnings about

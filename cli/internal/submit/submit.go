@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -19,6 +21,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/spark/defaults"
 )
 
 // NewCommand returns the command "muster submit".
@@ -66,6 +69,8 @@ type submission struct {
 	wait, dryRun bool
 	warned       []string
 	options      submitOptions
+	// defaults caches the Spark defaults of one namespace.
+	defaults map[string]defaults.Set
 }
 
 func (s *submission) addFlags(cmd *cobra.Command) {
@@ -86,6 +91,9 @@ func (s *submission) submitFiles(cmd *cobra.Command) error {
 		return err
 	}
 	s.warn(cmd, warnings)
+	if err := editSpark(jobs, func(app *sparkv1beta2.SparkApplication) error { return s.completeSpark(cmd, app, false) }); err != nil {
+		return err
+	}
 	return s.submit(cmd, jobs)
 }
 
@@ -110,11 +118,7 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 		return err
 	}
 	if s.dryRun {
-		printed := make([]client.Object, len(objects))
-		for i, o := range objects {
-			printed[i] = o
-		}
-		return output.PrintAll(out, printed)
+		return printManifests(out, objects)
 	}
 	conn, err := s.Connect()
 	if err != nil {
@@ -142,6 +146,14 @@ func (s *submission) submit(cmd *cobra.Command, objects []*unstructured.Unstruct
 		return errors.Join(errs...)
 	}
 	return awaitAll(cmd.Context(), conn, out, objects)
+}
+
+func printManifests(out io.Writer, objects []*unstructured.Unstructured) error {
+	printed := make([]client.Object, len(objects))
+	for i, o := range objects {
+		printed[i] = o
+	}
+	return output.PrintAll(out, printed)
 }
 
 // applyFlags applies the flags to the jobs, and prints a warning for each value that it corrects.

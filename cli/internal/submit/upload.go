@@ -1,6 +1,7 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -19,8 +21,8 @@ import (
 
 // upload uploads the local files that an application references to Muster's server, as spark-submit would, and replaces
 // the references with the files' URLs.
-func upload(ctx context.Context, s *apiclient.Server, namespace string, app *sparkv1beta2.SparkApplication) error {
-	references := []*string{app.Spec.MainApplicationFile}
+func (s *submission) upload(ctx context.Context, server *apiclient.Server, namespace string, app *sparkv1beta2.SparkApplication) error {
+	references := []*string{cmp.Or(app.Spec.MainApplicationFile, new(""))}
 	for _, list := range [][]string{app.Spec.Deps.Jars, app.Spec.Deps.Files, app.Spec.Deps.PyFiles, app.Spec.Deps.Archives} {
 		for i := range list {
 			references = append(references, &list[i])
@@ -28,11 +30,14 @@ func upload(ctx context.Context, s *apiclient.Server, namespace string, app *spa
 	}
 	for _, reference := range references {
 		file, alias, renamed := strings.Cut(*reference, "#") // The alias is the file's name in the application.
-		name, isLocal := strings.CutPrefix(file, "file:")
-		if !isLocal && strings.Contains(file, ":") {
-			continue // The file is remote or in the image.
+		name, isLocal := localPath(file)
+		if !isLocal {
+			continue
 		}
-		uploaded, err := uploadFile(ctx, s, namespace, name)
+		if len(s.files) > 0 {
+			s.Note.Printf("uploading the local file %s", name)
+		}
+		uploaded, err := uploadFile(ctx, server, namespace, name)
 		if err != nil {
 			return err
 		}
@@ -78,4 +83,31 @@ func uploadFile(ctx context.Context, s *apiclient.Server, namespace, name string
 	var uploaded struct{ URL string }
 	err = json.NewDecoder(io.LimitReader(resp.Body, apiclient.MaxResponseBytes)).Decode(&uploaded)
 	return uploaded.URL, err
+}
+
+// uploadFor uploads the local files that an application references, if the user is signed in to Muster's server.
+func (s *submission) uploadFor(ctx context.Context, app *sparkv1beta2.SparkApplication) error {
+	remote, err := s.Server()
+	if remote == nil || err != nil {
+		return err
+	}
+	namespace, _, err := s.RestConfig()
+	if err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "muster-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	for i, entry := range app.Spec.Deps.PyFiles {
+		name, isLocal := localPath(entry)
+		if info, err := os.Stat(name); isLocal && err == nil && info.IsDir() {
+			s.Note.Printf("uploading only the .py files of the folder %s", name)
+			if app.Spec.Deps.PyFiles[i], err = zipModules(name, filepath.Join(dir, strconv.Itoa(i))); err != nil {
+				return err
+			}
+		}
+	}
+	return s.upload(ctx, remote, cmp.Or(app.Namespace, namespace), app)
 }

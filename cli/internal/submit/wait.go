@@ -1,20 +1,72 @@
 package submit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"time"
 
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
 )
+
+// ErrUnknownResult indicates that a command has stopped waiting for a job that may still run, or may have succeeded.
+var ErrUnknownResult = errors.New("the result is unknown")
+
+// NewWaitCommand returns the command "muster wait".
+func NewWaitCommand(c *apiclient.Caller) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "wait NAME...", Short: "Wait until jobs finish", Args: cobra.MinimumNArgs(1),
+		Long: `Wait until jobs finish. The exit code is 0 if all succeed, 1 if one fails or is cancelled, and 3 if a result is unknown.
+Like --wait, the command reconnects for ten minutes if the server is unavailable.`,
+		Example: "  muster wait etl report --timeout 2h",
+	}
+	timeout := cmd.Flags().String("timeout", "0", "stop waiting after this time, such as 90m, or 0 for no limit")
+	cmd.RunE = func(cmd *cobra.Command, names []string) error {
+		ctx := cmd.Context()
+		limit, err := timespan.ParseOrZero(*timeout)
+		if err != nil {
+			return fmt.Errorf("--timeout: %w", err)
+		}
+		if limit > 0 {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, limit)
+			defer cancel()
+		}
+		conn, err := c.Connect()
+		jobs := make([]*workload.Job, len(names))
+		for i := 0; i < len(names) && err == nil; i++ {
+			if jobs[i], err = workload.FindJob(ctx, conn, names[i]); err == nil && jobs[i].Kind.IsSchedule() {
+				err = fmt.Errorf("%s is a schedule, which never finishes: name one of its runs", jobs[i].Name())
+			}
+		}
+		if err != nil {
+			return unknownResult(err)
+		}
+		for _, j := range jobs {
+			err = errors.Join(err, awaitJob(ctx, conn, cmd.OutOrStdout(), j.Kind, j.Object))
+		}
+		return err
+	}
+	return cmd
+}
+
+// unknownResult keeps only the text of its cause, so that no caller replaces the error with that cause.
+func unknownResult(cause error) error { return fmt.Errorf("%w: %s", ErrUnknownResult, cause.Error()) }
 
 // awaitAll waits for each job in turn, and returns the errors of the jobs that did not succeed.
 func awaitAll(ctx context.Context, c *apiclient.Cluster, out io.Writer, objects []*unstructured.Unstructured) error {
@@ -27,37 +79,104 @@ func awaitAll(ctx context.Context, c *apiclient.Cluster, out io.Writer, objects 
 	return errors.Join(failed...)
 }
 
+const (
+	// outageLimit is how long the server may be unavailable. A server that is starting can also deny access, for deniedLimit.
+	outageLimit, deniedLimit = 10 * time.Minute, 30 * time.Second
+	reconnectDelay           = time.Second
+	// watchTimeout ends a connection that was lost without an error.
+	watchTimeout = 2 * time.Minute
+)
+
+// waiter follows one job.
+type waiter struct {
+	*apiclient.Cluster
+	kind *jobview.Kind
+	job  client.Object
+	show func(string)
+	// reached is when a watch last worked, and denied is when access was first denied since then.
+	reached, denied time.Time
+}
+
 // awaitJob shows the status of a job until the job finishes.
 func awaitJob(ctx context.Context, c *apiclient.Cluster, out io.Writer, k *jobview.Kind, o client.Object) error {
-	shown := output.NewScreen(out)
-	for {
-		w, err := c.Watch(ctx, k.List(), client.InNamespace(o.GetNamespace()), client.MatchingFieldsSelector{
-			Selector: fields.OneTermEqualSelector("metadata.name", o.GetName()),
-		})
-		if err != nil {
+	screen := output.NewScreen(out)
+	w := &waiter{Cluster: c, kind: k, job: o, show: func(line string) { screen.Show(line) }, reached: time.Now()}
+	resume := fmt.Sprintf("muster wait %s/%s -n %s", k.Name, o.GetName(), o.GetNamespace())
+	for noted := (time.Time{}); ; {
+		done, err := w.follow(ctx)
+		switch outage := time.Since(w.reached); {
+		case done:
 			return err
+		case ctx.Err() != nil:
+			return unknownResult(fmt.Errorf("stopped waiting; %s/%s continues: %s", k.Name, o.GetName(), resume))
+		case err == nil:
+			w.denied = time.Time{}
+		case outage > outageLimit || w.staysDenied(err):
+			return unknownResult(fmt.Errorf("%w. To wait again, run: %s", err, resume))
+		case !noted.Equal(w.reached):
+			noted = w.reached
+			c.Note.Printf("cannot read the job; trying again for up to ten minutes: %v", err)
 		}
-		for e := range w.ResultChan() {
-			now, ok := e.Object.(*unstructured.Unstructured)
-			if !ok || now.GetUID() != o.GetUID() {
-				continue
-			}
-			j := workload.FromObject(k, now)
-			if e.Type == "DELETED" {
-				w.Stop()
-				return fmt.Errorf("%s was deleted", j.Name())
-			}
-			pods, _ := workload.PodsOf(ctx, c, &j) // A user may be allowed to see only the job.
-			s := workload.StatusOf(ctx, c, &j, pods)
-			if shown.Show(workload.StatusLine(&j, &s)); j.Ended || s.State == jobview.Cancelled {
-				w.Stop()
-				return outcome(&j, &s)
-			}
-		}
-		if ctx.Err() != nil {
-			return fmt.Errorf("stopped waiting; %s/%s continues: muster status %[1]s/%[2]s -n %s", k.Name, o.GetName(), o.GetNamespace())
+		select {
+		case <-ctx.Done():
+		case <-time.After(reconnectDelay):
 		}
 	}
+}
+
+// staysDenied reports whether the server has denied access for too long.
+func (w *waiter) staysDenied(err error) bool {
+	var expired *apiclient.Error
+	if !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err) && !errors.As(err, &expired) {
+		return false
+	}
+	w.denied = cmp.Or(w.denied, time.Now())
+	return time.Since(w.denied) > deniedLimit
+}
+
+// follow shows the job's status until the connection ends. If done is true, the error is the job's result.
+func (w *waiter) follow(ctx context.Context) (done bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
+	defer cancel()
+	list := w.kind.List()
+	options := &client.ListOptions{Namespace: w.job.GetNamespace(), FieldSelector: fields.OneTermEqualSelector("metadata.name", w.job.GetName())}
+	if err := w.List(ctx, list, options); err != nil {
+		return false, err
+	}
+	i := slices.IndexFunc(list.Items, func(o unstructured.Unstructured) bool { return o.GetUID() == w.job.GetUID() })
+	if i < 0 {
+		return true, unknownResult(fmt.Errorf("%s/%s no longer exists", w.kind.Name, w.job.GetName()))
+	}
+	if done, err := w.report(ctx, &list.Items[i]); done {
+		return true, err
+	}
+	options.Raw = &metav1.ListOptions{ResourceVersion: list.GetResourceVersion()}
+	changes, err := w.Watch(ctx, w.kind.List(), options)
+	if err != nil {
+		return false, err
+	}
+	defer changes.Stop()
+	for e := range changes.ResultChan() {
+		switch now, ok := e.Object.(*unstructured.Unstructured); {
+		case !ok || now.GetUID() != w.job.GetUID():
+		case e.Type == watch.Deleted:
+			return true, fmt.Errorf("%s/%s was deleted", w.kind.Name, w.job.GetName())
+		default:
+			if done, err := w.report(ctx, now); done {
+				return true, err
+			}
+		}
+	}
+	w.reached = time.Now()
+	return false, nil
+}
+
+func (w *waiter) report(ctx context.Context, o *unstructured.Unstructured) (done bool, err error) {
+	j := workload.FromObject(w.kind, o)
+	pods, _ := workload.PodsOf(ctx, w.Cluster, &j) // A user may be allowed to see only the job.
+	s := workload.StatusOf(ctx, w.Cluster, &j, pods)
+	w.show(workload.StatusLine(&j, &s))
+	return j.Ended || s.State == jobview.Cancelled, outcome(&j, &s)
 }
 
 func outcome(j *workload.Job, s *jobview.Status) error {

@@ -30,7 +30,7 @@ func (b *blueprint) apiServerArgs() ([]string, error) {
 		"--kubelet-preferred-address-types=InternalIP",
 		"--allow-privileged=true",
 		"--authorization-mode=Node,RBAC",
-		"--enable-admission-plugins=NodeRestriction",
+		"--enable-admission-plugins=NodeRestriction,ExtendedResourceToleration", // as in the large clouds
 		"--service-account-key-file=" + ca.PublicKeyFile("service-account"),
 		"--service-account-signing-key-file=" + ca.KeyFile("service-account"),
 		"--service-account-issuer=https://kubernetes.default.svc.cluster.local",

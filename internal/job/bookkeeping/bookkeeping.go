@@ -2,7 +2,11 @@
 // are not public, so declare new internal annotations here and not in the API package.
 package bookkeeping
 
-import "muster.sh/muster/api/v1alpha1"
+import (
+	"maps"
+
+	"muster.sh/muster/api/v1alpha1"
+)
 
 // These annotations were once public, so the API package still declares them as deprecated constants.
 //
@@ -43,6 +47,19 @@ const (
 	// Reruns records on a schedule, as JSON, the latest runs that its status does not describe, and whether they succeeded.
 	// On a job, it records the latest retry.
 	Reruns = v1alpha1.Prefix + "reruns"
+	// RunReport records on a SparkApplication, as JSON, the measurements of its latest run.
+	RunReport = v1alpha1.Prefix + "run-report"
+	// Restarting marks a Spark driver that is replaced after an edit. The scheduler keeps its capacity for the next driver.
+	Restarting = v1alpha1.Prefix + "restarting"
 	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
 	RerunLabel = v1alpha1.Prefix + "rerun"
 )
+
+// UnknownAnnotations is like [v1alpha1.UnknownAnnotations], but also accepts the annotations of this package.
+func UnknownAnnotations(given map[string]string) []string {
+	given = maps.Clone(given)
+	for _, key := range []string{ReservedAddress, UnusedSince, LastFailure, OriginalSpec, Lineage, Reruns, RunReport, Restarting} {
+		delete(given, key)
+	}
+	return v1alpha1.UnknownAnnotations(given)
+}

@@ -70,6 +70,9 @@ const (
 	Superseded       Code = "Superseded"
 	MaxWaitExceeded  Code = "MaxWaitExceeded"
 	StartTimeout     Code = "StartTimeout"
+	DiskFull         Code = "DiskFull"
+
+	SparkContextStopped Code = "SparkContextStopped"
 )
 
 // Info describes a code.
@@ -119,13 +122,15 @@ var All = []Info{
 	{OOMKilled, ReasonStarting, ReasonOutOfMemory, true, "A container or the JVM ran out of memory."},
 	{GPUShareExceeded, ReasonStarting, ReasonOutOfMemory, true, "A pod used more GPU memory than its share."},
 	{ProgramFailed, ReasonStarting, ReasonProgramFailed, false, "A program exited with an error."},
+	{DiskFull, ReasonStarting, ReasonProgramFailed, true, "A Spark pod filled its scratch disk."},
+	{SparkContextStopped, ReasonStarting, "", true, "Its SparkContext has stopped, but its driver does not exit."},
 	{CrashLoop, ReasonStarting, ReasonProgramFailed, true, "A container fails and is restarted in a loop."},
 	{PodsFailed, ReasonStarting, ReasonProgramFailed, false, "Its pods failed, and no longer exist."},
 	{Evicted, ReasonStarting, ReasonEndedByCluster, false, "A pod was evicted, preempted or deleted, or its node was lost."},
 	{DeadlineExceeded, ReasonStarting, ReasonDeadlineExceeded, false, "It ran longer than its time limit."},
 	{DependencyFailed, ReasonStarting, ReasonDependencyFailed, false, "A job that it waited for failed or was cancelled."},
 	{MaxWaitExceeded, ReasonStarting, ReasonNotStartedInTime, false, "It waited longer than `muster.sh/max-wait`."},
-	{Superseded, ReasonStarting, ReasonNotStartedInTime, false, "It waited for other jobs until its schedule created a newer run."},
+	{Superseded, ReasonStarting, ReasonNotStartedInTime, false, "It waited until its schedule or Airflow created a newer run."},
 	{StartTimeout, ReasonStarting, ReasonNotStartedInTime, true, "Its pods had nodes, but did not start within `muster.sh/start-timeout`."},
 }
 

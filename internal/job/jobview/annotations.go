@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/spark/plan"
 )
 
 // durationAnnotations lists the annotations that hold a duration, each with the parser that the operators use.
@@ -34,6 +35,11 @@ func CheckAnnotations(annotations map[string]string) error {
 			if _, err := a.parse(text); err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", a.key, err))
 			}
+		}
+	}
+	if text := annotations[v1alpha1.MaxMemoryAnnotation]; text != "" {
+		if _, err := plan.ParseMaxMemory(text); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", v1alpha1.MaxMemoryAnnotation, err))
 		}
 	}
 	if text := annotations[v1alpha1.NotifyURLAnnotation]; text != "" {

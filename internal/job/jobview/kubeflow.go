@@ -2,6 +2,7 @@ package jobview
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -146,4 +147,17 @@ func (t training) run() Run {
 	r.Taken = !r.Since.IsZero()
 	r.Begun, r.Starting = started > 0, r.Taken && started < wanted
 	return r
+}
+
+func (j *Job) hasLeftovers(pods []PodStatus) bool {
+	return j.Ended && j.keepsPods && slices.ContainsFunc(pods, func(p PodStatus) bool { return p.Phase == corev1.PodRunning })
+}
+
+// StopLeftoversPatch returns the merge patch that stops the running pods of a finished training job, such as its parameter
+// servers. It returns nil if there are none.
+func (j *Job) StopLeftoversPatch(pods []PodStatus) []byte {
+	if !j.hasLeftovers(pods) {
+		return nil
+	}
+	return fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"runPolicy":{"cleanPodPolicy":"Running"}}}`, j.Object.GetUID())
 }

@@ -77,3 +77,12 @@ func (j *Job) LogPod(pods []corev1.Pod, role string) (*corev1.Pod, error) {
 	}
 	return nil, fmt.Errorf("%s has no pod %s; its pods are %s", j.Name(), wanted[0], strings.Join(roles, ", "))
 }
+
+// CausePod returns the pod whose log explains why a job has failed: a Spark driver, or else the pod that failed first.
+func (j *Job) CausePod(pods []corev1.Pod) (*corev1.Pod, error) {
+	failed := first(j.Kind.InspectAll(pods), func(p *PodStatus) bool { return p.Cause.IsFailure() && !p.lost })
+	if failed == nil || j.Kind.runsSpark {
+		return j.LogPod(pods, "")
+	}
+	return &pods[slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == failed.Name })], nil
+}

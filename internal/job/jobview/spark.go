@@ -3,6 +3,7 @@ package jobview
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +14,7 @@ import (
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/internal/spark/sparkspec"
 )
@@ -47,7 +49,7 @@ var Spark = &Kind{
 func readSpark(app *sparkv1beta2.SparkApplication) Job {
 	state := app.Status.AppState
 	j := Job{
-		State: cmp.Or(string(state.State), "NEW"), Message: state.ErrorMessage,
+		State: cmp.Or(string(sparkspec.State(&app.Status)), "NEW"), Message: state.ErrorMessage,
 		Queue: sparkQueue(app), Wanted: 1 + sparkspec.FirstExecutors(&app.Spec),
 	}
 	j.Failed = state.State == sparkv1beta2.ApplicationStateFailed
@@ -101,20 +103,22 @@ func sparkRun(app *sparkv1beta2.SparkApplication) Run {
 	}
 }
 
-// Exit codes of Spark.
-const (
-	SparkExitOutOfMemory = 52  // the JVM ran out of memory
-	SparkExitTimeout     = 124 // spark.driver.timeout has passed
-)
-
 // inspectSparkExit refines the cause of a failed driver or executor.
 func (s *PodStatus) inspectSparkExit() {
 	switch {
 	case s.Cause != cause.ProgramFailed || s.ExitCode == nil:
 	// An OutOfMemoryError in the main thread ends the JVM with exit code 1.
-	case *s.ExitCode == SparkExitOutOfMemory || strings.Contains(s.LastError, "OutOfMemoryError"):
+	case *s.ExitCode == report.ExitOutOfMemory || strings.Contains(s.LastError, "OutOfMemoryError"):
 		s.Cause, s.Message = cause.OOMKilled, joinSentences(s.Message, "The JVM ran out of memory")
-	case *s.ExitCode == SparkExitTimeout:
+	case *s.ExitCode == report.ExitTimeout:
 		s.Cause, s.Message = cause.DeadlineExceeded, joinSentences(s.Message, "It ran longer than spark.driver.timeout")
 	}
+}
+
+// Report returns the run report of a SparkApplication, or nil.
+func (j *Job) Report(now time.Time) *report.SparkRun {
+	if app, ok := j.Object.(*sparkv1beta2.SparkApplication); ok {
+		return report.Of(app, now)
+	}
+	return nil
 }

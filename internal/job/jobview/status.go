@@ -12,6 +12,7 @@ import (
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/spark/report"
 )
 
 // Observed holds the information about a workload that is not in its own object. All fields are optional.
@@ -47,6 +48,8 @@ type Status struct {
 	// Schedule is set for a schedule, and RunOf for a run of a schedule.
 	Schedule *Timing `json:"schedule,omitempty"`
 	RunOf    *RunOf  `json:"runOf,omitempty"`
+	// Report is the result of Job.Report. Only the views of a single job set it.
+	Report *report.SparkRun `json:"report,omitempty"`
 }
 
 // Finding is a cause with its message.
@@ -110,9 +113,9 @@ func (j *Job) Status(seen Observed) Status {
 	if j.note != "" && !j.Ended {
 		s.Message = joinSentences(cmp.Or(s.Message, strings.ToLower(string(s.State))), j.note)
 	}
-	if j.Ended && j.keepsPods && slices.ContainsFunc(s.Pods, func(p PodStatus) bool { return p.Phase == corev1.PodRunning }) {
+	if j.hasLeftovers(s.Pods) {
 		s.Message = joinSentences(s.Message,
-			"Some pods still run and hold resources, because cleanPodPolicy is None. Delete the job to stop them")
+			"Some pods still run and hold resources, because cleanPodPolicy is None. Cancel or delete the job to stop them")
 	}
 	// When a time limit passes, jobs of some kinds fail, and jobs of the other kinds are cancelled.
 	s.NeedsAction = s.State == Failed || s.State == Cancelled && f.Cause == cause.DeadlineExceeded || f.Cause.NeedsAction()

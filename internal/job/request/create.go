@@ -33,6 +33,8 @@ type Submission struct {
 	Object *unstructured.Unstructured
 	// Replace allows the name to be taken: a schedule is updated, and a finished job is deleted first.
 	Replace, DryRun bool
+	// Update, together with Replace, edits an unfinished SparkApplication that has the name.
+	Update bool
 	// IsRepeated optionally reports whether the existing object with the name was created by this same request. Such an
 	// object is never replaced.
 	IsRepeated func(existing *unstructured.Unstructured) bool
@@ -40,7 +42,7 @@ type Submission struct {
 
 // Result describes the effects of Create.
 type Result struct {
-	// Replaced is the ID of the job that was deleted, or of the schedule that was updated.
+	// Replaced is the ID of the job that was deleted, or of the schedule or application that was updated.
 	Replaced types.UID
 	// Repeated is the result of Submission.IsRepeated.
 	Repeated bool
@@ -132,6 +134,8 @@ func (r *Submission) replace(ctx context.Context, objects Objects) (result Resul
 		switch result.Replaced = stored.GetUID(); {
 		case !r.Replace:
 			return Taken(&existing)
+		case r.Update && r.Kind == jobview.Spark && !existing.IsFinished():
+			return r.update(ctx, objects, stored)
 		case r.Kind.IsSchedule():
 			if existing.Paused {
 				result.Warnings = []string{existing.Name() + " is suspended: resume it to start scheduled runs"}
@@ -151,7 +155,7 @@ func (r *Submission) replace(ctx context.Context, objects Objects) (result Resul
 }
 
 // update replaces the spec, the labels and the annotations of a schedule. A suspended schedule stays suspended, unless
-// the manifest sets spec.suspend.
+// the manifest sets spec.suspend. An application also keeps its other labels and annotations, which hold its state.
 func (r *Submission) update(ctx context.Context, objects Objects, stored *unstructured.Unstructured) error {
 	o := r.Object.DeepCopy()
 	if suspended, _, _ := unstructured.NestedBool(stored.Object, "spec", "suspend"); suspended {
@@ -161,7 +165,12 @@ func (r *Submission) update(ctx context.Context, objects Objects, stored *unstru
 			}
 		}
 	}
-	annotations := map[string]string{}
+	annotations, kept := map[string]string{}, map[string]string{}
+	if !r.Kind.IsSchedule() {
+		maps.Copy(annotations, stored.GetAnnotations())
+		maps.Copy(kept, stored.GetLabels())
+	}
+	maps.Copy(kept, o.GetLabels())
 	if owner := stored.GetAnnotations()[v1alpha1.SubmittedByAnnotation]; owner != "" {
 		annotations[v1alpha1.SubmittedByAnnotation] = owner
 	}
@@ -170,7 +179,7 @@ func (r *Submission) update(ctx context.Context, objects Objects, stored *unstru
 		annotations[bookkeeping.Reruns] = reruns
 	}
 	stored.Object["spec"] = o.Object["spec"]
-	stored.SetLabels(o.GetLabels())
+	stored.SetLabels(kept)
 	stored.SetAnnotations(annotations)
 	if err := objects.Update(ctx, r.Kind, stored, r.DryRun); err != nil {
 		return err
@@ -229,6 +238,9 @@ func Taken(existing *jobview.Job) *TakenError {
 		e.Fix = "Choose another name, or " + addReplace + " to replace the finished job."
 	default:
 		e.Fix = "Choose another name, or wait until the job ends or cancel it, and then " + addReplace + "."
+		if existing.Kind == jobview.Spark {
+			e.Fix += " To restart it with the new settings, add --update (?update=true)."
+		}
 	}
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 
@@ -63,12 +64,16 @@ func (c *converter) claim(spec, container object, endsFirst bool) error {
 		appendItem(spec, "resourceClaims", object{"name": name, templateField: s.TemplateName()})
 	}
 	appendItem(at(container, "resources"), "claims", object{"name": name})
+	tolerates := object{"key": toleration.Key, "operator": string(toleration.Operator), "effect": string(toleration.Effect)}
+	if !slices.ContainsFunc(items(spec, "tolerations"), func(o object) bool { return reflect.DeepEqual(o, tolerates) }) {
+		appendItem(spec, "tolerations", tolerates)
+	}
 	return nil
 }
 
 const templateField = "resourceClaimTemplateName"
 
-// Revert is the inverse of Convert. It writes each share as GPU and MemoryPerGPU, which are easier to edit.
+// Revert is the inverse of Convert, but keeps the toleration. It writes each share as GPU and MemoryPerGPU, which are easier to edit.
 func Revert(job *unstructured.Unstructured) {
 	for _, pod := range podTemplates(job.Object) {
 		for _, claim := range items(at(pod, "spec"), "resourceClaims") {

@@ -136,6 +136,10 @@ func OfResources(memory string, r *corev1.ResourceRequirements) (Share, error) {
 	return s, err
 }
 
+// toleration is added to pods with a share. Cloud providers taint their GPU nodes, and the admission plugin
+// ExtendedResourceToleration adds this toleration only to pods that request whole GPUs.
+var toleration = corev1.Toleration{Key: GPU, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule}
+
 // Claim replaces the whole GPUs of a pod's first container with the share.
 func (s Share) Claim(spec *corev1.PodSpec) {
 	r := spec.Containers[0].Resources.DeepCopy()
@@ -145,6 +149,9 @@ func (s Share) Claim(spec *corev1.PodSpec) {
 	spec.Containers[0].Resources = *r
 	spec.ResourceClaims = append(slices.Clip(spec.ResourceClaims),
 		corev1.PodResourceClaim{Name: claimName, ResourceClaimTemplateName: new(s.TemplateName())})
+	if !slices.Contains(spec.Tolerations, toleration) {
+		spec.Tolerations = append(slices.Clip(spec.Tolerations), toleration)
+	}
 }
 
 // Unclaim is the inverse of Claim, for a what-if query, where the ResourceClaimTemplate may not exist. It replaces a pod's

@@ -10,10 +10,15 @@ import (
 // maxLength limits the length of an excerpt, in characters.
 const maxLength = 300
 
+// workerCrashed is part of an exception of Spark whose own cause is only a closed socket.
+const workerCrashed = "Python worker exited unexpectedly"
+
 var (
 	// stack matches the lines of a Java or Python stack trace, and the commands that a shell prints with "set -x". It
 	// also matches the end of a stack trace line, because a truncated log can begin in the middle of a line.
 	stack = regexp.MustCompile(`^(\s|\.\.\. \d+ more|\+ |Traceback )|\([\w$]+\.(java|scala|kt):\d+\)$|\((Native Method|Unknown Source)\)$`)
+	// cutFrame matches the first line of a log that begins anywhere inside a Java stack trace.
+	cutFrame = regexp.MustCompile(`\A[^\n(]{0,100}\)\r?\n\t(at |\.\.\. )`)
 	// nonError matches log lines below the error level, in any layout.
 	nonError = regexp.MustCompile(`^.{0,60}\b(TRACE|DEBUG|INFO|WARN|WARNING)\b`)
 	// logged matches the prefix of an error line in Spark's default log layout.
@@ -28,9 +33,10 @@ var (
 // otherwise the last other line. It returns "" if no line qualifies.
 func In(log string) string {
 	var raised, loggedError, last string
-	for line := range strings.SplitSeq(log, "\n") {
+	for line := range strings.SplitSeq(cutFrame.ReplaceAllString(log, "\t"), "\n") {
 		line = strings.TrimRight(colour.ReplaceAllString(line, ""), "\r ")
 		switch match := thrown.FindStringSubmatch(line); {
+		case match != nil && strings.Contains(raised, workerCrashed) && strings.HasPrefix(line, "Caused by: java."):
 		case match != nil:
 			raised = match[1]
 		case line == "", stack.MatchString(line), nonError.MatchString(line):

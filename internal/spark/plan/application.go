@@ -3,6 +3,7 @@ package plan
 import (
 	"strings"
 
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
@@ -23,7 +24,9 @@ func (p *planner) applicationSettings() {
 	setField(s, specPath.Child("pythonVersion"), "spark.kubernetes.pyspark.pythonVersion", spec.PythonVersion)
 	setField(s, specPath.Child("memoryOverheadFactor"), "spark.kubernetes.memoryOverheadFactor", spec.MemoryOverheadFactor)
 	s.set(specPath, "spark.kubernetes.submission.waitAppCompletion", "false")
-	s.setAll(specPath.Child("sparkConf"), "", spec.SparkConf)
+	for key, value := range spec.SparkConf {
+		s.set(p.confPath(key), key, value)
+	}
 	s.setAll(specPath.Child("hadoopConf"), "spark.hadoop.", spec.HadoopConf)
 
 	if spec.SparkConf[keyAppName] == "" {
@@ -55,6 +58,9 @@ func (p *planner) dependencies() {
 func (p *planner) dynamicAllocation() {
 	allocation := p.app.Spec.DynamicAllocation
 	if allocation == nil || !allocation.Enabled {
+		if allocation != nil && *allocation != (v1beta2.DynamicAllocation{}) {
+			p.note("spec.dynamicAllocation has no effect without enabled: true")
+		}
 		return
 	}
 	const prefix = "spark.dynamicAllocation."

@@ -10,8 +10,8 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/submission"
 )
 
@@ -22,9 +22,8 @@ func (p *planner) note(format string, args ...any) {
 
 // Ignored returns one message with all warnings about the fields of an application, or "" if there are none.
 func Ignored(app *v1beta2.SparkApplication, options Options) string {
-	p := newPlanner(app, NewSubmission(app), options)
-	_, _ = p.make() // Errors are reported when the application is submitted.
-	return p.plan.Ignored()
+	_, notes := Preview(app, options)
+	return JoinNotes(notes)
 }
 
 // Ignored returns one message with the plan's warnings about fields.
@@ -69,10 +68,10 @@ func (p *planner) ignored(spec *v1beta2.SparkApplicationSpec) {
 	for unknown := range strings.Lines(p.app.Annotations[bookkeeping.IgnoredFields]) {
 		p.note("%s", strings.TrimSpace(unknown))
 	}
-	for _, unknown := range v1alpha1.UnknownAnnotations(p.app.Annotations) {
+	for _, unknown := range bookkeeping.UnknownAnnotations(p.app.Annotations) {
 		p.note("%s", unknown)
 	}
-	p.ignoredSettings(spec)
+	p.ignoredSettings()
 	for _, r := range []role{p.driver(), p.executor()} {
 		p.ignoredResources(r)
 		p.ignoredParts(r)
@@ -98,13 +97,29 @@ func (p *planner) ignored(spec *v1beta2.SparkApplicationSpec) {
 	}
 }
 
-// ignoredSettings warns about keys that Spark drops, as spark-submit does.
-func (p *planner) ignoredSettings(spec *v1beta2.SparkApplicationSpec) {
-	for _, key := range slices.Sorted(maps.Keys(spec.SparkConf)) {
-		if !strings.HasPrefix(key, "spark.") {
-			p.note("%s has no effect: Spark's settings begin with spark.", specPath.Child("sparkConf").Key(key))
+// ignoredSettings warns about the Spark settings that do not reach the application, or do nothing on Kubernetes.
+func (p *planner) ignoredSettings() {
+	for _, key := range slices.Sorted(maps.Keys(p.app.Spec.SparkConf)) {
+		switch {
+		case !strings.HasPrefix(key, "spark."):
+			p.note("%s has no effect: Spark's settings begin with spark.", p.confPath(key))
+		case strings.HasPrefix(key, "spark.yarn.") && !slices.Contains(yarnAliases, key):
+			p.note("%s has no effect: it applies only to YARN", p.confPath(key))
+		case key == "spark.kubernetes.driver.podTemplateFile", key == "spark.kubernetes.executor.podTemplateFile":
+			p.note("%s has no effect: the file was not read; use spec.%s.template, or a local file with muster submit",
+				p.confPath(key), strings.Split(key, ".")[2])
 		}
 	}
+	if p.options.SkipsSparkConfigMap && text(p.app.Spec.SparkConfigMap) != "" {
+		p.note("a %s in spec.sparkConfigMap has no effect; use spec.sparkConf, or ask an administrator to set "+
+			"operators.readSparkConfigMaps", defaults.File)
+	}
+}
+
+// yarnAliases lists YARN settings that Spark also reads on Kubernetes, as deprecated names.
+var yarnAliases = []string{
+	"spark.yarn.principal", "spark.yarn.keytab", "spark.yarn.kerberos.relogin.period", "spark.yarn.access.hadoopFileSystems",
+	"spark.yarn.access.namenodes", "spark.yarn.max.executor.failures", "spark.yarn.executor.failuresValidityInterval",
 }
 
 // ignoredResources warns about CPU and memory in a pod template. Spark overwrites these values. The exception is the

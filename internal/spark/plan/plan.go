@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/kube/lenient"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/internal/spark/submission"
 )
@@ -32,6 +33,10 @@ type Options struct {
 	Ingress IngressOptions
 	// QueueExists reports whether a queue exists whose name is the application's full YuniKorn queue path.
 	QueueExists bool
+	// Defaults are the settings below the application's own settings. SkipsSparkConfigMap is true if they lack the settings
+	// in the application's sparkConfigMap.
+	Defaults            defaults.Set
+	SkipsSparkConfigMap bool
 }
 
 // Plan holds the objects that one submission creates.
@@ -69,6 +74,7 @@ func (p *planner) make() (Plan, error) {
 	p.queue()
 	p.driverSettings()
 	p.executorSettings()
+	p.noteOverridden()
 	p.webUIAddress()
 	if err := Refuse(p.errs...); err != nil {
 		return Plan{}, err
@@ -88,8 +94,10 @@ func newPlanner(app *v1beta2.SparkApplication, s Submission, options Options) *p
 	p := &planner{
 		original: &app.Spec, app: app.DeepCopy(), submission: s, options: options,
 		settings: settings{props: sparkconf.Properties{}, origin: map[string]*field.Path{}},
-		secrets:  map[string][]v1beta2.NamePath{},
+		secrets:  map[string][]v1beta2.NamePath{}, defaulted: defaults.Set{},
 	}
+	p.applyDefaults()
+	p.applyRaisedMemory()
 	v1beta2.SetSparkApplicationDefaults(p.app)
 	return p
 }
@@ -102,6 +110,8 @@ type planner struct {
 	submission Submission
 	options    Options
 	settings   settings
+	// defaulted holds the defaults that were added to the sparkConf of app.
+	defaulted defaults.Set
 	// metrics is the ConfigMap with the application's metrics configuration, or nil.
 	metrics *corev1.ConfigMap
 	// secrets lists, for the driver and for the executors, the Secrets that are mounted through the pod template
@@ -209,6 +219,7 @@ func (p *planner) finish(driver *corev1.Pod, r role) {
 	container.Env = append(container.Env, r.pod.Env...)
 	container.Env = append(container.Env, p.configDirEnv()...)
 	keepArguments(container)
+	p.provideHome(&driver.Spec)
 	if container.TerminationMessagePolicy == "" { // Include the end of the log in the status of a failed pod.
 		container.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 	}

@@ -70,10 +70,10 @@ var operatorsKeys = []string{"spark.master", "spark.kubernetes.authenticate.oaut
 // set, and otherwise records a warning.
 func (p *planner) identities() {
 	for _, identity := range sparkspec.Identities {
-		if _, set := p.original.SparkConf[identity.Key]; !set {
+		if _, set := p.app.Spec.SparkConf[identity.Key]; !set || p.defaulted[identity.Key].Trusted {
 			continue
 		}
-		path := specPath.Child("sparkConf").Key(identity.Key)
+		path := p.confPath(identity.Key)
 		if p.options.RestrictSparkConf {
 			p.errs = append(p.errs, field.Forbidden(path, "isn't allowed here; use "+identity.Field))
 		} else {

@@ -106,3 +106,17 @@ func (p *planner) leaveToTemplate(r role, prefix string) {
 		}
 	}
 }
+
+// provideHome creates the home directory of Apache's images in a driver that downloads packages, because Ivy keeps its
+// cache there. A default for spark.jars.ivy would hide the cache that other images contain.
+func (p *planner) provideHome(driver *corev1.PodSpec) {
+	const home, volume = "/nonexistent", "muster-spark-home"
+	c := sparkContainer(driver)
+	if p.settings.props["spark.jars.packages"] == "" ||
+		slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return strings.HasPrefix(m.MountPath, home) }) {
+		return
+	}
+	driver.Volumes = append(driver.Volumes,
+		corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
+	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: volume, MountPath: home})
+}

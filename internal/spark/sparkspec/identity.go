@@ -1,6 +1,11 @@
 package sparkspec
 
-import "github.com/kubeflow/spark-operator/v2/api/v1beta2"
+import (
+	"slices"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	"k8s.io/utils/ptr"
+)
 
 // Identity is a Spark property that sets the credentials, image or API server of an application's pods. Cluster
 // policies inspect the equivalent spec field, and would miss the value in sparkConf.
@@ -53,4 +58,9 @@ func UseFields(spec *v1beta2.SparkApplicationSpec) {
 		}
 		delete(spec.SparkConf, identity.Key)
 	}
+}
+
+// HasIdentityField reports whether a spec sets the field that replaces an identity property.
+func HasIdentityField(spec *v1beta2.SparkApplicationSpec, key string) bool {
+	return slices.ContainsFunc(Identities, func(i Identity) bool { return i.Key == key && i.at != nil && ptr.Deref(*i.at(spec), "") != "" })
 }

@@ -48,7 +48,8 @@ func settingFields(spec *sparkv1beta2.SparkApplicationSpec) map[string]**string 
 }
 
 // application converts a Livy request to a SparkApplication.
-func (a *API) application(r *Application, caller *auth.Caller) (*sparkv1beta2.SparkApplication, error) {
+func (a *API) application(ctx context.Context, r *Application) (*sparkv1beta2.SparkApplication, error) {
+	caller := auth.From(ctx)
 	if proxyUser := string(r.ProxyUser); proxyUser != "" && proxyUser != caller.Name {
 		return nil, problem.New(http.StatusForbidden, fmt.Sprintf("proxyUser is %.60q, but you are %s", proxyUser, caller.Name),
 			"Omit proxyUser. An application always runs with the permissions of its submitter.")
@@ -60,6 +61,7 @@ func (a *API) application(r *Application, caller *auth.Caller) (*sparkv1beta2.Sp
 	for key, value := range r.Conf {
 		conf[key] = string(value)
 	}
+	a.jobs.SparkDefaults(ctx, cmp.Or(conf[namespaceKey], caller.Home())).AddImage(conf)
 	app := &sparkv1beta2.SparkApplication{
 		TypeMeta:   metav1.TypeMeta{APIVersion: sparkv1beta2.SchemeGroupVersion.String(), Kind: "SparkApplication"},
 		ObjectMeta: metav1.ObjectMeta{Namespace: conf[namespaceKey], GenerateName: objectName(string(r.Name)) + "-", Labels: map[string]string{}},

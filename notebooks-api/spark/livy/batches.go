@@ -13,7 +13,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -75,7 +74,7 @@ func (a *API) createBatch(ctx context.Context, r *CreateRequest) (*BatchResponse
 		return nil, problem.New(http.StatusBadRequest, "file is missing",
 			"Set file to the program's URL, or to local:// followed by its path in the image.")
 	}
-	app, err := a.application(&request.Application, auth.From(ctx))
+	app, err := a.application(ctx, &request.Application)
 	if err != nil {
 		return nil, err
 	}

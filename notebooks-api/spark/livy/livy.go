@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/cache"
 
+	sparkdefaults "muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -30,6 +31,7 @@ type Jobs interface {
 	Get(ctx context.Context, id string) (*jobs.Job, *unstructured.Unstructured, error)
 	Log(ctx context.Context, id string, lines int64) (io.ReadCloser, error)
 	Remove(ctx context.Context, id string) error
+	SparkDefaults(ctx context.Context, namespace string) sparkdefaults.Set
 }
 
 // API serves the Livy endpoints.

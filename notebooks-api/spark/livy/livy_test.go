@@ -22,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"
@@ -142,6 +143,8 @@ func (c *cluster) Get(_ context.Context, id string) (*jobs.Job, *unstructured.Un
 func (c *cluster) Log(context.Context, string, int64) (io.ReadCloser, error) {
 	return io.NopCloser(strings.NewReader(cmp.Or(c.log, "line one\nline two\n"))), nil
 }
+
+func (*cluster) SparkDefaults(context.Context, string) defaults.Set { return nil }
 
 func (c *cluster) Remove(_ context.Context, id string) error {
 	c.mu.Lock()

@@ -19,7 +19,6 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -159,7 +158,7 @@ func (a *API) createSession(ctx context.Context, r *CreateRequest) (*SessionResp
 	if err != nil {
 		return nil, err
 	}
-	app, err := a.application(&request.Application, auth.From(ctx))
+	app, err := a.application(ctx, &request.Application)
 	if err != nil {
 		return nil, err
 	}

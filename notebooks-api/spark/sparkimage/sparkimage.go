@@ -8,14 +8,15 @@ import (
 	"regexp"
 	"strings"
 
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
 // Key is the setting that names the image. VersionKey sets the Spark version if the image's tag does not contain it.
 // Only Key is a setting of Spark itself.
 const (
-	Key        = "spark.kubernetes.container.image"
-	VersionKey = "spark.version"
+	Key        = defaults.ImageKey
+	VersionKey = defaults.VersionKey
 )
 
 var release = regexp.MustCompile(`^[^0-9]*([0-9]+\.[0-9]+(\.[0-9]+)?)`)

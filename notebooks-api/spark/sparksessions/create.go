@@ -23,6 +23,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
@@ -58,7 +59,7 @@ const (
 
 func (a *API) create(ctx context.Context, r *CreateRequest) (*SessionResponse, error) {
 	caller := auth.From(ctx)
-	conn, err := a.connect(r, caller)
+	conn, err := a.connect(ctx, r, caller)
 	if err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (a *API) sweep(ctx context.Context, namespace string) {
 }
 
 // connect converts a request to a SparkConnect.
-func (a *API) connect(r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.SparkConnect, error) {
+func (a *API) connect(ctx context.Context, r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.SparkConnect, error) {
 	body := &r.Body
 	idle, err := timespan.ParseOrZero(body.Idle)
 	if err != nil || idle < time.Minute {
@@ -127,6 +128,8 @@ func (a *API) connect(r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.Spa
 		conf = map[string]string{}
 	}
 	maps.Copy(conf, body.Conf)
+	namespace := cmp.Or(body.Namespace, caller.Home())
+	defaults.Peek(ctx, a.objects, namespace).AddImage(conf)
 	image, account := conf[sparkimage.Key], conf[accountKey]
 	version, err := sparkimage.Version(image, conf)
 	if err != nil {
@@ -136,7 +139,6 @@ func (a *API) connect(r *CreateRequest, caller *auth.Caller) (*sparkv1alpha1.Spa
 		delete(conf, key)
 	}
 	conf[bindingKey] = "127.0.0.1"
-	namespace := cmp.Or(body.Namespace, caller.Home())
 	conn := &sparkv1alpha1.SparkConnect{
 		TypeMeta: metav1.TypeMeta{APIVersion: sparkv1alpha1.SchemeGroupVersion.String(), Kind: "SparkConnect"},
 		ObjectMeta: metav1.ObjectMeta{

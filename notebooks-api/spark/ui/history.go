@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -57,7 +58,11 @@ func (h *history) show(ctx context.Context, job *jobview.Job, base, page string,
 	if !isID.MatchString(id) {
 		return nil, notFound
 	}
-	namespace, err := h.lookupNamespace(ctx, id)
+	server, err := url.Parse(sparkspec.HistoryServerOf(h.url.String(), job.Object.GetNamespace()))
+	if err != nil {
+		return nil, err
+	}
+	namespace, err := h.lookupNamespace(ctx, server, id)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +72,7 @@ func (h *history) show(ctx context.Context, job *jobview.Job, base, page string,
 	own := "/history/" + id
 	switch {
 	case within(page, own), within(page, "/api/v1/applications/"+id), within(page, "/static"):
-		return relay(ctx, h.transport, h.url, base, page, original)
+		return relay(ctx, h.transport, server, base, page, original)
 	case within(page, "/api"), within(page, "/history"):
 		return nil, notFound
 	}
@@ -92,12 +97,12 @@ func applicationID(job *jobview.Job) string {
 
 // lookupNamespace returns the namespace that an application ran in, according to its event log. It returns an empty
 // string if there is no log.
-func (h *history) lookupNamespace(ctx context.Context, id string) (string, error) {
-	if known, found := h.namespaces.Get(id); found {
+func (h *history) lookupNamespace(ctx context.Context, server *url.URL, id string) (string, error) {
+	address := server.JoinPath("api/v1/applications", id, "environment").String()
+	if known, found := h.namespaces.Get(address); found {
 		return known.(string), nil
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, h.url.JoinPath("api/v1/applications", id, "environment").String(),
-		http.NoBody)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, http.NoBody)
 	if err != nil {
 		return "", err
 	}
@@ -126,6 +131,6 @@ func (h *history) lookupNamespace(ctx context.Context, id string) (string, error
 	if len(namespace) > validation.DNS1123LabelMaxLength { // A tenant wrote the value, and the cache would keep it.
 		return "", nil
 	}
-	h.namespaces.Add(id, namespace, time.Hour)
+	h.namespaces.Add(address, namespace, time.Hour)
 	return namespace, nil
 }

@@ -1,6 +1,7 @@
 package life
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -12,17 +13,18 @@ import (
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/spark/connect"
+	"muster.sh/muster/internal/spark/report"
 )
 
 // exits maps exit codes of Spark and of containers to their meaning and a fix. An error from the driver's log takes
 // precedence over the meaning.
 var exits = map[int32]struct{ meaning, fix string }{
-	11:                           {"its executors failed too often", ""},
-	jobview.SparkExitOutOfMemory: {"it ran out of Java heap memory", "Raise spec.driver.memory"},
-	exitClassNotFound:            {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
-	jobview.SparkExitTimeout:     {"it ran longer than spark.driver.timeout", ""},
-	126:                          {"its command can't be executed", "Check that spec.image has Spark"},
-	127:                          {"its command was not found", "Check that spec.image has Spark"},
+	report.ExitExecutorFailures: {"its executors failed too often", ""},
+	report.ExitOutOfMemory:      {"it ran out of Java heap memory", "Raise spec.driver.memory"},
+	exitClassNotFound:           {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
+	report.ExitTimeout:          {"it ran longer than spark.driver.timeout", ""},
+	126:                         {"its command can't be executed", "Check that spec.image has Spark"},
+	127:                         {"its command was not found", "Check that spec.image has Spark"},
 }
 
 const (
@@ -41,6 +43,30 @@ func (l *life) waitForCause(driver *corev1.Pod, exit *corev1.ContainerStateTermi
 		return 0
 	}
 	return exit.FinishedAt.Add(evictionReportDelay).Sub(l.Now)
+}
+
+// diagnose returns the first cause of a driver's failure, and records it.
+func (l *life) diagnose(driver *corev1.Pod, exit *corev1.ContainerStateTerminated) (cause.Code, string) {
+	log := ""
+	if exit != nil && report.FaultOf(driver) == report.Crashed {
+		if l.DriverLog != nil {
+			log = l.DriverLog()
+		}
+		log = cmp.Or(log, exit.Message)
+		// The kubelet copies only 2 KiB of the log. Any other message comes from /dev/termination-log.
+		if exception := report.UncaughtException(log); exception != "" && strings.Contains(log, strings.Trim(exit.Message, "\uFFFD\n")) {
+			exit = exit.DeepCopy()
+			exit.Message = exception
+		}
+	}
+	if !lost(driver) && driver.Status.Reason != "DeadlineExceeded" {
+		l.record.Failure = l.record.Diagnose(driver, log)
+		l.storeRecord()
+	}
+	if first := l.record.Failure; first.Fault != "" && report.FaultOf(driver) == report.Crashed { // The pod shows only the consequence.
+		return first.Fault.Cause(), l.record.Explain(first).Message
+	}
+	return failureCause(driver), l.failure(driver, exit)
 }
 
 // failure returns a message that explains why a driver failed, with a fix if one is known.

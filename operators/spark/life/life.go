@@ -15,6 +15,8 @@ import (
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/report"
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // Seen holds an application and its observed pods.
@@ -27,15 +29,26 @@ type Seen struct {
 	Former []*corev1.Pod
 	// Executors holds the executor pods of the current submission.
 	Executors []corev1.Pod
-	Now       time.Time
+	// FailedExecutors holds failed executor pods of the current submission, which may no longer exist.
+	FailedExecutors []corev1.Pod
+	Now             time.Time
 	// MaxExecutors limits the number of executors that the status tracks.
 	MaxExecutors int
-	// HistoryServer is the URL of Spark's history server, or empty.
-	HistoryServer string
+	// HistoryServer is the URL of Spark's history server, or empty. WritesEventLog is needed only with such a server.
+	HistoryServer  string
+	WritesEventLog func() bool
 	// QueueStartTimeout is the default start timeout of the application's queue, or nil.
 	QueueStartTimeout *time.Duration
 	// StartObstacle reads the driver pod's events, and returns why the pod does not start. The function may be nil.
 	StartObstacle func() string
+	// DriverLog returns the end of the current driver's log. It may be nil.
+	DriverLog func() string
+	// MoreMemory is like plan.MoreMemory. It may be nil.
+	MoreMemory func(report.Failure) (report.PodMemory, bool)
+	// EditProblem is the reason why the edited spec could not replace the current driver, or empty.
+	EditProblem string
+	// SupersededBy is the application of a later try of the same Airflow task, or empty.
+	SupersededBy string
 }
 
 // Step describes the next actions for an application. The caller must store Losses and Status before it performs any
@@ -44,6 +57,8 @@ type Step struct {
 	// Losses is the new count of interrupted runs, or nil if the count is unchanged. It must be stored before the
 	// status.
 	Losses *Losses
+	// Record is the new record of the run, or nil if it is unchanged. It is stored together with Losses.
+	Record *report.Record
 	Status v1beta2.SparkApplicationStatus
 	// Cause is the cause code for the error message in Status, and must be stored before Status. Cause is empty if the
 	// code is already stored or can be derived from the pods.
@@ -53,6 +68,8 @@ type Step struct {
 	Submit bool
 	// Delete lists the drivers to delete, together with the objects that they own.
 	Delete []*corev1.Pod
+	// KeepCapacity is true if the next driver should get the capacity of the deleted drivers.
+	KeepCapacity bool
 	// Expose is the driver whose Services and Ingresses must be updated, or nil.
 	Expose *corev1.Pod
 	// Stop lists the pods in which Spark has exited but sidecars still run. Stopping these pods frees their resources
@@ -72,7 +89,7 @@ type Event struct {
 
 // Next returns the next step for an application. It does not modify its argument.
 func Next(seen Seen) Step {
-	l := &life{Seen: seen, step: Step{Status: *seen.App.Status.DeepCopy()}}
+	l := &life{Seen: seen, step: Step{Status: *seen.App.Status.DeepCopy()}, record: report.Read(seen.App)}
 	if seen.App.DeletionTimestamp != nil {
 		return l.step // The garbage collector deletes the application's objects.
 	}
@@ -80,6 +97,7 @@ func Next(seen Seen) Step {
 	if act := l.states()[l.state()]; act != nil {
 		act()
 	}
+	l.reportRejectedEdit()
 	if l.state() != seen.App.Status.AppState.State {
 		l.addStateEvent()
 		l.complete()
@@ -90,7 +108,8 @@ func Next(seen Seen) Step {
 // life holds the state of one call to Next.
 type life struct {
 	Seen
-	step Step
+	step   Step
+	record report.Record
 }
 
 func (l *life) state() v1beta2.ApplicationStateType { return l.step.Status.AppState.State }
@@ -114,16 +133,19 @@ func (l *life) states() map[v1beta2.ApplicationStateType]func() {
 	}
 }
 
-// interrupt handles the user actions that are possible in any state: suspending the application, and editing the
-// submitted spec.
+// interrupt handles the user actions that are possible in any state: retrying the Airflow task, suspending the
+// application, and editing the submitted spec.
 func (l *life) interrupt() {
 	suspended := l.state() == v1beta2.ApplicationStateSuspending || l.state() == v1beta2.ApplicationStateSuspended
 	finished := l.state() == v1beta2.ApplicationStateCompleted || l.state() == v1beta2.ApplicationStateFailed ||
 		l.state() == v1beta2.ApplicationStateSucceeding // A succeeded application does not run again.
 	switch {
+	case l.SupersededBy != "" && !finished && !HasDriver(l.state()):
+		l.setStateWithCause(v1beta2.ApplicationStateFailed, cause.Superseded, "Airflow has retried the task as "+l.SupersededBy)
+		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 	case l.isHeld() && !finished && !suspended:
 		l.suspend()
-	case plan.Edited(l.App) && !suspended:
+	case plan.Edited(l.App) && !suspended && l.EditProblem == "":
 		l.setState(v1beta2.ApplicationStateInvalidating, "")
 	}
 }
@@ -219,10 +241,17 @@ func (l *life) succeeding() {
 }
 
 func (l *life) failing() {
+	if l.raiseMemory() {
+		l.rerun()
+		return
+	}
 	wait, free := l.afterLoss()
 	again := free
 	if !free {
 		wait, again = l.policy().afterFailure(l.ownRuns(), l.step.Status, l.Now)
+	}
+	if ended := l.step.Status.TerminationTime; !ended.IsZero() { // The backoff counts from the submission, as in Kubeflow's operator.
+		wait = max(wait, ended.Add(time.Duration(ptr.Deref(l.App.Spec.RestartPolicy.OnFailureRetryInterval, 0))*time.Second).Sub(l.Now))
 	}
 	switch {
 	case !again || l.outOfTime():
@@ -260,10 +289,11 @@ func (l *life) end(state v1beta2.ApplicationStateType) {
 // linkHistory points the web UI address at the history server, if the driver wrote an event log.
 func (l *life) linkHistory() {
 	id := l.step.Status.SparkApplicationID
-	if l.HistoryServer == "" || id == "" || !strings.EqualFold(l.App.Spec.SparkConf["spark.eventLog.enabled"], "true") {
+	if l.HistoryServer == "" || id == "" || !l.WritesEventLog() {
 		return
 	}
-	l.step.Status.DriverInfo.WebUIAddress = strings.TrimSuffix(l.HistoryServer, "/") + "/history/" + id + "/"
+	server := sparkspec.HistoryServerOf(l.HistoryServer, l.App.Namespace)
+	l.step.Status.DriverInfo.WebUIAddress = strings.TrimSuffix(server, "/") + "/history/" + id + "/"
 }
 
 // ended cleans up after a finished application, and deletes the application when its time to live expires.
@@ -292,15 +322,6 @@ func (l *life) endUnfinished() {
 			l.step.Delete = append(l.step.Delete, driver)
 		}
 	}
-}
-
-func (l *life) invalidating() {
-	l.step.Status.SubmissionAttempts, l.step.Status.ExecutionAttempts = 0, 0
-	l.step.Status.LastSubmissionAttemptTime = metav1.Time{}
-	if losses(l.App) != (Losses{}) {
-		l.step.Losses = &Losses{}
-	}
-	l.rerun()
 }
 
 func (l *life) suspending() {

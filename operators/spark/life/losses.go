@@ -111,7 +111,7 @@ func (l *life) ownRuns() int32 {
 	if suspended > 0 && known.LastSuspended == l.step.Status.SubmissionID {
 		suspended-- // The application was resumed before that run ended.
 	}
-	return l.step.Status.ExecutionAttempts - min(known.Count, l.infrastructureRetries()) - suspended
+	return l.step.Status.ExecutionAttempts - min(known.Count, l.infrastructureRetries()) - suspended - l.record.Raises
 }
 
 // runAgainAfterLoss adds an event that reports that the cluster ended the run, and begins another run.

@@ -12,7 +12,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/spark/plan"
-	"muster.sh/muster/internal/spark/sparkconf"
+	"muster.sh/muster/internal/spark/report"
 )
 
 const labelExecutorID = "spark-exec-id"
@@ -20,6 +20,7 @@ const labelExecutorID = "spark-exec-id"
 // watch updates the state of the application from its driver pod.
 func (l *life) watch() {
 	l.updateExecutors()
+	l.noteLostExecutors()
 	driver := CurrentDriver(l.App, l.Drivers)
 	if driver == nil {
 		l.fail(cause.Evicted, "driver pod is gone")
@@ -45,6 +46,9 @@ func (l *life) watch() {
 		}
 	case corev1.PodRunning:
 		code, why := l.stuckExecutor(driver)
+		if why == "" {
+			code, why = l.stoppedContext()
+		}
 		l.setStateWithCause(v1beta2.ApplicationStateRunning, code, why)
 		l.failImpossibleExecutors(driver)
 	case corev1.PodSucceeded:
@@ -55,7 +59,7 @@ func (l *life) watch() {
 			l.requeueAfter(left)
 			break
 		}
-		l.fail(failureCause(driver), l.failure(driver, exit))
+		l.fail(l.diagnose(driver, exit))
 		if lost(driver) {
 			l.lose(driver)
 		}
@@ -78,7 +82,11 @@ func (l *life) addPendingEvent() {
 	case v1beta2.ApplicationStateSubmitted:
 		l.step.Events = append(l.step.Events, Event{corev1.EventTypeWarning, common.EventSparkDriverPending, why})
 	case v1beta2.ApplicationStateRunning:
-		l.step.Events = append(l.step.Events, Event{corev1.EventTypeWarning, common.EventSparkExecutorPending, why})
+		reason := common.EventSparkExecutorPending
+		if l.step.Cause == cause.SparkContextStopped {
+			reason = string(l.step.Cause)
+		}
+		l.step.Events = append(l.step.Events, Event{corev1.EventTypeWarning, reason, why})
 	}
 }
 
@@ -112,13 +120,7 @@ func sparkPhase(pod *corev1.Pod) (corev1.PodPhase, *corev1.ContainerStateTermina
 
 // terminated returns the terminated state of the Spark container, or nil.
 func terminated(pod *corev1.Pod) *corev1.ContainerStateTerminated {
-	name := sparkconf.ContainerName(pod)
-	for _, status := range pod.Status.ContainerStatuses {
-		if status.Name == name {
-			return status.State.Terminated
-		}
-	}
-	return nil
+	return report.StateOf(pod).Terminated
 }
 
 // updateExecutors stores the states of the executors in the status. To limit the object's size, it omits executors

@@ -83,6 +83,13 @@ func Awaiting(app *v1beta2.SparkApplication, reason error, now time.Time) Step {
 	return step
 }
 
+// Blocked returns the step for a submission that waits until a user corrects another object.
+func Blocked(app *v1beta2.SparkApplication, reason error, now time.Time) Step {
+	step := Awaiting(app, reason, now)
+	step.Cause, step.Status.AppState.ErrorMessage = cause.Blocked, "can't start: "+reason.Error()
+	return step
+}
+
 // Held returns the step after a submission that exceeded the namespace's quota. The same submission is retried after a
 // delay.
 func Held(app *v1beta2.SparkApplication, why error, now time.Time) Step {

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/spark/sparkconf"
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // Metrics updates the metrics on every change of an application or a pod. It counts only the state changes that happen
@@ -89,11 +90,11 @@ func (m *Metrics) Application(before, now *v1beta2.SparkApplication, at time.Tim
 	switch {
 	case now == nil:
 	case before == nil:
-		if now.Status.AppState.State == v1beta2.ApplicationStateNew {
+		if sparkspec.State(&now.Status) == v1beta2.ApplicationStateNew {
 			m.applications.WithLabelValues(m.labels.of(now)...).Inc()
 		}
-	case before.Status.AppState.State != now.Status.AppState.State:
-		m.stateChanged(before.Status.AppState.State, now, at)
+	case sparkspec.State(&before.Status) != sparkspec.State(&now.Status):
+		m.stateChanged(sparkspec.State(&before.Status), now, at)
 	}
 }
 

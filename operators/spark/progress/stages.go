@@ -5,10 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -55,6 +55,11 @@ type stage struct {
 	Name                string    `json:"name"`
 	SubmissionTime      sparkTime `json:"submissionTime"`
 	CompletionTime      sparkTime `json:"completionTime"`
+
+	FirstTaskLaunchedTime sparkTime `json:"firstTaskLaunchedTime"`
+	ExecutorRunTime       int64     `json:"executorRunTime"`
+	JVMGCTime             int64     `json:"jvmGcTime"`
+	MemoryBytesSpilled    int64     `json:"memoryBytesSpilled"`
 }
 
 // sparkTime is a time in Spark's format, such as 2030-01-01T12:00:00.123GMT.
@@ -99,34 +104,56 @@ type task struct {
 
 // Slowest returns the longest-running task of a stage if it is much slower than the median, and nil otherwise.
 func (r *Reader) Slowest(ctx context.Context, address, applicationID string, s *Stage, now time.Time) (*Slow, error) {
-	prefix := "stages/" + strconv.FormatInt(s.ID, 10) + "/" + strconv.FormatInt(s.Attempt, 10) + "/"
+	times, err := r.taskTimes(ctx, address, applicationID, s, "0.5")
+	if err != nil {
+		return nil, err
+	}
+	first, err := r.oldestTask(ctx, address, applicationID, s)
+	if err != nil || first == nil {
+		return nil, err
+	}
+	runs, median := now.Sub(first.LaunchTime.Time), times[0]
+	if runs < minSlowDuration || runs < slowFactor*median {
+		return nil, nil
+	}
+	return &Slow{Stage: s.ID, Task: first.Index, Executor: first.ExecutorID, Runs: runs, Median: median}, nil
+}
+
+func (s *Stage) path(resource string) string {
+	return fmt.Sprintf("stages/%d/%d/%s", s.ID, s.Attempt, resource)
+}
+
+// taskTimes returns quantiles of the run times of a stage's successful tasks.
+func (r *Reader) taskTimes(ctx context.Context, address, applicationID string, s *Stage, quantiles ...string) ([]time.Duration, error) {
 	var summary struct {
 		Duration []float64 `json:"duration"`
 	}
-	if err := r.get(ctx, address, applicationID, prefix+"taskSummary", url.Values{"quantiles": {"0.5"}}, maxTasks, func(body io.Reader) error {
+	query := url.Values{"quantiles": {strings.Join(quantiles, ",")}}
+	if err := r.get(ctx, address, applicationID, s.path("taskSummary"), query, maxTasks, func(body io.Reader) error {
 		return json.NewDecoder(body).Decode(&summary)
 	}); err != nil {
 		return nil, err
 	}
-	if len(summary.Duration) != 1 || summary.Duration[0] < 0 {
-		return nil, errors.New("the driver reported no median")
+	if len(summary.Duration) != len(quantiles) || slices.Min(summary.Duration) < 0 {
+		return nil, errors.New("the driver reported no task times")
 	}
-	median := time.Duration(summary.Duration[0]) * time.Millisecond
-	var first *task
+	times := make([]time.Duration, len(quantiles))
+	for i, milliseconds := range summary.Duration {
+		times[i] = time.Duration(milliseconds) * time.Millisecond
+	}
+	return times, nil
+}
+
+// oldestTask returns the running task of a stage that was launched first, or nil.
+func (r *Reader) oldestTask(ctx context.Context, address, applicationID string, s *Stage) (first *task, err error) {
 	query := url.Values{"status": {"running"}, "length": {"1000"}}
-	if err := r.get(ctx, address, applicationID, prefix+"taskList", query, maxTasks, func(body io.Reader) error {
+	err = r.get(ctx, address, applicationID, s.path("taskList"), query, maxTasks, func(body io.Reader) error {
 		return eachOf(body, func(t task) error {
 			if first == nil || t.LaunchTime.Before(first.LaunchTime.Time) {
 				first = &t
 			}
 			return nil
 		})
-	}); err != nil || first == nil {
-		return nil, err
-	}
-	runs := now.Sub(first.LaunchTime.Time)
-	if runs < minSlowDuration || runs < slowFactor*median {
-		return nil, nil
-	}
-	return &Slow{Stage: s.ID, Task: first.Index, Executor: first.ExecutorID, Runs: runs, Median: median}, nil
+	})
+	return first, err
 }

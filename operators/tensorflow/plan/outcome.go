@@ -57,18 +57,22 @@ func (p *planner) hasSucceeded() bool {
 
 // whyFailed returns the cause, the message and a possible fix if the job has failed, and empty values otherwise.
 func (p *planner) whyFailed() (code cause.Code, why, fix string) {
+	var fatal []*corev1.Pod
+	var counts []string
 	for _, r := range p.roles {
-		final := slices.DeleteFunc(r.podsIn(failed), r.retries)
-		if n := len(final); n > 0 && !p.canDoWithout(r, n) {
-			pod, failure := firstFailure(final)
-			if p.cleanPodPolicy() != kubeflow.CleanPodPolicyAll {
-				fix = fmt.Sprintf("See muster logs tf/%s --role %s -n %s", p.job.Name, strings.TrimPrefix(pod.Name, p.job.Name+"-"), p.job.Namespace)
-			}
-			if n > 1 {
-				failure.Message = fmt.Sprintf("%s failed. First, %s", countOfKind(n, r.kind), failure.Message)
-			}
-			return failure.Cause, "failed: " + failure.Message, fix
+		if final := slices.DeleteFunc(r.podsIn(failed), r.retries); len(final) > 0 && !p.canDoWithout(r, len(final)) {
+			fatal, counts = append(fatal, final...), append(counts, countOfKind(len(final), r.kind))
 		}
+	}
+	if len(fatal) > 0 {
+		pod, failure := firstFailure(fatal)
+		if p.cleanPodPolicy() != kubeflow.CleanPodPolicyAll {
+			fix = fmt.Sprintf("See muster logs tf/%s --role %s -n %s", p.job.Name, strings.TrimPrefix(pod.Name, p.job.Name+"-"), p.job.Namespace)
+		}
+		if len(fatal) > 1 {
+			failure.Message = fmt.Sprintf("%s failed. First, %s", strings.Join(counts, " and "), failure.Message)
+		}
+		return failure.Cause, "failed: " + failure.Message, fix
 	}
 	if why := podloss.TooMany(p.job); why != "" {
 		return cause.Evicted, "failed: " + why, "Raise " + v1alpha1.InfrastructureRetriesAnnotation + ", or see why nodes are lost."

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 	"strings"
@@ -54,6 +55,10 @@ func (p *planner) pod(r role, index int) *corev1.Pod {
 	if r.spec.RestartPolicy == kubeflow.RestartPolicyExitCode {
 		pod.Spec.RestartPolicy = corev1.RestartPolicyNever // The operator replaces the pod itself.
 	}
+	for i := range pod.Spec.Containers { // The job's status then keeps the error after the pod is gone.
+		c := &pod.Spec.Containers[i]
+		c.TerminationMessagePolicy = cmp.Or(c.TerminationMessagePolicy, corev1.TerminationMessageFallbackToLogsOnError)
+	}
 	p.setCluster(&pod.Spec, r, index)
 	p.join(pod, r)
 	return pod
@@ -101,7 +106,7 @@ var stateAnnotations = map[string]bool{
 func unknownAnnotations(job *kubeflow.TFJob) []string {
 	given := maps.Clone(job.Annotations)
 	maps.DeleteFunc(given, func(key, _ string) bool { return stateAnnotations[key] })
-	return v1alpha1.UnknownAnnotations(given)
+	return bookkeeping.UnknownAnnotations(given)
 }
 
 // gangAnnotations returns the job's annotations that are meant for Muster's scheduler. It omits unknown annotations,
@@ -110,7 +115,7 @@ func gangAnnotations(job *kubeflow.TFJob) map[string]string {
 	out := map[string]string{}
 	for key, value := range job.Annotations {
 		entry := map[string]string{key: value}
-		if strings.HasPrefix(key, v1alpha1.Prefix) && !stateAnnotations[key] && len(v1alpha1.UnknownAnnotations(entry)) == 0 {
+		if strings.HasPrefix(key, v1alpha1.Prefix) && !stateAnnotations[key] && len(bookkeeping.UnknownAnnotations(entry)) == 0 {
 			maps.Copy(out, entry)
 		}
 	}

@@ -103,7 +103,8 @@ func (p *planner) recordRestarts(fresh []*corev1.Pod) {
 	r := jobview.RestartsOf(p.job)
 	p.Restarted = len(fresh)
 	r.Job, r.Count = p.job.UID, r.Count+p.Restarted
-	r.NoteFailure(jobview.TensorFlow.FailureOf(fresh[0]), p.seen.Now)
+	_, failure := firstFailure(fresh)
+	r.NoteFailure(failure, p.seen.Now)
 	r.Pods = slices.DeleteFunc(r.Pods, func(uid types.UID) bool {
 		return !slices.ContainsFunc(p.seen.Pods, func(pod *corev1.Pod) bool { return pod.UID == uid })
 	})

@@ -63,6 +63,13 @@ func (w *World) Refuse(g gang.Gang, why string) {
 	w.post("gang/"+string(g.ID), w.Refused[g.ID])
 }
 
+// Replace creates a gang that is the successor of another gang.
+func (w *World) Replace(id gang.ID, g gang.Gang) {
+	w.Gangs[g.ID] = g
+	delete(w.Gangs, id)
+	w.post("gang/"+string(id), core.GangSet{Gang: g, Replaces: id})
+}
+
 // Remove deletes a gang. The gang's pods stay until the test ends them.
 func (w *World) Remove(id gang.ID) {
 	delete(w.Gangs, id)

@@ -82,11 +82,6 @@ spec:
     messageExpression: "variables.path + '.sparkVersion: is not a supported Spark version; use one of 3.5, 4.0, 4.1, 4.2 and 4.3'"
     message: "sparkVersion: is not a supported Spark version"
   - expression: >-
-      [variables.spec.?image, variables.spec.?driver.?image].exists(image, image.orValue('') != '') ||
-      variables.sparkConf.exists(key, key.endsWith('container.image')) || has(variables.spec[variables.driver].template)
-    messageExpression: "variables.path + '.image: is not set; specify an image that contains Spark'"
-    message: "image: is not set; specify an image that contains Spark"
-  - expression: >-
       variables.kind == 'sparkconnects' || variables.spec.?mainClass.orValue('') != '' ||
       variables.spec.?mainApplicationFile.orValue('').matches('[.](py|R|r)$')
     messageExpression: "variables.path + '.mainClass: is not set, and the operator cannot read the jar; name the class that has the main method'"

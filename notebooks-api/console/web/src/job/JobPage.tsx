@@ -13,6 +13,7 @@ import { type Workload, isSchedule } from '../workload/workload'
 import { WorkloadTabs } from '../workload/WorkloadTabs'
 import { Actions } from './Actions'
 import { Members } from './Members'
+import { RunReport } from './RunReport'
 import { Stages, stagesQuery } from './Stages'
 import { describeState, explains, summarizeJob } from './summary'
 import { Waiting } from './Waiting'
@@ -58,10 +59,11 @@ function LoadedJob({ id, job }: { id: string; job: Job }) {
 function Evidence({ job, gang }: { job: Job; gang: Gang | null }) {
   if (isSchedule(job)) return <Runs schedule={job} />
   if (job.state === 'Queued') return gang && explains(gang, job) && <Waiting job={job} gang={gang} />
-  if (job.state !== 'Running') return null
+  if (job.state !== 'Running') return <RunReport job={job} />
   return (
     <>
       <Stages job={job} />
+      <RunReport job={job} />
       {gang && <Members gang={gang} />}
     </>
   )

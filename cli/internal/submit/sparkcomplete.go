@@ -1,0 +1,121 @@
+package submit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+
+	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/defaults"
+	"muster.sh/muster/internal/spark/plan"
+)
+
+// editSpark calls edit for each SparkApplication among some manifests.
+func editSpark(objects []*unstructured.Unstructured, edit func(*sparkv1beta2.SparkApplication) error) error {
+	for _, o := range objects {
+		if kindOf(o) != jobview.Spark {
+			continue
+		}
+		app := &sparkv1beta2.SparkApplication{}
+		err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, app)
+		original := app.DeepCopy()
+		if err == nil {
+			err = edit(app)
+		}
+		if err == nil && !equality.Semantic.DeepEqual(app, original) {
+			o.Object, err = output.ManifestOf(app)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// defaultsTimeout keeps --dry-run usable without a cluster.
+const defaultsTimeout = 5 * time.Second
+
+// sparkDefaults returns the defaults for an application.
+func (s *submission) sparkDefaults(ctx context.Context, app *sparkv1beta2.SparkApplication) (defaults.Set, error) {
+	if set, known := s.defaults[app.Namespace]; known {
+		return set, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, defaultsTimeout)
+	defer cancel()
+	var set defaults.Set
+	conn, err := s.Connect()
+	if err == nil {
+		set, err = defaults.Read(ctx, func(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
+			return conn.Kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
+		}, cmp.Or(app.Namespace, conn.Namespace), "")
+	}
+	if err != nil && (errors.Is(err, defaults.ErrInvalid) || !s.dryRun && app.Spec.Image == nil) {
+		return nil, err
+	}
+	s.defaults = map[string]defaults.Set{app.Namespace: set}
+	return set, nil
+}
+
+// completeSpark adds the default image and the local files to an application, and warns about its settings. The operator
+// adds the other defaults to each run.
+func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkApplication, verbose bool) error {
+	set, err := s.sparkDefaults(cmd.Context(), app)
+	if err != nil {
+		return err
+	}
+	// A manifest from a URL must not be able to send the user's files anywhere.
+	trusted := !slices.ContainsFunc(s.files, func(name string) bool { return strings.Contains(name, "://") })
+	if trusted {
+		if err := readLocalFiles(&app.Spec); err != nil {
+			return err
+		}
+	}
+	applied, notes := plan.Preview(app, plan.Options{Defaults: set})
+	if image, found := applied[defaults.ImageKey]; found {
+		app.Spec.Image = &image.Text // Admission policies see only the field.
+	}
+	s.warn(cmd, notes)
+	if s.dryRun || verbose {
+		for _, key := range slices.Sorted(maps.Keys(applied)) {
+			s.Note.Printf("%s=%s is a default from %s", key, redacted(key, applied[key].Text), applied[key].Source)
+		}
+	}
+	if s.dryRun || !trusted {
+		return nil
+	}
+	if err := s.uploadFor(cmd.Context(), app); err != nil || !s.options.update {
+		return err
+	}
+	planned := app.DeepCopy()
+	planned.Namespace = cmp.Or(app.Namespace, app.Spec.SparkConf[keyNamespace], metav1.NamespaceDefault)
+	if _, err := plan.Make(planned, plan.NewSubmission(planned), plan.Options{Defaults: set}); err != nil {
+		return fmt.Errorf("nothing was updated: %w", err)
+	}
+	return nil
+}
+
+// sensitive is the default of spark.redaction.regex.
+var sensitive = regexp.MustCompile(`(?i)secret|password|token|access[.]?key`)
+
+func redacted(key, value string) string {
+	if sensitive.MatchString(key+"="+value) && !strings.Contains(key, ".secretKeyRef.") {
+		return "(redacted)"
+	}
+	return value
+}

@@ -1,0 +1,73 @@
+package spark
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/admission"
+	"muster.sh/muster/internal/spark/defaults"
+	"muster.sh/muster/internal/spark/plan"
+)
+
+// editProblem returns why the edited spec of an application could not run in place of its current driver, or "".
+func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplication, current *corev1.Pod) (string, error) {
+	app = app.DeepCopy()
+	delete(app.Annotations, bookkeeping.RunReport) // An edit resets the raised memory.
+	options, err := r.planOptions(ctx, app)
+	if needsConfigMap(err) {
+		return err.Error(), nil
+	} else if err != nil {
+		return "", err
+	}
+	planned, err := plan.Make(app, plan.NewSubmission(app), options)
+	if err != nil {
+		return err.Error(), nil //nolint:nilerr // The error is the result.
+	}
+	if queue := jobview.PodQueue(planned.Driver); queue != "" && queue != defaultQueue && queue != jobview.PodQueue(current) &&
+		apierrors.IsNotFound(r.getQueue(ctx, queue)) {
+		return fmt.Sprintf("queue %s does not exist", queue), nil
+	}
+	pods := []*corev1.Pod{planned.Driver.DeepCopy()}
+	gang, unpredictable := admission.GangOf(planned.Objects)
+	if unpredictable == nil {
+		// A generated name would change the message each time.
+		gang.Executor.Name, gang.Executor.GenerateName = planned.Driver.Name+"-exec", ""
+		pods = append(pods, gang.Executor)
+	}
+	for _, pod := range pods {
+		switch err := r.Client.Create(ctx, pod, client.DryRunAll); {
+		case err == nil, apierrors.IsAlreadyExists(err), admission.IsOverQuota(err): // The current run has the name and the quota.
+		case admission.Refusal(err) != nil:
+			return err.Error(), nil
+		case !refused(err):
+			return "", err
+		}
+	}
+	if unpredictable != nil {
+		return "", nil //nolint:nilerr // The submission skips the quota check too.
+	}
+	return r.aboveQuota(ctx, app.Namespace, gang), nil
+}
+
+// defaultQueue needs no Queue object.
+const defaultQueue = "default"
+
+// needsConfigMap reports whether an error of planOptions lasts until a user creates or corrects a ConfigMap.
+func needsConfigMap(err error) bool {
+	return errors.Is(err, defaults.ErrInvalid) || apierrors.IsNotFound(err) || apierrors.IsForbidden(err)
+}
+
+// keepCapacity asks the scheduler to keep the capacity of a driver and its executors for the next driver.
+func keepCapacity(ctx context.Context, c client.Client, driver *corev1.Pod) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, bookkeeping.Restarting)
+	return client.IgnoreNotFound(c.Patch(ctx, driver.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
+}

@@ -1,0 +1,89 @@
+package spark
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
+
+	"muster.sh/muster/internal/spark/defaults"
+	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/sparkspec"
+)
+
+// planOptions returns the plan options for an application, with its defaults. If the application has a YuniKorn queue
+// path, planOptions checks whether a Queue with that exact name exists.
+func (r *Reconciler) planOptions(ctx context.Context, app *v1beta2.SparkApplication) (options plan.Options, err error) {
+	options, own := r.Options.Plan, ptr.Deref(app.Spec.SparkConfigMap, "")
+	if options.SkipsSparkConfigMap || len(validation.IsDNS1123Subdomain(own)) > 0 { // The API server rejects a pod with an invalid name.
+		own = ""
+	}
+	if options.Defaults, err = r.defaultsOf(ctx, app, own); err != nil {
+		return options, err
+	}
+	path, _, ok := sparkspec.YuniKornQueue(&app.Spec)
+	if !ok || len(validation.IsDNS1123Subdomain(path)) > 0 {
+		return options, nil
+	}
+	switch err := r.getQueue(ctx, path); {
+	case err == nil:
+		options.QueueExists = true
+	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), meta.IsNoMatchError(err): // Treat the queue as missing.
+	default:
+		return options, err
+	}
+	return options, nil
+}
+
+// defaultsOf reads the defaults of an application. A burst of submissions shares one result, but a user who changes a
+// ConfigMap and then submits always gets the new values.
+func (r *Reconciler) defaultsOf(ctx context.Context, app *v1beta2.SparkApplication, own string) (defaults.Set, error) {
+	type result struct {
+		set defaults.Set
+		at  time.Time
+	}
+	key, now := app.Namespace+" defaults "+own, time.Now()
+	created := app.CreationTimestamp.Add(time.Second) // The timestamp is rounded down.
+	if last, found := r.responses.get(key); found && app.Generation == 1 && last.(result).at.After(created) {
+		return last.(result).set, nil
+	}
+	set, err := defaults.Read(ctx, r.getConfigMap, app.Namespace, own)
+	if err == nil {
+		r.responses.put(key, result{set, now}, defaultsTTL)
+	}
+	return set, err
+}
+
+const defaultsTTL = 5 * time.Second
+
+func (r *Reconciler) getQueue(ctx context.Context, name string) error {
+	queue := &metav1.PartialObjectMetadata{}
+	queue.SetGroupVersionKind(scheduling.SchemeGroupVersion.WithKind("Queue"))
+	return r.Live.Get(ctx, client.ObjectKey{Name: name}, queue)
+}
+
+func (r *Reconciler) getConfigMap(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
+	object := &corev1.ConfigMap{}
+	return object, r.Live.Get(ctx, name, object)
+}
+
+// writesEventLog reports whether an application or its defaults enable the event log.
+func (r *Reconciler) writesEventLog(ctx context.Context, app *v1beta2.SparkApplication) bool {
+	const key = "spark.eventLog.enabled"
+	enabled, isSet := app.Spec.SparkConf[key]
+	if !isSet {
+		options, _ := r.planOptions(ctx, app) // The link is optional.
+		enabled = options.Defaults[key].Text
+	}
+	return strings.EqualFold(enabled, "true")
+}

@@ -1,0 +1,32 @@
+package core
+
+import "muster.sh/muster/scheduler/gang"
+
+// replaceGang ends a gang, and starts its successor in the freed capacity before any other gang is considered. The successor
+// waits like any gang if it needs more, or if other gangs have counted on the end of its predecessor.
+func replaceGang(m *Machine, id gang.ID, successor gang.Gang) {
+	old, held := m.groups[id], m.book.Charge(id)
+	var nodes []string
+	if old != nil && old.phase == Started && old.maxRuntime() == 0 && old.decl.Queue == successor.Queue {
+		for _, s := range m.book.OfGang(id) {
+			nodes = append(nodes, s.Node)
+		}
+	}
+	m.gangGone(id)
+	m.gangSet(successor)
+	if len(nodes) == 0 || !m.synced {
+		return
+	}
+	m.refreshPools()
+	m.settle()
+	g := m.groups[successor.ID]
+	if g.phase != Waiting || g.mayNotStart() {
+		return
+	}
+	g.inherited = nodes
+	start := func() bool { return g.demand(g.need()).All.Fits(held) && m.startsNow(g) }
+	if !g.firstFreeAssignment(start) {
+		start()
+	}
+	g.inherited = nil
+}
