@@ -10,6 +10,13 @@ suites:
       test/jobs/spark:
         - TestApplicationsStayWhole/^a_SparkApplication|^an_uploaded|^the_history_server|^a_Connect|^executors_of|^executors_from
 
+  - name: spark-diagnosis
+    about: the causes and run reports of broken, slow and healthy jobs on real Spark
+    covers: [operators/spark, internal/spark, internal/pod/logtail]
+    tools: [helm]
+    tests:
+      test/jobs/spark: [TestEachJobGetsItsDiagnosis]
+
   - name: spark-failures
     about: real Spark under preemption, lent capacity and killed components
     covers: [operators/spark, internal/spark, scheduler, cli/demo, internal/demo]

@@ -145,6 +145,8 @@ operators:
   # Default Spark settings for all applications, with string values, such as spark.kubernetes.container.image. Every user
   # can read them, so refer to Secrets instead of including credentials.
   sparkDefaults: {}
+  # Further default Spark settings for single namespaces, such as {finance: {spark.executor.memory: 8g}}.
+  sparkDefaultsByNamespace: {}
   # Add the permissions to create and view jobs to the built-in ClusterRoles edit and view. If false, bind the
   # ClusterRoles <release>-jobs-edit and <release>-jobs-view yourself.
   aggregateRoles: true
@@ -859,4 +861,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-7af8bd1303ec
+valuesDigest: sha256-b4150ea625bf

@@ -2,7 +2,6 @@ package spark
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -75,15 +74,4 @@ func (r *Reconciler) getQueue(ctx context.Context, name string) error {
 func (r *Reconciler) getConfigMap(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
 	object := &corev1.ConfigMap{}
 	return object, r.Live.Get(ctx, name, object)
-}
-
-// writesEventLog reports whether an application or its defaults enable the event log.
-func (r *Reconciler) writesEventLog(ctx context.Context, app *v1beta2.SparkApplication) bool {
-	const key = "spark.eventLog.enabled"
-	enabled, isSet := app.Spec.SparkConf[key]
-	if !isSet {
-		options, _ := r.planOptions(ctx, app) // The link is optional.
-		enabled = options.Defaults[key].Text
-	}
-	return strings.EqualFold(enabled, "true")
 }

@@ -42,7 +42,7 @@ func podQuota(hard, used string) *corev1.ResourceQuota {
 }
 
 func TestALivyBatchFailsOnlyIfTheWholeQuotaIsTooSmall(t *testing.T) {
-	for hard, want := range map[string]v1beta2.ApplicationStateType{"1": v1beta2.ApplicationStateFailed, "2": v1beta2.ApplicationStateNew} {
+	for hard, want := range map[string]v1beta2.ApplicationStateType{"1": v1beta2.ApplicationStateFailed, "2": v1beta2.ApplicationStateSubmitted} {
 		app := pi()
 		app.Labels = map[string]string{"muster.sh/livy-batch": "1"}
 		w := newWorld(t, app)
@@ -61,7 +61,10 @@ func TestSubmissionWaitsForEnoughQuota(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.settle()
-	w.requireState(v1beta2.ApplicationStateNew)
+	w.requireState(v1beta2.ApplicationStateSubmitted)
+	if w.app().Status.ExecutionAttempts != 0 {
+		t.Fatal("the application did not wait")
+	}
 	if why := w.app().Status.AppState.ErrorMessage; !strings.Contains(why, "small") || w.driver() != nil {
 		t.Errorf("got message %q", why)
 	}

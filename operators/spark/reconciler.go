@@ -139,7 +139,10 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 // investigate adds the information that only some steps need.
 func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err error) {
 	app, driver := seen.App, life.CurrentDriver(seen.App, seen.Drivers)
-	seen.WritesEventLog = func() bool { return r.writesEventLog(ctx, app) }
+	seen.Default = func(key string) string {
+		options, _ := r.planOptions(ctx, app) // Only an optional link needs the value.
+		return options.Defaults[key].Text
+	}
 	if r.ReadLog != nil {
 		seen.DriverLog = func() string { return r.ReadLog(ctx, driver) }
 	}

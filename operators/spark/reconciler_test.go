@@ -28,6 +28,7 @@ import (
 	"muster.sh/muster/internal/dev/fakeclient"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/operators/spark/life"
 )
@@ -68,7 +69,7 @@ func newWorld(t *testing.T, app client.Object) *world {
 	}
 	w := &world{t: t, created: map[string]int{}}
 	w.client = fakeclient.Builder(scheme).WithObjects(app).
-		WithIndex(&corev1.Pod{}, byApplication, nameOfApplication).
+		WithIndex(&corev1.Pod{}, byApplication, nameOfApplication).WithIndex(&v1beta2.SparkApplication{}, byAirflowTask, airflowTask).
 		WithStatusSubresource(&v1beta2.SparkApplication{}, &v1beta2.ScheduledSparkApplication{}, &v1alpha1.SparkConnect{}).
 		WithInterceptorFuncs(interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
@@ -283,10 +284,13 @@ func TestASidecarEndsWithItsDriverWhichKeepsItsLog(t *testing.T) {
 	}
 }
 
-func TestSubmissionTakesOneStepWithoutLiveReads(t *testing.T) {
+func TestSubmissionTakesOneStepAndReadsOnlyTheDefaults(t *testing.T) {
 	w := newWorld(t, pi())
 	asked := interceptor.NewClient(w.client, interceptor.Funcs{
 		Get: func(_ context.Context, _ client.WithWatch, key client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+			if key.Name == defaults.ConfigMap {
+				return apierrors.NewNotFound(corev1.Resource("configmaps"), key.Name)
+			}
 			t.Errorf("the API server was asked for %T %s", object, key.Name)
 			return errKilled
 		},
@@ -455,7 +459,10 @@ func TestAQuotaIsWaitedFor(t *testing.T) {
 		}
 		again = result.RequeueAfter
 	}
-	w.requireState(v1beta2.ApplicationStateNew)
+	w.requireState(v1beta2.ApplicationStateSubmitted)
+	if w.app().Status.ExecutionAttempts != 0 {
+		t.Fatal("the application did not wait")
+	}
 	if why := w.app().Status.AppState.ErrorMessage; !strings.Contains(why, "exceeded quota: small") || again <= 0 || again > time.Minute {
 		t.Errorf("got message %q, retried after %s", why, again)
 	}

@@ -43,7 +43,10 @@ func TestAnApplicationIsCreatedAgainAtOnce(t *testing.T) {
 						}), Live: w.client})
 					}
 					w.tries()
-					w.requireState(v1beta2.ApplicationStateNew)
+					w.requireState(v1beta2.ApplicationStateSubmitted)
+					if w.app().Status.ExecutionAttempts != 0 {
+						t.Fatal("the application did not wait")
+					}
 					if why := w.app().Status.AppState.ErrorMessage; why == "" || len(w.pods()) != 1 {
 						t.Fatalf("got message %q and %d pods", why, len(w.pods()))
 					}

@@ -87,7 +87,7 @@ func TestThePlaceholdersOfABackfilledGangDoNotDelayABooking(t *testing.T) {
 	w := timed("manager", "a", 1, 3*time.Hour, "n1")
 	w.minResources = resource.Vector{MilliCPU: 3000}
 	manager := s.submit(w)
-	manager.replicas, manager.shape = 2, onNodes(cores(3), "n0") // Placeholders prefer the nodes of the youngest pod.
+	manager.replicas, manager.shape = 2, onNodes(cores(5), "n0") // Placeholders prefer the nodes of the youngest pod.
 	s.run(57 * time.Minute)
 	s.want(2, 0, 0, 1)
 	s.run(2 * time.Minute)

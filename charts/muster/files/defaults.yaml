@@ -325,6 +325,7 @@ operators:
   serviceAccount:
     annotations: {}
   sparkDefaults: {}
+  sparkDefaultsByNamespace: {}
 podAnnotations: {}
 prePull:
   enabled: false
@@ -392,7 +393,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-7af8bd1303ec
+valuesDigest: sha256-b4150ea625bf
 visibility:
   annotations: {}
   certificate:

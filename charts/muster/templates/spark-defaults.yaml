@@ -1,6 +1,16 @@
 {{- include "muster.defaults" . -}}
-{{- $logged := ternary .Values.historyServer.namespaces list .Values.historyServer.enabled }}
-{{- if and .Values.operators.enabled (or .Values.operators.sparkDefaults $logged) }}
+{{- $files := dict }}
+{{- if .Values.historyServer.enabled }}
+{{- range .Values.historyServer.namespaces }}
+{{- $directory := replace "NAMESPACE" . $.Values.historyServer.logDirectory }}
+{{- $_ := set $files . (dict "spark.eventLog.enabled" "true" "spark.eventLog.dir" $directory) }}
+{{- end }}
+{{- end }}
+{{- $files = mergeOverwrite $files (.Values.operators.sparkDefaultsByNamespace | default dict) }}
+{{- with .Values.operators.sparkDefaults }}
+{{- $_ := set $files "" . }}
+{{- end }}
+{{- if and .Values.operators.enabled $files }}
 # The CLI and the operators find the cluster's defaults in kube-public, without knowing Muster's namespace.
 apiVersion: v1
 kind: ConfigMap
@@ -9,14 +19,11 @@ metadata:
   namespace: kube-public
   labels: {{- include "muster.operatorsLabels" . | nindent 4 }}
 data:
-  spark-defaults.conf: |
-    {{- range $key, $value := .Values.operators.sparkDefaults }}
+  {{- range $namespace, $settings := $files }}
+  {{ printf "%s.spark-defaults.conf" $namespace | trimPrefix "." }}: |
+    {{- range $key, $value := $settings }}
     {{ $key }}={{ ternary (toString $value) (toJson $value) (kindIs "string" $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
     {{- end }}
-  {{- range $logged }}
-  {{ . }}.spark-defaults.conf: |
-    spark.eventLog.enabled=true
-    spark.eventLog.dir={{ replace "NAMESPACE" . $.Values.historyServer.logDirectory }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

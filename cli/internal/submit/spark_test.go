@@ -1,9 +1,13 @@
 package submit
 
 import (
+	"archive/zip"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"k8s.io/apimachinery/pkg/util/validation"
 	"pgregory.net/rapid"
@@ -38,12 +42,35 @@ func TestWarningsAreLimited(t *testing.T) {
 }
 
 func TestLikelyMistakesInSparkFlagsGetAWarning(t *testing.T) {
-	f := &sparkFlags{image: "spark:4.0.4", executorMemory: "4"}
-	if _, warnings, err := f.application([]string{"local:///x.py"}); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "4 MiB") {
-		t.Errorf("a size without a unit: got the warnings %q and the error %v", warnings, err)
+	f := &sparkFlags{}
+	if f.memory("4"); len(f.warnings) != 1 || !strings.Contains(f.warnings[0], "4 MiB") {
+		t.Errorf("a size without a unit: got the warnings %q", f.warnings)
 	}
 	warnings := misplacedFlags([]string{"--dry-run", "--epochs=3", "queue", "--"})
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "--dry-run is passed to the application") {
 		t.Errorf("a flag after the application: got the warnings %q", warnings)
+	}
+}
+
+func TestAFolderContributesOnlyItsPythonFiles(t *testing.T) {
+	folder := filepath.Join(t.TempDir(), "etl")
+	if err := os.CopyFS(folder, fstest.MapFS{"__init__.py": {}, "io/s3.py": {}, ".env": {}, ".venv/x.py": {}, "key.pem": {}}); err != nil {
+		t.Fatal(err)
+	}
+	name, err := zipModules(folder+"/", t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.OpenReader(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer archive.Close()
+	var got []string
+	for _, file := range archive.File {
+		got = append(got, file.Name)
+	}
+	if want := []string{"etl/__init__.py", "etl/io/", "etl/io/s3.py"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

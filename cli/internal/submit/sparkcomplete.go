@@ -65,8 +65,11 @@ func (s *submission) sparkDefaults(ctx context.Context, app *sparkv1beta2.SparkA
 			return conn.Kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
 		}, cmp.Or(app.Namespace, conn.Namespace), "")
 	}
-	if err != nil && (errors.Is(err, defaults.ErrInvalid) || !s.dryRun && app.Spec.Image == nil) {
+	switch {
+	case errors.Is(err, defaults.ErrInvalid):
 		return nil, err
+	case err != nil && app.Spec.Image == nil:
+		s.Note.Printf("cannot read the Spark defaults: %v", err)
 	}
 	s.defaults = map[string]defaults.Set{app.Namespace: set}
 	return set, nil

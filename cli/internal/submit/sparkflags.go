@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,7 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // sparkFlags holds the flags of "muster submit spark", which have the same names as in spark-submit.
@@ -133,6 +135,11 @@ func (f *sparkFlags) apply(app *sparkv1beta2.SparkApplication, conf map[string]s
 		metav1.SetMetaDataAnnotation(&app.ObjectMeta, v1alpha1.MaxMemoryAnnotation, f.maxMemory)
 	}
 	f.applySizes(spec)
+	for key, field := range sparkspec.OverridingFields(spec) { // A flag that replaces a single value needs no warning.
+		if _, isList := field.(*[]string); !isList && conf[key] != "" && !reflect.ValueOf(field).Elem().IsZero() {
+			delete(spec.SparkConf, key)
+		}
+	}
 	return f.applyRestartPolicy(&spec.RestartPolicy)
 }
 

@@ -44,7 +44,11 @@ func expect(t *testing.T, manifest, memory, want string) {
 	if err != nil || shares == nil {
 		return
 	}
-	if text := fmt.Sprint(o.Object); strings.Contains(text, "nvidia.com") || strings.Contains(text, "memory") {
+	const tolerated = "effect:NoSchedule key:nvidia.com/gpu operator:Exists"
+	if !strings.Contains(fmt.Sprint(o.Object), tolerated) {
+		t.Errorf("the share does not tolerate GPU nodes: %v", o.Object)
+	}
+	if text := strings.ReplaceAll(fmt.Sprint(o.Object), tolerated, ""); strings.Contains(text, "nvidia.com") || strings.Contains(text, "memory") {
 		t.Errorf("the original request remains in %s", text)
 	}
 	clone := o.DeepCopy()

@@ -57,3 +57,12 @@ func TestLinesRemovesControlCharacters(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestNoPartOfAStackFrameIsAnError(t *testing.T) {
+	const frame = "\tat com.example.ExceptionReportingStage.execute(ExceptionReportingStage.java:26)\n"
+	for cut := range len(frame) {
+		if got := In(frame[cut:] + frame + "\t... 35 more\n"); got != "" {
+			t.Errorf("a log that lacks its first %d bytes: got %q", cut, got)
+		}
+	}
+}

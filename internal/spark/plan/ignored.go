@@ -76,6 +76,12 @@ func (p *planner) ignored(spec *v1beta2.SparkApplicationSpec) {
 		p.ignoredResources(r)
 		p.ignoredParts(r)
 	}
+	mounts := slices.Concat(spec.Driver.VolumeMounts, spec.Executor.VolumeMounts)
+	for i := range spec.Volumes {
+		if !slices.ContainsFunc(mounts, func(m corev1.VolumeMount) bool { return m.Name == spec.Volumes[i].Name }) {
+			p.note("spec.volumes[%d] has no effect: add %s to the volumeMounts of the driver or the executor", i, spec.Volumes[i].Name)
+		}
+	}
 	if spec.FailureRetries != nil {
 		p.note("spec.failureRetries has no effect; use spec.restartPolicy.onFailureRetries")
 	}

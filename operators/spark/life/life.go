@@ -34,9 +34,10 @@ type Seen struct {
 	Now             time.Time
 	// MaxExecutors limits the number of executors that the status tracks.
 	MaxExecutors int
-	// HistoryServer is the URL of Spark's history server, or empty. WritesEventLog is needed only with such a server.
-	HistoryServer  string
-	WritesEventLog func() bool
+	// HistoryServer is the URL of Spark's history server, or empty.
+	HistoryServer string
+	// Default returns the default of a Spark setting. It may be nil.
+	Default func(key string) string
 	// QueueStartTimeout is the default start timeout of the application's queue, or nil.
 	QueueStartTimeout *time.Duration
 	// StartObstacle reads the driver pod's events, and returns why the pod does not start. The function may be nil.
@@ -289,11 +290,18 @@ func (l *life) end(state v1beta2.ApplicationStateType) {
 // linkHistory points the web UI address at the history server, if the driver wrote an event log.
 func (l *life) linkHistory() {
 	id := l.step.Status.SparkApplicationID
-	if l.HistoryServer == "" || id == "" || !l.WritesEventLog() {
+	if l.HistoryServer == "" || id == "" || !strings.EqualFold(l.setting("spark.eventLog.enabled"), "true") {
 		return
 	}
 	server := sparkspec.HistoryServerOf(l.HistoryServer, l.App.Namespace)
 	l.step.Status.DriverInfo.WebUIAddress = strings.TrimSuffix(server, "/") + "/history/" + id + "/"
+}
+
+func (l *life) setting(key string) string {
+	if value, isSet := l.App.Spec.SparkConf[key]; isSet || l.Default == nil {
+		return value
+	}
+	return l.Default(key)
 }
 
 // ended cleans up after a finished application, and deletes the application when its time to live expires.

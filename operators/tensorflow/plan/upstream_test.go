@@ -33,6 +33,11 @@ func TestPodsAndServicesMatchUpstream(t *testing.T) {
 		t.Setenv(upstream.EnvCustomClusterDomain, domain)
 		job := randomShape(rt)
 		pods, services := upstreamObjects(t, job)
+		for _, pod := range pods { // This is the only difference.
+			for i := range pod.Spec.Containers {
+				pod.Spec.Containers[i].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
+			}
+		}
 		opts := plan.Options{SchedulerName: "volcano", Gangs: config.GangByPodGroup, ClusterDomain: domain}
 		p := plan.Make(plan.Observed{Job: job, Now: start}, opts)
 		if diff := cmp.Diff(pods, sortPods(p.CreatePods), cmpopts.EquateEmpty()); diff != "" {

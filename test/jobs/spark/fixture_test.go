@@ -83,7 +83,7 @@ func newFixture(t *testing.T, colocationArgs ...string) *fixture {
 func newSharedDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	for _, name := range []string{"parts.py", "ask.py", "client.py", "shuffle.py"} {
+	for _, name := range []string{"parts.py", "ask.py", "client.py", "shuffle.py", "faults.py"} {
 		program, err := os.ReadFile(filepath.Join("testdata", name))
 		if err != nil {
 			t.Fatal(err)

@@ -33,7 +33,6 @@ var invalidSpecs = map[string]struct {
 }{
 	"client mode":             {func(s *spec) { s.Mode = v1beta2.DeployModeClient }, "mode: is not supported; use cluster"},
 	"unsupported version":     {func(s *spec) { s.SparkVersion = "2.4.8" }, "sparkVersion: is not a supported Spark version; use one of 3.5, "},
-	"no image":                {func(s *spec) { s.Image = nil }, "image: is not set; specify an image that contains Spark"},
 	"no class":                {func(s *spec) { s.MainClass = nil }, "mainClass: is not set, and the operator cannot read the jar; name the class"},
 	"main file on the client": {func(s *spec) { s.MainApplicationFile = ptr.To("/pi.jar") }, "mainApplicationFile: is not in the image; use local://"},
 	"jar on the client":       {func(s *spec) { s.Deps.Jars = []string{"local:///a.jar", "file:/b.jar"} }, "deps.jars: has a file that is not in the image"},

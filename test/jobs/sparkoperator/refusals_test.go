@@ -36,7 +36,7 @@ func (s *fixture) runsAgainAtOnce(ctx context.Context, t *testing.T) {
 	}
 	s.create(ctx, t, pi("again", nil))
 	s.await(ctx, t, "again", "waits for the previous driver", func(app *application) bool {
-		return app.Status.AppState.State == v1beta2.ApplicationStateNew && strings.Contains(app.Status.AppState.ErrorMessage, "again-driver")
+		return app.Status.AppState.State == v1beta2.ApplicationStateSubmitted && strings.Contains(app.Status.AppState.ErrorMessage, "again-driver")
 	})
 	finalize()
 	if app := s.awaitState(ctx, t, "again", v1beta2.ApplicationStateCompleted); app.Status.SubmissionAttempts != 1 {

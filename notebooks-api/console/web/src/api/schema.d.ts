@@ -2630,6 +2630,8 @@ export interface components {
             reason?: "Starting" | "WaitingForTurn" | "WaitingForQuota" | "WaitingForCapacity" | "WaitingForOthers" | "ImageUnavailable" | "CannotStart" | "OutOfMemory" | "DeadlineExceeded" | "EndedByCluster" | "Refused" | "ProgramFailed" | "DependencyFailed" | "NotStartedInTime";
             /** @description The ID of the finished job that this job replaced, or the ID of this schedule if it was updated. Set only in the response to a submission. */
             replaced?: string;
+            /** @description The report of a SparkApplication's latest run. Lists include it only for deleted jobs. */
+            report?: components["schemas"]["SparkRun"];
             /** @description The sum of the resource requests of the job's pods. For Spark, it covers only the pods that exist. muster.sh/gpu-memory is the total memory of GPU shares. */
             requests?: {
                 [key: string]: string;
@@ -3690,6 +3692,13 @@ export interface components {
             /** @description True if no pod was measured for a minute, so that the peaks can be far too low. */
             tooShort?: boolean;
         };
+        RunFinding: {
+            /** @description One of OutOfHeapMemory, OutOfContainerMemory, PythonWorkerCrashed, DiskFull, Evicted, Crashed, MemoryRaised, Skew, Spill and GarbageCollection. Later releases can add codes. */
+            code: string;
+            message: string;
+            /** @example spark.executor.memory */
+            setting: string;
+        };
         RunOf: {
             /** @description The ID of the schedule. */
             id: string;
@@ -4049,6 +4058,61 @@ export interface components {
             stage: number;
             /** Format: int64 */
             task: number;
+        };
+        SlowStage: {
+            /** Format: int64 */
+            attempt?: number;
+            /**
+             * Format: double
+             * @description The part of taskSeconds that was spent in garbage collection.
+             */
+            gcSeconds?: number;
+            /** Format: int64 */
+            id: number;
+            /** Format: double */
+            longestTaskSeconds?: number;
+            /** Format: double */
+            medianTaskSeconds?: number;
+            name: string;
+            /** @description True if the stage was still running at the last sample. */
+            running?: boolean;
+            /** Format: double */
+            seconds: number;
+            /**
+             * Format: int64
+             * @description The size in memory of the data that was spilled to disk.
+             */
+            spilledBytes?: number;
+            /**
+             * Format: double
+             * @description The total run time of the tasks.
+             */
+            taskSeconds?: number;
+            /** Format: int64 */
+            tasks: number;
+        };
+        SparkRun: {
+            findings?: components["schemas"]["RunFinding"][] | null;
+            /** @description Why stages may be missing from a run that has ended. */
+            incomplete?: string;
+            /** @description The number of lost executors for each reason, up to 500. */
+            lostExecutors?: {
+                [key: string]: number;
+            };
+            /**
+             * Format: int64
+             * @description The time from the submission of this run until its driver had a node.
+             */
+            queuedSeconds: number;
+            /** Format: int64 */
+            runningSeconds: number;
+            /** @description The five stages that ran longest. */
+            stages?: components["schemas"]["SlowStage"][] | null;
+            /**
+             * Format: int64
+             * @description The time until the driver's container started on that node.
+             */
+            startingSeconds: number;
         };
         SparkSession: {
             /** Format: date-time */
@@ -8077,6 +8141,8 @@ export interface operations {
                 gpuMemory?: string;
                 /** @description If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced. */
                 replace?: boolean;
+                /** @description Like replace, but also restart an unfinished SparkApplication that has the name with the new settings. */
+                update?: boolean;
             };
             header?: {
                 /** @description A unique value for each job, such as a UUID. Repeating a request with the same key does not create another job. */

@@ -1,0 +1,74 @@
+package cli
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/pflag"
+
+	"muster.sh/muster/cli/internal/clitest"
+)
+
+const streamManifest = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: stream}, spec: {type: Python,
+ sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", driver: {}, executor: {memory: 1g, instances: 1}}}`
+
+func TestEverySparkFlagHasAnEffectOrAMessage(t *testing.T) {
+	cmd, _, _ := NewRoot("muster").Find([]string{"submit", "spark"})
+	for _, rest := range [][]string{{"-f", clitest.WriteFile(t, "app.yaml", "---\n"+streamManifest)}, {"local:///a.py"}} {
+		submit := func(flags ...string) (string, error) {
+			return runWithoutKubeconfig(t, "", slices.Concat([]string{"submit", "spark", "--dry-run", "--name=a", "--image=spark:4.0.4"}, flags, rest)...)
+		}
+		base, err := submit()
+		if err != nil {
+			t.Fatal(err)
+		}
+		cmd.LocalFlags().VisitAll(func(flag *pflag.Flag) {
+			if slices.Contains([]string{"dry-run", "wait", "replace", "update", "recursive"}, flag.Name) {
+				return // These flags do not change the manifest.
+			}
+			if got, err := submit("--" + flag.Name + "=" + cmp.Or(flag.NoOptDefVal, "7")); err == nil && got == base {
+				t.Errorf("--%s is dropped silently beside %s", flag.Name, rest[0])
+			}
+		})
+	}
+}
+
+func requireParts(t *testing.T, args []string, parts ...string) {
+	t.Helper()
+	out, err := runWithoutKubeconfig(t, "", append([]string{"submit", "spark", "--dry-run"}, args...)...)
+	for _, part := range parts {
+		if text, absent := strings.CutPrefix(part, "!"); err != nil || strings.Contains(out, text) == absent {
+			t.Fatalf("want %q, got the error %v and\n%s", part, err, out)
+		}
+	}
+}
+
+func TestFlagsOverrideAManifest(t *testing.T) {
+	requireParts(t, []string{
+		"-f", clitest.WriteFile(t, "app.yaml", "---\n"+streamManifest), "--image=other:4.3.0", "--queue=prod", "--num-executors=9", "-c", "spark.executor.memory=8g",
+	}, "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
+}
+
+func TestALineForYARNIsTranslated(t *testing.T) {
+	var jar bytes.Buffer
+	archive := zip.NewWriter(&jar)
+	file, _ := archive.Create("META-INF/MANIFEST.MF")
+	fmt.Fprint(file, "Manifest-Version: 1.0\r\nMain-Class: com.exa\r\n mple.Load\r\n")
+	if err := archive.Close(); err != nil {
+		t.Fatal(err)
+	}
+	library := clitest.WriteFile(t, "library.jar", "")
+	requireParts(t, append(strings.Fields("--image spark:4.0.4 --master yarn --deploy-mode cluster -c spark.yarn.queue=etl -c spark.yarn.maxAppAttempts=3 "+
+		"-c spark.yarn.appMasterEnv.DAY=1 -c spark.shuffle.service.enabled=true -c spark.yarn.tags=a"),
+		"-c", "spark.jars="+filepath.Dir(library)+"/lib*.jar",
+		"-c", "spark.kubernetes.driver.podTemplateFile="+clitest.WriteFile(t, "pod.yaml", "\ufeffspec:\r\n  nodeSelector: {pool: drivers}\r\n"),
+		clitest.WriteFile(t, "load.jar", jar.String()),
+	), "mainClass: com.example.Load", "queue: etl", "onFailureRetries: 2", "driverEnv.DAY:", "shuffleTracking.enabled:", "!service.enabled:",
+		"[spark.yarn.tags] has no effect", "- "+library, "pool: drivers", "!podTemplateFile")
+}

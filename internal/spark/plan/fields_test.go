@@ -1,0 +1,69 @@
+package plan
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// fill sets a value, and the values in it down to a depth, to something other than zero.
+func fill(v reflect.Value, depth int) {
+	switch {
+	case !v.CanSet() || depth == 0:
+	case v.Kind() == reflect.Pointer:
+		v.Set(reflect.New(v.Type().Elem()))
+		fill(v.Elem(), depth)
+	case v.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
+		fill(v.Index(0), depth)
+	case v.Kind() == reflect.Map:
+		v.Set(reflect.MakeMap(v.Type()))
+		v.SetMapIndex(reflect.ValueOf("key").Convert(v.Type().Key()), reflect.Zero(v.Type().Elem()))
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			fill(v.Field(i), depth-1)
+		}
+	case v.Kind() == reflect.String:
+		v.SetString("text")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(true)
+	case v.CanInt():
+		v.SetInt(7)
+	}
+}
+
+// eachField sets each field of Kubeflow's types in turn.
+func eachField(v reflect.Value, path string, check func(path string)) {
+	own := func(t reflect.Type) bool {
+		return t.Kind() == reflect.Struct && strings.Contains(t.PkgPath(), "spark-operator")
+	}
+	defer v.Set(reflect.ValueOf(v.Interface()))
+	switch {
+	case v.Kind() == reflect.Pointer && own(v.Type().Elem()):
+		v.Set(reflect.New(v.Type().Elem()))
+		eachField(v.Elem(), path, check)
+	case own(v.Type()):
+		for i := range v.NumField() {
+			eachField(v.Field(i), path+"."+v.Type().Field(i).Name, check)
+		}
+	default:
+		fill(v, 3)
+		check(path)
+	}
+}
+
+func TestEveryFieldHasAnEffectOrAMessage(t *testing.T) {
+	app := application(t, "")
+	identity := NewSubmission(app)
+	base, _ := Make(app, identity, Options{})
+	eachField(reflect.ValueOf(&app.Spec).Elem(), "spec", func(path string) {
+		// Package life tests the lifecycle, and the CRD rejects an unknown type.
+		if slices.Contains([]string{"RestartPolicy", "Suspend", "TimeToLiveSeconds", "Type"}, strings.Split(path, ".")[1]) {
+			return
+		}
+		if got, err := Make(app, identity, Options{}); err == nil && reflect.DeepEqual(got, base) {
+			t.Errorf("%s is dropped silently", path)
+		}
+	})
+}

@@ -1,0 +1,62 @@
+package sparkoperator
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/internal/spark/plan"
+)
+
+func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
+	ctx, s := newFixture(t, 1, "cpu=3,memory=16Gi")
+	s.create(ctx, t, endless("stream", v1beta2.RestartPolicyAlways))
+	first := s.runningDriver(ctx, t, "stream", 1)
+	s.create(ctx, t, endless("backlog", v1beta2.RestartPolicyNever))
+	s.await(ctx, t, "backlog", "waits", func(app *application) bool { return app.Status.AppState.ErrorMessage != "" })
+
+	for problem, edit := range map[string]func(*application){
+		"1.5g":    func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
+		"no-such": func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
+		"typo": func(app *application) {
+			app.Spec.BatchSchedulerOptions = &v1beta2.BatchSchedulerConfiguration{Queue: new("typo")}
+		},
+	} {
+		s.edit(ctx, t, "stream", edit)
+		s.await(ctx, t, "stream", "rejects the edit", func(app *application) bool { return strings.Contains(app.Status.AppState.ErrorMessage, problem) })
+		s.edit(ctx, t, "stream", func(app *application) { app.Spec = endless("stream", v1beta2.RestartPolicyAlways).Spec })
+		s.await(ctx, t, "stream", "has no problem", func(app *application) bool { return app.Status.AppState.ErrorMessage == "" })
+		if now := s.driver(ctx, t, "stream"); now.UID != first.UID || now.DeletionTimestamp != nil {
+			t.Fatalf("the edit with %q stopped the driver", problem)
+		}
+	}
+
+	for _, version := range []string{"v2", "v3"} {
+		before := s.driver(ctx, t, "stream").Labels[plan.LabelSubmissionID]
+		s.edit(ctx, t, "stream", func(app *application) { app.Spec.Arguments = []string{version} })
+		s.await(ctx, t, "stream", "runs "+version, func(app *application) bool {
+			return app.Status.SubmissionID != before && app.Status.AppState.State == v1beta2.ApplicationStateRunning
+		})
+	}
+	if s.driver(ctx, t, "backlog").Spec.NodeName != "" {
+		t.Error("the backlog took the capacity of the stream")
+	}
+}
+
+// The local API server has the admission plugin ExtendedResourceToleration.
+func TestGPUExecutorsRunOnTaintedNodes(t *testing.T) {
+	ctx, s := newFixture(t, 2, "cpu=3,memory=16Gi,gpu=1")
+	var nodes corev1.NodeList
+	if err := s.client.List(ctx, &nodes); err != nil {
+		t.Fatal(err)
+	}
+	s.editNode(ctx, t, nodes.Items[0].Name, func(node *corev1.Node) {
+		node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{Key: "nvidia.com/gpu", Value: "present", Effect: corev1.TaintEffectNoSchedule})
+	})
+	s.create(ctx, t, pi("gpus", func(app *application) {
+		app.Spec.SparkConf["spark.executor.resource.gpu.amount"], app.Spec.SparkConf["spark.executor.resource.gpu.vendor"] = "1", "nvidia.com"
+	}))
+	s.awaitState(ctx, t, "gpus", v1beta2.ApplicationStateCompleted)
+}
