@@ -61,7 +61,7 @@ func (t *Table) Outlasted(j *Job) Holds {
 
 // PromisesAgainst returns the promises that a job must keep, and could break.
 func (t *Table) PromisesAgainst(j *Job) Holds {
-	return t.Against(&j.Rank).Where(func(h *Hold) bool { return h.Promised && !t.EndsBefore(j, h) })
+	return t.Outlasted(j).Promised()
 }
 
 // keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the gangs of its

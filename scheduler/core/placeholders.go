@@ -51,8 +51,10 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 	}
 	var options []option
 	promised, passed := m.promisesAgainstReserve(g), admission.Holds(nil)
-	if g.phase == Storing && !g.wasBooked { // Admission has counted on the capacity beside these holds.
-		passed = m.holds.Outlasted(m.jobOf(g, need{}, &request{}))
+	if g.phase == Storing { // Admission has counted on the capacity beside these holds.
+		j := m.jobOf(g, need{}, &request{})
+		own := &admission.Hold{Claim: j.Claim}
+		passed = m.holds.Outlasted(j).Where(func(h *admission.Hold) bool { return !g.wasBooked || m.holds.Outranks(&h.Rank, own) })
 	}
 	for _, row := range v.Rows {
 		o := option{Row: row, penalty: m.nodePenalty(g, &row), part: partThatFits(amount, row.Free)}

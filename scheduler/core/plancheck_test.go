@@ -281,21 +281,23 @@ func TestAGangThatWaitsForConflictingPodsKeepsItsPlace(t *testing.T) {
 }
 
 func TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim(t *testing.T) {
-	s := newSteady(t.Fatalf, func(o *core.Options) { o.CheckPlans = false })
-	s.nodes(1, 8, 0)
-	s.queues(named("a", "b")...)
-	s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 8, shape: one})
-	stale := 2
-	s.Passing, s.Veto = true, func(m *core.Member, _ string) string {
-		if s.of[m.ID].name == "b" && stale > 0 {
-			stale--
-			return "Insufficient cpu"
+	for minimum := range 2 { // A single pod chooses its own node.
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.CheckPlans = false })
+		s.nodes(1, 8, 0)
+		s.queues(named("a", "b")...)
+		s.submit(workload{name: "a", queue: "a", minimum: 1, replicas: 8, shape: one})
+		stale := 2
+		s.Passing, s.Veto = true, func(m *core.Member, _ string) string {
+			if s.of[m.ID].name == "b" && stale > 0 {
+				stale--
+				return "Insufficient cpu"
+			}
+			return ""
 		}
-		return ""
+		s.submit(workload{name: "b", queue: "b", minimum: minimum, replicas: 1, shape: one})
+		s.want(7, 1)
+		s.wantEvictions(1)
 	}
-	s.submit(workload{name: "b", queue: "b", minimum: 1, replicas: 1, shape: one})
-	s.want(7, 1)
-	s.wantEvictions(1)
 }
 
 func TestAGangGrowsAsFarAsTheFiltersAllow(t *testing.T) {

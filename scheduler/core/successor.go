@@ -25,8 +25,8 @@ func replaceGang(m *Machine, id gang.ID, successor gang.Gang) {
 	}
 	g.inherited = nodes
 	start := func() bool { return g.demand(g.need()).All.Fits(held) && m.startsNow(g) }
-	if !g.firstFreeAssignment(start) {
-		start()
+	if g.firstFreeAssignment(start) || start() {
+		g.wasBooked = true // kube-scheduler's cache can still contain the predecessor's pods.
 	}
 	g.inherited = nil
 }

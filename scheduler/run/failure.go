@@ -78,7 +78,7 @@ func (f *failures) handle(
 }
 
 func (f *failures) report(e core.Parked, place core.Placement) {
-	if !place.Roams && slices.Contains(readPodCache, e.Plugin) {
+	if place.Roams && e.Passing && !e.ClaimChanged || !place.Roams && slices.Contains(readPodCache, e.Plugin) {
 		f.after(cacheLag, func() { f.post(e) })
 		return
 	}
@@ -127,7 +127,8 @@ func explainFailure(ctx context.Context, status *fwk.Status, place core.Placemen
 	if e.Plugin == "" {
 		e.Plugin = pluginIn(e.Reason)
 	}
-	e.Passing = e.Veto && slices.Contains(planned, e.Plugin)
+	// For a pod that tried all nodes, only status describes the planned node.
+	e.Passing = e.Veto && (slices.Contains(planned, e.Plugin) || slices.Contains(planned, status.Plugin()))
 	if ctx.Err() != nil {
 		// The scheduler is stopping, so the node is not at fault.
 		e.Veto = false

@@ -61,6 +61,13 @@ func TestWhyAMemberFailed(t *testing.T) {
 			status: unfit(fwk.NewStatus(fwk.UnschedulableAndUnresolvable, "other nodes"), map[string]*fwk.Status{"planned": fwk.NewStatus(fwk.Unschedulable, "Insufficient cpu").WithPlugin("NodeResourcesFit")}),
 			want:   core.Parked{Veto: true, Node: "planned", Plugin: "NodeResourcesFit", Reason: "Insufficient cpu", Passing: true},
 		},
+		"the cache still has a victim on the planned node of a member that roams": {
+			roams: true,
+			status: unfit(fwk.NewStatus(fwk.Unschedulable, "another pool"), map[string]*fwk.Status{
+				"planned": fwk.NewStatus(fwk.Unschedulable, "Insufficient cpu").WithPlugin("NodeResourcesFit"),
+			}, "NodeResourcesFit", "NodeAffinity"),
+			want: core.Parked{Veto: true, Plugin: "NodeAffinity, NodeResourcesFit", Reason: "Insufficient cpu", Passing: true},
+		},
 		"no node took a member that roams": {
 			roams: true,
 			status: unfit(fwk.NewStatus(fwk.Unschedulable, "no capacity"), map[string]*fwk.Status{
