@@ -236,6 +236,8 @@ const (
 	ProgressAnnotation = "muster.sh/progress"
 	// MaxMemoryAnnotation lets a SparkApplication run again with more memory after an out-of-memory failure. Each retry
 	// doubles the memory of the driver or of the executors, up to this size for one pod, such as 16g.
+	//
+	// Set on: SparkApplication, ScheduledSparkApplication.
 	MaxMemoryAnnotation = "muster.sh/max-memory"
 
 	// ExposedGenerationAnnotation is the generation of the application that the driver's Services and Ingresses

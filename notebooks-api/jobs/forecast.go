@@ -132,11 +132,7 @@ func (a *API) initialMembers(ctx context.Context, job *jobview.Job) ([]explainv1
 		if err != nil {
 			return nil, err
 		}
-		members := []explainv1.Members{{Role: "driver", Count: 1, Template: templateOf(gang.Driver)}}
-		if gang.Executors > 0 {
-			members = append(members, explainv1.Members{Role: "executor", Count: gang.Executors, Template: templateOf(gang.Executor)})
-		}
-		return members, nil
+		return gang.Members(), nil
 	}
 	var members []explainv1.Members
 	for _, set := range job.LabeledPodSets() {
@@ -163,10 +159,4 @@ func withGangSettings(original *corev1.PodTemplateSpec, job *kubeflow.TFJob) cor
 		template.Spec.PriorityClassName = policy.PriorityClass
 	}
 	return *template
-}
-
-func templateOf(pod *corev1.Pod) corev1.PodTemplateSpec {
-	template := corev1.PodTemplateSpec{Spec: pod.Spec}
-	template.Labels, template.Annotations = pod.Labels, pod.Annotations
-	return template
 }

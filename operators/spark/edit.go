@@ -1,9 +1,12 @@
 package spark
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
@@ -11,7 +14,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/defaults"
@@ -19,7 +24,7 @@ import (
 )
 
 // editProblem returns why the edited spec of an application could not run in place of its current driver, or "".
-func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplication, current *corev1.Pod) (string, error) {
+func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplication) (string, error) {
 	app = app.DeepCopy()
 	delete(app.Annotations, bookkeeping.RunReport) // An edit resets the raised memory.
 	options, err := r.planOptions(ctx, app)
@@ -31,10 +36,6 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 	planned, err := plan.Make(app, plan.NewSubmission(app), options)
 	if err != nil {
 		return err.Error(), nil //nolint:nilerr // The error is the result.
-	}
-	if queue := jobview.PodQueue(planned.Driver); queue != "" && queue != defaultQueue && queue != jobview.PodQueue(current) &&
-		apierrors.IsNotFound(r.getQueue(ctx, queue)) {
-		return fmt.Sprintf("queue %s does not exist", queue), nil
 	}
 	pods := []*corev1.Pod{planned.Driver.DeepCopy()}
 	gang, unpredictable := admission.GangOf(planned.Objects)
@@ -55,11 +56,34 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 	if unpredictable != nil {
 		return "", nil //nolint:nilerr // The submission skips the quota check too.
 	}
-	return r.aboveQuota(ctx, app.Namespace, gang), nil
+	if problem := r.aboveQuota(ctx, app.Namespace, gang); problem != "" || app.Status.AppState.State != v1beta2.ApplicationStateRunning {
+		return problem, nil
+	}
+	return r.neverStarts(ctx, app, gang), nil
 }
 
-// defaultQueue needs no Queue object.
-const defaultQueue = "default"
+const whatIfTimeout = 10 * time.Second
+
+// neverStarts returns the scheduler's reason why a gang could not start even if all other jobs ended, or "". The
+// scheduler's API is optional. While it does not respond, its last response about the same spec applies.
+func (r *Reconciler) neverStarts(ctx context.Context, app *v1beta2.SparkApplication, gang admission.Gang) (reason string) {
+	if r.scheduler == nil || gang.Driver.Spec.SchedulerName != r.Options.Plan.SchedulerName {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, whatIfTimeout)
+	defer cancel()
+	key := fmt.Sprint(app.UID, " edit ", app.Generation)
+	result, err := r.scheduler.WhatIf(ctx, app.Namespace, explainv1.WhatIf{Queue: jobview.PodQueue(gang.Driver), Members: gang.Members()})
+	if err != nil {
+		last, _ := r.responses.get(key)
+		reason, _ = last.(string)
+	} else if v := result.Verdict; v != nil && !result.RequestsNodes &&
+		slices.Contains([]cause.Code{cause.QueueNotAllowed, cause.ExceedsQueueLimit, cause.NeverFits}, cause.Code(v.Cause)) {
+		reason = cmp.Or(v.Summary, v.Message)
+	}
+	r.responses.put(key, reason, time.Hour)
+	return reason
+}
 
 // needsConfigMap reports whether an error of planOptions lasts until a user creates or corrects a ConfigMap.
 func needsConfigMap(err error) bool {

@@ -34,7 +34,9 @@ func (r *Reconciler) planOptions(ctx context.Context, app *v1beta2.SparkApplicat
 	if !ok || len(validation.IsDNS1123Subdomain(path)) > 0 {
 		return options, nil
 	}
-	switch err := r.getQueue(ctx, path); {
+	queue := &metav1.PartialObjectMetadata{}
+	queue.SetGroupVersionKind(scheduling.SchemeGroupVersion.WithKind("Queue"))
+	switch err := r.Live.Get(ctx, client.ObjectKey{Name: path}, queue); {
 	case err == nil:
 		options.QueueExists = true
 	case apierrors.IsNotFound(err), apierrors.IsForbidden(err), meta.IsNoMatchError(err): // Treat the queue as missing.
@@ -64,12 +66,6 @@ func (r *Reconciler) defaultsOf(ctx context.Context, app *v1beta2.SparkApplicati
 }
 
 const defaultsTTL = 5 * time.Second
-
-func (r *Reconciler) getQueue(ctx context.Context, name string) error {
-	queue := &metav1.PartialObjectMetadata{}
-	queue.SetGroupVersionKind(scheduling.SchemeGroupVersion.WithKind("Queue"))
-	return r.Live.Get(ctx, client.ObjectKey{Name: name}, queue)
-}
 
 func (r *Reconciler) getConfigMap(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
 	object := &corev1.ConfigMap{}

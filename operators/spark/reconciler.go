@@ -17,6 +17,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -42,6 +43,8 @@ type Reconciler struct {
 	responses responseCache
 	// queues is nil if queues have no default start timeouts.
 	queues *starttimeout.Defaults
+	// scheduler may be nil.
+	scheduler *schedulerclient.Client
 }
 
 // errStale indicates that the application has changed since it was observed. The watch event for that change triggers
@@ -151,7 +154,7 @@ func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err erro
 	}
 	switch state := app.Status.AppState.State; {
 	case driver != nil && life.HasDriver(state) && plan.Edited(app):
-		seen.EditProblem, err = r.editProblem(ctx, app, driver)
+		seen.EditProblem, err = r.editProblem(ctx, app)
 	case state == v1beta2.ApplicationStateFailing && app.Annotations[v1alpha1.MaxMemoryAnnotation] != "":
 		var options plan.Options
 		if options, err = r.planOptions(ctx, app); needsConfigMap(err) {

@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
+	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/operators/spark/metrics"
 	"muster.sh/muster/operators/spark/schedule"
@@ -99,6 +100,9 @@ func addApplications(mgr ctrl.Manager, own cluster.Cluster, options Options, rea
 	r := &Reconciler{
 		Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(OperatorName), Options: options,
 		ReadLog: readLog, responses: newResponseCache(), queues: starttimeout.NewDefaults(own.GetAPIReader()),
+	}
+	if r.scheduler, err = schedulerclient.New(mgr.GetConfig()); err != nil {
+		return err
 	}
 	return ctrl.NewControllerManagedBy(mgr).Named("sparkapplication").
 		WithOptions(controller.Options{MaxConcurrentReconciles: options.Workers, UsePriorityQueue: ptr.To(true)}).

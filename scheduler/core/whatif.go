@@ -27,6 +27,8 @@ type Prediction struct {
 	Evicted string
 	// Start is the estimated start, if the gang would wait.
 	Start Estimate
+	// RequestsNodes is true if the gang is too large for the cluster, and autoscalers would be asked for more nodes.
+	RequestsNodes bool
 }
 
 // Placing is the number of members of one role on one node.
@@ -44,7 +46,9 @@ func (m *Machine) WhatIf(decl gang.Gang, priority int64) Prediction {
 	g := newGroup(decl.ID, m.environment)
 	g.decl, g.declared, g.phase = decl, true, Waiting
 	g.decl.Priority = &priority
-	return m.predictWithout(g, maxLine)
+	p := m.predictWithout(g, maxLine)
+	p.RequestsNodes = p.Verdict.Code == gang.TooBig && m.opts.AskAfter > 0
+	return p
 }
 
 // WhatIfInstead predicts the outcome for a waiting gang if it had the given roles and, unless queue is empty, were

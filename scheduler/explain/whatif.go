@@ -87,6 +87,7 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 
 func predictionOf(f *core.Prediction) v1.Foretold {
 	out := v1.Foretold{Starts: f.Verdict.Code == gang.Reserved, Queue: f.Queue, Ahead: f.Ahead, Evicted: f.Evicted}
+	out.RequestsNodes = f.RequestsNodes
 	if !out.Starts {
 		v := verdictOf(&f.Verdict)
 		out.Verdict = &v

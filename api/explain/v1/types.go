@@ -530,6 +530,8 @@ type Foretold struct {
 	Evicted string `json:"evicted,omitempty"`
 	// Queue is the name of the queue that the gang would be charged to.
 	Queue string `json:"queue"`
+	// RequestsNodes is true if the gang is too large for the cluster, and autoscalers would be asked for more nodes.
+	RequestsNodes bool `json:"requestsNodes,omitempty"`
 	// Ahead is the number of waiting gangs that would be ahead in the queue.
 	Ahead int `json:"ahead"`
 	// Estimate is the start estimate, if the gang would wait and a time is known. Either Supposed or By is set.

@@ -34,6 +34,10 @@
   resources: [configmaps]
   resourceNames: [muster-spark-defaults]
   verbs: [get]
+# Before an edit stops a driver, the scheduler checks that the new run could start. The request stores nothing.
+- apiGroups: [visibility.muster.sh]
+  resources: [whatifs]
+  verbs: [create]
 # Before a driver uses any quota, the operators check that ResourceQuotas also allow its executors.
 - apiGroups: [""]
   resources: [resourcequotas]

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/internal/spark/submission"
 )
@@ -130,4 +131,19 @@ func hostPathVolumes(conf *sparkconf.Reader) []corev1.Volume {
 		}
 	}
 	return volumes
+}
+
+// Members describes the gang for a what-if query.
+func (g *Gang) Members() []explainv1.Members {
+	members := []explainv1.Members{{Role: sparkconf.RoleDriver, Count: 1, Template: templateOf(g.Driver)}}
+	if g.Executors > 0 {
+		members = append(members, explainv1.Members{Role: sparkconf.RoleExecutor, Count: g.Executors, Template: templateOf(g.Executor)})
+	}
+	return members
+}
+
+func templateOf(pod *corev1.Pod) corev1.PodTemplateSpec {
+	template := corev1.PodTemplateSpec{Spec: pod.Spec}
+	template.Labels, template.Annotations = pod.Labels, pod.Annotations
+	return template
 }

@@ -18,8 +18,9 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	s.await(ctx, t, "backlog", "waits", func(app *application) bool { return app.Status.AppState.ErrorMessage != "" })
 
 	for problem, edit := range map[string]func(*application){
-		"1.5g":    func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
-		"no-such": func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
+		"1.5g":        func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
+		"can't start": func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
+		"no-such":     func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
 		"typo": func(app *application) {
 			app.Spec.BatchSchedulerOptions = &v1beta2.BatchSchedulerConfiguration{Queue: new("typo")}
 		},
