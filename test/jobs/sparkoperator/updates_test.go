@@ -48,7 +48,7 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 
 // The local API server has the admission plugin ExtendedResourceToleration.
 func TestGPUExecutorsRunOnTaintedNodes(t *testing.T) {
-	ctx, s := newFixture(t, 2, "cpu=3,memory=16Gi,gpu=1")
+	ctx, s := newFixture(t, 2, "cpu=3,memory=16Gi,nvidia.com/gpu=1")
 	var nodes corev1.NodeList
 	if err := s.client.List(ctx, &nodes); err != nil {
 		t.Fatal(err)
