@@ -74,9 +74,10 @@ func rehearse(ctx context.Context, root string) error {
 		}
 	}
 	cmd := exec.CommandContext(ctx, "unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "--root="+root,
-		entrypointPath, "driver", "--conf", "spark.ui.enabled=false", "--conf", "spark.driver.extraClassPath="+ClasspathJar,
+		"tini", "--", sparkHome+"/bin/spark-submit", // The entry point would switch to a user who cannot write the archive.
+		"--conf", "spark.ui.enabled=false", "--conf", "spark.driver.extraClassPath="+ClasspathJar,
 		"--conf", "spark.driver.extraJavaOptions="+archiveAtExit(ClassArchive), program, unreachableServer)
-	cmd.Env = slices.Concat(imageConfig.Env, []string{"SPARK_DRIVER_BIND_ADDRESS=127.0.0.1", "SPARK_LOCAL_IP=127.0.0.1"})
+	cmd.Env = slices.Concat(imageConfig.Env, []string{"SPARK_LOCAL_IP=127.0.0.1"})
 	cmd.WaitDelay = 10 * time.Second
 	return run(cmd)
 }

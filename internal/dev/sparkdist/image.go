@@ -1,8 +1,6 @@
 package sparkdist
 
 import (
-	"fmt"
-
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
@@ -17,7 +15,7 @@ const (
 	jreHome        = "/opt/jre"
 	workDir        = sparkHome + "/work-dir"
 	entrypointPath = "/opt/entrypoint.sh"
-	sparkUID       = 185 // the UID in Spark's official images
+	sparkUID       = 185 // the UID and GID in Spark's official images
 
 	decommissionPath = "/opt/decom.sh" // the default of spark.kubernetes.decommission.script
 )
@@ -25,13 +23,17 @@ const (
 // imageConfig is the container configuration of the image.
 var imageConfig = v1.Config{
 	Entrypoint: []string{entrypointPath},
-	User:       fmt.Sprint(sparkUID),
+	User:       "spark", // A name, as in Apache's image, so runAsNonRoot also needs runAsUser.
 	WorkingDir: workDir,
-	Env: []string{
-		"PATH=" + jreHome + "/bin:" + sparkHome + "/bin:/usr/local/bin:/usr/bin:/bin",
-		"SPARK_HOME=" + sparkHome,
-		"JAVA_HOME=" + jreHome,
-		"PYSPARK_PYTHON=python3",
-		"LANG=C.UTF-8", // Without a locale, Java garbles non-ASCII arguments and file names.
-	},
+	Env:        append([]string{"PATH=" + imagePath}, sparkEnv...),
+}
+
+// imagePath is the image's PATH. As in Apache's image, it omits Spark's scripts.
+const imagePath = jreHome + "/bin:/usr/local/bin:/usr/bin:/bin"
+
+// sparkEnv holds the environment variables of every image that contains Spark.
+var sparkEnv = []string{
+	"SPARK_HOME=" + sparkHome,
+	"JAVA_HOME=" + jreHome,
+	"LANG=C.UTF-8", // Without a locale, Java garbles non-ASCII arguments and file names.
 }

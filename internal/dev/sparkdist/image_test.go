@@ -58,7 +58,7 @@ func TestSparkLayer(t *testing.T) {
 	writePythonLibrary(t, filepath.Join(home, "python", "lib", "pyspark.zip"))
 	rootfs, spark := filepath.Join(dir, "rootfs.tar"), filepath.Join(dir, "spark.tar")
 	err := writeTar(rootfs, func(w *layer.Writer) error {
-		return w.File("etc/passwd", []byte("root:x:0:0::/root:/bin/bash\n"), 0o644)
+		return errors.Join(w.File("etc/passwd", []byte("root:x:0:0::/root:/bin/bash\n"), 0o644), w.File("etc/group", []byte("root:x:0:\n"), 0o644))
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestSparkLayer(t *testing.T) {
 	files := readTar(t, spark)
 	for name, mode := range map[string]int64{
 		"opt/spark/bin/spark-submit": 0o755, "opt/spark/jars/spark-core.jar": 0o644, "opt/spark/python/lib/pyspark.zip": 0o644,
-		"opt/spark/LICENSE": 0o644, "opt/entrypoint.sh": 0o755, "opt/decom.sh": 0o755, "opt/spark/work-dir/": 0o1777, "etc/passwd": 0o644,
+		"opt/spark/LICENSE": 0o644, "opt/entrypoint.sh": 0o755, "opt/decom.sh": 0o755, "opt/spark/work-dir/": 0o775, "etc/passwd": 0o644,
 	} {
 		if f, ok := files[name]; !ok || f.header.Mode != mode {
 			t.Errorf("%s: in the layer %v, mode %o; want mode %o", name, ok, f.header.Mode, mode)
@@ -81,7 +81,13 @@ func TestSparkLayer(t *testing.T) {
 			t.Errorf("%s is in the layer", name)
 		}
 	}
-	const users = "root:x:0:0::/root:/bin/bash\nspark:x:185:0:Spark:/opt/spark/work-dir:/bin/bash\n"
+	if h := files["opt/spark/work-dir/"].header; h.Uid != 185 || h.Gid != 185 {
+		t.Errorf("the working directory belongs to %d:%d, want 185:185", h.Uid, h.Gid)
+	}
+	if got, want := files["etc/group"].content, "root:x:0:\nspark:x:185:\n"; got != want {
+		t.Errorf("groups are %q, want %q", got, want)
+	}
+	const users = "root:x:0:0::/root:/bin/bash\nspark:x:185:185::/nonexistent:/bin/sh\n"
 	if got := files["etc/passwd"].content; got != users {
 		t.Errorf("users are %q, want %q", got, users)
 	}

@@ -1,6 +1,7 @@
 package sparkdist
 
 import (
+	"archive/tar"
 	"context"
 	_ "embed"
 	"errors"
@@ -77,12 +78,16 @@ func buildJRE(ctx context.Context, jdk, dest string) error {
 	return writeTar(dest, func(t *layer.Writer) error { return t.Tree(os.DirFS(jre), "opt/jre", nil) })
 }
 
-// buildSpark builds a layer with the parts of the distribution that pods need, the entrypoint, and a user. Hadoop's
-// login and Ivy both require the pod's user to have a name and a home directory.
+// buildSpark builds a layer with the parts of the distribution that pods need, the entrypoint, and a user. As in
+// Apache's image, the user's home directory does not exist, and other users cannot write to the working directory.
 func buildSpark(ctx context.Context, home, rootfs string, drop []string, dest string) error {
 	passwd, err := readTarFile(rootfs, "etc/passwd")
 	if err != nil {
 		return fmt.Errorf("read the userland's users: %w", err)
+	}
+	groups, err := readTarFile(rootfs, "etc/group")
+	if err != nil {
+		return fmt.Errorf("read the userland's groups: %w", err)
 	}
 	python, err := os.MkdirTemp(filepath.Dir(dest), "lib"+tempMark)
 	if err != nil {
@@ -92,7 +97,8 @@ func buildSpark(ctx context.Context, home, rootfs string, drop []string, dest st
 	if err := compileLibraries(ctx, filepath.Join(home, "python", "lib"), python); err != nil {
 		return err
 	}
-	passwd = append(passwd, fmt.Sprintf("spark:x:%d:0:Spark:%s:/bin/bash\n", sparkUID, workDir)...)
+	passwd = fmt.Appendf(passwd, "spark:x:%d:%d::/nonexistent:/bin/sh\n", sparkUID, sparkUID)
+	groups = fmt.Appendf(groups, "spark:x:%d:\n", sparkUID)
 	return writeTar(dest, func(t *layer.Writer) error {
 		keep := func(name string) bool { return path.Ext(name) != ".cmd" && !droppedJar(name, drop) }
 		for _, dir := range []string{"bin", "jars"} {
@@ -114,7 +120,10 @@ func buildSpark(ctx context.Context, home, rootfs string, drop []string, dest st
 				return err
 			}
 		}
-		if err := t.Dir(strings.TrimPrefix(workDir, "/"), 0o777|fs.ModeSticky); err != nil {
+		work := tar.Header{
+			Typeflag: tar.TypeDir, Name: strings.TrimPrefix(workDir, "/") + "/", Mode: 0o775, Uid: sparkUID, Gid: sparkUID, ModTime: layerTime,
+		}
+		if err := t.WriteHeader(&work); err != nil {
 			return err
 		}
 		if err := t.File(strings.TrimPrefix(entrypointPath, "/"), entrypoint, 0o755); err != nil {
@@ -123,7 +132,7 @@ func buildSpark(ctx context.Context, home, rootfs string, drop []string, dest st
 		if err := t.File(strings.TrimPrefix(decommissionPath, "/"), decommission, 0o755); err != nil {
 			return err
 		}
-		return t.File("etc/passwd", passwd, 0o644)
+		return errors.Join(t.File("etc/passwd", passwd, 0o644), t.File("etc/group", groups, 0o644))
 	})
 }
 

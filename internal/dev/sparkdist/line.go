@@ -1,5 +1,7 @@
 package sparkdist
 
+import "slices"
+
 // Line describes a supported Spark release.
 type Line struct {
 	// Version is the release, as PyPI names it.
@@ -31,6 +33,26 @@ var Spark430 = Line{
 	DropJars: batchDropJars,
 }
 
+// Spark413 is Spark 4.1.3, for which Iceberg has a runtime. Its image includes Hive and the Thrift server.
+var Spark413 = Line{
+	Version: "4.1.3",
+	Sdist: Sdist{
+		Project: "pyspark", Version: "4.1.3", Size: 455504008,
+		SHA256: "b600238e771e45618a58beaf9d63cfd9aa06f61ce193244cedf890a04a4409f7",
+	},
+	DropJars: sqlDropJars,
+}
+
+// Spark359 is Spark 3.5.9, for which Iceberg has a runtime. Its image includes Hive and the Thrift server.
+var Spark359 = Line{
+	Version: "3.5.9",
+	Sdist: Sdist{
+		Project: "pyspark", Version: "3.5.9", Size: 317858593,
+		SHA256: "ea27adc39ddac9413b8951e45aa748cbed6c785971b81386efc41938f6243d93",
+	},
+	DropJars: sqlDropJars,
+}
+
 // ImageName returns the name of the line's image, if the image has no additional jars.
 func (l Line) ImageName() string { return "muster.local/spark:" + l.Version }
 
@@ -45,10 +67,7 @@ var flightsSdist = Sdist{
 // half of a distribution's size. When you edit the list, keep the Arrow and FlatBuffers jars in the image, because
 // generated SQL code refers to their classes. Keep or drop spark-mllib-local and breeze together: Spark's serializer
 // registers any spark-mllib-local classes that it finds, and those classes depend on breeze.
-var batchDropJars = []string{
-	// Machine learning and graphs.
-	"spark-mllib*", "spark-graphx*", "breeze*", "spire*", "cats-kernel*", "algebra_*",
-	"arpack*", "JTransforms*", "JLargeArrays*",
+var batchDropJars = slices.Concat(sqlDropJars, []string{
 	// Hive, its metastore and the Thrift server.
 	"spark-hive*", "hive-*", "datanucleus*", "derby*", "jdo-api*", "javax.jdo*", "jta-*",
 	"libthrift*", "libfb303*", "ST4*", "antlr-runtime*", "stringtemplate*",
@@ -58,6 +77,13 @@ var batchDropJars = []string{
 	// Other cluster managers, ZooKeeper, the state store of structured streaming.
 	"spark-yarn*", "spark-ganglia*", "curator-*", "zookeeper-*", "rocksdbjni-*", "leveldbjni-all*",
 	"jackson-mapper-asl*", "bcprov-*", "tink-*",
+})
+
+// sqlDropJars matches the jars that SQL and streaming jobs never load.
+var sqlDropJars = []string{
+	// Machine learning and graphs.
+	"spark-mllib*", "spark-graphx*", "breeze*", "spire*", "cats-kernel*", "algebra_*",
+	"arpack*", "JTransforms*", "JLargeArrays*",
 	// Native code for other platforms.
 	"*osx*", "*windows*", "*riscv*",
 }

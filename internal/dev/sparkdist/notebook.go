@@ -99,7 +99,9 @@ func EnsureSparkNotebook(ctx context.Context, o Options, program string, progres
 		libraries[i] = sparkHome + "/python/lib/" + filepath.Base(library)
 	}
 	containerConfig := notebookConfig
-	containerConfig.Env = slices.Concat(imageConfig.Env, notebookEnv, []string{"PYTHONPATH=" + strings.Join(libraries, ":")})
+	containerConfig.Env = slices.Concat(sparkEnv, notebookEnv, []string{
+		"PATH=" + sparkHome + "/bin:" + imagePath, "PYSPARK_PYTHON=python3", "PYTHONPATH=" + strings.Join(libraries, ":"),
+	})
 	parts = append(parts, b.notebookParts(ctx, binary)[1:]...) // Skip the base layer, which both images share.
 	imageTar, err = b.assemble(ctx, "image-spark-notebook-", SparkNotebookImage, containerConfig, parts)
 	return imageTar, d, err

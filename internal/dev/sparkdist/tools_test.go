@@ -83,9 +83,13 @@ func TestEntrypoint(t *testing.T) {
 	for _, program := range []string{"java", "spark-submit"} {
 		writeStub(t, filepath.Join(bin, "bin", program), show)
 	}
+	writeStub(t, filepath.Join(bin, "id"), `echo "${POD_UID-185}"`)
+	writeStub(t, filepath.Join(bin, "setpriv"), show)
+	writeStub(t, filepath.Join(bin, "bin", "hadoop"), "echo /hadoop-jars")
 	run := func(args []string, env ...string) ([]string, error) {
 		cmd := exec.Command(bash, append([]string{script}, args...)...)
 		cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "SPARK_HOME=" + bin, "JAVA_HOME=" + bin}, env...)
+		cmd.Dir = "/"
 		out, err := cmd.Output()
 		return strings.Split(strings.TrimSuffix(string(out), "\n"), "\n"), err
 	}
@@ -105,18 +109,41 @@ func TestEntrypoint(t *testing.T) {
 		"SPARK_APPLICATION_ID=spark-1", "SPARK_EXECUTOR_POD_IP=10.0.0.8", "SPARK_EXECUTOR_POD_NAME=e-3",
 		"SPARK_RESOURCE_PROFILE_ID=0", "SPARK_CONF_DIR=/conf",
 	}
-	backend := []string{"-Xms512m", "-Xmx512m", "-cp", bin + "/classpath.jar:/conf",
+	backend := []string{"-Xms512m", "-Xmx512m", "-cp", "/conf:" + bin + "/jars/*:/",
 		"org.apache.spark.scheduler.cluster.k8s.KubernetesExecutorBackend",
 		"--driver-url", "spark://d:7078", "--executor-id", "3", "--cores", "2", "--app-id", "spark-1",
 		"--hostname", "10.0.0.8", "--resourceProfileId", "0", "--podName", "e-3"}
-	t.Run("an executor's Java options come by number, not by name", func(t *testing.T) {
+	t.Run("an executor's Java options are sorted by name, as in Apache's image", func(t *testing.T) {
 		got, err := run([]string{"executor"}, append(executor,
-			"SPARK_JAVA_OPT_10=-Dk=two words", "SPARK_JAVA_OPT_0=-Da", "SPARK_JAVA_OPT_2=-Db", "SPARK_JAVA_OPT_X=no", "SPARK_JAVA_OPT_1=")...)
-		want := append([]string{"java", "-Da", "", "-Db", "-Dk=two words"}, backend...)
+			"SPARK_JAVA_OPT_10=-Dk=two words", "SPARK_JAVA_OPT_0=-Da", "SPARK_JAVA_OPT_2=-Db", "SPARK_JAVA_OPT_1=")...)
+		want := append([]string{"java", "-Da", "", "-Dk=two words", "-Db"}, backend...)
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("started %q (%v), want %q", got, err, want)
 		}
 	})
+	for _, tc := range []struct {
+		name string
+		env  []string
+		want string
+	}{
+		{
+			"an executor's class path has the order of Apache's image",
+			[]string{"HADOOP_CONF_DIR=/hadoop", "SPARK_CLASSPATH=/first", "SPARK_EXTRA_CLASSPATH=/extra", "HADOOP_HOME=" + bin},
+			"/conf:/hadoop:/first:" + bin + "/jars/*:/extra:/:/hadoop-jars",
+		},
+		{
+			"the class archive puts Spark's jars first",
+			[]string{"SPARK_JAVA_OPT_0=-XX:SharedArchiveFile=" + bin + "/classes.jsa"},
+			bin + "/classpath.jar:/conf:" + bin + "/jars/*:/",
+		},
+		{"root switches to the user spark", []string{"POD_UID=0"}, "--reuid=spark"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			if got, err := run([]string{"executor"}, slices.Concat(executor, tc.env)...); err != nil || !slices.Contains(got, tc.want) {
+				t.Errorf("started %q (%v), want the argument %q", got, err, tc.want)
+			}
+		})
+	}
 	t.Run("an executor without Java options", func(t *testing.T) {
 		got, err := run([]string{"executor"}, executor...)
 		if want := append([]string{"java"}, backend...); err != nil || !slices.Equal(got, want) {
