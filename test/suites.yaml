@@ -38,6 +38,26 @@ suites:
       notebooks-api/spark/livy: [TestGeneratedValuesOfRealSparkAreEncoded]
       test/platform/api: [TestClientsRunOnSpark]
 
+  - name: spark-lake
+    about: Airflow loads an Iceberg table in S3 under preemption, on Spark 3.5 and 4.1
+    covers: [operators/spark, internal/spark, internal/dev/sparkdist, docs/guides/spark-iceberg.md, docs/guides/spark-airflow.md]
+    tools: [helm, versitygw]
+    tests:
+      test/jobs/sparklake: [TestAirflowLoadsATableDespitePreemption]
+
+  - name: spark-airflow
+    about: Airflow's Spark operators through waits, preemptions and retries
+    covers: [operators/spark, docs/guides/spark-airflow.md]
+    tests:
+      test/jobs/sparklake: [TestAirflowRunsAJobOnce]
+
+  - name: spark-guides
+    about: the guides for JDBC, streaming and HDFS with Kerberos, on real Spark
+    covers: [operators/spark, internal/spark, docs/guides/spark-sql.md, docs/guides/spark-streaming.md, docs/guides/spark-hdfs.md]
+    tools: [versitygw]
+    tests:
+      test/jobs/sparklake: [TestGuides]
+
   - name: jobs
     about: operators under outages and invalid manifests, and the status in every view
     covers: [operators, internal/job, internal/spark, cli]
