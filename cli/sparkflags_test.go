@@ -16,7 +16,7 @@ import (
 )
 
 const streamManifest = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: stream}, spec: {type: Python,
- sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", driver: {}, executor: {memory: 1g, instances: 1}}}`
+ sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", driver: {env: [{name: DAY, value: old}]}, executor: {memory: 1g, instances: 1}}}`
 
 func TestEverySparkFlagHasAnEffectOrAMessage(t *testing.T) {
 	cmd, _, _ := NewRoot("muster").Find([]string{"submit", "spark"})
@@ -52,7 +52,8 @@ func requireParts(t *testing.T, args []string, parts ...string) {
 func TestFlagsOverrideAManifest(t *testing.T) {
 	requireParts(t, []string{
 		"-f", clitest.WriteFile(t, "app.yaml", "---\n"+streamManifest), "--image=other:4.3.0", "--queue=prod", "--num-executors=9", "-c", "spark.executor.memory=8g",
-	}, "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
+		"-c", "spark.kubernetes.driverEnv.DAY=new",
+	}, "!value: old", "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
 }
 
 func TestALineForYARNIsTranslated(t *testing.T) {
@@ -67,8 +68,8 @@ func TestALineForYARNIsTranslated(t *testing.T) {
 	requireParts(t, append(strings.Fields("--image spark:4.0.4 --master yarn --deploy-mode cluster -c spark.yarn.queue=etl -c spark.yarn.maxAppAttempts=3 "+
 		"-c spark.yarn.appMasterEnv.DAY=1 -c spark.shuffle.service.enabled=true -c spark.yarn.tags=a"),
 		"-c", "spark.jars="+filepath.Dir(library)+"/lib*.jar",
-		"-c", "spark.kubernetes.driver.podTemplateFile="+clitest.WriteFile(t, "pod.yaml", "\ufeffspec:\r\n  nodeSelector: {pool: drivers}\r\n"),
+		"-c", "spark.kubernetes.driver.podTemplateFile="+clitest.WriteFile(t, "pod.yaml", "\ufeffspec:\r\n  nodeSelector: {pool: drivers}\r\n  nodeselector: {}\r\n"),
 		clitest.WriteFile(t, "load.jar", jar.String()),
 	), "mainClass: com.example.Load", "queue: etl", "onFailureRetries: 2", "driverEnv.DAY:", "shuffleTracking.enabled:", "!service.enabled:",
-		"[spark.yarn.tags] has no effect", "- "+library, "pool: drivers", "!podTemplateFile")
+		"[spark.yarn.tags] has no effect", "- "+library, "pool: drivers", "!podTemplateFile", `"spec.nodeselector" has no effect`)
 }

@@ -33,7 +33,7 @@ func (v Verdict) behind() Words {
 	}
 	switch {
 	case v.Position == 1:
-		w.Evidence = []string{"First in line; a booked job or another queue goes first."}
+		w.Evidence = []string{"First in line; the capacity is in use, or another job goes first."}
 	case v.Position > 1 && v.WaitingFor.Name != "":
 		w.Evidence = []string{fmt.Sprintf("%s in line; %s is first.", ordinal(v.Position), v.WaitingFor.Name)}
 	case v.Position > 1:

@@ -216,6 +216,7 @@ func holdersText(q *explainv1.QuotaUse) string {
 		return ""
 	}
 	var holders []string
+	times := map[string]int{}
 	for _, h := range q.Holders[:min(len(q.Holders), maxEndings)] {
 		name, amount := "another tenant", h.Amount
 		if h.Name != "" {
@@ -231,9 +232,17 @@ func holdersText(q *explainv1.QuotaUse) string {
 		if !h.Ends.IsZero() {
 			amount += " until " + clock(h.Ends)
 		}
-		holders = append(holders, fmt.Sprintf("%s (%s)", name, amount))
+		text := fmt.Sprintf("%s (%s)", name, amount)
+		if times[text]++; times[text] == 1 {
+			holders = append(holders, text)
+		}
 	}
-	if more := len(q.Holders) + q.More - len(holders); more > 0 {
+	for i, text := range holders {
+		if times[text] > 1 {
+			holders[i] = fmt.Sprintf("%d × %s", times[text], text)
+		}
+	}
+	if more := max(len(q.Holders)-maxEndings, 0) + q.More; more > 0 {
 		holders = append(holders, fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(holders, ", ")

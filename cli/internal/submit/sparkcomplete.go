@@ -85,7 +85,7 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 	// A manifest from a URL must not be able to send the user's files anywhere.
 	trusted := !slices.ContainsFunc(s.files, func(name string) bool { return strings.Contains(name, "://") })
 	if trusted {
-		if err := readLocalFiles(&app.Spec); err != nil {
+		if err := readLocalFiles(&app.Spec, func(text string) { s.warn(cmd, []string{text}) }); err != nil {
 			return err
 		}
 	}

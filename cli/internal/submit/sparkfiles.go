@@ -16,6 +16,8 @@ import (
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
+	kjson "sigs.k8s.io/json"
+	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/input/userfile"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -28,13 +30,13 @@ func localPath(reference string) (string, bool) {
 }
 
 // readLocalFiles takes the pod templates and the main class from local files, and expands patterns, as spark-submit does.
-func readLocalFiles(spec *sparkv1beta2.SparkApplicationSpec) error {
+func readLocalFiles(spec *sparkv1beta2.SparkApplicationSpec, warn func(string)) error {
 	if name, isLocal := localPath(ptr.Deref(spec.MainApplicationFile, "")); isLocal && spec.MainClass == nil {
 		override(&spec.MainClass, mainClassOf(name))
 	}
 	return errors.Join(
-		readPodTemplate(spec.SparkConf, "driver", &spec.Driver.SparkPodSpec),
-		readPodTemplate(spec.SparkConf, "executor", &spec.Executor.SparkPodSpec),
+		readPodTemplate(spec.SparkConf, "driver", &spec.Driver.SparkPodSpec, warn),
+		readPodTemplate(spec.SparkConf, "executor", &spec.Executor.SparkPodSpec, warn),
 		expand(&spec.Deps.Jars, spec.SparkConf, "spark.jars"), expand(&spec.Deps.PyFiles, spec.SparkConf, "spark.submit.pyFiles"),
 		expand(&spec.Deps.Files, spec.SparkConf, "spark.files"), expand(&spec.Deps.Archives, spec.SparkConf, "spark.archives"),
 	)
@@ -66,7 +68,7 @@ func expand(field *[]string, conf map[string]string, key string) error {
 }
 
 // readPodTemplate moves a pod template file into the spec. The planner reports a setting that remains.
-func readPodTemplate(conf map[string]string, role string, to *sparkv1beta2.SparkPodSpec) error {
+func readPodTemplate(conf map[string]string, role string, to *sparkv1beta2.SparkPodSpec, warn func(string)) error {
 	fileKey, containerKey := "spark.kubernetes."+role+".podTemplateFile", "spark.kubernetes."+role+".podTemplateContainerName"
 	name, isLocal := localPath(conf[fileKey])
 	if !isLocal || to.Template != nil {
@@ -85,6 +87,11 @@ func readPodTemplate(conf map[string]string, role string, to *sparkv1beta2.Spark
 	pod, err := sparkconf.ReadTemplate(string(text))
 	if invalid := new(sparkconf.KeyError); errors.As(err, &invalid) {
 		return fmt.Errorf("pod template %s %s", name, invalid.Why)
+	}
+	document, _ := yaml.YAMLToJSON(text) // ReadTemplate has reported the errors.
+	unknown, _ := kjson.UnmarshalStrict(document, &corev1.Pod{})
+	for _, field := range unknown {
+		warn(fmt.Sprintf("pod template %s: the %v has no effect", name, field))
 	}
 	containers := pod.Spec.Containers
 	if i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == conf[containerKey] }); i > 0 {

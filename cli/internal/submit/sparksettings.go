@@ -17,6 +17,7 @@ import (
 	"golang.org/x/text/runes"
 	"golang.org/x/text/transform"
 	"golang.org/x/text/unicode/norm"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -70,8 +71,7 @@ func (f *sparkFlags) settings() (map[string]string, error) {
 		return nil, fmt.Errorf(`a keytab is not uploaded: run "kubectl create secret generic keytab --from-file=keytab=%s", and set `+
 			"--conf spark.kubernetes.driver.secrets.keytab=/etc/keytab --keytab local:///etc/keytab/keytab", name)
 	}
-	if f.set.Changed("master") && strings.HasPrefix(conf["spark.master"], "yarn") {
-		delete(conf, "spark.master")
+	if strings.HasPrefix(conf["spark.master"], "yarn") {
 		f.translateYARN(conf)
 	}
 	f.warnings = append(f.warnings, dropIgnored(conf)...)
@@ -103,6 +103,13 @@ func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]s
 		}
 		spec.SparkConf[key] = value
 		delete(spec.HadoopConf, strings.TrimPrefix(key, "spark.hadoop."))
+	}
+	for prefix, pod := range map[string]*sparkv1beta2.SparkPodSpec{
+		"spark.kubernetes.driverEnv.": &spec.Driver.SparkPodSpec, "spark.executorEnv.": &spec.Executor.SparkPodSpec,
+	} {
+		isSet := func(name, _ string) bool { _, found := conf[prefix+name]; return found }
+		pod.Env = slices.DeleteFunc(pod.Env, func(v corev1.EnvVar) bool { return isSet(v.Name, "") })
+		maps.DeleteFunc(pod.EnvVars, isSet)
 	}
 	if len(conf) > 0 {
 		sparkspec.UseFields(spec) // A cluster may forbid the equivalent settings.

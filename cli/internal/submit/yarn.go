@@ -16,6 +16,9 @@ var yarnNames = map[string]string{
 
 // translateYARN replaces the settings for YARN that have an equivalent. The planner warns about the other settings.
 func (f *sparkFlags) translateYARN(conf map[string]string) {
+	if f.set.Changed("master") {
+		delete(conf, "spark.master")
+	}
 	lists := map[string]*[]string{"jars": &f.jars, "files": &f.files, "pyFiles": &f.pyFiles, "archives": &f.archives}
 	for _, key := range slices.Sorted(maps.Keys(conf)) {
 		value, to := conf[key], yarnNames[key]
@@ -28,6 +31,8 @@ func (f *sparkFlags) translateYARN(conf map[string]string) {
 			continue
 		case to != "":
 			conf[to] = cmp.Or(conf[to], value)
+		case !f.set.Changed("master"): // Existing properties files can name queues and files that do not exist here.
+			continue
 		case list != nil:
 			*list, to = append(*list, strings.Split(value, ",")...), "a dependency"
 		case key == "spark.yarn.queue" && f.queue == "":

@@ -135,7 +135,8 @@ func (r *Submission) replace(ctx context.Context, objects Objects) (result Resul
 		case !r.Replace:
 			return Taken(&existing)
 		case r.Update && r.Kind == jobview.Spark && !existing.IsFinished():
-			return r.update(ctx, objects, stored)
+			result.Warnings, err = r.updateApplication(ctx, objects, stored)
+			return err
 		case r.Kind.IsSchedule():
 			if existing.Paused {
 				result.Warnings = []string{existing.Name() + " is suspended: resume it to start scheduled runs"}

@@ -111,6 +111,10 @@ func (p *planner) ignoredSettings() {
 			p.note("%s has no effect: Spark's settings begin with spark.", p.confPath(key))
 		case strings.HasPrefix(key, "spark.yarn.") && !slices.Contains(yarnAliases, key):
 			p.note("%s has no effect: it applies only to YARN", p.confPath(key))
+		case key == "spark.shuffle.service.enabled" && strings.EqualFold(p.app.Spec.SparkConf[key], "true"):
+			p.note("%s needs a shuffle service, which Kubernetes lacks; use spark.dynamicAllocation.shuffleTracking.enabled", p.confPath(key))
+		case slices.ContainsFunc(p.app.Spec.Driver.Env, func(v corev1.EnvVar) bool { return key == "spark.kubernetes.driverEnv."+v.Name }):
+			p.note("%s has no effect: spec.driver.env overrides it", p.confPath(key))
 		case key == "spark.kubernetes.driver.podTemplateFile", key == "spark.kubernetes.executor.podTemplateFile":
 			p.note("%s has no effect: the file was not read; use spec.%s.template, or a local file with muster submit",
 				p.confPath(key), strings.Split(key, ".")[2])

@@ -29,7 +29,15 @@ type Record struct {
 	// Stopped is when the running driver was first seen without its SparkContext, and StoppedBy is its last exception.
 	Stopped   time.Time `json:"stopped,omitzero"`
 	StoppedBy string    `json:"stoppedBy,omitempty"`
+	// RejectedEdit is the last edit that did not end the run.
+	RejectedEdit Edit `json:"rejectedEdit,omitzero"`
 	Retries
+}
+
+// Edit is a generation of the spec, and the reason why it cannot run.
+type Edit struct {
+	Generation int64  `json:"generation"`
+	Problem    string `json:"problem"`
 }
 
 // Retries records the runs with more memory since the application was last edited.

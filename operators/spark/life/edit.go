@@ -1,6 +1,8 @@
 package life
 
 import (
+	"fmt"
+
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,6 +23,8 @@ func (l *life) reportRejectedEdit() {
 	}
 	message := "the edit was not applied, and the previous run continues: " + l.EditProblem
 	l.setStateWithCause(l.state(), cause.InvalidSetting, message)
+	l.record.RejectedEdit = report.Edit{Generation: l.App.Generation, Problem: fmt.Sprintf("%.1000s", l.EditProblem)}
+	l.storeRecord()
 	l.step.Expose, l.step.Events = nil, nil
 	if message != l.App.Status.AppState.ErrorMessage {
 		l.step.Events = []Event{{corev1.EventTypeWarning, "SparkApplicationEditRejected", message}}
@@ -38,6 +42,6 @@ func (l *life) invalidating() {
 	if l.record.Raises > 0 {
 		l.step.Record = &report.Record{}
 	}
-	l.step.KeepCapacity = l.App.Status.AppState.State == v1beta2.ApplicationStateRunning
+	l.step.KeepCapacity = HasDriver(l.App.Status.AppState.State)
 	l.rerun()
 }

@@ -400,7 +400,7 @@ func (l *life) restartReason() string {
 	switch last := l.App.Status.AppState; {
 	case l.step.Status.ExecutionAttempts == 0 && last.State != v1beta2.ApplicationStateFailedSubmission:
 		return "the spec was edited"
-	case last.ErrorMessage != "":
+	case last.ErrorMessage != "" && !HasDriver(last.State):
 		return last.ErrorMessage
 	}
 	return "the restart policy is Always"

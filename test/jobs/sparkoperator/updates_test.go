@@ -7,6 +7,7 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/spark/plan"
 )
 
@@ -33,6 +34,14 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 			t.Fatalf("the edit with %q stopped the driver", problem)
 		}
 	}
+
+	update := cli.NewRoot("muster")
+	update.SetArgs(append([]string{"--kubeconfig", s.Kubeconfig()},
+		strings.Fields("submit spark --update --name stream --image spark:4.3.0 --queue typo local:///a.py")...))
+	if err := update.ExecuteContext(ctx); err == nil || !strings.Contains(err.Error(), "nothing was updated") {
+		t.Fatalf("an update to a missing queue returned %v", err)
+	}
+	s.await(ctx, t, "stream", "has its old spec", func(app *application) bool { return !plan.Edited(app) })
 
 	for _, version := range []string{"v2", "v3"} {
 		before := s.driver(ctx, t, "stream").Labels[plan.LabelSubmissionID]
