@@ -37,6 +37,9 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 	if err != nil {
 		return err.Error(), nil //nolint:nilerr // The error is the result.
 	}
+	if planned.Doomed != "" {
+		return planned.Doomed, nil
+	}
 	pods := []*corev1.Pod{planned.Driver.DeepCopy()}
 	gang, unpredictable := admission.GangOf(planned.Objects)
 	if unpredictable == nil {

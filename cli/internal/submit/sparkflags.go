@@ -89,7 +89,9 @@ func (f *sparkFlags) add(flags *pflag.FlagSet) {
 	}
 	rare.Lookup("version").NoOptDefVal = "true"
 	rare.VisitAll(func(flag *pflag.Flag) { flag.Hidden = true })
-	flags.AddFlagSet(rare)
+	flags.String("master", "", "with yarn, translate the settings for YARN")
+	flags.String("deploy-mode", "", "the driver always runs in the cluster")
+	flags.AddFlagSet(rare) // It skips the flags that exist.
 }
 
 func (f *sparkFlags) warnf(format string, args ...any) {
@@ -179,6 +181,9 @@ func (f *sparkFlags) applySizes(spec *sparkv1beta2.SparkApplicationSpec) {
 	override(&spec.Driver.Cores, f.driverCores)
 	override(&spec.Executor.Cores, f.executorCores)
 	override(&spec.Executor.Instances, f.executors)
+	if f.driverCores != 0 && spec.Driver.CoreRequest != nil || f.executorCores != 0 && spec.Executor.CoreRequest != nil {
+		f.warnf("the number of cores does not change the CPU request, because the manifest sets coreRequest")
+	}
 	switch {
 	case f.totalCores != 0 && f.executors != 0:
 		f.warnf("--total-executor-cores is ignored: --num-executors overrides it")

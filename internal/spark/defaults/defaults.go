@@ -69,7 +69,11 @@ func Read(ctx context.Context, get Getter, namespace, own string) (Set, error) {
 			return nil, fmt.Errorf("%w: ConfigMap %s has no key %s", ErrInvalid, name, File)
 		}
 		for _, key := range []string{File, namespace + "." + File} {
-			if err := set.add(fileOf(object, key), Value{Source: "ConfigMap " + name.String(), Trusted: i == 0}); err != nil {
+			from := Value{Source: "ConfigMap " + name.String(), Trusted: i == 0}
+			if key != File {
+				from.Source += " for namespace " + namespace
+			}
+			if err := set.add(fileOf(object, key), from); err != nil {
 				return nil, fmt.Errorf("%w in ConfigMap %s: %w", ErrInvalid, name, err)
 			}
 		}

@@ -29,7 +29,7 @@ func TestNarrowerDefaultsOverrideWiderOnes(t *testing.T) {
 	}, "own")
 	cluster, team := "ConfigMap kube-public/"+ConfigMap, "ConfigMap team/"+ConfigMap
 	want := Set{
-		"a": {"1", cluster, true}, "b": {"2", cluster, true}, "c": {"3", team, false}, ImageKey: {"mine", team, false},
+		"a": {"1", cluster, true}, "b": {"2", cluster + " for namespace team", true}, "c": {"3", team, false}, ImageKey: {"mine", team, false},
 		"d": {"4", "ConfigMap team/own", false},
 	}
 	if err != nil || !maps.Equal(got, want) {

@@ -130,6 +130,7 @@ func (p *planner) ignoredSettings() {
 var yarnAliases = []string{
 	"spark.yarn.principal", "spark.yarn.keytab", "spark.yarn.kerberos.relogin.period", "spark.yarn.access.hadoopFileSystems",
 	"spark.yarn.access.namenodes", "spark.yarn.max.executor.failures", "spark.yarn.executor.failuresValidityInterval",
+	"spark.yarn.driver.memoryOverhead", "spark.yarn.executor.memoryOverhead",
 }
 
 // ignoredResources warns about CPU and memory in a pod template. Spark overwrites these values. The exception is the

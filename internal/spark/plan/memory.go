@@ -65,3 +65,15 @@ func (p *planner) executorMemoryMiB(overhead string) (int64, error) {
 	size := conf.ExecutorMemoryMiB(submission.Language(text(p.app.Spec.MainApplicationFile)))
 	return size, conf.Err()
 }
+
+// noteSmallHeaps warns about a heap with which no SparkContext can start.
+func (p *planner) noteSmallHeaps() {
+	const minHeapMiB = 450 // 1.5 times the memory that Spark reserves for itself
+	conf := sparkconf.NewReader(p.settings.props, p.app.Spec.SparkVersion)
+	for _, key := range []string{"spark.driver.memory", "spark.executor.memory"} {
+		if size, found := conf.MemoryMiB(key); found && conf.Err() == nil && size < minHeapMiB && len(conf.WithPrefix("spark.testing")) == 0 {
+			p.plan.Doomed = fmt.Sprintf("%s is %dm, but Spark needs at least %dm", p.settings.origin[key], size, minHeapMiB)
+			p.note("%s", p.plan.Doomed)
+		}
+	}
+}

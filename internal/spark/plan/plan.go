@@ -51,6 +51,8 @@ type Plan struct {
 	Notes []string
 	// Restricted are warnings about settings that RestrictSparkConf would reject.
 	Restricted []string
+	// Doomed is the note about a setting with which the pods start, but Spark does not. It is usually empty.
+	Doomed string
 }
 
 // Make plans one submission of an application. The application isn't changed.
@@ -75,6 +77,7 @@ func (p *planner) make() (Plan, error) {
 	p.driverSettings()
 	p.executorSettings()
 	p.noteOverridden()
+	p.noteSmallHeaps()
 	p.webUIAddress()
 	if err := Refuse(p.errs...); err != nil {
 		return Plan{}, err

@@ -21,6 +21,7 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	for problem, edit := range map[string]func(*application){
 		"1.5g":        func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
 		"can't start": func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
+		"450m":        func(app *application) { app.Spec.Driver.Memory = new("100m") },
 		"no-such":     func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
 		"typo": func(app *application) {
 			app.Spec.BatchSchedulerOptions = &v1beta2.BatchSchedulerConfiguration{Queue: new("typo")}
