@@ -87,7 +87,8 @@ func (a *API) stopLeftovers(ctx context.Context, c *Change, patch []byte) (*JobR
 	if err != nil {
 		return nil, err
 	}
-	return a.applyPatch(ctx, new(r.kind.Stored(o)), patch)
+	job := r.kind.Stored(o)
+	return a.applyPatch(ctx, &job, patch)
 }
 
 func (a *API) suspendJob(ctx context.Context, c *Change) (*JobResponse, error) {

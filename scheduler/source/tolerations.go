@@ -2,9 +2,9 @@ package source
 
 import (
 	"slices"
+	"strings"
 
 	v1 "k8s.io/api/core/v1"
-	"k8s.io/kubernetes/pkg/apis/core/v1/helper"
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/resource"
@@ -34,8 +34,8 @@ func missingTolerations(spec *v1.PodSpec) (missing []v1.Toleration) {
 func extendedResources(r *v1.ResourceRequirements) (names []string) {
 	for _, list := range []v1.ResourceList{r.Requests, r.Limits} {
 		for name := range list {
-			if helper.IsExtendedResourceName(name) && !resource.IsLent(string(name)) {
-				names = append(names, string(name))
+			if n := string(name); strings.Contains(n, "/") && !strings.Contains(n, v1.ResourceDefaultNamespacePrefix) && !resource.IsLent(n) {
+				names = append(names, n)
 			}
 		}
 	}

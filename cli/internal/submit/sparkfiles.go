@@ -45,7 +45,8 @@ func readLocalFiles(spec *sparkv1beta2.SparkApplicationSpec, warn func(string)) 
 // expand moves a setting that names local files to its field, and replaces each local pattern with its matches.
 func expand(field *[]string, conf map[string]string, key string) error {
 	entries := strings.FieldsFunc(conf[key], func(r rune) bool { return r == ',' })
-	if len(*field) == 0 && slices.ContainsFunc(entries, func(e string) bool { _, isLocal := localPath(strings.TrimSpace(e)); return isLocal }) {
+	hasLocal := slices.ContainsFunc(entries, func(e string) bool { _, isLocal := localPath(strings.TrimSpace(e)); return isLocal })
+	if len(*field) == 0 && hasLocal {
 		*field = entries
 		delete(conf, key)
 	}

@@ -138,8 +138,8 @@ func (w *waiter) staysDenied(err error) bool {
 func (w *waiter) follow(ctx context.Context) (done bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, watchTimeout)
 	defer cancel()
-	list := w.kind.List()
-	options := &client.ListOptions{Namespace: w.job.GetNamespace(), FieldSelector: fields.OneTermEqualSelector("metadata.name", w.job.GetName())}
+	list, named := w.kind.List(), fields.OneTermEqualSelector("metadata.name", w.job.GetName())
+	options := &client.ListOptions{Namespace: w.job.GetNamespace(), FieldSelector: named}
 	if err := w.List(ctx, list, options); err != nil {
 		return false, err
 	}

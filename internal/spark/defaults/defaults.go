@@ -25,8 +25,9 @@ const (
 	// File is the key of the settings. The cluster's ConfigMap can also have a key NAMESPACE.spark-defaults.conf.
 	File = "spark-defaults.conf"
 
-	// ImageKey is the setting for the image. VersionKey is the version of Spark in that image, if its tag does not show it.
-	ImageKey   = "spark.kubernetes.container.image"
+	// ImageKey is the setting for the image.
+	ImageKey = "spark.kubernetes.container.image"
+	// VersionKey is the version of Spark in that image, if its tag does not show it.
 	VersionKey = "spark.version"
 )
 

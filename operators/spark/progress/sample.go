@@ -19,8 +19,8 @@ func (r *Reader) Sample(ctx context.Context, address, applicationID string, last
 	err := r.get(ctx, address, applicationID, "stages", nil, maxStages, func(body io.Reader) error {
 		return eachOf(body, func(s stage) error {
 			measured := s.measure(now)
-			isKnown := slices.ContainsFunc(next.Stages, func(o report.SlowStage) bool { return o.ID == measured.ID && o.Attempt == measured.Attempt })
-			if next.Busy = next.Busy || measured.Running; !isKnown && !s.SubmissionTime.IsZero() {
+			known := slices.ContainsFunc(next.Stages, func(o report.SlowStage) bool { return o.ID == measured.ID && o.Attempt == measured.Attempt })
+			if next.Busy = next.Busy || measured.Running; !known && !s.SubmissionTime.IsZero() {
 				next.Stages = append(next.Stages, measured)
 				slices.SortStableFunc(next.Stages, func(a, b report.SlowStage) int { return cmp.Compare(b.Seconds, a.Seconds) })
 				next.Stages = next.Stages[:min(len(next.Stages), report.MaxStages)]

@@ -3413,6 +3413,7 @@ export interface components {
             evicted?: string;
             placings?: components["schemas"]["PodPlacement"][] | null;
             queue: string;
+            requestsNodes?: boolean;
             starts: boolean;
             verdict?: components["schemas"]["Verdict"];
             warnings?: string[] | null;
