@@ -44,7 +44,7 @@ var rules = map[string]rule{
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
 	"explain": {knows: "ordered resource gang queue core api/explain/v1 api/v1alpha1 internal/kube/flavors internal/input/quantity"},
-	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podclass", objects: true},
+	"source":  {knows: "ordered resource numa gang cluster queue core learned api/v1alpha1 internal/job/bookkeeping internal/spark/sparkconf internal/kube/deviceclaims internal/kube/flavors internal/kube/nodeeviction internal/kube/nodequarantine internal/kube/lenient internal/input/quantity internal/input/timespan internal/pod/pullpod internal/pod/podclass", objects: true},
 	"effects": {knows: "ordered resource gang core learned api/v1alpha1 internal/kube/eventnote internal/kube/nodeeviction internal/kube/lenient internal/pod/podclass", objects: true},
 	// visibility is an aggregated API, so it uses the Kubernetes API machinery.
 	"visibility": {knows: "explain api/explain/v1 api/visibility/v1alpha1", objects: true},
