@@ -101,6 +101,9 @@ func TestSchedulerHasRequiredPermissions(t *testing.T) {
 
 func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
 	rules := slices.Concat(OperatorsClusterRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules(), OperatorsIngressRules())
+	rules = slices.DeleteFunc(rules, func(r rbacv1.PolicyRule) bool { // The only ConfigMap that they may read.
+		return slices.Equal(slices.Concat(r.Verbs, r.Resources, r.ResourceNames), []string{"get", "configmaps", "muster-spark-defaults"})
+	})
 	for _, never := range [][3]string{
 		{"", "secrets", "get"}, {"", "secrets", "list"}, {"", "secrets", "update"}, {"", "secrets", "delete"},
 		{"", "configmaps", "get"}, {"", "configmaps", "list"}, {"", "configmaps", "update"}, {"", "configmaps", "delete"},

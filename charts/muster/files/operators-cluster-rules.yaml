@@ -30,10 +30,6 @@
 - apiGroups: [""]
   resources: [pods/log]
   verbs: [get]
-- apiGroups: [""]
-  resources: [configmaps]
-  resourceNames: [muster-spark-defaults]
-  verbs: [get]
 # Before an edit stops a driver, the scheduler checks that the new run could start. The request stores nothing.
 - apiGroups: [visibility.muster.sh]
   resources: [whatifs]

@@ -10,6 +10,12 @@
   resources: [namespaces]
   verbs: [get]
 
+# Spark defaults are in job namespaces and in kube-public.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [muster-spark-defaults]
+  verbs: [get]
+
 # After a LightVM grows, the operators wait until the scheduler has charged its queue.
 - apiGroups: [visibility.muster.sh]
   resources: [queues]
