@@ -217,7 +217,7 @@ func TestNoPodIsPreemptedNeedlessly(t *testing.T) {
 			}
 			r, _ := s.Machine.Record(g)
 			if last := (*published)[len(*published)-1]; !strings.Contains(r.Verdict.String(), c.reason) ||
-				strings.Contains(last, "which queue theirs has borrowed") != (c.reason != "") {
+				strings.Contains(last, "which queue theirs is using") != (c.reason != "") {
 				t.Errorf("published %q, and the verdict is %s; want %q", *published, r.Verdict, c.reason)
 			}
 			if len(s.evicted) > 0 {

@@ -31,10 +31,10 @@ func SayVictims(all []Victims) string {
 	return strings.Join(parts, ", ")
 }
 
-// lentTo returns the summary for a gang that is waiting because the given queue has borrowed quota from the gang's own
-// queue.
+// lentTo returns the summary for a gang whose share another queue uses. That queue may exceed only its share of a pool,
+// so the text does not call it a borrower.
 func lentTo(queue string) string {
-	return "waiting for its share, which queue " + queue + " has borrowed"
+	return "waiting for its share of the nodes, which queue " + queue + " is using"
 }
 
 // NotReclaimable explains that borrowed capacity cannot be reclaimed from a queue.

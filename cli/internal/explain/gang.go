@@ -196,7 +196,7 @@ func endingsText(s *explainv1.Start) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "these jobs to finish: " + strings.Join(names, ", ")
+	return "the pods of these jobs to end: " + strings.Join(names, ", ")
 }
 
 // maxEndings limits the number of jobs that endingsText names.

@@ -69,7 +69,7 @@ func (s *fixture) keptShare() {
 	s.create(testcluster.PodGroup{Name: "lent", Members: 8, CPUs: 1, Queue: "night", Change: func(p *corev1.Pod) { p.Labels = labels }})
 	s.run("lent-", 8)
 	s.create(testcluster.PodGroup{Name: "due", Members: 2, CPUs: 1, Queue: "day"})
-	s.awaitEvent("due", "GangNoRoom", "which queue night has borrowed")
+	s.awaitEvent("due", "GangNoRoom", "which queue night is using")
 	s.awaitEvent("due", "GangNoRoom", "Disruption budget lent lets 0 pods go now")
 	s.run("due-", 2)
 	s.awaitEvent("lent-", "Evicted", "disruption budgets can delay the eviction for at most 6s")
