@@ -52,8 +52,8 @@ func requireParts(t *testing.T, args []string, parts ...string) {
 func TestFlagsOverrideAManifest(t *testing.T) {
 	requireParts(t, []string{
 		"-f", clitest.WriteFile(t, "app.yaml", "---\n"+streamManifest), "--image=other:4.3.0", "--queue=prod", "--num-executors=9", "-c", "spark.executor.memory=8g",
-		"-c", "spark.kubernetes.driverEnv.DAY=new",
-	}, "!value: old", "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
+		"-c", "spark.kubernetes.driverEnv.DAY=new", "--", "--day", "monday",
+	}, "- --day", "- monday", "!value: old", "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
 }
 
 func TestALineForYARNIsTranslated(t *testing.T) {
@@ -72,4 +72,9 @@ func TestALineForYARNIsTranslated(t *testing.T) {
 		clitest.WriteFile(t, "load.jar", jar.String()),
 	), "mainClass: com.example.Load", "queue: etl", "onFailureRetries: 2", "driverEnv.DAY:", "shuffleTracking.enabled:", "!service.enabled:",
 		"[spark.yarn.tags] has no effect", "- "+library, "pool: drivers", "!podTemplateFile", `"spec.nodeselector" has no effect`)
+}
+
+func TestAPropertiesFileForYARNIsTranslated(t *testing.T) {
+	file := clitest.WriteFile(t, "spark.conf", "spark.master yarn\nspark.yarn.appMasterEnv.DAY 1\nspark.yarn.queue etl\n")
+	requireParts(t, []string{"--image=spark:4.0.4", "--properties-file", file, "local:///a.py"}, "driverEnv.DAY:", "[spark.yarn.queue] has no effect")
 }

@@ -26,7 +26,7 @@ import (
 func newSparkCommand(c *apiclient.Caller) *cobra.Command {
 	s, f := &submission{Caller: c, manifests: manifests{kind: jobview.Spark}}, &sparkFlags{}
 	cmd := &cobra.Command{
-		Use:   "spark [flags] APPLICATION [ARGUMENT...] | -f FILE",
+		Use:   "spark [flags] APPLICATION [ARGUMENT...] | -f FILE [-- ARGUMENT...]",
 		Short: "Submit a Spark application",
 		Long: `Submit a SparkApplication from a spark-submit command line, or from a manifest that the flags override.
 All flags of spark-submit are accepted. With --master yarn, settings for YARN are translated.
@@ -73,8 +73,10 @@ func (s *submission) submitSpark(cmd *cobra.Command, f *sparkFlags, args []strin
 	}
 	err = editSpark(objects, func(app *sparkv1beta2.SparkApplication) error {
 		err := f.apply(app, conf)
-		if s.warn(cmd, f.warnings); err == nil && len(args) > 0 {
+		if s.warn(cmd, f.warnings); err == nil && len(s.files) == 0 {
 			err = s.addRequiredFields(cmd.Context(), app)
+		} else if len(args) > 0 {
+			app.Spec.Arguments = args
 		}
 		if err != nil {
 			return err
@@ -94,8 +96,8 @@ func (s *submission) submitSpark(cmd *cobra.Command, f *sparkFlags, args []strin
 
 func (s *submission) sparkManifests(cmd *cobra.Command, f *sparkFlags, args []string) ([]*unstructured.Unstructured, error) {
 	switch {
-	case len(s.files) > 0 && len(args) > 0:
-		return nil, fmt.Errorf("specify either -f or an application, not both: %s", args[0])
+	case len(s.files) > 0 && len(args) > 0 && cmd.ArgsLenAtDash() != 0:
+		return nil, fmt.Errorf("specify either -f or an application, not both: %s. To replace the arguments, put them after --", args[0])
 	case len(s.files) > 0:
 		objects, warnings, err := s.read(cmd.InOrStdin())
 		if s.warn(cmd, warnings); len(objects) > 1 && f.name != "" {

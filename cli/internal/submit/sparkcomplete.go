@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // editSpark calls edit for each SparkApplication among some manifests.
@@ -75,7 +76,7 @@ func (s *submission) sparkDefaults(ctx context.Context, app *sparkv1beta2.SparkA
 	return set, nil
 }
 
-// completeSpark adds the default image and the local files to an application, and warns about its settings. The operator
+// completeSpark adds the default images and the local files to an application, and warns about its settings. The operator
 // adds the other defaults to each run.
 func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkApplication, verbose bool) error {
 	set, err := s.sparkDefaults(cmd.Context(), app)
@@ -90,8 +91,10 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 		}
 	}
 	applied, notes := plan.Preview(app, plan.Options{Defaults: set})
-	if image, found := applied[defaults.ImageKey]; found {
-		app.Spec.Image = &image.Text // Admission policies see only the field.
+	for key, field := range sparkspec.OverridingFields(&app.Spec) {
+		if image, found := applied[key]; found && strings.HasSuffix(key, ".container.image") {
+			*field.(**string) = &image.Text // Admission policies see only the field.
+		}
 	}
 	s.warn(cmd, notes)
 	if s.dryRun || verbose {

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -74,3 +75,10 @@ func TestMissingSchedulerIsReported(t *testing.T) {
 
 // jobFrom returns the Job for a typed object.
 func jobFrom(k *jobview.Kind, o client.Object) Job { return Job{k.Of(o)} }
+
+func TestTheHeadlineOfAJobThatWaitsForARetryIsItsFailure(t *testing.T) {
+	j := Job{jobview.Job{Progress: "3 of 4 succeeded"}}
+	if got, _ := j.Headline(&jobview.Status{State: jobview.Queued, Cause: cause.ProgramFailed, Message: "index 3 failed"}); got != "index 3 failed" {
+		t.Errorf("got %q", got)
+	}
+}
