@@ -62,3 +62,11 @@ func TestSuspensionCostsNothing(t *testing.T) {
 		t.Errorf("the next submission is called %q, the first was %q", id, first)
 	}
 }
+
+func TestTheRetryIntervalCountsFromTheEndOfALongRun(t *testing.T) {
+	app := submitted(v1beta2.ApplicationStateFailing, withPolicy(v1beta2.RestartPolicyOnFailure, 3, 30))
+	app.Status.TerminationTime.Time = now.Add(time.Hour)
+	if step := Next(Seen{App: app, Now: now.Add(time.Hour + time.Second)}); step.After != 29*time.Second {
+		t.Errorf("got the state %s and the delay %s", step.Status.AppState.State, step.After)
+	}
+}

@@ -15,6 +15,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/test/testcluster"
 )
@@ -71,6 +72,26 @@ func failedWorker(s *scenario) {
 		s.Errorf("unexpected failure message: %s", message)
 	}
 	s.remove(testcluster.Namespace, "retry")
+}
+
+func cancelLeftovers(s *scenario) {
+	s.submit(job("done", map[kubeflow.ReplicaType]int32{"Chief": 1, "PS": 1}))
+	s.awaitPods("done", "run", 2, runs)
+	s.exit(s.pod("done-chief-0"), 0)
+	s.await("done", kubeflow.JobSucceeded)
+	cancel := cli.NewRoot("muster")
+	cancel.SetArgs([]string{"--kubeconfig", s.Kubeconfig(), "cancel", "tf/done"})
+	if err := cancel.ExecuteContext(s.ctx); err != nil {
+		s.Fatal(err)
+	}
+	err := s.AwaitAll(s.ctx, corev1.SchemeGroupVersion.WithResource("pods"), "the server is gone", func(all []unstructured.Unstructured) bool {
+		return !slices.ContainsFunc(all, func(u unstructured.Unstructured) bool { return u.GetName() == "done-ps-0" })
+	})
+	if err != nil {
+		s.Fatal(err)
+	}
+	s.await("done", kubeflow.JobSucceeded)
+	s.remove(testcluster.Namespace, "done")
 }
 
 func cleanUp(s *scenario) {

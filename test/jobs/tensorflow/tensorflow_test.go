@@ -54,6 +54,7 @@ func TestTFJobs(t *testing.T) {
 		{"a job that is resubmitted immediately waits for its old pods", againAtOnce},
 		{"a job waits for a small quota and fails if the quota requires limits", quotas},
 		{"a finished job is cleaned up", cleanUp},
+		{"cancel stops the parameter servers of a finished job", cancelLeftovers},
 		{"invalid jobs are rejected at admission", refusedAtOnce},
 		{"an invalid job reports the reason", notValid},
 		{"jobs finish even if the operator is killed", killedOperator},

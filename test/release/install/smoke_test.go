@@ -163,7 +163,7 @@ func (s *site) forwardAPI() string {
 	return proxy.URL
 }
 
-// openJobs signs in, and waits for the finished application in the list of jobs. Unlike the console's own tests, it
+// openJobs signs in, finds the finished application, and opens its run report. Unlike the console's own tests, it
 // needs no Node.js, whose version in Debian 12 is too old for Playwright.
 func openJobs(ctx context.Context, t *testing.T, server, token string) {
 	chromium, err := exec.LookPath("chromium")
@@ -184,7 +184,9 @@ func openJobs(ctx context.Context, t *testing.T, server, token string) {
 	err = chromedp.Do(steps,
 		chromedp.SetValue(chromedp.CSS("input[name=token]"), token),
 		chromedp.Click(chromedp.CSS("form button")),
-		chromedp.WaitVisible(chromedp.Search(`//*[self::tr or @role="row"][contains(., "flights") and contains(., "Succeeded")]`)))
+		chromedp.WaitVisible(chromedp.Search(`//*[self::tr or @role="row"][contains(., "flights") and contains(., "Succeeded")]`)),
+		chromedp.Click(chromedp.Search(`//a[contains(., "flights")]`)),
+		chromedp.WaitVisible(chromedp.Search(`//h2[.="Run report"]`)))
 	if err != nil {
 		page, _ := chromedp.Run(tab, chromedp.Text(chromedp.CSS("body")))
 		t.Fatalf("%v; the page shows:\n%s", err, page)
