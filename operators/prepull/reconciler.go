@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/pullpod"
 )
 
 // recheckInterval is how often an unfinished ImagePull checks for due retries, and for free pulls in its queue.
@@ -86,12 +87,12 @@ func (r *reconciler) observe(ctx context.Context, p *progress) (map[string]*core
 				return nil, err
 			}
 			if !metav1.IsControlledBy(pod, p.pull) {
-				p.set(t, v1alpha1.PullFailed, podDeleted)
+				p.set(t, v1alpha1.PullFailed, pullpod.Deleted)
 				continue
 			}
 			pods[name] = pod
 		}
-		state, message := outcome(pods[name])
+		state, message := pullpod.Outcome(pods[name])
 		p.set(t, state, message)
 	}
 	return pods, nil

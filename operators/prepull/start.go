@@ -89,24 +89,14 @@ func (r *reconciler) startOn(ctx context.Context, p *progress, group v1alpha1.Im
 	if refusal, err := r.checkPodQuota(ctx, p.pull); refusal != "" || err != nil {
 		return refusal, err
 	}
-	pod := pullpod.New(p.pull, &group, p.podName(t), t.node)
-	admitted := pod.DeepCopy()
-	if err = r.client.Create(ctx, admitted, client.DryRunAll); err == nil {
-		if !pullpod.Is(admitted) {
-			return "a LimitRange or an admission webhook adds containers or resource requests to the pre-pull pod: " +
-				"exempt pods with the label " + v1alpha1.PrePullLabel, nil
-		}
-		err = r.client.Create(ctx, pod)
-	}
-	switch {
-	case err == nil, apierrors.IsAlreadyExists(err): // The pod exists if its creation was not recorded.
+	refusal, err = pullpod.Create(pullpod.New(p.pull, &group, p.podName(t), t.node), func(pod *corev1.Pod, dryRun []string) error {
+		return r.client.Create(ctx, pod, &client.CreateOptions{DryRun: dryRun})
+	})
+	if refusal == "" && err == nil {
 		p.attempt(t)
 		p.set(t, v1alpha1.PullRunning, "")
-		return "", nil
-	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsInternalError(err):
-		return "the pre-pull pod was refused: " + err.Error(), nil
 	}
-	return "", err
+	return refusal, err
 }
 
 // checkPodQuota returns a refusal if another pod could take a ResourceQuota's pod count from real workloads. It leaves

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -21,10 +22,43 @@ import (
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/operators/spark/life"
 )
 
-// editProblem returns why the edited spec of an application could not run in place of its current driver, or "".
-func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplication) (string, error) {
+// plannedEdit describes the run that an edited spec would start.
+type plannedEdit struct {
+	// problem is the reason why the API server or the scheduler would reject the run, or empty.
+	problem string
+	// pods holds the driver and, if it can be predicted, an executor.
+	pods []*corev1.Pod
+	// owned names the objects that are created with the driver.
+	owned []string
+}
+
+// editTTL keeps the events of a busy application from repeating the requests of editProblem.
+const editTTL = 10 * time.Second
+
+// checkEdit finds out whether the edited spec of an application could run in place of its current driver.
+func (r *Reconciler) checkEdit(ctx context.Context, seen *life.Seen, driver *corev1.Pod) (err error) {
+	key := fmt.Sprint(seen.App.UID, " plans ", seen.App.Generation)
+	cached, _ := r.responses.get(key)
+	edit, found := cached.(*plannedEdit)
+	if !found {
+		edit = &plannedEdit{}
+		if edit.problem, err = r.editProblem(ctx, seen.App, edit); err != nil {
+			return err
+		}
+		r.responses.put(key, edit, editTTL)
+	}
+	seen.EditProblem = edit.problem
+	if edit.problem != "" || driver.Status.Phase != corev1.PodRunning || driver.Spec.NodeName == "" || driver.DeletionTimestamp != nil {
+		return nil
+	}
+	return r.checkOnNodes(ctx, seen, driver, edit)
+}
+
+// editProblem returns the problem of an edit, and sets its other fields.
+func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplication, edit *plannedEdit) (string, error) {
 	app = app.DeepCopy()
 	delete(app.Annotations, bookkeeping.RunReport) // An edit resets the raised memory.
 	options, err := r.planOptions(ctx, app)
@@ -40,14 +74,20 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 	if planned.Doomed != "" {
 		return planned.Doomed, nil
 	}
-	pods := []*corev1.Pod{planned.Driver.DeepCopy()}
+	for _, object := range planned.Owned {
+		edit.owned = append(edit.owned, object.GetName())
+	}
+	edit.pods = []*corev1.Pod{planned.Driver.DeepCopy()}
 	gang, unpredictable := admission.GangOf(planned.Objects)
 	if unpredictable == nil {
 		// A generated name would change the message each time.
 		gang.Executor.Name, gang.Executor.GenerateName = planned.Driver.Name+"-exec", ""
-		pods = append(pods, gang.Executor)
+		edit.pods = append(edit.pods, gang.Executor)
 	}
-	for _, pod := range pods {
+	if problem, err := r.missingClaim(ctx, app.Namespace, edit, gang.ExecutorClaims); problem != "" || err != nil {
+		return problem, err
+	}
+	for _, pod := range edit.pods {
 		switch err := r.Client.Create(ctx, pod, client.DryRunAll); {
 		case err == nil, apierrors.IsAlreadyExists(err), admission.IsOverQuota(err): // The current run has the name and the quota.
 		case admission.Refusal(err) != nil:
@@ -63,6 +103,29 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 		return problem, nil
 	}
 	return r.neverStarts(ctx, app, gang), nil
+}
+
+// missingClaim describes a claim, in names or in the pods of an edit, that would not exist. Otherwise it returns "".
+func (r *Reconciler) missingClaim(ctx context.Context, namespace string, edit *plannedEdit, names []string) (string, error) {
+	for _, pod := range edit.pods {
+		for _, v := range pod.Spec.Volumes {
+			if v.PersistentVolumeClaim != nil {
+				names = append(names, v.PersistentVolumeClaim.ClaimName)
+			}
+		}
+	}
+	for _, name := range names {
+		if slices.Contains(edit.owned, name) || len(validation.IsDNS1123Subdomain(name)) > 0 { // Spark replaces names such as OnDemand.
+			continue
+		}
+		err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &corev1.PersistentVolumeClaim{})
+		if apierrors.IsNotFound(err) {
+			return "PersistentVolumeClaim " + name + " does not exist", nil
+		} else if err != nil {
+			return "", err
+		}
+	}
+	return "", nil
 }
 
 const whatIfTimeout = 10 * time.Second

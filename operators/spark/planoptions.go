@@ -6,6 +6,7 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,9 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkspec"
+	"muster.sh/muster/operators/spark/life"
 )
 
 // planOptions returns the plan options for an application, with its defaults. If the application has a YuniKorn queue
@@ -70,4 +74,17 @@ const defaultsTTL = 5 * time.Second
 func (r *Reconciler) getConfigMap(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
 	object := &corev1.ConfigMap{}
 	return object, r.Live.Get(ctx, name, object)
+}
+
+// recordRequests stores the size of a run that depends on defaults, because clients read only the application.
+func (r *Reconciler) recordRequests(ctx context.Context, app *v1beta2.SparkApplication, set defaults.Set) error {
+	if len(set) == 0 {
+		return nil
+	}
+	record, requests := report.Read(app), jobview.SparkRequests(app, set)
+	if record.Requests == nil && equality.Semantic.DeepEqual(requests, jobview.SparkRequests(app, nil)) {
+		return nil
+	}
+	record.Requests = requests
+	return r.setStatus(ctx, app, life.Step{Record: &record, Status: *app.Status.DeepCopy()})
 }

@@ -154,7 +154,9 @@ func (r *Reconciler) investigate(ctx context.Context, seen *life.Seen) (err erro
 	}
 	switch state := app.Status.AppState.State; {
 	case driver != nil && life.HasDriver(state) && plan.Edited(app):
-		seen.EditProblem, err = r.editProblem(ctx, app)
+		err = r.checkEdit(ctx, seen, driver)
+	case driver != nil && life.HasDriver(state) && app.Generation > 1:
+		err = r.deleteCheckPods(ctx, driver)
 	case state == v1beta2.ApplicationStateFailing && app.Annotations[v1alpha1.MaxMemoryAnnotation] != "":
 		var options plan.Options
 		if options, err = r.planOptions(ctx, app); needsConfigMap(err) {

@@ -70,6 +70,8 @@ func newWorld(t *testing.T, app client.Object) *world {
 	w := &world{t: t, created: map[string]int{}}
 	w.client = fakeclient.Builder(scheme).WithObjects(app).
 		WithIndex(&corev1.Pod{}, byApplication, nameOfApplication).WithIndex(&v1beta2.SparkApplication{}, byAirflowTask, airflowTask).
+		WithIndex(&corev1.Event{}, "reason", func(o client.Object) []string { return []string{o.(*corev1.Event).Reason} }).
+		WithIndex(&corev1.Event{}, "involvedObject.uid", func(o client.Object) []string { return []string{string(o.(*corev1.Event).InvolvedObject.UID)} }).
 		WithStatusSubresource(&v1beta2.SparkApplication{}, &v1beta2.ScheduledSparkApplication{}, &v1alpha1.SparkConnect{}).
 		WithInterceptorFuncs(interceptor.Funcs{
 			Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {

@@ -34,11 +34,19 @@
 - apiGroups: [visibility.muster.sh]
   resources: [whatifs]
   verbs: [create]
+# An edit must not name a missing claim.
+- apiGroups: [""]
+  resources: [persistentvolumeclaims]
+  verbs: [get]
+# The kubelet reports a volume that cannot be mounted only in an event.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
 # Before a driver uses any quota, the operators check that ResourceQuotas also allow its executors.
 - apiGroups: [""]
   resources: [resourcequotas]
   verbs: [list]
-# Objects that a Spark driver owns and that are deleted with it. The operators do not read them.
+# Objects that a Spark driver owns and that are deleted with it.
 - apiGroups: [""]
   resources: [configmaps, persistentvolumeclaims]
   verbs: [create]

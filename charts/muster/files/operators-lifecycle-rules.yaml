@@ -27,7 +27,3 @@
 - apiGroups: [batch]
   resources: [jobs/status]
   verbs: [patch]
-# After a start timeout, only the events of a pod show that a volume could not be mounted.
-- apiGroups: [""]
-  resources: [events]
-  verbs: [list]

@@ -28,11 +28,6 @@
   resources: [pods/log]
   verbs: [get]
 
-# Only the events of a pod name a missing Secret or a volume that cannot be mounted.
-- apiGroups: [""]
-  resources: [events]
-  verbs: [list]
-
 # Before a LightVM grows, a what-if request to the scheduler checks the queue's quota. The request stores nothing.
 - apiGroups: [visibility.muster.sh]
   resources: [gangs]

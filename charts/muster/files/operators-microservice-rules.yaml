@@ -32,7 +32,3 @@
 - apiGroups: [apps]
   resources: [controllerrevisions]
   verbs: [get, list, watch, create, delete]
-# The kubelet reports a missing Secret, key or volume only in an event.
-- apiGroups: [""]
-  resources: [events]
-  verbs: [list]

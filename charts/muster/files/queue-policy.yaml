@@ -19,12 +19,17 @@ spec:
         !(request.userInfo.username in ['system:serviceaccount:kube-system:daemon-set-controller', 'system:kube-controller-manager'] &&
         object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'DaemonSet'))
     # The operators also create pods from tenants' templates, so the identity of the caller is not enough.
+    # A Spark driver owns the pre-pull pods that check an edit of its application.
     - name: not-a-new-pre-pull-pod
       expression: >-
         !(request.operation == 'CREATE' &&
-        object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'ImagePull' && o.?controller.orValue(false)) &&
         !has(object.spec.initContainers) && object.spec.containers.all(c, c.?command.orValue([]) == ['/dev/null']) &&
-        authorizer.group('muster.sh').resource('imagepulls').subresource('status').check('patch').allowed())
+        object.metadata.?ownerReferences.orValue([]).exists(o, o.?controller.orValue(false) && (
+        o.kind == 'ImagePull' && authorizer.group('muster.sh').resource('imagepulls').subresource('status').check('patch').allowed() ||
+        o.kind == 'Pod' && !has(object.spec.resources) && !has(object.spec.resourceClaims) && !has(object.spec.overhead) &&
+        object.spec.containers.all(c, !has(c.ports) && dyn(c).resources.?requests.orValue({}).all(name, amount, amount == '0')) &&
+        authorizer.group('sparkoperator.k8s.io').resource('sparkapplications').subresource('status').
+        namespace(request.namespace).check('update').allowed())))
   variables:
     - name: schedulers
       expression: '["muster"]'

@@ -51,6 +51,8 @@ const (
 	RunReport = v1alpha1.Prefix + "run-report"
 	// Restarting marks a Spark driver that is replaced after an edit. The scheduler keeps its capacity for the next driver.
 	Restarting = v1alpha1.Prefix + "restarting"
+	// CheckedGeneration records on a pre-pull pod the generation of the SparkApplication whose edit it checks.
+	CheckedGeneration = v1alpha1.Prefix + "checked-generation"
 	// RerunLabel is a label on retries and on manual runs of schedules, so that the operators can list only these jobs.
 	RerunLabel = v1alpha1.Prefix + "rerun"
 )

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/spark/admission"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -77,10 +78,17 @@ func sparkQueue(app *sparkv1beta2.SparkApplication) string {
 	return queue
 }
 
-// plannedRequests returns the resource requests of the driver and of the executors that an application needs to start,
-// computed as in the Spark operator. It returns nil if the spec is invalid.
 func plannedRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
-	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{})
+	if recorded := report.Read(app).Requests; recorded != nil {
+		return recorded
+	}
+	return SparkRequests(app, nil)
+}
+
+// SparkRequests returns the resource requests of the driver and of the executors that an application needs to start,
+// computed as in the Spark operator. It returns nil if the spec is invalid.
+func SparkRequests(app *sparkv1beta2.SparkApplication, set defaults.Set) corev1.ResourceList {
+	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
 	if err != nil {
 		return nil
 	}

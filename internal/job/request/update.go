@@ -16,12 +16,12 @@ import (
 )
 
 // verdictTimeout limits how long an update waits for the operator to accept or reject it.
-const verdictTimeout = 15 * time.Second
+const verdictTimeout = 25 * time.Second
 
 // updateApplication edits an unfinished SparkApplication. It undoes an edit that the operator rejects, because the next
 // restart would use it.
 func (r *Submission) updateApplication(ctx context.Context, objects Objects, stored *unstructured.Unstructured) ([]string, error) {
-	previous := stored.Object["spec"]
+	previous, requested := stored.DeepCopy(), r.Object.DeepCopy()
 	if err := r.update(ctx, objects, stored); err != nil || r.DryRun {
 		return nil, err
 	}
@@ -39,7 +39,9 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 		if edit.Generation != app.Generation {
 			return false, nil
 		}
-		current.Object["spec"] = previous
+		current.Object["spec"] = previous.Object["spec"]
+		current.SetLabels(undo(current.GetLabels(), requested.GetLabels(), previous.GetLabels()))
+		current.SetAnnotations(undo(current.GetAnnotations(), requested.GetAnnotations(), previous.GetAnnotations()))
 		if err := objects.Update(ctx, r.Kind, current, false); apierrors.IsConflict(err) {
 			return false, nil
 		} else if err != nil {
@@ -48,11 +50,25 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 		rejection = edit.Problem
 		return true, nil
 	}
-	if err := wait.PollUntilContextTimeout(ctx, deletionPoll, verdictTimeout, true, check); err != nil {
-		return []string{fmt.Sprintf("the operator has not accepted the update yet, so check the status: %v", err)}, nil
+	if err := wait.PollUntilContextTimeout(ctx, deletionPoll, verdictTimeout, true, check); wait.Interrupted(err) {
+		return []string{"the update is still being checked, for example by pulling its image. The previous run continues until then"}, nil
+	} else if err != nil {
+		return []string{fmt.Sprintf("cannot confirm that the update was accepted, so check the status: %v", err)}, nil
 	}
 	if rejection != "" {
 		return nil, &TakenError{"nothing was updated: " + strings.TrimRight(rejection, "."), "The previous run continues."}
 	}
 	return nil, nil
+}
+
+// undo restores the previous values of the requested keys. The operator may have changed other keys in the meantime.
+func undo(current, requested, previous map[string]string) map[string]string {
+	for key := range requested {
+		if value, found := previous[key]; found && current != nil {
+			current[key] = value
+		} else {
+			delete(current, key)
+		}
+	}
+	return current
 }

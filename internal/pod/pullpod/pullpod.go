@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -30,46 +31,76 @@ const (
 	nobody          = 65534
 )
 
-// New returns the pod that pulls a group's images on a node. The pod meets the restricted Pod Security level.
+// New returns the pod that pulls a group's images on a node.
 func New(pull *v1alpha1.ImagePull, group *v1alpha1.ImagePullGroup, name, node string) *corev1.Pod {
-	pod := &corev1.Pod{
+	pod := base(pull.Namespace, node)
+	pod.Name, pod.OwnerReferences = name, []metav1.OwnerReference{{
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "ImagePull", Name: pull.Name, UID: pull.UID, Controller: ptr.To(true),
+	}}
+	spec := &pod.Spec
+	spec.ServiceAccountName, spec.ImagePullSecrets = group.ServiceAccountName, slices.Clone(group.ImagePullSecrets)
+	spec.Tolerations, spec.ActiveDeadlineSeconds = slices.Clone(group.Tolerations), ptr.To[int64](deadlineSeconds)
+	for _, image := range group.Images {
+		addImage(spec, image, corev1.PullIfNotPresent)
+	}
+	return pod
+}
+
+// base returns a pod without containers that meets the restricted Pod Security level.
+func base(namespace, node string) *corev1.Pod {
+	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: pull.Namespace, Name: name,
+			Namespace: namespace,
 			Labels: map[string]string{
 				v1alpha1.PrePullLabel: "true", v1alpha1.ManagedByLabel: v1alpha1.ManagedBy, "sidecar.istio.io/inject": "false",
 			},
 			Annotations: map[string]string{"linkerd.io/inject": "disabled"},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ImagePull", Name: pull.Name, UID: pull.UID, Controller: ptr.To(true),
-			}},
 		},
 		Spec: corev1.PodSpec{
-			NodeName: node, SchedulerName: schedulerName, Tolerations: slices.Clone(group.Tolerations),
-			ServiceAccountName: group.ServiceAccountName, ImagePullSecrets: slices.Clone(group.ImagePullSecrets),
+			NodeName: node, SchedulerName: schedulerName, TerminationGracePeriodSeconds: ptr.To[int64](1),
 			AutomountServiceAccountToken: ptr.To(false), EnableServiceLinks: ptr.To(false), RestartPolicy: corev1.RestartPolicyNever,
-			ActiveDeadlineSeconds: ptr.To[int64](deadlineSeconds), TerminationGracePeriodSeconds: ptr.To[int64](1),
 			SecurityContext: &corev1.PodSecurityContext{
 				RunAsNonRoot: ptr.To(true), RunAsUser: ptr.To[int64](nobody),
 				SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
 			},
 		},
 	}
+}
+
+func addImage(spec *corev1.PodSpec, image string, policy corev1.PullPolicy) {
 	var zero resource.Quantity
-	for i, image := range group.Images {
-		pod.Spec.Containers = append(pod.Spec.Containers, corev1.Container{
-			Name: "image-" + strconv.Itoa(i), Image: image, ImagePullPolicy: corev1.PullIfNotPresent, Command: []string{command},
-			// Explicit zeros satisfy ResourceQuotas, and keep LimitRanges from adding their defaults.
-			Resources: corev1.ResourceRequirements{
-				Requests: corev1.ResourceList{corev1.ResourceCPU: zero, corev1.ResourceMemory: zero, corev1.ResourceEphemeralStorage: zero},
-				Limits:   corev1.ResourceList{corev1.ResourceCPU: zero, corev1.ResourceMemory: zero},
-			},
-			SecurityContext: &corev1.SecurityContext{
-				AllowPrivilegeEscalation: ptr.To(false), ReadOnlyRootFilesystem: ptr.To(true),
-				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
-			},
-		})
+	spec.Containers = append(spec.Containers, corev1.Container{
+		Name: "image-" + strconv.Itoa(len(spec.Containers)), Image: image, ImagePullPolicy: policy, Command: []string{command},
+		// Explicit zeros satisfy ResourceQuotas, and keep LimitRanges from adding their defaults.
+		Resources: corev1.ResourceRequirements{
+			Requests: corev1.ResourceList{corev1.ResourceCPU: zero, corev1.ResourceMemory: zero, corev1.ResourceEphemeralStorage: zero},
+			Limits:   corev1.ResourceList{corev1.ResourceCPU: zero, corev1.ResourceMemory: zero},
+		},
+		SecurityContext: &corev1.SecurityContext{
+			AllowPrivilegeEscalation: ptr.To(false), ReadOnlyRootFilesystem: ptr.To(true),
+			Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+		},
+	})
+}
+
+// Create creates a pre-pull pod, unless it exists. It returns a refusal if admission rejects the pod, or turns it into
+// an ordinary pod.
+func Create(pod *corev1.Pod, create func(pod *corev1.Pod, dryRun []string) error) (refusal string, err error) {
+	admitted := pod.DeepCopy()
+	if err = create(admitted, []string{metav1.DryRunAll}); err == nil {
+		if !Is(admitted) {
+			return "a LimitRange or an admission webhook adds containers or resource requests to the pre-pull pod: " +
+				"exempt pods with the label " + v1alpha1.PrePullLabel, nil
+		}
+		err = create(pod, nil)
 	}
-	return pod
+	switch {
+	case apierrors.IsAlreadyExists(err):
+		return "", nil
+	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsInternalError(err):
+		return "the pre-pull pod was refused: " + err.Error(), nil
+	}
+	return "", err
 }
 
 // Is reports whether a pod is a pre-pull pod that runs no program and requests no resources. Tenants can set the label,

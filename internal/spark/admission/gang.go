@@ -1,9 +1,11 @@
 package admission
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -22,6 +24,8 @@ type Gang struct {
 	// Executor is an executor pod with the fields that affect admission. It has no name.
 	Executor  *corev1.Pod
 	Executors int
+	// ExecutorClaims names the PersistentVolumeClaims that Spark settings add to executors.
+	ExecutorClaims []string
 }
 
 // errNoProperties means that the submission's objects do not contain the driver's Spark properties.
@@ -54,9 +58,19 @@ func GangOf(objects submission.Objects) (Gang, error) {
 		return Gang{}, err
 	}
 	return Gang{
-		Driver: objects.Driver, Executors: app.Executors.Min,
+		Driver: objects.Driver, Executors: app.Executors.Min, ExecutorClaims: executorClaims(props),
 		Executor: executor(app.ExecutorPod, in, props, objects.Driver.Labels[sparkconf.LabelVersion]),
 	}, nil
+}
+
+func executorClaims(props sparkconf.Properties) (names []string) {
+	for key, name := range props {
+		if strings.HasPrefix(key, prefixExecutor+"volumes.persistentVolumeClaim.") && strings.HasSuffix(key, ".options.claimName") {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // fileOf returns a file that the driver mounts from one of the submission's ConfigMaps.
@@ -107,7 +121,30 @@ func executor(spec corev1.PodSpec, in sparkconf.Inputs, props sparkconf.Properti
 		}
 	}
 	pod.Spec.Volumes = append(pod.Spec.Volumes, hostPathVolumes(conf)...)
+	addInputs(&pod.Spec, conf, sparkVersion)
 	return pod
+}
+
+// addInputs adds the Secrets and the image options from the Spark settings to an executor.
+func addInputs(spec *corev1.PodSpec, conf *sparkconf.Reader, sparkVersion string) {
+	c, image := &spec.Containers[len(spec.Containers)-1], conf.WithPrefix("spark.kubernetes.container.image.")
+	c.Image = strings.ReplaceAll(c.Image, "{{SPARK_VERSION}}", sparkVersion)
+	c.ImagePullPolicy = cmp.Or(corev1.PullPolicy(strings.TrimSpace(image["pullPolicy"])), corev1.PullIfNotPresent)
+	for name := range strings.FieldsSeq(strings.ReplaceAll(image["pullSecrets"], ",", " ")) {
+		spec.ImagePullSecrets = append(spec.ImagePullSecrets, corev1.LocalObjectReference{Name: name})
+	}
+	for i, name := range slices.Sorted(maps.Keys(conf.WithPrefix(prefixExecutor + "secrets."))) {
+		spec.Volumes = append(spec.Volumes, corev1.Volume{Name: "spark-conf-secret-" + strconv.Itoa(i), VolumeSource: corev1.VolumeSource{
+			Secret: &corev1.SecretVolumeSource{SecretName: name},
+		}})
+	}
+	references := conf.WithPrefix(prefixExecutor + "secretKeyRef.")
+	for _, variable := range slices.Sorted(maps.Keys(references)) {
+		name, key, _ := strings.Cut(references[variable], ":")
+		c.Env = append(c.Env, corev1.EnvVar{Name: variable, ValueFrom: &corev1.EnvVarSource{
+			SecretKeyRef: &corev1.SecretKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Key: key},
+		}})
+	}
 }
 
 // limitPrivileges sets allowPrivilegeEscalation as Spark 4.3 and later do.

@@ -2,6 +2,7 @@ package life
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
@@ -16,16 +17,20 @@ func HasDriver(state v1beta2.ApplicationStateType) bool {
 	return state == v1beta2.ApplicationStateSubmitted || state == v1beta2.ApplicationStateRunning || state == v1beta2.ApplicationStateUnknown
 }
 
-// reportRejectedEdit explains why the current run continues although the spec was edited.
-func (l *life) reportRejectedEdit() {
-	if l.EditProblem == "" || !HasDriver(l.state()) {
+// holdEdit keeps the current run unchanged while an edit is being checked, and reports a rejected edit.
+func (l *life) holdEdit() {
+	if l.EditProblem == "" && !l.CheckingEdit || !HasDriver(l.state()) {
+		return
+	}
+	if l.step.Expose = nil; l.EditProblem == "" {
+		l.requeueAfter(time.Second) // Some results arrive only as events, which the operator does not watch.
 		return
 	}
 	message := "the edit was not applied, and the previous run continues: " + l.EditProblem
 	l.setStateWithCause(l.state(), cause.InvalidSetting, message)
 	l.record.RejectedEdit = report.Edit{Generation: l.App.Generation, Problem: fmt.Sprintf("%.1000s", l.EditProblem)}
 	l.storeRecord()
-	l.step.Expose, l.step.Events = nil, nil
+	l.step.Events = nil
 	if message != l.App.Status.AppState.ErrorMessage {
 		l.step.Events = []Event{{corev1.EventTypeWarning, "SparkApplicationEditRejected", message}}
 	}

@@ -48,6 +48,8 @@ type Seen struct {
 	MoreMemory func(report.Failure) (report.PodMemory, bool)
 	// EditProblem is the reason why the edited spec could not replace the current driver, or empty.
 	EditProblem string
+	// CheckingEdit is true while nodes check the edited spec.
+	CheckingEdit bool
 	// SupersededBy is the application of a later try of the same Airflow task, or empty.
 	SupersededBy string
 }
@@ -98,7 +100,7 @@ func Next(seen Seen) Step {
 	if act := l.states()[l.state()]; act != nil {
 		act()
 	}
-	l.reportRejectedEdit()
+	l.holdEdit()
 	if l.state() != seen.App.Status.AppState.State {
 		l.addStateEvent()
 		l.complete()
@@ -146,7 +148,7 @@ func (l *life) interrupt() {
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 	case l.isHeld() && !finished && !suspended:
 		l.suspend()
-	case plan.Edited(l.App) && !suspended && l.EditProblem == "":
+	case plan.Edited(l.App) && !suspended && l.EditProblem == "" && !l.CheckingEdit:
 		l.setState(v1beta2.ApplicationStateInvalidating, "")
 	}
 }

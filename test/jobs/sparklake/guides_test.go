@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -59,7 +60,7 @@ func streamingGuide(s scenario) {
 		startDriver func()
 	}{
 		{"v1", func() { s.follow(steps[0]) }},
-		{"v2", func() { s.follow(steps[1]) }},
+		{"v2", func() { s.updateWithMistakes(steps[1].Commands); s.follow(steps[1]) }},
 		{"v2", func() { s.deletePod("clicks-driver") }},
 	}
 	for i, batch := range batches {
@@ -77,6 +78,27 @@ func streamingGuide(s scenario) {
 	for _, row := range content.Rows {
 		if want := batches[row.ID/rowsPerPart].release; row.Release != want {
 			s.Fatalf("row %d has the release %s, want %s", row.ID, row.Release, want)
+		}
+	}
+}
+
+// updateWithMistakes requires that the stream keeps its driver if an update names something that does not exist.
+func (s scenario) updateWithMistakes(update string) {
+	const getDriver = "kubectl get pod clicks-driver -o jsonpath={.metadata.uid}{.metadata.deletionTimestamp}"
+	driver := s.run(getDriver)
+	s.run("kubectl create secret generic empty")
+	for missing, setting := range map[string]string{
+		"no-secret": "spark.kubernetes.driver.secrets.no-secret=/secret",
+		"no-key":    "spark.kubernetes.executor.secretKeyRef.TOKEN=empty:no-key",
+		"no-image":  "spark.kubernetes.executor.container.image=127.0.0.1:1/no-image",
+	} {
+		// Without an error, the command has stopped waiting for the result.
+		output := s.run(strings.Replace(strings.TrimSpace(update), "--update", "--update -c "+setting, 1) + " 2>&1 || true")
+		if !strings.Contains(output, missing) {
+			s.start("kubectl get sparkapplication clicks --watch -o custom-columns=:status.applicationState.errorMessage").awaitOutput(missing)
+		}
+		if s.Log(output); s.run(getDriver) != driver {
+			s.Fatalf("the update with %s stopped the driver", setting)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/spark/plan"
 )
@@ -23,6 +24,10 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 		"can't start": func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
 		"450m":        func(app *application) { app.Spec.Driver.Memory = new("100m") },
 		"no-such":     func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
+		"no-claim": func(app *application) {
+			const volume = "spark.kubernetes.driver.volumes.persistentVolumeClaim.data."
+			app.Spec.SparkConf[volume+"options.claimName"], app.Spec.SparkConf[volume+"mount.path"] = "no-claim", "/data"
+		},
 		"typo": func(app *application) {
 			app.Spec.BatchSchedulerOptions = &v1beta2.BatchSchedulerConfiguration{Queue: new("typo")}
 		},
@@ -38,11 +43,13 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 
 	update := cli.NewRoot("muster")
 	update.SetArgs(append([]string{"--kubeconfig", s.Kubeconfig()},
-		strings.Fields("submit spark --update --name stream --image spark:4.3.0 --queue typo local:///a.py")...))
+		strings.Fields("submit spark --update --name stream --image spark:4.3.0 --queue typo --max-memory 9g local:///a.py")...))
 	if err := update.ExecuteContext(ctx); err == nil || !strings.Contains(err.Error(), "nothing was updated") {
 		t.Fatalf("an update to a missing queue returned %v", err)
 	}
-	s.await(ctx, t, "stream", "has its old spec", func(app *application) bool { return !plan.Edited(app) })
+	s.await(ctx, t, "stream", "has its old spec and annotations", func(app *application) bool {
+		return !plan.Edited(app) && app.Annotations[v1alpha1.MaxMemoryAnnotation] == ""
+	})
 
 	for _, version := range []string{"v2", "v3"} {
 		before := s.driver(ctx, t, "stream").Labels[plan.LabelSubmissionID]

@@ -5,12 +5,14 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/pod/pullpod"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -89,6 +91,17 @@ func (f *fixture) refused(err error, text string) {
 	}
 }
 
+func (f *fixture) onlyOperatorsCreateCheckPods(tenant client.Client) {
+	planned := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Image: "spark"}}}}
+	planned.Namespace = f.object(pod("p", "", "")).GetNamespace()
+	check, operators := pullpod.Check(planned, firstNode, nil), f.clientOf("operators", "system:masters")
+	check.Name, check.OwnerReferences = "check", []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: "driver", UID: "1", Controller: new(true)}}
+	f.must(operators.Create(f.ctx, check.DeepCopy(), client.DryRunAll))
+	f.refused(tenant.Create(f.ctx, check.DeepCopy()), "muster-queues-pods")
+	check.Spec.Containers[0].Resources = corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1")}}
+	f.refused(operators.Create(f.ctx, check), "muster-queues-pods")
+}
+
 func admissionPolicy(f *fixture) {
 	f.bindNamespace()
 	policy, err := os.ReadFile("../../../charts/muster/files/queue-policy.yaml")
@@ -111,6 +124,7 @@ func admissionPolicy(f *fixture) {
 	} {
 		f.refused(tenant.Create(f.ctx, f.object(manifest)), text)
 	}
+	f.onlyOperatorsCreateCheckPods(tenant)
 	change := func(name, patch string) error {
 		return tenant.Patch(f.ctx, f.object(pod(name, "", "")), client.RawPatch(types.MergePatchType, []byte(patch)))
 	}
