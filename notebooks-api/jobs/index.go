@@ -15,6 +15,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -56,6 +57,7 @@ type record struct {
 	key     submissionKey
 	stored  jobview.Job
 	groups  []jobview.PodGroup
+	report  *report.SparkRun
 	// scheduleUser is the submitter of the job's schedule at the time when both were first seen.
 	scheduleUser string
 	// wait is the more detailed status message for callers who may list pods. It is set only if it differs from the
@@ -84,7 +86,7 @@ func NewIndex() *Index {
 func newRecord(kind *jobview.Kind, o *unstructured.Unstructured) *record {
 	seen := kind.Stored(o)
 	r := &record{kind: kind, job: newJobView(&seen), labels: o.GetLabels(), version: o.GetResourceVersion(), stored: seen.Compact(),
-		groups: seen.PodGroups()}
+		groups: seen.PodGroups(), report: seen.Report(time.Now())}
 	if key := o.GetAnnotations()[v1alpha1.IdempotencyKeyAnnotation]; key != "" {
 		r.key = submissionKey{r.job.Namespace, r.job.User, key}
 	}

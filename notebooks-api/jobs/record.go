@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"strconv"
 	"time"
 
@@ -68,7 +67,7 @@ func (r *record) deletedNote(now time.Time) history.Note {
 
 func (r *record) entry(deleted time.Time) *history.Job {
 	j := new(r.job)
-	j.Report = r.stored.Report(cmp.Or(deleted, time.Now())) // Airflow deletes an application as soon as it ends.
+	j.Report = r.report // Airflow deletes an application as soon as it ends.
 	return &history.Job{
 		ID: j.ID, Kind: j.Kind, Namespace: j.Namespace, Name: j.Name, Queue: j.EffectiveQueue, Submitter: j.User, State: string(j.State),
 		Version: r.historyVersion(), Created: j.Created, Deleted: deleted, Labels: r.labels, Shown: j,

@@ -62,3 +62,11 @@ func TestOOMKillsOutliveTheirPods(t *testing.T) {
 		t.Errorf("got %v, want executor-2", got)
 	}
 }
+
+func TestTheHistoryKeepsTheRunReport(t *testing.T) {
+	o := parseObject(t, `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, status: {terminationTime: "2026-01-01T00:01:00Z"},
+  metadata: {name: etl, uid: one, annotations: {muster.sh/run-report: '{"job": "one", "started": "2026-01-01T00:00:00Z"}'}}}`)
+	if got := newRecord(jobview.Spark, o).entry(time.Now()).Shown.(*Job).Report; got == nil || got.RunningSeconds != 60 {
+		t.Errorf("got %+v", got)
+	}
+}

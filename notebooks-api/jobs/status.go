@@ -110,6 +110,6 @@ func (a *API) viewFromObject(ctx context.Context, kind *jobview.Kind, o *unstruc
 	slices.SortFunc(pods, func(a, b jobview.PodStatus) int {
 		return cmp.Or(cmp.Compare(min(len(b.Cause), 1), min(len(a.Cause), 1)), jobview.CompareRoles(a.Role, b.Role), cmp.Compare(a.Name, b.Name))
 	})
-	job.PodStatuses, job.Report = pods[:min(len(pods), maxPodStatuses)], r.stored.Report(time.Now())
+	job.PodStatuses, job.Report = pods[:min(len(pods), maxPodStatuses)], r.report
 	return job, err
 }

@@ -57,17 +57,12 @@ func Of(app *v1beta2.SparkApplication, now time.Time) *SparkRun {
 	return run
 }
 
-// shutdownTime is how long a driver usually takes to exit after its last stage.
-const shutdownTime = 5 * time.Second
-
+// gapUntil describes the part of a finished run that the sample lacks. Even a short gap can hide whole jobs.
 func (s *Sample) gapUntil(end time.Time) string {
-	switch gap := end.Sub(s.At).Round(time.Second); {
-	case s.At.IsZero():
+	if s.At.IsZero() {
 		return "the driver's REST API gave no sample of the stages"
-	case s.Busy || gap > shutdownTime:
-		return fmt.Sprintf("the last sample of the stages is from %s before the end", max(gap, time.Second))
 	}
-	return ""
+	return fmt.Sprintf("the last sample of the stages is from %s before the end", max(end.Sub(s.At).Round(time.Second), time.Second))
 }
 
 // add keeps the first finding of each code and setting.

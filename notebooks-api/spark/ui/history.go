@@ -73,6 +73,9 @@ func (h *history) show(ctx context.Context, job *jobview.Job, base, page string,
 	switch {
 	case within(page, own), within(page, "/api/v1/applications/"+id), within(page, "/static"):
 		return relay(ctx, h.transport, server, base, page, original)
+	case strings.TrimSuffix(page, "/") == "/api/v1/applications":
+		return nil, problem.New(http.StatusNotFound, "the job has ended, and the history server's list would include other jobs",
+			"Request "+base+"/api/v1/applications/"+id+".")
 	case within(page, "/api"), within(page, "/history"):
 		return nil, notFound
 	}

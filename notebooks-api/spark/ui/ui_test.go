@@ -237,7 +237,7 @@ func TestHistoryShowsOnlyTheJobsApplication(t *testing.T) {
 		{"spark-1", "/api/v1/applications/spark-1/jobs", 200, "the history's /api/v1/applications/spark-1/jobs"},
 		{"spark-1", "/history/spark-2/jobs/", 404, "has no record"},
 		{"spark-1", "/history/spark-10/jobs/", 404, "has no record"},
-		{"spark-1", "/api/v1/applications", 404, "has no record"},
+		{"spark-1", "/api/v1/applications", 404, "/api/v1/applications/spark-1"},
 		{"spark-2", "/history/spark-2/jobs/", 404, "has no record"}, // It claims the ID of an application in another namespace.
 		{"spark-3", "/", 404, "has no record"},
 		{"..", "/", 404, "has no record"},
