@@ -15,8 +15,12 @@ import (
 	"testing"
 	"time"
 
+	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/guidetest"
@@ -44,8 +48,30 @@ func newUser(ctx context.Context, t *testing.T, cluster *testcluster.Cluster, na
 	u.env = append(guidetest.Environment(t), "KUBECONFIG="+cluster.Kubeconfig(), "HOME="+t.TempDir(), "TOOLS="+installClients(t),
 		"AIRFLOW_HOME="+t.TempDir(), "AIRFLOW__CORE__DAGS_FOLDER="+u.dir, "AIRFLOW__CORE__LOAD_EXAMPLES=false", "PYTHONUNBUFFERED=1",
 		"PYTHONDONTWRITEBYTECODE=", // Otherwise each command would compile Airflow again.
-		`AIRFLOW_CONN_KUBERNETES_DEFAULT={"conn_type": "kubernetes", "extra": {"kube_config_path": "`+cluster.Kubeconfig()+`"}}`)
+		`AIRFLOW_CONN_KUBERNETES_DEFAULT={"conn_type": "kubernetes", "extra": {"kube_config_path": "`+u.editorKubeconfig()+`"}}`)
 	return u
+}
+
+// editorKubeconfig returns the kubeconfig of a new account that has only the role edit.
+func (u *user) editorKubeconfig() string {
+	accounts, name := u.Client().CoreV1().ServiceAccounts("default"), metav1.ObjectMeta{GenerateName: "airflow-"}
+	account, err := accounts.Create(u.ctx, &corev1.ServiceAccount{ObjectMeta: name}, metav1.CreateOptions{})
+	u.must(err)
+	_, err = u.Client().RbacV1().ClusterRoleBindings().Create(u.ctx, &rbacv1.ClusterRoleBinding{
+		ObjectMeta: name, RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "edit"},
+		Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: account.Namespace, Name: account.Name}},
+	}, metav1.CreateOptions{})
+	u.must(err)
+	token, err := accounts.CreateToken(u.ctx, account.Name, &authenticationv1.TokenRequest{}, metav1.CreateOptions{})
+	u.must(err)
+	config, err := clientcmd.LoadFromFile(u.Kubeconfig())
+	u.must(err)
+	for _, credentials := range config.AuthInfos {
+		*credentials = clientcmdapi.AuthInfo{Token: token.Status.Token}
+	}
+	file := filepath.Join(u.TempDir(), "kubeconfig")
+	u.must(clientcmd.WriteToFile(*config, file))
+	return file
 }
 
 // installClients installs Airflow and PyIceberg, and returns the directory of their commands.
