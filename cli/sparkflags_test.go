@@ -65,12 +65,12 @@ func TestALineForYARNIsTranslated(t *testing.T) {
 		t.Fatal(err)
 	}
 	library := clitest.WriteFile(t, "library.jar", "")
-	requireParts(t, append(strings.Fields("--image spark:4.0.4 --master yarn --deploy-mode cluster -c spark.yarn.queue=etl -c spark.yarn.maxAppAttempts=3 "+
-		"-c spark.yarn.appMasterEnv.DAY=1 -c spark.shuffle.service.enabled=true -c spark.yarn.tags=a"),
+	requireParts(t, append(strings.Fields("--image spark:4.0.4 --master yarn --deploy-mode cluster -c spark.yarn.queue=root.etl -c spark.yarn.maxAppAttempts=3 "+
+		"-c spark.yarn.appMasterEnv.DAY=1 -c spark.shuffle.service.enabled=true -c spark.yarn.tags=a --files hdfs:///a#b,no-such"),
 		"-c", "spark.jars="+filepath.Dir(library)+"/lib*.jar",
 		"-c", "spark.kubernetes.driver.podTemplateFile="+clitest.WriteFile(t, "pod.yaml", "\ufeffspec:\r\n  nodeSelector: {pool: drivers}\r\n  nodeselector: {}\r\n"),
 		clitest.WriteFile(t, "load.jar", jar.String()),
-	), "mainClass: com.example.Load", "queue: etl", "onFailureRetries: 2", "driverEnv.DAY:", "shuffleTracking.enabled:", "!service.enabled:",
+	), "has an alias", "local file no-such", "mainClass: com.example.Load", "queue: etl", "onFailureRetries: 2", "driverEnv.DAY:", "shuffleTracking.enabled:", "!service.enabled:",
 		"[spark.yarn.tags] has no effect", "- "+library, "pool: drivers", "!podTemplateFile", `"spec.nodeselector" has no effect`)
 }
 

@@ -163,7 +163,7 @@ func TestLocalFilesAreUploadedForSparkApplication(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(map[string]string{"url": "http://kept/" + name})
 	}
 	at := clitest.NewServer(t, map[string]http.HandlerFunc{
-		"/v1/artifacts/my etl.py": keep, "/v1/artifacts/lib.zip": keep, "/v1/artifacts/codes.csv": keep,
+		"/v1/artifacts/my etl.py": keep, "/v1/artifacts/lib.zip": keep, "/v1/artifacts/codes": keep,
 		"/v1/jobs": func(w http.ResponseWriter, r *http.Request) {
 			manifest, _ := io.ReadAll(r.Body)
 			submitted = string(manifest)
@@ -178,7 +178,7 @@ func TestLocalFilesAreUploadedForSparkApplication(t *testing.T) {
 	if err != nil || kept["my%20etl.py"] != "content of my etl.py" || len(kept) != 3 {
 		t.Fatalf("got error %v, output %s, uploads %q", err, out, kept)
 	}
-	for _, want := range []string{`"mainApplicationFile":"http://kept/my%20etl.py"`, `"pyFiles":["http://kept/lib.zip","local:///opt/own.py"]`, `"files":["http://kept/codes.csv#codes"]`} {
+	for _, want := range []string{`"mainApplicationFile":"http://kept/my%20etl.py"`, `"pyFiles":["http://kept/lib.zip","local:///opt/own.py"]`, `"files":["http://kept/codes"]`} {
 		if !strings.Contains(submitted, want) {
 			t.Errorf("submitted %s, which lacks %s", submitted, want)
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -100,6 +101,11 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 	if s.dryRun || verbose {
 		for _, key := range slices.Sorted(maps.Keys(applied)) {
 			s.Note.Printf("%s=%s is a default from %s", key, redacted(key, applied[key].Text), applied[key].Source)
+		}
+	}
+	for _, f := range localFiles(&app.Spec) {
+		if _, err := os.Stat(f.path); s.dryRun && err != nil {
+			s.warn(cmd, []string{"cannot read the local file " + f.path})
 		}
 	}
 	if s.dryRun || !trusted {

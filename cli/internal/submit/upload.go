@@ -22,34 +22,49 @@ import (
 // upload uploads the local files that an application references to Muster's server, as spark-submit would, and replaces
 // the references with the files' URLs.
 func (s *submission) upload(ctx context.Context, server *apiclient.Server, namespace string, app *sparkv1beta2.SparkApplication) error {
-	references := []*string{cmp.Or(app.Spec.MainApplicationFile, new(""))}
-	for _, list := range [][]string{app.Spec.Deps.Jars, app.Spec.Deps.Files, app.Spec.Deps.PyFiles, app.Spec.Deps.Archives} {
-		for i := range list {
-			references = append(references, &list[i])
-		}
-	}
-	for _, reference := range references {
-		file, alias, renamed := strings.Cut(*reference, "#") // The alias is the file's name in the application.
-		name, isLocal := localPath(file)
-		if !isLocal {
-			continue
-		}
+	for _, f := range localFiles(&app.Spec) {
 		if len(s.files) > 0 {
-			s.Note.Printf("uploading the local file %s", name)
+			s.Note.Printf("uploading the local file %s", f.path)
 		}
-		uploaded, err := uploadFile(ctx, server, namespace, name)
+		// On Kubernetes, Spark supports an alias only for an archive, so other files are stored under their alias.
+		name, fragment := cmp.Or(f.alias, f.path), ""
+		if f.isArchive && f.alias != "" {
+			name, fragment = f.path, "#"+f.alias
+		}
+		uploaded, err := uploadFile(ctx, server, namespace, f.path, filepath.Base(name))
 		if err != nil {
 			return err
 		}
-		if *reference = uploaded; renamed {
-			*reference += "#" + alias
-		}
+		*f.reference = uploaded + fragment
 	}
 	return nil
 }
 
+// localFile is a file on this machine that a spec references as PATH or PATH#ALIAS.
+type localFile struct {
+	reference   *string
+	path, alias string
+	isArchive   bool
+}
+
+func localFiles(spec *sparkv1beta2.SparkApplicationSpec) (files []localFile) {
+	add := func(reference *string, isArchive bool) {
+		file, alias, _ := strings.Cut(*reference, "#")
+		if path, isLocal := localPath(file); isLocal {
+			files = append(files, localFile{reference, path, alias, isArchive})
+		}
+	}
+	add(cmp.Or(spec.MainApplicationFile, new("")), false)
+	for _, list := range []*[]string{&spec.Deps.Jars, &spec.Deps.Files, &spec.Deps.PyFiles, &spec.Deps.Archives} {
+		for i := range *list {
+			add(&(*list)[i], list == &spec.Deps.Archives)
+		}
+	}
+	return files
+}
+
 // uploadFile uploads a file and returns the URL at which jobs can read it.
-func uploadFile(ctx context.Context, s *apiclient.Server, namespace, name string) (string, error) {
+func uploadFile(ctx context.Context, s *apiclient.Server, namespace, name, storedAs string) (string, error) {
 	file, err := os.Open(name)
 	if errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("local file %s does not exist; for a file in the image, prefix its path with local://", name)
@@ -66,7 +81,7 @@ func uploadFile(ctx context.Context, s *apiclient.Server, namespace, name string
 		return "", err
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodPut,
-		s.Server+"/v1/artifacts/"+url.PathEscape(filepath.Base(name)), io.NopCloser(file))
+		s.Server+"/v1/artifacts/"+url.PathEscape(storedAs), io.NopCloser(file))
 	if err != nil {
 		return "", err
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -184,7 +185,7 @@ func outcome(j *workload.Job, s *jobview.Status) error {
 		return fmt.Errorf("%s was %s", j.Name(), j.Cancellation())
 	}
 	if j.Failed {
-		return fmt.Errorf("%s has failed: %s", j.Name(), output.FirstLine(s.Message))
+		return fmt.Errorf("%s has failed: %s", j.Name(), strings.TrimPrefix(output.FirstLine(s.Message), "failed: "))
 	}
 	return nil
 }

@@ -46,4 +46,9 @@ func (f *sparkFlags) translateYARN(conf map[string]string) {
 		delete(conf, key)
 		f.warnf("%s was taken as %s", key, to)
 	}
+	if f.set.Changed("master") && strings.HasPrefix(f.queue, "root.") {
+		path := f.queue
+		f.queue = path[strings.LastIndexByte(path, '.')+1:]
+		f.warnf("queue %s was taken as %s", path, f.queue)
+	}
 }

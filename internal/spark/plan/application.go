@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -44,6 +45,9 @@ func (p *planner) setList(path *field.Path, key string, values []string) {
 	}
 }
 
+// remoteAlias matches a URL with a fragment. The CLI uploads a local file under its alias.
+var remoteAlias = regexp.MustCompile(`://[^,]*#`)
+
 func (p *planner) dependencies() {
 	deps, path := p.app.Spec.Deps, specPath.Child("deps")
 	p.setList(path.Child("jars"), "spark.jars", deps.Jars)
@@ -53,6 +57,11 @@ func (p *planner) dependencies() {
 	p.setList(path.Child("packages"), "spark.jars.packages", deps.Packages)
 	p.setList(path.Child("excludePackages"), "spark.jars.excludes", deps.ExcludePackages)
 	p.setList(path.Child("repositories"), "spark.jars.repositories", deps.Repositories)
+	for _, key := range []string{"spark.files", "spark.submit.pyFiles"} {
+		if remoteAlias.MatchString(p.settings.props[key]) {
+			p.note("%s has an alias (#), which Spark on Kubernetes supports only for archives: remove it", p.settings.origin[key])
+		}
+	}
 }
 
 func (p *planner) dynamicAllocation() {
