@@ -108,6 +108,9 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}
 	if v.Code == gang.NoRoom {
 		v = v.Add(g.describeResize(m.resizing)...)
+		if !g.entitled && m.holds.Of(g.decl.ID) != nil {
+			v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
+		}
 		if m.queues.IsGuaranteed(g.queueName(), demand.All) {
 			return v.Add("The queue's guarantee reserves an amount, which can be spread over nodes on which the pods do not fit.")
 		}

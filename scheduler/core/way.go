@@ -71,7 +71,14 @@ func (m *Machine) Way(id gang.ID) Timeline {
 			f, after = known, latest.After
 		}
 	}
-	steps, shares := m.steps(r.Request, f, after)
+	asks := g.demand(n).All
+	relevant := slices.DeleteFunc(slices.Clone(after), func(e booking.Ending) bool { // Other gangs only share the nodes.
+		return asks.Short(m.book.Charge(e.Gang)).Equal(asks)
+	})
+	steps, shares := m.steps(r.Request, f, relevant)
+	if shares == nil {
+		steps, shares = m.steps(r.Request, f, after)
+	}
 	way := Timeline{Steps: steps, Placings: placings(m.book, r.Request, shares)}
 	if slots := r.slots(g, n, shares); len(slots) <= maxPlannedMembers {
 		way.Members = g.plannedMembers(slots, f, steps)

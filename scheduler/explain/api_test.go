@@ -112,15 +112,16 @@ func TestGangIncludesPositionReasonAndSince(t *testing.T) {
 	if got.Start != nil {
 		got.Start.Steps, got.Start.Placings, got.Start.Members = nil, nil, nil // These fields have their own tests.
 	}
+	const borrows = "Queue default would exceed its share of 1.333 CPUs for this job, so other queues can go first within theirs."
 	want := v1.Gang{
 		Kind: "podgroup", Namespace: "red", Name: "fourth",
 		Owner: v1.Object{APIVersion: "scheduling.volcano.sh/v1beta1", Kind: "PodGroup", Name: "fourth"},
 		Queue: "default", Place: 1, Phase: "Waiting", Created: gangtest.Epoch0.Add(4 * time.Second), Minimum: 2,
 		Verdict: v1.Verdict{
 			Code: "NoRoom", Cause: "InsufficientCapacity", Since: gangtest.Epoch0.Add(4 * time.Second), Placed: 1, Wanted: 2, Nodes: 2,
-			Message:  "waiting for capacity: 2 pods with 1 CPU each. 1 fits now. Checked 2 nodes: 2 not enough CPU. Wait, or ask for fewer or smaller pods.",
+			Message:  "waiting for capacity: 2 pods with 1 CPU each. 1 fits now. Checked 2 nodes: 2 not enough CPU. " + borrows + " Wait, or ask for fewer or smaller pods.",
 			Summary:  "waiting for capacity: 2 pods with 1 CPU each",
-			Evidence: []string{"1 fits now.", "Checked 2 nodes: 2 not enough CPU."},
+			Evidence: []string{"1 fits now.", "Checked 2 nodes: 2 not enough CPU.", borrows},
 			Cure:     "Wait, or ask for fewer or smaller pods.",
 			Missing:  v1.Amounts{"cpu": "1"},
 			RuledOut: []v1.RuledOut{{Constraint: "resource/cpu", Reason: "not enough CPU", Nodes: 2}},

@@ -33,7 +33,7 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			RuledOut: map[gang.Constraint]int{gang.Lacks("cpu"): 2, gang.Unschedulable: 1}},
 		"waiting for nodes: all are cordoned. The job can start once enough are uncordoned. To start sooner, add nodes.": {
 			Code: gang.TooBig, Wanted: 2, Nodes: 2, RuledOut: map[gang.Constraint]int{gang.Unschedulable: 2}},
-		"can't start: no node accepts a driver. Checked 2 nodes: 2 taint node.kubernetes.io/disk-pressure not tolerated. " +
+		"can't start: no node accepts its driver. Checked 2 nodes: 2 taint node.kubernetes.io/disk-pressure not tolerated. " +
 			"Correct its node selector, its tolerations or the affinity of its queue, or add nodes.": {
 			Code: gang.TooBig, Role: "driver", Wanted: 1, Nodes: 2,
 			RuledOut: map[gang.Constraint]int{gang.Tainted(gang.Taint{Key: "node.kubernetes.io/disk-pressure"}): 2}},

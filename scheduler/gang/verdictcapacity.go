@@ -48,7 +48,7 @@ func (v Verdict) tooBig() Words {
 	case v.unsuited() && v.RuledOut[SmallGPUs] > 0:
 		w.Summary, w.Fix = "can't start: no GPU has the requested memory", "Request less GPU memory, or add nodes with larger GPUs."
 	case v.unsuited():
-		w.Summary = "can't start: no node accepts a " + noun(v.Role, 1)
+		w.Summary = "can't start: no node accepts its " + noun(v.Role, 1)
 		w.Fix = "Correct its node selector, its tolerations or the affinity of its queue, or add nodes."
 		if v.hasNoFlavor() {
 			w.Fix = "Correct its flavors (muster.sh/flavors), or add nodes of these flavors."

@@ -533,3 +533,16 @@ func TestASuppositionIsNotAChange(t *testing.T) {
 		t.Error("a withdrawal does not count as a change")
 	}
 }
+
+func TestTheShareOfOneFlavorDoesNotCoverAnother(t *testing.T) {
+	const fast = resource.CPU + "@fast"
+	tr := tree(queue.Spec{Name: "a", Weight: 1, Deserved: []resource.Amount{{Name: fast, Value: 6000}}}, queue.Spec{Name: "b", Weight: 1})
+	tr.SetTotal(cores(12).With(fast, 6000))
+	tr.Charge("runs", "b", queue.Demand{All: cores(1)})
+	if got := tr.DescribeBorrowing("a", cores(6)); len(got) != 1 || !strings.Contains(got[0], "share of 4 CPUs") {
+		t.Errorf("outside the flavor: %q", got)
+	}
+	if got := tr.DescribeBorrowing("a", cores(6).With(fast, 6000)); got != nil {
+		t.Errorf("in the flavor: %q", got)
+	}
+}

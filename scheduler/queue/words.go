@@ -2,6 +2,7 @@ package queue
 
 import (
 	"fmt"
+	"slices"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
@@ -128,4 +129,21 @@ func (r *Refusal) field() string {
 		return "muster.sh/max-non-preemptible"
 	}
 	return "capability"
+}
+
+// DescribeBorrowing explains that a request exceeds a static share, while a sibling queue is in use that can go first.
+func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences []string) {
+	t.update()
+	for at := t.nodes[queue]; at != nil && at != t.root; at = at.parent {
+		if !slices.ContainsFunc(at.parent.children, func(n *node) bool { return n != at && !n.used.All.IsZero() }) {
+			continue
+		}
+		at.forShares(more).Each(func(name string, asked int64) {
+			if share := at.entitled.Get(name); sentences == nil && asked > 0 && at.used.All.Get(name)+asked > share {
+				sentences = []string{fmt.Sprintf("Queue %s would exceed its share of %s for this job, so other queues can go first within theirs.",
+					at.Name, resource.Describe(name, share))}
+			}
+		})
+	}
+	return sentences
 }

@@ -60,7 +60,7 @@ func zones(s *scenario) {
 
 	wide := testcluster.PodGroup{Name: "wide", Members: 2, CPUs: 4, Change: pinned}
 	s.must(s.CreatePodGroups(s.ctx, wide))
-	s.awaitReason(wide, "no node accepts a pod")
+	s.awaitReason(wide, "no node accepts its pod")
 	s.must(s.Dynamic.Resource(numatopologies).DeleteCollection(s.ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
 	s.placed(wide)
 }
