@@ -187,6 +187,18 @@ rules:
 - apiGroups: [muster.sh]
   resources: [notebooks, lightvms, microservices, alertrules]
   verbs: [get, list, watch]
+- apiGroups: [sparkoperator.k8s.io]
+  resources: [sparkapplications/status, scheduledsparkapplications/status, sparkconnects/status]
+  verbs: [get]
+- apiGroups: [kubeflow.org]
+  resources: [tfjobs/status, pytorchjobs/status]
+  verbs: [get]
+- apiGroups: [ray.io]
+  resources: [rayjobs/status]
+  verbs: [get]
+- apiGroups: [jobset.x-k8s.io]
+  resources: [jobsets/status]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -418,6 +430,9 @@ rules:
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: [muster-spark-defaults]
+  verbs: [get]
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
   verbs: [get]
 - apiGroups: [visibility.muster.sh]
   resources: [queues]

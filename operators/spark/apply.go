@@ -59,7 +59,7 @@ func (r *Reconciler) applyStep(ctx context.Context, seen life.Seen, step life.St
 // cleanUp deletes or stops the objects that a step lists as no longer needed.
 func (r *Reconciler) cleanUp(ctx context.Context, app *v1beta2.SparkApplication, step life.Step) error {
 	for _, driver := range step.Delete {
-		if step.KeepCapacity && driver.Spec.NodeName != "" {
+		if step.KeepCapacity {
 			if err := keepCapacity(ctx, r.Client, driver); err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -94,6 +95,9 @@ func (r *Reconciler) createCheckPod(ctx context.Context, seen *life.Seen, driver
 	return refusal == "", err
 }
 
+// mountPrefix matches the kubelet's words about a volume that exists only in the check pod.
+var mountPrefix = regexp.MustCompile(`^MountVolume.SetUp failed for volume "[^"]*" : `)
+
 // resultOf returns what a kubelet has reported about a check pod. The kubelet keeps trying after a problem.
 func (r *Reconciler) resultOf(ctx context.Context, seen *life.Seen, pod *corev1.Pod) (problem string, pending bool, err error) {
 	switch state, message := pullpod.Outcome(pod); {
@@ -110,7 +114,7 @@ func (r *Reconciler) resultOf(ctx context.Context, seen *life.Seen, pod *corev1.
 	}
 	if len(events.Items) > 0 {
 		last := slices.MaxFunc(events.Items, func(a, b corev1.Event) int { return jobview.LastSeen(&a).Compare(jobview.LastSeen(&b)) })
-		return jobview.Excerpt(last.Message), false, nil
+		return jobview.Excerpt(mountPrefix.ReplaceAllString(last.Message, "")), false, nil
 	}
 	rejected := report.Read(seen.App).RejectedEdit.Generation == seen.App.Generation // Silence does not lift a rejection.
 	return "", rejected || seen.Now.Sub(pod.CreationTimestamp.Time) < checkTimeout, nil

@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -84,7 +83,7 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 		gang.Executor.Name, gang.Executor.GenerateName = planned.Driver.Name+"-exec", ""
 		edit.pods = append(edit.pods, gang.Executor)
 	}
-	if problem, err := r.missingClaim(ctx, app.Namespace, edit, gang.ExecutorClaims); problem != "" || err != nil {
+	if problem, err := r.claimsProblem(ctx, app.Namespace, edit, gang.ExecutorClaims); problem != "" || err != nil {
 		return problem, err
 	}
 	for _, pod := range edit.pods {
@@ -103,29 +102,6 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 		return problem, nil
 	}
 	return r.neverStarts(ctx, app, gang), nil
-}
-
-// missingClaim describes a claim, in names or in the pods of an edit, that would not exist. Otherwise it returns "".
-func (r *Reconciler) missingClaim(ctx context.Context, namespace string, edit *plannedEdit, names []string) (string, error) {
-	for _, pod := range edit.pods {
-		for _, v := range pod.Spec.Volumes {
-			if v.PersistentVolumeClaim != nil {
-				names = append(names, v.PersistentVolumeClaim.ClaimName)
-			}
-		}
-	}
-	for _, name := range names {
-		if slices.Contains(edit.owned, name) || len(validation.IsDNS1123Subdomain(name)) > 0 { // Spark replaces names such as OnDemand.
-			continue
-		}
-		err := r.Live.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &corev1.PersistentVolumeClaim{})
-		if apierrors.IsNotFound(err) {
-			return "PersistentVolumeClaim " + name + " does not exist", nil
-		} else if err != nil {
-			return "", err
-		}
-	}
-	return "", nil
 }
 
 const whatIfTimeout = 10 * time.Second
@@ -156,7 +132,7 @@ func needsConfigMap(err error) bool {
 	return errors.Is(err, defaults.ErrInvalid) || apierrors.IsNotFound(err) || apierrors.IsForbidden(err)
 }
 
-// keepCapacity asks the scheduler to keep the capacity of a driver and its executors for the next driver.
+// keepCapacity asks the scheduler to keep a driver's capacity, or its position in the queue, for the next driver.
 func keepCapacity(ctx context.Context, c client.Client, driver *corev1.Pod) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:"true"}}}`, bookkeeping.Restarting)
 	return client.IgnoreNotFound(c.Patch(ctx, driver.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))

@@ -12,15 +12,23 @@ func replaceGang(m *Machine, id gang.ID, successor gang.Gang) {
 			nodes = append(nodes, s.Node)
 		}
 	}
+	if old != nil {
+		old.decl.RunsForever = true // An interrupted run must not predict the runtimes of other jobs.
+	}
 	m.gangGone(id)
 	m.gangSet(successor)
-	if len(nodes) == 0 || !m.synced {
+	if old == nil || !m.synced {
 		return
 	}
 	m.refreshPools()
 	m.settle()
 	g := m.groups[successor.ID]
-	if g.phase != Waiting || g.mayNotStart() {
+	for other := range m.gangsIn(func(c cohort) bool { return c.backfilled }) {
+		if old.phase == Waiting && old.decl.Queue == successor.Queue && other.hasPassed(old) { // It must still yield if it runs late.
+			other.backfilled.before, other.backfilled.since = successor.ID, g.waitsSince
+		}
+	}
+	if len(nodes) == 0 || g.phase != Waiting || g.mayNotStart() {
 		return
 	}
 	g.inherited = nodes

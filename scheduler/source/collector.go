@@ -255,8 +255,9 @@ func (c *collector) setPod(p *v1.Pod) {
 		c.countPod(known)
 		c.reconsider(known, before)
 		c.noteClass(known, before)
-		c.noteRestart(known)
-		c.update(known)
+		if c.noteRestart(known); !known.deletion || !c.keepsTurn(known) {
+			c.update(known)
+		}
 	}
 }
 
@@ -374,7 +375,9 @@ func (c *collector) endPod(p *pod, last *v1.Pod) {
 	if c.isRestarting(p.gang) {
 		how = core.Failed // The gang keeps the slot of a failed member.
 	}
-	if p.emitted != nil {
+	if p.emitted != nil && c.keepsTurn(p) {
+		c.apps[p.gang].standIn = podID(p.obj)
+	} else if p.emitted != nil {
 		c.emit(core.PodGone{ID: podID(p.obj), End: how})
 	}
 	if g := c.groups[p.gang]; g != nil && how != core.Succeeded {

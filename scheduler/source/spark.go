@@ -37,6 +37,8 @@ type app struct {
 	// replaces and successor link two such gangs. remaining holds the executors that outlive the driver.
 	replaces, successor gang.ID
 	remaining           map[types.UID]bool
+	// standIn is a deleted driver that had no node. It stays in its gang, so that no other gang takes its turn.
+	standIn gang.PodID
 }
 
 // readConf is a request to read a Spark application's settings from the ConfigMaps that the driver mounts, as soon as
@@ -152,7 +154,9 @@ func (c *collector) declareApp(a *app) {
 			e.Replaces = old.id
 			delete(c.restarting, old.id)
 		}
-		c.emit(e)
+		if c.emit(e); old != nil {
+			c.endStandIn(old)
+		}
 	}
 }
 

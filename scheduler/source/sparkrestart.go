@@ -11,8 +11,8 @@ import (
 	"muster.sh/muster/scheduler/ordered"
 )
 
-// When a running SparkApplication is edited, the operator marks its driver, deletes it, and creates a new driver. The gang of
-// the marked driver keeps its slots until the new driver's gang replaces it.
+// When a SparkApplication is edited, the operator marks its driver, deletes it, and creates a new driver. The gang of
+// the marked driver keeps its slots, or its turn, until the new driver's gang replaces it.
 
 // restartTimeout limits the time from the end of a marked driver until its gang is replaced.
 const restartTimeout = time.Minute
@@ -26,7 +26,19 @@ func (c *collector) isRestarting(id gang.ID) bool {
 // noteRestart records whether a pod is a marked driver.
 func (c *collector) noteRestart(p *pod) {
 	if a := c.apps[p.gang]; a != nil && a.driver.UID == string(p.obj.UID) {
-		a.restarts = a.controller != "" && a.declared != nil && p.obj.Spec.NodeName != "" && p.obj.Annotations[bookkeeping.Restarting] != ""
+		a.restarts = a.controller != "" && a.declared != nil && p.obj.Annotations[bookkeeping.Restarting] != ""
+	}
+}
+
+// keepsTurn reports whether a pod is a marked driver that has no node.
+func (c *collector) keepsTurn(p *pod) bool {
+	a := c.apps[p.gang]
+	return a != nil && a.restarts && a.driver.UID == string(p.obj.UID) && p.obj.Spec.NodeName == ""
+}
+
+func (c *collector) endStandIn(a *app) {
+	if a.standIn != "" {
+		c.emit(core.PodGone{ID: a.standIn, End: core.Failed})
 	}
 }
 
@@ -69,6 +81,7 @@ func (c *collector) endRestart(id gang.ID) {
 		delete(c.restarting, id)
 		c.declareSuccessor(old)
 		c.emit(core.GangGone{ID: id})
+		c.endStandIn(old)
 	}
 }
 

@@ -16,6 +16,11 @@
   resourceNames: [muster-spark-defaults]
   verbs: [get]
 
+# An edit of an application may name an unbound claim only if the claim's class waits for a pod.
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
+  verbs: [get]
+
 # After a LightVM grows, the operators wait until the scheduler has charged its queue.
 - apiGroups: [visibility.muster.sh]
   resources: [queues]

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
 )
@@ -25,14 +26,17 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 	if err := r.update(ctx, objects, stored); err != nil || r.DryRun {
 		return nil, err
 	}
+	if stored.GetGeneration() == previous.GetGeneration() && !plan.Edited(applicationOf(stored)) {
+		return []string{"the spec is unchanged, so the run continues. To apply new defaults, suspend and resume the application"}, nil
+	}
 	rejection := ""
 	check := func(ctx context.Context) (decided bool, err error) {
 		current, err := objects.Get(ctx, r.Kind, stored.GetNamespace(), stored.GetName())
 		if err != nil {
 			return false, err
 		}
-		app, ok := r.Kind.Stored(current).Object.(*sparkv1beta2.SparkApplication)
-		if !ok || app.UID != stored.GetUID() || app.Generation != stored.GetGeneration() || !plan.Edited(app) {
+		app := applicationOf(current)
+		if app.UID != stored.GetUID() || app.Generation != stored.GetGeneration() || !plan.Edited(app) {
 			return true, nil
 		}
 		edit := report.Read(app).RejectedEdit
@@ -58,7 +62,25 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 	if rejection != "" {
 		return nil, &TakenError{"nothing was updated: " + strings.TrimRight(rejection, "."), "The previous run continues."}
 	}
+	if isLarger(stored, previous) {
+		return []string{"the new run is larger, so it may have to wait for capacity. It keeps its position in the queue"}, nil
+	}
 	return nil, nil
+}
+
+func applicationOf(o *unstructured.Unstructured) *sparkv1beta2.SparkApplication {
+	return jobview.Spark.Stored(o).Object.(*sparkv1beta2.SparkApplication)
+}
+
+// isLarger reports whether an application requests more of some resource than another application.
+func isLarger(app, other *unstructured.Unstructured) bool {
+	limits := jobview.SparkRequests(applicationOf(other), nil)
+	for name, amount := range jobview.SparkRequests(applicationOf(app), nil) {
+		if limits != nil && amount.Cmp(limits[name]) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // undo restores the previous values of the requested keys. The operator may have changed other keys in the meantime.

@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/starttimeout"
 )
 
@@ -80,11 +81,23 @@ func (l *life) stuckExecutor(driver *corev1.Pod) (code cause.Code, why string) {
 		}
 		if problem := stuck(pod); problem != "" {
 			first, code, why = pod.Name, "", fmt.Sprintf("executor %s can't start: %s", pod.Name, problem)
+		} else if problem := unavailableVolume(pod); problem != "" {
+			first, code, why = pod.Name, cause.VolumeUnavailable, fmt.Sprintf("executor %s can't start: %s", pod.Name, problem)
 		} else if pod.Spec.SchedulerName != driver.Spec.SchedulerName && l.missingScheduler(pod) != "" {
 			first, code, why = pod.Name, cause.SchedulerUnknown, fmt.Sprintf("executor %s %s", pod.Name, l.missingScheduler(pod))
 		}
 	}
 	return code, why
+}
+
+// unavailableVolume returns the scheduler's message if a pod waits for a volume, or "".
+func unavailableVolume(pod *corev1.Pod) string {
+	if pod.Spec.NodeName == "" {
+		if s := jobview.Spark.InspectAll([]corev1.Pod{*pod})[0]; s.Cause == cause.VolumeUnavailable {
+			return s.Message
+		}
+	}
+	return ""
 }
 
 // defaultStartTimeout is long enough to pull the largest image.

@@ -1,11 +1,16 @@
 package sparkoperator
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli"
@@ -19,6 +24,15 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	s.create(ctx, t, endless("backlog", v1beta2.RestartPolicyNever))
 	s.await(ctx, t, "backlog", "waits", func(app *application) bool { return app.Status.AppState.ErrorMessage != "" })
 
+	if err := s.client.Create(ctx, &corev1.PersistentVolumeClaim{
+		ObjectMeta: metav1.ObjectMeta{Namespace: first.Namespace, Name: "pending"},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			StorageClassName: new("no-class"), AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteMany},
+			Resources: corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
+		},
+	}); err != nil {
+		t.Fatal(err)
+	}
 	for problem, edit := range map[string]func(*application){
 		"1.5g":        func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
 		"can't start": func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
@@ -27,6 +41,10 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 		"no-claim": func(app *application) {
 			const volume = "spark.kubernetes.driver.volumes.persistentVolumeClaim.data."
 			app.Spec.SparkConf[volume+"options.claimName"], app.Spec.SparkConf[volume+"mount.path"] = "no-claim", "/data"
+		},
+		"no-class": func(app *application) {
+			const volume = "spark.kubernetes.executor.volumes.persistentVolumeClaim.data."
+			app.Spec.SparkConf[volume+"options.claimName"], app.Spec.SparkConf[volume+"mount.path"] = "pending", "/data"
 		},
 		"typo": func(app *application) {
 			app.Spec.BatchSchedulerOptions = &v1beta2.BatchSchedulerConfiguration{Queue: new("typo")}
@@ -61,6 +79,36 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	if s.driver(ctx, t, "backlog").Spec.NodeName != "" {
 		t.Error("the backlog took the capacity of the stream")
 	}
+}
+
+func TestAStreamThatCannotGrowKeepsItsTurn(t *testing.T) {
+	ctx, s := newFixture(t, 1, "cpu=6,memory=32Gi")
+	for _, name := range []string{"other", "stream"} {
+		s.create(ctx, t, endless(name, v1beta2.RestartPolicyAlways))
+		s.runningDriver(ctx, t, name, 1)
+	}
+	waits := func(app *application) bool {
+		return app.Status.AppState.State == v1beta2.ApplicationStateSubmitted && app.Status.AppState.ErrorMessage != ""
+	}
+	created := s.driver(ctx, t, "stream").CreationTimestamp // Gangs of the same second have no order.
+	if err := wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(context.Context) (bool, error) {
+		return time.Now().Unix() > created.Unix(), nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	s.create(ctx, t, endless("younger", v1beta2.RestartPolicyNever))
+	s.await(ctx, t, "younger", "waits", waits)
+	s.edit(ctx, t, "stream", func(app *application) { *app.Spec.Executor.Instances++ })
+	s.await(ctx, t, "stream", "waits for capacity", func(app *application) bool {
+		return waits(app) && strings.Contains(app.Status.AppState.ErrorMessage, "waiting for capacity")
+	})
+	s.edit(ctx, t, "stream", func(app *application) { *app.Spec.Executor.Instances-- })
+	s.await(ctx, t, "stream", "runs", func(app *application) bool {
+		if s.driver(ctx, t, "younger").Spec.NodeName != "" {
+			t.Fatal("the younger application has passed the stream")
+		}
+		return app.Status.AppState.State == v1beta2.ApplicationStateRunning
+	})
 }
 
 // The local API server has the admission plugin ExtendedResourceToleration.
