@@ -81,7 +81,8 @@ type scenario struct {
 func (l *lake) newScenario(t *testing.T) scenario {
 	t.Helper()
 	return scenario{lake: l, user: newUser(testcluster.Within(t, scenarioTimeout), t, l.cluster, "default",
-		"registry.example.com/spark-lake:4.1.3", l.dist.ImageName, "4.1.3", l.dist.Version, "https://s3.example.com", l.podEndpoint)}
+		"registry.example.com/spark-lake:4.1.3", l.dist.ImageName, "4.1.3", l.dist.Version, "https://s3.example.com", l.podEndpoint,
+		"retries=3,", "retries=3, delete_on_termination=False,")} // This cluster has no job history.
 }
 
 // play runs a scenario. If it fails, play logs the output of its pods.
