@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -94,6 +95,8 @@ func (s *submission) submitSpark(cmd *cobra.Command, f *sparkFlags, args []strin
 	return s.submit(cmd, objects)
 }
 
+var variableReference = regexp.MustCompile(`(^|[^$])\$\(\w+\)`)
+
 func (s *submission) sparkManifests(cmd *cobra.Command, f *sparkFlags, args []string) ([]*unstructured.Unstructured, error) {
 	switch {
 	case len(s.files) > 0 && len(args) > 0 && cmd.ArgsLenAtDash() != 0:
@@ -113,6 +116,9 @@ func (s *submission) sparkManifests(cmd *cobra.Command, f *sparkFlags, args []st
 		return nil, errors.New("--update requires the name of the application, in lowercase letters, digits and hyphens: set --name")
 	}
 	s.warn(cmd, misplacedFlags(args[1:]))
+	if slices.ContainsFunc(args[1:], variableReference.MatchString) {
+		f.warnf("Kubernetes replaces $(NAME) in an argument if the driver has that variable: write $$(NAME) to keep the text")
+	}
 	fields, err := output.ManifestOf(&sparkv1beta2.SparkApplication{
 		TypeMeta: metav1.TypeMeta{APIVersion: sparkv1beta2.SchemeGroupVersion.String(), Kind: jobview.Spark.API},
 		Spec: sparkv1beta2.SparkApplicationSpec{

@@ -102,6 +102,9 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 		for _, key := range slices.Sorted(maps.Keys(applied)) {
 			s.Note.Printf("%s=%s is a default from %s", key, redacted(key, applied[key].Text), applied[key].Source)
 		}
+		if len(applied) > 0 && app.Spec.SparkConfigMap != nil {
+			s.Note.Printf("%s in ConfigMap %s can override these defaults", defaults.File, *app.Spec.SparkConfigMap)
+		}
 	}
 	for _, f := range localFiles(&app.Spec) {
 		if _, err := os.Stat(f.path); s.dryRun && err != nil {

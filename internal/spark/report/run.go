@@ -94,7 +94,11 @@ func (run *SparkRun) addRaisedMemory(r *Record, succeeded bool) {
 			if succeeded {
 				message = "the run succeeded with " + size.Describe(role) + ". Set these values to avoid the retries"
 			}
-			run.add(RunFinding{"MemoryRaised", message, "spark." + role + ".memory"})
+			setting := "spark." + role + ".memory"
+			if size.OverheadMiB > size.HeapMiB { // A failure outside the heap makes the overhead the larger part.
+				setting += "Overhead"
+			}
+			run.add(RunFinding{"MemoryRaised", message, setting})
 		}
 	}
 }
