@@ -67,26 +67,43 @@ func (r *Reconciler) driverAccount(ctx context.Context, namespace string) (drive
 	if account, found := r.responses.get(key); found {
 		return account.(driverAccount), nil
 	}
-	review := &authorizationv1.LocalSubjectAccessReview{
-		ObjectMeta: metav1.ObjectMeta{Namespace: namespace},
-		Spec: authorizationv1.SubjectAccessReviewSpec{
-			User:               serviceaccount.MakeUsername(namespace, defaultAccount),
-			Groups:             append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
-			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"},
-		},
-	}
-	if err := r.Client.Create(ctx, review); err != nil {
+	allowed, err := r.mayCreatePods(ctx, namespace, defaultAccount)
+	if err != nil {
 		return driverAccount{}, fmt.Errorf("check the permissions of the default service account: %w", err)
 	}
 	var account driverAccount
-	if !review.Status.Allowed {
-		var err error
+	if !allowed {
 		if account, err = r.createAccount(ctx, namespace); err != nil {
 			return driverAccount{}, err
 		}
 	}
 	r.responses.put(key, account, accountTTL)
 	return account, nil
+}
+
+func (r *Reconciler) mayCreatePods(ctx context.Context, namespace, account string) (bool, error) {
+	review := &authorizationv1.LocalSubjectAccessReview{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace},
+		Spec: authorizationv1.SubjectAccessReviewSpec{
+			User:               serviceaccount.MakeUsername(namespace, account),
+			Groups:             append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
+			ResourceAttributes: &authorizationv1.ResourceAttributes{Namespace: namespace, Verb: "create", Resource: "pods"},
+		},
+	}
+	err := r.Client.Create(ctx, review)
+	return review.Status.Allowed, err
+}
+
+// accountProblem returns a message if an application that has had executors names an account that may not create them.
+func (r *Reconciler) accountProblem(ctx context.Context, app *v1beta2.SparkApplication, driver *corev1.Pod) (string, error) {
+	account := driver.Spec.ServiceAccountName
+	if account == "" || len(app.Status.ExecutorState) == 0 || submission.HasDriverCredentials(app.Spec.SparkConf) {
+		return "", nil
+	}
+	if allowed, err := r.mayCreatePods(ctx, app.Namespace, account); allowed || err != nil {
+		return "", err
+	}
+	return "service account " + account + " may not create executor pods: grant that permission, or name no account", nil
 }
 
 // createAccount creates the ServiceAccount and its RoleBinding. It leaves existing objects unchanged.

@@ -28,6 +28,8 @@ import (
 type plannedEdit struct {
 	// problem is the reason why the API server or the scheduler would reject the run, or empty.
 	problem string
+	// obstacle is the reason why a larger run would have to wait, or empty.
+	obstacle string
 	// pods holds the driver and, if it can be predicted, an executor.
 	pods []*corev1.Pod
 	// owned names the objects that are created with the driver.
@@ -49,7 +51,7 @@ func (r *Reconciler) checkEdit(ctx context.Context, seen *life.Seen, driver *cor
 		}
 		r.responses.put(key, edit, editTTL)
 	}
-	seen.EditProblem = edit.problem
+	seen.EditProblem, seen.EditObstacle = edit.problem, edit.obstacle
 	if edit.problem != "" || driver.Status.Phase != corev1.PodRunning || driver.Spec.NodeName == "" || driver.DeletionTimestamp != nil {
 		return nil
 	}
@@ -95,13 +97,29 @@ func (r *Reconciler) editProblem(ctx context.Context, app *v1beta2.SparkApplicat
 			return "", err
 		}
 	}
+	if problem, err := r.accountProblem(ctx, app, planned.Driver); problem != "" || err != nil {
+		return problem, err
+	}
 	if unpredictable != nil {
 		return "", nil //nolint:nilerr // The submission skips the quota check too.
 	}
-	if problem := r.aboveQuota(ctx, app.Namespace, gang); problem != "" || app.Status.AppState.State != v1beta2.ApplicationStateRunning {
+	return r.sizeProblem(ctx, app, gang, edit)
+}
+
+// sizeProblem is the part of editProblem that checks quota and capacity.
+func (r *Reconciler) sizeProblem(
+	ctx context.Context, app *v1beta2.SparkApplication, gang admission.Gang, edit *plannedEdit,
+) (problem string, err error) {
+	if problem = r.aboveQuota(ctx, app.Namespace, gang); problem != "" || app.Status.AppState.State != v1beta2.ApplicationStateRunning {
 		return problem, nil
 	}
-	return r.neverStarts(ctx, app, gang), nil
+	if r.scheduler == nil || gang.Driver.Spec.SchedulerName != r.Options.Plan.SchedulerName {
+		return "", nil
+	}
+	if problem = r.neverStarts(ctx, app, gang); problem == "" {
+		edit.obstacle, err = r.growthObstacle(ctx, app, gang)
+	}
+	return problem, err
 }
 
 const whatIfTimeout = 10 * time.Second
@@ -109,9 +127,6 @@ const whatIfTimeout = 10 * time.Second
 // neverStarts returns the scheduler's reason why a gang could not start even if all other jobs ended, or "". The
 // scheduler's API is optional. While it does not respond, its last response about the same spec applies.
 func (r *Reconciler) neverStarts(ctx context.Context, app *v1beta2.SparkApplication, gang admission.Gang) (reason string) {
-	if r.scheduler == nil || gang.Driver.Spec.SchedulerName != r.Options.Plan.SchedulerName {
-		return ""
-	}
 	ctx, cancel := context.WithTimeout(ctx, whatIfTimeout)
 	defer cancel()
 	key := fmt.Sprint(app.UID, " edit ", app.Generation)

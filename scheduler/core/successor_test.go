@@ -33,3 +33,23 @@ func TestASuccessorInheritsOnlyWhatNoGangCountsOn(t *testing.T) {
 		})
 	}
 }
+
+func TestABackfilledGangYieldsToTheSuccessorOfTheGangThatItPassed(t *testing.T) {
+	o := core.DefaultOptions()
+	o.Reclaim = reclaims
+	w, long, first, _ := passing(o, false)
+	next := gangtest.Group("next", 1)
+	w.Pass(time.Minute)
+	w.Pod(next.ID, "", "next-0", cores(4))
+	w.Replace(first, next)
+	evictions := 0
+	onEvict(w, func(core.Evict) { evictions++ })
+	for _, pod := range []string{"long-0", "long-1", "long-2"} {
+		w.End(pod, core.Succeeded)
+	}
+	w.Remove(long)
+	w.Pass(15 * time.Minute)
+	if w.Pass(2 * time.Second); evictions != 1 {
+		t.Errorf("%d pods were evicted, want 1", evictions)
+	}
+}

@@ -173,3 +173,14 @@ func oneContainer(role string, count int, resources corev1.ResourceRequirements)
 		Containers: []corev1.Container{{Resources: resources}},
 	}}}}
 }
+
+// NeedMore reports whether some pods request more of any resource than other pods.
+func NeedMore(sets, others []PodSet) bool {
+	limits := requestsOf(others)
+	for name, amount := range requestsOf(sets) {
+		if amount.Cmp(limits[name]) > 0 {
+			return true
+		}
+	}
+	return false
+}

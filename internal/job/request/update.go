@@ -27,9 +27,11 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 		return nil, err
 	}
 	if stored.GetGeneration() == previous.GetGeneration() && !plan.Edited(applicationOf(stored)) {
-		return []string{"the spec is unchanged, so the run continues. To apply new defaults, suspend and resume the application"}, nil
+		return []string{"the spec is unchanged, so only labels and annotations are updated. " +
+			"To apply new defaults, suspend and resume the application"}, nil
 	}
-	rejection := ""
+	var rejection string
+	var warnings []string
 	check := func(ctx context.Context) (decided bool, err error) {
 		current, err := objects.Get(ctx, r.Kind, stored.GetNamespace(), stored.GetName())
 		if err != nil {
@@ -39,7 +41,12 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 		if app.UID != stored.GetUID() || app.Generation != stored.GetGeneration() || !plan.Edited(app) {
 			return true, nil
 		}
-		edit := report.Read(app).RejectedEdit
+		record := report.Read(app)
+		if record.DelayedEdit.Generation == app.Generation {
+			warnings = []string{record.DelayedEdit.Problem}
+			return true, nil
+		}
+		edit := record.RejectedEdit
 		if edit.Generation != app.Generation {
 			return false, nil
 		}
@@ -62,25 +69,11 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 	if rejection != "" {
 		return nil, &TakenError{"nothing was updated: " + strings.TrimRight(rejection, "."), "The previous run continues."}
 	}
-	if isLarger(stored, previous) {
-		return []string{"the new run is larger, so it may have to wait for capacity. It keeps its position in the queue"}, nil
-	}
-	return nil, nil
+	return warnings, nil
 }
 
 func applicationOf(o *unstructured.Unstructured) *sparkv1beta2.SparkApplication {
 	return jobview.Spark.Stored(o).Object.(*sparkv1beta2.SparkApplication)
-}
-
-// isLarger reports whether an application requests more of some resource than another application.
-func isLarger(app, other *unstructured.Unstructured) bool {
-	limits := jobview.SparkRequests(applicationOf(other), nil)
-	for name, amount := range jobview.SparkRequests(applicationOf(app), nil) {
-		if limits != nil && amount.Cmp(limits[name]) > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // undo restores the previous values of the requested keys. The operator may have changed other keys in the meantime.

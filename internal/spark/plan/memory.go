@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -66,8 +68,8 @@ func (p *planner) executorMemoryMiB(overhead string) (int64, error) {
 	return size, conf.Err()
 }
 
-// noteSmallHeaps warns about a heap with which no SparkContext can start.
-func (p *planner) noteSmallHeaps() {
+// noteSmallSizes warns about a heap or a number of cores with which no SparkContext can start.
+func (p *planner) noteSmallSizes() {
 	const minHeapMiB = 450 // 1.5 times the memory that Spark reserves for itself
 	conf := sparkconf.NewReader(p.settings.props, p.app.Spec.SparkVersion)
 	for _, key := range []string{"spark.driver.memory", "spark.executor.memory"} {
@@ -75,5 +77,10 @@ func (p *planner) noteSmallHeaps() {
 			p.plan.Doomed = fmt.Sprintf("%s is %dm, but Spark needs at least %dm", p.settings.origin[key], size, minHeapMiB)
 			p.note("%s", p.plan.Doomed)
 		}
+	}
+	perTask, _ := strconv.Atoi(p.settings.props["spark.task.cpus"])
+	if cores, err := strconv.Atoi(cmp.Or(p.settings.props["spark.executor.cores"], "1")); err == nil && cores < perTask {
+		p.plan.Doomed = fmt.Sprintf("spark.task.cpus is %d, but spark.executor.cores is only %d", perTask, cores)
+		p.note("%s", p.plan.Doomed)
 	}
 }

@@ -77,7 +77,7 @@ func (p *planner) make() (Plan, error) {
 	p.driverSettings()
 	p.executorSettings()
 	p.noteOverridden()
-	p.noteSmallHeaps()
+	p.noteSmallSizes()
 	p.webUIAddress()
 	if err := Refuse(p.errs...); err != nil {
 		return Plan{}, err

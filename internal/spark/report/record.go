@@ -33,6 +33,8 @@ type Record struct {
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 	// RejectedEdit is the last edit that did not end the run.
 	RejectedEdit Edit `json:"rejectedEdit,omitzero"`
+	// DelayedEdit is the last edit that had to wait for capacity.
+	DelayedEdit Edit `json:"delayedEdit,omitzero"`
 	Retries
 }
 
@@ -40,6 +42,8 @@ type Record struct {
 type Edit struct {
 	Generation int64  `json:"generation"`
 	Problem    string `json:"problem"`
+	// Until is when a delayed edit is applied anyway.
+	Until time.Time `json:"until,omitzero"`
 }
 
 // Retries records the runs with more memory since the application was last edited.

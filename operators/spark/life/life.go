@@ -48,6 +48,8 @@ type Seen struct {
 	MoreMemory func(report.Failure) (report.PodMemory, bool)
 	// EditProblem is the reason why the edited spec could not replace the current driver, or empty.
 	EditProblem string
+	// EditObstacle is the reason why the larger run of the edited spec would have to wait, or empty.
+	EditObstacle string
 	// CheckingEdit is true while nodes check the edited spec.
 	CheckingEdit bool
 	// SupersededBy is the application of a later try of the same Airflow task, or empty.
@@ -148,7 +150,7 @@ func (l *life) interrupt() {
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 	case l.isHeld() && !finished && !suspended:
 		l.suspend()
-	case plan.Edited(l.App) && !suspended && l.EditProblem == "" && !l.CheckingEdit:
+	case plan.Edited(l.App) && !suspended && !l.holdsEdit():
 		l.setState(v1beta2.ApplicationStateInvalidating, "")
 	}
 }

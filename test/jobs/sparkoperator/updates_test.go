@@ -2,6 +2,8 @@ package sparkoperator
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +23,7 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	ctx, s := newFixture(t, 1, "cpu=3,memory=16Gi")
 	s.create(ctx, t, endless("stream", v1beta2.RestartPolicyAlways))
 	first := s.runningDriver(ctx, t, "stream", 1)
+	s.await(ctx, t, "stream", "has executors", func(app *application) bool { return len(app.Status.ExecutorState) > 0 })
 	s.create(ctx, t, endless("backlog", v1beta2.RestartPolicyNever))
 	s.await(ctx, t, "backlog", "waits", func(app *application) bool { return app.Status.AppState.ErrorMessage != "" })
 
@@ -34,10 +37,12 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	for problem, edit := range map[string]func(*application){
-		"1.5g":        func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
-		"can't start": func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
-		"450m":        func(app *application) { app.Spec.Driver.Memory = new("100m") },
-		"no-such":     func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
+		"1.5g":            func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
+		"can't start":     func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
+		"450m":            func(app *application) { app.Spec.Driver.Memory = new("100m") },
+		"no-such":         func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
+		"may not create":  func(app *application) { app.Spec.Driver.ServiceAccount = new("default") },
+		"spark.task.cpus": func(app *application) { app.Spec.SparkConf["spark.task.cpus"] = "2" },
 		"no-claim": func(app *application) {
 			const volume = "spark.kubernetes.driver.volumes.persistentVolumeClaim.data."
 			app.Spec.SparkConf[volume+"options.claimName"], app.Spec.SparkConf[volume+"mount.path"] = "no-claim", "/data"
@@ -81,15 +86,18 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	}
 }
 
-func TestAStreamThatCannotGrowKeepsItsTurn(t *testing.T) {
+func TestAStreamThatIsTooLargeLosesNeitherItsTurnNorItsRun(t *testing.T) {
 	ctx, s := newFixture(t, 1, "cpu=6,memory=32Gi")
-	for _, name := range []string{"other", "stream"} {
-		s.create(ctx, t, endless(name, v1beta2.RestartPolicyAlways))
-		s.runningDriver(ctx, t, name, 1)
-	}
+	s.create(ctx, t, endless("other", v1beta2.RestartPolicyAlways))
+	s.runningDriver(ctx, t, "other", 1)
 	waits := func(app *application) bool {
 		return app.Status.AppState.State == v1beta2.ApplicationStateSubmitted && app.Status.AppState.ErrorMessage != ""
 	}
+	grow, shrink := func(app *application) { *app.Spec.Executor.Instances++ }, func(app *application) { *app.Spec.Executor.Instances-- }
+	stream := endless("stream", v1beta2.RestartPolicyAlways)
+	grow(stream)
+	s.create(ctx, t, stream)
+	s.await(ctx, t, "stream", "waits", waits)
 	created := s.driver(ctx, t, "stream").CreationTimestamp // Gangs of the same second have no order.
 	if err := wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(context.Context) (bool, error) {
 		return time.Now().Unix() > created.Unix(), nil
@@ -98,17 +106,26 @@ func TestAStreamThatCannotGrowKeepsItsTurn(t *testing.T) {
 	}
 	s.create(ctx, t, endless("younger", v1beta2.RestartPolicyNever))
 	s.await(ctx, t, "younger", "waits", waits)
-	s.edit(ctx, t, "stream", func(app *application) { *app.Spec.Executor.Instances++ })
-	s.await(ctx, t, "stream", "waits for capacity", func(app *application) bool {
-		return waits(app) && strings.Contains(app.Status.AppState.ErrorMessage, "waiting for capacity")
-	})
-	s.edit(ctx, t, "stream", func(app *application) { *app.Spec.Executor.Instances-- })
+	s.edit(ctx, t, "stream", shrink)
 	s.await(ctx, t, "stream", "runs", func(app *application) bool {
 		if s.driver(ctx, t, "younger").Spec.NodeName != "" {
 			t.Fatal("the younger application has passed the stream")
 		}
-		return app.Status.AppState.State == v1beta2.ApplicationStateRunning
+		return slices.Contains(slices.Collect(maps.Values(app.Status.ExecutorState)), v1beta2.ExecutorStateRunning)
 	})
+
+	running := s.driver(ctx, t, "stream").UID
+	s.edit(ctx, t, "stream", grow)
+	s.await(ctx, t, "stream", "delays the edit", func(app *application) bool {
+		if s.driver(ctx, t, "stream").UID != running {
+			t.Fatal("the edit has stopped the driver")
+		}
+		return strings.Contains(app.Status.AppState.ErrorMessage, "the larger run cannot start yet")
+	})
+	for _, name := range []string{"younger", "other"} {
+		s.edit(ctx, t, name, func(app *application) { app.Spec.Suspend = new(true) })
+	}
+	s.await(ctx, t, "stream", "grows", func(app *application) bool { return len(app.Status.ExecutorState) == 3 })
 }
 
 // The local API server has the admission plugin ExtendedResourceToleration.
