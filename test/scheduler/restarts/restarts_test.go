@@ -12,7 +12,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -91,6 +93,10 @@ func (s scenario) play(t *testing.T) {
 	if err := c.Pods.Await(ctx, "all members and drivers have ended", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, testcluster.And(lasting, testcluster.Succeeded)) == s.lasting()
 	}); err != nil {
+		t.Error(err)
+	}
+	// A starting API server can deny a deletion. The audit must include the scheduler's next attempt.
+	if err := c.AwaitAll(ctx, v1alpha1.ReservationResource, "none is left", func(all []unstructured.Unstructured) bool { return len(all) == 0 }); err != nil {
 		t.Error(err)
 	}
 	c.RequireNoFault(t, executors)
