@@ -112,7 +112,9 @@ func (e *Effects) settle(ctx context.Context, w *reservationWrite) bool {
 	} else {
 		err = e.storeReservation(ctx, w)
 	}
-	if isTransient(err) {
+	// A starting API server denies requests until it has loaded the roles, and no later decision repeats a deletion.
+	deniedDeletion := w.store == nil && apierrors.IsForbidden(err)
+	if isTransient(err) || deniedDeletion {
 		return false
 	}
 	for _, epoch := range w.epochs {

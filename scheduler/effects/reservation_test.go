@@ -179,6 +179,21 @@ func TestReservationIsDropped(t *testing.T) {
 	}
 }
 
+func TestADeniedDeletionIsRepeated(t *testing.T) {
+	b := newBench(t)
+	b.Do(storeSlots(1, "n1"))
+	b.flush(app)
+	failNext(&b.dynamic.Fake, "delete", "reservations", forbidden)
+	b.Do(core.DropReservation{Gang: app})
+	if !b.flush(app) {
+		t.Fatal("the deletion was given up")
+	}
+	b.flush(app)
+	if _, err := b.reservation("spark.app"); !apierrors.IsNotFound(err) {
+		t.Fatalf("it is still there: %v", err)
+	}
+}
+
 func TestReservationNames(t *testing.T) {
 	for id, want := range map[gang.ID]string{
 		"spark/team/spark-0123abcd":                       "spark.spark-0123abcd",
