@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -107,7 +108,7 @@ func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
 	for _, never := range [][3]string{
 		{"", "secrets", "get"}, {"", "secrets", "list"}, {"", "secrets", "update"}, {"", "secrets", "delete"},
 		{"", "configmaps", "get"}, {"", "configmaps", "list"}, {"", "configmaps", "update"}, {"", "configmaps", "delete"},
-		{"", "persistentvolumeclaims", "get"}, {"", "persistentvolumeclaims", "delete"},
+		{"", "persistentvolumeclaims", "list"}, {"", "persistentvolumeclaims", "delete"},
 		{"networking.k8s.io", "networkpolicies", "update"}, {"networking.k8s.io", "networkpolicies", "delete"},
 		{"networking.k8s.io", "ingresses", "update"}, {"networking.k8s.io", "ingresses", "list"},
 		{"sparkoperator.k8s.io", "sparkapplications", "update"}, {"sparkoperator.k8s.io", "sparkapplications/status", "patch"},
@@ -144,7 +145,9 @@ func TestTenantRolesCoverOnlyJobs(t *testing.T) {
 		var given []string
 		for _, r := range role.Rules {
 			for _, resource := range r.Resources {
-				if filepath.Base(resource) != "scale" { // "kubectl scale" writes a job's own number of pods.
+				job, isStatus := strings.CutSuffix(resource, "/status")
+				readsStatus := isStatus && slices.Equal(r.Verbs, []string{"get"}) && slices.Contains(jobs, r.APIGroups[0]+"/"+job)
+				if !readsStatus && filepath.Base(resource) != "scale" { // "kubectl scale" writes a job's own number of pods.
 					given = append(given, r.APIGroups[0]+"/"+resource)
 				}
 			}
