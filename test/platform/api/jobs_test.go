@@ -64,6 +64,7 @@ func (s *fixture) controlsLifecycle(t *testing.T) {
 	at := "/v1/jobs/" + made.ID
 	events := s.follow(t, at+"/events", "")
 	events.until("Running")
+	s.followOn(t, 1, at+"/events", "").until("Running") // Each replica has its own cache of pods.
 
 	looked := s.send(request{by: "a", path: at, replica: 1})
 	if now := looked.job(t, http.StatusOK); now.State != "Running" {
@@ -187,9 +188,14 @@ type stream struct {
 
 func (s *fixture) follow(t *testing.T, path, last string) *stream {
 	t.Helper()
+	return s.followOn(t, 0, path, last)
+}
+
+func (s *fixture) followOn(t *testing.T, replica int, path, last string) *stream {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(s.ctx, 2*time.Minute)
 	t.Cleanup(cancel)
-	response := s.open(ctx, request{by: "a", path: path, header: map[string]string{"Last-Event-ID": last}})
+	response := s.open(ctx, request{by: "a", path: path, replica: replica, header: map[string]string{"Last-Event-ID": last}})
 	t.Cleanup(func() { _ = response.Body.Close() })
 	if response.StatusCode != http.StatusOK {
 		t.Fatalf("%s: %s", path, response.Status)
