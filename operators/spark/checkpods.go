@@ -98,7 +98,7 @@ func (r *Reconciler) createCheckPod(ctx context.Context, seen *life.Seen, driver
 // mountPrefix matches the kubelet's words about a volume that exists only in the check pod.
 var mountPrefix = regexp.MustCompile(`^MountVolume.SetUp failed for volume "[^"]*" : `)
 
-// resultOf returns what a kubelet has reported about a check pod. The kubelet keeps trying after a problem.
+// resultOf returns the result of a check pod. The kubelet keeps trying after a problem.
 func (r *Reconciler) resultOf(ctx context.Context, seen *life.Seen, pod *corev1.Pod) (problem string, pending bool, err error) {
 	switch state, message := pullpod.Outcome(pod); {
 	case state == v1alpha1.PullDone, pod.Status.Phase != corev1.PodPending:

@@ -29,7 +29,7 @@ type Record struct {
 	// Stopped is when the running driver was first seen without its SparkContext, and StoppedBy is its last exception.
 	Stopped   time.Time `json:"stopped,omitzero"`
 	StoppedBy string    `json:"stoppedBy,omitempty"`
-	// Requests is what the run needs to start, if defaults make it differ from the spec.
+	// Requests holds the resources that the run needs to start, if defaults change them.
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 	// RejectedEdit is the last edit that did not end the run.
 	RejectedEdit Edit `json:"rejectedEdit,omitzero"`
