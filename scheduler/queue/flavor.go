@@ -47,21 +47,34 @@ func (n *node) ownEntitlement() resource.Vector {
 	return own
 }
 
-// withFlavorTotals returns a queue's static share for display. If flavors divide a resource, its total is the sum of their shares
-// and of the share on the remaining nodes.
+// withFlavorTotals returns a queue's static share for display. If flavors divide all of a resource, only their shares apply, so
+// the share of the resource is their sum.
 func (n *node) withFlavorTotals(share, total resource.Vector) resource.Vector {
-	rest := n.forShares(total)
-	total.Each(func(name string, all int64) {
-		if left := rest.Get(name); left < all {
-			share = share.With(name, min(left, share.Get(name)))
+	rest, ofFlavors := n.forShares(total), n.sumFlavors(n.entitled)
+	total.Each(func(name string, _ int64) {
+		if rest.Get(name) == 0 {
+			share = share.With(name, ofFlavors.Get(name))
 		}
 	})
-	for _, a := range n.entitled.Extra {
+	return share
+}
+
+// sumFlavors returns, under the name of each plain resource, the sum of its amounts in the flavors that have their own shares.
+func (n *node) sumFlavors(v resource.Vector) (sums resource.Vector) {
+	for _, a := range v.Extra {
 		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
-			share = share.With(plain, share.Get(plain)+a.Value)
+			sums = sums.With(plain, sums.Get(plain)+a.Value)
 		}
 	}
-	return share
+	return sums
+}
+
+// borrowed returns a queue's usage above its static share. Usage within the share of a flavor is never borrowed.
+func (n *node) borrowed() resource.Vector {
+	above := n.used.All.Short(n.entitled)
+	inFlavors := n.sumFlavors(above)
+	rest := above.Short(inFlavors)
+	return inFlavors.Add(rest.Sub(rest.Short(n.forShares(n.used.All))))
 }
 
 // withinCapability limits the share of each flavor to the queue's capability for the plain resource, for display.

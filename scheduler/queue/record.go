@@ -68,7 +68,7 @@ func (n *node) record(total resource.Vector) Record {
 		Closed: n.Closed, Weight: n.Weight, Priority: n.Priority, Backfill: n.Backfill,
 		Guaranteed: n.guarantee(), Entitled: n.withFlavorTotals(n.ownEntitlement(), total),
 		FairShare: n.withinCapability(n.fair), Capability: n.Capability,
-		Used: n.used.All, Borrowed: n.used.All.Short(n.withFlavorTotals(n.entitled, total)), NotReclaimable: n.NotReclaimable,
+		Used: n.used.All, Borrowed: n.borrowed(), NotReclaimable: n.NotReclaimable,
 		Expected: n.used.Expected, MaxExpected: n.MaxExpected,
 		NonPreemptible: n.used.NonPreemptible, MaxNonPreemptible: n.MaxNonPreemptible,
 		Share: n.shareOfEntitled(), Waiting: n.waiting.Len(),

@@ -517,6 +517,24 @@ func TestTheFairShareOfAFlavorStaysWithinTheCapability(t *testing.T) {
 	}
 }
 
+func TestStaticSharesAddUpToTheCluster(t *testing.T) {
+	const fast = resource.CPU + "@fast"
+	for _, test := range []struct{ total, usedFast, usedOther, borrowed int64 }{
+		{6, 4, 0, 0}, {6, 6, 0, 2}, {9, 4, 0, 0}, {9, 4, 1, 1}, {9, 0, 3, 0}, {18, 6, 1, 2}, {18, 6, 5, 5},
+	} {
+		tr := tree(queue.Spec{Name: "a", Weight: 1, Deserved: []resource.Amount{{Name: fast, Value: 4000}}}, queue.Spec{Name: "b", Weight: 1})
+		tr.SetTotal(cores(test.total).With(fast, 6000))
+		tr.Charge("job", "a", queue.Demand{All: cores(test.usedFast+test.usedOther).With(fast, test.usedFast*1000)})
+		var shares, borrowed int64
+		for _, r := range tr.Records() {
+			shares, borrowed = shares+r.Entitled.MilliCPU, borrowed+r.Borrowed.MilliCPU
+		}
+		if shares != test.total*1000 || borrowed != test.borrowed*1000 {
+			t.Errorf("%+v: the shares add up to %dm, and %dm is borrowed", test, shares, borrowed)
+		}
+	}
+}
+
 func TestASuppositionIsNotAChange(t *testing.T) {
 	tr := tree(queue.Spec{Name: "a", Weight: 1, Capability: limit(4)})
 	tr.Promise("first", "a", whole(2))

@@ -138,8 +138,8 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 		if !slices.ContainsFunc(at.parent.children, func(n *node) bool { return n != at && !n.used.All.IsZero() }) {
 			continue
 		}
-		at.forShares(more).Each(func(name string, asked int64) {
-			if share := at.entitled.Get(name); sentences == nil && asked > 0 && at.used.All.Get(name)+asked > share {
+		at.forShares(more).Short(at.entitled.Sub(at.used.All)).Each(func(name string, _ int64) {
+			if share := at.entitled.Get(name); sentences == nil {
 				sentences = []string{fmt.Sprintf("Queue %s would exceed its share of %s for this job, so other queues can go first within theirs.",
 					at.Name, resource.Describe(name, share))}
 			}
