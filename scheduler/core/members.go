@@ -64,8 +64,16 @@ func (m *Machine) gangRefused(e GangRefused) {
 	m.touch(g)
 }
 
-// gangGone frees all slots of a gang. Members that are still running keep using their own capacity until they end.
+// gangGone ends a gang, and learns from its runtime.
 func (m *Machine) gangGone(id gang.ID) {
+	if g, ok := m.groups[id]; ok {
+		m.noteRun(g)
+	}
+	endGang(m, id)
+}
+
+// endGang frees all slots of a gang. Members that are still running keep using their own capacity until they end.
+func endGang(m *Machine, id gang.ID) {
 	g, ok := m.groups[id]
 	if !ok {
 		return
@@ -73,7 +81,7 @@ func (m *Machine) gangGone(id gang.ID) {
 	if g.phase != Collecting && g.phase != Waiting {
 		m.decide(ShutLatch{Gang: id, Epoch: g.epoch, Reason: "the gang has ended"})
 	}
-	if m.noteRun(g); g.phase == Started {
+	if g.phase == Started {
 		m.trail.Forget(trailKey(g))
 	}
 	m.cancelEvictions(g)

@@ -12,10 +12,7 @@ func replaceGang(m *Machine, id gang.ID, successor gang.Gang) {
 			nodes = append(nodes, s.Node)
 		}
 	}
-	if old != nil {
-		old.decl.RunsForever = true // An interrupted run must not predict the runtimes of other jobs.
-	}
-	m.gangGone(id)
+	endGang(m, id) // An interrupted run must not predict the runtimes of other jobs.
 	m.gangSet(successor)
 	if old == nil || !m.synced {
 		return

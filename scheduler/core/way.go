@@ -71,9 +71,9 @@ func (m *Machine) Way(id gang.ID) Timeline {
 			f, after = known, latest.After
 		}
 	}
-	asks := g.demand(n).All
+	_, now := planner.Plan(f.Present().View(), r.Request)
 	relevant := slices.DeleteFunc(slices.Clone(after), func(e booking.Ending) bool { // Other gangs only share the nodes.
-		return asks.Short(m.book.Charge(e.Gang)).Equal(asks)
+		return now.Missing.Short(m.book.Charge(e.Gang)).Equal(now.Missing)
 	})
 	steps, shares := m.steps(r.Request, f, relevant)
 	if shares == nil {

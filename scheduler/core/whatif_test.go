@@ -235,6 +235,22 @@ func TestTimelineToBookedStart(t *testing.T) {
 	}
 }
 
+func TestATimelineOmitsGangsThatOnlyShareTheNode(t *testing.T) {
+	w := coretest.Cluster(1, 4)
+	for i, shape := range []gang.Shape{gangtest.Shape(0, 1), gangtest.Shape(3, 1)} {
+		g := gangtest.Group(fmt.Sprint("runs", i), 1)
+		g.Created, g.Runtime = w.Now, time.Duration(i+1)*time.Hour
+		w.Declare(g)
+		w.Pod(g.ID, "", fmt.Sprint("runs", i), shape)
+		w.Pass(time.Second)
+	}
+	waits := ofPods(w, "waits", "", 1, 4)
+	w.Pass(time.Second)
+	if steps := w.Machine.Way(waits).Steps; len(steps) != 1 || len(steps[0].Ended) != 1 || steps[0].Ended[0].Owner.Name != "runs1" {
+		t.Errorf("steps = %+v, want only the gang that uses the missing CPUs", steps)
+	}
+}
+
 // Gangs behind the booked gang start after it, each as soon as the earlier gangs leave enough capacity.
 func TestStartEstimatesBehindBookedGang(t *testing.T) {
 	w := coretest.Cluster(2, 4)
