@@ -11,6 +11,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -31,6 +32,9 @@ func (r *Reconciler) growthObstacle(ctx context.Context, app *v1beta2.SparkAppli
 	ctx, cancel := context.WithTimeout(ctx, whatIfTimeout)
 	defer cancel()
 	result, err := r.scheduler.WhatIf(ctx, app.Namespace, explainv1.WhatIf{Queue: jobview.PodQueue(gang.Driver), Members: added})
+	if schedulerclient.IsOutage(err) {
+		return "the scheduler does not respond", nil
+	}
 	if err != nil || result.Starts || result.Evicted != "" || result.RequestsNodes || result.Verdict == nil {
 		return "", nil //nolint:nilerr // The scheduler's API is optional.
 	}

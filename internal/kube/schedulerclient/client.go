@@ -178,8 +178,7 @@ func explainError(err error) error {
 	}
 	switch status.Code {
 	case http.StatusNotFound:
-		return unavailable("APIService %s, which serves queries to Muster's scheduler, does not exist; install or upgrade Muster's chart with " +
-			"visibility.enabled")
+		return errNotInstalled
 	case http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return unavailable("the API server can't reach Muster's scheduler; see why: kubectl describe apiservice %s")
 	case http.StatusForbidden:
@@ -187,6 +186,16 @@ func explainError(err error) error {
 			"Muster's chart: %w", err)
 	}
 	return err
+}
+
+var errNotInstalled = unavailable("APIService %s, which serves queries to Muster's scheduler, does not exist; " +
+	"install or upgrade Muster's chart with visibility.enabled")
+
+// IsOutage reports whether a query has failed because the scheduler's API is installed, but does not respond.
+func IsOutage(err error) bool {
+	problem, ok := errors.AsType[*explainv1.Problem](err)
+	return errors.Is(err, context.DeadlineExceeded) ||
+		ok && problem.Status == http.StatusServiceUnavailable && !errors.Is(err, errNotInstalled)
 }
 
 // unavailable returns a 503 Problem that explains why the scheduler is unreachable. Users of other APIs also see the
