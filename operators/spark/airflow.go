@@ -8,6 +8,8 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // Airflow's SparkKubernetesOperator finds the application of an earlier try only by its driver pod. If that application
@@ -17,10 +19,11 @@ import (
 const byAirflowTask = "airflow-task"
 
 func airflowTask(o client.Object) []string {
-	labels := o.(*v1beta2.SparkApplication).Spec.Driver.Labels
-	if labels["spark_kubernetes_operator"] == "" || labels["run_id"] == "" {
+	spec := &o.(*v1beta2.SparkApplication).Spec
+	if !sparkspec.IsAirflowTask(spec) {
 		return nil
 	}
+	labels := spec.Driver.Labels
 	return []string{strings.Join([]string{labels["dag_id"], labels["task_id"], labels["run_id"], labels["map_index"]}, "/")}
 }
 

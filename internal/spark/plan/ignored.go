@@ -10,8 +10,10 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/spark/defaults"
+	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/internal/spark/submission"
 )
 
@@ -81,6 +83,10 @@ func (p *planner) ignored(spec *v1beta2.SparkApplicationSpec) {
 		if !slices.ContainsFunc(mounts, func(m corev1.VolumeMount) bool { return m.Name == spec.Volumes[i].Name }) {
 			p.note("spec.volumes[%d] has no effect: add %s to the volumeMounts of the driver or the executor", i, spec.Volumes[i].Name)
 		}
+	}
+	if p.app.Annotations[v1alpha1.MaxMemoryAnnotation] != "" && sparkspec.IsAirflowTask(spec) {
+		p.note("Airflow fails the task before %s can retry it; raise the memory with each try instead: memory: \"{{ 4 * ti.try_number }}g\"",
+			v1alpha1.MaxMemoryAnnotation)
 	}
 	if spec.FailureRetries != nil {
 		p.note("spec.failureRetries has no effect; use spec.restartPolicy.onFailureRetries")

@@ -24,6 +24,8 @@ func TestIgnoredFieldsCauseWarnings(t *testing.T) {
 			"resources in spec.driver.template have no effect for Spark's container (requests.cpu, requests.memory, limits.cpu)"},
 		"resources that stay": {
 			"spec: {executor: {template: {spec: {containers: [{name: a, resources: {requests: {example.com/a: 1}, limits: {cpu: 1, example.com/a: 1}}}]}}}}", ""},
+		"more memory under Airflow": {
+			"{metadata: {annotations: {muster.sh/max-memory: 8g}}, spec: {driver: {labels: {spark_kubernetes_operator: 'True', run_id: r}}}}", "ti.try_number"},
 		"an unknown field":               {"metadata: {annotations: {muster.sh/ignored-fields: spec.a has no effect}}", "spec.a has no effect"},
 		"a misspelt annotation":          {"metadata: {annotations: {muster.sh/runtme: 1h}}", "did you mean muster.sh/runtime?"},
 		"a GPU quantity of zero":         {"spec: {executor: {gpu: {name: nvidia.com/gpu, quantity: 0}}}", "spec.executor.gpu has no effect"},

@@ -24,3 +24,8 @@ const NodeWaitKey = "spark.muster.nodeWait"
 func NodeWait(app *v1beta2.SparkApplication) (time.Duration, error) {
 	return timespan.ParseOrZero(cmp.Or(app.Spec.SparkConf[NodeWaitKey], "10m"))
 }
+
+// IsAirflowTask reports whether Airflow's SparkKubernetesOperator has created an application for a task instance.
+func IsAirflowTask(spec *v1beta2.SparkApplicationSpec) bool {
+	return spec.Driver.Labels["spark_kubernetes_operator"] != "" && spec.Driver.Labels["run_id"] != ""
+}
