@@ -200,8 +200,10 @@ func (r *Reconciler) submit(ctx context.Context, app *v1beta2.SparkApplication, 
 	if err != nil {
 		return life.FailedForGood(app, err, time.Now()), nil
 	}
-	if err := r.recordRequests(ctx, app, options.Defaults); err != nil {
-		return life.Step{}, err
+	if len(options.Defaults) > 0 {
+		if err := r.recordRequests(ctx, app, &planned); err != nil {
+			return life.Step{}, err
+		}
 	}
 	if !begun {
 		if instead := r.preflight(ctx, app, planned); instead != nil {

@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/eventnote"
 	"muster.sh/muster/internal/pod/pullpod"
 	"muster.sh/muster/internal/spark/plan"
@@ -49,7 +50,7 @@ func (r *Reconciler) checkOnNodes(ctx context.Context, seen *life.Seen, driver *
 			check := pullpod.Check(planned, nodeOf(seen, driver, roles[i]), edit.owned)
 			check.Name = pod.Name
 			pending, err = r.createCheckPod(ctx, seen, driver, check)
-		case pod.Annotations[bookkeeping.CheckedGeneration] != strconv.FormatInt(seen.App.Generation, 10), wasEvicted(pod):
+		case pod.Annotations[bookkeeping.CheckedGeneration] != strconv.FormatInt(seen.App.Generation, 10), podloss.IsDisruptionTarget(pod):
 			err = deleteSeen(ctx, r.Client, pod)
 		default:
 			problem, pending, err = r.resultOf(ctx, seen, pod)
@@ -72,12 +73,6 @@ func nodeOf(seen *life.Seen, driver *corev1.Pod, role string) string {
 		return seen.Executors[i].Spec.NodeName
 	}
 	return driver.Spec.NodeName
-}
-
-func wasEvicted(pod *corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
-		return c.Type == corev1.DisruptionTarget && c.Status == corev1.ConditionTrue
-	})
 }
 
 func (r *Reconciler) createCheckPod(ctx context.Context, seen *life.Seen, driver, pod *corev1.Pod) (exists bool, err error) {

@@ -77,12 +77,9 @@ func (r *Reconciler) getConfigMap(ctx context.Context, name types.NamespacedName
 }
 
 // recordRequests stores the size of a run that depends on defaults, because clients read only the application.
-func (r *Reconciler) recordRequests(ctx context.Context, app *v1beta2.SparkApplication, set defaults.Set) error {
-	if len(set) == 0 {
-		return nil
-	}
-	record, requests := report.Read(app), jobview.SparkRequests(app, set)
-	if record.Requests == nil && equality.Semantic.DeepEqual(requests, jobview.SparkRequests(app, nil)) {
+func (r *Reconciler) recordRequests(ctx context.Context, app *v1beta2.SparkApplication, planned *plan.Plan) error {
+	record, requests := report.Read(app), jobview.PlannedRequests(planned)
+	if record.Requests == nil && equality.Semantic.DeepEqual(requests, jobview.SparkRequests(app)) {
 		return nil
 	}
 	record.Requests = requests

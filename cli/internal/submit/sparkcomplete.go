@@ -106,9 +106,11 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 			s.Note.Printf("%s in ConfigMap %s can override these defaults", defaults.File, *app.Spec.SparkConfigMap)
 		}
 	}
-	for _, f := range localFiles(&app.Spec) {
-		if _, err := os.Stat(f.path); s.dryRun && err != nil {
-			s.warn(cmd, []string{"cannot read the local file " + f.path})
+	if s.dryRun {
+		for _, f := range localFiles(&app.Spec) {
+			if _, err := os.Stat(f.path); err != nil {
+				s.warn(cmd, []string{"cannot read the local file " + f.path})
+			}
 		}
 	}
 	if s.dryRun || !trusted {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // yarnNames maps settings for YARN to their equivalents on Kubernetes.
@@ -46,9 +48,8 @@ func (f *sparkFlags) translateYARN(conf map[string]string) {
 		delete(conf, key)
 		f.warnf("%s was taken as %s", key, to)
 	}
-	if f.set.Changed("master") && strings.HasPrefix(f.queue, "root.") {
-		path := f.queue
-		f.queue = path[strings.LastIndexByte(path, '.')+1:]
-		f.warnf("queue %s was taken as %s", path, f.queue)
+	if last, isPath := sparkspec.QueueOfPath(f.queue); isPath && f.set.Changed("master") {
+		f.warnf("queue %s was taken as %s", f.queue, last)
+		f.queue = last
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/spark/admission"
-	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -82,16 +81,21 @@ func plannedRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
 	if recorded := report.Read(app).Requests; recorded != nil {
 		return recorded
 	}
-	return SparkRequests(app, nil)
+	return SparkRequests(app)
 }
 
 // SparkRequests returns the resource requests of the driver and of the executors that an application needs to start,
 // computed as in the Spark operator. It returns nil if the spec is invalid.
-func SparkRequests(app *sparkv1beta2.SparkApplication, set defaults.Set) corev1.ResourceList {
-	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
+func SparkRequests(app *sparkv1beta2.SparkApplication) corev1.ResourceList {
+	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{})
 	if err != nil {
 		return nil
 	}
+	return PlannedRequests(&planned)
+}
+
+// PlannedRequests is like SparkRequests, for a plan that can include defaults.
+func PlannedRequests(planned *plan.Plan) corev1.ResourceList {
 	gang, err := admission.GangOf(planned.Objects)
 	if err != nil {
 		return nil

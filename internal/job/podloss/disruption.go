@@ -13,6 +13,9 @@ import (
 // does not name the client or its reason.
 const reasonEvictionAPI = "EvictionByEvictionAPI"
 
+// IsDisruptionTarget reports whether Kubernetes has marked a pod as evicted, preempted or lost with its node.
+func IsDisruptionTarget(pod *corev1.Pod) bool { return disruptionOf(pod) != nil }
+
 // disruptionOf returns the condition DisruptionTarget of a pod if the condition is true, or nil.
 func disruptionOf(pod *corev1.Pod) *corev1.PodCondition {
 	for i := range pod.Status.Conditions {

@@ -17,7 +17,7 @@ import (
 // Kubernetes marks disrupted pods with the condition DisruptionTarget. A pod that a kubelet evicts without this
 // condition has exceeded its own emptyDir or ephemeral storage limit.
 func Disrupted(pod *corev1.Pod) bool {
-	return disruptionOf(pod) != nil || DroppedByNode(pod)
+	return IsDisruptionTarget(pod) || DroppedByNode(pod)
 }
 
 // DroppedByNode reports whether a failed pod was rejected by its kubelet, or lost its containers when its node

@@ -63,9 +63,7 @@ type PodMemory struct {
 
 // Sample is the last result from the driver's REST API.
 type Sample struct {
-	At time.Time `json:"at"`
-	// Busy is true if a stage was running.
-	Busy   bool        `json:"busy,omitempty"`
+	At     time.Time   `json:"at"`
 	Stages []SlowStage `json:"stages,omitempty"`
 }
 

@@ -36,5 +36,11 @@ func YuniKornQueue(spec *v1beta2.SparkApplicationSpec) (path, last string, isPat
 		return "", "", false
 	}
 	path = ptr.Deref(spec.BatchSchedulerOptions.Queue, "")
-	return path, path[strings.LastIndexByte(path, '.')+1:], strings.HasPrefix(path, "root.") && !strings.HasSuffix(path, ".")
+	last, isPath = QueueOfPath(path)
+	return path, last, isPath
+}
+
+// QueueOfPath returns the last element of a queue path of YARN or YuniKorn, and whether the text is such a path.
+func QueueOfPath(path string) (last string, isPath bool) {
+	return path[strings.LastIndexByte(path, '.')+1:], strings.HasPrefix(path, "root.") && !strings.HasSuffix(path, ".")
 }

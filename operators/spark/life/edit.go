@@ -21,8 +21,8 @@ func HasDriver(state v1beta2.ApplicationStateType) bool {
 // into the queue, so on a busy cluster the wait might never end.
 const growthTimeout = 10 * time.Minute
 
-// holdsEdit reports whether the current run continues although the spec was edited.
-func (l *life) holdsEdit() bool {
+// keepsRun reports whether the current run continues although the spec was edited.
+func (l *life) keepsRun() bool {
 	delayed := &l.record.DelayedEdit
 	expired := delayed.Generation == l.App.Generation && !l.Now.Before(delayed.Until)
 	return l.EditProblem != "" || l.CheckingEdit || l.EditObstacle != "" && !expired
@@ -30,7 +30,7 @@ func (l *life) holdsEdit() bool {
 
 // holdEdit keeps the current run unchanged while an edit is checked, rejected or delayed, and reports the reason.
 func (l *life) holdEdit() {
-	if !l.holdsEdit() || !HasDriver(l.state()) {
+	if !l.keepsRun() || !HasDriver(l.state()) {
 		return
 	}
 	switch l.step.Expose = nil; {

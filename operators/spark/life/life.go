@@ -150,7 +150,7 @@ func (l *life) interrupt() {
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 	case l.isHeld() && !finished && !suspended:
 		l.suspend()
-	case plan.Edited(l.App) && !suspended && !l.holdsEdit():
+	case plan.Edited(l.App) && !suspended && !l.keepsRun():
 		l.setState(v1beta2.ApplicationStateInvalidating, "")
 	}
 }

@@ -79,12 +79,11 @@ func (l *life) lose(driver *corev1.Pod) {
 func (l *life) suspend() {
 	status := &l.step.Status
 	known, id := losses(l.App), status.SubmissionID
+	if HasDriver(status.AppState.State) && known.LastSuspended != id {
+		known.Suspended, known.LastSuspended = known.Suspended+1, id
+		l.step.Losses = &known
+	}
 	switch status.AppState.State {
-	case v1beta2.ApplicationStateSubmitted, v1beta2.ApplicationStateRunning, v1beta2.ApplicationStateUnknown:
-		if known.LastSuspended != id {
-			known.Suspended, known.LastSuspended = known.Suspended+1, id
-			l.step.Losses = &known
-		}
 	case v1beta2.ApplicationStateNew, v1beta2.ApplicationStateResuming, v1beta2.ApplicationStatePendingRerun:
 		if id != "" {
 			status.SubmissionAttempts-- // The submission never ran.

@@ -20,7 +20,7 @@ func (r *Reader) Sample(ctx context.Context, address, applicationID string, last
 		return eachOf(body, func(s stage) error {
 			measured := s.measure(now)
 			known := slices.ContainsFunc(next.Stages, func(o report.SlowStage) bool { return o.ID == measured.ID && o.Attempt == measured.Attempt })
-			if next.Busy = next.Busy || measured.Running; !known && !s.SubmissionTime.IsZero() {
+			if !known && !s.SubmissionTime.IsZero() {
 				next.Stages = append(next.Stages, measured)
 				slices.SortStableFunc(next.Stages, func(a, b report.SlowStage) int { return cmp.Compare(b.Seconds, a.Seconds) })
 				next.Stages = next.Stages[:min(len(next.Stages), report.MaxStages)]

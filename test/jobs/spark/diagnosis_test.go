@@ -89,7 +89,8 @@ func (s *scenario) diagnose(d diagnosis) {
 	apps, key := s.SparkClient(s.T), client.ObjectKey{Namespace: namespace, Name: d.name}
 	app := testcluster.AwaitSparkApplicationThat(s.ctx, s.T, apps, key, "ends or hangs", func(app *v1beta2.SparkApplication) bool {
 		if done, err := os.Stat(filepath.Join(dir, "done")); err == nil {
-			if sample := report.Read(app).Sample; sample.At.After(done.ModTime()) && !sample.Busy {
+			sample := report.Read(app).Sample
+			if sample.At.After(done.ModTime()) && !slices.ContainsFunc(sample.Stages, func(s report.SlowStage) bool { return s.Running }) {
 				s.must(os.WriteFile(filepath.Join(dir, "sampled"), nil, 0o644))
 			}
 		}
