@@ -10,12 +10,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/eventnote"
+	"muster.sh/muster/operators/deletion"
 )
 
 const (
@@ -94,7 +94,7 @@ func (k Kind) Apply(ctx context.Context, c client.Client, live client.Reader, o 
 		}
 	}
 	if a.Delete {
-		return client.IgnoreNotFound(c.Delete(ctx, pod, client.Preconditions{UID: ptr.To(pod.UID)}))
+		return client.IgnoreNotFound(deletion.Observed(ctx, c, pod))
 	}
 	if !a.Create {
 		return nil

@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -25,6 +24,7 @@ import (
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/sparkspec"
+	"muster.sh/muster/operators/deletion"
 	"muster.sh/muster/operators/spark/life"
 )
 
@@ -153,7 +153,7 @@ func updateStatus(ctx context.Context, c client.Client, object client.Object) er
 
 // deleteSeen deletes the observed object, but not a replacement with the same name.
 func deleteSeen(ctx context.Context, c client.Client, object client.Object) error {
-	err := c.Delete(ctx, object, client.Preconditions{UID: ptr.To(object.GetUID())})
+	err := deletion.Observed(ctx, c, object)
 	if err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err) {
 		return nil
 	}

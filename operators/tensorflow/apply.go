@@ -12,12 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/operators/deletion"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -124,7 +124,7 @@ func (r *Reconciler) deleteAll(ctx context.Context, job *kubeflow.TFJob, p *plan
 }
 
 func (r *Reconciler) delete(ctx context.Context, job *kubeflow.TFJob, object client.Object, kind string) error {
-	err := r.Client.Delete(ctx, object, client.Preconditions{UID: ptr.To(object.GetUID())})
+	err := deletion.Observed(ctx, r.Client, object)
 	switch {
 	case apierrors.IsNotFound(err), apierrors.IsConflict(err): // The object is gone, and may have been replaced.
 		return nil

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
@@ -55,6 +56,25 @@ func longGracePeriods(s *scenario, job, tfJob []*corev1.Pod) {
 	s.awaitAdmission("at most 30", func() error { return create(job[0]) })
 	s.limitGracePeriods("null")
 	s.awaitAdmission("", func() error { return create(job[0]) })
+}
+
+func cancelledVictim(s *scenario, _, _ []*corev1.Pod) {
+	slow := s.read("testdata/victims.yaml")[1]
+	remove := func() {
+		s.must(s.SparkClient(s.T).Delete(s.ctx, slow))
+		s.awaitGone("mnist")
+	}
+	slow.SetNamespace(testcluster.Namespace)
+	s.must(unstructured.SetNestedField(slow.Object, int64(3600), "spec", "tfReplicaSpecs", "Worker", "template", "spec", "terminationGracePeriodSeconds"))
+	remove()
+	s.must(s.Apply(s.ctx, slow.DeepCopy()))
+	defer remove()
+	pods := s.awaitPods("mnist", "ready", isReady)
+
+	defer s.preempt("impatient")()
+	pods = s.awaitNotices(pods)
+	s.muster("cancel", "mnist")
+	s.requireEviction(pods, 30)
 }
 
 // limitGracePeriods sets the label of the namespace to a JSON value.

@@ -38,6 +38,7 @@ func TestPreemptionWithNotice(t *testing.T) {
 		{"a scheduler restart keeps the deadline and the freed capacity", "50s", true, restart},
 		{"a tenant cannot extend the period", "5s", true, extension},
 		{"long grace periods are refused", "1h", false, longGracePeriods},
+		{"a cancelled job does not wait for its deadline", "1h", false, cancelledVictim},
 		{"exit code 0 is reported", "1h", false, earlyExit},
 	} {
 		if !t.Run(tc.name, func(t *testing.T) {

@@ -94,6 +94,11 @@ func (s *scenario) deleteJob(name string) {
 	s.Helper()
 	background := metav1.DeletePropagationBackground
 	s.must(s.Client().BatchV1().Jobs(testcluster.Namespace).Delete(s.ctx, name, metav1.DeleteOptions{PropagationPolicy: &background}))
+	s.awaitGone(name)
+}
+
+func (s *scenario) awaitGone(name string) {
+	s.Helper()
 	s.must(s.Pods.Await(s.ctx, "the pods of "+name+" are gone", func(pods []*corev1.Pod) bool {
 		return !slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return p.Labels["app"] == name })
 	}))
