@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,6 +47,32 @@ func requireParts(t *testing.T, args []string, parts ...string) {
 	for _, part := range parts {
 		if text, absent := strings.CutPrefix(part, "!"); err != nil || strings.Contains(out, text) == absent {
 			t.Fatalf("want %q, got the error %v and\n%s", part, err, out)
+		}
+	}
+}
+
+func TestADryRunNamesTheSourceOfEachDefault(t *testing.T) {
+	settings := map[string]string{
+		"kube-public": "spark.kubernetes.container.image spark:4.0.4\nspark.sql.shuffle.partitions 8\nspark.executor.memory 2g",
+		"team":        "spark.kubernetes.executor.container.image gpu:4.0.4\nspark.sql.shuffle.partitions 16\nspark.ssl.keyPassword hunter2",
+	}
+	mux := http.NewServeMux()
+	mux.HandleFunc("/api/v1/namespaces/{namespace}/configmaps/muster-spark-defaults", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprintf(w, `{"apiVersion": "v1", "kind": "ConfigMap", "data": {"spark-defaults.conf": %q}}`, settings[r.PathValue("namespace")])
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	manifest, notes, err := runWithKubeconfig(t, kubeconfigFor(server.URL), "submit", "spark", "--dry-run", "--executor-memory=4g", "missing.py")
+	if err != nil || strings.Contains(manifest+notes, "hunter2") || strings.Contains(notes, "spark.executor.memory") {
+		t.Fatalf("got the error %v, or a secret or overridden default:\n%s%s", err, manifest, notes)
+	}
+	for _, want := range []string{
+		"\n  image: spark:4.0.4", "\n    image: gpu:4.0.4", "cannot read the local file missing.py",
+		"container.image=spark:4.0.4 is a default from ConfigMap kube-public/", "partitions=16 is a default from ConfigMap team/",
+	} {
+		if !strings.Contains(manifest+notes, want) {
+			t.Errorf("want %q in\n%s%s", want, manifest, notes)
 		}
 	}
 }
