@@ -10,20 +10,16 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
-// Shape returns the capacity that a reservation holds for each pod with the given role, or nil if the capacity is
-// unknown.
-type Shape func(spec v1alpha1.ReservationSpec, role string) corev1.ResourceList
-
 // Reservations returns the Reservations of Spark applications in the log. Each Reservation is owned by a driver pod.
 //
 // A Reservation is stored before the driver is bound, and may outlive the driver. The Reservation holds capacity only
 // while the driver is bound. Before the driver is bound, the scheduler may still abandon the planned placement. After
 // the driver has ended or is being deleted, no more executors are expected.
 //
-// A Reservation does not record how much capacity each pod needs, so the function shape provides the amount. If shape
-// is nil or returns nil, the amount is the requests of the gang's first pod with that role, and it is an error if no
-// such pod was created. The Reservation of a gang that is leaving holds no capacity.
-func Reservations(tl *Timeline, shape Shape) ([]Reservation, error) {
+// A Reservation does not record how much capacity each pod needs, so the amount is the requests of the gang's first pod
+// with that role. If no such pod was created, the amount is fallback, which must then not be nil.
+// The Reservation of a gang that is leaving holds no capacity.
+func Reservations(tl *Timeline, fallback corev1.ResourceList) ([]Reservation, error) {
 	var reservations []Reservation
 	for _, object := range tl.Objects {
 		if object.Group != v1alpha1.GroupVersion.Group || object.Resource != v1alpha1.ReservationResource.Resource {
@@ -32,7 +28,7 @@ func Reservations(tl *Timeline, shape Shape) ([]Reservation, error) {
 		var next []Slot
 		first := len(reservations)
 		for i, state := range slices.Backward(object.States) {
-			reservation, err := reservationOf(tl, object, state, shape)
+			reservation, err := reservationOf(tl, object, state, fallback)
 			if err != nil {
 				return nil, fmt.Errorf("reservation %s/%s: %w", object.Namespace, object.Name, err)
 			}
@@ -60,7 +56,7 @@ func markDropped(slots, next []Slot) {
 	}
 }
 
-func reservationOf(tl *Timeline, object *Object, state ObjectState, shape Shape) (Reservation, error) {
+func reservationOf(tl *Timeline, object *Object, state ObjectState, fallback corev1.ResourceList) (Reservation, error) {
 	out := Reservation{Namespace: object.Namespace, Name: object.Name}
 	var spec v1alpha1.ReservationSpec
 	if err := json.Unmarshal(state.Spec, &spec); err != nil {
@@ -91,7 +87,7 @@ func reservationOf(tl *Timeline, object *Object, state ObjectState, shape Shape)
 	out.Released = earliest(earliest(driver.Ended, driver.Gone), driver.Deleting)
 	out.Claims = driver.claims
 	for _, slots := range spec.Slots {
-		requests := roleRequests(tl, spec, slots.Role, driver, shape)
+		requests := roleRequests(tl, slots.Role, driver, fallback)
 		if requests == nil {
 			return out, fmt.Errorf("the requests of role %q are unknown: no such member was created", slots.Role)
 		}
@@ -109,18 +105,13 @@ func (p *Pod) claims(other *Pod) (role string, mine bool) {
 	return "", false
 }
 
-func roleRequests(tl *Timeline, spec v1alpha1.ReservationSpec, role string, driver *Pod, shape Shape) corev1.ResourceList {
-	if shape != nil {
-		if requests := shape(spec, role); requests != nil {
-			return requests
-		}
-	}
+func roleRequests(tl *Timeline, role string, driver *Pod, fallback corev1.ResourceList) corev1.ResourceList {
 	for _, pod := range tl.Pods {
 		if has, mine := driver.claims(pod); mine && has == role {
 			return pod.Requests
 		}
 	}
-	return nil
+	return fallback
 }
 
 // replaced returns when the object's i-th state ended, because the next state replaced it or the object was deleted.

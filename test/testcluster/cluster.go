@@ -71,8 +71,7 @@ type Cluster struct {
 	Dynamic   dynamic.Interface
 	Pods      *Pods
 
-	// ExecutorShape is the resource request of each Spark executor. If ExecutorShape is nil, the request of each
-	// application's first executor is used.
+	// ExecutorShape is the resource request that the audit assumes if a Spark application has created no executor.
 	ExecutorShape corev1.ResourceList
 	// Gangs is an optional function that finds additional gangs in the audit log. Volcano PodGroups and Spark
 	// applications are found automatically.

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -43,7 +42,7 @@ func (c *Cluster) JudgeEach(t *testing.T, minExecutors func(audit.SparkApp) int)
 	if c.Gangs != nil {
 		gangs = append(gangs, c.Gangs(tl)...)
 	}
-	reservations, err := audit.Reservations(tl, c.roleShape)
+	reservations, err := audit.Reservations(tl, c.ExecutorShape)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,11 +56,6 @@ func (c *Cluster) JudgeEach(t *testing.T, minExecutors func(audit.SparkApp) int)
 	}
 	t.Logf("the verdict from the audit log:\n%s", text.String())
 	return verdict, tl
-}
-
-// roleShape returns the resources that a Reservation reserves for each pod. All executors of a test have the same size.
-func (c *Cluster) roleShape(v1alpha1.ReservationSpec, string) corev1.ResourceList {
-	return c.ExecutorShape
 }
 
 // reconcile adds the current state of the cluster's objects to the parsed audit log.
