@@ -23,7 +23,7 @@ func (p *planner) applicationSettings() {
 	setField(s, specPath.Child("imagePullPolicy"), "spark.kubernetes.container.image.pullPolicy", spec.ImagePullPolicy)
 	p.setList(specPath.Child("imagePullSecrets"), "spark.kubernetes.container.image.pullSecrets", spec.ImagePullSecrets)
 	setField(s, specPath.Child("pythonVersion"), "spark.kubernetes.pyspark.pythonVersion", spec.PythonVersion)
-	setField(s, specPath.Child("memoryOverheadFactor"), "spark.kubernetes.memoryOverheadFactor", spec.MemoryOverheadFactor)
+	setField(s, specPath.Child("memoryOverheadFactor"), keyOverheadFactor, spec.MemoryOverheadFactor)
 	s.set(specPath, "spark.kubernetes.submission.waitAppCompletion", "false")
 	for key, value := range spec.SparkConf {
 		s.set(p.confPath(key), key, value)

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"muster.sh/muster/internal/spark/defaults"
-	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // ofOneApplication lists the settings that cannot have a default.
@@ -21,8 +20,8 @@ func (p *planner) applyDefaults() {
 	spec := &p.app.Spec
 	for _, key := range slices.Sorted(maps.Keys(p.options.Defaults)) {
 		value := p.options.Defaults[key]
-		switch _, isSet := spec.SparkConf[key]; {
-		case isSet || key == defaults.VersionKey || hasField(spec, key):
+		switch {
+		case key == defaults.VersionKey || p.overrides(key):
 		case slices.Contains(ofOneApplication, key) || !strings.HasPrefix(key, "spark."):
 			p.note("%s in %s has no effect", key, value.Source)
 		default:
@@ -32,21 +31,8 @@ func (p *planner) applyDefaults() {
 			spec.SparkConf[key], p.defaulted[key] = value.Text, value
 		}
 	}
-}
-
-// hasField reports whether a spec sets the field for a setting that would override that field, or be rejected.
-func hasField(spec *v1beta2.SparkApplicationSpec, key string) bool {
-	switch key {
-	case "spark.kubernetes.container.image.pullPolicy":
-		return spec.ImagePullPolicy != nil
-	case "spark.kubernetes.container.image.pullSecrets":
-		return len(spec.ImagePullSecrets) > 0
-	case "spark.kubernetes.memoryOverheadFactor":
-		return spec.MemoryOverheadFactor != nil
-	case "spark.dynamicAllocation.enabled":
-		return spec.DynamicAllocation != nil
-	}
-	return sparkspec.HasIdentityField(spec, key)
+	p.keepTemplateSelectors(p.driver())
+	p.keepTemplateSelectors(p.executor())
 }
 
 // confPath returns the place that sets a key of sparkConf.

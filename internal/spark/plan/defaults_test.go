@@ -2,13 +2,16 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/report"
 )
@@ -34,6 +37,63 @@ func TestDefaultsApplyBelowSettingsAndFields(t *testing.T) {
 	if applied, notes := Preview(app, options); len(applied) != 1 || len(notes) != 1 || !strings.Contains(notes[0], "spark.master") {
 		t.Errorf("got the defaults %v and the notes %q", applied, notes)
 	}
+}
+
+// Each group lists the ways to set one value of a pod. Every default must leave every way in effect.
+func TestADefaultChangesNoValueOfTheApplication(t *testing.T) {
+	const k8s = "spark.kubernetes."
+	for _, group := range []struct{ settings, fields []string }{
+		{[]string{k8s + "ROLE.label.a=N"}, []string{"ROLE: {labels: {a: '1'}}", "ROLE: {template: {metadata: {labels: {a: '1'}}}}"}},
+		{[]string{k8s + "ROLE.annotation.a=N"}, []string{"ROLE: {annotations: {a: '1'}}", "ROLE: {template: {metadata: {annotations: {a: '1'}}}}"}},
+		{[]string{k8s + "node.selector.a=N", k8s + "ROLE.node.selector.a=N"},
+			[]string{"nodeSelector: {a: '1'}", "ROLE: {nodeSelector: {a: '1'}}", "ROLE: {template: {spec: {nodeSelector: {a: '1'}}}}"}},
+		{[]string{k8s + "memoryOverheadFactor=0.N", "spark.ROLE.memoryOverheadFactor=0.N", "spark.ROLE.memoryOverhead=Ng"},
+			[]string{"memoryOverheadFactor: '0.5'", "ROLE: {memoryOverhead: 1g}"}},
+		{[]string{k8s + "authenticate.ROLE.serviceAccountName=aN"}, []string{"ROLE: {serviceAccount: b}", "ROLE: {template: {spec: {serviceAccountName: b}}}"}},
+		{[]string{"ENV.A=N", k8s + "ROLE.secretKeyRef.A=a:N"}, []string{
+			"ROLE: {env: [{name: A, value: b}]}", "ROLE: {envVars: {A: b}}", "ROLE: {envSecretKeyRefs: {A: {name: a, key: b}}}",
+			"ROLE: {template: {spec: {containers: [{name: a, env: [{name: A, value: b}]}]}}}",
+		}},
+	} {
+		for role, env := range map[string]string{"driver": k8s + "driverEnv", "executor": "spark.executorEnv"} {
+			fill, ways := strings.NewReplacer("ROLE", role, "ENV", env).Replace, slices.Clone(group.fields)
+			for _, setting := range group.settings {
+				key, value, _ := strings.Cut(setting, "=")
+				ways = append(ways, fmt.Sprintf("sparkConf: {%s: %q}", key, strings.ReplaceAll(value, "N", "5")))
+			}
+			for _, way := range ways {
+				for _, setting := range group.settings {
+					key, value, _ := strings.Cut(fill(setting), "=")
+					spec := "spec: {" + fill(way) + "}"
+					want, got := podValues(t, spec, role, nil), podValues(t, spec, role, defaults.Set{key: {Text: strings.ReplaceAll(value, "N", "9")}})
+					if got != want {
+						t.Errorf("the default %s changes the pod of %s from\n%s to\n%s", key, spec, want, got)
+					}
+				}
+			}
+		}
+	}
+}
+
+func podValues(t *testing.T, spec, role string, set defaults.Set) string {
+	t.Helper()
+	app := application(t, spec)
+	made, err := Make(app, NewSubmission(app), Options{Defaults: set})
+	if err != nil {
+		t.Fatal(err)
+	}
+	gang, err := admission.GangOf(made.Objects)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pod := gang.Driver
+	if role == "executor" {
+		pod = gang.Executor
+	}
+	c := pod.Spec.Containers[0]
+	return fmt.Sprint(pod.Labels["a"], pod.Annotations["a"], pod.Spec.NodeSelector, pod.Spec.ServiceAccountName, c.Resources.Limits.Memory(),
+		c.Resources.Requests.Memory(), stored(t, made)["spark.executorEnv.A"],
+		slices.DeleteFunc(c.Env, func(v corev1.EnvVar) bool { return v.Name != "A" }))
 }
 
 func TestOnlyAnAdministratorsDefaultsPassRestrictSparkConf(t *testing.T) {
