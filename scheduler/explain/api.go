@@ -28,8 +28,8 @@ type API struct {
 	Now     func() time.Time
 	// Shape returns the resource requests and placement constraints of the hypothetical pods in a what-if query.
 	Shape func(*v1.WhatIf, *v1.Members) gang.Shape
-	// Runtime returns the runtime that the template of hypothetical pods declares, or zero.
-	Runtime func(*v1.Members) time.Duration
+	// Settings returns the settings that the template of hypothetical pods declares for its gang.
+	Settings func(*v1.Members) (gang.Gang, error)
 	// Priority returns the value of a PriorityClass, or of the default class, and whether the class exists.
 	Priority func(class string) (int64, bool)
 	// PodsOf returns the pods that belong to an object, such as a Deployment, and the gangs of the object's pods that

@@ -57,7 +57,7 @@ func caller(w *coretest.World, namespaces ...string) *explain.API {
 		Shape: func(_ *v1.WhatIf, m *v1.Members) gang.Shape {
 			return gang.Shape{Request: resource.Vector{MilliCPU: m.Template.Spec.Containers[0].Resources.Requests.Cpu().MilliValue()}}
 		},
-		Runtime:  func(*v1.Members) time.Duration { return 0 },
+		Settings: func(*v1.Members) (gang.Gang, error) { return gang.Gang{}, nil },
 		Priority: func(class string) (int64, bool) { return map[string]int64{"high": 1000}[class], class != "typo" },
 		Admits:   func(r *http.Request) bool { return r.URL.Query().Get("limit") != "7" },
 		MayList:  func(_ *http.Request, n string) (bool, error) { return slices.Contains(namespaces, n), nil },

@@ -52,6 +52,12 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The first template declares the gang, as a Spark driver does.
+	declared, refusal := a.Settings(&q.Members[0])
+	if refusal != nil {
+		return new(predictionOf(&core.Prediction{Queue: q.Queue, Verdict: gang.Verdict{Code: gang.Refused, Detail: refusal.Error()}})), nil
+	}
+	g.Topology, g.NonPreemptible, g.ElasticFlavors = declared.Topology, declared.NonPreemptible, declared.ElasticFlavors
 	predict := func(m *core.Machine) (core.Prediction, bool) { return m.WhatIf(g, priority), true }
 	if q.InPlaceOf != nil {
 		old, err := a.find(r, q.Namespace, *q.InPlaceOf)
@@ -150,7 +156,8 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 			return g, invalid("members[%d].role=%.64q is a duplicate; give each role a unique name", i, m.Role)
 		}
 		g.Roles = append(g.Roles, gang.Role{Name: m.Role, Min: m.Count, Max: m.Count, Expected: true, Shape: shape})
-		g.Runtime = max(g.Runtime, a.Runtime(m))
+		declared, _ := a.Settings(m)
+		g.Runtime = max(g.Runtime, declared.Runtime)
 		if listed, err := flavors.Listed(m.Template.Annotations, v1alpha1.FlavorsAnnotation); err != nil {
 			return g, invalid("members[%d].template: %v", i, err)
 		} else if g.Flavors == nil {

@@ -1,8 +1,6 @@
 package run
 
 import (
-	"time"
-
 	v1 "k8s.io/api/core/v1"
 	defaults "k8s.io/kubernetes/pkg/apis/core/v1"
 
@@ -22,6 +20,6 @@ func (e *engine) shapeOf(q *explain.WhatIf, m *explain.Members) gang.Shape {
 	return e.expectedShape(pod, q.Queue, memory)
 }
 
-func runtimeOf(m *explain.Members) time.Duration {
-	return source.RuntimeOf(&v1.Pod{ObjectMeta: m.Template.ObjectMeta, Spec: m.Template.Spec})
+func settingsOf(m *explain.Members) (gang.Gang, error) {
+	return source.SettingsOf(&v1.Pod{ObjectMeta: m.Template.ObjectMeta, Spec: m.Template.Spec})
 }

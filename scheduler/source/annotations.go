@@ -114,12 +114,11 @@ func readPod(p *v1.Pod, g *gang.Gang) {
 	g.Application = cmp.Or(g.Application, p.Labels[sparkconf.LabelAppName])
 }
 
-// RuntimeOf returns the runtime that a pod declares for its gang, or zero if it declares none or an invalid one.
-func RuntimeOf(p *v1.Pod) time.Duration {
-	var g gang.Gang
-	g.Runtime, _ = positiveTime(p.Annotations, v1alpha1.RuntimeAnnotation)
+// SettingsOf returns the settings that a pod declares for its gang.
+func SettingsOf(p *v1.Pod) (g gang.Gang, err error) {
+	err = readAnnotations(p.Annotations, &g)
 	readPod(p, &g)
-	return max(0, g.Runtime)
+	return g, err
 }
 
 // maxSeconds is the longest duration that time.Duration can represent, in seconds.

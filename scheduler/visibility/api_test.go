@@ -50,7 +50,7 @@ func world() *explain.API {
 		}
 	}
 	return &explain.API{
-		Runtime: func(*explainv1.Members) time.Duration { return 0 }, Priority: func(string) (int64, bool) { return 0, true },
+		Settings: func(*explainv1.Members) (gang.Gang, error) { return gang.Gang{}, nil }, Priority: func(string) (int64, bool) { return 0, true },
 		Querier: direct{w.Machine}, Leads: func() (string, bool) { return "", true }, Now: func() time.Time { return w.Now },
 		Admits:  func(*http.Request) bool { return true },
 		MayList: func(_ *http.Request, namespace string) (bool, error) { return namespace == "blue", nil },
