@@ -32,8 +32,8 @@ func (r *Reconciler) growthObstacle(ctx context.Context, app *v1beta2.SparkAppli
 	ctx, cancel := context.WithTimeout(ctx, whatIfTimeout)
 	defer cancel()
 	result, err := r.scheduler.WhatIf(ctx, app.Namespace, explainv1.WhatIf{Queue: jobview.PodQueue(gang.Driver), Members: added})
-	if schedulerclient.IsOutage(err) {
-		return "the scheduler does not respond", nil
+	if schedulerclient.IsTemporary(err) {
+		return noResponse, nil
 	}
 	if err != nil || result.Starts || result.Evicted != "" || result.RequestsNodes || result.Verdict == nil {
 		return "", nil //nolint:nilerr // The scheduler's API is optional.

@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
+	"muster.sh/muster/internal/spark/report"
 	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/operators/spark/life"
 )
@@ -36,6 +37,10 @@ func (r *Reconciler) preflight(ctx context.Context, app *v1beta2.SparkApplicatio
 	case refusal != nil:
 		step = life.FailedForNow(app, refusal)
 	case err != nil: // Go ahead with the real submission.
+		if record := report.Read(app); isDenial(err) {
+			record.PredictionDenied = true
+			err = errors.Join(err, r.setStatus(ctx, app, life.Step{Record: &record, Status: *app.Status.DeepCopy()}))
+		}
 		ctrl.LoggerFrom(ctx).V(1).Info("cannot determine whether executors would be rejected", "reason", err.Error())
 		return nil
 	default:

@@ -191,11 +191,12 @@ func explainError(err error) error {
 var errNotInstalled = unavailable("APIService %s, which serves queries to Muster's scheduler, does not exist; " +
 	"install or upgrade Muster's chart with visibility.enabled")
 
-// IsOutage reports whether a query has failed because the scheduler's API is installed, but does not respond.
-func IsOutage(err error) bool {
-	problem, ok := errors.AsType[*explainv1.Problem](err)
-	return errors.Is(err, context.DeadlineExceeded) ||
-		ok && problem.Status == http.StatusServiceUnavailable && !errors.Is(err, errNotInstalled)
+// IsTemporary reports whether a query has failed because the scheduler's API is installed, but busy or unreachable.
+func IsTemporary(err error) bool {
+	if problem, ok := errors.AsType[*explainv1.Problem](err); ok && !errors.Is(err, errNotInstalled) {
+		return problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
+	}
+	return errors.Is(err, context.DeadlineExceeded) || apierrors.IsTooManyRequests(err)
 }
 
 // unavailable returns a 503 Problem that explains why the scheduler is unreachable. Users of other APIs also see the

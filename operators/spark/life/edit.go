@@ -59,7 +59,7 @@ func (l *life) delayEdit() {
 	if edit.Generation != l.App.Generation {
 		*edit = report.Edit{Generation: l.App.Generation, Until: l.Now.Add(growthTimeout).UTC().Truncate(time.Second)}
 	}
-	edit.Problem = fmt.Sprintf("the previous run continues, because the larger run cannot start yet (%.500s). "+
+	edit.Problem = fmt.Sprintf("the previous run continues, because the new run cannot start yet (%.500s). "+
 		"Unless you revert the edit, the application restarts by %s UTC, and then waits in its queue", l.EditObstacle, edit.Until.Format("15:04"))
 	l.setStateWithCause(l.state(), cause.InsufficientCapacity, edit.Problem)
 	l.storeRecord()

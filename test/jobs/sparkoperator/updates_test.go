@@ -36,6 +36,9 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
+	annotate := func(key, value string) func(*application) {
+		return func(app *application) { app.Spec.Driver.Annotations = map[string]string{"muster.sh/" + key: value} }
+	}
 	for problem, edit := range map[string]func(*application){
 		"1.5g":            func(app *application) { app.Spec.SparkConf["spark.executor.memoryOverhead"] = "1.5g" },
 		"can't start":     func(app *application) { app.Spec.Executor.Instances = new(int32(50)) },
@@ -43,6 +46,11 @@ func TestAStreamIsUpdatedOnAFullCluster(t *testing.T) {
 		"no-such":         func(app *application) { app.Spec.Executor.PriorityClassName = new("no-such") },
 		"may not create":  func(app *application) { app.Spec.Driver.ServiceAccount = new("default") },
 		"spark.task.cpus": func(app *application) { app.Spec.SparkConf["spark.task.cpus"] = "2" },
+		"min-executors":   annotate("min-executors", "50"),
+		"below-minimum":   annotate("below-minimum", "Wait"),
+		"rack":            annotate("required-topology", "rack"),
+		"h900":            annotate("flavors", "h900"),
+		"flavors":         annotate("flavors", "?"),
 		"no-claim": func(app *application) {
 			const volume = "spark.kubernetes.driver.volumes.persistentVolumeClaim.data."
 			app.Spec.SparkConf[volume+"options.claimName"], app.Spec.SparkConf[volume+"mount.path"] = "no-claim", "/data"
@@ -120,7 +128,7 @@ func TestAStreamThatIsTooLargeLosesNeitherItsTurnNorItsRun(t *testing.T) {
 		if s.driver(ctx, t, "stream").UID != running {
 			t.Fatal("the edit has stopped the driver")
 		}
-		return strings.Contains(app.Status.AppState.ErrorMessage, "the larger run cannot start yet")
+		return strings.Contains(app.Status.AppState.ErrorMessage, "the new run cannot start yet")
 	})
 	for _, name := range []string{"younger", "other"} {
 		s.edit(ctx, t, name, func(app *application) { app.Spec.Suspend = new(true) })
