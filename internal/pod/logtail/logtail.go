@@ -29,11 +29,25 @@ var (
 	colour = regexp.MustCompile(`\x1b\[[0-9;]*[A-Za-z]`)
 )
 
+var sparkJobEnd = regexp.MustCompile(`DAGScheduler: Job \d+ (finished|failed).*\n`)
+
+// afterRecovery cuts a Spark driver's log after the last job that succeeded although it lost tasks.
+func afterRecovery(log string) string {
+	cut, start := 0, 0
+	for _, end := range sparkJobEnd.FindAllStringSubmatchIndex(log, -1) {
+		if log[end[2]:end[3]] == "finished" && strings.Contains(log[start:end[0]], "TaskSetManager: Lost task") {
+			cut = end[1]
+		}
+		start = end[1]
+	}
+	return log[cut:]
+}
+
 // In returns the line of a log that best explains a failure: the last exception, or otherwise the last logged error, or
 // otherwise the last other line. It returns "" if no line qualifies.
 func In(log string) string {
 	var raised, loggedError, last string
-	for line := range strings.SplitSeq(cutFrame.ReplaceAllString(log, "\t"), "\n") {
+	for line := range strings.SplitSeq(cutFrame.ReplaceAllString(afterRecovery(log), "\t"), "\n") {
 		line = strings.TrimRight(colour.ReplaceAllString(line, ""), "\r ")
 		switch match := thrown.FindStringSubmatch(line); {
 		case match != nil && strings.Contains(raised, workerCrashed) && strings.HasPrefix(line, "Caused by: java."):

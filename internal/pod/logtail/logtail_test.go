@@ -12,6 +12,8 @@ import (
 func TestInFindsTheCause(t *testing.T) {
 	const goodbye = "26/12/21 04:00:07 INFO ShutdownHookManager: Shutdown hook called\n26/12/21 04:00:07 INFO ShutdownHookManager: Deleting directory /tmp/spark-1\n"
 	for name, tc := range map[string]struct{ log, want string }{
+		"a task that Spark has retried": {"26/12/21 04:00:01 WARN TaskSetManager: Lost task 0.0\nCaused by: java.io.EOFException: x\n" +
+			"26/12/21 04:00:05 INFO DAGScheduler: Job 0 finished: collect\n3 null keys\n" + goodbye, "3 null keys"},
 		"a class that isn't there": {"Error: Failed to load class org.example.Pi.\n" + goodbye, "Error: Failed to load class org.example.Pi."},
 		"a program that isn't there": {"+ exec /usr/bin/tini -s -- /opt/spark/bin/spark-submit\n" +
 			"python3: can't open file '/app/pi.py': [Errno 2] No such file or directory\n" + goodbye,

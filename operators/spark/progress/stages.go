@@ -126,7 +126,8 @@ func (s *Stage) path(resource string) string {
 // taskTimes returns quantiles of the run times of a stage's successful tasks.
 func (r *Reader) taskTimes(ctx context.Context, address, applicationID string, s *Stage, quantiles ...string) ([]time.Duration, error) {
 	var summary struct {
-		Duration []float64 `json:"duration"`
+		// Spark's quantiles of "duration" sort failed tasks too, but do not count them, and so miss the longest tasks.
+		Duration []float64 `json:"executorRunTime"`
 	}
 	query := url.Values{"quantiles": {strings.Join(quantiles, ",")}}
 	if err := r.get(ctx, address, applicationID, s.path("taskSummary"), query, maxTasks, func(body io.Reader) error {

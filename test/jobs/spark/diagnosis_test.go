@@ -47,7 +47,7 @@ var diagnoses = []diagnosis{
 		cause.DiskFull, "spec.executor.volumeMounts", "disk space"},
 	{"error", "error", "", cause.ProgramFailed, "", "ValueError: shard 7 is corrupt"},
 	{"hang", "hang", "", cause.SparkContextStopped, "", "ValueError: expected 4 rows"},
-	{"skew", "skew", "", "", "spark.sql.adaptive.skewJoin.skewedPartitionThresholdInBytes", "one task of stage 0"},
+	{"skew", "skew", "-c spark.task.maxFailures=2", "", "spark.sql.adaptive.skewJoin.skewedPartitionThresholdInBytes", "one task of stage 0"},
 	{"spill", "spill", "-c spark.memory.fraction=0.1", "", "spark.sql.shuffle.partitions", "spilled"},
 	{"garbage", "garbage", "", "", "spark.executor.memory", "garbage collection"},
 	{"more-memory", "heap", "--max-memory 3g", "", "spark.executor.memory", "succeeded with spark.executor.memory=1024m"},

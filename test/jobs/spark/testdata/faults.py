@@ -5,6 +5,7 @@ import sys
 import threading
 import time
 
+from pyspark import TaskContext
 from pyspark.sql import SparkSession
 
 name, folder = sys.argv[1], pathlib.Path(sys.argv[2])
@@ -31,6 +32,12 @@ def hang():
     raise ValueError("expected 4 rows")
 
 
+def uneven(i):
+    if i == 0 and TaskContext.get().attemptNumber() == 0:  # A failed attempt must not hide the longest task.
+        reject(i)
+    time.sleep(60 if i == 7 else 0)
+
+
 def recover():
     try:
         sc.range(1).map(reject).collect()
@@ -48,7 +55,7 @@ def recover():
     "disk": lambda: drain(run(1_000_000, "uuid() as u").repartition(2, "u")),
     "error": lambda: sc.range(1).map(reject).collect(),
     "hang": hang,
-    "skew": lambda: sc.range(8, numSlices=8).map(lambda i: time.sleep(60 if i == 7 else 0)).collect(),
+    "skew": lambda: sc.range(8, numSlices=8).map(uneven).collect(),
     "spill": lambda: drain(run(300_000, "-id as k", "repeat(cast(id as string), 100)").sortWithinPartitions("k")),
     "garbage": lambda: drain(run(400, "reflect('java.lang.System', 'gc')")),
 }[name]()
