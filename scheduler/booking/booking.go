@@ -73,7 +73,7 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 		shares = found
 		return true
 	}
-	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.hasQuota(f.Endings[:ended]) })
+	forQuota := sort.Search(len(f.Endings)+1, func(ended int) bool { return f.HasQuota(f.Endings[:ended]) })
 	switch {
 	case forQuota == 0 && len(r.Wants) == 0:
 		return Booking{Found: true}, true
@@ -97,7 +97,8 @@ func (f *Future) Earliest(r planner.Request) (Booking, bool) {
 	return f.book(&r, ended, shares), true
 }
 
-func (f *Future) hasQuota(ended []Ending) bool { return f.Quota == nil || f.Quota.Suffices(ended) }
+// HasQuota reports whether the quota suffices after the given gangs have ended.
+func (f *Future) HasQuota(ended []Ending) bool { return f.Quota == nil || f.Quota.Suffices(ended) }
 
 // book returns the booking of a placement that is possible after the given number of gangs have ended.
 func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Booking {
@@ -116,7 +117,7 @@ func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Boo
 			b.Frees = append(b.Frees, e)
 		}
 	}
-	if r.MinFree.IsZero() && !f.hasQuota(b.After) {
+	if r.MinFree.IsZero() && !f.HasQuota(b.After) {
 		b.After = slices.DeleteFunc(slices.Clone(f.EndedBy(b.At)), func(e Ending) bool { return !onNodes[e.Gang] && !f.Quota.Counts(e.Gang) })
 	}
 	return b

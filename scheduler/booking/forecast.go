@@ -118,7 +118,7 @@ func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
 	switch {
 	case ok && found.At.Before(f.At):
 		f.Booking = found
-	case future.hasQuota(future.EndedBy(f.At)) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
+	case future.HasQuota(future.EndedBy(f.At)) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
 	case ok && !f.Known:
 		f.Booking = found // on other nodes, but without waiting for additional gangs
 	default:

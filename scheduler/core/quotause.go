@@ -27,7 +27,7 @@ type QuotaHolder struct {
 	Ends time.Time
 }
 
-// QuotaUse returns the use of the quota that a gang waits for, either itself or behind the first gang of its queue. It
+// QuotaUse returns the use of the quota that a gang waits for, either itself or behind the gang that goes before it. It
 // returns nil for any other gang.
 func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 	g := m.groups[id]
@@ -35,10 +35,11 @@ func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 		return nil
 	}
 	first := g
-	if head, waits := m.queues.Head(id); waits && g.verdictCode() == gang.Behind {
-		first = m.groups[head.Gang]
+	if g.verdictCode() == gang.Behind {
+		first = m.goesBefore(g)
 	}
-	if first.verdictCode() != gang.OverQuota || first.quota.lacks == nil {
+	if first == nil || first.verdictCode() != gang.OverQuota || first.quota.lacks == nil ||
+		!m.queues.IsIn(g.queueName(), first.quota.lacks.Queue) {
 		return nil
 	}
 	limit := m.exceededLimit(first.quota.lacks)

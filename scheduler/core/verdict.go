@@ -169,7 +169,16 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		return g.whyCollecting()
 	case code == gang.Behind:
 		v := g.behind(m.queues.Position(g.decl.ID))
-		v.WaitingFor = m.head(g)
+		first := m.goesBefore(g)
+		if first == nil || first.isNonBlocking() {
+			return v.Add(heldReasons[g.heldBack]...)
+		}
+		if first.decl.Owner.Namespace == g.decl.Owner.Namespace {
+			v.WaitingFor = first.decl.Owner
+		}
+		if v.Position > 1 && first.queueName() != v.Queue {
+			v = v.Add("A job of another queue is first for the capacity that this job can use.")
+		}
 		return v.Add(heldReasons[g.heldBack]...)
 	case code == gang.Barred:
 		name := g.queueName()
@@ -257,24 +266,28 @@ func (g *group) describePreemptionFailure() []string {
 	return notes
 }
 
-// head returns the owner of the first gang in g's queue, or of the gang that has booked its nodes, if that is another gang of the
-// same namespace.
-func (m *Machine) head(g *group) gang.Object {
+// goesBefore returns the gang whose turn a waiting gang awaits, or nil. That is the first gang of its queue, unless the two
+// need different nodes and quota. Otherwise it is the first booked gang that needs the same.
+func (m *Machine) goesBefore(g *group) *group {
+	competes := func(other *group) bool {
+		lacks := other.quota.lacks
+		return m.classOf(g).Overlaps(m.classOf(other)) ||
+			lacks != nil && m.queues.IsIn(g.queueName(), lacks.Queue) && g.demand(g.need()).All.Get(lacks.Resource) > 0
+	}
 	e, ok := m.queues.Head(g.decl.ID)
-	if g.heldBack == admission.HeldNodes {
-		class := m.classOf(g)
-		if booked := m.holds.Others(g.decl.ID).Where(func(h *admission.Hold) bool { return h.Class.Overlaps(class) }); len(booked) > 0 {
-			e = booked[0].Entry
+	if !ok {
+		return nil
+	}
+	inOrder := m.opts.Backfill == 0 || !m.queues.Backfills(e.Queue)
+	if head := m.groups[e.Gang]; head != g && g.heldBack != admission.HeldNodes && (inOrder || competes(head)) {
+		return head
+	}
+	for _, h := range m.holds.Others(g.decl.ID) {
+		if other := m.groups[h.Gang]; other != nil && competes(other) {
+			return other
 		}
 	}
-	if !ok || e.Gang == g.decl.ID || m.groups[e.Gang].isNonBlocking() {
-		return gang.Object{}
-	}
-	first := m.groups[e.Gang].decl.Owner
-	if first.Namespace != g.decl.Owner.Namespace {
-		return gang.Object{}
-	}
-	return first
+	return nil
 }
 
 // isBelowMinimum reports whether a started gang holds fewer slots than the number of members that it requires.

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/core/coretest"
 	"muster.sh/muster/scheduler/gang"
@@ -403,5 +404,28 @@ func TestWhatIfPredictsReclaimBeyondTheStaticShareWhileAnotherQueueWaits(t *test
 	s.submit(workload{name: "report", queue: "small", minimum: 1, replicas: 1, shape: cores(3)})
 	if s.run(time.Minute); len(s.evictions) == 0 || predicted.Evicted == "" {
 		t.Errorf("%d pods were evicted, and the prediction was %+v", len(s.evictions), predicted)
+	}
+}
+
+func TestBlockersAreInThePoolOfTheWaitingGang(t *testing.T) {
+	s := newFleet(t, "a", "a", "b", "b")
+	s.queues(queue.Spec{Name: "ml", Backfill: true, NotReclaimable: true}, queue.Spec{Name: "cv", Backfill: true, NotReclaimable: true},
+		queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu+"@a", 1)})
+	submit := func(name, in, flavor string, gpus int, hours time.Duration) gang.ID {
+		s.submit(workload{name: name, queue: in, minimum: gpus, replicas: gpus, shape: withGPUs(1, 1), flavors: []string{flavor}, runtime: hours * time.Hour})
+		return gangtest.Group(name, gpus).ID
+	}
+	submit("four", "ml", "a", 4, 1)
+	submit("one", "ml", "a", 1, 2)
+	submit("full", "cv", "b", 8, 3)
+	submit("big", "cv", "b", 8, 9)
+	inA, inB := submit("in-a", "ml", "a", 7, 9), submit("in-b", "ml", "b", 8, 9)
+	s.run(time.Minute)
+	if text := fmt.Sprint(s.Machine.Way(inA).Steps); !strings.Contains(text, "four") || !strings.Contains(text, "one") {
+		t.Errorf("the timeline lacks a gang whose quota is needed: %s", text)
+	}
+	s.wantMessage(s.workloads[5], "another queue is first")
+	if use := s.Machine.QuotaUse(inB); use != nil || s.Machine.QuotaUse(inA) == nil {
+		t.Errorf("got the quota %+v for flavor b, but only flavor a lacks quota", use)
 	}
 }
