@@ -77,6 +77,11 @@ func TestADryRunNamesTheSourceOfEachDefault(t *testing.T) {
 	}
 }
 
+func TestPastedSettingsThatCannotWorkGetAWarning(t *testing.T) {
+	requireParts(t, strings.Fields("--image=spark:4.0.4 --master=yarn --queue=root.default -c spark.kubernetes.driver.pod.featureSteps=a.B a.py"),
+		"the namespace's queue", "!queue: default", "may reject the application")
+}
+
 func TestFlagsOverrideAManifest(t *testing.T) {
 	requireParts(t, []string{
 		"-f", clitest.WriteFile(t, "app.yaml", "---\n"+streamManifest), "--image=other:4.3.0", "--queue=prod", "--num-executors=9", "-c", "spark.executor.memory=8g",

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -113,18 +115,27 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 			}
 		}
 	}
+	if err := checkPlan(app, set); err != nil && s.options.update && !s.dryRun {
+		return fmt.Errorf("nothing was updated: %w", err)
+	} else if err != nil {
+		s.warn(cmd, []string{"the operator may reject the application: " + err.Error()}) // It can read more defaults than the user.
+	}
 	if s.dryRun || !trusted {
 		return nil
 	}
-	if err := s.uploadFor(cmd.Context(), app); err != nil || !s.options.update {
-		return err
+	return s.uploadFor(cmd.Context(), app)
+}
+
+// checkPlan returns the operator's error for an application, assuming that its local files are uploaded.
+func checkPlan(app *sparkv1beta2.SparkApplication, set defaults.Set) error {
+	app = app.DeepCopy()
+	app.Name = cmp.Or(app.Name, "generated")
+	app.Namespace = cmp.Or(app.Namespace, app.Spec.SparkConf[keyNamespace], metav1.NamespaceDefault)
+	for _, f := range localFiles(&app.Spec) {
+		*f.reference = "https://uploads/" + url.PathEscape(filepath.Base(f.path))
 	}
-	planned := app.DeepCopy()
-	planned.Namespace = cmp.Or(app.Namespace, app.Spec.SparkConf[keyNamespace], metav1.NamespaceDefault)
-	if _, err := plan.Make(planned, plan.NewSubmission(planned), plan.Options{Defaults: set}); err != nil {
-		return fmt.Errorf("nothing was updated: %w", err)
-	}
-	return nil
+	_, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
+	return err
 }
 
 // sensitive is the default of spark.redaction.regex.

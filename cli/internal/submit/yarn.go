@@ -52,4 +52,8 @@ func (f *sparkFlags) translateYARN(conf map[string]string) {
 		f.warnf("queue %s was taken as %s", f.queue, last)
 		f.queue = last
 	}
+	if master, _ := f.set.GetString("master"); master == "yarn" && f.queue == "default" {
+		f.queue = ""
+		f.warnf("YARN's queue default was taken as the namespace's queue")
+	}
 }

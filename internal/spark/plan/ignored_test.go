@@ -24,6 +24,7 @@ func TestIgnoredFieldsCauseWarnings(t *testing.T) {
 			"resources in spec.driver.template have no effect for Spark's container (requests.cpu, requests.memory, limits.cpu)"},
 		"resources that stay": {
 			"spec: {executor: {template: {spec: {containers: [{name: a, resources: {requests: {example.com/a: 1}, limits: {cpu: 1, example.com/a: 1}}}]}}}}", ""},
+		"a limit for retries that is reached": {"metadata: {annotations: {muster.sh/max-memory: 1g}}", "already have 1408m"},
 		"more memory under Airflow": {
 			"{metadata: {annotations: {muster.sh/max-memory: 8g}}, spec: {driver: {labels: {spark_kubernetes_operator: 'True', run_id: r}}}}", "ti.try_number"},
 		"an unknown field":               {"metadata: {annotations: {muster.sh/ignored-fields: spec.a has no effect}}", "spec.a has no effect"},

@@ -36,6 +36,17 @@ func (p *planner) applyRaisedMemory() {
 	}
 }
 
+// noteSmallLimit warns if the annotation muster.sh/max-memory leaves no room for larger executors.
+func (p *planner) noteSmallLimit() {
+	limit, err := ParseMaxMemory(p.app.Annotations[v1alpha1.MaxMemoryAnnotation])
+	if err != nil || report.Read(p.app).Raises > 0 {
+		return
+	}
+	if size, err := p.executorMemoryMiB(""); err == nil && size >= limit {
+		p.note("%s has no effect on executors, which already have %dm with their overhead", v1alpha1.MaxMemoryAnnotation, size)
+	}
+}
+
 // MoreMemory returns the memory of a role for the run after an out-of-memory failure: twice as much, up to the
 // application's limit. It returns false if the application has no limit, or has reached it.
 func MoreMemory(app *v1beta2.SparkApplication, options Options, failure report.Failure) (report.PodMemory, bool) {

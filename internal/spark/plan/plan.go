@@ -78,6 +78,7 @@ func (p *planner) make() (Plan, error) {
 	p.executorSettings()
 	p.noteOverridden()
 	p.noteSmallSizes()
+	p.noteSmallLimit()
 	p.webUIAddress()
 	if err := Refuse(p.errs...); err != nil {
 		return Plan{}, err
