@@ -10,7 +10,9 @@ import (
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/spark/report"
 )
 
 // These constants limit how much of a log is searched for the cause of a failure.
@@ -29,6 +31,9 @@ func failureFromLog(ctx context.Context, c *apiclient.Cluster, j *workload.Job, 
 	pod, err := j.CausePod(pods)
 	if err != nil || !hasFailed(pod, j.Kind.Container(pod)) {
 		return ""
+	}
+	if exit := report.StateOf(pod).Terminated; j.Kind == jobview.Spark && exit != nil && exit.ExitCode == report.ExitExecutorFailures {
+		return "" // The log ends with the errors of the shutdown.
 	}
 	log, err := c.Kube.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, &corev1.PodLogOptions{
 		Container: j.Kind.Container(pod), TailLines: ptr.To[int64](logTailLines),

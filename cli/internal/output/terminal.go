@@ -57,8 +57,9 @@ var colorStripper = strings.NewReplacer(string(ToneWaiting), "", string(ToneActi
 // Sentence formats a text as a headline: capitalized, with a final period, wrapped and colored.
 func (t Terminal) Sentence(color Tone, text string) []string {
 	text = Sanitize(text)
-	first, size := utf8.DecodeRuneInString(text)
-	text = string(unicode.ToUpper(first)) + text[size:]
+	if first, size := utf8.DecodeRuneInString(text); !strings.HasPrefix(text, "spec.") { // Field names are case-sensitive.
+		text = string(unicode.ToUpper(first)) + text[size:]
+	}
 	if !strings.HasSuffix(text, ".") {
 		text += "."
 	}

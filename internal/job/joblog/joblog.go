@@ -111,7 +111,7 @@ func (m *Message) Error() string {
 	return m.Text + "; " + m.Fix
 }
 
-const enableStore = "to read complete logs, run \"muster login\" first; an administrator must have set logs.enabled in the chart"
+const enableStore = "complete logs need logs.enabled in the chart, and are then available after \"muster login\""
 
 // Node opens the log of a container through the API server.
 type Node interface {
