@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -37,4 +38,16 @@ func (a *API) listPods(ctx context.Context, job *jobview.Job, more ...string) ([
 		}
 		return list.Items, nil
 	})
+}
+
+// OpenRun is like Open, but also returns a deleted SparkApplication, with only its namespace and application ID.
+func (a *API) OpenRun(ctx context.Context, id string) (*jobview.Job, error) {
+	if a.history != nil && a.index.get(id) == nil {
+		if deleted, err := a.getDeletedJob(ctx, id); deleted != nil && err == nil && deleted.Body.Report != nil {
+			app := &sparkv1beta2.SparkApplication{}
+			app.Namespace, app.Status.SparkApplicationID = deleted.Body.Namespace, deleted.Body.Report.ApplicationID
+			return &jobview.Job{Kind: jobview.Spark, Object: app, Ended: true}, nil
+		}
+	}
+	return a.Open(ctx, id)
 }

@@ -13,6 +13,16 @@ import (
 	"muster.sh/muster/internal/spark/report"
 )
 
+// withReport returns the lines of a job's details and of its run report.
+func withReport(t output.Terminal, about *output.Details, s *jobview.Status) []string {
+	describeRun(about, s)
+	lines := t.Lines(&about.Table)
+	if s.Report != nil && len(s.Report.Stages) > 0 {
+		lines = append(append(lines, ""), t.Lines(stageTable(s.Report.Stages))...)
+	}
+	return lines
+}
+
 // describeRun adds the run report of a Spark application to its details.
 func describeRun(about *output.Details, s *jobview.Status) {
 	run := s.Report

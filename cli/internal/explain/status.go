@@ -2,6 +2,7 @@ package explain
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -32,11 +33,15 @@ func NewStatusCommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Show a workload with its pods, the reason why it waits or has failed, and up to ten recent events, preferably warnings.
 
 For a Job or a TFJob that runs again after an eviction, the headline shows the cause for ten minutes, and the
-list includes the events of the deleted pods.`,
+list includes the events of the deleted pods.
+
+After "muster login", the command prints the last status of a deleted job, and exits with an error.`,
 		Example: "  muster status pi\n  muster status tf/train\n  muster status service/shop -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, j, pods, err := workload.Open(cmd.Context(), c, args[0])
-			if err != nil {
+			if errors.As(err, &workload.NoJobError{}) && format == "" {
+				return showDeleted(cmd, conn, args[0], err)
+			} else if err != nil {
 				return err
 			}
 			s := workload.StatusOf(cmd.Context(), conn, j, pods)
@@ -69,12 +74,8 @@ func showStatus(
 	if logged := failureFromLog(ctx, c, j, pods); !strings.Contains(text, logged) {
 		about.Add("Log", logged)
 	}
-	describeRun(about, s)
 	lines := append(t.Sentence(color, text), "")
-	lines = append(lines, t.Lines(&about.Table)...)
-	if s.Report != nil && len(s.Report.Stages) > 0 {
-		lines = append(append(lines, ""), t.Lines(stageTable(s.Report.Stages))...)
-	}
+	lines = append(lines, withReport(t, about, s)...)
 	if len(pods) > 0 {
 		lines = append(lines, "")
 		lines = append(lines, t.Lines(podTable(s.Pods))...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"path"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -14,11 +15,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/podport"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -31,7 +34,7 @@ func NewUICommand(c *apiclient.Caller) *cobra.Command {
 		Long: `Forward a port on 127.0.0.1 to the web UI of a Spark driver, until you interrupt the command or the driver ends.
 
 For a finished application, the command names the history server, if there is one. After "muster login", it also
-serves that application's web UI.`,
+serves that application's web UI, even if the application was deleted.`,
 		Example: "  muster ui pi\n  muster ui pi --port 4040",
 		RunE:    func(cmd *cobra.Command, args []string) error { return showUI(cmd, c, args[0], port) },
 	}
@@ -42,6 +45,13 @@ serves that application's web UI.`,
 // showUI forwards a port to the web UI until the command is interrupted or the driver terminates.
 func showUI(cmd *cobra.Command, c *apiclient.Caller, name string, port uint16) error {
 	conn, j, pods, err := workload.Open(cmd.Context(), c, name)
+	if errors.As(err, &workload.NoJobError{}) {
+		if id := workload.FindDeleted(cmd.Context(), conn, name, err); id != "" {
+			deleted := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: path.Base(name), UID: types.UID(id)}}
+			j = &workload.Job{Job: jobview.Job{Kind: jobview.Spark, Object: deleted}}
+			return serveUI(cmd.Context(), conn.Server, cmd.OutOrStdout(), j, port)
+		}
+	}
 	if err != nil {
 		return err
 	}

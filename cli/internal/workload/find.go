@@ -241,6 +241,7 @@ func FindSchedule(ctx context.Context, c *apiclient.Cluster, named string) (*Job
 }
 
 // Open connects to the cluster, and returns the workload that a [KIND/]NAME argument selects, with the workload's pods.
+// It also returns the connection with a NoJobError.
 func Open(ctx context.Context, c *apiclient.Caller, named string) (*apiclient.Cluster, *Job, []corev1.Pod, error) {
 	conn, err := c.Connect()
 	if err != nil {
@@ -248,7 +249,7 @@ func Open(ctx context.Context, c *apiclient.Caller, named string) (*apiclient.Cl
 	}
 	j, err := Find(ctx, conn, named, jobview.All)
 	if err != nil {
-		return nil, nil, nil, err
+		return conn, nil, nil, err
 	}
 	pods, err := PodsOf(ctx, conn, j)
 	return conn, j, pods, err

@@ -14,6 +14,8 @@ import (
 
 // SparkRun is the report that users see.
 type SparkRun struct {
+	ApplicationID string `json:"applicationId,omitempty" doc:"The ID of the run in the Spark history server."`
+
 	QueuedSeconds   int64 `json:"queuedSeconds" doc:"The time from the submission of this run until its driver had a node."`
 	StartingSeconds int64 `json:"startingSeconds" doc:"The time until the driver's container started on that node."`
 	RunningSeconds  int64 `json:"runningSeconds"`
@@ -42,6 +44,7 @@ func Of(app *v1beta2.SparkApplication, now time.Time) *SparkRun {
 	scheduled, started := cmp.Or(r.Scheduled, r.Started, end), cmp.Or(r.Started, end)
 	between := func(from, to time.Time) int64 { return max(int64(to.Sub(from).Seconds()), 0) }
 	run := &SparkRun{
+		ApplicationID: app.Status.SparkApplicationID,
 		QueuedSeconds: between(app.Status.LastSubmissionAttemptTime.Time, scheduled), StartingSeconds: between(scheduled, started),
 		RunningSeconds: between(started, end), Stages: r.Sample.Stages[:min(len(r.Sample.Stages), MaxStages)],
 	}

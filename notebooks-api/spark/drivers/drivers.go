@@ -25,6 +25,7 @@ import (
 // Jobs finds jobs and their pods with the caller's permissions.
 type Jobs interface {
 	Open(ctx context.Context, id string) (*jobview.Job, error)
+	OpenRun(ctx context.Context, id string) (*jobview.Job, error)
 	Pods(ctx context.Context, job *jobview.Job) ([]corev1.Pod, error)
 }
 

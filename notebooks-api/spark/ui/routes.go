@@ -139,7 +139,7 @@ func preflight(context.Context, *struct{}) (*huma.StreamResponse, error) {
 
 // serve serves a page to the caller in ctx, with links below base.
 func (a *API) serve(ctx context.Context, r *ShowRequest, base, page string) (*huma.StreamResponse, error) {
-	job, err := a.drivers.Open(ctx, r.ID)
+	job, err := a.drivers.OpenRun(ctx, r.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -98,6 +98,7 @@ func TestJobsOverHTTP(t *testing.T) {
 	t.Run("an OIDC user gets the permissions of their group", s.servesOutsiders)
 	t.Run("deleted jobs and their usage stay in the history", s.remembers)
 	t.Run("existing and deleted jobs are searched, sorted and counted", s.searches)
+	t.Run("a deleted application keeps its run", s.remembersRun)
 	t.Run("a tenant cannot bill another user or queue", s.billsTheRightParty)
 	t.Run("a change is stored before it is acknowledged", s.auditsBeforeResponding)
 	t.Run("schedules are created, updated, run and awaited", s.schedules)

@@ -25,6 +25,24 @@ type jobHistory struct {
 	Changes []struct{ User, Change string }
 }
 
+func (s *fixture) remembersRun(t *testing.T) {
+	const app = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: task}, spec: {type: Python, mode: cluster,
+  sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", sparkConf: {spark.muster.simulated.duration: 1s},
+  driver: {coreRequest: 100m}, executor: {instances: 1, coreRequest: 100m}}}`
+	at := "/v1/jobs/" + s.send(request{by: "a", method: post, path: "/v1/jobs", body: app}).job(t, http.StatusCreated).ID
+	s.follow(t, at+"/events", "").until("Succeeded")
+	s.send(request{by: "a", method: http.MethodDelete, path: at})
+	if gone := s.send(request{by: "a", path: at + "?gone=true"}); !strings.Contains(gone.body, `"applicationId"`) {
+		t.Errorf("the deleted job has no application ID: %s", gone.body)
+	}
+	if ui := s.send(request{by: "a", path: at + "/ui/"}); !strings.Contains(ui.body, "set historyServer") { // This server has none.
+		t.Errorf("the UI: got status %d: %s", ui.status, ui.body)
+	}
+	if ui := s.send(request{by: "b", path: at + "/ui/"}); ui.status != http.StatusNotFound {
+		t.Errorf("the UI as another tenant: got status %d: %s", ui.status, ui.body)
+	}
+}
+
 func (s *fixture) remembers(t *testing.T) {
 	once := request{by: "a", method: post, path: "/v1/jobs", body: example(t, "past"), header: map[string]string{"Idempotency-Key": "past"}}
 	made := s.send(once).job(t, http.StatusCreated)

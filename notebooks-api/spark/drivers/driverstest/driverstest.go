@@ -42,6 +42,9 @@ func New() *World {
 	return &World{App: app, Pod: pod, Allowed: true}
 }
 
+// OpenRun is the same as Open.
+func (w *World) OpenRun(ctx context.Context, id string) (*jobview.Job, error) { return w.Open(ctx, id) }
+
 // Open returns the job, regardless of the ID.
 func (w *World) Open(context.Context, string) (*jobview.Job, error) {
 	job := w.Job

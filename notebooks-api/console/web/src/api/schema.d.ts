@@ -4093,6 +4093,8 @@ export interface components {
             tasks: number;
         };
         SparkRun: {
+            /** @description The ID of the run in the Spark history server. */
+            applicationId?: string;
             findings?: components["schemas"]["RunFinding"][] | null;
             /** @description Why stages may be missing from a run that has ended. */
             incomplete?: string;

@@ -88,7 +88,7 @@ export function Actions({ job, inList = false }: { job: Job; inList?: boolean })
   return (
     <span className="end">
       <ActionError error={mutation.error} />
-      {job.kind === 'SparkApplication' && !job.deleted && !['Queued', 'Suspended'].includes(job.state) && <a className="btn" href={`/v1/jobs/${id}/ui/`} target="_blank" rel="noreferrer">Spark UI</a>}
+      {job.kind === 'SparkApplication' && (!job.deleted || !!job.report?.applicationId) && !['Queued', 'Suspended'].includes(job.state) && <a className="btn" href={`/v1/jobs/${id}/ui/`} target="_blank" rel="noreferrer">Spark UI</a>}
       {!inList && isClonable(job) && permissions.may('create', job.kind) && <Link className="btn" to={`/submit?clone=${id}`}>Clone and edit</Link>}
       {!inList && <Move key={id} job={job} />}
       {availableActions(job, permissions).map(button)}
