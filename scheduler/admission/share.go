@@ -16,10 +16,11 @@ func (t *Table) AwaitShare(c *Claim) { t.unbooked[c.Queue] = append(t.unbooked[c
 // Unbooked returns the claims in a queue that were passed to AwaitShare.
 func (t *Table) Unbooked(name string) []Claim { return t.unbooked[name] }
 
-// QueuesBehind returns the queues that wait for the nodes of a gang, if the gang has booked them within its static share.
+// QueuesBehind returns the queues that wait for the nodes of a gang, if the gang has booked them within its static share, or
+// with a promise.
 func (t *Table) QueuesBehind(id gang.ID) map[string]bool {
 	h := t.Booking(id)
-	if h == nil || !h.Entitled {
+	if h == nil || !h.Entitled && !h.Promised {
 		return nil
 	}
 	queues := map[string]bool{}

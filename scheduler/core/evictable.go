@@ -104,6 +104,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
+		if v.Loss.Queue != e.Queue && !v.Loss.Late && g.waitedBehindPromiseOf(other) {
+			v.NonPreemptible = true
+		}
 		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {
 			other.addReplaceable(v)
 		}

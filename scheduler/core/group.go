@@ -117,6 +117,8 @@ type queueing struct {
 	passed     uint64
 	// wentBefore holds the queues that waited behind the gang's booking when it started.
 	wentBefore map[string]bool
+	// wasPromised is true if that booking was a promise, and no queue has changed since.
+	wasPromised bool
 	// overruns is true if the gang has exceeded its runtime.
 	overruns bool
 	// wouldHold is true for a hypothetical gang that would get a hold.

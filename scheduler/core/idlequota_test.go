@@ -36,7 +36,7 @@ func TestAWaitForQuotaAndNodesAllowsBackfillUntilBothAreFree(t *testing.T) {
 		s.submit(onePod("short", "v", 1, time.Hour))
 		s.submit(onePod("long", "v", 1, 72*time.Hour))
 		s.want(1, 1, 0, 1, 0)
-		s.wantMessage(big, "also lacks free nodes")
+		s.wantMessage(big, "must still reclaim nodes")
 	}
 }
 

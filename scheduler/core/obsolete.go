@@ -35,6 +35,19 @@ func (m *Machine) endObsoletePreemptions() {
 	}
 }
 
+// takesShareOfPreemptor reports whether a starting gang uses its queue's share in another pool, beyond the notices for an earlier
+// gang of that queue. The earlier gang might then reclaim more than the share.
+func takesShareOfPreemptor(m *Machine, starting *group) bool {
+	return len(m.notices.gangs) > 0 && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
+		g := m.groups[pre.For]
+		if g == nil || g.queueName() != starting.queueName() || starting.hasOvertaken(g, pre.Layout.Wants, nil) {
+			return false
+		}
+		end, known := starting.expectedEnd()
+		return !known || end.After(m.noticesEnd(pre))
+	})
+}
+
 // noticedFor returns the sorted pods with a notice that a preemption waits for.
 func (m *Machine) noticedFor(pre *preemption.Preemption) []gang.PodID {
 	return slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {

@@ -118,7 +118,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}
 	if m.holds.Of(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
 		if _, why := m.plan(g, m.request(g, g.need()).Request); why.Code != "" {
-			v.Words.Fix = "The job also lacks free nodes, so quota alone would not start it. " + why.Describe().Fix
+			v.Words.Fix = "With quota, the job must still reclaim nodes or wait for them. " + why.Describe().Fix
 		}
 	}
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {

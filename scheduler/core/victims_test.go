@@ -142,3 +142,41 @@ func TestAnOwnerReclaimsAsSoonAsAnotherPreemptorHasStarted(t *testing.T) {
 		s.wantEvictions(10)
 	}
 }
+
+// twoPools returns two teams with a static share of 10 GPUs, and a function that submits pods with 4 GPUs to one of two pools of 12.
+func twoPools(t *testing.T) (*steady, func(name, in string, pods, pool int, runtime time.Duration)) {
+	s, notice := newSteady(t.Fatalf), 5*time.Minute
+	s.nodes(6, 8, 4)
+	s.queues(queue.Spec{Name: "nlp", Weight: 10, Backfill: true}, queue.Spec{Name: "vis", Weight: 10, Backfill: true, Notice: &notice},
+		queue.Spec{Name: "idle", Weight: 2})
+	return s, func(name, in string, pods, pool int, runtime time.Duration) {
+		nodes := [][]string{{"n0", "n1", "n2"}, {"n3", "n4", "n5"}}[pool]
+		s.submit(workload{name: name, queue: in, minimum: pods, replicas: pods, shape: onNodes(withGPUs(1, 4), nodes...), runtime: runtime})
+	}
+}
+
+func TestAGangThatWaitedBehindAPromiseDoesNotUndoIt(t *testing.T) {
+	s, submit := twoPools(t)
+	submit("block", "vis", 2, 0, 5*time.Minute)
+	submit("promised", "nlp", 2, 0, time.Hour)
+	submit("other", "nlp", 1, 1, time.Hour)
+	submit("rival", "vis", 2, 0, time.Hour)
+	s.run(20 * time.Minute)
+	s.want(0, 2, 1, 0)
+	s.wantEvictions(0)
+}
+
+func TestANoticeIsWithdrawnIfTheQueueUsesItsShareElsewhere(t *testing.T) {
+	s, submit := twoPools(t)
+	submit("victim", "vis", 2, 0, 3*time.Hour)
+	submit("large", "nlp", 2, 0, time.Hour)
+	submit("y1", "vis", 1, 1, 3*time.Hour)
+	submit("y2", "vis", 1, 0, 3*time.Hour)
+	s.run(2 * time.Minute)
+	s.wantMessage(s.workloads[1], "can save their work")
+	submit("x1", "nlp", 1, 1, 3*time.Hour)
+	submit("x2", "nlp", 1, 1, 3*time.Hour)
+	s.run(20 * time.Minute)
+	s.want(2, 0, 1, 1, 1, 1)
+	s.wantEvictions(0)
+}
