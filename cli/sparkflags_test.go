@@ -89,6 +89,14 @@ func TestFlagsOverrideAManifest(t *testing.T) {
 	}, "- --day", "- monday", "!value: old", "name: stream", "image: other:4.3.0", "sparkVersion: 4.3.0", "queue: prod", "instances: 9", "spark.executor.memory: 8g", "!memory: 1g", "!Warning")
 }
 
+func TestSettingsOverrideTheMapsOfAManifest(t *testing.T) {
+	manifest := strings.Replace(streamManifest, "driver: {", "nodeSelector: {pool: file}, dynamicAllocation: {enabled: true}, driver: {labels: {a: file}, ", 1)
+	requireParts(t, []string{
+		"-f", clitest.WriteFile(t, "app.yaml", "---\n"+manifest), "-c", "spark.dynamicAllocation.enabled=false",
+		"-c", "spark.kubernetes.node.selector.pool=flag", "-c", "spark.kubernetes.driver.label.a=flag",
+	}, "!: file", "!enabled: true", "!Warning")
+}
+
 func TestALineForYARNIsTranslated(t *testing.T) {
 	var jar bytes.Buffer
 	archive := zip.NewWriter(&jar)

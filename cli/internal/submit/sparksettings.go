@@ -102,7 +102,14 @@ func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]s
 			spec.SparkConf = map[string]string{}
 		}
 		spec.SparkConf[key] = value
-		delete(spec.HadoopConf, strings.TrimPrefix(key, "spark.hadoop."))
+		for prefix, values := range sparkspec.OverridingMaps(spec) {
+			if name, found := strings.CutPrefix(key, prefix); found {
+				delete(values, name)
+			}
+		}
+		if key == "spark.dynamicAllocation.enabled" && strings.EqualFold(value, "false") {
+			spec.DynamicAllocation = nil
+		}
 	}
 	for prefix, pod := range map[string]*sparkv1beta2.SparkPodSpec{
 		"spark.kubernetes.driverEnv.": &spec.Driver.SparkPodSpec, "spark.executorEnv.": &spec.Executor.SparkPodSpec,

@@ -28,3 +28,13 @@ func OverridingFields(spec *v1beta2.SparkApplicationSpec) map[string]any {
 	}
 	return fields
 }
+
+// OverridingMaps maps prefixes of Spark settings to the fields of a spec whose entries override them.
+func OverridingMaps(spec *v1beta2.SparkApplicationSpec) map[string]map[string]string {
+	fields := map[string]map[string]string{"spark.hadoop.": spec.HadoopConf, "spark.kubernetes.node.selector.": spec.NodeSelector}
+	for role, pod := range map[string]*v1beta2.SparkPodSpec{"driver": &spec.Driver.SparkPodSpec, "executor": &spec.Executor.SparkPodSpec} {
+		prefix := "spark.kubernetes." + role
+		fields[prefix+".label."], fields[prefix+".annotation."], fields[prefix+".node.selector."] = pod.Labels, pod.Annotations, pod.NodeSelector
+	}
+	return fields
+}
