@@ -119,6 +119,9 @@ func (r *ProgressReconciler) Reconcile(ctx context.Context, request ctrl.Request
 		return ctrl.Result{RequeueAfter: backoffIntervals * r.Interval}, nil
 	}
 	changed, record, after := app.DeepCopy(), report.Read(app), r.Interval
+	if record.Started.IsZero() && app.Status.ExecutionAttempts > 1 { // Any progress belongs to an earlier run.
+		delete(changed.Annotations, v1alpha1.ProgressAnnotation)
+	}
 	record.NoteDriver(driver)
 	if current, ok := r.poll(ctx, app, driver, &record); ok {
 		metav1.SetMetaDataAnnotation(&changed.ObjectMeta, v1alpha1.ProgressAnnotation, current.String())

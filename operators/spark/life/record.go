@@ -37,7 +37,8 @@ const cleanupTime, exitTime = 2 * time.Minute, 15 * time.Second
 
 // stoppedContext returns a message if a running driver has outlived its SparkContext.
 func (l *life) stoppedContext() (cause.Code, string) {
-	const fix = "A thread that is not a daemon may keep the JVM alive: close thread pools, or call System.exit. To end it, run muster cancel "
+	const fix = "The program or one of its threads has not ended: close thread pools, or call System.exit or sys.exit. " +
+		"To end it, run muster cancel "
 	if l.record.Stopped.IsZero() {
 		return "", ""
 	}
