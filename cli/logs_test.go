@@ -3,7 +3,6 @@ package cli
 import (
 	"io"
 	"net/http"
-	"strings"
 	"testing"
 
 	"muster.sh/muster/cli/internal/clitest"
@@ -40,22 +39,5 @@ func TestLogOfDeletedJobComesFromServer(t *testing.T) {
 	state = http.StatusInternalServerError
 	if out, err := runWithoutKubeconfig(t, "", append(by, "nightly")...); err == nil || out != "" {
 		t.Errorf("printed the log of an earlier job, although the lookup of the current job failed: %s", out)
-	}
-}
-
-func TestStatusOfDeletedJobComesFromServer(t *testing.T) {
-	clitest.Isolate(t)
-	respond := func(body string) http.HandlerFunc {
-		return func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) }
-	}
-	at := clitest.NewServer(t, map[string]http.HandlerFunc{
-		"/v1/kubernetes/api": func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) },
-		"/v1/jobs":           respond(`{"items": [{"id": "1"}]}`),
-		"/v1/jobs/1": respond(`{"kind": "SparkApplication", "state": "Succeeded", "pods": 3, "requests": {"cpu": "3"},
-			"deleted": "2030-01-01T00:00:00Z", "report": {"lostExecutors": {"Evicted": 2}, "stages": [{"name": "write"}]}}`),
-	})
-	out, err := runWithoutKubeconfig(t, "", "--server", at, "--token", "of-ann", "--namespace", "team", "status", "nightly")
-	if err == nil || !strings.Contains(err.Error(), "was deleted") || !strings.Contains(out, "2 lost") || !strings.Contains(out, "write") {
-		t.Errorf("got the error %v and\n%s", err, out)
 	}
 }

@@ -25,7 +25,8 @@ func showDeleted(cmd *cobra.Command, conn *apiclient.Cluster, name string, missi
 		Kind    string
 		Deleted time.Time
 	}
-	if id == "" || conn.Server.Get(cmd.Context(), apiclient.JobsPath+"/"+url.PathEscape(id), &job) != nil || job.Deleted.IsZero() {
+	request := apiclient.Request{Path: apiclient.JobsPath + "/" + url.PathEscape(id), Query: url.Values{"gone": {"true"}}}
+	if id == "" || conn.Server.Do(cmd.Context(), request, &job) != nil || job.Deleted.IsZero() {
 		return missing
 	}
 	var about output.Details

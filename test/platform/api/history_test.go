@@ -12,6 +12,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"muster.sh/muster/cli"
 )
 
 // jobHistory is a job with its recorded history.
@@ -27,13 +29,24 @@ type jobHistory struct {
 
 func (s *fixture) remembersRun(t *testing.T) {
 	const app = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: task}, spec: {type: Python, mode: cluster,
-  sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", sparkConf: {spark.muster.simulated.duration: 1s},
+  sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", sparkConf: {spark.muster.simulated.duration: 1h},
   driver: {coreRequest: 100m}, executor: {instances: 1, coreRequest: 100m}}}`
 	at := "/v1/jobs/" + s.send(request{by: "a", method: post, path: "/v1/jobs", body: app}).job(t, http.StatusCreated).ID
-	s.follow(t, at+"/events", "").until("Succeeded")
+	if err := wait.PollUntilContextCancel(s.ctx, time.Second, true, func(context.Context) (bool, error) {
+		return strings.Contains(s.send(request{by: "a", path: at}).body, `"report"`), nil
+	}); err != nil {
+		t.Fatal(err)
+	}
 	s.send(request{by: "a", method: http.MethodDelete, path: at})
 	if gone := s.send(request{by: "a", path: at + "?gone=true"}); !strings.Contains(gone.body, `"applicationId"`) {
 		t.Errorf("the deleted job has no application ID: %s", gone.body)
+	}
+	var out strings.Builder
+	status := cli.NewRoot("muster")
+	status.SetArgs([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "-n", "a", "status", "task"})
+	status.SetOut(&out)
+	if err := status.ExecuteContext(s.ctx); err == nil || !strings.Contains(err.Error(), "was deleted") || !strings.Contains(out.String(), " queued, ") {
+		t.Errorf("muster status returned %v, and printed:\n%s", err, &out)
 	}
 	if ui := s.send(request{by: "a", path: at + "/ui/"}); !strings.Contains(ui.body, "set historyServer") { // This server has none.
 		t.Errorf("the UI: got status %d: %s", ui.status, ui.body)
