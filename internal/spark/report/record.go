@@ -32,7 +32,7 @@ type Record struct {
 	// Requests holds the resources that the run needs to start, if defaults change them.
 	Requests corev1.ResourceList `json:"requests,omitempty"`
 	// PredictionDenied is true if a policy denied the predicted executor of this run. That pod only approximates Spark's, so the
-	// same denial is no reason to reject an edit.
+	// operator ignores such a denial when it checks an edit.
 	PredictionDenied bool `json:"predictionDenied,omitempty"`
 	// RejectedEdit is the last edit that did not end the run.
 	RejectedEdit Edit `json:"rejectedEdit,omitzero"`
