@@ -102,6 +102,18 @@ func TestUnresponsiveDriverIsPolledLessOften(t *testing.T) {
 	}
 }
 
+func TestARetryDropsTheProgressOfTheEarlierRun(t *testing.T) {
+	o := newProgressRig(runningPi(t))
+	earlier := o.poll()
+	app := o.app()
+	app.Status.ExecutionAttempts++
+	o.must(o.client.Status().Update(t.Context(), app))
+	o.err = errors.New("the driver is starting")
+	if got := o.poll(); earlier == "" || got != "" {
+		t.Errorf("got the progress %q after %q", got, earlier)
+	}
+}
+
 func TestOnlyTheDriverOfARunningApplicationIsAsked(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"the application is over": func(w *world) {
