@@ -35,5 +35,6 @@ func showDeleted(cmd *cobra.Command, conn *apiclient.Cluster, name string, missi
 	t := output.TerminalOf(cmd.OutOrStdout())
 	lines := append(t.Sentence(output.ToneNormal, cmp.Or(job.Message, strings.ToLower(string(job.State)))), "")
 	fmt.Fprintln(cmd.OutOrStdout(), strings.Join(append(lines, withReport(t, &about, &job.Status)...), "\n"))
-	return fmt.Errorf("%s was deleted at %s; this status is from the job history", name, workload.FormatTime(job.Deleted, "UTC"))
+	return fmt.Errorf("there is no job %s in namespace %s: it was deleted at %s, and this status is from the job history",
+		name, conn.Namespace, workload.FormatTime(job.Deleted, "UTC"))
 }
