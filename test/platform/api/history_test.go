@@ -8,12 +8,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli"
+	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/spark/report"
+	"muster.sh/muster/test/testcluster"
 )
 
 // jobHistory is a job with its recorded history.
@@ -29,12 +34,16 @@ type jobHistory struct {
 
 func (s *fixture) remembersRun(t *testing.T) {
 	const app = `{apiVersion: sparkoperator.k8s.io/v1beta2, kind: SparkApplication, metadata: {name: task}, spec: {type: Python, mode: cluster,
-  sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", sparkConf: {spark.muster.simulated.duration: 1h},
+  sparkVersion: 4.0.4, image: "spark:4.0.4", mainApplicationFile: "local:///a.py", sparkConf: {spark.muster.simulated.duration: 1s},
   driver: {coreRequest: 100m}, executor: {instances: 1, coreRequest: 100m}}}`
 	at := "/v1/jobs/" + s.send(request{by: "a", method: post, path: "/v1/jobs", body: app}).job(t, http.StatusCreated).ID
-	if err := wait.PollUntilContextCancel(s.ctx, time.Second, true, func(context.Context) (bool, error) {
-		return strings.Contains(s.send(request{by: "a", path: at}).body, `"report"`), nil
-	}); err != nil {
+	// The operators of this cluster do not poll drivers, so the test stores the record of the run.
+	apps := s.SparkClient(t)
+	done := testcluster.AwaitSparkApplication(s.ctx, t, apps, client.ObjectKey{Namespace: "a", Name: "task"}, v1beta2.ApplicationStateCompleted)
+	record, before := report.Read(done), client.MergeFrom(done.DeepCopy())
+	record.Started = done.CreationTimestamp.Time
+	metav1.SetMetaDataAnnotation(&done.ObjectMeta, bookkeeping.RunReport, record.Annotation())
+	if err := apps.Patch(s.ctx, done, before); err != nil {
 		t.Fatal(err)
 	}
 	s.send(request{by: "a", method: http.MethodDelete, path: at})
