@@ -16,12 +16,18 @@ func (t *Table) AwaitShare(c *Claim) { t.unbooked[c.Queue] = append(t.unbooked[c
 // Unbooked returns the claims in a queue that were passed to AwaitShare.
 func (t *Table) Unbooked(name string) []Claim { return t.unbooked[name] }
 
-// QueuesBehind returns the queues that wait for the nodes of a gang, if the gang has booked them within its static share, or
-// with a promise.
-func (t *Table) QueuesBehind(id gang.ID) map[string]bool {
+// Turn records that a booking goes before other queues.
+type Turn struct {
+	// Behind holds the queues that wait for the booked nodes.
+	Behind   map[string]bool
+	Promised bool
+}
+
+// TurnOf returns the turn of a gang that has a booking within its static share, or a promise.
+func (t *Table) TurnOf(id gang.ID) Turn {
 	h := t.Booking(id)
 	if h == nil || !h.Entitled && !h.Promised {
-		return nil
+		return Turn{}
 	}
 	queues := map[string]bool{}
 	for name, claims := range t.unbooked {
@@ -30,7 +36,7 @@ func (t *Table) QueuesBehind(id gang.ID) map[string]bool {
 	for _, other := range t.holds {
 		queues[other.Queue] = queues[other.Queue] || other.Class.Overlaps(h.Class)
 	}
-	return queues
+	return Turn{Behind: queues, Promised: h.Promised}
 }
 
 // ForgetShares undoes all calls of AwaitShare.

@@ -104,18 +104,26 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
-		if v.Loss.Queue != e.Queue && !v.Loss.Late && g.waitedBehindPromiseOf(other) {
-			v.NonPreemptible = true
-		}
+		other.protectTurn(v, g)
 		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {
 			other.addReplaceable(v)
 		}
-		v.Loss.Confined, v.Loss.WentFirst = confined.isSharedBy(other), other.wentBefore[e.Queue] && other.endsByItself()
+		v.Loss.Confined = confined.isSharedBy(other)
 		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
 	}
 	preemption.RankByPriority(q.Units, e.Queue)
 	rights.Weigh(q.Units)
 	q.Rights = rights
+}
+
+// protectTurn keeps a queue that waited behind a job's booking from reversing that order. The share of a pool is no ground against
+// the job's minimum. After a promise, the gangs that were already waiting have no ground at all, except an overrun.
+func (g *group) protectTurn(v *preemption.Gang, claimant *group) {
+	v.Loss.WentFirst = g.turn.Behind[claimant.queueName()] && g.endsByItself()
+	waited := claimant.phase == Waiting && !claimant.waitsSince.After(g.launched)
+	if v.Loss.WentFirst && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late {
+		v.NonPreemptible = true
+	}
 }
 
 // notRuledOut yields at least the gangs that a gang's rights allow it to evict.

@@ -115,10 +115,8 @@ type queueing struct {
 	// firstSince is the time at which the gang became the first of its line. passed is the last pass that considered the gang.
 	firstSince time.Time
 	passed     uint64
-	// wentBefore holds the queues that waited behind the gang's booking when it started.
-	wentBefore map[string]bool
-	// wasPromised is true if that booking was a promise, and no queue has changed since.
-	wasPromised bool
+	// turn describes the booking with which the gang last started. A change of queues cancels its promise.
+	turn admission.Turn
 	// overruns is true if the gang has exceeded its runtime.
 	overruns bool
 	// wouldHold is true for a hypothetical gang that would get a hold.

@@ -310,6 +310,10 @@ var mutantsOfGuarantees = map[string]mutant{
 		"protected[victim] = true", "protected[victim] = false"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
+	"TestGuaranteeThatAPromisedStartLasts": {"a gang that waited behind a promise undoes it", "evictable.go",
+		"g.turn.Promised && waited", "false && waited"},
+	"TestGuaranteeThatOnlyBorrowersAreEvicted": {"shares are not checked when a notice ends", "obsolete.go",
+		"{ return ended[id] }", "{ return false }"},
 }
 
 // Random histories hit these bugs too rarely, so each has a dedicated test.

@@ -28,6 +28,11 @@ type Notice struct {
 // IsZero reports whether there is no notice.
 func (n Notice) IsZero() bool { return n.Until.IsZero() }
 
+// hasEnded reports whether a notice has expired, or its gang has saved its work since.
+func (n Notice) hasEnded(now, saved time.Time) bool {
+	return !n.Until.After(now) || !saved.Before(n.Given)
+}
+
 // SetNotice stores a notice on a pod, or removes it if Notice is zero. A later Evict of the pod replaces the decision.
 type SetNotice struct {
 	Gang   gang.ID
@@ -162,7 +167,7 @@ func (m *Machine) reviewGangNotice(g *group) {
 		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
 	})
 	switch {
-	case !g.runs(), needed && (!n.Until.After(m.now) || !g.savedAt().Before(n.Given) || g.hasCheckpointed()):
+	case !g.runs(), needed && g.noticeHasEnded():
 		g.eviction.notice = Notice{}
 		m.touch(g)
 	case needed:
@@ -176,6 +181,10 @@ func (m *Machine) reviewGangNotice(g *group) {
 		m.restoreWithin(g, g.memberTimeout())
 		m.touch(g)
 	}
+}
+
+func (g *group) noticeHasEnded() bool {
+	return g.eviction.notice.hasEnded(g.now, g.savedAt()) || g.hasCheckpointed()
 }
 
 // hasCheckpointed reports whether some running members report checkpoints through their readiness, and all of them have.
@@ -199,7 +208,7 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 		m.setNotice(mem, Notice{})
 	case pre == nil:
 		m.alarmAt(g, m.notices.keptUntil)
-	case n.Until.After(m.now) && saved.Before(n.Given) && !mem.Checkpointed:
+	case !n.hasEnded(m.now, saved) && !mem.Checkpointed:
 		m.alarmAt(g, n.Until)
 	default:
 		pre.Departing[mem.ID] = true

@@ -3,14 +3,15 @@ package core
 import (
 	"slices"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
-// A notice can last an hour, in which nodes and queues change. This file checks that the announced evictions are still
-// useful and allowed.
+// A notice can last an hour, in which nodes, queues and usage change. This file checks that the announced evictions are still
+// useful and allowed. Usage is checked only when a notice ends, because a short gap between two jobs must not restart the notice.
 
 // endObsoletePreemptions ends the preemptions that a change has invalidated, which withdraws their notices. Their gangs search
 // for victims again without a cooldown.
@@ -18,7 +19,11 @@ func (m *Machine) endObsoletePreemptions() {
 	now := m.book.Changes()
 	now.Freed = 0
 	nodes, queues := m.notices.checkedIn != now, m.notices.checkRights
-	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 || !nodes && !queues {
+	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 {
+		return
+	}
+	ended := m.notices.ended(m.groups)
+	if !nodes && !queues && len(ended) == 0 {
 		return
 	}
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
@@ -26,26 +31,32 @@ func (m *Machine) endObsoletePreemptions() {
 		if len(noticed) == 0 || !m.stillWaits(pre) {
 			continue
 		}
-		g := m.groups[pre.For]
-		if (!queues || m.queuesStillAllow(g, m.ownVictims(pre, noticed))) && m.nodesStillFit(pre) {
+		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
+		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For], m.ownVictims(pre, noticed))
+		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
 		}
 		queues = true // A later preemption might inherit the victims.
-		m.searchAgain(pre, "queues or nodes changed during the notice")
+		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
 	}
 }
 
-// takesShareOfPreemptor reports whether a starting gang uses its queue's share in another pool, beyond the notices for an earlier
-// gang of that queue. The earlier gang might then reclaim more than the share.
-func takesShareOfPreemptor(m *Machine, starting *group) bool {
-	return len(m.notices.gangs) > 0 && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
-		g := m.groups[pre.For]
-		if g == nil || g.queueName() != starting.queueName() || starting.hasOvertaken(g, pre.Layout.Wants, nil) {
-			return false
+// ended returns the pods that are due to be evicted, because their notice has expired or they have saved their work.
+func (n *notices) ended(groups map[gang.ID]*group) map[gang.PodID]bool {
+	ended := map[gang.PodID]bool{}
+	for id := range n.gangs {
+		g := groups[id]
+		if g == nil || g.isOnNotice() && !g.noticeHasEnded() {
+			continue
 		}
-		end, known := starting.expectedEnd()
-		return !known || end.After(m.noticesEnd(pre))
-	})
+		saved := g.savedAt()
+		for _, mem := range g.order {
+			if mem.isOnNotice() && (g.isOnNotice() || mem.Checkpointed || mem.notice.hasEnded(g.now, saved)) {
+				ended[mem.ID] = true
+			}
+		}
+	}
+	return ended
 }
 
 // noticedFor returns the sorted pods with a notice that a preemption waits for.
@@ -141,10 +152,21 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		}
 		losses = append(losses, l)
 	}
+	if !g.replacesAdmitted() && m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving).MissingQuota(losses) > 0 {
+		return false
+	}
+	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
+	start := &admission.Hold{}
+	start.Found, start.Known, start.At = true, true, m.victimsGoneBy(g)
+	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
+		if other.phase == Started && other.hasOvertaken(g, g.preempts.Layout.Wants, start) {
+			defer m.queues.SupposeEnded(other.decl.ID)()
+		}
+	}
 	rights := m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving)
 	if confined != nil {
 		rights.Confine(confined.stranded)
 	}
 	rights.AllowOvershoot()
-	return rights.Allows(losses) && (g.replacesAdmitted() || rights.MissingQuota(losses) == 0)
+	return rights.Allows(losses)
 }

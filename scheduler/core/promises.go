@@ -83,9 +83,3 @@ func (m *Machine) promisesAgainstReserve(g *group) admission.Holds {
 	}
 	return m.holds.PromisesAgainst(m.jobOf(g, need{}, &request{}))
 }
-
-// waitedBehindPromiseOf reports whether a gang already waited when a job started on its nodes as promised. The promise would be
-// worthless if such a gang could reclaim from the job.
-func (g *group) waitedBehindPromiseOf(job *group) bool {
-	return job.wasPromised && job.wentBefore[g.queueName()] && job.endsByItself() && g.phase == Waiting && !g.waitsSince.After(job.launched)
-}

@@ -26,7 +26,7 @@ func (m *Machine) quotasChanged() {
 		m.charge(id)
 		m.touch(m.groups[id])
 		g := m.groups[id]
-		if g.entitled, g.wasPromised = false, false; g.preempts != nil { // The gang might have quota in another flavor now.
+		if g.entitled, g.turn.Promised = false, false; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
 		} else if g.spared.until.After(m.now) {
 			g.spared.until = time.Time{}

@@ -29,7 +29,8 @@ type site struct {
 
 const gpusPerNode = 4
 
-func newSite(t *rapid.T) *site {
+// newSiteWithoutQueues draws the nodes, flavors and pools of a site.
+func newSiteWithoutQueues(t *rapid.T) *site {
 	c := &site{t: t, pools: [][]string{nil}, flavors: [][]string{nil}}
 	c.steady = newSteady(t.Fatalf, func(o *core.Options) { o.Backfill = 20 })
 	c.NoLog = true
@@ -48,6 +49,11 @@ func newSite(t *rapid.T) *site {
 		first := c.number("first node", 0, len(nodes)-1)
 		c.pools = append(c.pools, nodes[first:c.number("last node", first, len(nodes)-1)+1])
 	}
+	return c
+}
+
+func newSite(t *rapid.T) *site {
+	c := newSiteWithoutQueues(t)
 	for i := range c.number("queues", 1, 3) {
 		if top := c.declare(fmt.Sprint("q", i), ""); c.chance("children", 3) {
 			c.leaves = append(c.leaves, c.declare(top+"a", top), c.declare(top+"b", top))

@@ -11,8 +11,7 @@ import (
 func (m *Machine) start(g *group) {
 	m.starts++
 	m.updateBatch(g)
-	g.wasBooked, g.wentBefore = m.holds.Of(g.decl.ID) != nil, m.holds.QueuesBehind(g.decl.ID)
-	g.wasPromised = g.wentBefore != nil && m.holds.Booking(g.decl.ID).Promised
+	g.wasBooked, g.turn = m.holds.Of(g.decl.ID) != nil, m.holds.TurnOf(g.decl.ID)
 	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.backfilled = false, m.now, backfilled{}
@@ -29,7 +28,6 @@ func (m *Machine) start(g *group) {
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	m.notePending(g)
 	m.revokeEntitlements(g)
-	m.notices.checkRights = m.notices.checkRights || takesShareOfPreemptor(m, g)
 	g.grantAtStart()
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {
 		if g.stored == nil {

@@ -108,7 +108,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}
 	if v.Code == gang.NoRoom {
 		v = v.Add(g.describeResize(m.resizing)...)
-		if !g.entitled && m.holds.Of(g.decl.ID) != nil {
+		if h := m.holds.Of(g.decl.ID); !g.entitled && h != nil && !h.Promised {
 			v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
 		}
 		if m.queues.IsGuaranteed(g.queueName(), demand.All) {

@@ -28,12 +28,7 @@ func (n *node) forShares(more resource.Vector) resource.Vector {
 	if len(n.divided) == 0 {
 		return more
 	}
-	for _, a := range more.Extra {
-		if plain, _ := resource.CutFlavor(a.Name); n.divided[a.Name] {
-			more = more.With(plain, max(more.Get(plain)-a.Value, 0))
-		}
-	}
-	return more
+	return more.Short(n.sumFlavors(more))
 }
 
 // ownEntitlement returns a queue's static share, without the flavors that it shares whole with its siblings.

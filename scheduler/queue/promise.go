@@ -101,3 +101,13 @@ func (t *Tree) suppose(more []account) (restore func()) {
 		}
 	}
 }
+
+// SupposeEnded removes the usage of a gang until restore is called.
+func (t *Tree) SupposeEnded(id gang.ID) (restore func()) {
+	a, changes := t.accounts[id], t.Changes()
+	t.Charge(id, a.queue, Demand{})
+	return func() {
+		t.Charge(id, a.queue, a.charge)
+		t.supposed = t.Version() - changes
+	}
+}

@@ -1,0 +1,92 @@
+package core_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// The rule of docs/concepts/preemption.md must hold when a job is evicted, and not only when it gets its notice. All jobs have one
+// priority and keep to their runtimes, so every eviction is a reclaim.
+func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
+	evictions := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSiteWithoutQueues(rt)
+		all := gpusPerNode * len(c.Nodes)
+		first := c.number("deserved", 2, all-2)
+		for i, deserved := range []int{first, all - first} {
+			c.leaves = append(c.leaves, fmt.Sprint("q", i))
+			c.SetQueue(queue.Spec{Name: c.leaves[i], Backfill: true, Deserved: gpusOf(int64(deserved)), Notice: new(5 * time.Minute)})
+		}
+		var losing []*workload
+		observe := c.Observe
+		c.Observe = func(e core.Stamped, out []core.Decision) {
+			observe(e, out)
+			losing = slices.DeleteFunc(losing, func(w *workload) bool { return c.running(w) == 0 })
+			for _, d := range out {
+				if evict, is := d.(core.Evict); is && !slices.Contains(losing, c.of[evict.Pod]) {
+					w := c.of[evict.Pod]
+					if losing, evictions = append(losing, w), evictions+1; c.boundGPUs(w.queue) <= c.staticShare(w.queue) {
+						c.fail("%s: %s is evicted, and its queue does not borrow: %s\n%s", c.Now, w.name, evict.Reason, c.describe())
+					}
+				}
+			}
+		}
+		for range c.number("jobs", 6, 14) {
+			w := c.job(2, gpusPerNode, time.Duration(c.number("minutes", 2, 30))*time.Minute)
+			c.create(w, c.number("copies", 1, 2))
+			c.run(time.Duration(c.number("pause", 0, 3)) * time.Minute)
+		}
+		c.run(time.Hour)
+	})
+	if t.Logf("%d evictions", evictions); enough() && evictions == 0 {
+		t.Error("no job was evicted")
+	}
+}
+
+// boundGPUs returns the GPUs of a queue's pods on nodes, including the terminating pods.
+func (c *site) boundGPUs(name string) (gpus int64) {
+	for id := range c.Bound {
+		if w := c.of[id]; w.queue == name {
+			gpus += w.shape.Request.Get(gpu)
+		}
+	}
+	return gpus
+}
+
+// A promise is worthless if the jobs that waited behind it take the capacity right after the start.
+func TestGuaranteeThatAPromisedStartLasts(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSiteWithoutQueues(rt)
+		c.leaves = []string{"q0", "q1"}
+		for _, name := range c.leaves {
+			c.SetQueue(queue.Spec{Name: name, Backfill: true, Weight: int64(c.number("weight", 5, 10))})
+		}
+		promised := map[gang.ID]bool{}
+		for range c.number("jobs", 5, 10) {
+			c.create(c.job(2, gpusPerNode, time.Duration(c.number("minutes", 10, 90))*time.Minute), 1)
+		}
+		c.run(3 * time.Minute)
+		for _, r := range c.Machine.Records() {
+			promised[r.Gang] = r.Start != nil && !r.Start.At.IsZero()
+		}
+		c.Observe = func(_ core.Stamped, out []core.Decision) {
+			for _, d := range out {
+				if evict, is := d.(core.Evict); is {
+					if promised[evict.Gang] {
+						c.fail("%s: %s is evicted after its promised start: %s\n%s", c.Now, evict.Gang, evict.Reason, c.describe())
+					}
+					clear(promised) // The victim returns as a new arrival.
+				}
+			}
+		}
+		c.run(3 * time.Hour)
+	})
+}
