@@ -42,12 +42,10 @@ func (a *API) listPods(ctx context.Context, job *jobview.Job, more ...string) ([
 
 // OpenRun is like Open, but also returns a deleted SparkApplication, with only its namespace and application ID.
 func (a *API) OpenRun(ctx context.Context, id string) (*jobview.Job, error) {
-	if a.history != nil && a.index.get(id) == nil {
-		if deleted, err := a.getDeletedJob(ctx, id); deleted != nil && err == nil && deleted.Body.Report != nil {
-			app := &sparkv1beta2.SparkApplication{}
-			app.Namespace, app.Status.SparkApplicationID = deleted.Body.Namespace, deleted.Body.Report.ApplicationID
-			return &jobview.Job{Kind: jobview.Spark, Object: app, Ended: true}, nil
-		}
+	if deleted := a.knownDeleted(ctx, id); deleted != nil && deleted.Report != nil {
+		app := &sparkv1beta2.SparkApplication{}
+		app.Namespace, app.Status.SparkApplicationID = deleted.Namespace, deleted.Report.ApplicationID
+		return &jobview.Job{Kind: jobview.Spark, Object: app, Ended: true}, nil
 	}
 	return a.Open(ctx, id)
 }

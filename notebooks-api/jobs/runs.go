@@ -13,13 +13,21 @@ import (
 
 // Find is like Lookup, but returns a deleted job without first waiting for its object to appear.
 func (a *API) Find(ctx context.Context, id string) (*Job, error) {
-	if a.history != nil && a.index.get(id) == nil {
-		if deleted, err := a.getDeletedJob(ctx, id); deleted != nil && err == nil {
-			return &deleted.Body, nil
-		}
+	if deleted := a.knownDeleted(ctx, id); deleted != nil {
+		return deleted, nil
 	}
 	job, _, err := a.Lookup(ctx, id)
 	return job, err
+}
+
+// knownDeleted returns a job that only the history has, or nil.
+func (a *API) knownDeleted(ctx context.Context, id string) *Job {
+	if a.history != nil && a.index.get(id) == nil {
+		if deleted, err := a.getDeletedJob(ctx, id); deleted != nil && err == nil {
+			return &deleted.Body
+		}
+	}
+	return nil
 }
 
 // IsFinished reports whether the job has succeeded, has failed, or was cancelled or deleted.

@@ -93,7 +93,7 @@ func (f *sparkFlags) localDefaults() string {
 
 // overrideSettings adds settings to a spec, and clears the fields that would override them.
 func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]string) {
-	fields := sparkspec.OverridingFields(spec)
+	fields, entries := sparkspec.OverridingFields(spec), sparkspec.OverridingMaps(spec)
 	for key, value := range conf {
 		if field, found := fields[key]; found {
 			reflect.ValueOf(field).Elem().SetZero()
@@ -102,7 +102,7 @@ func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]s
 			spec.SparkConf = map[string]string{}
 		}
 		spec.SparkConf[key] = value
-		for prefix, values := range sparkspec.OverridingMaps(spec) {
+		for prefix, values := range entries {
 			if name, found := strings.CutPrefix(key, prefix); found {
 				delete(values, name)
 			}

@@ -33,7 +33,8 @@ func NewWaitCommand(c *apiclient.Caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "wait NAME...", Short: "Wait until jobs finish", Args: cobra.MinimumNArgs(1),
 		Long: `Wait until jobs finish. The exit code is 0 if all succeed, 1 if one fails or is cancelled, and 3 if a result is unknown.
-Like --wait, the command reconnects for ten minutes if the server is unavailable.`,
+Like --wait, the command reconnects for ten minutes if the server is unavailable.
+After "muster login", it reads the result of a deleted job from the job history.`,
 		Example: "  muster wait etl report --timeout 2h",
 	}
 	timeout := cmd.Flags().String("timeout", "0", "stop waiting after this time, such as 90m, or 0 for no limit")
@@ -49,21 +50,34 @@ Like --wait, the command reconnects for ten minutes if the server is unavailable
 			defer cancel()
 		}
 		conn, err := c.Connect()
-		jobs := make([]*workload.Job, len(names))
-		for i := 0; i < len(names) && err == nil; i++ {
-			if jobs[i], err = workload.FindJob(ctx, conn, names[i]); err == nil && jobs[i].Kind.IsSchedule() {
-				err = fmt.Errorf("%s is a schedule, which never finishes: name one of its runs", jobs[i].Name())
-			}
-		}
 		if err != nil {
 			return unknownResult(err)
 		}
-		for _, j := range jobs {
-			err = errors.Join(err, awaitJob(ctx, conn, cmd.OutOrStdout(), j.Kind, j.Object))
-		}
-		return err
+		return awaitNamed(ctx, conn, cmd.OutOrStdout(), names)
 	}
 	return cmd
+}
+
+// awaitNamed looks up all names before it waits, so that a wrong name is reported at once.
+func awaitNamed(ctx context.Context, conn *apiclient.Cluster, out io.Writer, names []string) (result error) {
+	var jobs []*workload.Job
+	for _, name := range names {
+		j, err := workload.FindJob(ctx, conn, name)
+		switch deleted := workload.GetDeleted(ctx, conn, workload.FindDeleted(ctx, conn, name, err)); {
+		case deleted != nil:
+			result = errors.Join(result, outcomeOfDeleted(conn, name, deleted))
+		case err != nil:
+			return unknownResult(err)
+		case j.Kind.IsSchedule():
+			return unknownResult(fmt.Errorf("%s is a schedule, which never finishes: name one of its runs", j.Name()))
+		default:
+			jobs = append(jobs, j)
+		}
+	}
+	for _, j := range jobs {
+		result = errors.Join(result, awaitJob(ctx, conn, out, j.Kind, j.Object))
+	}
+	return result
 }
 
 // unknownResult keeps only the text of its cause, so that no caller replaces the error with that cause.
@@ -146,6 +160,9 @@ func (w *waiter) follow(ctx context.Context) (done bool, err error) {
 	}
 	i := slices.IndexFunc(list.Items, func(o unstructured.Unstructured) bool { return o.GetUID() == w.job.GetUID() })
 	if i < 0 {
+		if deleted := workload.GetDeleted(ctx, w.Cluster, string(w.job.GetUID())); deleted != nil {
+			return true, outcomeOfDeleted(w.Cluster, w.kind.Name+"/"+w.job.GetName(), deleted)
+		}
 		return true, unknownResult(fmt.Errorf("%s/%s no longer exists", w.kind.Name, w.job.GetName()))
 	}
 	if done, err := w.report(ctx, &list.Items[i]); done {
@@ -188,4 +205,17 @@ func outcome(j *workload.Job, s *jobview.Status) error {
 		return fmt.Errorf("%s has failed: %s", j.Name(), strings.TrimPrefix(output.FirstLine(s.Message), "failed: "))
 	}
 	return nil
+}
+
+func outcomeOfDeleted(c *apiclient.Cluster, name string, job *workload.Deleted) error {
+	text := fmt.Sprintf("%s was deleted at %s in the state %s", name, workload.FormatTime(job.Deleted, "UTC"), job.State)
+	switch job.State {
+	case jobview.Succeeded:
+		c.Note.Printf("%s", text)
+		return nil
+	case jobview.Failed:
+		return fmt.Errorf("%s: %s", text, strings.TrimPrefix(output.FirstLine(job.Message), "failed: "))
+	default: // The job may have finished while the server was down.
+		return unknownResult(errors.New(text))
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/google/uuid"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,4 +33,22 @@ func FindDeleted(ctx context.Context, conn *apiclient.Cluster, named string, mis
 		return ""
 	}
 	return list.Items[0].ID
+}
+
+// Deleted is the last status of a job that only the server's history has.
+type Deleted struct {
+	jobview.Status
+	Pods     int `json:"pods"` // The API has a number under this name.
+	ID, Kind string
+	Deleted  time.Time
+}
+
+// GetDeleted returns the deleted job with an ID, or nil if no history has it.
+func GetDeleted(ctx context.Context, conn *apiclient.Cluster, id string) *Deleted {
+	var job Deleted
+	request := apiclient.Request{Path: apiclient.JobsPath + "/" + url.PathEscape(id), Query: url.Values{"gone": {"true"}}}
+	if conn.Server == nil || id == "" || conn.Server.Do(ctx, request, &job) != nil || job.Deleted.IsZero() {
+		return nil
+	}
+	return &job
 }

@@ -51,10 +51,16 @@ func (s *fixture) remembersRun(t *testing.T) {
 		t.Errorf("the deleted job has no application ID: %s", gone.body)
 	}
 	var out strings.Builder
-	status := cli.NewRoot("muster")
-	status.SetArgs([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "-n", "a", "status", "task"})
-	status.SetOut(&out)
-	if err := status.ExecuteContext(s.ctx); err == nil || !strings.Contains(err.Error(), "was deleted") || !strings.Contains(out.String(), " queued, ") {
+	run := func(command string) error {
+		muster := cli.NewRoot("muster")
+		muster.SetArgs([]string{"--server", s.replicas[0], "--token", s.tokens["a"], "-n", "a", command, "task"})
+		muster.SetOut(&out)
+		return muster.ExecuteContext(s.ctx)
+	}
+	if err := run("wait"); err != nil {
+		t.Errorf("muster wait returned %v for a job that succeeded", err)
+	}
+	if err := run("status"); err == nil || !strings.Contains(err.Error(), "was deleted") || !strings.Contains(out.String(), " queued, ") {
 		t.Errorf("muster status returned %v, and printed:\n%s", err, &out)
 	}
 	if ui := s.send(request{by: "a", path: at + "/ui/"}); !strings.Contains(ui.body, "set historyServer") { // This server has none.
