@@ -3,6 +3,7 @@ package core_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,8 +14,7 @@ import (
 	"muster.sh/muster/scheduler/queue"
 )
 
-// The rule of docs/concepts/preemption.md must hold when a job is evicted, and not only when it gets its notice. All jobs have one
-// priority and keep to their runtimes, so every eviction is a reclaim.
+// The rule of docs/concepts/preemption.md must hold when a job is evicted, and not only when it gets its notice.
 func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 	evictions := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -29,11 +29,11 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 		observe := c.Observe
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)
-			losing = slices.DeleteFunc(losing, func(w *workload) bool { return c.running(w) == 0 })
+			losing = slices.DeleteFunc(losing, func(w *workload) bool { return c.running(w) == 0 || c.running(w) >= w.minimum && len(c.Dying) == 0 })
 			for _, d := range out {
-				if evict, is := d.(core.Evict); is && !slices.Contains(losing, c.of[evict.Pod]) {
+				if evict, is := d.(core.Evict); is && strings.Contains(evict.Reason, "reclaiming") && !slices.Contains(losing, c.of[evict.Pod]) {
 					w := c.of[evict.Pod]
-					if losing, evictions = append(losing, w), evictions+1; c.boundGPUs(w.queue) <= c.staticShare(w.queue) {
+					if losing, evictions = append(losing, w), evictions+1; c.chargedGPUs(w.queue) <= c.staticShare(w.queue) {
 						c.fail("%s: %s is evicted, and its queue does not borrow: %s\n%s", c.Now, w.name, evict.Reason, c.describe())
 					}
 				}
@@ -41,6 +41,9 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 		}
 		for range c.number("jobs", 6, 14) {
 			w := c.job(2, gpusPerNode, time.Duration(c.number("minutes", 2, 30))*time.Minute)
+			if c.chance("elastic", 3) {
+				w.replicas += c.number("more pods", 1, 3)
+			}
 			c.create(w, c.number("copies", 1, 2))
 			c.run(time.Duration(c.number("pause", 0, 3)) * time.Minute)
 		}
@@ -51,8 +54,13 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 	}
 }
 
-// boundGPUs returns the GPUs of a queue's pods on nodes, including the terminating pods.
-func (c *site) boundGPUs(name string) (gpus int64) {
+// chargedGPUs returns the GPUs of a queue's pods on nodes, and of its jobs whose status says that capacity is being freed for them.
+func (c *site) chargedGPUs(name string) (gpus int64) {
+	for _, w := range c.workloads {
+		if r, _ := c.Machine.Record(w.id()); w.queue == name && r.Verdict.Code == gang.MakingRoom {
+			gpus += int64(w.minimum) * w.shape.Request.Get(gpu)
+		}
+	}
 	for id := range c.Bound {
 		if w := c.of[id]; w.queue == name {
 			gpus += w.shape.Request.Get(gpu)
