@@ -42,6 +42,7 @@ type Option struct {
 }
 
 type supposedStart struct {
+	gang  gang.ID
 	queue string
 	// wants holds the members in the pools that the gang waits for, and in the pools in which it starts.
 	wants []planner.Want
@@ -57,25 +58,47 @@ func NewLine(o *booking.Outlook, queues *queue.Tree) *Line {
 // Add simulates the start of a gang with the option that becomes available first. It returns the start time, which is zero
 // if it is unknown, and the flavor if the gang uses only one.
 func (l *Line) Add(w *Waiter) (start time.Time, flavor string) {
-	best, capacity, demand := supposedStart{queue: w.Queue, wants: w.Awaited.Request.Wants}, l.capacity, w.Awaited.Demand
+	best, capacity, demand := supposedStart{gang: w.Gang, queue: w.Queue, wants: w.Awaited.Request.Wants}, l.capacity, w.Awaited.Demand
 	for i := range w.Options {
-		o, after := &w.Options[i], *l.capacity
+		o := &w.Options[i]
 		from := l.turnOf(w.Queue, o.Request.Wants)
 		if len(l.earlier) == 0 {
 			from = cmp.Or(o.Booked, from)
 		}
-		if from = l.hasQuotaAt(w.Queue, o.Demand, from); from.IsZero() {
-			continue
-		}
-		at, fits := after.Suppose(&booking.Coming{Gang: w.Gang, Request: o.Request, Runtime: w.Runtime}, from)
-		if fits && (best.at.IsZero() || at.Before(best.at)) {
-			best.at, best.wants, capacity, demand = at, slices.Concat(w.Awaited.Request.Wants, o.Request.Wants), &after, o.Demand
+		if at, after := l.earliest(w, o, from); after != nil && (best.at.IsZero() || at.Before(best.at)) {
+			best.at, best.wants, capacity, demand = at, slices.Concat(w.Awaited.Request.Wants, o.Request.Wants), after, o.Demand
 			flavor = onlyFlavor(o.Request.Wants)
 		}
 	}
 	l.quota.Start(w.Gang, w.Queue, demand)
 	l.capacity, l.earlier = capacity, append(l.earlier, best)
 	return best.at, flavor
+}
+
+// earliest returns the start of a gang with one option and the capacity afterward, or nil. The gang can use the quota of the earlier
+// gangs that start after its end.
+func (l *Line) earliest(w *Waiter, o *Option, from time.Time) (time.Time, *booking.Future) {
+	passes := func(start time.Time) (gangs []gang.ID) {
+		for _, e := range l.earlier {
+			if w.Runtime > 0 && e.at.After(start.Add(w.Runtime+booking.Startup)) {
+				gangs = append(gangs, e.gang)
+			}
+		}
+		return gangs
+	}
+	for {
+		passed, after := passes(from), *l.capacity
+		if from = l.hasQuotaAt(w.Queue, o.Demand, from, passed); from.IsZero() {
+			return from, nil
+		}
+		at, fits := after.Suppose(&booking.Coming{Gang: w.Gang, Request: o.Request, Runtime: w.Runtime}, from)
+		if !fits {
+			return at, nil
+		}
+		if from = at; len(passes(at)) >= len(passed) {
+			return at, &after
+		}
+	}
 }
 
 func onlyFlavor(wants []planner.Want) (flavor string) {
@@ -125,14 +148,15 @@ func useOtherFlavors(a, b []planner.Want) bool {
 }
 
 // hasQuotaAt returns the earliest time at which a queue has quota for a demand, beginning at from. It returns the zero time
-// if from is zero or no such time is known.
-func (l *Line) hasQuotaAt(name string, demand queue.Demand, from time.Time) time.Time {
+// if from is zero or no such time is known. The passed gangs use no quota.
+func (l *Line) hasQuotaAt(name string, demand queue.Demand, from time.Time, passed []gang.ID) time.Time {
 	endings := l.capacity.Endings
 	gangs := make([]gang.ID, len(endings))
 	for i, e := range endings {
 		gangs[i] = e.Gang
 	}
-	switch ended := sort.Search(len(gangs)+1, func(k int) bool { return l.quota.HasQuota(name, demand, gangs[:k]) }); {
+	hasQuota := func(k int) bool { return l.quota.HasQuota(name, demand, slices.Concat(passed, gangs[:k])) }
+	switch ended := sort.Search(len(gangs)+1, hasQuota); {
 	case from.IsZero() || ended > len(gangs):
 		return time.Time{}
 	case ended > 0 && endings[ended-1].At.After(from):

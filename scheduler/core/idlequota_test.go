@@ -51,3 +51,18 @@ func TestAWaitForQuotaDoesNotCountOnNodesThatItCanReclaim(t *testing.T) {
 	s.run(6 * time.Minute)
 	s.want(0, 0, 3, 0)
 }
+
+func TestAnEstimateUsesQuotaThatAnEarlierGangNeedsOnlyLater(t *testing.T) {
+	s, submit := twoPools(t)
+	s.queues(queue.Spec{Name: "nlp", Backfill: true, Capability: gpusOf(16)})
+	submit("long", "nlp", 2, 0, 2*time.Hour)
+	submit("large", "nlp", 3, 0, time.Hour)
+	submit("first", "nlp", 1, 1, 10*time.Minute)
+	submit("second", "nlp", 2, 1, 10*time.Minute)
+	submit("third", "nlp", 2, 1, 10*time.Minute)
+	last := s.workloads[4]
+	estimate := s.Machine.Later(last.id()).At
+	if s.run(time.Hour); estimate.Sub(last.started).Abs() > 2*time.Minute {
+		t.Errorf("the estimate was %s, and the job started at %s", estimate, last.started)
+	}
+}
