@@ -68,6 +68,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	if g.foundNoVictims { // Queues that exceed their share of the whole cluster lose pods first.
 		if confined = confinementOf(m.book, &m.tolerances, q.Request.Wants); confined != nil {
 			rights.Confine(confined.stranded)
+			q.Confined = true
 		}
 		if !grows {
 			if rights.AllowOvershoot(); q.Request.MinFree.IsZero() {

@@ -65,7 +65,7 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
 	case u.Loss.Confined && m.queues.UnusedShare(other).Scale(-1).Positive().IsZero():
-		return fmt.Sprintf("queue %s is reclaiming capacity for %s: without idle node pools, queue %s exceeds its share", own, name, other)
+		return fmt.Sprintf("queue %s is reclaiming capacity for %s, by its share of these nodes", own, name)
 	default:
 		return fmt.Sprintf("queue %s is reclaiming capacity for %s", own, name)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
@@ -163,6 +164,8 @@ type searches struct {
 	probed      Epoch
 	// beyondShare reports whether the gang needed more than its queue's fair share at the last search.
 	beyondShare bool
+	// usedInVain is the queue's usage at the last search in which the share of a pool applied.
+	usedInVain resource.Vector
 	// pinned is the placement that the preemption planned, if the gang must start on exactly those nodes. rechecks
 	// counts how often kube-scheduler's filters have rejected that placement since the victims ended.
 	pinned   []preemption.PlannedMember

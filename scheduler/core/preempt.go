@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
@@ -167,6 +168,9 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 		if beyond := g.isBeyondShare(); beyond != g.beyondShare {
 			g.beyondShare, m.reviewed[g.decl.ID] = beyond, true
 		}
+		if g.usedInVain = (resource.Vector{}); q.Confined && !g.beyondShare {
+			g.usedInVain = m.queues.Used(g.queueName())
+		}
 		m.probe(g)
 		g.foundNoVictims = true
 		until = m.budgetsHoldUntil(g.blockedSince)
@@ -231,6 +235,10 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 	pause := max(min(m.searchTook, max(limits.After/10, longestPause)), time.Millisecond)
 	if kind == preemption.Reclaim && g.beyondShare && !g.isBeyondShare() { // the queue's fair share has grown since the last search
 		g.beyondShare, g.pace[kind], m.reviewed[g.decl.ID] = false, preemption.Pace{}, true
+	}
+	if kind == preemption.Reclaim && !g.usedInVain.Fits(m.queues.Used(g.queueName())) { // It might be within the share of its pool now.
+		g.usedInVain = resource.Vector{}
+		g.pace[kind].Hasten(m.now, limits)
 	}
 	if !g.pace[kind].IsDue(m.now, g.waitsSince, pause, limits) {
 		m.alarmAt(g, g.pace[kind].Next)

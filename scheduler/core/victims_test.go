@@ -180,3 +180,15 @@ func TestANoticeIsWithdrawnIfTheQueueUsesItsShareElsewhere(t *testing.T) {
 	s.want(2, 0, 1, 1, 1, 1)
 	s.wantEvictions(0)
 }
+
+func TestAGangReclaimsSoonAfterItsQueueHasLeftAnotherPool(t *testing.T) {
+	s, submit := twoPools(t)
+	submit("borrower", "idle", 3, 0, 48*time.Hour)
+	s.queues(queue.Spec{Name: "idle", Weight: 20})
+	submit("elsewhere", "nlp", 1, 1, 130*time.Second)
+	submit("large", "nlp", 3, 0, time.Hour)
+	submit("small", "nlp", 1, 0, time.Hour)
+	s.want(3, 1, 0, 0)
+	s.run(50 * time.Second)
+	s.want(0, 0, 0, 1)
+}

@@ -65,6 +65,8 @@ type Query struct {
 	// Grievance is the strength of a reclaim. Undone is true if the Trail has excluded possible victims.
 	Grievance queue.Grievance
 	Undone    bool
+	// Confined is true if the rights include the share of a node pool.
+	Confined bool
 	// Relocate, if set, returns the planner request for placing a Unit on other nodes, or an empty request. The search
 	// uses Relocate when Rights allows no sufficient set of victims: Units that fit on other nodes are then exempt from
 	// the limits of Rights. If Relocate is set, Rights must also be set.
