@@ -47,7 +47,7 @@ func NewWhatIfCommand(c *apiclient.Caller) *cobra.Command {
 submit or change anything.
 
 With --in-place-of, estimate whether a waiting job would start if it had these workers instead. The job keeps
-its position in the queue.`,
+its position in the queue, its node selector and its tolerations.`,
 		Example: `  muster whatif 10 --gpus 2
   muster whatif 4 --cpus 16 --memory 64Gi --queue nlp
   muster whatif 16 --gpus 2 --in-place-of tf/pretrain`,
@@ -195,8 +195,17 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	if err != nil {
 		return nil, err
 	}
+	replacedID := ""
+	if s.inPlaceOf != "" {
+		if _, j, _, err := workload.Open(cmd.Context(), a.Caller, s.inPlaceOf); err == nil {
+			keepNodes(&pod.Spec, &j.Job)
+			replacedID = string(j.Object.GetUID())
+		} else if remote != nil { // Only the scheduler knows gangs that are not jobs.
+			return nil, err
+		}
+	}
 	if remote != nil {
-		return forecastFromServer(cmd.Context(), remote, a.Caller, s, namespace, pod)
+		return forecastFromServer(cmd.Context(), remote, s, namespace, replacedID, pod)
 	}
 	query.Members = []explainv1.Members{{Role: "worker", Count: s.workers, Template: pod, GPUMemory: s.gpuMemory}}
 	client, err := a.Client()
@@ -216,7 +225,7 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 
 // forecastFromServer submits a Job with the workers as a dry run, and returns the server's forecast.
 func forecastFromServer(
-	ctx context.Context, s *apiclient.Server, c *apiclient.Caller, options *whatIfOptions, namespace string, pod corev1.PodTemplateSpec,
+	ctx context.Context, s *apiclient.Server, options *whatIfOptions, namespace, replacedID string, pod corev1.PodTemplateSpec,
 ) (*forecast, error) {
 	workers := ptr.To(int32(options.workers))
 	job := &batchv1.Job{
@@ -232,12 +241,8 @@ func forecastFromServer(
 	if options.gpuMemory != "" {
 		query.Set("gpuMemory", options.gpuMemory)
 	}
-	if options.inPlaceOf != "" {
-		_, j, _, err := workload.Open(ctx, c, options.inPlaceOf)
-		if err != nil {
-			return nil, err
-		}
-		query.Set("inPlaceOf", string(j.Object.GetUID()))
+	if replacedID != "" {
+		query.Set("inPlaceOf", replacedID)
 	}
 	var response struct {
 		Forecast struct {
