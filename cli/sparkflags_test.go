@@ -54,7 +54,8 @@ func requireParts(t *testing.T, args []string, parts ...string) {
 func TestADryRunNamesTheSourceOfEachDefault(t *testing.T) {
 	settings := map[string]string{
 		"kube-public": "spark.kubernetes.container.image spark:4.0.4\nspark.sql.shuffle.partitions 8\nspark.executor.memory 2g",
-		"team":        "spark.kubernetes.executor.container.image gpu:4.0.4\nspark.sql.shuffle.partitions 16\nspark.ssl.keyPassword hunter2",
+		"team": "spark.kubernetes.executor.container.image gpu:4.0.4\nspark.sql.shuffle.partitions 16\nspark.ssl.keyPassword hunter2\n" +
+			"spark.kubernetes.authenticate.driver.serviceAccountName etl",
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/api/v1/namespaces/{namespace}/configmaps/muster-spark-defaults", func(w http.ResponseWriter, r *http.Request) {
@@ -68,7 +69,7 @@ func TestADryRunNamesTheSourceOfEachDefault(t *testing.T) {
 		t.Fatalf("got the error %v, or a secret or overridden default:\n%s%s", err, manifest, notes)
 	}
 	for _, want := range []string{
-		"\n  image: spark:4.0.4", "\n    image: gpu:4.0.4", "cannot read the local file missing.py",
+		"\n  image: spark:4.0.4", "\n    image: gpu:4.0.4", "cannot read the local file missing.py", "use spec.driver.serviceAccount",
 		"container.image=spark:4.0.4 is a default from ConfigMap kube-public/", "partitions=16 is a default from ConfigMap team/",
 	} {
 		if !strings.Contains(manifest+notes, want) {

@@ -115,7 +115,8 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 			}
 		}
 	}
-	if err := checkPlan(app, set); err != nil && s.options.update && !s.dryRun {
+	restricted, err := checkPlan(app, set)
+	if s.warn(cmd, restricted); err != nil && s.options.update && !s.dryRun {
 		return fmt.Errorf("nothing was updated: %w", err)
 	} else if err != nil {
 		s.warn(cmd, []string{"the operator may reject the application: " + err.Error()}) // It can read more defaults than the user.
@@ -126,16 +127,17 @@ func (s *submission) completeSpark(cmd *cobra.Command, app *sparkv1beta2.SparkAp
 	return s.uploadFor(cmd.Context(), app)
 }
 
-// checkPlan returns the operator's error for an application, assuming that its local files are uploaded.
-func checkPlan(app *sparkv1beta2.SparkApplication, set defaults.Set) error {
+// checkPlan returns the operator's error for an application, and warnings about the settings that the operator can restrict.
+// Unlike plan.Preview, it assumes that local files are uploaded.
+func checkPlan(app *sparkv1beta2.SparkApplication, set defaults.Set) (restricted []string, err error) {
 	app = app.DeepCopy()
 	app.Name = cmp.Or(app.Name, "generated")
 	app.Namespace = cmp.Or(app.Namespace, app.Spec.SparkConf[keyNamespace], metav1.NamespaceDefault)
 	for _, f := range localFiles(&app.Spec) {
 		*f.reference = "https://uploads/" + url.PathEscape(filepath.Base(f.path))
 	}
-	_, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
-	return err
+	planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
+	return planned.Restricted, err
 }
 
 // sensitive is the default of spark.redaction.regex.

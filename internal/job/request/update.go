@@ -2,6 +2,7 @@ package request
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -61,12 +62,14 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 		rejection = edit.Problem
 		return true, nil
 	}
-	if err := wait.PollUntilContextTimeout(ctx, deletionPoll, verdictTimeout, true, check); wait.Interrupted(err) {
+	switch err := wait.PollUntilContextTimeout(ctx, deletionPoll, verdictTimeout, true, check); {
+	case err != nil && errors.Is(ctx.Err(), context.Canceled):
+		return nil, errors.New("interrupted: the update is stored, but can still be rejected, so check the status")
+	case wait.Interrupted(err):
 		return []string{"the update is still being checked, for example by pulling its image. The previous run continues until then"}, nil
-	} else if err != nil {
+	case err != nil:
 		return []string{fmt.Sprintf("cannot confirm that the update was accepted, so check the status: %v", err)}, nil
-	}
-	if rejection != "" {
+	case rejection != "":
 		return nil, &TakenError{"nothing was updated: " + strings.TrimRight(rejection, "."), "The previous run continues."}
 	}
 	return warnings, nil

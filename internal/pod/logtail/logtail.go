@@ -52,7 +52,7 @@ func In(log string) string {
 		switch match := thrown.FindStringSubmatch(line); {
 		case match != nil && strings.Contains(raised, workerCrashed) && strings.HasPrefix(line, "Caused by: java."):
 		case match != nil:
-			raised = match[1]
+			raised = strings.TrimSuffix(match[1], " Reason:") // Spark continues on the next lines.
 		case line == "", stack.MatchString(line), nonError.MatchString(line):
 		case logged.MatchString(line):
 			loggedError = logged.ReplaceAllString(line, "")

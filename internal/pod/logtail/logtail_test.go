@@ -14,6 +14,8 @@ func TestInFindsTheCause(t *testing.T) {
 	for name, tc := range map[string]struct{ log, want string }{
 		"a task that Spark has retried": {"26/12/21 04:00:01 WARN TaskSetManager: Lost task 0.0\nCaused by: java.io.EOFException: x\n" +
 			"26/12/21 04:00:05 INFO DAGScheduler: Job 0 finished: collect\n3 null keys\n" + goodbye, "3 null keys"},
+		"a reason on later lines": {": org.apache.spark.SparkException: Lost task 0.0 Reason: \nThe executor exited.\n",
+			"org.apache.spark.SparkException: Lost task 0.0"},
 		"a class that isn't there": {"Error: Failed to load class org.example.Pi.\n" + goodbye, "Error: Failed to load class org.example.Pi."},
 		"a program that isn't there": {"+ exec /usr/bin/tini -s -- /opt/spark/bin/spark-submit\n" +
 			"python3: can't open file '/app/pi.py': [Errno 2] No such file or directory\n" + goodbye,

@@ -77,7 +77,7 @@ func (p *planner) identities() {
 		if p.options.RestrictSparkConf {
 			p.errs = append(p.errs, field.Forbidden(path, "isn't allowed here; use "+identity.Field))
 		} else {
-			p.plan.Restricted = append(p.plan.Restricted, fmt.Sprintf("%s works, but new installations refuse it; use %s", path, identity.Field))
+			p.plan.Restricted = append(p.plan.Restricted, fmt.Sprintf("new installations refuse %s; use %s", path, identity.Field))
 		}
 	}
 }
