@@ -198,7 +198,12 @@ func TestAFullSQLiteVolumeRecoversByItself(t *testing.T) {
 			return &Change{ID: uuid.NewString(), At: at, Caller: randomText(maxName), Job: randomText(maxName), Status: status}
 		}
 	}
-	for cause, filler := range map[string]func() Entry{"expired rows": change(now.Add(-48*time.Hour), 200), "refused requests": change(now, 422)} {
+	pull := func() Entry {
+		return &Change{ID: uuid.NewString(), At: now, Caller: randomText(maxName), Job: randomText(maxName), Operation: "registry/pull", Status: 200}
+	}
+	for cause, filler := range map[string]func() Entry{
+		"expired rows": change(now.Add(-48*time.Hour), 200), "refused requests": change(now, 422), "image pulls": pull,
+	} {
 		t.Run(cause, func(t *testing.T) {
 			s := openAt(t, filepath.Join(smallVolume(t), "history.db"))
 			write(t, s, change(now.Add(-time.Hour), 201)())

@@ -201,11 +201,11 @@ func (r *Recorder) tick(ctx context.Context, now time.Time, complete bool) error
 	}
 	r.reclaimed = now
 	cleanErr := r.clean(ctx, now)
-	deleted, refusedErr := r.store.deleteRefused(ctx)
+	deleted, auditErr := r.store.deleteDisposable(ctx)
 	if deleted > 0 {
-		r.log.Warn("deleted the oldest audit rows of refused requests because the database volume is full", "rows", deleted)
+		r.log.Warn("deleted the oldest audit rows of refused requests and image pulls because the database volume is full", "rows", deleted)
 	}
-	return errors.Join(err, cleanErr, refusedErr)
+	return errors.Join(err, cleanErr, auditErr)
 }
 
 // logResult logs when writes begin to fail, and when they recover.

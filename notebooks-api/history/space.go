@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"muster.sh/muster/internal/registryapi"
 )
 
 const (
@@ -16,7 +18,7 @@ const (
 	// minReusable is the number of bytes of free pages that an SQLite file must contain to accept writes when the file
 	// may not grow.
 	minReusable = 256 << 10
-	// reclaimTarget is the number of bytes of free pages that deleteRefused tries to reach.
+	// reclaimTarget is the number of bytes of free pages that deleteDisposable tries to reach.
 	reclaimTarget = 4 << 20
 	// deleteBatch is how many rows one transaction deletes. It bounds the write-ahead log, and how long other
 	// writers wait.
@@ -80,17 +82,17 @@ func (s *Store) deleteExpired(ctx context.Context, before time.Time) error {
 	return nil
 }
 
-// deleteRefused deletes the oldest audit rows of refused requests until an SQLite file has space again, and returns
-// their number. Any caller can create these rows, and they must not displace usage records.
-func (s *Store) deleteRefused(ctx context.Context) (total int64, err error) {
+// deleteDisposable deletes the oldest audit rows of refused requests and of image pulls until an SQLite file has space again, and
+// returns their number. Any caller can create these rows, and they must not displace usage records.
+func (s *Store) deleteDisposable(ctx context.Context) (total int64, err error) {
 	for deleted := int64(deleteBatch); deleted == deleteBatch && err == nil; total += deleted {
 		deleted = 0
 		err = s.inTransaction(ctx, func(ctx context.Context, tx *sql.Tx) error {
 			err := s.checkSpace(ctx, tx, reclaimTarget)
 			if isFull(err) {
 				deleted, err = affected(tx.ExecContext(ctx,
-					`DELETE FROM changes WHERE id IN (SELECT id FROM changes WHERE status >= $1 ORDER BY at LIMIT $2)`,
-					http.StatusBadRequest, deleteBatch))
+					`DELETE FROM changes WHERE id IN (SELECT id FROM changes WHERE status >= $1 OR operation = $2 ORDER BY at LIMIT $3)`,
+					http.StatusBadRequest, imageActionPrefix+registryapi.Pull, deleteBatch))
 			}
 			return err
 		})
