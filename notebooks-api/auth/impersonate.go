@@ -9,14 +9,8 @@ import (
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/transport"
-)
 
-const (
-	// OutsideUser is the user that is impersonated for all callers that the cluster cannot authenticate. Their
-	// permissions come from their groups, so this server needs permission to impersonate only one user.
-	OutsideUser = "muster-api:outside"
-	// OutsideName is the extra user field that records the caller's real name in the cluster's audit log.
-	OutsideName = "muster.sh/user"
+	"muster.sh/muster/internal/kube/outsideuser"
 )
 
 // ownToken returns a function that returns the server's current token. The token file may be rotated.
@@ -50,9 +44,9 @@ func (i *Issuer) impersonate(user *person, groups []string) func(http.Header) er
 			return err
 		}
 		h.Set("Authorization", "Bearer "+token)
-		h.Set("Impersonate-User", OutsideUser)
+		h.Set("Impersonate-User", outsideuser.Name)
 		h["Impersonate-Group"] = slices.Clone(groups)
-		h.Set("Impersonate-Extra-"+url.PathEscape(OutsideName), user.name)
+		h.Set("Impersonate-Extra-"+url.PathEscape(outsideuser.RealName), user.name)
 		return nil
 	}
 }

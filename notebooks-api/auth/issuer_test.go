@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"muster.sh/muster/internal/kube/outsideuser"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/auth/authtest"
 	"muster.sh/muster/notebooks-api/problem"
@@ -69,7 +70,7 @@ func TestIssuerUsersGetOnlyListedGroups(t *testing.T) {
 				t.Fatal(err)
 			}
 			h := *headers.Load()
-			if h.Get("Authorization") != "Bearer of-the-server" || h.Get("Impersonate-User") != auth.OutsideUser || strings.Join(h.Values("Impersonate-Group"), " ") != "oidc:nlp" || h.Get("Impersonate-Extra-Muster.sh%2Fuser") != c.want {
+			if h.Get("Authorization") != "Bearer of-the-server" || h.Get("Impersonate-User") != outsideuser.Name || strings.Join(h.Values("Impersonate-Group"), " ") != "oidc:nlp" || h.Get("Impersonate-Extra-Muster.sh%2Fuser") != c.want {
 				t.Errorf("the request to the cluster has the headers %v", h)
 			}
 		})

@@ -53,14 +53,19 @@ func (c *Control) Authenticate(ctx context.Context, username, password string) (
 		if subtle.ConstantTimeCompare([]byte(password), []byte(c.pullPassword(namespace))) == 0 {
 			return nil, ErrUnauthenticated
 		}
-		return &Caller{PodsOf: namespace, User: user.DefaultInfo{
-			Name: "system:muster-registry:pods:" + namespace, Groups: append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
-		}}, nil
+		return PodsOf(namespace), nil
 	}
 	if caller, err := c.Verify(password, Password); !errors.Is(err, ErrUnauthenticated) {
 		return caller, err
 	}
 	return c.reviewToken(ctx, password)
+}
+
+// PodsOf returns the caller that has the pull secret of a namespace.
+func PodsOf(namespace string) *Caller {
+	return &Caller{PodsOf: namespace, User: user.DefaultInfo{
+		Name: "system:muster-registry:pods:" + namespace, Groups: append(serviceaccount.MakeGroupNames(namespace), user.AllAuthenticated),
+	}}
 }
 
 // reviewToken accepts the tokens whose audience is the registry or the API server.

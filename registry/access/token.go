@@ -9,6 +9,8 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 	"k8s.io/apiserver/pkg/authentication/user"
+
+	"muster.sh/muster/internal/kube/outsideuser"
 )
 
 // Purpose restricts the use of a token.
@@ -31,6 +33,14 @@ type Caller struct {
 	PodsOf string `json:"podsOf,omitempty"`
 	// Scopes lists the actions that the client has requested, as REPOSITORY:ACTION. A scope grants no permission.
 	Scopes []string `json:"scopes,omitempty"`
+}
+
+// Name returns the name for messages and audit events. It identifies a user for whom muster-api acts.
+func (c *Caller) Name() string {
+	if names := c.User.Extra[outsideuser.RealName]; c.User.Name == outsideuser.Name && len(names) == 1 {
+		return names[0]
+	}
+	return c.User.Name
 }
 
 // ErrExpired is returned for a valid token that has expired.

@@ -29,3 +29,15 @@ func TestATokenIsValidForOnePurposeKeyAndLifetime(t *testing.T) {
 		}
 	}
 }
+
+func TestALoginKeepsTheNameOfAnOutsideUser(t *testing.T) {
+	signer := NewSigner([]byte("secret"), time.Now)
+	for impersonated, want := range map[string]string{"muster-api:outside": "ann@example.com", "bob": "bob"} {
+		caller := &Caller{}
+		caller.User.Name, caller.User.Extra = impersonated, map[string][]string{"muster.sh/user": {"ann@example.com"}}
+		password, _ := signer.Sign(caller, Password, time.Hour)
+		if got, err := signer.Verify(password, Password); err != nil || got.Name() != want {
+			t.Errorf("got %+v and %v, want the name %s", got, err, want)
+		}
+	}
+}

@@ -1,12 +1,15 @@
 package cluster
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/client-go/tools/cache"
 
 	"muster.sh/muster/internal/registryapi"
 	"muster.sh/muster/registry/store"
@@ -32,6 +35,23 @@ func (v *View) Uses(project string) []store.Use {
 		uses[i] = p.(*pod).uses[project]
 	}
 	return uses
+}
+
+// EndedPods sends the images of each pod that ends or is deleted, by project, until the context ends.
+func (v *View) EndedPods(ctx context.Context) (<-chan map[string]store.Use, error) {
+	ended := make(chan map[string]store.Use)
+	_, err := v.pods.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(object any) {
+		if missed, is := object.(cache.DeletedFinalStateUnknown); is {
+			object = missed.Obj
+		}
+		if p, is := object.(*pod); is && len(p.uses) > 0 {
+			select {
+			case ended <- p.uses:
+			case <-ctx.Done():
+			}
+		}
+	}})
+	return ended, err
 }
 
 func (v *View) trimPod(object any) (any, error) {
@@ -60,7 +80,7 @@ func (v *View) trimPod(object any) (any, error) {
 func (p *pod) add(host, image, imageID string, isPulled bool) {
 	name, isOurs := strings.CutPrefix(image, host+"/")
 	project, name, _ := strings.Cut(name, "/")
-	if !isOurs || project != p.Namespace && !isPulled {
+	if !isOurs || project != p.Namespace && !isPulled || validation.IsDNS1123Label(project) != nil {
 		return
 	}
 	if !strings.Contains(name, ":") {

@@ -15,6 +15,7 @@ func TestTheImagesThatAPodUses(t *testing.T) {
 		{"r.io:5000/own/app:1" + digest, "", "map[own:[app" + digest + "]]"},
 		{"r.io:5000/other/app:1", "", "map[]"},
 		{"r.io:5000/other/app:1", "docker.io/same/image" + digest, "map[other:[app:1 app" + digest + "]]"},
+		{"r.io:5000/../app:1", "pulled", "map[]"},
 		{"r.io/own/app:1", "", "map[]"},
 		{"r.io:5000/own", "", "map[]"},
 	} {

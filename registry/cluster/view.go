@@ -1,4 +1,4 @@
-// Package cluster reads the policies of projects and the images of pods from Kubernetes, and maintains the pull secrets.
+// Package cluster reads the policies of projects and the images of workloads from Kubernetes, and maintains the pull secrets.
 package cluster
 
 import (
@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
 	informers "k8s.io/client-go/informers/core/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
@@ -18,18 +19,19 @@ import (
 // View holds the cluster's namespaces, pods and pull secrets.
 type View struct {
 	client                    kubernetes.Interface
+	objects                   dynamic.Interface
 	host                      string
 	defaults                  store.Policy
 	namespaces, pods, secrets cache.SharedIndexInformer
 }
 
 // Watch returns a View after it has read the cluster. host is the registry's name in image references.
-func Watch(ctx context.Context, client kubernetes.Interface, host string, defaults store.Policy) (*View, error) {
+func Watch(ctx context.Context, client kubernetes.Interface, objects dynamic.Interface, host string, defaults store.Policy) (*View, error) {
 	selecting := func(fields string) func(*metav1.ListOptions) {
 		return func(o *metav1.ListOptions) { o.FieldSelector = fields }
 	}
 	v := &View{
-		client: client, host: host, defaults: defaults, namespaces: informers.NewNamespaceInformer(client, 0, nil),
+		client: client, objects: objects, host: host, defaults: defaults, namespaces: informers.NewNamespaceInformer(client, 0, nil),
 		secrets: informers.NewFilteredSecretInformer(client, "", 0, nil, selecting("metadata.name="+registryapi.PullSecret)),
 		pods: informers.NewFilteredPodInformer(client, "", 0, cache.Indexers{byProject: projectsOf},
 			selecting("status.phase!=Succeeded,status.phase!=Failed")),

@@ -31,7 +31,8 @@ type flags struct {
 	apiAddress, apiCertDir                      string
 	kubeconfig, namespace, advertiseIP, keyFile string
 	storage, quota, immutableTags               string
-	keepUntagged, gcInterval                    time.Duration
+	gcInterval                                  time.Duration
+	retention                                   store.Retention
 	caches                                      []string
 	cacheSize, cacheCredentials                 string
 	auditURL, auditTokenFile                    string
@@ -65,8 +66,9 @@ func NewCommand() *cobra.Command {
 	fs.StringVar(&f.storage, "storage", "/var/lib/muster-registry", "a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL")
 	fs.StringVar(&f.quota, "quota", "50Gi", "the default size limit for the images of a namespace; 0 means no limit")
 	fs.StringVar(&f.immutableTags, "immutable-tags", "", "the default patterns of the tags that cannot change, such as v*,release-*")
-	fs.Var(timespan.NewFlag(&f.keepUntagged, 7*24*time.Hour), "keep-untagged", "how long to keep an image without a tag and without pods; "+
-		"0 keeps it forever")
+	fs.Var(timespan.NewFlag(&f.retention.KeepUntagged, 7*24*time.Hour), "keep-untagged",
+		"how long to keep an image that has no tag and that no workload uses; 0 keeps it forever")
+	fs.BoolVar(&f.retention.DryRun, "gc-dry-run", false, "log the images that garbage collection would delete, and keep them")
 	fs.Var(timespan.NewFlag(&f.gcInterval, time.Hour), "gc-interval", "the time between garbage collections")
 	fs.Var(timespan.NewFlag(&f.TokenLifetime, 15*time.Minute), "token-lifetime", "the lifetime of bearer tokens, which clients renew")
 	fs.Var(timespan.NewFlag(&f.LoginLifetime, 12*time.Hour), "login-lifetime", `the lifetime of the password from "muster registry login"`)
@@ -91,7 +93,7 @@ func (f *flags) validate() (policy store.Policy, err error) {
 	if f.TokenLifetime < time.Minute {
 		return policy, errors.New("--token-lifetime must be at least 1m, because clients use each token for that long")
 	}
-	if min(f.gcInterval, f.LoginLifetime) <= 0 || f.keepUntagged < 0 {
+	if min(f.gcInterval, f.LoginLifetime) <= 0 || f.retention.KeepUntagged < 0 {
 		return policy, errors.New("--gc-interval and --login-lifetime must be positive, and --keep-untagged at least 0")
 	}
 	secret, err := os.ReadFile(f.keyFile)

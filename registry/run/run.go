@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/transport"
@@ -65,7 +65,9 @@ func (f *flags) run(ctx context.Context) error {
 					failed <- err
 				}
 			}()
-			wait.UntilWithContext(ctx, func(ctx context.Context) { registry.Collect(ctx, f.keepUntagged) }, f.gcInterval)
+			if err := registry.CollectEvery(ctx, f.gcInterval, f.retention); err != nil && ctx.Err() == nil {
+				failed <- err
+			}
 		}
 	})
 	for _, s := range servers {
@@ -122,10 +124,11 @@ func (f *flags) assemble(ctx context.Context) (kubernetes.Interface, error) {
 	client, err := kubernetes.NewForConfig(config)
 	// Callers cause reviews, so reviews have their own rate limit, and cannot delay the renewal of the Lease.
 	reviews, reviewsErr := kubernetes.NewForConfig(config)
-	if err = errors.Join(err, reviewsErr); err != nil {
+	objects, objectsErr := dynamic.NewForConfig(config)
+	if err = errors.Join(err, reviewsErr, objectsErr); err != nil {
 		return nil, err
 	}
-	if f.Cluster, err = cluster.Watch(ctx, client, f.Host, defaults); err != nil {
+	if f.Cluster, err = cluster.Watch(ctx, client, objects, f.Host, defaults); err != nil {
 		return nil, err
 	}
 	f.Access, err = access.NewControl(access.NewSigner([]byte(f.Secret), time.Now), reviews, f.Host, f.Cluster.PullPassword)

@@ -20,7 +20,7 @@ func (s *Server) record(r *request, status int, digest string) {
 	} else if !isDenied && (r.collection != manifests || preparesPush || status >= http.StatusBadRequest) {
 		return
 	}
-	event := registryapi.ImageAuditEvent{User: r.caller.User.Name, Action: r.action, Project: r.project, Image: r.Repository, Status: status}
+	event := registryapi.ImageAuditEvent{User: r.caller.Name(), Action: r.action, Project: r.project, Image: r.Repository, Status: status}
 	if r.collection == manifests {
 		event.Image = withDigest(r.Reference, digest)
 	}

@@ -91,7 +91,7 @@ func (s *Server) login(r *http.Request, caller *access.Caller) (any, error) {
 	}
 	password, err := s.Access.Sign(caller, access.Password, s.LoginLifetime)
 	return registryapi.RegistryLogin{
-		Host: s.Host, User: caller.User.Name, Username: "muster", Password: password, Expires: time.Now().Add(s.LoginLifetime).UTC(),
+		Host: s.Host, User: caller.Name(), Username: "muster", Password: password, Expires: time.Now().Add(s.LoginLifetime).UTC(),
 	}, err
 }
 
@@ -142,7 +142,7 @@ func (s *Server) deleteImage(r *http.Request, caller *access.Caller) (any, error
 		status, err = refusal.Status, refusal
 	}
 	s.Audit.Record(registryapi.ImageAuditEvent{
-		User: caller.User.Name, Action: registryapi.Delete, Project: namespace, Image: withDigest(image, result.Digest), Status: status,
+		User: caller.Name(), Action: registryapi.Delete, Project: namespace, Image: withDigest(image, result.Digest), Status: status,
 	})
 	return result, err
 }

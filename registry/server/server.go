@@ -94,5 +94,5 @@ func (s *Server) authorize(ctx context.Context, caller *access.Caller, p access.
 	if allowed, err := s.Access.Allows(ctx, caller, p); allowed || err != nil {
 		return err
 	}
-	return store.Refuse(http.StatusForbidden, "DENIED", "%s does not have the permission to %s", caller.User.Name, p)
+	return store.Refuse(http.StatusForbidden, "DENIED", "%s does not have the permission to %s", caller.Name(), p)
 }

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -19,25 +20,59 @@ type Collected struct {
 	Bytes  int64
 }
 
-// Collect deletes the images that have had no tag and no pod for keepUntagged, unless that duration is zero. It then deletes
-// the layers that belong to no image. Pushes to the project wait until Collect returns, and pulls continue.
-func (p *Project) Collect(ctx context.Context, uses []Use, keepUntagged time.Duration) (result Collected, err error) {
+// Retention decides which images a garbage collection deletes.
+type Retention struct {
+	// KeepUntagged is how long an image without a tag stays after its last use. Zero means forever.
+	KeepUntagged time.Duration
+	// DryRun only reports the expired images.
+	DryRun bool
+}
+
+// NoteUse restarts the retention of a pod's images. To save writes, it skips a retention that has only just started.
+func (p *Project) NoteUse(ctx context.Context, use Use, r Retention) error {
+	return p.locked(ctx, func(ctx context.Context) (err error) {
+		for _, image := range use {
+			k := p.resolve(image)
+			if m := p.manifests[k]; m != nil && r.KeepUntagged > 0 && p.store.now().Sub(m.needed) > r.KeepUntagged/1000 {
+				err = errors.Join(err, p.renew(ctx, k))
+			}
+		}
+		return err
+	})
+}
+
+// Has reports whether the project has an image.
+func (p *Project) Has(ctx context.Context, image registryapi.Reference) (found bool, err error) {
+	err = p.locked(ctx, func(context.Context) error {
+		found = p.manifests[p.resolve(image)] != nil
+		return nil
+	})
+	return found, err
+}
+
+// Collect deletes the images whose retention has expired, and then the layers that belong to no image.
+// Pushes to the project wait until Collect returns, and pulls continue.
+func (p *Project) Collect(ctx context.Context, uses []Use, r Retention) (result Collected, err error) {
 	err = p.locked(ctx, func(ctx context.Context) error {
 		before, tags, pods, expired := p.stored, p.tagsByManifest(), p.podsByManifest(uses), sets.New[key]()
 		for k, m := range p.manifests {
 			switch {
-			case keepUntagged == 0, len(tags[k]) > 0, p.manifests[key{k.repository, m.subject}] != nil:
+			case r.KeepUntagged == 0, len(tags[k]) > 0, p.manifests[key{k.repository, m.subject}] != nil:
 			case pods[k] > 0:
 				if err := p.renew(ctx, k); err != nil {
 					return err
 				}
-			case p.store.now().Sub(m.needed) > keepUntagged:
+			case p.store.now().Sub(m.needed) > r.KeepUntagged:
 				expired.Insert(k)
 			}
 		}
-		err := p.removeManifests(ctx, expired, uses)
+		var err error
+		if !r.DryRun {
+			err = p.removeManifests(ctx, expired, uses)
+		}
+		parents := p.parents()
 		for k := range expired {
-			if p.manifests[k] == nil {
+			if p.manifests[k] == nil || r.DryRun && parents[k] == "" {
 				result.Images = append(result.Images, registryapi.Reference{Repository: k.repository, Version: k.digest.String()})
 			}
 		}
@@ -48,6 +83,18 @@ func (p *Project) Collect(ctx context.Context, uses []Use, keepUntagged time.Dur
 		return err
 	})
 	return result, err
+}
+
+// sweepIdleProjects frees the garbage of the projects that are not locked. The caller has locked a project, so it must not wait.
+func (s *Store) sweepIdleProjects(ctx context.Context) {
+	for _, value := range s.projects.Range {
+		if p := value.(*Project); p.mu.TryLock() {
+			if p.index != nil && p.sweep(ctx, idleTimeout) != nil {
+				p.index = nil // The project's next collection reports the error.
+			}
+			p.mu.Unlock()
+		}
+	}
 }
 
 // sweep deletes the uploads, and the blobs without a manifest, that no push has needed for the time idle.

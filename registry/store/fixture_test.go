@@ -199,7 +199,7 @@ func (f *fixture) remove(image string, uses ...Use) error {
 
 func (f *fixture) collect(after time.Duration, uses ...Use) error {
 	f.elapsed += after
-	_, err := f.Collect(f.ctx, uses, 48*time.Hour)
+	_, err := f.Collect(f.ctx, uses, Retention{KeepUntagged: 48 * time.Hour})
 	return err
 }
 

@@ -188,3 +188,25 @@ func FuzzManifest(f *testing.F) {
 		}
 	})
 }
+
+func TestTheDeletedImagesOfAnotherProjectMakeSpace(t *testing.T) {
+	f, other := newFixture(t), newFixture(t)
+	f.store.projects.Store("other", other.Project)
+	f.store.free = func() int64 { return 5000 - f.onDisk() - other.onDisk() }
+	f.must(other.push("app:1", "aaaa"))
+	f.refused(f.push("app:1", "bbbb"), http.StatusRequestEntityTooLarge)
+	f.must(errors.Join(other.remove("app:1"), f.push("app:1", "bbbb")))
+}
+
+func TestADryRunNamesTheImagesThatACollectionDeletes(t *testing.T) {
+	f, old := newFixture(t), ref("app@"+digest.FromBytes(manifestOf("a")).String())
+	f.must(errors.Join(f.push("app:1", "a"), f.push("app:1", "b")))
+	f.elapsed = 48 * time.Hour
+	for _, dryRun := range []bool{true, false} {
+		collected, err := f.Collect(f.ctx, nil, Retention{KeepUntagged: time.Hour, DryRun: dryRun})
+		f.must(err)
+		if _, err := f.pull(old); len(collected.Images) != 1 || collected.Images[0] != old || (err == nil) != dryRun {
+			t.Errorf("dry run %v: collected %v, and the pull returns %v", dryRun, collected.Images, err)
+		}
+	}
+}

@@ -163,6 +163,9 @@ func (p *Project) makeSpace(ctx context.Context, policy Policy, u *upload, n int
 	} else if err := p.sweep(ctx, idleTimeout); err != nil {
 		return err
 	}
+	if p.store.free() < n {
+		p.store.sweepIdleProjects(ctx)
+	}
 	refusal := check()
 	if refusal != nil { // The push fails, and its layers must not block the next push.
 		p.purged, p.purgeReason = p.store.now(), refusal

@@ -34,6 +34,8 @@ func TestTheRegistryOnAVolume(t *testing.T) {
 	r.separatesTenants()
 	r.enforcesLimits()
 	r.renewsTokensDuringAPush()
+	r.keepsTheImagesOfWorkloadsWithoutPods()
+	r.notesAPodBetweenTwoCollections()
 	r.survivesKills()
 	r.caches(upstream)
 }
