@@ -64,6 +64,14 @@ spec:
         app.kubernetes.io/instance: muster
     spec:
       serviceAccountName: muster-logs-collector
+      priorityClassName: "system-cluster-critical"
+      tolerations:
+        - operator: Exists
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}]
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -101,5 +109,3 @@ spec:
           hostPath: {path: /var/log}
         - name: data
           hostPath: {path: /var/lib/vlagent, type: DirectoryOrCreate}
-      tolerations:
-        - operator: Exists

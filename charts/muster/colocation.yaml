@@ -57,9 +57,16 @@ spec:
         app.kubernetes.io/name: muster
     spec:
       serviceAccountName: muster-colocation
-      priorityClassName: system-node-critical
       hostPID: true
       hostNetwork: true
+      priorityClassName: "system-node-critical"
+      tolerations:
+        - operator: Exists
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}]
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -107,8 +114,6 @@ spec:
           hostPath: {path: "/var/run/nri", type: DirectoryOrCreate}
         - name: state
           hostPath: {path: /run/muster-colocation, type: DirectoryOrCreate}
-      tolerations:
-        - operator: Exists
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy

@@ -517,9 +517,18 @@ spec:
         app.kubernetes.io/instance: muster
     spec:
       serviceAccountName: muster-metallb-speaker
-      priorityClassName: system-cluster-critical
       hostNetwork: true
       terminationGracePeriodSeconds: 2
+      priorityClassName: "system-cluster-critical"
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}]
       securityContext:
         seccompProfile:
           type: RuntimeDefault
@@ -563,10 +572,6 @@ spec:
         - name: config
           configMap:
             name: muster-metallb-speaker
-      nodeSelector:
-        kubernetes.io/os: linux
-      tolerations:
-        - operator: Exists
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -597,8 +602,8 @@ spec:
         prometheus.io/port: "9100"
     spec:
       serviceAccountName: muster-gateway
-      priorityClassName: system-cluster-critical
       terminationGracePeriodSeconds: 60
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -652,6 +657,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             requests:
               cpu: 100m
@@ -700,7 +706,7 @@ spec:
         app.kubernetes.io/instance: muster
     spec:
       serviceAccountName: muster-metallb-controller
-      priorityClassName: system-cluster-critical
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534
@@ -734,7 +740,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: muster-gateway-setup-ae97fe10
+  name: muster-gateway-setup-961bb789
   namespace: muster
   labels:
     app.kubernetes.io/name: muster
@@ -750,6 +756,7 @@ spec:
     spec:
       serviceAccountName: muster-gateway-setup
       restartPolicy: OnFailure
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -773,7 +780,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: muster-metallb-setup-97500971
+  name: muster-metallb-setup-058193f7
   namespace: muster
   labels:
     app.kubernetes.io/name: muster
@@ -789,6 +796,7 @@ spec:
     spec:
       serviceAccountName: muster-metallb-setup
       restartPolicy: OnFailure
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/component-helpers/auth/rbac/validation"
 	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/registry/cluster"
 )
 
 func TestTheRulesCoverEveryRegisteredKind(t *testing.T) {
@@ -49,6 +51,23 @@ func TestTheOperatorsRulesCoverEveryManagedKind(t *testing.T) {
 		needed := rbacv1.PolicyRule{APIGroups: []string{k.Version.Group}, Resources: []string{k.Resource().Resource}, Verbs: []string{"list", "watch", "patch"}}
 		if covered, missing := validation.Covers(rules, []rbacv1.PolicyRule{needed}); !covered {
 			t.Errorf("the operators' rules lack %v", missing)
+		}
+	}
+}
+
+func TestTheRegistryMayListEveryWorkload(t *testing.T) {
+	var role rbacv1.ClusterRole
+	for _, o := range Registry("registry.test", nil) {
+		if o.GetKind() == "ClusterRole" && o.GetName() == RegistryName {
+			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &role); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	for _, r := range cluster.Workloads() {
+		needed := rbacv1.PolicyRule{APIGroups: []string{r.Group}, Resources: []string{r.Resource}, Verbs: []string{"list"}}
+		if covered, missing := validation.Covers(role.Rules, []rbacv1.PolicyRule{needed}); !covered {
+			t.Errorf("the registry's rules lack %v", missing)
 		}
 	}
 }

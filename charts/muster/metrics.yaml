@@ -598,10 +598,7 @@ spec:
         checksum/config: 2d42c298135c133345784e965e4e71fac1875f042ee6ad8a52e8f715867711be
     spec:
       automountServiceAccountToken: false
-      affinity: {}
-      imagePullSecrets: []
-      nodeSelector: {}
-      tolerations: []
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -641,6 +638,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             requests:
               cpu: 50m
@@ -679,10 +677,7 @@ spec:
         checksum/config: 93b3a82e38a67b015f49632f3d707260c2dae2b0c223e2ad658e92e315f0eebf
     spec:
       serviceAccountName: muster-alertmanager
-      affinity: {}
-      imagePullSecrets: []
-      nodeSelector: {}
-      tolerations: []
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -715,6 +710,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             requests:
               cpu: 20m
@@ -756,10 +752,7 @@ spec:
         checksum/config: fec29f75cc5d6be6b85c3f40c301c7ad75d2a96f9bf16f49c317e51ba2421f30
     spec:
       serviceAccountName: muster-metrics-store
-      affinity: {}
-      imagePullSecrets: []
-      nodeSelector: {}
-      tolerations: []
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -799,6 +792,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             limits:
               memory: 4Gi

@@ -87,6 +87,14 @@ spec:
       dnsConfig:
         options:
           - {name: ndots, value: "1"}
+      priorityClassName: "system-cluster-critical"
+      tolerations:
+        - operator: Exists
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions: [{key: eks.amazonaws.com/compute-type, operator: NotIn, values: [fargate]}]
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -146,8 +154,6 @@ spec:
           hostPath: {path: "/etc/containerd/certs.d", type: DirectoryOrCreate}
         - name: docker-certs
           hostPath: {path: /etc/docker/certs.d, type: DirectoryOrCreate}
-      tolerations:
-        - operator: Exists
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -173,6 +179,7 @@ spec:
         app.kubernetes.io/name: muster
     spec:
       serviceAccountName: muster-mirror-tracker
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -198,6 +205,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             requests:
               cpu: 50m

@@ -1,35 +1,114 @@
 package chart
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 )
 
 // allComponents enables every component that has pods.
 var allComponents = append([]string{
 	`crds.enabled=false`, `api.enabled=true`, `logs.enabled=true`, `node={"enabled":true,"network":"observe","addresses":true}`,
 	`gateway={"enabled":true,"tls":{"secretName":"tls"}}`, `loadBalancer.addresses=["192.0.2.1"]`, ownStore, withAlerts, `mirror.enabled=true`,
-	withRegistry,
+	withRegistry, `colocation.enabled=true`,
 }, historyServer...)
 
-func TestEveryPodGetsTheImagePullSecrets(t *testing.T) {
-	out, err := helm(t, append(slices.Clone(allComponents), image, `imagePullSecrets=[{"name":"registry"}]`)...)
+// workload is a rendered object that creates pods.
+type workload struct {
+	*unstructured.Unstructured
+	pod corev1.PodSpec
+}
+
+func renderWorkloads(t *testing.T, set ...string) (workloads []workload, others []*unstructured.Unstructured) {
+	t.Helper()
+	out, err := helmAs(t, "muster", "muster", append([]string{image}, set...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var workloads []string
 	for _, object := range objectsOf(string(out)) {
-		if pod, found, _ := unstructured.NestedMap(object.Object, "spec", "template", "spec"); found {
-			workloads = append(workloads, object.GetName())
-			if secrets, _, _ := unstructured.NestedSlice(pod, "imagePullSecrets"); len(secrets) != 1 {
-				t.Errorf("%s has the pull secrets %v", object.GetName(), secrets)
+		w := workload{Unstructured: object}
+		if pod, found, _ := unstructured.NestedMap(object.Object, "spec", "template", "spec"); !found {
+			others = append(others, object)
+		} else if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(pod, &w.pod, true); err != nil {
+			t.Fatalf("%s: %v", object.GetName(), err)
+		} else {
+			workloads = append(workloads, w)
+		}
+	}
+	return workloads, others
+}
+
+var constraints = []string{`nodeSelector={"pool":"system"}`, `tolerations=[{"key":"system"}]`, `affinity={"podAntiAffinity":{}}`}
+
+func TestEveryWorkloadHasTheSharedSettings(t *testing.T) {
+	workloads, _ := renderWorkloads(t, slices.Concat(allComponents, constraints, []string{
+		`constrainAllPods=true`, `imagePullSecrets=[{"name":"registry"}]`, `global={"imageRegistry":"site.test/copies","replaceRegistries":true}`,
+		`caConfigMapName="roots"`, `registry.caConfigMapName="more"`, `proxy.url="http://proxy.test"`, `extraEnv=[{"name":"SITE","value":"all"}]`,
+		`mirror.env=[{"name":"SITE","value":"own"}]`, `extraVolumes=[{"name":"site","emptyDir":{}}]`, `extraVolumeMounts=[{"name":"site","mountPath":"/site"}]`,
+	})...)
+	if len(workloads) < 21 {
+		t.Fatalf("only %d workloads were rendered", len(workloads))
+	}
+	for _, w := range workloads {
+		pod, name, isDaemon := &w.pod, w.GetName(), w.GetKind() == "DaemonSet"
+		require := func(has bool, what string) {
+			if !has {
+				t.Errorf("%s lacks %s", name, what)
+			}
+		}
+		require(strings.HasPrefix(pod.PriorityClassName, "system-"), "a priority above tenants")
+		require(len(pod.ImagePullSecrets) == 1, "the pull secret")
+		require(!isDaemon || strings.Contains(pod.Affinity.String(), "fargate"), "an affinity that excludes Fargate")
+		require(isDaemon || name == "muster-gateway" || len(pod.NodeSelector) == 1 && len(pod.Tolerations) == 1 && pod.Affinity != nil, "a constraint")
+		for _, c := range slices.Concat(pod.InitContainers, pod.Containers) {
+			require(strings.HasPrefix(c.Image, "site.test/copies/"), "the site's registry in "+c.Image)
+			require(!c.Resources.Requests.Cpu().IsZero() && !c.Resources.Requests.Memory().IsZero(), "requests")
+			require(w.GetKind() != "Deployment" || c.ReadinessProbe != nil, "a readiness probe")
+			if w.GetNamespace() != "muster" || w.GetKind() == "Job" { // These talk only to the API server.
+				continue
+			}
+			env := map[string]string{}
+			for _, v := range c.Env {
+				env[v.Name] = v.Value
+			}
+			require(len(env) == len(c.Env), "unique variables")
+			require(env["HTTPS_PROXY"] != "" && env["NO_PROXY"] != "" && strings.Contains(env["SSL_CERT_DIR"], "/etc/muster-ca"), "the proxy or the CA")
+			require(env["SITE"] != "" && (env["SITE"] == "own") == (name == "muster-mirror"), "the extra variable")
+			for _, volume := range []string{"site", "muster-ca"} {
+				require(slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume }) &&
+					slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == volume }), "the volume "+volume)
 			}
 		}
 	}
-	if len(workloads) < 20 {
-		t.Errorf("only these workloads were rendered: %v", workloads)
+}
+
+// Their volumes can be bound to other nodes.
+func TestAnUpgradeMovesNoStore(t *testing.T) {
+	workloads, _ := renderWorkloads(t, slices.Concat(allComponents, constraints)...)
+	for _, w := range workloads {
+		if labels, is := map[string]int{"muster-logs": 0, "muster-spark-history": 0, "muster-registry": 1}[w.GetName()]; is {
+			if w.pod.Affinity != nil || len(w.pod.NodeSelector) != labels {
+				t.Errorf("%s has the selector %v and the affinity %v", w.GetName(), w.pod.NodeSelector, w.pod.Affinity)
+			}
+		}
+	}
+}
+
+func TestAQuotaCoversEverySystemPriorityClass(t *testing.T) {
+	for _, set := range []string{`colocation.enabled=true`, `node.enabled=true`, `mirror.enabled=true`} {
+		workloads, others := renderWorkloads(t, `crds.enabled=false`, set)
+		for _, w := range workloads {
+			if !slices.ContainsFunc(others, func(o *unstructured.Unstructured) bool {
+				return o.GetKind() == "ResourceQuota" && strings.Contains(fmt.Sprint(o.Object["spec"]), w.pod.PriorityClassName)
+			}) {
+				t.Errorf("%s: no quota admits %s with the class %s", set, w.GetName(), w.pod.PriorityClassName)
+			}
+		}
 	}
 }
 

@@ -37,6 +37,13 @@ rules:
   - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
   - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
   - {apiGroups: [""], resources: [namespaces, pods], verbs: [list, watch]}
+  - {apiGroups: [apps], resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+  - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+  - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list]}
+  - {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [list]}
+  - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [list]}
+  - {apiGroups: [ray.io], resources: [rayjobs], verbs: [list]}
+  - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [list]}
   - {apiGroups: [""], resources: [secrets], resourceNames: [muster-registry-pull], verbs: [list, watch, create, patch]}
   - {apiGroups: [registry.muster.sh], resources: [auditevents], verbs: [create]}
 ---
@@ -199,6 +206,7 @@ spec:
         app.kubernetes.io/instance: muster
     spec:
       serviceAccountName: muster-registry
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -215,6 +223,7 @@ spec:
           args:
             - --host=registry.muster.local
             - --plain-http
+            - --api-address=:8443
             - --api-cert-dir=/etc/muster-registry/secret
             - --key-file=/etc/muster-registry/secret/key
             - --advertise-ip=$(POD_IP)

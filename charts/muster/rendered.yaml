@@ -9,12 +9,12 @@ metadata:
     app.kubernetes.io/instance: muster
 spec:
   hard:
-    pods: "100"
+    pods: "1000000"
   scopeSelector:
     matchExpressions:
       - scopeName: PriorityClass
         operator: In
-        values: [system-cluster-critical]
+        values: ["system-cluster-critical"]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -823,7 +823,7 @@ spec:
         checksum/config: 84dbe7c66f7e607012795525505e6fe9c0af5893a3306265684824d3bc0503a9
     spec:
       serviceAccountName: muster-operators
-      priorityClassName: system-cluster-critical
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -836,6 +836,7 @@ spec:
           command: [muster-operators]
           args:
             - --config=/etc/muster/operators.yaml
+          env:
           ports:
             - name: metrics
               containerPort: 10264
@@ -890,7 +891,7 @@ spec:
         checksum/config: 7f74ee5cec745748174c2bb49f375cd2158b136b897538466829c7a391d76b32
     spec:
       serviceAccountName: muster-scheduler
-      priorityClassName: system-cluster-critical
+      priorityClassName: "system-cluster-critical"
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -916,6 +917,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env:
           resources:
             requests:
               cpu: 500m

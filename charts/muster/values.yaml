@@ -61,6 +61,8 @@ imagePullSecrets: []
 global:
   # The registry for all images whose names do not include a registry, such as registry.example.com.
   imageRegistry: ""
+  # Also use global.imageRegistry in place of other registries. docker.io/library/traefik becomes REGISTRY/library/traefik.
+  replaceRegistries: false
 
 # Additional fields for the scheduler's configuration file (apiVersion config.muster.sh/v1alpha1, kind
 # SchedulerConfiguration). In a new installation, set reclaim.budgetsFor to 10m. Otherwise PodDisruptionBudgets can
@@ -107,17 +109,32 @@ visibility:
 
 # Annotations of the scheduler's pods.
 podAnnotations: {}
-# The node selector for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
-# Alertmanager.
+# The node selector for the chart's pods. DaemonSets and the Gateway have their own values.
 nodeSelector: {}
-# The tolerations for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
-# Alertmanager.
+# The tolerations for the same pods as nodeSelector.
 tolerations: []
-# The affinity rules for the pods of the scheduler, the operators, muster-api, the metrics store, vmalert and
-# Alertmanager.
+# The affinity rules for the same pods as nodeSelector.
 affinity: {}
-# The PriorityClass for the pods of the scheduler and the operators.
+# Also apply nodeSelector and affinity to the log store and the history server, and affinity to the registry, the
+# mirror's tracker, MetalLB's controller and the chart's Jobs. Existing volumes must be reachable from the selected nodes.
+constrainAllPods: false
+# The PriorityClass for the chart's pods. The node daemons and the colocation agent use system-node-critical.
 priorityClassName: system-cluster-critical
+# A ConfigMap with additional CA certificates in PEM format, which the components trust for outgoing connections.
+caConfigMapName: ""
+proxy:
+  # The proxy for the components' HTTPS requests, such as http://proxy.example.com:3128.
+  url: ""
+  # The domains and address ranges that the components reach directly. The list must cover the addresses of pods and
+  # nodes. The API server and names that end in .svc are always reached directly.
+  exclude: [.cluster.local, 10.0.0.0/8, 100.64.0.0/10, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16, "fc00::/7"]
+# Environment variables for all containers of the Deployments and DaemonSets in the release's namespace. A component's
+# own value env takes precedence.
+extraEnv: []
+# Additional volumes for the same pods as extraEnv.
+extraVolumes: []
+# Additional volume mounts for the same containers as extraEnv.
+extraVolumeMounts: []
 
 # muster-operators runs SparkApplications, TFJobs, Notebooks, Microservices and LightVMs.
 operators:
@@ -576,6 +593,8 @@ logs:
   collectorServiceAccount:
     # Annotations of the log collector's service account.
     annotations: {}
+  # The node selector of the log collector.
+  nodeSelector: {}
   # The tolerations of the log collector. Logs are collected only from nodes whose taints the collector tolerates.
   tolerations: [{operator: Exists}]
   # The resource requests and limits of the log store's container.
@@ -612,7 +631,7 @@ registry:
   # Patterns of the tags that cannot be overwritten or deleted, such as ["v*"]. The Namespace annotation
   # registry.muster.sh/immutable-tags overrides this value.
   immutableTags: []
-  # How long the registry keeps an image that has no tag and that no pod uses. 0 keeps such images indefinitely.
+  # How long the registry keeps an image that has no tag and that no workload uses. 0 keeps such images indefinitely.
   keepUntagged: 7d
   storage:
     # The size of the volume for images. The volume is kept when you uninstall the release.
@@ -651,6 +670,12 @@ registry:
     enabled: false
     # The HTTPS listeners that the HTTPRoute attaches to, such as [{namespace: infra, name: web, sectionName: https}].
     parentRefs: []
+    # The Gateway's timeout for a request. 0s disables it, because a large layer takes minutes. Set it to "" if the Gateway
+    # does not support timeouts, as on GKE.
+    requestTimeout: 0s
+  # The port of the registry's pods that the Kubernetes API server calls. The default firewall of a private GKE cluster
+  # admits only 443 and 10250.
+  apiPort: 8443
   # A ConfigMap with additional CA certificates that the registry trusts for cached registries, S3 and muster-api.
   caConfigMapName: ""
   # The URL of the muster-api that stores the audit log. Defaults to muster-api's Service if api.enabled and
@@ -861,4 +886,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-b4150ea625bf
+valuesDigest: sha256-b5ededbadbb8

@@ -7,6 +7,9 @@ image:
 # For a private registry, name a Secret in the namespace of the release:
 # imagePullSecrets: [{name: registry}]
 
+# If you set nodeSelector or affinity, they apply to all components.
+constrainAllPods: true
+
 # Secure settings. They are off by default, so that an upgrade does not stop running workloads.
 # Refuse pods that bypass the quota in namespaces with the label muster.sh/queue.
 enforceQueues: true

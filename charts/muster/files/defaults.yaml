@@ -87,6 +87,7 @@ api:
   templates: {}
   tls:
     secretName: ""
+caConfigMapName: ""
 colocation:
   allowedSysctls: []
   batch:
@@ -111,11 +112,15 @@ colocation:
   tolerations:
   - operator: Exists
 config: {}
+constrainAllPods: false
 crds:
   enabled: true
   keep: true
 enforceQueues: false
 extraArgs: []
+extraEnv: []
+extraVolumeMounts: []
+extraVolumes: []
 gateway:
   enabled: false
   extraArgs: []
@@ -139,6 +144,7 @@ gateway:
   tolerations: []
 global:
   imageRegistry: ""
+  replaceRegistries: false
 historyServer:
   allowedFrom: []
   enabled: false
@@ -199,6 +205,7 @@ logs:
     annotations: {}
   enabled: false
   image: docker.io/victoriametrics/victoria-logs:v1.52.2
+  nodeSelector: {}
   resources:
     requests:
       cpu: 100m
@@ -331,6 +338,16 @@ prePull:
   enabled: false
   maxPullsPerQueue: 16
 priorityClassName: system-cluster-critical
+proxy:
+  exclude:
+  - .cluster.local
+  - 10.0.0.0/8
+  - 100.64.0.0/10
+  - 169.254.0.0/16
+  - 172.16.0.0/12
+  - 192.168.0.0/16
+  - fc00::/7
+  url: ""
 quarantine:
   enabled: false
   maxPercent: 5
@@ -344,6 +361,7 @@ quarantine:
     limits: {}
   window: 6h
 registry:
+  apiPort: 8443
   auditURL: ""
   caBundle: ""
   caConfigMapName: ""
@@ -356,6 +374,7 @@ registry:
   httpRoute:
     enabled: false
     parentRefs: []
+    requestTimeout: 0s
   immutableTags: []
   ingress:
     annotations: {}
@@ -393,7 +412,7 @@ serviceAccount:
   annotations: {}
   name: ""
 tolerations: []
-valuesDigest: sha256-b4150ea625bf
+valuesDigest: sha256-b5ededbadbb8
 visibility:
   annotations: {}
   certificate:

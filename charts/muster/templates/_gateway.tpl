@@ -168,9 +168,7 @@ spec:
 {{- with first . -}}
 serviceAccountName: {{ $name }}
 restartPolicy: OnFailure
-{{- with .Values.imagePullSecrets }}
-imagePullSecrets: {{- toYaml . | nindent 2 }}
-{{- end }}
+{{- include "muster.pod" (dict "root" . "optional" (list "affinity")) | nindent 0 }}
 securityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -190,12 +188,6 @@ containers:
         drop: [ALL]
     resources:
       requests: {cpu: 10m, memory: 32Mi}
-{{- with .Values.nodeSelector }}
-nodeSelector: {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with .Values.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
-{{- end }}
 {{- end -}}
 {{- end -}}
 

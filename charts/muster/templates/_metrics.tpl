@@ -129,9 +129,7 @@ spec:
       {{- else }}
       automountServiceAccountToken: false
       {{- end }}
-      {{- with pick $root.Values "imagePullSecrets" "nodeSelector" "tolerations" "affinity" }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $root) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -160,13 +158,14 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $root) }}
           resources: {{- toYaml .values.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $root }}
             - {name: config, mountPath: /etc/muster, readOnly: true}
             {{- if .values.size }}
             - {name: data, mountPath: /data}
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $root }}
         - name: config
           {{ eq .kind "Secret" | ternary "secret: {secretName" "configMap: {name" }}: {{ $name }}}
         {{- if .values.size }}

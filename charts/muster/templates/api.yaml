@@ -179,9 +179,7 @@ spec:
       serviceAccountName: {{ $name }}
       # On shutdown, the server keeps serving for 5 seconds, and then waits up to 20 seconds for open requests.
       terminationGracePeriodSeconds: 30
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -269,9 +267,6 @@ spec:
             {{- range $api.extraArgs }}
             - {{ . | quote }}
             {{- end }}
-          {{- with $env }}
-          env: {{- toYaml . | nindent 12 }}
-          {{- end }}
           ports:
             - name: api
               containerPort: 8080
@@ -285,8 +280,9 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $ $env) }}
           resources: {{- toYaml $resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - name: session
               mountPath: /etc/muster/session
               readOnly: true
@@ -332,7 +328,7 @@ spec:
               mountPath: /etc/muster/kernels
               readOnly: true
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         {{- with $artifacts.volume }}
         - name: artifacts
           {{- toYaml . | nindent 10 }}
@@ -379,13 +375,4 @@ spec:
           configMap:
             name: {{ $name }}-kernels
         {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

@@ -73,13 +73,10 @@ spec:
       labels: {{- $selector | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
-      priorityClassName: system-node-critical
       # The agent reads the mounts of containers, and reaches the host's files through /proc/1/root.
       hostPID: true
       hostNetwork: true
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $values "daemon" true "critical" true) | nindent 6 }}
       securityContext:
         runAsUser: 0
         runAsGroup: 0
@@ -107,7 +104,7 @@ spec:
             - --margin-percent={{ $values.lending.marginPercent }}
             - --half-life={{ $values.lending.halfLife }}
             - --evict-after={{ $values.lending.evictAfter }}
-          env:
+          env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
           terminationMessagePolicy: FallbackToLogsOnError
@@ -118,18 +115,12 @@ spec:
               # For /proc/1/root; for quotas and network namespaces; for sysctls; and for the project IDs of tenants' files.
               add: [SYS_PTRACE, SYS_ADMIN, NET_ADMIN, DAC_OVERRIDE, FOWNER]
           resources: {{- toYaml $values.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: nri, mountPath: /nri, readOnly: true}
             - {name: state, mountPath: /state}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: nri
           hostPath: {path: {{ dir $values.nriSocket | quote }}, type: DirectoryOrCreate}
         - name: state
           hostPath: {path: /run/muster-colocation, type: DirectoryOrCreate}
-      {{- with $values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

@@ -1,7 +1,14 @@
 {{- include "muster.defaults" . -}}
 {{- /* Some clusters, such as GKE, admit pods with a system PriorityClass only in namespaces that have a ResourceQuota
      for that class. The limit is higher than the number of Muster's pods. */ -}}
+{{- $classes := list }}
 {{- if hasPrefix "system-" (.Values.priorityClassName | default "") }}
+{{- $classes = append $classes .Values.priorityClassName }}
+{{- end }}
+{{- if or (.Values.node).enabled (.Values.node).network (.Values.colocation).enabled }}
+{{- $classes = append $classes "system-node-critical" }}
+{{- end }}
+{{- if $classes }}
 apiVersion: v1
 kind: ResourceQuota
 metadata:
@@ -10,10 +17,10 @@ metadata:
   labels: {{- include "muster.labels" . | nindent 4 }}
 spec:
   hard:
-    pods: "100"
+    pods: "1000000"
   scopeSelector:
     matchExpressions:
       - scopeName: PriorityClass
         operator: In
-        values: [{{ .Values.priorityClassName }}]
+        values: {{ uniq $classes | toJson }}
 {{- end }}

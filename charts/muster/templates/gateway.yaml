@@ -173,11 +173,8 @@ spec:
         prometheus.io/port: "9100"
     spec:
       serviceAccountName: {{ $name }}
-      priorityClassName: {{ .Values.priorityClassName }}
       terminationGracePeriodSeconds: 60
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $gateway) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -236,10 +233,11 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $) }}
           resources: {{- toYaml $gateway.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: config, mountPath: /etc/muster, readOnly: true}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: config
           configMap:
             name: {{ $name }}
@@ -252,12 +250,6 @@ spec:
           matchLabelKeys: [pod-template-hash]
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
-      {{- with $gateway.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $gateway.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- $monitor := (.Values.metrics).serviceMonitor | default dict }}
 {{- if $monitor.enabled }}
 ---

@@ -155,10 +155,7 @@ spec:
       labels: {{- $labels | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}-controller
-      priorityClassName: {{ .Values.priorityClassName }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "optional" (list "affinity")) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65534
@@ -186,12 +183,6 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml $balancer.resources | nindent 12 }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -218,12 +209,10 @@ spec:
       labels: {{- $speakerLabels | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}-speaker
-      priorityClassName: {{ .Values.priorityClassName }}
       hostNetwork: true
       terminationGracePeriodSeconds: 2
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- $selector := merge (dict "kubernetes.io/os" "linux") ($balancer.nodeSelector | default dict) }}
+      {{- include "muster.pod" (dict "root" $ "own" (dict "nodeSelector" $selector "tolerations" $balancer.tolerations) "daemon" true) | nindent 6 }}
       securityContext:
         seccompProfile:
           type: RuntimeDefault
@@ -264,8 +253,4 @@ spec:
         - name: config
           configMap:
             name: {{ $name }}-speaker
-      nodeSelector: {{- merge (dict "kubernetes.io/os" "linux") ($balancer.nodeSelector | default dict) | toYaml | nindent 8 }}
-      {{- with $balancer.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

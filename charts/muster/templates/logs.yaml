@@ -74,9 +74,7 @@ spec:
       labels: {{- include "muster.logsLabels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "optional" (list "nodeSelector" "affinity")) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -88,6 +86,7 @@ spec:
           image: {{ include "muster.image" (list . $logs.image) | quote }}
           args:
             - -storageDataPath=/var/lib/victoria-logs
+            - -enableTCP6
             - -retentionPeriod={{ $logs.retention }}
             # The store deletes the oldest days of logs before the volume is full.
             - -retention.maxDiskUsagePercent=80
@@ -101,10 +100,11 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $) }}
           resources: {{- toYaml $logs.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: data, mountPath: /var/lib/victoria-logs}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: data
           persistentVolumeClaim:
             claimName: {{ $name }}
@@ -159,9 +159,7 @@ spec:
       labels: {{- include "muster.logCollectorLabels" . | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}-collector
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $logs "daemon" true) | nindent 6 }}
       securityContext:
         # Only root can read pod logs on a node.
         runAsUser: 0
@@ -180,7 +178,7 @@ spec:
             - logs
             - --store={{ include "muster.logsURL" . }}
             - --buffer={{ $logs.buffer }}
-          env:
+          env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom:
                 fieldRef: {fieldPath: spec.nodeName}
@@ -190,16 +188,13 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml $logs.collectorResources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: logs, mountPath: /var/log, readOnly: true}
             - {name: data, mountPath: /var/lib/muster-logs}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: logs
           hostPath: {path: /var/log}
         - name: data
           # The collector of earlier releases left its read positions in this directory.
           hostPath: {path: /var/lib/vlagent, type: DirectoryOrCreate}
-      {{- with $logs.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

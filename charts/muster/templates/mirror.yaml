@@ -79,9 +79,7 @@ spec:
       labels: {{- $trackerLabels | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}-tracker
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "optional" (list "affinity")) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -107,18 +105,13 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $) }}
           resources: {{- toYaml $mirror.trackerResources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: secret, mountPath: /etc/muster-mirror, readOnly: true}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: secret
           secret: {secretName: {{ $secret | quote }}}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -143,9 +136,7 @@ spec:
         options:
           # By default, the name of a registry would first be looked up among the Services of tenants.
           - {name: ndots, value: "1"}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $mirror "daemon" true) | nindent 6 }}
       securityContext:
         # containerd's configuration belongs to root.
         runAsUser: 0
@@ -176,9 +167,7 @@ spec:
             - name: NODE_IP
               valueFrom:
                 fieldRef: {fieldPath: status.hostIP}
-            {{- with $mirror.env }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- include "muster.env" (list $ $mirror.env) }}
           readinessProbe:
             httpGet: {host: 127.0.0.1, port: {{ $mirror.port }}, scheme: HTTPS, path: /healthz}
             periodSeconds: 2
@@ -194,12 +183,12 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml $mirror.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: secret, mountPath: /etc/muster-mirror, readOnly: true}
             - {name: cache, mountPath: /var/lib/muster-mirror}
             - {name: registry-config, mountPath: {{ $mirror.registryConfig | quote }}}
             - {name: docker-certs, mountPath: /etc/docker/certs.d, readOnly: true}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: secret
           secret: {secretName: {{ $secret | quote }}}
         - name: cache
@@ -208,10 +197,4 @@ spec:
           hostPath: {path: {{ $mirror.registryConfig | quote }}, type: DirectoryOrCreate}
         - name: docker-certs
           hostPath: {path: /etc/docker/certs.d, type: DirectoryOrCreate}
-      {{- with $mirror.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $mirror.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

@@ -96,14 +96,11 @@ spec:
     spec:
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
-      priorityClassName: system-node-critical
       # The daemon reverts unfinished changes before it exits.
       terminationGracePeriodSeconds: 15
       # The daemon reads and configures the host's network interfaces.
       hostNetwork: true
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $node "daemon" true "critical" true) | nindent 6 }}
       securityContext:
         # The kernel's files are owned by root.
         runAsUser: 0
@@ -123,7 +120,7 @@ spec:
             {{- if $enforce }}
             - --journal=/var/lib/muster/network
             {{- end }}
-          env:
+          env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
           securityContext:
@@ -135,7 +132,7 @@ spec:
               add: [NET_ADMIN]
               {{- end }}
           resources: {{- toYaml $node.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
             - {name: sys, mountPath: /host/sys, readOnly: {{ not $enforce }}}
             - {name: memory, mountPath: /host/proc/meminfo, readOnly: true}
@@ -144,7 +141,7 @@ spec:
             {{- if $enforce }}
             - {name: journal, mountPath: /var/lib/muster/network}
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: token
           projected:
             sources:
@@ -165,10 +162,4 @@ spec:
         - name: journal
           hostPath: {path: /var/lib/muster/network, type: DirectoryOrCreate}
         {{- end }}
-      {{- with $node.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $node.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

@@ -118,23 +118,6 @@ spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}
 {{- end }}
 ---
-# Some clusters, such as GKE, admit pods with this PriorityClass only in namespaces that have a ResourceQuota for it.
-# The limit is higher than the number of nodes.
-apiVersion: v1
-kind: ResourceQuota
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "muster.nodeLabels" . | nindent 4 }}
-spec:
-  hard:
-    pods: "100000"
-  scopeSelector:
-    matchExpressions:
-      - scopeName: PriorityClass
-        operator: In
-        values: [system-node-critical]
----
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -156,15 +139,12 @@ spec:
       serviceAccountName: {{ $name }}
       # The token is mounted only in the container that needs it.
       automountServiceAccountToken: false
-      priorityClassName: system-node-critical
       terminationGracePeriodSeconds: 5
       {{- if $node.gpuShares }}
       # The NVIDIA driver reports memory usage by the host's process IDs.
       hostPID: true
       {{- end }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $node "daemon" true "critical" true) | nindent 6 }}
       securityContext:
         # The kubelet's sockets are owned by root.
         runAsUser: 0
@@ -209,7 +189,7 @@ spec:
             {{- range $node.extraArgs }}
             - {{ . | quote }}
             {{- end }}
-          env:
+          env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
             - name: HOST_IP
@@ -226,7 +206,7 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml $node.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: token, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
             - {name: sys, mountPath: /host/sys, readOnly: true}
             - {name: memory, mountPath: /host/proc/meminfo, readOnly: true}
@@ -268,19 +248,19 @@ spec:
             {{- with $node.mockGPUs }}
             - --mock-gpus={{ . }}
             {{- end }}
-          env:
+          env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
           securityContext:
             privileged: true
             readOnlyRootFilesystem: true
           resources: {{- toYaml $node.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer}
             - {name: hooks, mountPath: {{ $hookDir | quote }}}
             - {name: gpus, mountPath: /run/muster}
         {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: token
           projected:
             sources:
@@ -325,12 +305,6 @@ spec:
         - name: host
           hostPath: {path: /}
         {{- end }}
-      {{- with $node.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $node.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- if $plugin }}
 ---
 # Installs the CNI plugin that the container runtime runs on the node. The plugin attaches virtual functions to pods and
@@ -352,14 +326,11 @@ spec:
       labels: {{- include "muster.cniLabels" . | nindent 8 }}
     spec:
       automountServiceAccountToken: false
-      priorityClassName: system-node-critical
       terminationGracePeriodSeconds: 5
       # If the cluster's default network uses this plugin, a new node cannot set up pod networking until the plugin is
       # installed.
       hostNetwork: true
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "own" $node "daemon" true "critical" true) | nindent 6 }}
       securityContext:
         # The CNI directory is owned by root.
         runAsUser: 0
@@ -380,21 +351,16 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $) }}
           resources: {{- toYaml $node.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: cni, mountPath: /cni}
             - {name: news, mountPath: /run/muster-cni}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: news
           hostPath: {path: /run/muster-cni, type: DirectoryOrCreate}
         - name: cni
           hostPath: {path: {{ $node.cniPrograms | default "/opt/cni/bin" | quote }}, type: DirectoryOrCreate}
-      {{- with $node.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $node.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- if $node.vfs }}
 {{- $definition := .Files.Get "files/network-attachment-definitions.yaml" }}
 {{- $there := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "network-attachment-definitions.k8s.cni.cncf.io" }}

@@ -19,10 +19,7 @@ spec:
         checksum/config: {{ include (print $.Template.BasePath "/operators-config.yaml") . | sha256sum }}
     spec:
       serviceAccountName: {{ include "muster.operators" . }}
-      priorityClassName: {{ .Values.priorityClassName }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -38,11 +35,11 @@ spec:
             {{- range .Values.operators.extraArgs }}
             - {{ . | quote }}
             {{- end }}
-          {{- with include "muster.outdated" . }}
-          env:
+          env: {{- include "muster.env" (list $) }}
+            {{- with include "muster.outdated" . }}
             - name: MUSTER_OUTDATED_DEFINITIONS
               value: {{ . | quote }}
-          {{- end }}
+            {{- end }}
           ports:
             - name: metrics
               containerPort: 10264
@@ -59,7 +56,7 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml .Values.operators.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - name: config
               mountPath: /etc/muster
               readOnly: true
@@ -68,7 +65,7 @@ spec:
               mountPath: /etc/muster-alerts
               readOnly: true
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         {{- with $channelSecrets }}
         - name: alert-channels
           projected:
@@ -77,13 +74,4 @@ spec:
         - name: config
           configMap:
             name: {{ include "muster.operators" . }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

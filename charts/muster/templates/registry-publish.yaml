@@ -75,7 +75,9 @@ spec:
   rules:
     - backendRefs:
         - {name: {{ $name }}, port: {{ $port }}}
+      {{- with $registry.httpRoute.requestTimeout }}
       timeouts:
-        request: 0s # The transfer of a large layer takes minutes.
+        request: {{ . }}
+      {{- end }}
 {{- end }}
 {{- end }}

@@ -22,6 +22,14 @@ rules:
   - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
   - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
   - {apiGroups: [""], resources: [namespaces, pods], verbs: [list, watch]}
+  # Garbage collection keeps the images of workloads that have no pods now.
+  - {apiGroups: [apps], resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+  - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+  - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list]}
+  - {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [list]}
+  - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [list]}
+  - {apiGroups: [ray.io], resources: [rayjobs], verbs: [list]}
+  - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [list]}
   # With server-side apply, resourceNames also restricts create.
   - {apiGroups: [""], resources: [secrets], resourceNames: [muster-registry-pull], verbs: [list, watch, create, patch]}
   - {apiGroups: [registry.muster.sh], resources: [auditevents], verbs: [create]}

@@ -71,9 +71,7 @@ spec:
       labels: {{- $labels | nindent 8 }}
     spec:
       serviceAccountName: {{ $name }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "optional" (list "affinity")) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -96,6 +94,7 @@ spec:
             - --tls-cert-file=/etc/muster-registry/tls/tls.crt
             - --tls-private-key-file=/etc/muster-registry/tls/tls.key
             {{- end }}
+            - --api-address=:{{ int $registry.apiPort }}
             - --api-cert-dir=/etc/muster-registry/secret
             - --key-file=/etc/muster-registry/secret/key
             - --advertise-ip=$(POD_IP)
@@ -123,15 +122,12 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
-            {{- if $registry.caConfigMapName }}
-            - {name: SSL_CERT_DIR, value: "/etc/ssl/certs:/etc/muster-registry/ca"}
-            {{- end }}
-            {{- with $registry.env }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- $dirs := printf "%s:/etc/muster-registry/ca" (include "muster.certificateDirs" .) }}
+            {{- $trust := and $registry.caConfigMapName (list (dict "name" "SSL_CERT_DIR" "value" $dirs)) }}
+            {{- include "muster.env" (list $ $trust $registry.env) }}
           ports:
             - {name: registry, containerPort: 5000}
-            - {name: api, containerPort: 8443}
+            - {name: api, containerPort: {{ int $registry.apiPort }}}
           {{- $probe := dict "port" "registry" "path" "/healthz" "scheme" (empty $tlsSecret | ternary "HTTP" "HTTPS") | toJson }}
           startupProbe:
             httpGet: {{ $probe }}
@@ -151,7 +147,7 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml $registry.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - {name: secret, mountPath: /etc/muster-registry/secret, readOnly: true}
             {{- if not $storage.bucket }}
             - {name: storage, mountPath: /var/lib/muster-registry}
@@ -165,7 +161,7 @@ spec:
             {{- if $credentials }}
             - {name: caches, mountPath: /etc/muster-registry/caches, readOnly: true}
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: secret
           secret: {secretName: {{ $registry.secretName | default $name | quote }}}
         {{- if not $storage.bucket }}
@@ -198,10 +194,4 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
 {{- end }}

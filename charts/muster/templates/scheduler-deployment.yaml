@@ -20,10 +20,7 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ include "muster.serviceAccount" . }}
-      priorityClassName: {{ .Values.priorityClassName }}
-      {{- with .Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $) | nindent 6 }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532
@@ -63,8 +60,9 @@ spec:
             readOnlyRootFilesystem: true
             capabilities:
               drop: [ALL]
+          env: {{- include "muster.env" (list $) }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - name: config
               mountPath: /etc/muster
               readOnly: true
@@ -75,7 +73,7 @@ spec:
               mountPath: /etc/muster-tls
               readOnly: true
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: config
           configMap:
             name: {{ include "muster.scheduler" . }}
@@ -86,12 +84,3 @@ spec:
           secret:
             secretName: {{ . }}
         {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}

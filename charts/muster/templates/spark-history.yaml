@@ -105,9 +105,7 @@ spec:
       automountServiceAccountToken: false
       # The environment variables for Services can have the same names as Spark's settings.
       enableServiceLinks: false
-      {{- with $.Values.imagePullSecrets }}
-      imagePullSecrets: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      {{- include "muster.pod" (dict "root" $ "optional" (list "nodeSelector" "affinity")) | nindent 6 }}
       securityContext: {{- toYaml .podSecurityContext | nindent 8 }}
       containers:
         - name: history-server
@@ -118,9 +116,7 @@ spec:
           env:
             - name: SPARK_DAEMON_MEMORY
               value: {{ .memory | quote }}
-            {{- with .env }}
-            {{- toYaml . | nindent 12 }}
-            {{- end }}
+            {{- include "muster.env" (list $ .env) }}
           ports:
             - name: http
               containerPort: 18080
@@ -135,7 +131,7 @@ spec:
             capabilities:
               drop: [ALL]
           resources: {{- toYaml .resources | nindent 12 }}
-          volumeMounts:
+          volumeMounts: {{- include "muster.volumeMounts" $ }}
             - name: settings
               mountPath: /etc/spark-history
               readOnly: true
@@ -145,7 +141,7 @@ spec:
             - name: events
               mountPath: {{ regexReplaceAll "^file:/*" .logDirectory "/" }}
             {{- end }}
-      volumes:
+      volumes: {{- include "muster.volumes" $ }}
         - name: settings
           configMap:
             name: {{ $name }}
