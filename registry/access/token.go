@@ -35,7 +35,7 @@ type Caller struct {
 	Scopes []string `json:"scopes,omitempty"`
 }
 
-// Name returns the name for messages and audit events. It identifies a user for whom muster-api acts.
+// Name returns the name for messages and audit events. If muster-api impersonates the caller, it is the real name.
 func (c *Caller) Name() string {
 	if names := c.User.Extra[outsideuser.RealName]; c.User.Name == outsideuser.Name && len(names) == 1 {
 		return names[0]

@@ -117,8 +117,8 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	q.Rights = rights
 }
 
-// protectTurn keeps a queue that waited behind a job's booking from reversing that order. The share of a pool is no ground against
-// the job's minimum. After a promise, the gangs that were already waiting have no ground at all, except an overrun.
+// protectTurn keeps a queue that waited behind a job's booking from reversing that order. It cannot evict the job's minimum
+// for the share of a pool. After a promise, the gangs that were already waiting can evict that minimum only for an overrun.
 func (g *group) protectTurn(v *preemption.Gang, claimant *group) {
 	v.Loss.WentFirst = g.turn.Behind[claimant.queueName()] && g.endsByItself()
 	waited := claimant.phase == Waiting && !claimant.waitsSince.After(g.launched)

@@ -54,7 +54,7 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 	}
 }
 
-// chargedGPUs returns the GPUs of a queue's pods on nodes, and of its jobs whose status says that capacity is being freed for them.
+// chargedGPUs returns the GPUs of a queue's pods on nodes, and of its jobs that wait for preempted pods.
 func (c *site) chargedGPUs(name string) (gpus int64) {
 	for _, w := range c.workloads {
 		if r, _ := c.Machine.Record(w.id()); w.queue == name && r.Verdict.Code == gang.MakingRoom {
