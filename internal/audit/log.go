@@ -21,9 +21,9 @@ type Log struct {
 	objects map[objectKey]*objectRecord
 	writes  *writeLog
 	// granted holds the RBAC permissions that Muster's components used successfully. refused maps each denied
-	// permission to the time of the first denial.
+	// permission to the arrival times of its requests.
 	granted map[permission]bool
-	refused map[permission]time.Time
+	refused map[permission][]time.Time
 
 	outages    []Span
 	start, end time.Time
@@ -42,7 +42,7 @@ func New() *Log {
 		objects: map[objectKey]*objectRecord{},
 		writes:  newWriteLog(),
 		granted: map[permission]bool{},
-		refused: map[permission]time.Time{},
+		refused: map[permission][]time.Time{},
 	}
 }
 

@@ -2,7 +2,9 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
 )
@@ -33,19 +35,21 @@ func (l *Log) notePermission(event *auditv1.Event, r *request) {
 	case "allow":
 		l.granted[perm] = true
 	case "forbid":
-		if _, known := l.refused[perm]; !known {
-			l.refused[perm] = r.at.By
-		}
+		l.refused[perm] = append(l.refused[perm], r.at.After)
 	}
 }
 
-// missingPermissions returns one finding for each RBAC permission that a Muster component was denied. It skips
-// permissions that were granted at another time, because an API server that has just started denies requests until it
-// has loaded the RBAC roles.
+// missingPermissions returns one finding for each RBAC permission that a Muster component was denied. An API server
+// denies requests until it has loaded the RBAC roles. A denial therefore does not count during an outage, or if the permission
+// was granted at another time.
 func missingPermissions(log *Log) []Finding {
 	var missing []Finding
-	for r, at := range log.refused {
-		if !log.granted[r] {
+	isReady := func(at time.Time) bool {
+		return !slices.ContainsFunc(log.outages, func(s Span) bool { return at.After(s.From) && at.Before(s.Until) })
+	}
+	for r, times := range log.refused {
+		if i := slices.IndexFunc(times, isReady); i >= 0 && !log.granted[r] {
+			at := times[i]
 			missing = append(missing, Finding{Kind: MissingPermission, Object: r.component, At: at, Until: at, Detail: r.String()})
 		}
 	}

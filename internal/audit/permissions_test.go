@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"muster.sh/muster/internal/audit"
 )
@@ -35,6 +36,21 @@ func TestAnOpenWatchShowsThatItsPermissionIsGranted(t *testing.T) {
 	b.write("watch", "", "", http.StatusForbidden, nil, nil)
 	b.forbidden = false
 	log := b.create("a").read()
+	if err := audit.Judge(log, log.Timeline(), audit.Case{}).Err(); err != nil {
+		t.Error(err)
+	}
+}
+
+// An informer falls back to a list if its watch is denied, and never lists again.
+func TestADenialDuringAnOutageIsNotAFault(t *testing.T) {
+	b := newLog(t).create("a").by("muster-operators", "muster-operators")
+	b.forbidden = true
+	b.write("list", "", "", http.StatusForbidden, nil, nil)
+	log := b.read()
+	if audit.Judge(log, log.Timeline(), audit.Case{}).Err() == nil {
+		t.Error("the denial is ignored without an outage")
+	}
+	log.Outage(audit.Span{Until: time.Date(3000, 1, 1, 0, 0, 0, 0, time.UTC)})
 	if err := audit.Judge(log, log.Timeline(), audit.Case{}).Err(); err != nil {
 		t.Error(err)
 	}

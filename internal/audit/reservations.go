@@ -10,6 +10,9 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 )
 
+// Fallback returns the requests of the executors that a driver would have created.
+type Fallback func(driver *Pod) corev1.ResourceList
+
 // Reservations returns the Reservations of Spark applications in the log. Each Reservation is owned by a driver pod.
 //
 // A Reservation is stored before the driver is bound, and may outlive the driver. The Reservation holds capacity only
@@ -17,9 +20,9 @@ import (
 // the driver has ended or is being deleted, no more executors are expected.
 //
 // A Reservation does not record how much capacity each pod needs, so the amount is the requests of the gang's first pod
-// with that role. If no such pod was created, the amount is fallback, which must then not be nil.
+// with that role. If no such pod was created, the amount comes from fallback, which must then not be nil.
 // The Reservation of a gang that is leaving holds no capacity.
-func Reservations(tl *Timeline, fallback corev1.ResourceList) ([]Reservation, error) {
+func Reservations(tl *Timeline, fallback Fallback) ([]Reservation, error) {
 	var reservations []Reservation
 	for _, object := range tl.Objects {
 		if object.Group != v1alpha1.GroupVersion.Group || object.Resource != v1alpha1.ReservationResource.Resource {
@@ -56,7 +59,7 @@ func markDropped(slots, next []Slot) {
 	}
 }
 
-func reservationOf(tl *Timeline, object *Object, state ObjectState, fallback corev1.ResourceList) (Reservation, error) {
+func reservationOf(tl *Timeline, object *Object, state ObjectState, fallback Fallback) (Reservation, error) {
 	out := Reservation{Namespace: object.Namespace, Name: object.Name}
 	var spec v1alpha1.ReservationSpec
 	if err := json.Unmarshal(state.Spec, &spec); err != nil {
@@ -105,13 +108,16 @@ func (p *Pod) claims(other *Pod) (role string, mine bool) {
 	return "", false
 }
 
-func roleRequests(tl *Timeline, role string, driver *Pod, fallback corev1.ResourceList) corev1.ResourceList {
+func roleRequests(tl *Timeline, role string, driver *Pod, fallback Fallback) corev1.ResourceList {
 	for _, pod := range tl.Pods {
 		if has, mine := driver.claims(pod); mine && has == role {
 			return pod.Requests
 		}
 	}
-	return fallback
+	if fallback == nil {
+		return nil
+	}
+	return fallback(driver)
 }
 
 // replaced returns when the object's i-th state ended, because the next state replaced it or the object was deleted.

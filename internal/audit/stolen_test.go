@@ -251,7 +251,7 @@ func TestReservationsOfTheLog(t *testing.T) {
 		if _, err := audit.Reservations(tl, nil); err == nil || !strings.Contains(err.Error(), `"executor"`) {
 			t.Errorf("error: %v", err)
 		}
-		shape := resources("cpu=1")
+		shape := func(*audit.Pod) corev1.ResourceList { return resources("cpu=1") }
 		reservations, err := audit.Reservations(tl, shape)
 		if err != nil || len(reservations) != 1 {
 			t.Errorf("%v, %v", reservations, err)

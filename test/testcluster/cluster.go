@@ -72,6 +72,7 @@ type Cluster struct {
 	Pods      *Pods
 
 	// ExecutorShape is the resource request that the audit assumes if a Spark application has created no executor.
+	// It defaults to the driver's request.
 	ExecutorShape corev1.ResourceList
 	// Gangs is an optional function that finds additional gangs in the audit log. Volcano PodGroups and Spark
 	// applications are found automatically.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -42,7 +43,12 @@ func (c *Cluster) JudgeEach(t *testing.T, minExecutors func(audit.SparkApp) int)
 	if c.Gangs != nil {
 		gangs = append(gangs, c.Gangs(tl)...)
 	}
-	reservations, err := audit.Reservations(tl, c.ExecutorShape)
+	reservations, err := audit.Reservations(tl, func(driver *audit.Pod) corev1.ResourceList {
+		if c.ExecutorShape == nil {
+			return driver.Requests
+		}
+		return c.ExecutorShape
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

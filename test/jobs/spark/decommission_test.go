@@ -26,7 +26,6 @@ func TestPreemptedExecutorsMigrateTheirShuffleData(t *testing.T) {
 	const executors = 6
 	s := newFixture(t)
 	s.share = *resource.NewMilliQuantity(s.share.MilliValue()/2, resource.DecimalSI)
-	s.ExecutorShape[corev1.ResourceCPU] = s.share
 	s.play(t, func(s *scenario) {
 		s.must(s.Apply(s.ctx, testcluster.Examples(t, checkpointsGuide, "Queue")...))
 		a := application{name: "shuffle", executors: 2, steps: []int{executors, rest}, settings: append(s.settingsOfGuide(),

@@ -72,7 +72,6 @@ func newFixture(t *testing.T, colocationArgs ...string) *fixture {
 		t.Fatal(err)
 	}
 	s.share = s.shareOfNode(t)
-	s.ExecutorShape = corev1.ResourceList{corev1.ResourceCPU: s.share, corev1.ResourceMemory: resource.MustParse(podMemory)}
 	s.network = enterNetwork(t, s.Cluster)
 	s.scheduler = newSchedulerPages(t, s.Cluster, s.network)
 	return s

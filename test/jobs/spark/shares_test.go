@@ -37,7 +37,6 @@ func TestElasticApplicationsReachEqualShares(t *testing.T) {
 	slowtest.Skip(t)
 	s := newFixture(t)
 	s.share = *resource.NewMilliQuantity(s.share.MilliValue()/2, resource.DecimalSI)
-	s.ExecutorShape[corev1.ResourceCPU] = s.share
 	s.play(t, func(s *scenario) {
 		queues, err := testcluster.Objects(equalQueues)
 		s.must(err)
