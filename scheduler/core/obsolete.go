@@ -69,6 +69,11 @@ func (m *Machine) noticedFor(pre *preemption.Preemption) []gang.PodID {
 // searchAgain ends a preemption during its notices. Its gang searches for victims again without a cooldown.
 func (m *Machine) searchAgain(pre *preemption.Preemption, why string) {
 	g := m.groups[pre.For]
+	if slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool {
+		return slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool { return m.members[p.ID] == nil || m.members[p.ID].evicting })
+	}) {
+		m.trail.NoteWasted(trailKey(g))
+	}
 	g.futile.evictedFor = ""
 	g.attempt.invalidate()
 	m.endClaim(g)

@@ -192,3 +192,25 @@ func TestAGangReclaimsSoonAfterItsQueueHasLeftAnotherPool(t *testing.T) {
 	s.run(50 * time.Second)
 	s.want(0, 0, 0, 1)
 }
+
+// w000 reclaims from w003. w002 then evicts w000, and also counts on the notices that w003 has caused. w003 starts in the freed
+// capacity instead, which withdraws these notices.
+func TestEvictionsEndIfAPreemptorKeepsLosingItsPlan(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "q0", Weight: 2, Backfill: true, Deserved: gpusOf(3), Notice: new(5 * time.Minute)})
+	pool := []string{"n0", "n1", "n2"}
+	for _, w := range []workload{
+		{name: "w000", queue: "default", minimum: 1, replicas: 5, shape: sized(8, 16, 1)},
+		{name: "w001", queue: "q0", minimum: 1, replicas: 4, shape: onNodes(sized(2, 9, 1), pool...), priority: 1},
+		{name: "w002", queue: "default", replicas: 5, shape: onNodes(sized(2, 96, 0), pool...), priority: 1},
+		{name: "w003", queue: "q0", replicas: 8, shape: onNodes(sized(2, 9, 1), pool...), priority: 1},
+		{name: "w004", queue: "default", minimum: 2, replicas: 9, shape: sized(2, 124, 1), priority: 1},
+		{name: "w005", queue: "q0", minimum: 1, replicas: 9, shape: sized(2, 96, 0)},
+	} {
+		s.add(w)
+		s.run(20 * time.Second)
+	}
+	s.run(time.Hour)
+	s.wantEvictions(len(s.evictions))
+}

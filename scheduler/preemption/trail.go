@@ -16,11 +16,16 @@ import (
 // That cycle contains a reclaim between queues, because preemption within a queue follows priorities. Each round undoes that
 // reclaim, and a queue's shortfall can reach a new maximum only a finite number of times. The argument needs no clock.
 //
+// A workload can also evict without gaining pods, if its plan fails during a notice. Any workload can then get the capacity, so
+// a chain of evictions that begins there also undoes a reclaim.
+//
 // The zero value is an empty Trail.
 type Trail struct {
 	// evictions is keyed by the evicting workload, and then by its victim.
 	evictions map[string]map[string]*evictions
 	count     uint64
+	// wasted holds the sequence number at which the evictions by a workload were last in vain.
+	wasted map[string]uint64
 	// size counts the pairs of workloads that were added or that Sweep has kept, and swept is its value after the last sweep.
 	size, swept int
 }
@@ -48,7 +53,7 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 		e = &evictions{first: t.count}
 		t.evictions[claimant][victim] = e
 		t.size++
-	} else if t.leads(victim, claimant, e.first, map[string]bool{}) {
+	} else if t.isUndone(claimant, victim, e.first) {
 		e.first, e.repeated = t.count, true
 	}
 	e.last, e.shortfall = t.count, e.shortfall.Add(g.Shortfall.Short(e.shortfall))
@@ -59,11 +64,29 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 func (t *Trail) Protected(claimant string, g queue.Grievance) map[string]bool {
 	protected := map[string]bool{}
 	for victim, e := range t.evictions[claimant] {
-		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) && t.leads(victim, claimant, e.first, map[string]bool{}) {
+		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) && t.isUndone(claimant, victim, e.first) {
 			protected[victim] = true
 		}
 	}
 	return protected
+}
+
+// NoteWasted records that a claimant has evicted pods without getting their capacity.
+func (t *Trail) NoteWasted(claimant string) {
+	if t.wasted == nil {
+		t.wasted = map[string]uint64{}
+	}
+	t.wasted[claimant] = t.count
+}
+
+func (t *Trail) isUndone(claimant, victim string, after uint64) bool {
+	seen := map[string]bool{}
+	for other, at := range t.wasted {
+		if at > after && t.leads(other, claimant, after, seen) {
+			return true
+		}
+	}
+	return t.leads(victim, claimant, after, seen)
 }
 
 // leads reports whether the evictions after a sequence number form a chain from one workload to another.
@@ -90,6 +113,7 @@ func (t *Trail) Sweep(existing func() map[string]bool) {
 	}
 	exists := existing()
 	t.size = 0
+	maps.DeleteFunc(t.wasted, func(claimant string, _ uint64) bool { return !exists[claimant] })
 	for claimant, victims := range t.evictions {
 		maps.DeleteFunc(victims, func(victim string, _ *evictions) bool { return !exists[claimant] || !exists[victim] })
 		if t.size += len(victims); len(victims) == 0 {
