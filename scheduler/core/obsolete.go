@@ -46,7 +46,7 @@ func (n *notices) ended(groups map[gang.ID]*group) map[gang.PodID]bool {
 	ended := map[gang.PodID]bool{}
 	for id := range n.gangs {
 		g := groups[id]
-		if g == nil || g.isOnNotice() && !g.noticeHasEnded() {
+		if g == nil || g.isPastNotice() || g.isOnNotice() && !g.noticeHasEnded() {
 			continue
 		}
 		saved := g.savedAt()
@@ -59,10 +59,13 @@ func (n *notices) ended(groups map[gang.ID]*group) map[gang.PodID]bool {
 	return ended
 }
 
+// isPastNotice reports whether a gang's eviction is final. Its pods keep their notices until the eviction is stored.
+func (g *group) isPastNotice() bool { return g.phase == Leaving && !g.isOnNotice() }
+
 // noticedFor returns the sorted pods with a notice that a preemption waits for.
 func (m *Machine) noticedFor(pre *preemption.Preemption) []gang.PodID {
 	return slices.DeleteFunc(ordered.Keys(pre.Departing), func(id gang.PodID) bool {
-		return m.members[id] == nil || !m.members[id].isOnNotice()
+		return m.members[id] == nil || !m.members[id].isOnNotice() || m.groups[m.members[id].Gang].isPastNotice()
 	})
 }
 
@@ -88,7 +91,7 @@ func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) (own
 	seen := map[*group]bool{}
 	for _, id := range pods {
 		unit := []*member{m.members[id]}
-		if g := m.groups[unit[0].Gang]; seen[g] {
+		if g := m.groups[unit[0].Gang]; seen[g] || g.isPastNotice() {
 			continue
 		} else if g.isOnNotice() {
 			unit, seen[g] = g.order, true

@@ -6,6 +6,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -213,4 +214,18 @@ func TestEvictionsEndIfAPreemptorKeepsLosingItsPlan(t *testing.T) {
 	}
 	s.run(time.Hour)
 	s.wantEvictions(len(s.evictions))
+}
+
+// The share permits evicting the gang, but not each of its pods.
+func TestAPreemptorKeepsItsPlanWhileAnEvictionIsStored(t *testing.T) {
+	s, submit := twoPools(t)
+	submit("victim", "vis", 3, 0, 3*time.Hour)
+	submit("owner", "nlp", 1, 0, time.Hour)
+	s.Observe = func(core.Stamped, []core.Decision) {
+		if r, _ := s.Machine.Record(s.workloads[1].id()); r.Verdict.Code == gang.NoRoom {
+			t.Fatalf("the preemption has ended: %s", r.Verdict)
+		}
+	}
+	s.run(10 * time.Minute)
+	s.want(0, 1)
 }
