@@ -81,7 +81,7 @@ var mutants = []mutant{
 	{"capacity that others took is still waited for", "offer.go",
 		"if !g.attempt.blocksOthers || now.Taken == g.attempt.changes.Taken {", "if true {"},
 	{"elastic members do not wait for whole gangs", "offer.go",
-		"if m.admit(short) {", "if m.admit(short) || true {"},
+		"else if considered {", "else if considered || true {"},
 	{"a failed member is not waited for", "members.go",
 		"case end == Succeeded, end == Deleted && role.ScalesDown:", "case end == Succeeded, end == Failed, end == Deleted && role.ScalesDown:"},
 	{"the next leader forgets how long gangs run", "endings.go",

@@ -20,7 +20,9 @@ func (m *Machine) offer() {
 		m.startPreemptors()
 		m.cancelFailedPreemptions() // before more pods are evicted for capacity that might be free now
 		m.reclaimForRunning(m.belowMinimum, false)
-		if m.admit(short) {
+		if considered := m.admit(short); m.notices.checkRights { // A preemptor might have to wait for capacity again.
+			m.nothingToOffer = false
+		} else if considered {
 			m.growStarted()
 		}
 		if !m.unfinished {
