@@ -158,3 +158,8 @@ func (all Holds) Barriers() (slots []ledger.Slot) {
 }
 
 func hasNodes(h *Hold) bool { return len(h.On) > 0 }
+
+// MayFollow reports whether the gang is booked for a start that is unknown, or not before the given time. h can be nil.
+func (h *Hold) MayFollow(end time.Time) bool {
+	return h != nil && h.Found && (!h.Known || !end.After(h.At))
+}

@@ -2,9 +2,9 @@ package core
 
 import (
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
-	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
@@ -16,7 +16,7 @@ func (m *Machine) isEntitled(g *group) bool {
 	e, passed := g.queueEntry(), resource.Vector{}
 	wants, _ := g.wants(g.need())
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
-		if other.hasOvertaken(g, wants, m.holds.Booking(e.Gang)) {
+		if other.hasOvertaken(g, wants, m.holds.Booking(e.Gang).MayFollow) {
 			passed = passed.Add(m.book.Charge(other.decl.ID))
 		}
 	}
@@ -24,18 +24,16 @@ func (m *Machine) isEntitled(g *group) bool {
 }
 
 // hasOvertaken reports whether a younger gang of the same queue has taken quota that a waiting gang lacks, or a node that its pods
-// can use, or has a runtime with which it can return the share before the booked start. h can be nil.
-func (g *group) hasOvertaken(waiting *group, wants []planner.Want, h *admission.Hold) bool {
+// can use, or has a runtime with which it can return the share in time.
+func (g *group) hasOvertaken(waiting *group, wants []planner.Want, inTime func(end time.Time) bool) bool {
 	if !g.launched.After(waiting.waitsSince) || !g.decl.Created.After(waiting.queueEntry().Created) {
 		return false
 	}
 	if lacks := waiting.quota.lacks; lacks != nil && !lacks.OfCluster() {
 		return true
 	}
-	if h != nil && h.Found {
-		if end, known := g.expectedEnd(); known && (!h.Known || !end.After(h.At)) {
-			return true
-		}
+	if end, known := g.expectedEnd(); known && inTime(end) {
+		return true
 	}
 	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
 		n := g.book.Node(s.Node)
@@ -47,7 +45,7 @@ func (g *group) hasOvertaken(waiting *group, wants []planner.Want, h *admission.
 func (m *Machine) revokeEntitlements(starting *group) {
 	for _, h := range m.holds.All() {
 		g := m.groups[h.Gang]
-		if h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, m.holds.Booking(h.Gang)) {
+		if h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, m.holds.Booking(h.Gang).MayFollow) {
 			g.entitled = m.isEntitled(g)
 			h.Entitled = g.entitled
 		}

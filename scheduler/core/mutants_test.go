@@ -266,7 +266,7 @@ var mutantsOfScenarios = map[string]mutant{
 	"TestQueuesReachTheirShares/two_queues_share": {"capacity that neither gang can use counts between them", "preempt.go",
 		"g.foundNoVictims = true", "g.foundNoVictims = false"},
 	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
-		"&& g.beyondShare && !g.isBeyondShare() {", "&& false {"},
+		"case g.beyondShare && !g.isBeyondShare():", "case false:"},
 }
 
 // mutantsOfParts are bugs in the separate limits for expected members and non-preemptible gangs.

@@ -64,6 +64,10 @@ type notices struct {
 // isOnNotice reports whether a member has a notice and has not been evicted yet.
 func (mem *member) isOnNotice() bool { return !mem.notice.IsZero() && mem.runs() && !mem.evicting }
 
+func (mem *member) noticeHasEnded(now, gangSaved time.Time) bool {
+	return mem.Checkpointed || mem.notice.hasEnded(now, gangSaved)
+}
+
 // noticePeriod returns the notice period that a gang's queue grants.
 func (g *group) noticePeriod() time.Duration {
 	return g.queues.Notice(g.queues.ChargedTo(g.decl.ID))
@@ -208,7 +212,7 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 		m.setNotice(mem, Notice{})
 	case pre == nil:
 		m.alarmAt(g, m.notices.keptUntil)
-	case !n.hasEnded(m.now, saved) && !mem.Checkpointed:
+	case !mem.noticeHasEnded(m.now, saved):
 		m.alarmAt(g, n.Until)
 	default:
 		pre.Departing[mem.ID] = true

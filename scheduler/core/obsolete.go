@@ -2,8 +2,8 @@ package core
 
 import (
 	"slices"
+	"time"
 
-	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
@@ -51,7 +51,7 @@ func (n *notices) ended(groups map[gang.ID]*group) map[gang.PodID]bool {
 		}
 		saved := g.savedAt()
 		for _, mem := range g.order {
-			if mem.isOnNotice() && (g.isOnNotice() || mem.Checkpointed || mem.notice.hasEnded(g.now, saved)) {
+			if mem.isOnNotice() && (g.isOnNotice() || mem.noticeHasEnded(g.now, saved)) {
 				ended[mem.ID] = true
 			}
 		}
@@ -164,10 +164,9 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 		return false
 	}
 	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
-	start := &admission.Hold{}
-	start.Found, start.Known, start.At = true, true, m.victimsGoneBy(g)
+	start := m.victimsGoneBy(g)
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
-		if other.phase == Started && other.hasOvertaken(g, g.preempts.Layout.Wants, start) {
+		if other.phase == Started && other.hasOvertaken(g, g.preempts.Layout.Wants, func(end time.Time) bool { return !end.After(start) }) {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}

@@ -196,7 +196,8 @@ func (m *Machine) hastenSearches(matches func(*admission.Hold) bool) {
 		g := m.groups[h.Gang]
 		if pace := &g.pace[preemption.Reclaim]; g.preempts == nil && pace.WasInVain() && g.futile.until.Before(m.now) && matches(h) {
 			delete(m.sleeping, search{h.Gang, preemption.Reclaim})
-			m.searchLater(g, preemption.Reclaim, min(planInterval, max(pace.Next.Sub(m.now), time.Millisecond)))
+			pace.Hasten(m.now, planInterval)
+			m.searchLater(g, preemption.Reclaim, max(pace.Next.Sub(m.now), time.Millisecond))
 		}
 	}
 }
@@ -223,6 +224,8 @@ const (
 	// longestPause limits the pause between the victim searches for two gangs. The effective limit is
 	// max(longestPause, Limits.After/10).
 	longestPause = 100 * time.Millisecond
+	// busyPause separates the searches that changes in a queue's usage cause, because a busy queue changes all the time.
+	busyPause = 5 * time.Second
 )
 
 // isSearchDue reports whether a search for victims may run now. Each step searches for at most one gang, and is
@@ -233,12 +236,13 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 	}
 	limits := m.opts.limitsOf(kind)
 	pause := max(min(m.searchTook, max(limits.After/10, longestPause)), time.Millisecond)
-	if kind == preemption.Reclaim && g.beyondShare && !g.isBeyondShare() { // the queue's fair share has grown since the last search
+	switch { // The gang might have come within its share since the last search.
+	case kind != preemption.Reclaim:
+	case g.beyondShare && !g.isBeyondShare():
 		g.beyondShare, g.pace[kind], m.reviewed[g.decl.ID] = false, preemption.Pace{}, true
-	}
-	if kind == preemption.Reclaim && !g.usedInVain.Fits(m.queues.Used(g.queueName())) { // It might be within the share of its pool now.
+	case !g.usedInVain.Fits(m.queues.Used(g.queueName())): // Only a search computes the share of a pool.
 		g.usedInVain = resource.Vector{}
-		g.pace[kind].Hasten(m.now, limits)
+		g.pace[kind].Hasten(m.now, max(limits.After, busyPause))
 	}
 	if !g.pace[kind].IsDue(m.now, g.waitsSince, pause, limits) {
 		m.alarmAt(g, g.pace[kind].Next)

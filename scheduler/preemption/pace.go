@@ -42,10 +42,9 @@ func (p *Pace) NoteVain(now, keptUntil time.Time, l *Limits) {
 	}
 }
 
-// Hasten shortens the pause after a failed search. A short pause remains, because a busy cluster changes all the time.
-func (p *Pace) Hasten(now time.Time, l *Limits) {
-	const shortPause = 5 * time.Second
-	if soon := now.Add(max(l.After, shortPause)); p.WasInVain() && soon.Before(p.Next) {
+// Hasten limits what is left of the pause after a failed search.
+func (p *Pace) Hasten(now time.Time, left time.Duration) {
+	if soon := now.Add(left); p.WasInVain() && soon.Before(p.Next) {
 		p.Next = soon
 	}
 }
