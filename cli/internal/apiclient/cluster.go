@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"github.com/go-logr/logr"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
@@ -77,4 +79,9 @@ func (c *Caller) Connect() (*Cluster, error) {
 	conn := &Cluster{WithWatch: tolerantClient{lenient.Client{Client: objects}, objects}, Kube: pods, Namespace: namespace, Note: c.Note}
 	conn.Server, err = c.Server()
 	return conn, err
+}
+
+// ConfigMap returns a ConfigMap.
+func (c *Cluster) ConfigMap(ctx context.Context, name client.ObjectKey) (*corev1.ConfigMap, error) {
+	return c.Kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
 }

@@ -1,39 +1,50 @@
 package explain
 
 import (
-	"cmp"
-	"slices"
+	"context"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/admission"
+	"muster.sh/muster/internal/spark/defaults"
+	"muster.sh/muster/internal/spark/plan"
 )
 
 // keepNodes confines hypothetical workers to the nodes of a job's workers. Their own node selector takes precedence.
-func keepNodes(pod *corev1.PodSpec, j *jobview.Job) {
-	workers := workersOf(j)
+func keepNodes(ctx context.Context, pod *corev1.PodSpec, j *jobview.Job, get defaults.Getter) error {
+	workers, err := workersOf(ctx, j, get)
+	if err != nil {
+		return err
+	}
 	pod.NodeSelector, pod.Tolerations = labels.Merge(workers.NodeSelector, pod.NodeSelector), workers.Tolerations
 	if workers.Affinity != nil {
 		pod.Affinity = &corev1.Affinity{NodeAffinity: workers.Affinity.NodeAffinity}
 	}
+	return nil
 }
 
 // workersOf returns the constraints of a job's executors, or of its largest role.
-func workersOf(j *jobview.Job) (spec corev1.PodSpec) {
+func workersOf(ctx context.Context, j *jobview.Job, get defaults.Getter) (*corev1.PodSpec, error) {
 	if app, ok := j.Object.(*sparkv1beta2.SparkApplication); ok {
-		e := &app.Spec.Executor
-		spec = ptr.Deref(e.Template, corev1.PodTemplateSpec{}).Spec
-		spec.NodeSelector = labels.Merge(labels.Merge(spec.NodeSelector, app.Spec.NodeSelector), e.NodeSelector)
-		spec.Tolerations, spec.Affinity = slices.Concat(spec.Tolerations, e.Tolerations), cmp.Or(e.Affinity, spec.Affinity)
+		set, _ := defaults.Read(ctx, get, app.Namespace, "") // The operator reports unreadable defaults.
+		planned, err := plan.Make(app, plan.NewSubmission(app), plan.Options{Defaults: set})
+		if err != nil {
+			return nil, err
+		}
+		gang, err := admission.GangOf(planned.Objects)
+		if err != nil {
+			return nil, err
+		}
+		return &gang.Executor.Spec, nil
 	}
-	most, sets := 0, j.PodSets()
-	for i := range sets {
-		if sets[i].Count >= most {
-			spec, most = sets[i].Template.Spec, sets[i].Count
+	var largest jobview.PodSet
+	for _, set := range j.PodSets() {
+		if set.Count >= largest.Count {
+			largest = set
 		}
 	}
-	return spec
+	return &largest.Template.Spec, nil
 }

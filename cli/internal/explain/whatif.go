@@ -197,8 +197,10 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	}
 	replacedID := ""
 	if s.inPlaceOf != "" {
-		if _, j, _, err := workload.Open(cmd.Context(), a.Caller, s.inPlaceOf); err == nil {
-			keepNodes(&pod.Spec, &j.Job)
+		if conn, j, _, err := workload.Open(cmd.Context(), a.Caller, s.inPlaceOf); err == nil {
+			if err := keepNodes(cmd.Context(), &pod.Spec, &j.Job, conn.ConfigMap); err != nil {
+				conn.Note.Printf("the forecast ignores the node constraints of %s: %v", s.inPlaceOf, err)
+			}
 			replacedID = string(j.Object.GetUID())
 		} else if remote != nil { // Only the scheduler knows gangs that are not jobs.
 			return nil, err

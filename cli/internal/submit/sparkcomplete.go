@@ -16,12 +16,10 @@ import (
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/job/jobview"
@@ -65,9 +63,7 @@ func (s *submission) sparkDefaults(ctx context.Context, app *sparkv1beta2.SparkA
 	var set defaults.Set
 	conn, err := s.Connect()
 	if err == nil {
-		set, err = defaults.Read(ctx, func(ctx context.Context, name types.NamespacedName) (*corev1.ConfigMap, error) {
-			return conn.Kube.CoreV1().ConfigMaps(name.Namespace).Get(ctx, name.Name, metav1.GetOptions{})
-		}, cmp.Or(app.Namespace, conn.Namespace), "")
+		set, err = defaults.Read(ctx, conn.ConfigMap, cmp.Or(app.Namespace, conn.Namespace), "")
 	}
 	switch {
 	case errors.Is(err, defaults.ErrInvalid):
