@@ -72,9 +72,7 @@ func (m *Machine) noticedFor(pre *preemption.Preemption) []gang.PodID {
 // searchAgain ends a preemption during its notices. Its gang searches for victims again without a cooldown.
 func (m *Machine) searchAgain(pre *preemption.Preemption, why string) {
 	g := m.groups[pre.For]
-	if slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool {
-		return slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool { return m.members[p.ID] == nil || m.members[p.ID].evicting })
-	}) {
+	if len(endedVictims(pre, m.members)) > 0 {
 		m.trail.NoteWasted(trailKey(g))
 	}
 	g.futile.evictedFor = ""
@@ -83,6 +81,16 @@ func (m *Machine) searchAgain(pre *preemption.Preemption, why string) {
 	g.preemptionFailure = why
 	m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil.Sub(m.now)))
 	m.touch(g)
+}
+
+// endedVictims returns the losses of a preemption that cannot be revoked any more.
+func endedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) (losses []queue.Loss) {
+	for _, u := range pre.Victims {
+		if slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool { return members[p.ID] == nil || members[p.ID].evicting }) {
+			losses = append(losses, u.Loss)
+		}
+	}
+	return losses
 }
 
 // ownVictims returns the sorted pods that are evicted for a preemption and for no earlier one. A gang counts as a whole, even if
@@ -174,6 +182,7 @@ func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
 	if confined != nil {
 		rights.Confine(confined.stranded)
 	}
+	rights.Ended = endedVictims(g.preempts, m.members)
 	rights.AllowOvershoot()
 	return rights.Allows(losses)
 }

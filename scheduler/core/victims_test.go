@@ -229,3 +229,26 @@ func TestAPreemptorKeepsItsPlanWhileAnEvictionIsStored(t *testing.T) {
 	s.run(10 * time.Minute)
 	s.want(0, 1)
 }
+
+// w003 may reclaim from its sibling queue because the cluster lacks CPUs. That stops being true when its other victim, which gets no
+// notice, has ended.
+func TestAPlanDoesNotInvalidateItself(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "q0", Weight: 2, Backfill: true, Notice: new(5 * time.Minute)},
+		queue.Spec{Name: "q0a", Parent: "q0", Weight: 3, Backfill: true, Deserved: gpusOf(6)},
+		queue.Spec{Name: "q0b", Parent: "q0", Weight: 2, Backfill: true})
+	for _, w := range []workload{
+		{name: "w000", queue: "default", replicas: 4, shape: sized(2, 124, 1), priority: 1},
+		{name: "w001", queue: "q0a", minimum: 2, replicas: 8, shape: sized(8, 16, 1), priority: 1},
+		{name: "w002", queue: "default", minimum: 1, replicas: 2, shape: sized(2, 9, 1), priority: 1},
+		{name: "w003", queue: "q0b", minimum: 2, replicas: 10, shape: sized(2, 9, 1), priority: 1},
+		{name: "w004", queue: "default", minimum: 2, replicas: 11, shape: sized(2, 9, 1)},
+		{name: "w005", queue: "q0b", replicas: 6, shape: sized(8, 16, 1), priority: 1},
+	} {
+		s.add(w)
+		s.run(20 * time.Second)
+	}
+	s.run(2 * time.Hour)
+	s.wantEvictions(len(s.evictions))
+}

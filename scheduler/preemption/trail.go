@@ -17,7 +17,7 @@ import (
 // reclaim, and a queue's shortfall can reach a new maximum only a finite number of times. The argument needs no clock.
 //
 // A workload can also evict without gaining pods, if its plan fails during a notice. Any workload can then get the capacity, so
-// a chain of evictions that begins there also undoes a reclaim.
+// a chain of evictions that begins there also undoes a reclaim. So does the failure of the plan itself, from the second attempt on.
 //
 // The zero value is an empty Trail.
 type Trail struct {
@@ -53,7 +53,7 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 		e = &evictions{first: t.count}
 		t.evictions[claimant][victim] = e
 		t.size++
-	} else if t.isUndone(claimant, victim, e.first) {
+	} else if t.wasted[claimant] >= e.first || t.isUndone(claimant, victim, e.first) {
 		e.first, e.repeated = t.count, true
 	}
 	e.last, e.shortfall = t.count, e.shortfall.Add(g.Shortfall.Short(e.shortfall))
@@ -64,7 +64,8 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 func (t *Trail) Protected(claimant string, g queue.Grievance) map[string]bool {
 	protected := map[string]bool{}
 	for victim, e := range t.evictions[claimant] {
-		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) && t.isUndone(claimant, victim, e.first) {
+		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) &&
+			(e.repeated && t.wasted[claimant] >= e.first || t.isUndone(claimant, victim, e.first)) {
 			protected[victim] = true
 		}
 	}

@@ -34,6 +34,9 @@ type ReclaimRights struct {
 	grounds map[*node][]ground
 	// IgnoreReclaimable allows taking borrowed capacity back even from queues that are marked as not reclaimable.
 	IgnoreReclaimable bool
+	// Ended lists the gang's victims that have already ended. The resources that the gang lacked before then still justify its
+	// other evictions, so that a plan does not invalidate itself.
+	Ended []Loss
 	// UsedElsewhere, if set, returns the usage of a queue and its descendants on the nodes that the gang cannot use.
 	UsedElsewhere func(queue string) resource.Vector
 }
@@ -229,7 +232,15 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 	if known {
 		return grounds
 	}
-	for _, part := range r.tree.decisive(r.claimant, own, r.more, r.sum(nil)) {
+	parts := r.tree.decisive(r.claimant, own, r.more, r.sum(nil))
+	if len(r.Ended) > 0 {
+		var returned []Loss
+		for _, l := range r.Ended {
+			returned = append(returned, Loss{Queue: l.Queue, Of: l.all().Scale(-1)})
+		}
+		parts = append(parts, r.tree.decisive(r.claimant, own, r.more, r.sum(returned))...)
+	}
+	for _, part := range parts {
 		if own.isWithinFair(part) {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, fairShare}) })
 			grounds = append(grounds, r.confinedGrounds(own, part)...)
