@@ -22,7 +22,8 @@ func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
 			return found, ok
 		}
 		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
-			return h.Found && !mayDelay(h, j.Queue, found.Units, q.Units) && t.delays(&j.Claim, found.Shares, h)
+			return h.Found && (!mayDelay(h, j.Queue, found.Units, q.Units) || t.onlyTradesQuota(j, &found, h)) &&
+				t.delays(&j.Claim, found.Shares, h)
 		})
 		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
 			return found, len(delayed) == 0
@@ -52,6 +53,19 @@ func mayDelay(h *Hold, own string, victims, candidates []preemption.Unit) bool {
 	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
 		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang })
 	})
+}
+
+// onlyTradesQuota reports whether a plan takes the free nodes of an entitled hold, with quota from victims elsewhere in the job's own
+// branch of the queues. Such evictions give no right against other branches, and they can recur forever.
+func (t *Table) onlyTradesQuota(j *Job, found *preemption.Found, h *Hold) bool {
+	return h.Entitled && len(found.Units) > 0 && slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return h.IsOn(s.Node) }) &&
+		!slices.ContainsFunc(found.Units, func(u preemption.Unit) bool {
+			return !t.cluster.Queues.IsCloser(j.Queue, u.Loss.Queue, h.Queue) ||
+				slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool {
+					pod, _ := t.cluster.Book.Pod(p.ID)
+					return h.IsOn(pod.Node)
+				})
+		})
 }
 
 // Outlasted returns the holds that a job must not delay, and that begin before it ends.

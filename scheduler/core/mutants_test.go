@@ -224,6 +224,8 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestQuotaFromASiblingGivesNoRightToBookedNodes": {"quota from a sibling takes booked nodes", "../admission/victims.go",
+		"return h.Entitled && len(found.Units) > 0", "return false && len(found.Units) > 0"},
 	"TestHistoriesOfOverruns": {"an overrun goes unnoticed", "endings.go", "		m.alarmAt(g, from)\n", ""},
 	"TestHistoriesOfGPUShares": {"a gang that is too big keeps withholding quota", "inadmissible.go",
 		"if skipped && withheld {", "if skipped && withheld && false {"},

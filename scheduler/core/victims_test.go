@@ -252,3 +252,23 @@ func TestAPlanDoesNotInvalidateItself(t *testing.T) {
 	s.run(2 * time.Hour)
 	s.wantEvictions(len(s.evictions))
 }
+
+// The jobs of left get their quota from their sibling queue on other nodes, and would keep taking the node that large has booked.
+func TestQuotaFromASiblingGivesNoRightToBookedNodes(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "parent", Backfill: true, Deserved: gpusOf(8), Capability: gpusOf(8)},
+		queue.Spec{Name: "left", Parent: "parent", Backfill: true}, queue.Spec{Name: "right", Parent: "parent", Backfill: true},
+		queue.Spec{Name: "other", Backfill: true, Deserved: gpusOf(4)})
+	for _, w := range []workload{
+		{name: "first", queue: "left", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 1), "n0"), runtime: 10 * time.Minute},
+		{name: "elastic", queue: "right", minimum: 1, replicas: 7, shape: onNodes(withGPUs(1, 1), "n1", "n2")},
+		{name: "large", queue: "other", minimum: 4, replicas: 4, shape: onNodes(withGPUs(1, 1), "n0"), runtime: time.Hour},
+		{name: "second", queue: "left", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 1), "n0"), runtime: time.Hour},
+	} {
+		s.add(w)
+		s.run(20 * time.Second)
+	}
+	s.run(5 * time.Minute)
+	s.want(1, 7, 0, 0)
+}

@@ -181,3 +181,10 @@ func (t *Tree) SupposePending(id gang.ID, queue string, more resource.Vector) (r
 		change(-1)
 	}
 }
+
+// IsCloser reports whether a queue and near are in a subtree that does not contain far.
+func (t *Tree) IsCloser(queue, near, far string) bool {
+	t.update()
+	own, other := t.nodes[queue], t.nodes[far]
+	return own != nil && other != nil && !own.isAbove(other) && own.below(other).isAbove(t.nodes[near])
+}
