@@ -47,13 +47,16 @@ type Options struct {
 	PodLogs, Data string
 	// Buffer limits the size of the queue in bytes. Zero means no limit.
 	Buffer int64
+	// DailyLimit limits the bytes that a namespace stores in a day. Zero means no limit.
+	DailyLimit int64
 }
 
 type collector struct {
 	Options
 	queue *queue
 	// runs holds the state of each container run, by the path of its current log file below PodLogs.
-	runs map[string]*run
+	runs       map[string]*run
+	allowances map[string]*allowance
 	// rows have been read since the time flushed.
 	rows    []byte
 	flushed time.Time
@@ -113,7 +116,10 @@ func newCollector(o Options) (*collector, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the queue: %w", err)
 	}
-	c := &collector{Options: o, queue: queue, runs: map[string]*run{}, pods: map[string]knownPod{}}
+	c := &collector{Options: o, queue: queue, runs: map[string]*run{}, pods: map[string]knownPod{}, allowances: map[string]*allowance{}}
+	for _, reason := range []string{reasonLimit, reasonBuffer} {
+		droppedBytes.WithLabelValues(reason) // The alert needs a sample from before the first loss.
+	}
 	saved, err := os.ReadFile(c.positionsFile())
 	if err == nil {
 		err = json.Unmarshal(saved, &c.runs)
@@ -157,7 +163,7 @@ func (c *collector) discover() {
 		if c.runs[path] == nil {
 			c.runs[path] = &run{Encoder: logrow.Encoder{Fields: logrow.RunFields(pod, container, restarts)}}
 		}
-		c.runs[path].ended = hasEnded(pod, container, restarts)
+		c.runs[path].ended, c.runs[path].allowance = hasEnded(pod, container, restarts), c.allowanceOf(pod.Namespace)
 	}
 	for dir, pod := range c.pods {
 		// The kubelet can start a container shortly after its pod was deleted.

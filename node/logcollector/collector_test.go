@@ -303,3 +303,27 @@ func TestParseSize(t *testing.T) {
 		t.Error("an invalid size is accepted")
 	}
 }
+
+func TestANamespaceStoresOnlyItsDailyLimit(t *testing.T) {
+	withNode(t, func(n *testNode) {
+		n.DailyLimit = 2 * (rowCost + 2)
+		n.write("stdout F 1", "stdout F 2", "stdout F 3", "stdout F 4")
+		n.expect("", "1\n2\n"+limitNotice)
+		if !n.allowanceOf("other").take(time.Now(), 2) {
+			n.Error("another namespace is limited too")
+		}
+		n.append(n.log, stamp(24*time.Hour)+"stdout F 5\n")
+		n.expect("", "1\n2\n"+limitNotice+"5\n")
+	})
+}
+
+func TestAFullBufferLeavesANoticeInTheLog(t *testing.T) {
+	withNode(t, func(n *testNode) {
+		n.queue.limit = 1
+		for _, line := range []string{"1", "2", "3"} {
+			n.write("stdout F " + line)
+			n.settle()
+		}
+		n.expect("", bufferNotice+"3\n")
+	})
+}

@@ -18,7 +18,7 @@ import (
 // NewCommand returns the command "muster-node logs".
 func NewCommand() *cobra.Command {
 	var o Options
-	var kubeconfig, buffer string
+	var kubeconfig, buffer, dailyLimit string
 	cmd := &cobra.Command{
 		Use:   "logs",
 		Short: "Send the logs of the node's containers to the log store",
@@ -31,7 +31,10 @@ func NewCommand() *cobra.Command {
 				return errors.New("invalid --store: use the URL of VictoriaLogs, such as http://muster-logs:9428")
 			}
 			if o.Buffer, err = parseSize(buffer); err != nil {
-				return err
+				return fmt.Errorf("--buffer: %w", err)
+			}
+			if o.DailyLimit, err = parseSize(dailyLimit); err != nil {
+				return fmt.Errorf("--daily-limit: %w", err)
 			}
 			config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 			if err != nil {
@@ -52,6 +55,7 @@ func NewCommand() *cobra.Command {
 	fs.StringVar(&o.PodLogs, "pod-logs", "/var/log/pods", "the directory in which the kubelet keeps the logs of pods")
 	fs.StringVar(&o.Data, "data", "/var/lib/muster-logs", "persistent directory for read positions and buffered lines")
 	fs.StringVar(&buffer, "buffer", "10GiB", "the maximum size of the compressed lines that wait for the store; 0 means no limit")
+	fs.StringVar(&dailyLimit, "daily-limit", "0", "the log text that one namespace can store from this node in a day; 0 means no limit")
 	fs.StringVar(&kubeconfig, "kubeconfig", "", "path of a kubeconfig file (default: the in-cluster configuration)")
 	return cmd
 }
@@ -61,7 +65,7 @@ func parseSize(text string) (int64, error) {
 	units := strings.NewReplacer("KIB", "Ki", "KI", "Ki", "KB", "k", "K", "k", "I", "i", "B", "")
 	size, err := resource.ParseQuantity(units.Replace(strings.ToUpper(text)))
 	if err != nil || size.Sign() < 0 {
-		return 0, fmt.Errorf("invalid --buffer %q: use a size such as 10GiB", text)
+		return 0, fmt.Errorf("invalid size %q: use a size such as 10GiB", text)
 	}
 	return size.Value(), nil
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"muster.sh/muster/internal/pod/logrow"
 )
 
 // queue holds compressed batches of rows in numbered files, until the store has written them to its disk.
@@ -17,6 +19,7 @@ type queue struct {
 	dir     string
 	limit   int64
 	encoder *zstd.Encoder
+	decoder *zstd.Decoder
 	// added wakes the sender.
 	added chan struct{}
 
@@ -45,6 +48,9 @@ func openQueue(dir string, limit int64) (*queue, error) {
 			q.next, q.size = number+1, q.size+info.Size()
 		}
 	}
+	if q.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1)); err != nil {
+		return nil, err
+	}
 	q.encoder, err = zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	return q, err
 }
@@ -62,6 +68,8 @@ func (q *queue) add(rows []byte) error {
 	for q.limit > 0 && q.size+int64(len(batch)) > q.limit && q.first < q.next {
 		if len(q.accepted) == 0 {
 			slog.Warn("dropping the oldest lines, because the buffer is full: check the log store, or raise logs.buffer")
+			rows = append(q.noticesFor(q.first), rows...)
+			batch = q.encoder.EncodeAll(rows, nil)
 		}
 		q.removeFirst()
 	}
@@ -74,6 +82,14 @@ func (q *queue) add(rows []byte) error {
 	default:
 	}
 	return nil
+}
+
+// noticesFor returns the rows that tell the readers of each log about the loss of a batch.
+func (q *queue) noticesFor(number int64) []byte {
+	batch, _ := os.ReadFile(q.path(number)) // An unreadable batch has no rows.
+	rows, _ := q.decoder.DecodeAll(batch, nil)
+	droppedBytes.WithLabelValues(reasonBuffer).Add(float64(len(rows)))
+	return logrow.Notices(rows, bufferNotice)
 }
 
 // removeFirst deletes the oldest batch. The caller holds the lock.

@@ -41,7 +41,10 @@ type run struct {
 	// missing is the time since which the current log file does not exist, or zero.
 	missing time.Time
 	// ended reports whether the container has stopped.
-	ended bool
+	ended     bool
+	allowance *allowance
+	// limited reports whether the last line exceeded the allowance.
+	limited bool
 }
 
 // record is a line of a CRI log file, which holds a line of the container or a part of such a line.
@@ -183,7 +186,7 @@ func (r *run) add(rows, line []byte, startsFile bool) []byte {
 	}
 	l, complete := r.Line, bytes.HasSuffix(next.Text, []byte("\n"))
 	for len(l.Text) > logrow.MaxText {
-		rows, l.Text = r.Append(rows, l.Time, l.Output, l.Text[:logrow.MaxText]), l.Text[logrow.MaxText:]
+		rows, l.Text = r.appendRow(rows, l, l.Text[:logrow.MaxText]), l.Text[logrow.MaxText:]
 	}
 	if complete {
 		return r.endLine(rows)
@@ -194,7 +197,7 @@ func (r *run) add(rows, line []byte, startsFile bool) []byte {
 // endLine appends the row of the current line, even if the line has no line end.
 func (r *run) endLine(rows []byte) []byte {
 	if l := r.Line; l != nil && len(l.Text) > 0 {
-		rows = r.Append(rows, l.Time, l.Output, l.Text)
+		rows = r.appendRow(rows, l, l.Text)
 	}
 	if r.Line != nil && r.Rest != nil {
 		rows = r.AppendPlaceholders(rows, r.Rest.Time, r.Line.Output, r.Rest.Size)

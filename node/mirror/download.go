@@ -21,11 +21,11 @@ const (
 // sourceError is a failure of a registry or a node, after which a download can continue.
 type sourceError struct{ error }
 
-// withStallTimeout returns a context that ends unless progress is called at least once in each timeout.
-func withStallTimeout(ctx context.Context, timeout time.Duration) (_ context.Context, progress, stop func()) {
+// withStallTimeout returns a context that ends after a timeout, unless progress sets the next one.
+func withStallTimeout(ctx context.Context, timeout time.Duration) (_ context.Context, progress func(time.Duration), stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	timer := time.AfterFunc(timeout, func() { cancel(errors.New("no data for " + timeout.String())) })
-	return ctx, func() { timer.Reset(timeout) }, func() {
+	timer := time.AfterFunc(timeout, func() { cancel(errors.New("the download has stalled")) })
+	return ctx, func(next time.Duration) { timer.Reset(next) }, func() {
 		timer.Stop()
 		cancel(nil)
 	}

@@ -444,3 +444,17 @@ func TestANodeWithAnotherSecretGetsNothingFromOthers(t *testing.T) {
 		}
 	}
 }
+
+func TestTheRegistrysResponseForAManifestIsRelayed(t *testing.T) {
+	g := newRig(t)
+	n := g.startNode()
+	for _, status := range []int{http.StatusOK, http.StatusTooManyRequests} {
+		g.intercept.Store(new(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "manifest", status) })))
+		response, err := n.client.Get(fmt.Sprintf("https://%s/v2/ann/app/manifests/%s?ns=%s", n.pullServer.listener.Addr(), g.digest, registryName))
+		g.must(err)
+		body, err := io.ReadAll(response.Body)
+		if g.must(errors.Join(err, response.Body.Close())); response.StatusCode != status || status == http.StatusOK && string(body) != "manifest\n" {
+			t.Errorf("got %s: %s, want %d", response.Status, body, status)
+		}
+	}
+}

@@ -101,7 +101,7 @@ func (m *mirror) requestFrames(ctx context.Context, url string, w *blobcache.Wri
 	} else if response.StatusCode != http.StatusPartialContent || response.ContentLength <= 0 {
 		return sourceError{fmt.Errorf("the node responded with %s", response.Status)}
 	}
-	for left := response.ContentLength; left > 0 && !w.IsComplete(); progress() {
+	for left := response.ContentLength; left > 0 && !w.IsComplete(); progress(m.PeerTimeout) {
 		frame := buffer[:w.Size().FrameSize(w.Next())]
 		if _, err := io.ReadFull(response.Body, frame); err != nil {
 			return sourceError{err}

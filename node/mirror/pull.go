@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -17,13 +18,13 @@ import (
 // maxPulls limits the responses to containerd, each of which holds one frame in memory.
 const maxPulls = 64
 
-// blobPath matches the requests that the mirror serves. Manifests are small, so containerd gets them from the registry.
-var blobPath = regexp.MustCompile(`^/v2((?:/[a-z0-9][a-z0-9._-]*)+/blobs/(sha256:[0-9a-f]{64}))$`)
+// contentPath matches the requests that the mirror serves.
+var contentPath = regexp.MustCompile(`^/v2((?:/[a-z0-9][a-z0-9._-]*)+/(?:blobs|manifests)/(sha256:[0-9a-f]{64}))$`)
 
 // servePull serves a layer to containerd. After any error status, containerd tries the registry. After an incomplete
 // response, it requests the rest.
 func (m *mirror) servePull(background context.Context, w http.ResponseWriter, r *http.Request) {
-	match, registry := blobPath.FindStringSubmatch(r.URL.Path), r.URL.Query().Get("ns")
+	match, registry := contentPath.FindStringSubmatch(r.URL.Path), r.URL.Query().Get("ns")
 	offset, ok := rangeStart(r)
 	if r.Method != http.MethodGet || match == nil || !ok {
 		http.NotFound(w, r)
@@ -37,34 +38,69 @@ func (m *mirror) servePull(background context.Context, w http.ResponseWriter, r 
 		return
 	}
 	l := &layer{registry: registry, digest: match[2], key: blobcache.KeyOf(registry, match[2]), authorization: r.Header.Get("Authorization")}
-	blob, err := m.open(background, r.Context(), l, match[1], offset)
+	err := m.serveContent(background, w, r, l, match[1], offset)
+	if errors.Is(err, context.DeadlineExceeded) { // Otherwise each layer would wait as long.
+		m.refuse(blobcache.KeyOf(registry, ""))
+	}
 	if refused := (*refusal)(nil); errors.As(err, &refused) {
+		if refused.status != http.StatusUnauthorized { // Every pull begins with a challenge.
+			m.Log.Warn("the registry refused a pull", "registry", registry, "digest", l.digest, "status", refused.status)
+		}
 		relayRefusal(w, r, refused)
-		return
 	} else if err != nil {
 		m.Log.Warn("cannot serve a layer, so containerd uses the registry", "registry", registry, "digest", l.digest, "error", err)
 		http.Error(w, "the mirror cannot serve this layer", http.StatusServiceUnavailable)
-		return
 	}
-	defer blob.Close()
-	m.sendContent(w, r, blob, offset)
 }
 
-// open authorizes a pull, and returns its layer. It starts a download if the cache lacks the layer. The download belongs to
-// the context background, because other pulls and nodes share it.
-func (m *mirror) open(background, ctx context.Context, l *layer, path string, offset int64) (*blobcache.Reader, error) {
-	if m.isRefused(l.key) {
-		return nil, errors.New("the last download of the layer has failed")
+func (m *mirror) serveContent(background context.Context, w http.ResponseWriter, r *http.Request, l *layer, path string, from int64) error {
+	if m.isRefused(l.key) || m.isRefused(blobcache.KeyOf(l.registry, "")) {
+		return errors.New("the last download of the layer has failed, or the registry did not respond")
 	}
 	upstream, err := m.Hosts.Upstream(l.registry)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	address := upstream.URL.JoinPath(path)
 	if address.Host != l.registry && (l.registry != "docker.io" || address.Host != "registry-1.docker.io") {
 		address.RawQuery = url.Values{"ns": {l.registry}}.Encode() // The server is a proxy, as this mirror is.
 	}
 	l.url, l.client = address.String(), m.registries.get(upstream)
+	if strings.HasSuffix(path, "/manifests/"+l.digest) {
+		return relayManifest(w, r, l)
+	}
+	blob, err := m.open(background, r.Context(), l, from)
+	if err == nil {
+		defer blob.Close()
+		m.sendContent(w, r, blob, from)
+	}
+	return err
+}
+
+// relayManifest passes on the registry's response. containerd reports only the error of its first host, so a mirror without
+// manifests would hide a rate limit behind "not found".
+func relayManifest(w http.ResponseWriter, r *http.Request, l *layer) error {
+	ctx, cancel := context.WithTimeout(r.Context(), authorizeTimeout)
+	defer cancel()
+	l.accept = strings.Join(r.Header.Values("Accept"), ", ")
+	response, err := l.request(ctx, http.MethodGet, "")
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return &refusal{response.StatusCode, response.Header.Values("WWW-Authenticate")}
+	}
+	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
+	if _, err := io.Copy(w, response.Body); err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	return nil
+}
+
+// open authorizes a pull, and returns its layer. It starts a download if the cache lacks the layer. The download belongs to
+// the context background, because other pulls and nodes share it.
+func (m *mirror) open(background, ctx context.Context, l *layer, offset int64) (*blobcache.Reader, error) {
 	size, err := l.authorize(ctx)
 	if err != nil {
 		return nil, err
@@ -92,7 +128,7 @@ func relayRefusal(w http.ResponseWriter, r *http.Request, refused *refusal) {
 		status = http.StatusForbidden
 	case status == http.StatusUnauthorized:
 		w.Header()["Www-Authenticate"] = refused.challenges
-	case status != http.StatusForbidden && status != http.StatusNotFound:
+	case status != http.StatusForbidden && status != http.StatusNotFound && status != http.StatusTooManyRequests:
 		status = http.StatusBadGateway
 	}
 	http.Error(w, refused.Error(), status)

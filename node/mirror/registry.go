@@ -23,15 +23,17 @@ const (
 	authorizeTimeout = 20 * time.Second
 	// registryTimeout is the longest wait for one piece from a registry.
 	registryTimeout = 30 * time.Second
+	// firstPieceTimeout lets a pull-through cache store a whole layer before it sends any. containerd gives up after five minutes.
+	firstPieceTimeout = 4 * time.Minute
 )
 
 // layer is a blob in a registry, with the credentials of one pull.
 type layer struct {
-	registry, digest string
-	key              blobcache.Key
-	url              string
-	authorization    string
-	client           *http.Client
+	registry, digest      string
+	key                   blobcache.Key
+	url                   string
+	authorization, accept string
+	client                *http.Client
 }
 
 // registryClients holds one client for each TLS configuration in containerd's directory.
@@ -69,7 +71,9 @@ func (l *layer) request(ctx context.Context, method, byteRange string) (*http.Re
 	if err != nil {
 		return nil, errors.New("invalid URL")
 	}
-	for name, value := range map[string]string{"Authorization": l.authorization, "Range": byteRange, "User-Agent": "muster-mirror"} {
+	for name, value := range map[string]string{
+		"Authorization": l.authorization, "Accept": l.accept, "Range": byteRange, "User-Agent": "muster-mirror",
+	} {
 		if value != "" {
 			request.Header.Set(name, value)
 		}
@@ -143,13 +147,14 @@ func (l *layer) downloadRest(ctx context.Context, w *blobcache.Writer, buffer []
 		return sourceError{err}
 	}
 	defer response.Body.Close()
+	progress(firstPieceTimeout)
 	switch {
 	case response.StatusCode == http.StatusOK: // The registry may have ignored the range.
 		for range w.Next() {
 			if _, err := io.CopyN(io.Discard, response.Body, blobcache.PieceSize); err != nil {
 				return sourceError{err}
 			}
-			progress()
+			progress(registryTimeout)
 		}
 	case response.StatusCode != http.StatusPartialContent:
 		return &refusal{status: response.StatusCode}
@@ -162,7 +167,7 @@ func (l *layer) downloadRest(ctx context.Context, w *blobcache.Writer, buffer []
 		if err := w.Append(blobcache.Seal(w.Next(), piece)); err != nil {
 			return err
 		}
-		progress()
+		progress(registryTimeout)
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ import (
 	"muster.sh/muster/internal/host/kubelet"
 	"muster.sh/muster/internal/input/configflags"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/monitor"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/netd/networks"
 	"muster.sh/muster/node/colocation"
@@ -48,6 +49,7 @@ A separate binary, muster-nvml, reads the GPUs. All other features work without 
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
+	monitor.AddFlag(root)
 	root.AddCommand(newRun(), newGPUs(), newNetwork(), newInventory(), logcollector.NewCommand(), mirror.NewCommand(), colocation.NewCommand())
 	return root
 }

@@ -9,8 +9,10 @@
 package logrow
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -112,6 +114,19 @@ func (e *Encoder) Append(to []byte, at time.Time, output string, text []byte) []
 		return append(append(append(to, `,"_msg":`...), quoted...), "}\n"...)
 	}
 	return append(base64.StdEncoding.AppendEncode(append(to, `,"`+BytesField+`":"`...), text), "\"}\n"...)
+}
+
+// Notices returns the first of the rows of each run, with an ASCII notice as its text.
+func Notices(rows []byte, notice string) (to []byte) {
+	seen := map[string]bool{}
+	for row := range bytes.Lines(rows) {
+		run, _, _ := bytes.Cut(row, []byte(`,"_time":"`))
+		if position, _, found := bytes.Cut(row, []byte(`,"`+OutputField+`":`)); found && !seen[string(run)] {
+			seen[string(run)] = true
+			to = fmt.Appendf(to, "%s,%q:\"stderr\",\"_msg\":%q}\n", position, OutputField, notice)
+		}
+	}
+	return to
 }
 
 // Line is the content of a row.
