@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"os"
 
-	_ "github.com/distribution/distribution/v3/registry/storage/driver/s3-aws" // images in S3
-
 	"muster.sh/muster/registry/run"
 )
 

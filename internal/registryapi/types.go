@@ -30,6 +30,8 @@ const (
 	QuotaAnnotation = "registry.muster.sh/quota"
 	// ImmutableTagsAnnotation is a comma-separated list of patterns, such as v*,release-*.
 	ImmutableTagsAnnotation = "registry.muster.sh/immutable-tags"
+	// ImagesOfAnnotation holds the UID of a deleted namespace whose images this namespace takes over.
+	ImagesOfAnnotation = "registry.muster.sh/images-of"
 )
 
 // PullSecret is the name of the Secret with which the pods of a namespace pull from the registry.
@@ -97,7 +99,8 @@ type ImageAuditEvent struct {
 
 // ImageAuditLog is a list of events.
 type ImageAuditLog struct {
-	Items []ImageAuditEvent `json:"items" nullable:"false" maxItems:"500"`
+	Items     []ImageAuditEvent `json:"items" nullable:"false" maxItems:"500"`
+	Truncated bool              `json:"truncated,omitempty" doc:"True if the project has reached its limit, so that its oldest events are deleted early."`
 }
 
 // AuditPath is the path at which muster-api accepts and lists audit events.

@@ -32,6 +32,8 @@ type Caller struct {
 	authorize func(http.Header) error
 	// external is true if the cluster cannot authenticate the caller itself.
 	external bool
+	// ignoredGroups are the groups of an external caller that the server may not impersonate.
+	ignoredGroups []string
 }
 
 type key struct{}
@@ -137,5 +139,9 @@ func (t asCaller) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err := caller.authorize(request.Header); err != nil {
 		return nil, err
 	}
-	return t.to.RoundTrip(request)
+	response, err := t.to.RoundTrip(request)
+	if err == nil && len(caller.ignoredGroups) > 0 && response.StatusCode == http.StatusForbidden {
+		caller.explainRefusal(response)
+	}
+	return response, err
 }

@@ -1,12 +1,19 @@
 package auth
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/transport"
 
@@ -49,4 +56,24 @@ func (i *Issuer) impersonate(user *person, groups []string) func(http.Header) er
 		h.Set("Impersonate-Extra-"+url.PathEscape(outsideuser.RealName), user.name)
 		return nil
 	}
+}
+
+// explainRefusal adds the caller's real name and ignored groups to a refusal, which names only the shared user.
+func (c *Caller) explainRefusal(response *http.Response) {
+	const maxStatus = 64 << 10
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxStatus)) // The caller gets the error from the rest of the body.
+	decoded, _, _ := scheme.Codecs.UniversalDeserializer().Decode(body, nil, nil)
+	if status, is := decoded.(*metav1.Status); is {
+		status.Message += fmt.Sprintf("; you are signed in as %s, and these groups are not in --impersonate-groups: %.500s",
+			c.Name, strings.Join(c.ignoredGroups, ", "))
+		status.APIVersion, status.Kind = "v1", "Status"
+		body, _ = json.Marshal(status) // A Status can always be encoded.
+		response.ContentLength = -1
+		response.Header.Del("Content-Length")
+		response.Header.Set("Content-Type", "application/json")
+	}
+	response.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(body), response.Body), response.Body}
 }

@@ -277,5 +277,7 @@ func (i *Issuer) caller(ctx context.Context, token string) (*Caller, time.Time, 
 				fmt.Sprintf("you are signed in as %s, but none of your groups may use this server: %.500q", user.name, user.groups),
 				"Send a Kubernetes token, or ask an administrator to add one of your groups to --impersonate-groups.")
 	}
-	return &Caller{Name: user.name, Groups: allowed, external: true, authorize: i.impersonate(user, allowed)}, user.until, nil
+	caller := &Caller{Name: user.name, Groups: allowed, external: true, authorize: i.impersonate(user, allowed)}
+	caller.ignoredGroups = slices.DeleteFunc(slices.Clone(user.groups), func(group string) bool { return slices.Contains(allowed, group) })
+	return caller, user.until, nil
 }

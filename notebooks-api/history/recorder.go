@@ -310,6 +310,9 @@ func (r *Recorder) runPeriodicTasks(ctx context.Context, now time.Time, complete
 }
 
 func (r *Recorder) clean(ctx context.Context, now time.Time) error {
+	if err := r.store.trimAudit(ctx); err != nil { // A slow query must not stop the other tasks.
+		r.log.Warn("cannot delete the audit rows beyond --max-audit-rows", "error", err)
+	}
 	if err := r.store.thin(ctx, now); err != nil || r.keep == 0 {
 		return err
 	}

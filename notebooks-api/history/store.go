@@ -49,6 +49,9 @@ var files embed.FS
 
 // Store is the history database.
 type Store struct {
+	// MaxAuditRows limits the audit rows of each source. Zero means no limit. Set it before the first use.
+	MaxAuditRows int
+
 	db      *sql.DB
 	dialect goose.Dialect
 	// file is the path of an SQLite database. It is empty for PostgreSQL.

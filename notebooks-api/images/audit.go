@@ -59,10 +59,14 @@ func (a *API) listEvents(ctx context.Context, r *eventsRequest) (*response[regis
 	events, err := a.store.ImageEvents(ctx, history.ImageEventFilter{
 		Project: project, User: r.User, Image: r.Image, Before: r.Before, BeforeID: r.BeforeID, Limit: r.Limit,
 	})
+	truncated := false
+	if err == nil {
+		truncated, err = a.store.IsAtAuditLimit(ctx, project)
+	}
 	if err != nil {
 		return nil, problem.Broken("cannot read the audit log", err)
 	}
-	return respond(&registryapi.ImageAuditLog{Items: append([]registryapi.ImageAuditEvent{}, events...)}, nil)
+	return respond(&registryapi.ImageAuditLog{Items: append([]registryapi.ImageAuditEvent{}, events...), Truncated: truncated}, nil)
 }
 
 // authorize returns a problem unless the caller may perform verb on the audit events of a namespace, or of all

@@ -107,6 +107,7 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 		"PostgreSQL database (default: no history is stored)")
 	fs.StringVar(&f.DatabaseFile, "database-file", "", "a file that contains the value of --database, such as a mounted Secret; a changed "+
 		"password takes effect without a restart")
+	fs.IntVar(&f.MaxAuditRows, "max-audit-rows", 0, "the audit rows to keep for each operation of a user or an image project; 0 keeps all")
 	fs.IntVar(&f.HistoryDays, "history-days", 365, "the number of days to keep usage and the history of deleted jobs; 0 keeps them forever")
 	fs.BoolVar(&f.BindNamespaces, "bind-namespaces", false,
 		"set this if the scheduler has queues.bindNamespaces, so that usage is billed to the queue that the scheduler charges")

@@ -47,6 +47,7 @@ func newHistoryService(o *Options, metrics *workloadmetrics.Store, index *jobs.I
 	if err != nil || store == nil {
 		return &historyService{}, err
 	}
+	store.MaxAuditRows = o.MaxAuditRows
 	const day = 24 * time.Hour
 	p := &historyService{store: store, recorder: history.NewRecorder(store, time.Duration(o.HistoryDays)*day, o.Log)}
 	p.refused, p.log = limit.New(refusedRate, refusedBurst), o.Log

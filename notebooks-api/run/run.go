@@ -50,6 +50,8 @@ type Options struct {
 	BindNamespaces bool
 	// HistoryDays is the retention of the history in days. Zero means forever.
 	HistoryDays int
+	// MaxAuditRows limits the audit rows of each source. Zero means no limit.
+	MaxAuditRows int
 	// Linger is how long the server keeps accepting requests after a termination signal. Patience is how long requests
 	// in progress may take after that.
 	Linger, Patience time.Duration

@@ -1,10 +1,10 @@
 package cluster
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,29 +29,63 @@ func projectsOf(object any) ([]string, error) {
 
 // Uses returns the images of a project that each pending or running pod uses.
 func (v *View) Uses(project string) []store.Use {
-	pods, _ := v.pods.GetIndexer().ByIndex(byProject, project) // The index exists.
-	uses := make([]store.Use, len(pods))
-	for i, p := range pods {
-		uses[i] = p.(*pod).uses[project]
-	}
+	uses, _ := v.NamedUses(project)
 	return uses
 }
 
-// EndedPods sends the images of each pod that ends or is deleted, by project, until the context ends.
-func (v *View) EndedPods(ctx context.Context) (<-chan map[string]store.Use, error) {
-	ended := make(chan map[string]store.Use)
+// NamedUses is like Uses, and also returns the name of each pod. It does not reveal the pods of other tenants.
+func (v *View) NamedUses(project string) (uses []store.Use, names []string) {
+	pods, _ := v.pods.GetIndexer().ByIndex(byProject, project) // The index exists.
+	for _, object := range pods {
+		p, name := object.(*pod), "pods of other namespaces"
+		if p.Namespace == project {
+			name = p.Name
+		}
+		uses, names = append(uses, p.uses[project]), append(names, name)
+	}
+	return uses, names
+}
+
+// EndedPods holds the images of the pods that have ended or were deleted.
+type EndedPods struct {
+	// Added is ready when Take has a new result.
+	Added chan struct{}
+	mu    sync.Mutex
+	uses  map[string]store.Use
+}
+
+// WatchEndedPods starts to record the pods that end.
+func (v *View) WatchEndedPods() (*EndedPods, error) {
+	ended := &EndedPods{Added: make(chan struct{}, 1), uses: map[string]store.Use{}}
 	_, err := v.pods.AddEventHandler(cache.ResourceEventHandlerFuncs{DeleteFunc: func(object any) {
 		if missed, is := object.(cache.DeletedFinalStateUnknown); is {
 			object = missed.Obj
 		}
 		if p, is := object.(*pod); is && len(p.uses) > 0 {
-			select {
-			case ended <- p.uses:
-			case <-ctx.Done():
-			}
+			ended.add(p)
 		}
 	}})
 	return ended, err
+}
+
+func (e *EndedPods) add(p *pod) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for project, use := range p.uses {
+		e.uses[project] = append(e.uses[project], use...)
+	}
+	select {
+	case e.Added <- struct{}{}:
+	default:
+	}
+}
+
+// Take returns the images that were added since the last call, by project.
+func (e *EndedPods) Take() (uses map[string]store.Use) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	uses, e.uses = e.uses, map[string]store.Use{}
+	return uses
 }
 
 func (v *View) trimPod(object any) (any, error) {

@@ -79,3 +79,14 @@ func (v *View) Policy(project string) (policy store.Policy, err error) {
 	}
 	return policy, err
 }
+
+// Owner identifies the current namespace of a project.
+func (v *View) Owner(project string) (o store.Owner, exists bool) {
+	namespace, system := v.namespace(project), v.namespace(metav1.NamespaceSystem)
+	if namespace == nil || system == nil {
+		return o, false
+	}
+	o = store.Owner{Cluster: string(system.UID), Namespace: string(namespace.UID)}
+	o.Predecessor = namespace.Annotations[registryapi.ImagesOfAnnotation]
+	return o, true
+}

@@ -20,6 +20,7 @@ import (
 	"muster.sh/muster/internal/input/configflags"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/monitor"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/registry/server"
 	"muster.sh/muster/registry/store"
@@ -63,11 +64,13 @@ func NewCommand() *cobra.Command {
 	fs.StringVar(&f.namespace, "namespace", "muster", "the namespace of the Lease")
 	fs.StringVar(&f.advertiseIP, "advertise-ip", "", "the IP address at which other replicas reach this replica")
 	fs.StringVar(&f.keyFile, "key-file", "", "a file with at least 32 random bytes, which all replicas share, for signing tokens")
-	fs.StringVar(&f.storage, "storage", "/var/lib/muster-registry", "a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL")
+	cmd.PersistentFlags().StringVar(&f.storage, "storage", "/var/lib/muster-registry",
+		"a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL")
 	fs.StringVar(&f.quota, "quota", "50Gi", "the default size limit for the images of a namespace; 0 means no limit")
 	fs.StringVar(&f.immutableTags, "immutable-tags", "", "the default patterns of the tags that cannot change, such as v*,release-*")
 	fs.Var(timespan.NewFlag(&f.retention.KeepUntagged, 7*24*time.Hour), "keep-untagged",
 		"how long to keep an image that has no tag and that no workload uses; 0 keeps it forever")
+	fs.BoolVar(&f.LockOrphans, "lock-orphaned-images", false, "keep the images of a deleted namespace from a new namespace with its name")
 	fs.BoolVar(&f.retention.DryRun, "gc-dry-run", false, "log the images that garbage collection would delete, and keep them")
 	fs.Var(timespan.NewFlag(&f.gcInterval, time.Hour), "gc-interval", "the time between garbage collections")
 	fs.Var(timespan.NewFlag(&f.TokenLifetime, 15*time.Minute), "token-lifetime", "the lifetime of bearer tokens, which clients renew")
@@ -82,6 +85,8 @@ func NewCommand() *cobra.Command {
 		_ = cmd.MarkFlagRequired(name) // The flag exists.
 	}
 	version.AddFlag(cmd)
+	monitor.AddFlag(cmd)
+	f.addBackupCommands(cmd)
 	return cmd
 }
 

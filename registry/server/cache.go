@@ -25,6 +25,12 @@ func (s *Server) serveCache(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
+	if r.collection == manifests && !r.IsDigest() {
+		if err := cache.CheckTag(ctx, repository, r.Version); err != nil {
+			s.Log.Warn("cannot serve an image from a cache", "error", err)
+			return err
+		}
+	}
 	if r.collection == blobs && !cache.Has(ctx, repository.Named(), digest.Digest(r.Version)) {
 		return s.serveUncached(w, r, cache, repository.Blobs(ctx))
 	}

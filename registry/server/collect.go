@@ -18,24 +18,30 @@ const collector = "system:muster-registry:garbage-collector"
 
 // CollectEvery collects garbage until the context ends. Only the leader may call it.
 func (s *Server) CollectEvery(ctx context.Context, interval time.Duration, retention store.Retention) error {
-	ended, err := s.Cluster.EndedPods(ctx)
+	ended, err := s.Cluster.WatchEndedPods()
 	for next := time.After(0); err == nil && ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
-		case uses := <-ended: // A pod can start and end between two collections.
-			for name, use := range uses {
-				s.inProject(ctx, name, func(p *store.Project) error { return p.NoteUse(ctx, use, retention) })
-			}
+		case <-ended.Added:
+			s.noteEnded(ctx, ended, retention)
 		case <-next:
-			s.collect(ctx, retention)
+			s.collect(ctx, ended, retention)
 			next = time.After(interval)
 		}
 	}
 	return err
 }
 
+// noteEnded renews the images of ended pods, because a pod can start and end between two collections.
+func (s *Server) noteEnded(ctx context.Context, ended *cluster.EndedPods, retention store.Retention) {
+	for name, use := range ended.Take() {
+		s.inProject(ctx, name, func(p *store.Project) error { return p.NoteUse(ctx, use, retention) })
+	}
+}
+
 // collect collects the garbage of all projects and caches, one at a time.
-func (s *Server) collect(ctx context.Context, retention store.Retention) {
+func (s *Server) collect(ctx context.Context, ended *cluster.EndedPods, configured store.Retention) {
+	retention := configured
 	var pinned map[string]sets.Set[registryapi.Reference]
 	names, err := s.Store.Projects(ctx)
 	if len(names) > 0 && retention.KeepUntagged > 0 {
@@ -45,9 +51,9 @@ func (s *Server) collect(ctx context.Context, retention store.Retention) {
 		retention.KeepUntagged = 0 // A workload might need any of the images.
 	}
 	for _, name := range names {
-		s.inProject(ctx, name, func(p *store.Project) error {
-			return s.collectProject(ctx, name, p, pinned[name].UnsortedList(), retention)
-		})
+		uses := append(s.Cluster.Uses(name), pinned[name].UnsortedList())
+		s.noteEnded(ctx, ended, configured)
+		s.inProject(ctx, name, func(p *store.Project) error { return s.collectProject(ctx, name, p, uses, retention) })
 	}
 	for name, cache := range s.Caches {
 		s.logFailure(ctx, name, cache.Collect(ctx))
@@ -55,7 +61,7 @@ func (s *Server) collect(ctx context.Context, retention store.Retention) {
 }
 
 func (s *Server) inProject(ctx context.Context, name string, change func(*store.Project) error) {
-	project, err := s.Store.Project(ctx, name)
+	project, err := s.project(ctx, name)
 	if err == nil && ctx.Err() == nil {
 		err = change(project)
 	}
@@ -94,9 +100,9 @@ func (s *Server) pinnedImages(ctx context.Context, projects []string) (map[strin
 	})
 }
 
-func (s *Server) collectProject(ctx context.Context, name string, p *store.Project, pinned store.Use, r store.Retention) error {
+func (s *Server) collectProject(ctx context.Context, name string, p *store.Project, uses []store.Use, r store.Retention) error {
 	started := time.Now()
-	collected, err := p.Collect(ctx, append(s.Cluster.Uses(name), pinned), r)
+	collected, err := p.Collect(ctx, uses, r)
 	for _, image := range collected.Images {
 		if r.DryRun {
 			s.Log.Info("would delete an unused image", "project", name, "image", image.String())

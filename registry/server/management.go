@@ -103,7 +103,7 @@ func (s *Server) openProject(r *http.Request, caller *access.Caller, p access.Pe
 	if err := s.authorize(r.Context(), caller, p); err != nil {
 		return nil, err
 	}
-	return s.Store.Project(r.Context(), p.Namespace)
+	return s.project(r.Context(), p.Namespace)
 }
 
 func (s *Server) listImages(r *http.Request, caller *access.Caller) (any, error) {
@@ -132,7 +132,7 @@ func (s *Server) deleteImage(r *http.Request, caller *access.Caller) (any, error
 	}
 	deletion := store.Deletion{Image: image, Cascade: true}
 	if query.Get("force") != "true" {
-		deletion.Uses = s.Cluster.Uses(namespace)
+		deletion.Uses, deletion.Pods = s.Cluster.NamedUses(namespace)
 	}
 	policy, _ := s.Cluster.Policy(namespace) // The error concerns only pushes.
 	result, err := project.Delete(r.Context(), policy, deletion)

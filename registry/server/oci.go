@@ -61,7 +61,7 @@ func (s *Server) serveProject(w http.ResponseWriter, r *request) error {
 	if err != nil && r.action == registryapi.Push {
 		return err
 	}
-	project, err := s.Store.Project(ctx, r.project)
+	project, err := s.project(ctx, r.project)
 	if err == nil && checksLayer {
 		err = project.Retain(ctx, digest.Digest(r.Version))
 	}
@@ -107,7 +107,9 @@ func (s *Server) serveDeletion(w http.ResponseWriter, r *request, project *store
 	case blobs:
 		err = project.DeleteLayer(r.Context(), r.Repository, digest.Digest(r.Version))
 	case manifests:
-		_, err = project.Delete(r.Context(), policy, store.Deletion{Image: r.Reference, Uses: s.Cluster.Uses(r.project)})
+		deletion := store.Deletion{Image: r.Reference}
+		deletion.Uses, deletion.Pods = s.Cluster.NamedUses(r.project)
+		_, err = project.Delete(r.Context(), policy, deletion)
 	}
 	if err == nil {
 		w.WriteHeader(http.StatusAccepted)

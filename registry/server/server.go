@@ -7,16 +7,21 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"strconv"
 	"time"
 
+	"github.com/felixge/httpsnoop"
 	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/util/cache"
 
+	"muster.sh/muster/internal/monitor"
 	"muster.sh/muster/registry/access"
 	"muster.sh/muster/registry/audit"
 	"muster.sh/muster/registry/cluster"
 	"muster.sh/muster/registry/store"
 )
+
+var requests = monitor.Counter("muster_registry_requests_total", "Requests of OCI clients.", "code")
 
 // Options holds the settings and dependencies of a Server.
 type Options struct {
@@ -27,6 +32,8 @@ type Options struct {
 	TokenLifetime, LoginLifetime time.Duration
 	// Secret signs the state of uploads.
 	Secret string
+	// LockOrphans keeps the images of a deleted namespace from a new namespace with the same name.
+	LockOrphans bool
 
 	Store   *store.Store
 	Caches  map[string]*store.Cache
@@ -59,9 +66,12 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	for pattern, serve := range map[string]func(http.ResponseWriter, *http.Request) error{"GET /token": s.issueToken, "/v2/": s.serveOCI} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-			if err := serve(w, r); err != nil {
-				s.writeOCIError(w, r, err)
-			}
+			result := httpsnoop.CaptureMetricsFn(w, func(w http.ResponseWriter) {
+				if err := serve(w, r); err != nil {
+					s.writeOCIError(w, r, err)
+				}
+			})
+			requests.WithLabelValues(strconv.Itoa(result.Code)).Inc()
 		})
 	}
 	return mux
@@ -95,4 +105,13 @@ func (s *Server) authorize(ctx context.Context, caller *access.Caller, p access.
 		return err
 	}
 	return store.Refuse(http.StatusForbidden, "DENIED", "%s does not have the permission to %s", caller.Name(), p)
+}
+
+// project returns the project of a namespace, unless its images are locked.
+func (s *Server) project(ctx context.Context, name string) (*store.Project, error) {
+	project, err := s.Store.Project(ctx, name)
+	if owner, exists := s.Cluster.Owner(name); err == nil && exists && s.LockOrphans {
+		err = project.Claim(ctx, owner)
+	}
+	return project, err
 }

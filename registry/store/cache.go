@@ -2,12 +2,14 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/distribution/distribution/v3"
@@ -45,6 +47,8 @@ type Cache struct {
 
 	connecting singleflight.Group
 	proxy      distribution.Namespace
+	// failed requests a new proxy. A proxy has no credentials if the upstream registry responded to its first request with an error.
+	failed atomic.Bool
 
 	mu sync.Mutex
 	// downloads holds the layers that requests are waiting for.
@@ -84,7 +88,7 @@ func (c *Cache) Repository(ctx context.Context, name string) (distribution.Repos
 }
 
 func (c *Cache) connect() (_ any, err error) {
-	if c.proxy == nil {
+	if c.failed.Swap(false) || c.proxy == nil {
 		server := *c.upstream.URL
 		server.RawQuery, server.Path = "", ""
 		c.proxy, err = proxy.NewRegistryPullThroughCache(context.Background(), c.registry, c.files, configuration.Proxy{
@@ -93,6 +97,33 @@ func (c *Cache) connect() (_ any, err error) {
 		})
 	}
 	return c.proxy, err
+}
+
+// CheckTag returns an error if a tag is not cached and the upstream registry fails. Distribution would report an unknown tag.
+func (c *Cache) CheckTag(ctx context.Context, repository distribution.Repository, tag string) error {
+	local, err := c.registry.Repository(ctx, repository.Named())
+	if err != nil {
+		return err
+	}
+	for _, r := range []distribution.Repository{local, repository} {
+		if _, err := r.Tags(ctx).Get(ctx, tag); err == nil {
+			return nil
+		}
+	}
+	manifests, err := repository.Manifests(ctx)
+	if err == nil {
+		_, err = manifests.Exists(ctx, digest.FromString(tag)) // Only a request by digest returns the upstream error.
+	}
+	if err == nil {
+		return nil
+	}
+	c.failed.Store(true)
+	cause := err
+	if request, is := errors.AsType[*url.Error](err); is {
+		cause = request.Err // The URL of a token request contains the user name.
+	}
+	return Refuse(http.StatusFailedDependency, "DENIED", "the registry behind the cache %s did not serve %s (%.200v): check the name, "+
+		"or ask an administrator to check the cache's credentials and connection", c.upstream.Name, repository.Named().Name(), cause)
 }
 
 // Has reports whether a layer of a repository is cached.

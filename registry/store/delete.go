@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -15,8 +16,9 @@ import (
 // Deletion describes a request to delete a tag, or a manifest with all of its tags.
 type Deletion struct {
 	Image registryapi.Reference
-	// Uses protects the images of pods.
+	// Uses protects the images of pods, and Pods has the name for each element.
 	Uses []Use
+	Pods []string
 	// Cascade also deletes the image if no tag remains, and the platforms of the image.
 	Cascade bool
 }
@@ -71,10 +73,16 @@ func (p *Project) checkDeletion(policy Policy, d Deletion, tags []string, remove
 	if parent := p.parents()[k]; removesImage && parent != "" {
 		return conflict("%s is a platform of %s@%s: delete that image instead", d.Image, k.repository, parent)
 	}
-	namesTag := slices.ContainsFunc(d.Uses, func(u Use) bool { return slices.Contains(u, d.Image) })
-	if namesTag || removesImage && p.podsByManifest(d.Uses)[k] > 0 {
-		return conflict("pods use %s, in this namespace or in a namespace that may pull it: "+
-			"stop them, or run muster image delete %[1]s -n %s --force", d.Image, p.name)
+	const maxNames = 3
+	users := sets.New[string]()
+	for i, use := range d.Uses {
+		if slices.ContainsFunc(use, func(r registryapi.Reference) bool { return r == d.Image || removesImage && p.resolve(r) == k }) {
+			users.Insert(d.Pods[i])
+		}
+	}
+	if len(users) > 0 {
+		return conflict("pods use %s, such as %s: stop them, or run muster image delete %[1]s -n %[3]s --force",
+			d.Image, strings.Join(sets.List(users)[:min(len(users), maxNames)], ", "), p.name)
 	}
 	return nil
 }

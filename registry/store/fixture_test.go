@@ -193,7 +193,7 @@ func (f *fixture) pull(image registryapi.Reference) (digest.Digest, error) {
 }
 
 func (f *fixture) remove(image string, uses ...Use) error {
-	_, err := f.Delete(f.ctx, f.policy, Deletion{Image: ref(image), Uses: uses, Cascade: true})
+	_, err := f.Delete(f.ctx, f.policy, Deletion{Image: ref(image), Uses: uses, Pods: make([]string, len(uses)), Cascade: true})
 	return err
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/distribution/distribution/v3"
@@ -17,12 +18,14 @@ import (
 	"muster.sh/muster/internal/registryapi"
 )
 
-// Project holds the images of one namespace. Only the writing process may call methods other than Repository.
+// Project holds the images of one namespace. Only the writing process may call methods other than Repository and Claim.
 type Project struct {
 	directory
 	name      string
 	store     *Store
 	transfers *semaphore.Weighted
+	// owner is the Owner of the last successful Claim.
+	owner atomic.Value
 
 	mu sync.Mutex
 	*index

@@ -21,8 +21,8 @@ import (
 	"github.com/distribution/distribution/v3"
 	"github.com/distribution/distribution/v3/registry/storage"
 	"github.com/distribution/distribution/v3/registry/storage/driver"
-	"github.com/distribution/distribution/v3/registry/storage/driver/factory"
 	"github.com/distribution/distribution/v3/registry/storage/driver/filesystem"
+	s3 "github.com/distribution/distribution/v3/registry/storage/driver/s3-aws"
 	"golang.org/x/sync/semaphore"
 	"golang.org/x/sys/unix"
 )
@@ -39,8 +39,7 @@ type Store struct {
 	projects sync.Map
 }
 
-// Open returns the store in a directory, or at a URL of the form s3://BUCKET/PREFIX?region=REGION&endpoint=URL. For S3,
-// the binary must import distribution's driver.
+// Open returns the store in a directory, or at a URL of the form s3://BUCKET/PREFIX?region=REGION&endpoint=URL.
 func Open(location string) (*Store, error) {
 	if strings.Contains(location, "://") {
 		return openBucket(location)
@@ -74,9 +73,12 @@ func openBucket(location string) (*Store, error) {
 	return &Store{
 		now: time.Now, free: func() int64 { return math.MaxInt64 },
 		open: func(ctx context.Context, dir string) (driver.StorageDriver, error) {
-			return factory.Create(ctx, "s3", map[string]any{
-				"bucket": u.Host, "rootdirectory": path.Join("/", u.Path, dir), "region": cmp.Or(query.Get("region"), "us-east-1"),
-				"regionendpoint": query.Get("endpoint"), "forcepathstyle": query.Has("endpoint"),
+			// The sizes are the defaults of s3.FromParameters, which refuses the regions that are newer than its SDK.
+			return s3.New(ctx, s3.DriverParameters{
+				Bucket: u.Host, RootDirectory: path.Join("/", u.Path, dir), Region: cmp.Or(query.Get("region"), "us-east-1"),
+				RegionEndpoint: query.Get("endpoint"), ForcePathStyle: query.Has("endpoint"),
+				Secure: true, V4Auth: true, StorageClass: "STANDARD", ObjectACL: "private",
+				ChunkSize: 10 << 20, MultipartCopyChunkSize: 32 << 20, MultipartCopyThresholdSize: 32 << 20, MultipartCopyMaxConcurrency: 100,
 			})
 		},
 	}, nil

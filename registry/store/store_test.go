@@ -210,3 +210,13 @@ func TestADryRunNamesTheImagesThatACollectionDeletes(t *testing.T) {
 		}
 	}
 }
+
+func TestABucketCanBeInARegionThatTheSDKLacks(t *testing.T) {
+	s, err := Open("s3://images?region=mx-central-1")
+	if err == nil {
+		_, err = s.Project(t.Context(), "team") // This sends no request.
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}

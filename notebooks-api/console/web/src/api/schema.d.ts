@@ -2521,6 +2521,8 @@ export interface components {
         };
         ImageAuditLog: {
             items: components["schemas"]["ImageAuditEvent"][];
+            /** @description True if the project has reached its limit, so that its oldest events are deleted early. */
+            truncated?: boolean;
         };
         ImageDeletion: {
             digest: string;
