@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -98,5 +99,13 @@ func TestAThresholdThatProbablyLacksItsUnitGetsAWarning(t *testing.T) {
 		if _, got, _ := strings.Cut(Warning(rule), "write "); got != want {
 			t.Errorf("%s has the warning %q", condition, Warning(rule))
 		}
+	}
+}
+
+func TestASilenceWithoutEndCanBeEncoded(t *testing.T) {
+	forever := metav1.Date(9999, time.December, 31, 23, 59, 59, 0, time.FixedZone("", -5*3600))
+	until := SilencedUntil(&v1alpha1.AlertRule{Spec: v1alpha1.AlertRuleSpec{SilencedUntil: &forever}})
+	if _, err := until.UTC().MarshalJSON(); err != nil || until.Year() != 9999 {
+		t.Errorf("got %v (%v)", until, err)
 	}
 }

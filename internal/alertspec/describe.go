@@ -49,6 +49,10 @@ func Condition(rule *v1alpha1.AlertRule) string {
 // SilencedUntil returns the end of a rule's silence, or the zero time if the rule is not silenced.
 func SilencedUntil(rule *v1alpha1.AlertRule) time.Time {
 	if until := rule.Spec.SilencedUntil; until != nil && until.After(time.Now()) {
+		// With a time zone, the year 9999 can end in the year 10000, which JSON cannot express.
+		if last := time.Date(9999, time.December, 31, 0, 0, 0, 0, time.UTC); until.After(last) {
+			return last
+		}
 		return until.Time
 	}
 	return time.Time{}

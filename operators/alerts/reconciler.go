@@ -40,6 +40,8 @@ type reconciler struct {
 	administrators []v1alpha1.AlertDelivery
 	// targets holds a targetLookup for each rule that has needed one.
 	targets sync.Map
+	// firing holds a *firingRule for each rule that has alerts.
+	firing sync.Map
 
 	// running ends with the controller, and enqueue requests a reconciliation. Both are set before the first one.
 	running context.Context
@@ -78,9 +80,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	ar := &v1alpha1.AlertRule{}
 	if err := r.catalog.cache.Get(ctx, request.NamespacedName, ar); apierrors.IsNotFound(err) {
-		r.targets.Delete(request.NamespacedName)
-		r.courier.collect(&v1alpha1.AlertRule{ObjectMeta: metav1.ObjectMeta{Namespace: request.Namespace, Name: request.Name}})
-		return ctrl.Result{}, nil
+		return r.reconcileDeleted(ctx, request.NamespacedName), nil
 	} else if err != nil {
 		return ctrl.Result{}, err
 	}
@@ -106,6 +106,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	_, delay := r.allowedAttempts(ctx, ar)
 	step := plan.NewStep(ar, e.Rule.Rule, e.destinations, r.now())
 	step.Advance(o, delay)
+	r.rememberIfFiring(e, ar)
 	if changed, err := r.update(ctx, ar, stored, last.refreshes(e)); changed {
 		return ctrl.Result{}, err
 	}

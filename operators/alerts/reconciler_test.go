@@ -451,3 +451,20 @@ func TestRulesAreUnavailableWithoutAlertmanager(t *testing.T) {
 		g.require("a", "rule", "Unavailable", "alerts.enabled")
 	})
 }
+
+func TestDeletingAFiringRuleResolvesItsAlertsOnce(t *testing.T) {
+	runRig(t, nil, func(g *rig) {
+		g.create("a", "rule", nil)
+		g.values["a"] = 60
+		g.run(time.Minute, "Firing a/rule chat")
+		rule := g.get("a", "rule")
+		err := g.server.Delete(g.Context(), rule)
+		for range 3 {
+			_, failed := g.Reconcile(g.Context(), ctrl.Request{NamespacedName: client.ObjectKeyFromObject(rule)})
+			if synctest.Wait(); errors.Join(err, failed) != nil {
+				g.Fatal(err, failed)
+			}
+		}
+		g.run(time.Minute, "Resolved a/rule chat")
+	})
+}

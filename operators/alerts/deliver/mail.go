@@ -102,7 +102,10 @@ func (s *mailer) client() (*mail.Client, error) {
 			return nil, errors.New("the channel's certificate authorities are not in PEM format; an administrator must correct them")
 		}
 	}
-	options := []mail.Option{s.encryption, mail.WithPort(s.port), mail.WithTLSConfig(tlsConfig), mail.WithTimeout(mailTimeout)}
+	options := []mail.Option{
+		s.encryption, mail.WithPort(s.port), mail.WithTLSConfig(tlsConfig), mail.WithTimeout(mailTimeout),
+		mail.WithHELO(s.domain), // Some relays refuse the pod's name, which is not a qualified name.
+	}
 	if s.Username != "" {
 		password, err := readSecret(s.PasswordFile, "password")
 		if err != nil {

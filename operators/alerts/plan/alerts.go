@@ -117,6 +117,18 @@ func (s *Step) resolve(o *Observation) {
 	s.Add(v1alpha1.NotificationResolved, ended)
 }
 
+// ResolveAll ends the alerts of a deleted rule. The notification about them replaces all others.
+func (s *Step) ResolveAll() {
+	if len(s.Status.Alerts) == 0 {
+		return
+	}
+	ended := slices.DeleteFunc(s.Status.Alerts, func(a v1alpha1.Alert) bool {
+		return isMomentary(a) || s.firingNotification(a) == nil || s.silenced()
+	})
+	s.Status.Alerts, s.Status.Notifications = nil, nil
+	s.Add(v1alpha1.NotificationResolved, ended)
+}
+
 // hasEnded reports whether the store shows that an alert's condition no longer holds, or that its workload is gone. A
 // missing value shows neither.
 func (s *Step) hasEnded(o *Observation, a v1alpha1.Alert) bool {
