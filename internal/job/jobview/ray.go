@@ -96,10 +96,13 @@ type rayJob struct {
 }
 
 type rayGroup struct {
-	GroupName  string                 `json:"groupName"`
-	Replicas   *int32                 `json:"replicas"`
-	NumOfHosts int32                  `json:"numOfHosts"`
-	Template   corev1.PodTemplateSpec `json:"template"`
+	GroupName   string                 `json:"groupName"`
+	Replicas    *int32                 `json:"replicas"`
+	MinReplicas *int32                 `json:"minReplicas"`
+	MaxReplicas *int32                 `json:"maxReplicas"`
+	Suspend     bool                   `json:"suspend"`
+	NumOfHosts  int32                  `json:"numOfHosts"`
+	Template    corev1.PodTemplateSpec `json:"template"`
 }
 
 func (r *rayJob) podSets() []PodSet {
@@ -110,7 +113,9 @@ func (r *rayJob) podSets() []PodSet {
 	sets := []PodSet{{Role: "head", Count: 1, Template: cluster.HeadGroupSpec.Template}}
 	for i := range cluster.WorkerGroupSpecs {
 		g := &cluster.WorkerGroupSpecs[i]
-		if count := int(ptr.Deref(g.Replicas, 0)) * int(max(g.NumOfHosts, 1)); count > 0 {
+		replicas := ptr.Deref(g.Replicas, 0)
+		replicas = max(min(replicas, ptr.Deref(g.MaxReplicas, replicas)), ptr.Deref(g.MinReplicas, 0))
+		if count := int(replicas) * int(max(g.NumOfHosts, 1)); count > 0 && !g.Suspend {
 			sets = append(sets, PodSet{Role: g.GroupName, Count: count, Template: g.Template})
 		}
 	}
@@ -120,6 +125,7 @@ func (r *rayJob) podSets() []PodSet {
 // rayFailures maps the reasons of a failed RayJob to causes. For other reasons, the cause comes from the pods.
 var rayFailures = map[string]cause.Code{
 	"DeadlineExceeded": cause.DeadlineExceeded, "ValidationFailed": cause.InvalidSetting, "AppFailed": cause.ProgramFailed,
+	"PreRunningDeadlineExceeded": cause.DeadlineExceeded,
 }
 
 func (r *rayJob) read() Job {
