@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/cli/internal/alerts"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/auth"
+	"muster.sh/muster/cli/internal/backup"
 	"muster.sh/muster/cli/internal/cluster"
 	"muster.sh/muster/cli/internal/diagnostics"
 	"muster.sh/muster/cli/internal/explain"
@@ -69,6 +70,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 	addGroup(root, "Connect and troubleshoot",
 		auth.NewLoginCommand(c), auth.NewLogoutCommand(),
 		diagnostics.NewDoctorCommand(c), diagnostics.NewDemoCommand(c), diagnostics.NewVersionCommand(c))
+	addGroup(root, "Back up and restore", backup.NewCommand(c), backup.NewRestoreCommand(c))
 	moveGlobalFlags(root)
 	completer{c}.addCompletions(root)
 	apiclient.UnwrapAuthErrors(root)

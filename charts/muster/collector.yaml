@@ -88,6 +88,17 @@ spec:
             - logs
             - --store=http://store.muster.local
             - --buffer=10GiB
+            - --monitor-address=:10274
+          ports:
+            - {name: monitor, containerPort: 10274}
+          readinessProbe:
+            httpGet: {port: monitor, path: /healthz}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          livenessProbe:
+            httpGet: {port: monitor, path: /healthz}
+            timeoutSeconds: 10
+            failureThreshold: 6
           env:
             - name: NODE_NAME
               valueFrom:

@@ -1,8 +1,12 @@
 package chart
 
 import (
+	"bytes"
+	"errors"
+	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,7 +19,8 @@ func TestTheExamplesInstallTheirComponentsWithSecureSettings(t *testing.T) {
 		"scheduler.yaml": {"r-scheduler"},
 		"batch.yaml":     {"r-api", "r-operators", "r-scheduler"},
 		"platform.yaml": {
-			"r-api", "r-gateway", "r-logs", "r-logs-collector", "r-metallb-controller", "r-metallb-speaker", "r-node", "r-operators", "r-scheduler",
+			"r-alertmanager", "r-api", "r-colocation", "r-gateway", "r-logs", "r-logs-collector", "r-metallb-controller", "r-metallb-speaker",
+			"r-metrics-store", "r-mirror", "r-mirror-tracker", "r-node", "r-operators", "r-registry", "r-scheduler", "r-vmalert",
 		},
 	}
 	files, err := filepath.Glob("examples/*")
@@ -58,5 +63,20 @@ func requireSecureConfiguration(t *testing.T, object *unstructured.Unstructured)
 		if c, err := config.ParseOperators([]byte(text)); err != nil || !c.Spark.RestrictSparkConf {
 			t.Errorf("the operators' configuration is invalid or insecure (%v):\n%s", err, text)
 		}
+	}
+}
+
+func TestRendersWithTheGitOpsValuesAreIdentical(t *testing.T) {
+	page, err := os.ReadFile("../../docs/admin/gitops.md")
+	_, values, _ := strings.Cut(string(page), "# Chart values\n")
+	values, _, _ = strings.Cut(values, "```")
+	file := filepath.Join(t.TempDir(), "values.yaml")
+	if err := errors.Join(err, os.WriteFile(file, []byte(values), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	first, firstErr := helm(t, "--values=examples/platform.yaml", "--values="+file)
+	second, err := helm(t, "--values=examples/platform.yaml", "--values="+file)
+	if err = errors.Join(firstErr, err); err != nil || !bytes.Equal(first, second) {
+		t.Errorf("two renders differ (%v)", err)
 	}
 }

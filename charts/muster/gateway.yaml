@@ -113,7 +113,7 @@ metadata:
     app.kubernetes.io/instance: muster
 rules:
   - {apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], resourceNames: [muster-gateway-setup], verbs: [get]}
-  - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses], resourceNames: [muster-gateway], verbs: [create, patch]}
+  - {apiGroups: ["gateway.networking.k8s.io"], resources: [gatewayclasses], resourceNames: ["muster-gateway"], verbs: [create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

@@ -227,6 +227,43 @@ data:
             annotations:
               summary: Muster's operators are down or have no leader.
               description: New SparkApplications and TFJobs do not start. Running pods are not affected. Run "muster doctor".
+          - alert: MusterComponentDown
+            expr: max by (component) (muster_component_ready_pods) == 0
+            for: 5m
+            labels: {severity: critical}
+            annotations:
+              summary: Muster's component {{ $labels.component }} has no ready pod.
+              description: Run "muster doctor" to see the cause.
+          - alert: MusterComponentDegraded
+            expr: (max by (component) (muster_component_ready_pods) > 0) < max by (component) (muster_component_desired_pods)
+            for: 30m
+            labels: {severity: warning}
+            annotations:
+              summary: Some pods of Muster's component {{ $labels.component }} are not ready.
+              description: Run "muster doctor" to see the pods and the cause.
+          - alert: MusterVolumeFull
+            expr: |
+              max by (claim) (label_join(kubelet_volume_stats_used_bytes / kubelet_volume_stats_capacity_bytes,
+                "claim", "/", "namespace", "persistentvolumeclaim")) > 0.9
+              and on (claim) muster_component_claim_info
+            for: 5m
+            labels: {severity: warning}
+            annotations:
+              summary: The volume of claim {{ $labels.claim }} is {{ $value | humanizePercentage }} full.
+              description: A component with a full volume stops storing data. Enlarge the claim, or shorten the retention.
+          - alert: MusterRegistryFails
+            expr: sum(rate(muster_registry_requests_total{code=~"5.."}[10m])) / sum(rate(muster_registry_requests_total[10m])) > 0.05
+            for: 10m
+            labels: {severity: warning}
+            annotations:
+              summary: "{{ $value | humanizePercentage }} of the requests to the image registry fail."
+              description: Check the log of muster-registry. Its storage or the registry behind a cache may be unavailable.
+          - alert: MusterLogsDropped
+            expr: sum by (reason) (increase(muster_logs_dropped_bytes_total[15m])) > 0
+            labels: {severity: warning}
+            annotations:
+              summary: Log lines are not being stored ({{ $labels.reason }}).
+              description: For daily_limit, the collector's log names the namespace. For full_buffer, check the log store, or raise logs.buffer.
           - alert: MusterSubmissionsFail
             expr: sum(rate(spark_application_failed_submission_count[15m])) > 0
             for: 15m
@@ -341,6 +378,20 @@ data:
       max_scrape_size: 256MiB
       honor_labels: true
       authorization: {credentials_file: /var/run/secrets/kubernetes.io/serviceaccount/token}
+    - job_name: muster-colocation
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=colocation
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
     - job_name: muster-gateway
       kubernetes_sd_configs:
       - role: pod
@@ -355,6 +406,90 @@ data:
       max_scrape_size: 256MiB
       metric_relabel_configs:
       - {action: keep, source_labels: [__name__], regex: "traefik_.+"}
+    - job_name: muster-log-collector
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=log-collector
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
+    - job_name: muster-logs
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=logs
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;http}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "vl_(rows_(ingested|dropped)_total|storage_is_read_only)|process_.+"}
+    - job_name: muster-metrics-store
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=metrics-store
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;http}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "vm_(rows_ignored_total|storage_is_read_only)|process_.+"}
+    - job_name: muster-mirror
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=mirror
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
+    - job_name: muster-mirror-tracker
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=mirror-tracker
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
+    - job_name: muster-network
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=network
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
     - job_name: muster-node
       kubernetes_sd_configs:
       - role: pod
@@ -389,6 +524,20 @@ data:
       tls_config: {insecure_skip_verify: true}
       metric_relabel_configs:
       - {source_labels: [__name__], regex: muster_workload_.+|muster_alert_threshold, target_label: instance, replacement: ""}
+    - job_name: muster-registry
+      kubernetes_sd_configs:
+      - role: pod
+        namespaces: {names: ["muster"]}
+        selectors:
+        - role: pod
+          label: app.kubernetes.io/name=muster,app.kubernetes.io/instance=muster,app.kubernetes.io/component=registry
+      relabel_configs:
+      - {action: keep, source_labels: [__meta_kubernetes_pod_phase, __meta_kubernetes_pod_container_port_name], regex: Running;monitor}
+      - {source_labels: [__meta_kubernetes_pod_name], target_label: instance}
+      follow_redirects: false
+      max_scrape_size: 256MiB
+      metric_relabel_configs:
+      - {action: keep, source_labels: [__name__], regex: "muster_.+|process_.+"}
     - job_name: muster-scheduler
       kubernetes_sd_configs:
       - role: pod
@@ -595,7 +744,7 @@ spec:
         app.kubernetes.io/component: vmalert
         app.kubernetes.io/instance: muster
       annotations:
-        checksum/config: 2d42c298135c133345784e965e4e71fac1875f042ee6ad8a52e8f715867711be
+        checksum/config: 735781f97e611fdffb585d2c1e398648998f830fe9420a18b0bcdbc75426e0fb
     spec:
       automountServiceAccountToken: false
       priorityClassName: "system-cluster-critical"
@@ -749,7 +898,7 @@ spec:
         app.kubernetes.io/component: metrics-store
         app.kubernetes.io/instance: muster
       annotations:
-        checksum/config: fec29f75cc5d6be6b85c3f40c301c7ad75d2a96f9bf16f49c317e51ba2421f30
+        checksum/config: 9a6a64485ffe1be30a67b43295a3c9b650eff981d1026ecf28236ecaabe601b5
     spec:
       serviceAccountName: muster-metrics-store
       priorityClassName: "system-cluster-critical"

@@ -195,8 +195,13 @@ spec:
             - tracker
             - --secret-file=/etc/muster-mirror/key
             - "--rack-label=topology.kubernetes.io/zone"
+            - --monitor-address=:10274
           ports:
             - {name: https, containerPort: 10273}
+            - {name: monitor, containerPort: 10274}
+          livenessProbe:
+            httpGet: {port: monitor, path: /healthz}
+            timeoutSeconds: 10
           readinessProbe:
             tcpSocket: {port: https}
             periodSeconds: 2

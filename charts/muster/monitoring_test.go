@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -119,6 +120,7 @@ func TestTheChartCreatesMonitoringObjects(t *testing.T) {
 // requireServed checks that the Services match the pods that they select.
 func requireServed(t *testing.T, services []corev1.Service) {
 	t.Helper()
+	services = slices.DeleteFunc(services, func(s corev1.Service) bool { return s.Spec.Ports[0].Name == "monitor" }) // It selects all pods.
 	parts := []string{"node", "operators", "scheduler", "api"}
 	if len(services) != len(parts) {
 		t.Fatalf("there are Services %+v", services)

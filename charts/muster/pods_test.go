@@ -100,11 +100,11 @@ func TestAnUpgradeMovesNoStore(t *testing.T) {
 }
 
 func TestAQuotaCoversEverySystemPriorityClass(t *testing.T) {
-	for _, set := range []string{`colocation.enabled=true`, `node.enabled=true`, `mirror.enabled=true`} {
+	for _, set := range []string{`colocation.enabled=true`, `node.enabled=true`, `mirror.enabled=true`, `loadBalancer.addresses=["192.0.2.1"]`} {
 		workloads, others := renderWorkloads(t, `crds.enabled=false`, set)
 		for _, w := range workloads {
 			if !slices.ContainsFunc(others, func(o *unstructured.Unstructured) bool {
-				return o.GetKind() == "ResourceQuota" && strings.Contains(fmt.Sprint(o.Object["spec"]), w.pod.PriorityClassName)
+				return o.GetKind() == "ResourceQuota" && o.GetNamespace() == w.GetNamespace() && strings.Contains(fmt.Sprint(o.Object["spec"]), w.pod.PriorityClassName)
 			}) {
 				t.Errorf("%s: no quota admits %s with the class %s", set, w.GetName(), w.pod.PriorityClassName)
 			}

@@ -20,7 +20,7 @@ func SchedulerRules(c *config.SchedulerConfiguration) []rbacv1.PolicyRule {
 	if c.PrePull.Enabled {
 		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerPrePullRules)...)
 	}
-	if c.Colocation.Lending {
+	if c.Colocation.Lending || c.Colocation.Enabled {
 		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerLendingRules)...)
 	}
 	if c.ReplacesVolcano() {

@@ -227,6 +227,7 @@ spec:
             - --api-cert-dir=/etc/muster-registry/secret
             - --key-file=/etc/muster-registry/secret/key
             - --advertise-ip=$(POD_IP)
+            - --monitor-address=:10274
             - --namespace=muster
             - "--storage=/var/lib/muster-registry"
             - --quota=50Gi
@@ -239,6 +240,7 @@ spec:
           ports:
             - {name: registry, containerPort: 5000}
             - {name: api, containerPort: 8443}
+            - {name: monitor, containerPort: 10274}
           startupProbe:
             httpGet: {"path":"/healthz","port":"registry","scheme":"HTTP"}
             periodSeconds: 2

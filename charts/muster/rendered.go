@@ -15,7 +15,7 @@ import (
 // rendered.yaml is Helm's output for the scheduler and the operators, so that Muster runs the same way without Helm. It
 // omits the CRDs and the admission policies, which this package exposes separately.
 //
-//go:generate go test -run TheChartIsKeptAsHelmRendersIt -update
+//go:generate env MUSTER_UPDATE_DOCS=1 go test -run TheChartIsKept -update
 //go:embed rendered.yaml
 var asRendered string
 

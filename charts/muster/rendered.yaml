@@ -844,6 +844,7 @@ spec:
               containerPort: 10265
           livenessProbe:
             httpGet: {port: health, path: /healthz}
+            timeoutSeconds: 5
             initialDelaySeconds: 10
           readinessProbe:
             httpGet: {port: health, path: /readyz}
@@ -909,6 +910,7 @@ spec:
               containerPort: 10263
           livenessProbe:
             httpGet: {scheme: HTTPS, port: https, path: /livez}
+            timeoutSeconds: 5
             initialDelaySeconds: 10
           readinessProbe:
             httpGet: {scheme: HTTPS, port: https, path: /readyz}

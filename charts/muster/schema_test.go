@@ -13,6 +13,7 @@ import (
 	strict "sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/version"
 )
 
 var update = flag.Bool("update", false, "regenerate values.schema.json and the other generated files")
@@ -35,6 +36,8 @@ func typed() map[string]valueSchema {
 	return map[string]valueSchema{
 		"config":           configuration(reflect.TypeFor[config.SchedulerConfiguration]()),
 		"operators.config": configuration(reflect.TypeFor[config.OperatorsConfiguration]()),
+
+		"teams": listOf(team()),
 
 		"alerts.channels":                alertChannels(),
 		"alerts.mailDomains":             listOf(matching(`^(\*\.)?` + dnsLabel + `(\.` + dnsLabel + `)*$`)),
@@ -82,6 +85,23 @@ func alertChannels() valueSchema {
 		"name": name, "default": valueSchema{"type": "boolean"}, "namespaces": listOf(name),
 		"smtp": smtp, "wecom": endpoint, "slack": endpoint, "webhook": endpoint,
 	}, "name"))
+}
+
+func team() valueSchema {
+	texts := valueSchema{"type": "object", "additionalProperties": valueSchema{"type": "string"}}
+	amount := valueSchema{"type": []string{"integer", "string"}, "minimum": 0, "pattern": `^[0-9]+(\.[0-9]+)?(m|k|[MGTPE]|[KMGTPE]i)?$`}
+	amounts, groups := valueSchema{"type": "object", "additionalProperties": amount}, listOf(matching("."))
+	s := object(map[string]any{
+		"name": matching("^" + dnsLabel + "$"), "groups": groups, "viewerGroups": groups, "namespaceLabels": texts, "queueAnnotations": texts,
+		"resourceQuota": amounts,
+		"queue": object(map[string]any{
+			"deserved": amounts, "capability": amounts, "guarantee": object(map[string]any{"resource": amounts}),
+			"parent": matching("."), "weight": valueSchema{"type": "integer", "minimum": 1}, "priority": valueSchema{"type": "integer"},
+			"reclaimable": valueSchema{"type": "boolean"}, "dequeueStrategy": valueSchema{"enum": []string{"fifo", "traverse"}},
+		}),
+	})
+	s["type"], s["required"] = "object", []string{"name"}
+	return s
 }
 
 // free lists the values, in any component, that may have keys that values.yaml lacks: Kubernetes fields that the API
@@ -211,11 +231,11 @@ func TestEveryComponentAcceptsLimits(t *testing.T) {
 
 func TestOneValueNamesTheRegistryOfAllImages(t *testing.T) {
 	for name, c := range map[string]struct{ part, repository, want string }{
-		"scheduler image without a registry":    {"scheduler", "batch/muster", "registry.local:5000/batch/muster:0.1.0"},
-		"operators image without a registry":    {"operators", "muster", "registry.local:5000/muster:0.1.0"},
-		"API image without a registry":          {"api", "muster", "registry.local:5000/muster:0.1.0"},
-		"image with a registry":                 {"scheduler", "quay.example.com/muster", "quay.example.com/muster:0.1.0"},
-		"image with a registry that has a port": {"operators", "mirror:5000/muster", "mirror:5000/muster:0.1.0"},
+		"scheduler image without a registry":    {"scheduler", "batch/muster", "registry.local:5000/batch/muster:" + version.Next},
+		"operators image without a registry":    {"operators", "muster", "registry.local:5000/muster:" + version.Next},
+		"API image without a registry":          {"api", "muster", "registry.local:5000/muster:" + version.Next},
+		"image with a registry":                 {"scheduler", "quay.example.com/muster", "quay.example.com/muster:" + version.Next},
+		"image with a registry that has a port": {"operators", "mirror:5000/muster", "mirror:5000/muster:" + version.Next},
 		"Spark image without a registry":        {"spark-history", "muster", "registry.local:5000/library/spark:4.3.0"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,10 @@ replaceVolcano: false
 # with the label muster.sh/queue, and requires config.queues.bindNamespaces. See docs/admin/security.md.
 enforceQueues: false
 
+# The teams, such as [{name: nlp, groups: ["oidc:nlp"], queue: {deserved: {cpu: 64}}}]. Each gets a namespace and a queue
+# with its name, role bindings and a Spark account. See docs/admin/teams.md.
+teams: []
+
 # Pull the images of a waiting gang on its planned nodes before the gang starts. Requires the operators. See
 # docs/admin/image-pre-pull.md.
 prePull:
@@ -300,6 +304,8 @@ loadBalancer:
   # Unused addresses, as ranges, networks or single addresses, such as [192.0.2.100-192.0.2.150, 198.51.100.0/28]. If
   # set, the chart deploys MetalLB in the namespace <release>-metallb.
   addresses: []
+  # Refuse an upgrade whose addresses lack the address of an existing Service. Otherwise the Service gets a new address.
+  keepAssigned: false
   # The routers to which the nodes announce the addresses with BGP, such as [{peerAddress: 192.0.2.1, peerASN: 64500,
   # myASN: 64501}]. Each entry is the spec of a MetalLB BGPPeer. If empty, MetalLB uses layer 2 mode, and the addresses
   # must be in the nodes' subnet.
@@ -462,6 +468,8 @@ api:
     storageClassName: ""
     # The number of days to keep the job history. 0 keeps it indefinitely.
     days: 365
+    # The audit rows to keep for each operation of one user, or of one namespace's images. 0 means no limit.
+    maxAuditRows: 0
   tls:
     # A Secret with tls.crt and tls.key that muster-api uses to serve HTTPS. If empty, the Service uses plain HTTP.
     # Requests contain tokens, so encrypt external traffic with an Ingress or a service mesh.
@@ -590,6 +598,9 @@ logs:
   # The amount of log data that each node buffers while the log store is unavailable. When the buffer is full, the
   # oldest lines are dropped.
   buffer: 10GiB
+  # The log text that one namespace can store from one node in a day, such as 2GiB. Further lines are replaced with a notice.
+  # Empty means no limit.
+  dailyLimit: ""
   collectorServiceAccount:
     # Annotations of the log collector's service account.
     annotations: {}
@@ -633,6 +644,8 @@ registry:
   immutableTags: []
   # How long the registry keeps an image that has no tag and that no workload uses. 0 keeps such images indefinitely.
   keepUntagged: 7d
+  # Keep the images of a deleted namespace from a new namespace with the same name, until an administrator hands them over.
+  lockOrphanedImages: false
   storage:
     # The size of the volume for images. The volume is kept when you uninstall the release.
     size: 200Gi
@@ -666,9 +679,10 @@ registry:
     # Annotations of the Ingress. They override the chart's annotations for ingress-nginx.
     annotations: {}
   httpRoute:
-    # Publish registry.host with a Gateway API HTTPRoute. The Gateway API must already be installed.
+    # Publish registry.host with a Gateway API HTTPRoute.
     enabled: false
     # The HTTPS listeners that the HTTPRoute attaches to, such as [{namespace: infra, name: web, sectionName: https}].
+    # Defaults to the chart's Gateway if gateway.enabled is set.
     parentRefs: []
     # The Gateway's timeout for a request. 0s disables it, because a large layer takes minutes. Set it to "" if the Gateway
     # does not support timeouts, as on GKE.
@@ -886,4 +900,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-b5ededbadbb8
+valuesDigest: sha256-98212b796635

@@ -50,7 +50,7 @@ func (e *examination) alerts(ctx context.Context) ([]Finding, error) {
 		if len(in.Alerts.Channels) == 0 {
 			found = append(found, Finding{
 				Level: Warning, Problem: "Alerts are enabled, but there is no channel for their notifications.",
-				Fix: "Set the chart value alerts.channels. In a local cluster, use muster-local up --alerts-config.",
+				Fix: "Set the chart value alerts.channels. In a local cluster without --platform, use --alerts-config.",
 			})
 		}
 		failed, _ := e.runStoreChecks(ctx, in, alertChecks) // The check Metrics reports an unreachable store.

@@ -81,9 +81,9 @@ func (p *component) controllers() []config.Controller {
 func (e *examination) checkReplicas(ctx context.Context, p *component) (*Finding, error) {
 	want, ready := ptr.Deref(p.Spec.Replicas, 1), p.Status.ReadyReplicas
 	if want == 0 {
-		replicas := 2
-		if p.Spec.Strategy.Type == appsv1.RecreateDeploymentStrategyType { // Only one pod can use the volume.
-			replicas = 1
+		replicas := 1 // Most components keep state in a volume or in memory.
+		if name := p.Labels[componentLabel]; name == "scheduler" || name == "gateway" {
+			replicas = 2
 		}
 		return &Finding{
 			Level: Fault, Problem: fmt.Sprintf("Deployment %s is scaled to 0.", p.name()),

@@ -57,9 +57,9 @@ const (
 	metricsGuide = "See docs/admin/metrics.md."
 )
 
-// rarely returns a query that has a result if a series has fewer than two samples per minute.
-func rarely(series string) string {
-	return fmt.Sprintf("max(count_over_time(%[1]s[5m])) < 8 and on () count(%[1]s offset 5m) and on () count(%[1]s)", series)
+// rarely returns a query that has a result if a series has fewer than some samples in five minutes.
+func rarely(series string, samples int) string {
+	return fmt.Sprintf("max(count_over_time(%[1]s[5m])) < %[2]d and on () count(%[1]s offset 5m) and on () count(%[1]s)", series, samples)
 }
 
 var storeChecks = []storeCheck{
@@ -77,8 +77,9 @@ var storeChecks = []storeCheck{
 		Level: Fault, Problem: "These scrape jobs rename the labels namespace and pod, so queries do not find their series: %s.",
 		Fix: "Set honor_labels in each job, or honorLabels in its ServiceMonitor. " + metricsGuide,
 	}},
-	{rarely(memorySeries) + " or " + rarely(workloadmetrics.ExporterSeries), "", Finding{
-		Level: Warning, Problem: "The metrics store has fewer than two samples per minute, so charts have gaps and alerts may not fire.",
+	// A sample of cAdvisor can be 20 seconds old when it is scraped, and a rate needs two samples from the last minute.
+	{rarely(memorySeries, 12) + " or " + rarely(workloadmetrics.ExporterSeries, 8), "", Finding{
+		Level: Warning, Problem: "The metrics store has too few samples per minute, so charts have gaps and alerts may not fire.",
 		Fix: "Scrape the kubelets and Muster every 15 seconds. " + metricsGuide,
 	}},
 	{`count by (job) (up{job=~"kubelet|kubelet-cadvisor|muster-.+"} == 0 and max_over_time(up[30s]) == 0)`, "job", Finding{

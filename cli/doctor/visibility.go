@@ -10,8 +10,10 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/visibility/v1alpha1"
+	"muster.sh/muster/internal/registryapi"
 )
 
 var apiServices = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}
@@ -50,6 +52,18 @@ func (e *examination) visibility(ctx context.Context) ([]Finding, error) {
 		return []Finding{{Level: Fault, Problem: fmt.Sprintf("%s: %v", unreachable, c["message"]), Fix: fix}}, nil
 	}
 	return nil, nil
+}
+
+// registryAPI checks that the API server can reach the registry's aggregated API, if the cluster has one.
+func (e *examination) registryAPI(context.Context) ([]Finding, error) {
+	_, err := e.Kube.Discovery().ServerResourcesForGroupVersion(registryapi.GroupVersion.String())
+	if !apierrors.IsServiceUnavailable(err) {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return []Finding{{
+		Level: Fault, Problem: "The API server cannot reach muster-registry, which also blocks the deletion of namespaces.",
+		Fix: "Start the registry. If it is ready, allow the control plane to reach the port in the chart value registry.apiPort.",
+	}}, nil
 }
 
 // visibilityByDiscovery checks the scheduler's aggregated API through API discovery, which every user may use. It is

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Next is the version of the next release. It must match the version in the chart.
-const Next = "0.1.0"
+// Next is the version of the next release. "make generate" copies it to the chart.
+const Next = "0.2.0"
 
 // Stamp is the name of the variable that the linker sets to the release version with -X.
 const Stamp = "muster.sh/muster/internal/version.stamped"

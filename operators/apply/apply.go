@@ -1,5 +1,5 @@
 // Package apply implements "muster-operators apply", which the chart runs in a Job. Helm cannot create an object in the
-// release that creates the object's CRD, so the chart passes its Gateway and its address pool to this command.
+// release that creates the object's CRD, so the chart passes its Gateway, its address pool and its Queues to this command.
 package apply
 
 import (
@@ -38,6 +38,8 @@ type resource struct {
 	// Namespace is empty for a cluster-scoped resource.
 	Namespace string                       `json:"namespace"`
 	Objects   []*unstructured.Unstructured `json:"objects"`
+	// Keep is true if the objects have no owner, and are never deleted.
+	Keep bool `json:"keep"`
 }
 
 // NewCommand returns the apply command.
@@ -96,7 +98,9 @@ func (s *set) apply(ctx context.Context, client dynamic.Interface) error {
 	owner := metav1.OwnerReference{APIVersion: role.GetAPIVersion(), Kind: role.GetKind(), Name: role.GetName(), UID: role.GetUID()}
 	for _, r := range s.Resources {
 		for _, object := range r.Objects {
-			object.SetOwnerReferences([]metav1.OwnerReference{owner})
+			if !r.Keep {
+				object.SetOwnerReferences([]metav1.OwnerReference{owner})
+			}
 			options := metav1.ApplyOptions{FieldManager: fieldManager, Force: true}
 			if _, err := client.Resource(r.GroupVersionResource).Namespace(r.Namespace).Apply(ctx, object.GetName(), object, options); err != nil {
 				return fmt.Errorf("apply %s %s: %w", object.GetKind(), object.GetName(), err)
@@ -105,7 +109,7 @@ func (s *set) apply(ctx context.Context, client dynamic.Interface) error {
 	}
 	for _, r := range s.Resources {
 		if r.Namespace == "" {
-			continue // The chart's only cluster-scoped object, the GatewayClass, exists as long as its owner.
+			continue // Cluster-scoped objects are kept, or exist as long as their owner.
 		}
 		if err := r.prune(ctx, client.Resource(r.GroupVersionResource).Namespace(r.Namespace), owner); err != nil {
 			return fmt.Errorf("delete unused %s: %w", r.Resource, err)

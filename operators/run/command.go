@@ -1,6 +1,7 @@
 package run
 
 import (
+	"context"
 	"fmt"
 	"os/signal"
 	"syscall"
@@ -8,22 +9,26 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+	"k8s.io/client-go/kubernetes"
 	"k8s.io/klog/v2"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/input/configflags"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/operators/apply"
+	"muster.sh/muster/operators/components"
 )
 
 // flags holds the command-line flags, which override the configuration file. A flag that also exists in
 // muster-scheduler has the same meaning there.
 type flags struct {
-	shared      configflags.Flags
-	controllers []string
-	healthPort  int32
-	logging     configflags.Logging
+	shared        configflags.Flags
+	controllers   []string
+	ownNamespaces []string
+	healthPort    int32
+	logging       configflags.Logging
 }
 
 // NewCommand returns the muster-operators command.
@@ -67,6 +72,7 @@ func (f *flags) add(fs *pflag.FlagSet) {
 	f.shared.Add(fs, configflags.Defaults{Lease: "muster-operators", Port: 10264, Serves: "metrics"})
 	fs.StringSliceVar(&f.controllers, "controllers", nil, fmt.Sprintf("controllers to run, from %v (default: all)", config.Controllers))
 	fs.Int32Var(&f.healthPort, "health-port", 0, "HTTP port for health checks; 0 disables it (default 10265)")
+	fs.StringSliceVar(&f.ownNamespaces, "component-namespaces", nil, "export the readiness of the chart's workloads in these namespaces")
 	f.logging.Add(fs, "DEBUG, INFO, WARN or ERROR")
 }
 
@@ -83,7 +89,22 @@ func (f *flags) run(cmd *cobra.Command) error {
 	}
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
+	if err := f.exportComponents(ctx, &c.ClientConnection); err != nil {
+		return err
+	}
 	return Run(ctx, c)
+}
+
+func (f *flags) exportComponents(ctx context.Context, c *config.ClientConnection) error {
+	server, err := connect(c)
+	if err != nil {
+		return err
+	}
+	client, err := kubernetes.NewForConfig(server)
+	if err != nil {
+		return err
+	}
+	return metrics.Registry.Register(components.Watch(ctx, client, f.ownNamespaces))
 }
 
 // setLogger sends the logs of controller-runtime and klog to the same handler.

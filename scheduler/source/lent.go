@@ -65,7 +65,7 @@ func (c *collector) lenderExpired(state *v1alpha1.ColocationState) {
 }
 
 func (c *collector) lentBy(node string) (v resource.Vector) {
-	if s := c.lenders[node]; s != nil {
+	if s := c.lenders[node]; s != nil && c.lending {
 		return v.With(resource.LentCPU, int64(s.LentMilliCPU)).With(resource.LentMemory, int64(s.LentMemoryMiB)<<20)
 	}
 	return v

@@ -169,7 +169,7 @@ func (s *Source) Watch(ctx context.Context) error {
 	} {
 		custom = append(custom, &customWatch{source: s, customAPI: api})
 	}
-	if s.cfg.Lending {
+	if s.cfg.Lending || s.cfg.Classes { // Pods can still run on lent capacity after lending was disabled.
 		custom = append(custom, &customWatch{source: s, customAPI: colocationStates})
 	}
 	for _, w := range custom {

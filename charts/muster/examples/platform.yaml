@@ -1,4 +1,4 @@
-# The full platform: batch jobs, notebooks, services, VMs, GPUs, stored logs, monitoring, and a published console.
+# The full platform: batch jobs, notebooks, services, VMs, GPUs, images, stored logs, alerts, and a published console.
 # Replace the example hosts. Each section names the external components that it needs. Delete the sections that you do not want.
 # The namespace must allow the Pod Security level privileged.
 
@@ -26,20 +26,45 @@ operators:
   # sparkConf cannot set service accounts, tokens or images.
   restrictSparkConf: true
 
-# Traefik routes requests to services and to the console. Needs a TLS Secret with a certificate for all hosts.
-# If the cluster has a Gateway, delete this section, and set microservices.gateway and api.httpRoute.parentRefs.
+# Each team gets a namespace and a queue. The members of its groups can sign in, and run workloads there.
+teams:
+  - name: nlp
+    groups: ["oidc:nlp"]
+    queue: {deserved: {cpu: 8, nvidia.com/gpu: 2}}
+    # Each pod and workload adds series to the shared metrics store.
+    resourceQuota: &objects
+      pods: 2000
+      count/jobs.batch: 5000
+      count/sparkapplications.sparkoperator.k8s.io: 5000
+      count/tfjobs.kubeflow.org: 5000
+      count/microservices.muster.sh: 200
+      count/lightvms.muster.sh: 200
+  - name: vision
+    groups: ["oidc:vision"]
+    queue: {deserved: {cpu: 8, nvidia.com/gpu: 2}}
+    resourceQuota: *objects
+    # VMs need this Pod Security level, which also lets the team control nodes. See docs/admin/vms.md.
+    # namespaceLabels: {pod-security.kubernetes.io/enforce: privileged}
+
+# Traefik routes requests to services, the console and the registry. Needs a TLS Secret with a certificate for all hosts.
+# If the cluster has a Gateway, delete this section, and set microservices.gateway and the parentRefs of both httpRoutes.
 gateway:
   enabled: true
   tls: {secretName: muster-tls}
+  # DNS records point to this address. MetalLB gives the last address of its pool to another Service only if no other is free.
+  service:
+    annotations: {metallb.io/loadBalancerIPs: 192.0.2.150}
 
 # MetalLB gives addresses to the Gateway, services and VMs. Needs unused addresses in the nodes' subnet.
 # If the cluster has a load balancer, as cloud clusters do, delete this section.
 loadBalancer:
   addresses: [192.0.2.100-192.0.2.150]
+  keepAssigned: true
 
 # Needs a default StorageClass, DNS records for both hosts, and an OIDC issuer.
 api:
   enabled: true
+  database: {maxAuditRows: 100000}
   publicURL: https://muster.example.com
   # A separate domain keeps scripts in notebooks from setting cookies for the console.
   notebookOrigins: https://*.example-notebooks.com
@@ -53,17 +78,44 @@ api:
     usernameClaim: email
     groupsClaim: groups
     groupsPrefix: "oidc:"
-    # Members of these groups can sign in. Grant them permissions with RoleBindings.
+    # Besides the teams, members of these groups can sign in. Grant them permissions with RoleBindings.
     impersonateGroups: ["oidc:muster-users"]
-  # Needs Prometheus. The console then shows idle GPUs.
-  extraArgs: ["--prometheus=http://prometheus.monitoring:9090"]
+
+# Needs a default StorageClass and a DNS record. Users and nodes must trust the Gateway's certificate.
+registry:
+  enabled: true
+  host: images.example.com
+  httpRoute:
+    enabled: true
+  lockOrphanedImages: true
+  # The firewalls of managed control planes admit this port.
+  apiPort: 10250
+
+# Nodes share the layers that they pull. Needs containerd with config_path = "/etc/containerd/certs.d".
+mirror:
+  enabled: true
+prePull:
+  enabled: true
 
 # Needs a default StorageClass, and a network plugin that enforces NetworkPolicies: the log store has no login.
 logs:
   enabled: true
+  dailyLimit: 2GiB
 
 # Needs NVIDIA's driver and CDI on GPU nodes. Stop NVIDIA's device plugin first.
 node:
+  enabled: true
+  # To offer shares of a GPU's memory, which needs Kubernetes 1.36:
+  # dra: all
+  # gpuShares: true
+
+# Protects services from batch jobs on the same node. Needs NRI in containerd.
+colocation:
+  enabled: true
+  # To lend the unused capacity of services, which needs Kubernetes 1.36:
+  # lending: {enabled: true}
+
+quarantine:
   enabled: true
 
 # Needs a default StorageClass for home directories.
@@ -78,18 +130,21 @@ notebooks:
 lightVMs:
   machineImage: registry.example.com/machine:1
 
-# Needs Prometheus for canary checks.
 microservices:
   prometheus:
-    url: http://prometheus.monitoring:9090
     # A canary does not advance until its check has data.
     onMissingData: Pause
 
-# Needs the CRDs of the Prometheus Operator.
+# Needs a default StorageClass. To use your own Prometheus, see docs/admin/metrics.md.
 metrics:
-  serviceMonitor: {enabled: true}
-  rules: {enabled: true}
-  dashboard: {enabled: true}
+  store: {enabled: true}
+
+# Needs a mail server, or another channel from docs/admin/alerts.md.
+alerts:
+  enabled: true
+  channels:
+    - {name: mail, default: true, smtp: {server: "smtp.example.com:587", from: muster@example.com}}
+  mailDomains: [example.com]
 
 # Spark's history server needs a volume with the drivers' event logs. It has no login, so admit only muster-api:
 # historyServer:

@@ -39,6 +39,7 @@ api:
   database:
     days: 365
     enabled: true
+    maxAuditRows: 0
     secretKey: url
     secretName: ""
     size: 10Gi
@@ -185,6 +186,7 @@ loadBalancer:
   addresses: []
   controllerImage: quay.io/metallb/controller:v0.16.2
   ignoreExcludeLabel: false
+  keepAssigned: false
   nodeSelector: {}
   peers: []
   resources:
@@ -203,6 +205,7 @@ logs:
       memory: 128Mi
   collectorServiceAccount:
     annotations: {}
+  dailyLimit: ""
   enabled: false
   image: docker.io/victoriametrics/victoria-logs:v1.52.2
   nodeSelector: {}
@@ -382,6 +385,7 @@ registry:
     enabled: false
     tlsSecretName: ""
   keepUntagged: 7d
+  lockOrphanedImages: false
   plainHTTP: false
   quota: 50Gi
   replicas: 1
@@ -411,8 +415,9 @@ schedulerName: muster
 serviceAccount:
   annotations: {}
   name: ""
+teams: []
 tolerations: []
-valuesDigest: sha256-b5ededbadbb8
+valuesDigest: sha256-98212b796635
 visibility:
   annotations: {}
   certificate:

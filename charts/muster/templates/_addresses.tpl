@@ -60,3 +60,25 @@
 {{- end -}}
 {{- end -}}
 {{- end -}}
+
+{{- /* muster.displacedServices lists the Services whose IPv4 address from MetalLB is not in loadBalancer.addresses. */ -}}
+{{- define "muster.displacedServices" -}}
+{{- $addresses := (.Values.loadBalancer).addresses | default list -}}
+{{- $displaced := list -}}
+{{- range $service := and $addresses (lookup "v1" "Service" "" "").items -}}
+{{- if eq "default" (dig "metadata" "annotations" "metallb.io/ip-allocated-from-pool" "" .) -}}
+{{- range dig "status" "loadBalancer" "ingress" list . -}}
+{{- $number := include "muster.ipv4" (.ip | default "") | int64 -}}
+{{- $kept := not $number -}}
+{{- range kindIs "slice" $addresses | ternary $addresses (list $addresses) -}}
+{{- $ends := toString . | nospace | include "muster.ipv4Range" | splitList " " -}}
+{{- $kept = or $kept (and (le (first $ends | int64) $number) (le $number (last $ends | int64))) -}}
+{{- end -}}
+{{- if not $kept -}}
+{{- $displaced = append $displaced (printf "%s/%s (%s)" $service.metadata.namespace $service.metadata.name .ip) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{ join ", " $displaced }}
+{{- end -}}

@@ -31,3 +31,12 @@ true
 {{- end -}}
 {{ join "," $names }}
 {{- end -}}
+
+{{- /* muster.isForeign reports whether a core object exists that Helm would refuse to adopt. Its argument is
+     (list $ KIND NAMESPACE NAME). */ -}}
+{{- define "muster.isForeign" -}}
+{{- $existing := lookup "v1" (index . 1) (index . 2) (index . 3) -}}
+{{- if and $existing (not (include "muster.owns" (list (first .) $existing))) -}}
+true
+{{- end -}}
+{{- end -}}

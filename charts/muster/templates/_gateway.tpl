@@ -103,7 +103,8 @@ muster.applyJob renders a Job that applies objects, because Helm cannot create a
 the object's CRD. Hooks cannot do it either: Helm recreates them in each upgrade, and leaves them at uninstallation.
 
 Its argument is (list $ NAME NAMESPACE RESOURCES). Each resource has the keys group, version, resource and objects,
-and namespace unless it is cluster-scoped. The Job's ClusterRole owns the objects, so they are deleted with it.
+and namespace unless it is cluster-scoped. The Job's ClusterRole owns the objects, so they are deleted with it, unless
+their resource has keep: true.
 */ -}}
 {{- define "muster.applyJob" -}}
 {{- $root := index . 0 -}}
@@ -128,7 +129,7 @@ rules:
   {{- range $r := $resources }}
   {{- if not $r.namespace }}
   {{- range $r.objects }}
-  - {apiGroups: [{{ $r.group }}], resources: [{{ $r.resource }}], resourceNames: [{{ .metadata.name }}], verbs: [create, patch]}
+  - {apiGroups: [{{ quote $r.group }}], resources: [{{ $r.resource }}], resourceNames: [{{ quote .metadata.name }}], verbs: [create, patch]}
   {{- end }}
   {{- end }}
   {{- end }}

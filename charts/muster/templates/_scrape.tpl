@@ -28,9 +28,14 @@ scrape_configs:
 {{- end }}
 {{- $ports := dict
   "scheduler" (include "muster.visibilityPort" . | empty | ternary "https" "serving")
-  "operators" "metrics" "node" "metrics" "api" "api" "gateway" "metrics" "vmalert" "http" "alertmanager" "http" }}
+  "operators" "metrics" "node" "metrics" "api" "api" "gateway" "metrics" "vmalert" "http" "alertmanager" "http" "logs" "http" "metrics-store" "http" }}
 {{- /* The series to keep of the components that need no token. */ -}}
-{{- $kept := dict "gateway" "traefik_.+" "vmalert" "vmalert_(config|execution|alerts_send)_.+|process_.+" "alertmanager" "alertmanager_notification.+_total|process_.+" }}
+{{- $kept := dict "gateway" "traefik_.+" "vmalert" "vmalert_(config|execution|alerts_send)_.+|process_.+" "alertmanager" "alertmanager_notification.+_total|process_.+"
+  "logs" "vl_(rows_(ingested|dropped)_total|storage_is_read_only)|process_.+" "metrics-store" "vm_(rows_ignored_total|storage_is_read_only)|process_.+" }}
+{{- range include "muster.monitored" . | splitList "," }}
+{{- $_ := set $ports . "monitor" }}
+{{- $_ := set $kept . "muster_.+|process_.+" }}
+{{- end }}
 {{- range $component, $port := $ports }}
 - job_name: muster-{{ $component }}
   # Tenants can copy these labels, but they cannot create pods in this namespace.

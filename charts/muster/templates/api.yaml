@@ -4,6 +4,10 @@
 {{- $name := include "muster.api" . }}
 {{- $secret := dig "tls" "secretName" "" $api }}
 {{- $oidc := $api.oidc | default dict }}
+{{- $groups := $oidc.impersonateGroups | default list }}
+{{- range and $groups .Values.teams }}
+{{- $groups = concat $groups (.groups | default list) (.viewerGroups | default list) | uniq }}
+{{- end }}
 {{- $artifacts := $api.artifacts | default dict }}
 {{- if and $artifacts.volume $artifacts.bucket }}
 {{- fail "api.artifacts.volume and api.artifacts.bucket are both set: set only one of them" }}
@@ -60,7 +64,7 @@ metadata:
   labels: {{- include "muster.apiLabels" . | nindent 4 }}
 rules:
 {{ .Files.Get "files/api-cluster-rules.yaml" }}
-{{- with $oidc.impersonateGroups }}
+{{- with $groups }}
 {{ $.Files.Get "files/api-impersonation-rules.yaml" }}
 - apiGroups: [""]
   resources: [groups]
@@ -218,7 +222,7 @@ spec:
             {{- if and $oidc.issuerURL $oidc.scopes }}
             - {{ printf "--oidc-scopes=%s" (join "," $oidc.scopes) | quote }}
             {{- end }}
-            {{- range $oidc.impersonateGroups }}
+            {{- range $groups }}
             - {{ printf "--impersonate-groups=%s" . | quote }}
             {{- end }}
             {{- range $api.corsOrigins }}
@@ -231,6 +235,9 @@ spec:
             {{- end }}
             {{- if $database.enabled }}
             - --history-days={{ $database.days }}
+            {{- with $database.maxAuditRows }}
+            - --max-audit-rows={{ int . }}
+            {{- end }}
             {{- end }}
             {{- if or $onVolume $artifacts.volume $artifacts.bucket }}
             - --artifacts={{ $artifacts.bucket | default "/var/lib/muster/artifacts" }}
@@ -272,6 +279,7 @@ spec:
               containerPort: 8080
           livenessProbe:
             httpGet: {port: api, path: /livez{{ if $secret }}, scheme: HTTPS{{ end }}}
+            timeoutSeconds: 5
           readinessProbe:
             httpGet: {port: api, path: /readyz{{ if $secret }}, scheme: HTTPS{{ end }}}
             periodSeconds: 2

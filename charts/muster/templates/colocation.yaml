@@ -104,6 +104,11 @@ spec:
             - --margin-percent={{ $values.lending.marginPercent }}
             - --half-life={{ $values.lending.halfLife }}
             - --evict-after={{ $values.lending.evictAfter }}
+            {{- if include "muster.isScraped" $ }}
+            - --monitor-address=:10275
+          ports: [{name: monitor, containerPort: 10275}]
+          {{- include "muster.monitorProbes" $ }}
+            {{- end }}
           env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}

@@ -5,16 +5,17 @@
 {{- if hasPrefix "system-" (.Values.priorityClassName | default "") }}
 {{- $classes = append $classes .Values.priorityClassName }}
 {{- end }}
-{{- if or (.Values.node).enabled (.Values.node).network (.Values.colocation).enabled }}
+{{- if or (.Values.node).enabled (.Values.node).network (.Values.colocation).enabled (.Values.loadBalancer).addresses }}
 {{- $classes = append $classes "system-node-critical" }}
 {{- end }}
-{{- if $classes }}
+{{- range and $classes (include "muster.namespaces" . | splitList ",") }}
+---
 apiVersion: v1
 kind: ResourceQuota
 metadata:
-  name: {{ include "muster.scheduler" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "muster.labels" . | nindent 4 }}
+  name: {{ include "muster.scheduler" $ }}
+  namespace: {{ . }}
+  labels: {{- include "muster.labels" $ | nindent 4 }}
 spec:
   hard:
     pods: "1000000"

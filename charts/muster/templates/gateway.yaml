@@ -6,6 +6,7 @@
 {{- $tls := $gateway.tls | default dict }}
 {{- $secret := $tls.secretName | default (printf "%s-%s" $name (empty $tls.issuerRef | ternary "self-signed" "tls")) }}
 {{- $console := include "muster.consoleUsesGateway" . }}
+{{- $registry := include "muster.registryUsesGateway" . }}
 
 {{- range $plural := list "gatewayclasses" "gateways" "httproutes" "grpcroutes" "tlsroutes" "referencegrants" "backendtlspolicies" }}
 {{- with lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (printf "%s.gateway.networking.k8s.io" $plural) }}
@@ -28,10 +29,16 @@
 {{- if and $console (.Values.api.tls).secretName }}
 {{- fail "api.tls.secretName cannot be used with the chart's Gateway, which connects to muster-api over HTTP: move the certificate to gateway.tls.secretName" }}
 {{- end }}
+{{- if and $registry (.Values.registry.tls).secretName }}
+{{- fail "registry.tls.secretName cannot be used with the chart's Gateway, which connects to the registry over HTTP: move the certificate to gateway.tls.secretName" }}
+{{- end }}
 {{- include "muster.sharedDefinitions" (list . "gateway-api") }}
 
 {{- if $tls.issuerRef }}
 {{- $hosts := concat ($tls.dnsNames | default list) (empty $console | ternary list (include "muster.apiHosts" . | fromJsonArray)) | uniq }}
+{{- if $registry }}
+{{- $hosts = append $hosts (include "muster.registryHostname" .) | uniq }}
+{{- end }}
 {{- if not $hosts }}
 {{- fail "gateway.tls.dnsNames is empty: list the hosts that cert-manager requests a certificate for, such as [\"*.apps.example.com\"]" }}
 {{- end }}
@@ -89,6 +96,11 @@ data: {{- toYaml $data | nindent 2 }}
       "rules" (list (dict "backendRefs" (list (dict "group" "traefik.io" "kind" "TraefikService" "name" "ping@internal")))))) }}
 {{- if $console }}
 {{- $routes = append $routes (include "muster.apiRoute" (list . (list (dict "name" $name "sectionName" "https"))) | fromYaml) }}
+{{- end }}
+{{- if $registry }}
+{{- /* Helm owns a route with the registry's own name if an earlier revision had parentRefs. */}}
+{{- $parent := dict "name" $name "sectionName" (empty .Values.registry.plainHTTP | ternary "https" "http") }}
+{{- $routes = append $routes (include "muster.registryRoute" (list . (printf "%s-registry" $name) (list $parent)) | fromYaml) }}
 {{- end }}
 {{- $group := dict "group" "gateway.networking.k8s.io" "version" "v1" }}
 {{ include "muster.applyJob" (list . $name .Release.Namespace (list

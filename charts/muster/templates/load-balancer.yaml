@@ -5,7 +5,7 @@
 {{- end }}
 {{- if $balancer.addresses }}
 {{- /* MetalLB reads all Secrets of its namespace from every node, so it has a namespace of its own. */}}
-{{- $name := printf "%s-metallb" .Release.Name | trunc 46 | trimSuffix "-" }}
+{{- $name := include "muster.metalLB" . }}
 {{- $labels := include "muster.componentLabels" (list . "load-balancer") }}
 {{- $speakerLabels := include "muster.componentLabels" (list . "load-balancer-speaker") }}
 
@@ -40,6 +40,9 @@
 {{- end }}
 {{- end }}
 {{- include "muster.refuseOtherLoadBalancer" $name }}
+{{- with and $balancer.keepAssigned (include "muster.displacedServices" .) }}
+{{- fail (printf "loadBalancer.addresses lacks the addresses of these Services: %s: add the addresses, or set loadBalancer.keepAssigned=false and change the DNS records" .) }}
+{{- end }}
 {{- include "muster.sharedDefinitions" (list . "metallb") }}
 ---
 apiVersion: v1

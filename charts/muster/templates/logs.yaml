@@ -36,6 +36,10 @@ spec:
             matchLabels: {{- include "muster.apiLabels" . | nindent 14 }}
         - podSelector:
             matchLabels: {{- include "muster.logCollectorLabels" . | nindent 14 }}
+        {{- if ((.Values.metrics).store).enabled }}
+        - podSelector:
+            matchLabels: {{- include "muster.componentLabels" (list . "metrics-store") | nindent 14 }}
+        {{- end }}
       ports:
         - port: http
 ---
@@ -95,6 +99,14 @@ spec:
               containerPort: 9428
           readinessProbe:
             httpGet: {port: http, path: /health}
+          startupProbe:
+            httpGet: {port: http, path: /health}
+            periodSeconds: 2
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: {port: http, path: /health}
+            timeoutSeconds: 10
+            failureThreshold: 6
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -178,6 +190,13 @@ spec:
             - logs
             - --store={{ include "muster.logsURL" . }}
             - --buffer={{ $logs.buffer }}
+            {{- with $logs.dailyLimit }}
+            - --daily-limit={{ . }}
+            {{- end }}
+            - --monitor-address=:10274
+          ports:
+            - {name: monitor, containerPort: 10274}
+          {{- include "muster.monitorProbes" $ }}
           env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom:

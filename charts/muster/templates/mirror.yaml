@@ -95,8 +95,13 @@ spec:
             - tracker
             - --secret-file=/etc/muster-mirror/key
             - {{ printf "--rack-label=%s" ($mirror.rackLabel | default "") | quote }}
+            - --monitor-address=:10274
           ports:
             - {name: https, containerPort: 10273}
+            - {name: monitor, containerPort: 10274}
+          livenessProbe:
+            httpGet: {port: monitor, path: /healthz}
+            timeoutSeconds: 10
           readinessProbe:
             tcpSocket: {port: https}
             periodSeconds: 2
@@ -160,6 +165,10 @@ spec:
             - {{ printf "--registry-config=%s" $mirror.registryConfig | quote }}
             - {{ printf "--cache-size=%v" $mirror.cacheSize | quote }}
             - --min-free-percent={{ $mirror.minFreePercent }}
+            {{- if include "muster.isScraped" $ }}
+            - --monitor-address=:10274
+          ports: [{name: monitor, containerPort: 10274}]
+            {{- end }}
           env:
             - name: NODE_NAME
               valueFrom:

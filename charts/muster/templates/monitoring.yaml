@@ -28,6 +28,18 @@ spec:
       targetPort: {{ index $port 0 }}
 ---
 {{- end }}
+# The Service has endpoints only for the pods that have this port.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "muster.componentName" (list . "monitor") }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "muster.metricsLabels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  selector: {app.kubernetes.io/name: muster, app.kubernetes.io/instance: {{ quote .Release.Name }}}
+  ports: [{name: monitor, port: 10274, targetPort: monitor}]
+---
 {{- $api := .Values.api | default dict }}
 {{- if $api.enabled }}
 apiVersion: v1
@@ -83,6 +95,10 @@ spec:
       tlsConfig: {{- $monitor.tlsConfig | default (dict "insecureSkipVerify" true) | toYaml | nindent 8 }}
       {{- end }}
     {{- end }}
+    - port: monitor
+      {{- with $interval }}
+      interval: {{ . }}
+      {{- end }}
 {{- if $metrics.url }}
 ---
 # Tenants control these targets, so Prometheus sends no token, and stores at most two series for each pod.

@@ -120,6 +120,11 @@ spec:
             {{- if $enforce }}
             - --journal=/var/lib/muster/network
             {{- end }}
+            {{- if include "muster.isScraped" $ }}
+            - --monitor-address=:10276
+          ports: [{name: monitor, containerPort: 10276}]
+          {{- include "muster.monitorProbes" $ }}
+            {{- end }}
           env: {{- include "muster.env" (list $) }}
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}

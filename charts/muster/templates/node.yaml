@@ -162,6 +162,7 @@ spec:
           args:
             - --root=/host
             - --kubelet=$(HOST_IP)
+            - --monitor-address=:10274
             {{- if $node.gpus }}
             - --gpus=/run/muster/gpus.json
             - --gpu-replicas={{ $node.gpuReplicas | default 1 }}
@@ -200,6 +201,8 @@ spec:
             {{- end }}
           ports:
             - {name: metrics, containerPort: 10265}
+            - {name: monitor, containerPort: 10274}
+          {{- include "muster.monitorProbes" $ }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -32,6 +32,9 @@ spec:
           command: [muster-operators]
           args:
             - --config=/etc/muster/operators.yaml
+            {{- if include "muster.isScraped" . }}
+            - --component-namespaces={{ include "muster.namespaces" . }}
+            {{- end }}
             {{- range .Values.operators.extraArgs }}
             - {{ . | quote }}
             {{- end }}
@@ -47,6 +50,7 @@ spec:
               containerPort: 10265
           livenessProbe:
             httpGet: {port: health, path: /healthz}
+            timeoutSeconds: 5
             initialDelaySeconds: 10
           readinessProbe:
             httpGet: {port: health, path: /readyz}

@@ -58,26 +58,12 @@ spec:
                 name: {{ $name }}
                 port: {number: {{ $port }}}
 {{- end }}
-{{- if ($registry.httpRoute).enabled }}
+{{- /* gateway.yaml creates the route to the chart's own Gateway. */}}
+{{- if and ($registry.httpRoute).enabled (not (include "muster.registryUsesGateway" .)) }}
 {{- if not $registry.httpRoute.parentRefs }}
-{{- fail "registry.httpRoute.parentRefs is empty: name your Gateway's HTTPS listeners, such as [{namespace: infra, name: web, sectionName: https}]" }}
+{{- fail "registry.httpRoute.parentRefs is empty: set gateway.enabled=true, or name your Gateway's HTTPS listeners, such as [{namespace: infra, name: web, sectionName: https}]" }}
 {{- end }}
 ---
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- $labels | nindent 4 }}
-spec:
-  parentRefs: {{- toYaml $registry.httpRoute.parentRefs | nindent 4 }}
-  hostnames: [{{ quote $hostname }}]
-  rules:
-    - backendRefs:
-        - {name: {{ $name }}, port: {{ $port }}}
-      {{- with $registry.httpRoute.requestTimeout }}
-      timeouts:
-        request: {{ . }}
-      {{- end }}
+{{ include "muster.registryRoute" (list . $name $registry.httpRoute.parentRefs) }}
 {{- end }}
 {{- end }}

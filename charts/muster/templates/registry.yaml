@@ -98,10 +98,14 @@ spec:
             - --api-cert-dir=/etc/muster-registry/secret
             - --key-file=/etc/muster-registry/secret/key
             - --advertise-ip=$(POD_IP)
+            - --monitor-address=:10274
             - --namespace={{ .Release.Namespace }}
             - {{ printf "--storage=%s" ($storage.bucket | default "/var/lib/muster-registry") | quote }}
             - --quota={{ $registry.quota | default 0 }}
             - --keep-untagged={{ $registry.keepUntagged | default 0 }}
+            {{- if $registry.lockOrphanedImages }}
+            - --lock-orphaned-images
+            {{- end }}
             {{- with $registry.immutableTags }}
             - {{ printf "--immutable-tags=%s" (join "," .) | quote }}
             {{- end }}
@@ -128,6 +132,7 @@ spec:
           ports:
             - {name: registry, containerPort: 5000}
             - {name: api, containerPort: {{ int $registry.apiPort }}}
+            - {name: monitor, containerPort: 10274}
           {{- $probe := dict "port" "registry" "path" "/healthz" "scheme" (empty $tlsSecret | ternary "HTTP" "HTTPS") | toJson }}
           startupProbe:
             httpGet: {{ $probe }}

@@ -52,6 +52,7 @@ spec:
             {{- end }}
           livenessProbe:
             httpGet: {scheme: HTTPS, port: https, path: /livez}
+            timeoutSeconds: 5
             initialDelaySeconds: 10
           readinessProbe:
             httpGet: {scheme: HTTPS, port: https, path: /readyz}

@@ -22,7 +22,7 @@ rules:
 {{- if dig "prePull" "enabled" .Values.prePull.enabled .Values.config }}
 {{ .Files.Get "files/scheduler-pre-pull-rules.yaml" }}
 {{- end }}
-{{- if dig "colocation" "lending" .Values.colocation.lending.enabled .Values.config }}
+{{- if or .Values.colocation.enabled ((.Values.config).colocation).enabled ((.Values.config).colocation).lending }}
 {{ .Files.Get "files/scheduler-lending-rules.yaml" }}
 {{- end }}
 {{- if or .Values.replaceVolcano (eq .Values.schedulerName "volcano") (has "volcano" (dig "additionalSchedulerNames" list .Values.config)) }}

@@ -109,3 +109,9 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	}
 	return n, err
 }
+
+// MusterPrograms lists the commands in Muster's image.
+var MusterPrograms = []string{
+	"muster-scheduler", "muster-operators", "muster-api", "muster-node", "muster-cni", "muster-notebook", "muster-vm", "muster-registry",
+	"muster-nvml", "muster",
+}

@@ -9,16 +9,16 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/partial"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/sync/errgroup"
+
+	"muster.sh/muster/internal/dev/layer"
 )
 
 // ImagePrograms lists the commands in the image. All components share one image, so there is only one image to build,
 // mirror and scan. Each binary is a separate layer.
-var ImagePrograms = []string{
-	"muster-scheduler", "muster-operators", "muster-api", "muster-node", "muster-cni", "muster-notebook", "muster-vm", "muster-registry",
-	withC, "muster",
-}
+var ImagePrograms = layer.MusterPrograms
 
 const (
 	// nonRootUID is the user that the binaries run as. The user is numeric because Kubernetes cannot verify
@@ -105,7 +105,19 @@ func Index(images []v1.Image) (v1.ImageIndex, error) {
 		if err != nil {
 			return nil, err
 		}
-		parts = append(parts, mutate.IndexAddendum{Add: image, Descriptor: v1.Descriptor{Platform: config.Platform()}})
+		parts = append(parts, mutate.IndexAddendum{Add: plainImage{image}, Descriptor: v1.Descriptor{Platform: config.Platform()}})
 	}
 	return mutate.AppendManifests(mutate.IndexMediaType(empty.Index, types.OCIImageIndex), parts...), nil
+}
+
+// plainImage omits artifactType from the descriptor of an image. skopeo 1.9 drops that field, which changes the digest of the index.
+type plainImage struct{ v1.Image }
+
+// Descriptor returns the descriptor for an index.
+func (i plainImage) Descriptor() (*v1.Descriptor, error) {
+	d, err := partial.Descriptor(i.Image)
+	if err == nil {
+		d.ArtifactType = ""
+	}
+	return d, err
 }

@@ -2,6 +2,7 @@ package release
 
 import (
 	"archive/tar"
+	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -120,6 +121,9 @@ func TestAnArchiveIsReadAsDockerWritesIt(t *testing.T) {
 	index, err := Index([]v1.Image{amd64, arm64})
 	if err != nil {
 		t.Fatal(err)
+	}
+	if raw, err := index.RawManifest(); err != nil || bytes.Contains(raw, []byte("artifactType")) {
+		t.Errorf("skopeo 1.9 would change the index %s (%v)", raw, err)
 	}
 	named, err := source.Name("registry.example.com/muster")
 	if err != nil {

@@ -3,6 +3,8 @@ package release
 import (
 	"strings"
 	"testing"
+
+	"muster.sh/muster/internal/version"
 )
 
 func TestNamesOfImages(t *testing.T) {
@@ -40,8 +42,8 @@ func TestVersionsOfCommits(t *testing.T) {
 	}{
 		{"a tag is a release", "v0.1.0", false, "0.1.0"},
 		{"of two tags the newer one counts", "v0.2.0\nv0.2.0-rc.1", false, "0.2.0"},
-		{"an untagged commit is a development version", "", false, "0.1.0-dev.g514ff6369e28"},
-		{"a modified tree is not a release", "v0.1.0", true, "0.1.0-dev.g514ff6369e28.changed"},
+		{"an untagged commit is a development version", "", false, version.Next + "-dev.g514ff6369e28"},
+		{"a modified tree is not a release", "v0.1.0", true, version.Next + "-dev.g514ff6369e28.changed"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

@@ -84,9 +84,11 @@ func (p Package) cluster(ctx context.Context, index v1.ImageIndex) error {
 	if err != nil {
 		return err
 	}
+	others, err := os.ReadFile(filepath.Join(p.Dir, "charts", "muster", "images.txt"))
 	return errors.Join(
+		err,
 		p.WriteArchive(filepath.Join(p.Out, "muster-"+p.Version+"-image.tar"), p.Image, index),
-		os.WriteFile(filepath.Join(p.Out, "images.txt"), fmt.Appendf(nil, "%s@%s\n", p.Image, digest), 0o644),
+		os.WriteFile(filepath.Join(p.Out, "images.txt"), fmt.Appendf(nil, "%s@%s\n%s", p.Image, digest, others), 0o644),
 		p.packChart(ctx, p.Out, p.Image, digest),
 	)
 }

@@ -199,8 +199,8 @@ func addresses(service *corev1.Service) []string {
 
 func checkAddresses(found []string) finding {
 	if len(found) == 0 {
-		return no("NoAddress", "waiting for a load balancer address. If none is assigned, ask an administrator whether the cluster has a load "+
-			"balancer, such as MetalLB")
+		return no("NoAddress", "waiting for a load balancer address. If none is assigned, ask an administrator to run muster doctor: "+
+			"the cluster has no load balancer, or no free address")
 	}
 	return yes("Reachable", "reachable at "+strings.Join(found, ", "))
 }

@@ -87,6 +87,17 @@ tests:
       - {series: 'muster_scheduler_gangs{instance="a",phase="Started"}', values: 0x180}
       - {series: 'muster_gpu_health{Hostname="n",gpu="3",state="Unhealthy"}', values: 1x180}
       - {series: 'muster_gpu_health{Hostname="n",gpu="4",state="Unhealthy"}', values: 0x180}
+      - {series: 'muster_component_ready_pods{component="down"}', values: 0x180}
+      - {series: 'muster_component_desired_pods{component="down"}', values: 1x180}
+      - {series: 'muster_component_ready_pods{component="half"}', values: 1x180}
+      - {series: 'muster_component_desired_pods{component="half"}', values: 2x180}
+      - {series: 'muster_component_claim_info{claim="muster/data"}', values: 1x180}
+      - {series: 'kubelet_volume_stats_used_bytes{namespace="muster",persistentvolumeclaim="data"}', values: 95x180}
+      - {series: 'kubelet_volume_stats_capacity_bytes{namespace="muster",persistentvolumeclaim="data"}', values: 100x180}
+      - {series: 'kubelet_volume_stats_used_bytes{namespace="team-a",persistentvolumeclaim="data"}', values: 95x180}
+      - {series: 'kubelet_volume_stats_capacity_bytes{namespace="team-a",persistentvolumeclaim="data"}', values: 100x180}
+      - {series: 'muster_registry_requests_total{code="503"}', values: 0+1x180}
+      - {series: 'muster_logs_dropped_bytes_total{reason="daily_limit"}', values: 0+1x180}
       - {series: 'muster_quarantine_nodes{state="quarantined"}', values: 1x180}
       - {series: 'muster_quarantine_nodes{state="over_limit"}', values: 1x180}
       - {series: 'DCGM_FI_DEV_GPU_UTIL{Hostname="n",gpu="0",namespace="team-a",pod="left-open"}', values: 0x180}
@@ -96,6 +107,11 @@ tests:
         eval_time: 3h
         exp_samples:
           - {labels: 'ALERTS{alertname="MusterGPUUnhealthy",alertstate="firing",Hostname="n",gpu="3",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterComponentDown",alertstate="firing",component="down",severity="critical"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterComponentDegraded",alertstate="firing",component="half",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterVolumeFull",alertstate="firing",claim="muster/data",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterRegistryFails",alertstate="firing",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterLogsDropped",alertstate="firing",reason="daily_limit",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterNodesQuarantined",alertstate="firing",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterQuarantineLimitReached",alertstate="firing",severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterGPUNotUsed",alertstate="firing",namespace="team-a",pod="left-open",severity="info"}', value: 1}

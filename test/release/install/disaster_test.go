@@ -220,7 +220,6 @@ func (s *site) observe() map[string]string {
 		"hosts":       list("httproutes", "{.metadata.namespace} {.spec.hostnames} {.metadata.ownerReferences[*].name}"),
 		"submitters":  list("notebooks", `{.metadata.annotations.muster\.sh/submitted-by}`),
 		"addresses":   list("ipreservations", "{.spec.lightVM.name}") + list("lightvms", "{.status.reservedAddress}"),
-		"session key": s.kubectl("get", "-n", namespace, "secret/muster-api-session", "--output=jsonpath={.data.key}"),
 		"uploads":     s.call(http.MethodGet, "/v1/artifacts?namespace=team", ""),
 		"upload":      s.call(http.MethodGet, strings.TrimPrefix(s.uploadURL, "http://muster-api.muster.svc"), ""),
 		"deleted job": s.call(http.MethodGet, "/v1/jobs/"+s.jobID+"?gone=true", ""),
@@ -275,7 +274,7 @@ func (s *site) follow(heading string) {
 	}
 	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	script := []string{`kubectl() { "$MUSTER_LOCAL" kubectl "$@"; }`, `helm() { "$HELM" "$@"; }`, `ln -sfn "$CHARTS" charts`}
+	script := []string{`kubectl() { "$MUSTER_LOCAL" kubectl "$@"; }`, `helm() { "$HELM" "$@"; }`, `ln -sfn "$CHARTS" charts`, `PATH=$(dirname "$MUSTER_LOCAL"):$PATH`, `export MUSTER_CONFIG=$PWD/no-login`}
 	for _, block := range shellBlock.FindAllStringSubmatch(section, -1) {
 		script = append(script, block[1])
 	}

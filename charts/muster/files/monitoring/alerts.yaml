@@ -68,6 +68,43 @@ groups:
         annotations:
           summary: Muster's operators are down or have no leader.
           description: New SparkApplications and TFJobs do not start. Running pods are not affected. Run "muster doctor".
+      - alert: MusterComponentDown
+        expr: max by (component) (muster_component_ready_pods) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Muster's component {{ $labels.component }} has no ready pod.
+          description: Run "muster doctor" to see the cause.
+      - alert: MusterComponentDegraded
+        expr: (max by (component) (muster_component_ready_pods) > 0) < max by (component) (muster_component_desired_pods)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Some pods of Muster's component {{ $labels.component }} are not ready.
+          description: Run "muster doctor" to see the pods and the cause.
+      - alert: MusterVolumeFull
+        expr: |
+          max by (claim) (label_join(kubelet_volume_stats_used_bytes / kubelet_volume_stats_capacity_bytes,
+            "claim", "/", "namespace", "persistentvolumeclaim")) > 0.9
+          and on (claim) muster_component_claim_info
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The volume of claim {{ $labels.claim }} is {{ $value | humanizePercentage }} full.
+          description: A component with a full volume stops storing data. Enlarge the claim, or shorten the retention.
+      - alert: MusterRegistryFails
+        expr: sum(rate(muster_registry_requests_total{code=~"5.."}[10m])) / sum(rate(muster_registry_requests_total[10m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests to the image registry fail."
+          description: Check the log of muster-registry. Its storage or the registry behind a cache may be unavailable.
+      - alert: MusterLogsDropped
+        expr: sum by (reason) (increase(muster_logs_dropped_bytes_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Log lines are not being stored ({{ $labels.reason }}).
+          description: For daily_limit, the collector's log names the namespace. For full_buffer, check the log store, or raise logs.buffer.
       - alert: MusterSubmissionsFail
         expr: sum(rate(spark_application_failed_submission_count[15m])) > 0
         for: 15m

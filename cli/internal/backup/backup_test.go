@@ -1,0 +1,86 @@
+package backup
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+)
+
+// test/platform/endurance and test/release/install restore real backups.
+func TestEveryKindIsSavedOrDeclaredDisposable(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/backups.md")
+	_, disposable, _ := strings.Cut(string(page), "Do not restore")
+	files, _ := filepath.Glob("../../../charts/muster/files/crds/*.yaml")
+	if err != nil || len(files) == 0 {
+		t.Fatal(files, err)
+	}
+	for _, file := range files {
+		var crd struct {
+			Spec struct{ Names struct{ Kind, Plural string } }
+		}
+		text, err := os.ReadFile(file)
+		if err := errors.Join(err, yaml.Unmarshal(text, &crd)); err != nil {
+			t.Fatal(err)
+		}
+		saved := slices.ContainsFunc(savedKinds, func(k savedKind) bool { return k.kind == crd.Spec.Names.Kind })
+		if saved == regexp.MustCompile(`(?mi)^\|[^|]*\b`+crd.Spec.Names.Plural).MatchString(disposable) {
+			t.Errorf("%s: saved is %t, and the reference disagrees", crd.Spec.Names.Kind, saved)
+		}
+	}
+}
+
+const firstVersion = `{"version": 1, "time": "2030-01-31T02:00:00Z", "volumes": [{"namespace": "a", "claim": "b-disk", "kind": "LightVM", "name": "b"}],
+	"objects": [{"apiVersion": "muster.sh/v1alpha1", "kind": "AlertRule", "metadata": {"name": "r", "uid": "1"}, "spec": {"test": 2}, "status": {"test": 2}}]}`
+
+func TestOnlyACompleteBackupIsRead(t *testing.T) {
+	var file bytes.Buffer
+	archive := zip.NewWriter(&file)
+	for name, content := range map[string]string{indexEntry: firstVersion, entryOf(api): "history"} {
+		entry, _ := archive.CreateHeader(&zip.FileHeader{Name: name})
+		fmt.Fprint(entry, content)
+	}
+	read := func(data []byte) (*index, error) {
+		archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+		if err != nil {
+			return nil, err
+		}
+		return readIndex(archive)
+	}
+	closeErr := archive.Close()
+	x, err := read(file.Bytes())
+	if err = errors.Join(closeErr, err); err != nil || x.Volumes[0] != (volume{"a", "b-disk", "LightVM", "b"}) {
+		t.Fatal(x, err)
+	}
+	if got := fmt.Sprint(portable(x.Objects[0]).Object); strings.Contains(got, "test") || strings.Contains(got, "uid") {
+		t.Errorf("the restored rule is %s", got)
+	}
+	for _, damaged := range [][]byte{file.Bytes()[:file.Len()-1], bytes.Replace(file.Bytes(), []byte("history"), []byte("mystery"), 1)} {
+		if _, err := read(damaged); err == nil {
+			t.Error("a damaged backup was accepted")
+		}
+	}
+}
+
+func TestAFailedBackupKeepsThePreviousOne(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "muster.zip")
+	for _, result := range []error{nil, io.ErrUnexpectedEOF} {
+		err := replaceFile(path, func(w io.Writer) error {
+			fmt.Fprint(w, result)
+			return result
+		})
+		files, _ := filepath.Glob(path + "*")
+		if content, _ := os.ReadFile(path); !errors.Is(err, result) || string(content) != "<nil>" || len(files) != 1 {
+			t.Errorf("got %v, the files %v and the content %q", err, files, content)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/remotecommand"
+	"k8s.io/kubectl/pkg/util/podutils"
+
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/pod/podexec"
+)
+
+const (
+	chartObjects   = "app.kubernetes.io/name=muster"
+	componentLabel = "app.kubernetes.io/component"
+
+	api, registry, scheduler = "api", "registry", "scheduler"
+
+	runtimesName = "muster-scheduler-runtimes"
+	readyTimeout = 3 * time.Minute
+)
+
+var locationFlags = []string{"--storage", "--database", "--database-file", "--artifacts"}
+
+// installation is a Helm release of Muster.
+type installation struct {
+	*apiclient.Cluster
+	config *rest.Config
+	out    io.Writer
+	// namespace is the release's namespace, and deployments has its Deployments by component.
+	namespace   string
+	deployments map[string]*appsv1.Deployment
+}
+
+// findInstallation takes the namespace from a ClusterRoleBinding, because tenants can copy the labels of a Deployment, and would
+// then receive the data of all tenants.
+func findInstallation(ctx context.Context, c *apiclient.Caller, out io.Writer) (*installation, error) {
+	conn, err := c.Connect()
+	if err != nil {
+		return nil, err
+	} else if conn.Server != nil {
+		return nil, errors.New("this command needs the kubeconfig of a cluster administrator: pass --kubeconfig, or run muster logout")
+	}
+	in := &installation{Cluster: conn, out: out, deployments: map[string]*appsv1.Deployment{}}
+	if _, in.config, err = c.RequireCluster(); err != nil {
+		return nil, err
+	}
+	bindings, err := conn.Kube.RbacV1().ClusterRoleBindings().List(ctx, selecting(scheduler))
+	if err != nil {
+		return nil, fmt.Errorf("find Muster's namespace, which needs the permissions of a cluster administrator: %w", err)
+	}
+	for _, binding := range bindings.Items {
+		for _, subject := range binding.Subjects {
+			if in.namespace == "" || subject.Namespace == conn.Namespace {
+				in.namespace = subject.Namespace
+			}
+		}
+	}
+	if in.namespace == "" {
+		return nil, errors.New("the cluster has no installation of Muster's chart: install the chart first")
+	}
+	all, err := conn.Kube.AppsV1().Deployments(in.namespace).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	if err != nil {
+		return nil, err
+	}
+	for i, d := range all.Items {
+		in.deployments[d.Labels[componentLabel]] = &all.Items[i]
+	}
+	return in, nil
+}
+
+func selecting(component string) metav1.ListOptions {
+	return metav1.ListOptions{LabelSelector: chartObjects + "," + componentLabel + "=" + component}
+}
+
+// storageFlags returns the flags that locate the data of a component, or nil if it stores none.
+func (in *installation) storageFlags(component string) (flags []string) {
+	if in.deployments[component] == nil {
+		return nil
+	}
+	args := in.deployments[component].Spec.Template.Spec.Containers[0].Args
+	for i, arg := range args {
+		if name, _, hasValue := strings.Cut(arg, "="); !slices.Contains(locationFlags, name) {
+			continue
+		} else if !hasValue && i+1 < len(args) {
+			arg += "=" + args[i+1]
+		}
+		flags = append(flags, arg)
+	}
+	return flags
+}
+
+// readyPod waits for a ready pod of a component.
+func (in *installation) readyPod(ctx context.Context, component string) (name string, err error) {
+	announced := false
+	err = wait.PollUntilContextTimeout(ctx, time.Second, readyTimeout, true, func(ctx context.Context) (bool, error) {
+		pods, err := in.Kube.CoreV1().Pods(in.namespace).List(ctx, selecting(component))
+		if err != nil {
+			return false, err
+		}
+		for _, pod := range pods.Items {
+			if name = pod.Name; pod.DeletionTimestamp == nil && podutils.IsPodReady(&pod) {
+				return true, nil
+			}
+		}
+		if !announced {
+			announced = true
+			fmt.Fprintf(in.out, "Waiting for muster-%s\n", component)
+		}
+		return false, nil
+	})
+	if wait.Interrupted(err) && ctx.Err() == nil {
+		err = fmt.Errorf("muster-%s has no ready pod: run muster doctor", component)
+	}
+	return name, err
+}
+
+// run runs the subcommand backup or restore in a pod of a component.
+func (in *installation) run(ctx context.Context, component string, stdin io.Reader, stdout io.Writer, args ...string) error {
+	pod, err := in.readyPod(ctx, component)
+	if err != nil {
+		return err
+	}
+	executor, err := podexec.New(in.config, in.namespace, pod, corev1.PodExecOptions{
+		Container: component, Command: slices.Concat([]string{"muster-" + component}, args, in.storageFlags(component)),
+		Stdin: stdin != nil, Stdout: true, Stderr: true,
+	})
+	if err == nil {
+		err = executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: stdin, Stdout: stdout, Stderr: in.out})
+	}
+	if err != nil {
+		return fmt.Errorf("muster-%s %s: %w", component, args[0], err)
+	}
+	return nil
+}
+
+// restart replaces the pods of a component, which reads its data only at the start.
+func (in *installation) restart(ctx context.Context, component string) error {
+	err := in.Kube.CoreV1().Pods(in.namespace).DeleteCollection(ctx, metav1.DeleteOptions{}, selecting(component))
+	if err == nil {
+		_, err = in.readyPod(ctx, component)
+	}
+	return err
+}
+
+// progress prints the amount of a long transfer every ten seconds.
+type progress struct {
+	out     io.Writer
+	bytes   uint64
+	printed time.Time
+}
+
+// Write counts data.
+func (p *progress) Write(data []byte) (int, error) {
+	if p.bytes += uint64(len(data)); time.Since(p.printed) > 10*time.Second {
+		p.printed = time.Now()
+		fmt.Fprintf(p.out, "  %s\n", humanize.IBytes(p.bytes))
+	}
+	return len(data), nil
+}
+
+func (in *installation) withProgress(r io.Reader) io.Reader {
+	return io.TeeReader(r, &progress{out: in.out, printed: time.Now()})
+}

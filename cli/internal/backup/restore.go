@@ -1,0 +1,189 @@
+package backup
+
+import (
+	"archive/zip"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/klog/v2"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
+)
+
+// restoration is one run of "muster restore".
+type restoration struct {
+	*installation
+	*index
+	verifyOnly, emptyVolumes, replaceKey bool
+	// current maps the UID of each saved object to the object in this cluster.
+	current map[types.UID]*object
+	created int
+}
+
+// NewRestoreCommand returns the command "muster restore".
+func NewRestoreCommand(c *apiclient.Caller) *cobra.Command {
+	r := &restoration{current: map[types.UID]*object{}}
+	cmd := &cobra.Command{
+		Use: "restore FILE", Short: "Restore a backup to an installation of Muster", Args: cobra.ExactArgs(1),
+		Long: `Add the objects, history, uploads and images of a backup that the cluster lacks. Install the chart first.
+Existing objects and tags keep their content, so you can repeat the command.
+A notebook or VM is restored only after its claim, because it would start with an empty volume.`,
+		Example: "  muster restore muster.zip\n  muster restore muster.zip --verify-only",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			archive, err := zip.OpenReader(args[0])
+			if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+				return err
+			} else if err == nil {
+				defer archive.Close()
+				r.index, err = readIndex(&archive.Reader)
+			}
+			if err != nil {
+				return fmt.Errorf("%s is not a complete result of muster backup: %w", args[0], err)
+			}
+			out := cmd.OutOrStdout()
+			fmt.Fprintf(out, "Verified the backup of %s, with %s\n", r.Time.Format(time.RFC3339), output.Count(len(r.Objects), "object"))
+			if printVolumes(out, r.Volumes); r.verifyOnly {
+				return nil
+			}
+			if r.installation, err = findInstallation(cmd.Context(), c, out); err != nil {
+				return err
+			}
+			return r.restore(cmd.Context(), archive)
+		},
+	}
+	cmd.Flags().BoolVar(&r.verifyOnly, "verify-only", false, "check the file, and change nothing")
+	cmd.Flags().BoolVar(&r.emptyVolumes, "empty-volumes", false, "also restore the notebooks and VMs whose claims are missing")
+	cmd.Flags().BoolVar(&r.replaceKey, "replace-signing-key", false, "use the backup's key for upload URLs, even if newer uploads exist")
+	return cmd
+}
+
+func (r *restoration) restore(ctx context.Context, archive fs.FS) error {
+	for _, component := range []string{api, registry} {
+		if err := r.restoreStore(ctx, archive, component); err != nil {
+			return err
+		}
+	}
+	failures := []error{r.restoreRuntimes(ctx)}
+	for _, step := range []func(context.Context, *object) error{r.restoreObject, r.restoreOwners} {
+		for _, saved := range r.Objects {
+			if err := step(ctx, saved); ctx.Err() != nil {
+				return ctx.Err()
+			} else if err != nil {
+				failures = append(failures, fmt.Errorf("  %s %s: %w", saved.GetKind(), klog.KObj(saved), err))
+			}
+		}
+	}
+	fmt.Fprintf(r.out, "Restored %s, and kept %d that existed\n", output.Count(r.created, "object"), len(r.current)-r.created)
+	if err := errors.Join(failures...); err != nil {
+		return fmt.Errorf("the restore is incomplete; fix these problems, and run the command again:\n%w", err)
+	}
+	return nil
+}
+
+func (r *restoration) restoreStore(ctx context.Context, archive fs.FS, component string) error {
+	content, err := archive.Open(entryOf(component))
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case r.storageFlags(component) == nil:
+		return fmt.Errorf("the backup has data of muster-%s, but this installation stores none: install the chart with the saved values",
+			component)
+	}
+	args := []string{"restore"}
+	if component == api && r.replaceKey {
+		args = append(args, "--replace-signing-key")
+	}
+	if err := r.run(ctx, component, r.withProgress(content), r.out, args...); err != nil || component != registry {
+		return err
+	}
+	return r.restart(ctx, registry)
+}
+
+func (r *restoration) restoreRuntimes(ctx context.Context) error {
+	if r.Runtimes == nil {
+		return nil
+	}
+	o := portable(r.Runtimes)
+	o.SetNamespace(r.namespace)
+	if err := r.Create(ctx, o); err != nil {
+		return client.IgnoreAlreadyExists(err)
+	}
+	return r.restart(ctx, scheduler)
+}
+
+func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
+	want, o := portable(saved), portable(saved)
+	err := r.Get(ctx, client.ObjectKeyFromObject(o), o)
+	switch {
+	case apierrors.IsNotFound(err):
+		if err = r.checkVolumes(ctx, saved); err == nil {
+			err = r.Create(ctx, o)
+		}
+		if err == nil {
+			r.created++
+		}
+	case err != nil:
+	case o.GetDeletionTimestamp() != nil:
+		err = errors.New("it is being deleted")
+	case o.GetKind() == kindNamespace && o.GetUID() != saved.GetUID():
+		patch := client.MergeFrom(o.DeepCopy())
+		o.SetLabels(labels.Merge(want.GetLabels(), o.GetLabels()))
+		o.SetAnnotations(labels.Merge(want.GetAnnotations(), o.GetAnnotations()))
+		err = r.Patch(ctx, o, patch)
+	case !equality.Semantic.DeepEqual(portable(o).Object["spec"], want.Object["spec"]):
+		fmt.Fprintf(r.out, "Kept %s %s, which differs from the backup\n", o.GetKind(), klog.KObj(o))
+	}
+	if err != nil {
+		return err
+	}
+	r.current[saved.GetUID()] = o
+	state, _, _ := unstructured.NestedString(saved.Object, "status", "state")
+	if o.GetKind() == kindQueue && o.GetUID() != saved.GetUID() && (state == "Closed" || state == "Closing") {
+		return r.Status().Patch(ctx, o, client.RawPatch(types.MergePatchType, []byte(`{"status":{"state":"Closed"}}`)))
+	}
+	return nil
+}
+
+func (r *restoration) checkVolumes(ctx context.Context, saved *object) error {
+	for _, v := range r.Volumes {
+		if r.emptyVolumes || v.Kind != saved.GetKind() || v.Namespace != saved.GetNamespace() || v.Name != saved.GetName() {
+			continue
+		}
+		if _, err := r.Kube.CoreV1().PersistentVolumeClaims(v.Namespace).Get(ctx, v.Claim, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			return fmt.Errorf("restore its claim %s first, or pass --empty-volumes", v.Claim)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreOwners gives a Secret its owners again, once all of them exist. The operators adopt the other objects.
+func (r *restoration) restoreOwners(ctx context.Context, saved *object) error {
+	o, owners := r.current[saved.GetUID()], saved.GetOwnerReferences()
+	if o == nil || o.GetKind() != "Secret" || len(o.GetOwnerReferences()) > 0 ||
+		slices.ContainsFunc(owners, func(owner metav1.OwnerReference) bool { return r.current[owner.UID] == nil }) {
+		return nil
+	}
+	for i := range owners {
+		owners[i].UID = r.current[owners[i].UID].GetUID()
+	}
+	patch := client.MergeFrom(o.DeepCopy())
+	o.SetOwnerReferences(owners)
+	return r.Patch(ctx, o, patch)
+}
