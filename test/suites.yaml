@@ -240,6 +240,14 @@ suites:
       test/release/pipeline: [TestGuide]
       test/release/pythondeps: [TestGuide]
 
+  - name: endurance
+    about: the reference installation on a full cluster, through faults, an upgrade and a restore (50 minutes)
+    covers: [charts/muster, cli/doctor, cli/internal/backup, registry, operators/apply]
+    tools: [helm, metallb, victoria-logs, victoria-metrics, alertmanager]
+    args: [-timeout=2h]
+    tests:
+      test/platform/endurance: [TestThePlatformEndures]
+
   - name: release
     about: packaging, reproducible builds and go install
     covers: [hack/release, go.mod]

@@ -18,6 +18,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/input/userfile"
 )
 
 // MetricsSpec describes the stack for metrics and alerts.
@@ -31,7 +32,7 @@ type MetricsSpec struct {
 // file's directory.
 func ReadAlerts(path string) (config.Alerts, error) {
 	c := config.NewOperatorsConfiguration()
-	data, err := os.ReadFile(path)
+	data, err := userfile.ReadYAML(path)
 	if err != nil {
 		return c.Alerts, err
 	}

@@ -83,7 +83,7 @@ func (b *blueprint) portNames() []string {
 	if b.spec.ImageRegistry {
 		names = append(names, portImageRegistry)
 	}
-	if b.spec.Gateway {
+	if b.spec.Gateway || b.spec.Platform != nil {
 		names = append(names, portGatewayHTTP, portGatewayHTTPS)
 	}
 	for _, program := range b.spec.Programs {

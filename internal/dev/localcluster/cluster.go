@@ -152,7 +152,7 @@ func (c *Cluster) up(ctx context.Context) error {
 	if err := c.connect(ctx); err != nil {
 		return err
 	}
-	if err := errors.Join(c.unregisterVisibility(ctx), c.prepareImageRegistry(ctx)); err != nil {
+	if err := errors.Join(c.unregisterVisibility(ctx), c.prepareImageRegistry(ctx), c.preparePlatform(ctx)); err != nil {
 		return err
 	}
 	if err := c.removeSurplusNodes(ctx); err != nil {
@@ -178,7 +178,7 @@ func (c *Cluster) up(ctx context.Context) error {
 	}
 	for _, start := range []func(context.Context) error{
 		c.exposeAPI, c.startVMAlert, c.publishMetricsConfig, c.collectLogs, c.addRegistries, c.allowLoadedImages,
-		c.startImageRegistry, c.startMirror, c.startColocationOnNodes, c.startGateway, c.awaitScrapes,
+		c.startImageRegistry, c.startMirror, c.startColocationOnNodes, c.startGateway, c.awaitScrapes, c.installPlatform,
 	} {
 		if err := start(ctx); err != nil {
 			return err

@@ -75,7 +75,8 @@ func (b *blueprint) apiServerArgs() ([]string, error) {
 		}
 		args = append(args, audit...)
 	}
-	return args, nil
+	strict, err := b.platformArgs()
+	return append(args, strict...), err
 }
 
 func (b *blueprint) apiServer(args []string) component {

@@ -77,9 +77,9 @@ type GatewayURLs struct {
 	CA string `json:"ca"`
 }
 
-// Gateway returns the URLs of the Gateway, or nil if Spec.Gateway is not set.
+// Gateway returns the URLs of the Gateway, or nil if the cluster has none.
 func (c *Cluster) Gateway() *GatewayURLs {
-	if !c.spec.Gateway {
+	if !c.spec.Gateway && c.spec.Platform == nil {
 		return nil
 	}
 	return &GatewayURLs{
@@ -99,14 +99,8 @@ func (c *Cluster) startGateway(ctx context.Context) error {
 	if !c.spec.Gateway {
 		return nil
 	}
-	if err := c.LoadGatewayImages(ctx); err != nil {
+	if err := errors.Join(c.LoadGatewayImages(ctx), c.forwardGateway(ctx)); err != nil {
 		return err
-	}
-	for name, port := range map[string]string{portGatewayHTTP: "80", portGatewayHTTPS: "443"} {
-		listen := net.JoinHostPort(loopback, strconv.Itoa(c.plan.ports[name]))
-		if _, err := c.hub.Forward(ctx, listen, net.JoinHostPort(chart.GatewayAddress, port)); err != nil {
-			return err
-		}
 	}
 	return c.steps.run(ctx, "gateway", func(ctx context.Context) error {
 		objects, err := c.gatewayObjects()
@@ -120,19 +114,35 @@ func (c *Cluster) startGateway(ctx context.Context) error {
 	})
 }
 
-// gatewayObjects returns the objects of the gateway, without the CRDs that Spec.ownObjects has already returned.
-func (c *Cluster) gatewayObjects() ([]*unstructured.Unstructured, error) {
+func (c *Cluster) forwardGateway(ctx context.Context) error {
+	for name, port := range map[string]string{portGatewayHTTP: "80", portGatewayHTTPS: "443"} {
+		listen := net.JoinHostPort(loopback, strconv.Itoa(c.plan.ports[name]))
+		if _, err := c.hub.Forward(ctx, listen, net.JoinHostPort(chart.GatewayAddress, port)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// gatewayCertificate returns the completed gatewayManifest.
+func (c *Cluster) gatewayCertificate() ([]byte, error) {
 	ca, err := pki.Open(c.paths.gatewayPKI(), "ca")
 	if err != nil {
 		return nil, err
 	}
 	// Clients refuse a wildcard directly below a top-level domain, such as *.localhost.
-	if err := ca.Ensure(pki.Certificate{File: "tls", User: "gateway", Hosts: []string{"localhost", "*.muster.localhost"}}); err != nil {
+	hosts := []string{"localhost", "*.muster.localhost", "*.notebooks.localhost"}
+	if err := ca.Ensure(pki.Certificate{File: "tls", User: "gateway", Hosts: hosts}); err != nil {
 		return nil, err
 	}
 	certificate, certificateErr := os.ReadFile(ca.CertFile("tls"))
 	key, keyErr := os.ReadFile(ca.KeyFile("tls"))
-	manifest := fmt.Appendf(nil, gatewayManifest, certificate, key)
+	return fmt.Appendf(nil, gatewayManifest, certificate, key), errors.Join(certificateErr, keyErr)
+}
+
+// gatewayObjects returns the objects of the gateway, without the CRDs that Spec.ownObjects has already returned.
+func (c *Cluster) gatewayObjects() ([]*unstructured.Unstructured, error) {
+	manifest, certificateErr := c.gatewayCertificate()
 	if c.spec.API != nil {
 		manifest = fmt.Appendf(manifest, consoleManifest, c.plan.net.bind, c.plan.ports[APIComponent])
 	}
@@ -143,7 +153,7 @@ func (c *Cluster) gatewayObjects() ([]*unstructured.Unstructured, error) {
 			err = errors.Join(err, removeResources(object))
 		}
 	}
-	return objects, errors.Join(certificateErr, keyErr, err)
+	return objects, errors.Join(certificateErr, err)
 }
 
 // awaitGateway waits until a request from the host gets a response from the Gateway.

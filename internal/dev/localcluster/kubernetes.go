@@ -39,6 +39,10 @@ func (s *Spec) validateKubernetes() error {
 // validateChange rejects a Kubernetes version that differs from the version of the stored cluster. Kubernetes supports
 // neither downgrades nor skipping versions.
 func (s *Spec) validateChange(state State) error {
+	if state.Server != "" && (state.Spec.Platform == nil) != (s.Platform == nil) {
+		return fmt.Errorf("the cluster in %s was started with --platform=%t: keep that flag, use another directory, or remove the cluster "+
+			"with muster-local down --purge", s.Dir, state.Spec.Platform != nil)
+	}
 	before := cmp.Or(state.Spec.KubernetesVersion, ownKubernetes)
 	if state.Server == "" || before == s.KubernetesVersion {
 		return nil

@@ -62,6 +62,9 @@ func (c *Cluster) buildNetwork(ctx context.Context) (addresses, error) {
 	if c.spec.Logs {
 		tools = append(tools, toolchain.VictoriaLogs)
 	}
+	if c.spec.Platform != nil {
+		tools = append(tools, toolchain.Helm, toolchain.VictoriaLogs, toolchain.VictoriaMetrics, toolchain.Alertmanager)
+	}
 	for _, server := range c.spec.monitoringServers() {
 		tools = append(tools, server.tool)
 	}
@@ -119,8 +122,8 @@ func (c *Cluster) startNode(ctx context.Context, target *realNode) error {
 	return c.awaitGPUDriver(ctx, target.config.Name, running.LogDir(), started)
 }
 
-// awaitNodeReady waits until the node has no taints and has reported Ready at a time later than started. The time check
-// is needed because a Node object from an earlier run also looks ready.
+// awaitNodeReady waits until the node has no taints for its conditions, and has reported Ready at a time later than started.
+// The time check is needed because a Node object from an earlier run also looks ready.
 func (c *Cluster) awaitNodeReady(ctx context.Context, name, logs string, started time.Time) error {
 	list := cache.NewListWatchFromClient(c.client.CoreV1().RESTClient(), "nodes", "", fields.OneTermEqualSelector("metadata.name", name))
 	condition := "it has not registered"
@@ -130,10 +133,11 @@ func (c *Cluster) awaitNodeReady(ctx context.Context, name, logs string, started
 			return false, nil
 		}
 		var ready bool
-		if ready, condition = readyCondition(found, started); ready && len(found.Spec.Taints) > 0 {
+		taint := slices.IndexFunc(found.Spec.Taints, isConditionTaint)
+		if ready, condition = readyCondition(found, started); ready && taint >= 0 {
 			// The taint may be, for example, node.kubernetes.io/disk-pressure, whose cause the user must fix on the
 			// host.
-			ready, condition = false, "it has the taint "+found.Spec.Taints[0].Key
+			ready, condition = false, "it has the taint "+found.Spec.Taints[taint].Key
 		}
 		if gpus := found.Status.Allocatable[GPUResource]; ready && !c.spec.GPUShares && gpus.Value() < int64(c.spec.NodeGPUs) {
 			ready, condition = false, "muster-node has not advertised its GPUs"
@@ -144,6 +148,11 @@ func (c *Cluster) awaitNodeReady(ctx context.Context, name, logs string, started
 		return fmt.Errorf("node %s is not ready: %w (%s; its logs are in %s)", name, errors.Join(context.Cause(ctx), err), condition, logs)
 	}
 	return c.awaitSharedGPUs(ctx, name, logs)
+}
+
+// isConditionTaint excludes a cordon and the taints of users, which outlast a restart of the cluster.
+func isConditionTaint(t corev1.Taint) bool {
+	return strings.HasPrefix(t.Key, "node.kubernetes.io/") && t.Key != corev1.TaintNodeUnschedulable
 }
 
 func readyCondition(n *corev1.Node, since time.Time) (ready bool, why string) {

@@ -29,13 +29,19 @@ func (c *Cluster) AddRegistry(port int) (string, error) {
 
 // writeRegistryHosts configures the real nodes to pull the images of a registry from an address, with plain HTTP.
 func (c *Cluster) writeRegistryHosts(name, address string) error {
+	return c.writeRegistryFiles(name, map[string]string{"hosts.toml": "server = 'http://" + address + "'\n"})
+}
+
+func (c *Cluster) writeRegistryFiles(name string, files map[string]string) error {
 	for _, n := range c.RealNodes() {
 		dir := filepath.Join(c.RegistryConfigDir(n), name)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(dir, "hosts.toml"), fmt.Appendf(nil, "server = 'http://%s'\n", address), 0o644); err != nil {
-			return err
+		for file, content := range files {
+			if err := os.WriteFile(filepath.Join(dir, file), []byte(content), 0o644); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -93,6 +93,8 @@ type Spec struct {
 	// Gateway deploys the chart's Traefik and MetalLB on the real nodes, and forwards two ports of 127.0.0.1 to the
 	// Gateway.
 	Gateway bool `json:"gateway,omitempty"`
+	// Platform, if not nil, installs the whole platform with Helm, instead of the components above.
+	Platform *PlatformSpec `json:"platform,omitempty"`
 	// Programs lists additional processes, which start together with the schedulers.
 	Programs []ProgramSpec `json:"programs,omitempty"`
 	// Manifests lists YAML or JSON files, or directories of such files, to apply before the schedulers start. The
@@ -224,7 +226,7 @@ func (s *Spec) setDefaults() {
 }
 
 func (s *Spec) validate() error {
-	errs := []error{s.validateKubernetes(), s.validateRealNodes(), s.validatePrePull(), s.validateQuarantine()}
+	errs := []error{s.validateKubernetes(), s.validateRealNodes(), s.validatePrePull(), s.validateQuarantine(), s.validatePlatform()}
 	if s.Nodes < 0 || s.Nodes > maxRealNodes {
 		errs = append(errs, fmt.Errorf("nodes: %d must be from 0 to %d", s.Nodes, maxRealNodes))
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func newTokenCommand() *cobra.Command {
-	var dir string
+	var dir, team string
 	lifetime := 24 * time.Hour
 	command := &cobra.Command{
 		Use:   "token",
@@ -28,7 +28,12 @@ that has the permissions of a namespace administrator in every namespace.`,
 			if err != nil {
 				return err
 			}
-			token, err := requestToken(command.Context(), state.Kubeconfig, lifetime)
+			var token string
+			if team != "" || state.Spec.Platform != nil {
+				token, err = teamToken(&state.Spec, team)
+			} else {
+				token, err = requestToken(command.Context(), state.Kubeconfig, lifetime)
+			}
 			if err != nil {
 				return err
 			}
@@ -37,6 +42,7 @@ that has the permissions of a namespace administrator in every namespace.`,
 		},
 	}
 	addDirFlag(command, &dir)
+	command.Flags().StringVar(&team, "team", "", "with a cluster from --platform, print the permanent token of this team's member")
 	command.Flags().Var(timespan.NewFlag(&lifetime, lifetime), "duration", "how long the token is valid")
 	return command
 }

@@ -31,6 +31,8 @@ type upFlags struct {
 	operators        bool
 	api              bool
 	metrics          bool
+	platform         bool
+	values           []string
 	alertsConfig     string
 	spec             localcluster.Spec
 }
@@ -51,6 +53,7 @@ its objects, ports and certificates, and resized to match the flags.`,
   muster-local up --nodes 2 --gpus 8        # with eight mock GPUs each
   muster-local up --nodes 2 --gateway       # with Traefik and MetalLB
   muster-local up --metrics                 # with a metrics store and alerts
+  muster-local up --platform                # the whole platform, installed by Helm
   muster-local up --sim-nodes 4 --kubernetes-version 1.34
   export KUBECONFIG=$(muster-local kubeconfig)`,
 		Args: cobra.NoArgs,
@@ -72,6 +75,9 @@ its objects, ports and certificates, and resized to match the flags.`,
 		"control plane version, one of "+strings.Join(localcluster.KubernetesVersions(), ", ")+
 			" (default: the newest); older versions are built on first use and need simulated nodes")
 	f.BoolVar(&flags.foreground, "foreground", false, "run in the foreground and stop the cluster on Ctrl-C")
+	f.BoolVar(&flags.platform, "platform", false, "install the whole platform with Helm, with the secure example values and two teams; "+
+		"starts three real nodes with 12 CPUs each, unless --nodes or --node-cpus is set")
+	f.StringArrayVar(&flags.values, "values", nil, "additional values file for the chart; implies --platform (repeatable)")
 	f.IntVar(&flags.spec.Nodes, "nodes", 0, "number of real nodes (needs root on Linux)")
 	f.IntVar(&flags.spec.NodeCPUs, "node-cpus", 0,
 		fmt.Sprintf("number of CPUs that each real node reports (default: the host's %d)", runtime.NumCPU()))
@@ -121,6 +127,9 @@ its objects, ports and certificates, and resized to match the flags.`,
 
 // complete turns the flags into a spec.
 func (f *upFlags) complete() (localcluster.Spec, error) {
+	if err := f.selectPlatform(); err != nil {
+		return f.spec, err
+	}
 	spec := f.spec
 	spec.Keep = true
 	spec.Colocation = spec.Colocation || len(spec.ColocationArgs) > 0
@@ -197,7 +206,7 @@ func (f *upFlags) metricsSpec() (spec *localcluster.MetricsSpec, err error) {
 // needsRealNodes reports whether the cluster has a feature that cannot be simulated.
 func needsRealNodes(spec *localcluster.Spec) bool {
 	return spec.Gateway || spec.Metrics != nil || len(spec.Registries) > 0 || spec.Mirror || spec.PrePull || spec.ImageRegistry ||
-		spec.Colocation || spec.GPUShares
+		spec.Colocation || spec.GPUShares || spec.Platform != nil
 }
 
 // readSchedulerConfig returns the content of a valid configuration file, or "" if path is empty.
@@ -269,7 +278,7 @@ func upForeground(spec localcluster.Spec, dirFlag string) error {
 		return err
 	}
 	fmt.Println(readyText(cluster.Kubeconfig(), cluster.APIURL(), dirFlag) + gatewayText(cluster.Gateway(), cluster.APIURL()) +
-		metricsText(cluster.Metrics()) + registryText(cluster.ImageRegistry()))
+		metricsText(cluster.Metrics()) + registryText(cluster.ImageRegistry()) + platformText(&spec, cluster.Gateway()))
 	<-ctx.Done()
 	cancel() // a second Ctrl-C terminates this process and all its children
 	return cluster.Close()
@@ -291,7 +300,7 @@ func upBackground(ctx context.Context, spec localcluster.Spec, dirFlag string) e
 		return err
 	}
 	fmt.Println(readyText(state.Kubeconfig, state.API, dirFlag) + gatewayText(state.Gateway, state.API) + metricsText(state.Metrics) +
-		registryText(state.ImageRegistry))
+		registryText(state.ImageRegistry) + platformText(&spec, state.Gateway))
 	return nil
 }
 

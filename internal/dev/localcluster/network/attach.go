@@ -33,7 +33,7 @@ func (h *Hub) Attach(pid int, node string, ip netip.Addr, pods netip.Prefix) err
 	if err := h.addVeth(port, namespace); err != nil {
 		return fmt.Errorf("attach %s to the bridge: %w", node, err)
 	}
-	if err := configureNode(namespace, ip); err != nil {
+	if err := errors.Join(configureNode(namespace, ip), h.forwardFromNode(namespace)); err != nil {
 		return fmt.Errorf("configure the network of %s: %w", node, errors.Join(err, h.disconnect(conn)))
 	}
 	if err := h.links.RouteReplace(conn.route); err != nil {

@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/vishvananda/netns"
 
 	"muster.sh/muster/internal/host/osthread"
 )
@@ -49,6 +52,27 @@ func (h *Hub) ForwardToHost(listen, address string) error {
 		return fmt.Errorf("forward %s to the host: %w", address, err)
 	}
 	return h.forward(listener, func() (net.Conn, error) { return net.DialTimeout("tcp4", address, dialTimeout) })
+}
+
+// ForwardFromNodes forwards a loopback port of each node that is attached later to an address in the hub's namespace.
+func (h *Hub) ForwardFromNodes(port int, to string) { h.nodePort, h.nodeTarget = port, to }
+
+func (h *Hub) forwardFromNode(namespace netns.NsHandle) error {
+	if h.nodePort == 0 {
+		return nil
+	}
+	var listener net.Listener
+	thread, err := osthread.New(func() (err error) {
+		if err = netns.Set(namespace); err == nil {
+			listener, err = net.Listen("tcp4", "127.0.0.1:"+strconv.Itoa(h.nodePort))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	thread.End()
+	return h.forward(listener, func() (net.Conn, error) { return h.Dial(h.nodeTarget) })
 }
 
 func (h *Hub) forward(listener net.Listener, dial func() (net.Conn, error)) error {

@@ -26,6 +26,10 @@ const bridgeName = "muster0"
 // Hub is the network namespace in which the control plane and DNS run, and
 // through which the nodes see each other.
 type Hub struct {
+	// nodePort and nodeTarget are the arguments of ForwardFromNodes.
+	nodePort   int
+	nodeTarget string
+
 	starter *osthread.Thread // starts processes in the namespace
 	dialer  *osthread.Thread // dials in the namespace, so that a slow dial does not block starter
 	file    *os.File
