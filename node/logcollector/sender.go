@@ -15,8 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
 	"muster.sh/muster/internal/pod/logrow"
 )
 
@@ -182,7 +180,7 @@ func (s *sender) post(ctx context.Context, batch []byte) error {
 	if resp.StatusCode/100 == 2 {
 		return nil
 	}
-	if _, err := zstd.DecodeTo(nil, batch); err != nil {
+	if _, err := s.queue.decoder.DecodeAll(batch, nil); err != nil {
 		return errDamaged
 	}
 	return fmt.Errorf("the log store returned %s: %s", resp.Status, bytes.TrimSpace(message))
