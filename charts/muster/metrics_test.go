@@ -125,7 +125,7 @@ func TestAlertsUseAnExistingPrometheusAndAlertmanager(t *testing.T) {
 		}
 	}
 	all := strings.Join(monitors, "\n---\n")
-	if len(monitors) != 2 || strings.Count(all, "honorLabels: true") != 1 || strings.Count(all, "interval: 15s") != 2 {
+	if len(monitors) != 2 || strings.Count(all, "honorLabels: true") != 1 || strings.Count(all, "interval: 15s") != 3 {
 		t.Errorf("the chart renders\n%s", all)
 	}
 	monitoring(t, []byte(all), "check")
