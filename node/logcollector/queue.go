@@ -84,7 +84,7 @@ func (q *queue) add(rows []byte) error {
 	return nil
 }
 
-// noticesFor returns the rows that tell the readers of each log about the loss of a batch.
+// noticesFor returns one notice for each log that has rows in a lost batch.
 func (q *queue) noticesFor(number int64) []byte {
 	batch, _ := os.ReadFile(q.path(number)) // An unreadable batch has no rows.
 	rows, _ := q.decoder.DecodeAll(batch, nil)

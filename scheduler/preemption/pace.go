@@ -42,7 +42,7 @@ func (p *Pace) NoteVain(now, keptUntil time.Time, l *Limits) {
 	}
 }
 
-// Hasten limits what is left of the pause after a failed search.
+// Hasten limits the remaining pause after a failed search.
 func (p *Pace) Hasten(now time.Time, left time.Duration) {
 	if soon := now.Add(left); p.WasInVain() && soon.Before(p.Next) {
 		p.Next = soon
