@@ -78,21 +78,34 @@ func (t *Table) PromisesAgainst(j *Job) Holds {
 	return t.Outlasted(j).Promised()
 }
 
-// keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the gangs of its
-// queue that wait for a limit. The latter yield if the job reclaims from another queue under that limit.
+// keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the earlier
+// gangs of its queue that own it.
 func (t *Table) keepsHeldQuota(j *Job, victims []preemption.Unit) bool {
 	evicts := map[gang.ID]resource.Vector{}
 	for i := range victims {
 		evicts[victims[i].Gang] = evicts[victims[i].Gang].Add(victims[i].Loss.Of)
 	}
 	return !slices.ContainsFunc(t.Against(&j.Rank), func(h *Hold) bool {
-		binds := h.Promised || h.Found && h.Class.IsQuota() && h.Queue == j.Queue && !slices.ContainsFunc(victims, func(u preemption.Unit) bool {
-			return u.Loss.Queue != j.Queue && t.cluster.Queues.IsIn(u.Loss.Queue, h.Class.Queue)
-		})
 		c := j.Claim
 		if !j.VictimsEnd.After(h.At) { // Until then, both the job and its victims are charged.
 			c.evicts = evicts
 		}
-		return binds && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
+		return (h.Promised || t.ownsQuota(h, j, victims)) && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
 	})
+}
+
+// ownsQuota reports whether a hold keeps its quota from a preempting job of the same queue. A gang that waits for a limit does,
+// unless the job reclaims from another queue under that limit. So does a gang within its static share that the job would make
+// wait for a limit, because it would lose its nodes in the meantime, and the next job could pass it in the same way.
+func (t *Table) ownsQuota(h *Hold, j *Job, victims []preemption.Unit) bool {
+	switch queues := t.cluster.Queues; {
+	case !h.Found || h.Queue != j.Queue:
+		return false
+	case h.Class.IsQuota():
+		return !slices.ContainsFunc(victims, func(u preemption.Unit) bool {
+			return u.Loss.Queue != j.Queue && queues.IsIn(u.Loss.Queue, h.Class.Queue)
+		})
+	default:
+		return h.Entitled && queues.Exceeds(j.Queue, h.Asks.Add(j.Asks))
+	}
 }

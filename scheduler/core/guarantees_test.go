@@ -104,7 +104,14 @@ func TestGuaranteeOfAStart(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newSite(rt)
 		large := c.job(3, gpusPerNode, time.Hour)
-		isBorrower := int64(large.minimum)*large.shape.Request.Get(gpu) > c.staticShare(large.queue)
+		size := int64(large.minimum) * large.shape.Request.Get(gpu)
+		if spec := c.Queues[large.queue]; c.chance("needs the whole capability", 4) {
+			spec.Capability = gpusOf(size)
+			c.t.Logf("queue %s: capability %v", spec.Name, spec.Capability)
+			c.SetQueue(spec)
+			c.valid()
+		}
+		isBorrower := size > c.staticShare(large.queue)
 		isRelated := func(w *workload) bool { return strings.HasPrefix(w.queue, large.queue[:2]) }
 		for range c.number("unrelated jobs", 0, 3) {
 			w := c.anyJob(48 * time.Hour)

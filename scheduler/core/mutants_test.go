@@ -224,6 +224,8 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestAReclaimLeavesTheQuotaOfAnEarlierGangWithinItsShare": {"a reclaim takes the quota of a booking", "../admission/victims.go",
+		"return h.Entitled && queues.Exceeds(", "return false && queues.Exceeds("},
 	"TestQuotaFromASiblingGivesNoRightToBookedNodes": {"quota from a sibling takes booked nodes", "../admission/victims.go",
 		"return h.Entitled && len(found.Units) > 0", "return false && len(found.Units) > 0"},
 	"TestHistoriesOfOverruns": {"an overrun goes unnoticed", "endings.go", "		m.alarmAt(g, from)\n", ""},

@@ -272,3 +272,24 @@ func TestQuotaFromASiblingGivesNoRightToBookedNodes(t *testing.T) {
 	s.run(5 * time.Minute)
 	s.want(1, 7, 0, 0)
 }
+
+// The large job needs the whole capability, and may reclaim only one of its two nodes.
+func TestAReclaimLeavesTheQuotaOfAnEarlierGangWithinItsShare(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(8), Capability: gpusOf(8)},
+		queue.Spec{Name: "other", Backfill: true, Deserved: gpusOf(4)})
+	for _, w := range []workload{
+		{name: "first", queue: "other", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 3), "n0"), runtime: time.Hour},
+		{name: "second", queue: "other", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 3), "n1"), runtime: time.Hour},
+		{name: "large", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1"), runtime: time.Hour},
+		{name: "later", queue: "team", minimum: 1, replicas: 1, shape: withGPUs(1, 1), runtime: 48 * time.Hour},
+	} {
+		w.undeclared = w.queue == "other"
+		s.submit(w)
+	}
+	s.run(70 * time.Minute)
+	if s.running(s.workloads[2]) != 2 {
+		t.Errorf("the large job waits\n%s", s.describe())
+	}
+}
