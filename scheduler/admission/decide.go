@@ -66,21 +66,14 @@ type Decision struct {
 
 // Plan places a request of the job on the free capacity, and ignores the holds.
 func (j *Job) Plan(book *ledger.Book, r planner.Request) (shares []planner.Share, v gang.Verdict) {
-	plan := func(view cluster.View) {
+	book.ReadWithout(j.Kept, func(view cluster.View) {
 		if len(j.Failed) > 0 {
 			if shares, v = planner.Plan(view, r.Excluding(func(node string) bool { return slices.Contains(j.Failed, node) })); v.Code == "" {
 				return
 			}
 		}
 		shares, v = planner.Plan(view, r)
-	}
-	if len(j.Kept) == 0 {
-		book.Read(plan)
-		return shares, v
-	}
-	released := book.Suppose()
-	released.Release(j.Kept...)
-	plan(released.View())
+	})
 	return shares, v
 }
 

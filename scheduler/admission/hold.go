@@ -56,7 +56,7 @@ type Hold struct {
 	onNodes *Hold
 	// precedes lists the earlier holds that begin only after this gang has ended.
 	precedes Holds
-	// passedBy lists the preemptions that were admitted on the nodes or quota of a promise.
+	// passedBy lists the preemptions that were admitted on the nodes of the hold, or on the quota of a promise.
 	passedBy preemption.UnderWay
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
 	disturbed bool
@@ -80,9 +80,9 @@ func (h *Hold) suits(node string) bool {
 	return n != nil && slices.ContainsFunc(h.Request.Wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
 }
 
-// IsPassed reports whether a preemptor that keeps a promise uses its nodes or quota in the meantime. A new forecast would not know
-// when that gang ends, so the old forecast stands until the gang has started.
-func (h *Hold) IsPassed() bool { return h.Promised && len(h.passedBy) > 0 }
+// IsPassed reports whether a preemptor goes first. A new forecast would not know when that gang ends, and would give up the
+// nodes, so the old forecast stands until the gang has started.
+func (h *Hold) IsPassed() bool { return (h.Promised || h.Entitled && h.Found) && len(h.passedBy) > 0 }
 
 // WhyStale returns the reason why the forecast must be renewed, or "" if it is still valid.
 func (h *Hold) WhyStale(now time.Time) string {

@@ -15,8 +15,8 @@ func (t *Table) Preemptions() preemption.UnderWay { return t.preemptions }
 // Begin holds the capacity and the quota that a preemption frees, in place of the booking of its gang. A promised booking stays,
 // because the preemption can fail. An exclusive preemption needs no quota, because no other gang starts meanwhile.
 func (t *Table) Begin(pre *preemption.Preemption, c *Claim) {
-	for _, h := range t.Against(&c.Rank).Promised() {
-		if slices.ContainsFunc(h.On, pre.IsOn) || t.shareLimit(&h.Claim, c) {
+	for _, h := range t.Against(&c.Rank) {
+		if slices.ContainsFunc(h.On, pre.IsOn) || h.Promised && t.shareLimit(&h.Claim, c) {
 			h.passedBy = append(h.passedBy, pre)
 		}
 	}

@@ -21,10 +21,10 @@ type confinement struct {
 }
 
 // confinementOf describes the otherwise usable nodes that the given members cannot run on. It returns nil if there are
-// no such nodes.
-func confinementOf(book *ledger.Book, t *tolerances, wants []planner.Want) *confinement {
+// no such nodes. The released slots count as free.
+func confinementOf(book *ledger.Book, t *tolerances, wants []planner.Want, released ...ledger.SlotID) *confinement {
 	c := &confinement{shared: map[string]bool{}}
-	book.Read(func(v cluster.View) {
+	book.ReadWithout(released, func(v cluster.View) {
 		for i := range v.Rows {
 			row := &v.Rows[i]
 			if !slices.ContainsFunc(wants, func(w planner.Want) bool { return row.Takes(&w.Shape) }) &&

@@ -224,6 +224,12 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestAPreemptionIsJudgedOnlyByItsOwnVictims": {"a preemption must justify the victims of a later one", "obsolete.go",
+		"case isChosen:", "case isChosen && false:"},
+	"TestABookingOutlastsAReclaimOnItsNodes": {"a reclaim on booked nodes ends the booking", "../admission/hold.go",
+		"h.Promised || h.Entitled && h.Found", "h.Promised"},
+	"TestALaterPreemptionDoesNotInvalidateAnEarlierNotice": {"a notice is withdrawn and given again forever", "obsolete.go",
+		"Layout.Wants, kept...)", "Layout.Wants, kept[:0]...)"},
 	"TestAReclaimLeavesTheQuotaOfAnEarlierGangWithinItsShare": {"a reclaim takes the quota of a booking", "../admission/victims.go",
 		"return h.Entitled && queues.Exceeds(", "return false && queues.Exceeds("},
 	"TestQuotaFromASiblingGivesNoRightToBookedNodes": {"quota from a sibling takes booked nodes", "../admission/victims.go",

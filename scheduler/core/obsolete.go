@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -32,7 +33,7 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
-		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For], m.ownVictims(pre, noticed))
+		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
 		}
@@ -93,27 +94,46 @@ func endedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) (l
 	return losses
 }
 
-// ownVictims returns the sorted pods that are evicted for a preemption and for no earlier one. A gang counts as a whole, even if
-// the preemption waits for only some of its pods.
-func (m *Machine) ownVictims(pre *preemption.Preemption, pods []gang.PodID) (own []gang.PodID) {
-	seen := map[*group]bool{}
-	for _, id := range pods {
-		unit := []*member{m.members[id]}
-		if g := m.groups[unit[0].Gang]; seen[g] || g.isPastNotice() {
-			continue
-		} else if g.isOnNotice() {
-			unit, seen[g] = g.order, true
+// cause identifies the preemption that must justify a notice, by its position. single is true if it evicts the pod without its gang.
+type cause struct {
+	position int
+	single   bool
+}
+
+// causesOfNotices assigns each revocable notice to the preemption that chose the pod. If that preemption has ended, the first one
+// that waits for the pod or its gang inherits the notice. A notice that no preemption needs gets the position after the last.
+func (m *Machine) causesOfNotices() map[gang.PodID]cause {
+	all, chosen, heirs := m.holds.Preemptions(), map[gang.PodID]cause{}, map[gang.ID]int{}
+	for i, pre := range slices.Backward(all) {
+		for _, u := range pre.Victims {
+			for _, p := range u.Pods {
+				chosen[p.ID] = cause{i, !u.Whole}
+			}
 		}
-		earlier := m.holds.Preemptions()[:slices.Index(m.holds.Preemptions(), pre)]
-		if slices.ContainsFunc(unit, func(mem *member) bool { return earlier.CountsOn(mem.ID, nil) != nil }) {
-			continue
-		}
-		for _, mem := range unit {
-			own = append(own, mem.ID)
+		for id := range pre.Departing {
+			if mem := m.members[id]; mem != nil {
+				heirs[mem.Gang] = i
+			}
 		}
 	}
-	slices.Sort(own)
-	return own
+	causes := map[gang.PodID]cause{}
+	for _, id := range m.podsOnNotice() {
+		g := m.groups[m.members[id].Gang]
+		c, isChosen := chosen[id]
+		switch heir, isNeeded := heirs[g.decl.ID]; {
+		case g.isPastNotice():
+			continue
+		case isChosen:
+		case g.isOnNotice() && isNeeded:
+			c = cause{heir, false}
+		default:
+			if c = (cause{slices.Index(all, all.CountsOn(id, nil)), !g.isOnNotice()}); c.position < 0 {
+				c.position = len(all)
+			}
+		}
+		causes[id] = c
+	}
+	return causes
 }
 
 // nodesStillFit reports whether the planned nodes can take the preemptor once the departing pods have ended.
@@ -132,36 +152,39 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 	return true
 }
 
-// queuesStillAllow reports whether a preemptor may still evict the given pods, and has quota afterward. It grants the
+// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. It grants the
 // widest rights that a search can use, so that an unrelated change does not end a valid preemption. Notices that no earlier
 // preemption needs do not count, so that the oldest notices stay.
-func (m *Machine) queuesStillAllow(g *group, victims []gang.PodID) bool {
+func (m *Machine) queuesStillAllow(g *group) bool {
 	m.recharge()
 	demand := g.demand(g.claim())
-	revocable := m.ownVictims(g.preempts, m.podsOnNotice())
-	for _, pre := range m.holds.Preemptions()[slices.Index(m.holds.Preemptions(), g.preempts):] {
+	causes, position := m.causesOfNotices(), slices.Index(m.holds.Preemptions(), g.preempts)
+	var kept []ledger.SlotID
+	for _, pre := range m.holds.Preemptions()[position:] {
 		if len(m.noticedFor(pre)) > 0 {
+			kept = append(kept, pre.Kept(m.book)...)
 			defer m.queues.SupposeWithdrawn(pre.For)()
 		}
 	}
-	confined := confinementOf(m.book, &m.tolerances, g.preempts.Layout.Wants)
+	confined := confinementOf(m.book, &m.tolerances, g.preempts.Layout.Wants, kept...)
 	var leaving, losses []queue.Loss
 	whole := map[gang.ID]int{}
 	for _, id := range m.departingPods() {
 		pod, _ := m.book.Pod(id)
 		l := queue.Loss{Queue: m.queues.ChargedTo(pod.Gang), Of: m.book.PodQuota(&pod)}
-		if _, own := slices.BinarySearch(victims, id); !own {
-			if _, later := slices.BinarySearch(revocable, id); !later {
+		c, revocable := causes[id]
+		if !revocable || c.position != position {
+			if !revocable || c.position < position {
 				leaving = append(leaving, l)
 			}
 			continue
 		}
-		if i, listed := whole[pod.Gang]; listed {
+		if i, listed := whole[pod.Gang]; listed && !c.single {
 			losses[i].Of = losses[i].Of.Add(l.Of)
 			continue
 		}
 		other := m.groups[pod.Gang]
-		l.Priority, l.Elastic, l.Confined = other.queueEntry().Priority, !other.isOnNotice(), confined.isSharedBy(other)
+		l.Priority, l.Elastic, l.Confined = other.queueEntry().Priority, c.single, confined.isSharedBy(other)
 		l.Late = m.holdsUp(other, g)
 		if !l.Elastic {
 			whole[pod.Gang] = len(losses)

@@ -110,3 +110,38 @@ func TestTheOlderNoticeStaysIfAShareShrinks(t *testing.T) {
 	}
 	s.wantEvictions(1)
 }
+
+// The job wide counts on the victim of small, and keeps the free nodes from which small has its share of the pool.
+func TestALaterPreemptionDoesNotInvalidateAnEarlierNotice(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "large", Backfill: true, Weight: 2, Notice: new(5 * time.Minute)},
+		queue.Spec{Name: "small", Backfill: true, Deserved: gpusOf(2)})
+	s.submit(workload{name: "victim", queue: "large", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1"), runtime: 48 * time.Hour})
+	s.submit(workload{name: "wide", queue: "large", minimum: 3, replicas: 3, shape: withGPUs(1, 4), runtime: 48 * time.Hour})
+	s.submit(workload{name: "small", queue: "small", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 1), "n0", "n1"), runtime: 48 * time.Hour})
+	s.run(6 * time.Minute)
+	s.want(0, 3, 1)
+}
+
+// Two pods of q0 each preempt an elastic member of their own queue. Then another queue reclaims that member's whole gang.
+func TestAPreemptionIsJudgedOnlyByItsOwnVictims(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "q0", Weight: 2, Backfill: true, Notice: new(5 * time.Minute)})
+	for _, w := range []workload{
+		{name: "a", queue: queue.Default, minimum: 1, replicas: 6, shape: sized(2, 9, 1)},
+		{name: "elastic", queue: "q0", minimum: 1, replicas: 8, shape: sized(1, 62, 2), priority: 1},
+		{name: "b", queue: queue.Default, minimum: 1, replicas: 3, shape: sized(1, 62, 2), priority: 1},
+		{name: "pods", queue: "q0", replicas: 10, shape: sized(2, 96, 0), priority: 1},
+		{name: "c", queue: queue.Default, minimum: 2, replicas: 4, shape: sized(1, 62, 2), priority: 1},
+	} {
+		s.add(w)
+		s.run(20 * time.Second)
+	}
+	s.run(2 * time.Hour)
+	notices := s.notices
+	if s.run(time.Hour); s.notices > notices {
+		t.Errorf("the notices do not end\n%s", s.describe())
+	}
+}

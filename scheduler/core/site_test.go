@@ -239,15 +239,15 @@ func (c *site) staticShare(name string) int64 {
 	return max(rest, 0) * spec.Weight / weights
 }
 
-// settle runs until no pod has been evicted for longer than a notice and a cooldown.
+// settle runs until no pod has been evicted or given notice for longer than a notice and a cooldown.
 func (c *site) settle() {
 	for range 30 {
-		before := len(c.evictions)
-		if c.run(20 * time.Minute); len(c.evictions) == before {
+		before := len(c.evictions) + c.notices
+		if c.run(20 * time.Minute); len(c.evictions)+c.notices == before {
 			return
 		} else if len(c.evictions) > 1000 {
 			break
 		}
 	}
-	c.fail("evictions do not end: %d so far\n%s", len(c.evictions), c.describe())
+	c.fail("evictions do not end: %d so far, and %d notices\n%s", len(c.evictions), c.notices, c.describe())
 }

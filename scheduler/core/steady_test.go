@@ -47,6 +47,7 @@ type steady struct {
 	workloads []*workload
 	of        map[gang.PodID]*workload
 	evictions []time.Time
+	notices   int
 	// stuck holds the terminating pods that never end.
 	stuck map[gang.PodID]bool
 	// fail reports a broken invariant.
@@ -65,6 +66,8 @@ func newSteady(fail func(string, ...any), change ...func(*core.Options)) *steady
 		for _, d := range out {
 			if _, evicts := d.(core.Evict); evicts {
 				s.evictions = append(s.evictions, s.Now)
+			} else if set, is := d.(core.SetNotice); is && !set.Notice.IsZero() {
+				s.notices++
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -290,6 +291,29 @@ func TestAReclaimLeavesTheQuotaOfAnEarlierGangWithinItsShare(t *testing.T) {
 	}
 	s.run(70 * time.Minute)
 	if s.running(s.workloads[2]) != 2 {
+		t.Errorf("the large job waits\n%s", s.describe())
+	}
+}
+
+// The large job cannot reclaim the whole pool, but a later job of its queue reclaims one GPU there.
+func TestABookingOutlastsAReclaimOnItsNodes(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "team", Backfill: true, Weight: 3, Capability: gpusOf(6)},
+		queue.Spec{Name: "other", Backfill: true, Notice: new(5 * time.Minute)},
+		queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu, 1)}) // The guarantee rules out a promise.
+	s.add(workload{name: "ends-during-the-notice", queue: "other", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 0), "n2"), runtime: 5 * time.Minute})
+	submit := func(name, of string, gpus int64, runtime time.Duration) *workload {
+		return s.submit(workload{name: name, queue: of, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), "n0"), runtime: runtime})
+	}
+	s.submit(workload{name: "elsewhere", queue: "team", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 2), "n1"), runtime: 20 * time.Minute})
+	for i, minutes := range []time.Duration{15, 15, 30, 30} {
+		submit(fmt.Sprint("blocker-", i), "other", 1, minutes*time.Minute)
+	}
+	large := submit("large", "team", 4, time.Hour)
+	submit("rival", "other", 1, 48*time.Hour)
+	submit("later", "team", 1, 45*time.Minute)
+	if s.run(2 * time.Hour); large.started.IsZero() {
 		t.Errorf("the large job waits\n%s", s.describe())
 	}
 }

@@ -32,6 +32,17 @@ func (b *Book) View() cluster.View {
 	return b.rows.view
 }
 
+// ReadWithout is like Read, but counts the given slots as free.
+func (b *Book) ReadWithout(slots []SlotID, read func(cluster.View)) {
+	if len(slots) == 0 {
+		b.Read(read)
+		return
+	}
+	released := b.Suppose()
+	released.Release(slots...)
+	read(released.View())
+}
+
 // Read calls the function read with the free capacity of every node. The function must not retain the view. Read is
 // cheaper than View, because the Book does not have to copy its cached rows at the next change.
 func (b *Book) Read(read func(cluster.View)) {
