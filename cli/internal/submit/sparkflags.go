@@ -114,7 +114,7 @@ func (f *sparkFlags) apply(app *sparkv1beta2.SparkApplication, conf map[string]s
 	app.Namespace = cmp.Or(conf[keyNamespace], app.Namespace)
 	delete(conf, keyNamespace)
 	f.applyImage(spec, conf)
-	overrideSettings(spec, conf)
+	sparkspec.Override(spec, conf)
 	override(&spec.MainClass, f.class)
 	override(&spec.ProxyUser, f.proxyUser)
 	override(&spec.Driver.ServiceAccount, f.account)

@@ -7,23 +7,19 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
-	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"golang.org/x/text/runes"
 	"golang.org/x/text/transform"
 	"golang.org/x/text/unicode/norm"
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkconf"
-	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 const (
@@ -89,38 +85,6 @@ func (f *sparkFlags) localDefaults() string {
 		return ""
 	}
 	return name
-}
-
-// overrideSettings adds settings to a spec, and clears the fields that would override them.
-func overrideSettings(spec *sparkv1beta2.SparkApplicationSpec, conf map[string]string) {
-	fields, entries := sparkspec.OverridingFields(spec), sparkspec.OverridingMaps(spec)
-	for key, value := range conf {
-		if field, found := fields[key]; found {
-			reflect.ValueOf(field).Elem().SetZero()
-		}
-		if spec.SparkConf == nil {
-			spec.SparkConf = map[string]string{}
-		}
-		spec.SparkConf[key] = value
-		for prefix, values := range entries {
-			if name, found := strings.CutPrefix(key, prefix); found {
-				delete(values, name)
-			}
-		}
-		if key == "spark.dynamicAllocation.enabled" && strings.EqualFold(value, "false") {
-			spec.DynamicAllocation = nil
-		}
-	}
-	for prefix, pod := range map[string]*sparkv1beta2.SparkPodSpec{
-		"spark.kubernetes.driverEnv.": &spec.Driver.SparkPodSpec, "spark.executorEnv.": &spec.Executor.SparkPodSpec,
-	} {
-		isSet := func(name, _ string) bool { _, found := conf[prefix+name]; return found }
-		pod.Env = slices.DeleteFunc(pod.Env, func(v corev1.EnvVar) bool { return isSet(v.Name, "") })
-		maps.DeleteFunc(pod.EnvVars, isSet)
-	}
-	if len(conf) > 0 {
-		sparkspec.UseFields(spec) // A cluster may forbid the equivalent settings.
-	}
 }
 
 // dropIgnored removes the settings that spark-submit would ignore and the ignoredSettings, and returns warnings about

@@ -2,9 +2,14 @@ package plan
 
 import (
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
+
+	"muster.sh/muster/internal/spark/sparkspec"
 )
 
 // fill sets a value, and the values in it down to a depth, to something other than zero.
@@ -64,6 +69,35 @@ func TestEveryFieldHasAnEffectOrAMessage(t *testing.T) {
 		}
 		if got, err := Make(app, identity, Options{}); err == nil && reflect.DeepEqual(got, base) {
 			t.Errorf("%s is dropped silently", path)
+		}
+	})
+}
+
+// The CLI uses sparkspec.Override, which must know every field that the planner turns into a setting.
+func TestASettingCanOverrideEveryField(t *testing.T) {
+	// These fields do more than their settings, so they win, and the planner warns.
+	features := regexp.MustCompile(`^spec\.(BatchScheduler|Monitoring|\w+ConfigMap$|.*SecurityContext$)`)
+	app := application(t, "")
+	settingsOf := func(app *v1beta2.SparkApplication) map[string]string {
+		p := newPlanner(app, first, Options{})
+		_, _ = p.make()
+		return p.settings.props
+	}
+	base := settingsOf(app)
+	eachField(reflect.ValueOf(&app.Spec).Elem(), "spec", func(path string) {
+		edited := app.DeepCopy()
+		if allocation := edited.Spec.DynamicAllocation; allocation != nil {
+			allocation.Enabled = true
+		}
+		for key, value := range settingsOf(edited) {
+			if old, found := base[key]; found && old == value || features.MatchString(path) {
+				continue
+			}
+			cleared := edited.DeepCopy()
+			sparkspec.Override(&cleared.Spec, map[string]string{key: "false"})
+			if got := settingsOf(cleared)[key]; got != "false" {
+				t.Errorf("%s keeps %s at %q", path, key, got)
+			}
 		}
 	})
 }
