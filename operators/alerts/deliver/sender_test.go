@@ -1,10 +1,12 @@
 package deliver
 
 import (
+	"bufio"
 	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -292,5 +294,27 @@ func TestEachKindLinksToItsPage(t *testing.T) {
 		if m.consoleURL = ""; !strings.Contains(m.text(mailLimit, unescaped), "muster status "+workload+" -n team") {
 			t.Errorf("without a console, the message for %s has no command", workload)
 		}
+	}
+}
+
+func TestTheMailGreetingHasTheSendersDomain(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	greeting := make(chan string, 1)
+	go func() {
+		defer close(greeting)
+		if conn, err := listener.Accept(); err == nil {
+			defer conn.Close()
+			fmt.Fprint(conn, "220 relay\r\n")
+			line, _ := bufio.NewReader(conn).ReadString('\n')
+			greeting <- line
+		}
+	}()
+	s := newSender(t, config.AlertChannel{Name: "mail", SMTP: &config.AlertSMTP{Server: listener.Addr().String(), From: "Muster <a@corp.example>"}})
+	if err, got := send(t, s, "mail", "ann@example.com", firing()), <-greeting; got != "EHLO corp.example\r\n" {
+		t.Errorf("the greeting is %q: %v", got, err)
 	}
 }
