@@ -12,6 +12,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/spf13/cobra"
 
+	"muster.sh/muster/internal/dev/layer"
 	"muster.sh/muster/internal/dev/release"
 )
 
@@ -63,7 +64,7 @@ func image(ctx context.Context, w io.Writer, to destination, out string) error {
 	}
 	platform := v1.Platform{OS: "linux", Architecture: runtime.GOARCH}
 	build := release.Build{Source: source, Out: filepath.Join("bin", ".image"), Progress: printProgress(w), Tell: printLine(w)}
-	programs, err := build.Programs(ctx, platform, release.ImagePrograms...)
+	programs, err := build.Programs(ctx, platform, layer.MusterPrograms...)
 	if err != nil {
 		return err
 	}

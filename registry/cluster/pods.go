@@ -28,22 +28,29 @@ func projectsOf(object any) ([]string, error) {
 }
 
 // Uses returns the images of a project that each pending or running pod uses.
-func (v *View) Uses(project string) []store.Use {
-	uses, _ := v.NamedUses(project)
+func (v *View) Uses(project string) (uses []store.Use) {
+	for _, p := range v.podsThatUse(project) {
+		uses = append(uses, p.(*pod).uses[project])
+	}
 	return uses
 }
 
-// NamedUses is like Uses, and also returns the name of each pod. It does not reveal the pods of other tenants.
-func (v *View) NamedUses(project string) (uses []store.Use, names []string) {
-	pods, _ := v.pods.GetIndexer().ByIndex(byProject, project) // The index exists.
-	for _, object := range pods {
+// UsesByName is like Uses, by the names of the pods. It does not reveal the pods of other tenants.
+func (v *View) UsesByName(project string) map[string]store.Use {
+	uses := map[string]store.Use{}
+	for _, object := range v.podsThatUse(project) {
 		p, name := object.(*pod), "pods of other namespaces"
 		if p.Namespace == project {
 			name = p.Name
 		}
-		uses, names = append(uses, p.uses[project]), append(names, name)
+		uses[name] = append(uses[name], p.uses[project]...)
 	}
-	return uses, names
+	return uses
+}
+
+func (v *View) podsThatUse(project string) []any {
+	pods, _ := v.pods.GetIndexer().ByIndex(byProject, project) // The index exists.
+	return pods
 }
 
 // EndedPods holds the images of the pods that have ended or were deleted.

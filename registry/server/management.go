@@ -132,7 +132,7 @@ func (s *Server) deleteImage(r *http.Request, caller *access.Caller) (any, error
 	}
 	deletion := store.Deletion{Image: image, Cascade: true}
 	if query.Get("force") != "true" {
-		deletion.Uses, deletion.Pods = s.Cluster.NamedUses(namespace)
+		deletion.Pods = s.Cluster.UsesByName(namespace)
 	}
 	policy, _ := s.Cluster.Policy(namespace) // The error concerns only pushes.
 	result, err := project.Delete(r.Context(), policy, deletion)

@@ -107,9 +107,7 @@ func (s *Server) serveDeletion(w http.ResponseWriter, r *request, project *store
 	case blobs:
 		err = project.DeleteLayer(r.Context(), r.Repository, digest.Digest(r.Version))
 	case manifests:
-		deletion := store.Deletion{Image: r.Reference}
-		deletion.Uses, deletion.Pods = s.Cluster.NamedUses(r.project)
-		_, err = project.Delete(r.Context(), policy, deletion)
+		_, err = project.Delete(r.Context(), policy, store.Deletion{Image: r.Reference, Pods: s.Cluster.UsesByName(r.project)})
 	}
 	if err == nil {
 		w.WriteHeader(http.StatusAccepted)

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,9 +17,8 @@ import (
 // Deletion describes a request to delete a tag, or a manifest with all of its tags.
 type Deletion struct {
 	Image registryapi.Reference
-	// Uses protects the images of pods, and Pods has the name for each element.
-	Uses []Use
-	Pods []string
+	// Pods protects the images of pods, by the name that a refusal shows.
+	Pods map[string]Use
 	// Cascade also deletes the image if no tag remains, and the platforms of the image.
 	Cascade bool
 }
@@ -56,7 +56,7 @@ func (p *Project) Delete(ctx context.Context, policy Policy, d Deletion) (*regis
 		} else if removesImage {
 			doomed.Insert(k)
 		}
-		err := p.removeManifests(ctx, doomed, d.Uses)
+		err := p.removeManifests(ctx, doomed, slices.Collect(maps.Values(d.Pods)))
 		*result = registryapi.ImageDeletion{
 			Digest: k.digest.String(), RemainingTags: append([]string{}, p.tagsByManifest()[k]...), FreedBytes: before - p.used(),
 		}
@@ -75,9 +75,9 @@ func (p *Project) checkDeletion(policy Policy, d Deletion, tags []string, remove
 	}
 	const maxNames = 3
 	users := sets.New[string]()
-	for i, use := range d.Uses {
+	for name, use := range d.Pods {
 		if slices.ContainsFunc(use, func(r registryapi.Reference) bool { return r == d.Image || removesImage && p.resolve(r) == k }) {
-			users.Insert(d.Pods[i])
+			users.Insert(name)
 		}
 	}
 	if len(users) > 0 {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/distribution/distribution/v3"
@@ -193,7 +194,7 @@ func (f *fixture) pull(image registryapi.Reference) (digest.Digest, error) {
 }
 
 func (f *fixture) remove(image string, uses ...Use) error {
-	_, err := f.Delete(f.ctx, f.policy, Deletion{Image: ref(image), Uses: uses, Pods: make([]string, len(uses)), Cascade: true})
+	_, err := f.Delete(f.ctx, f.policy, Deletion{Image: ref(image), Pods: map[string]Use{"pod": slices.Concat(uses...)}, Cascade: true})
 	return err
 }
 

@@ -110,7 +110,8 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// MusterPrograms lists the commands in Muster's image.
+// MusterPrograms lists the commands in Muster's image. All components share one image, so there is only one image to build,
+// mirror and scan. Each binary is a separate layer.
 var MusterPrograms = []string{
 	"muster-scheduler", "muster-operators", "muster-api", "muster-node", "muster-cni", "muster-notebook", "muster-vm", "muster-registry",
 	"muster-nvml", "muster",

@@ -11,6 +11,7 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
+	"muster.sh/muster/internal/dev/layer"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -77,7 +78,7 @@ func TestImageContainsChartCommands(t *testing.T) {
 		}
 		for _, command := range regexp.MustCompile(`command: \[(muster[a-z-]*)`).FindAllSubmatch(content, -1) {
 			found++
-			if !slices.Contains(ImagePrograms, string(command[1])) {
+			if !slices.Contains(layer.MusterPrograms, string(command[1])) {
 				t.Errorf("%s starts %s, which is not in the image", filepath.Base(template), command[1])
 			}
 		}

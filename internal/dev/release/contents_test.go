@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	cyclonedx "github.com/CycloneDX/cyclonedx-go"
+
+	"muster.sh/muster/internal/dev/layer"
 )
 
 var parts = []*debug.Module{{Path: "github.com/google/go-cmp", Version: "v0.7.0"}, {Path: "golang.org/x/sync", Version: "v0.24.0"}, {Path: "std", Version: "1.26.8"}}
@@ -46,7 +48,7 @@ func TestTheBillOfMaterialsNamesAllModules(t *testing.T) {
 
 // A missing license would otherwise be found only at release time.
 func TestAllReleasedModulesHaveALicense(t *testing.T) {
-	onLinux := slices.Concat(ImagePrograms, localPrograms)
+	onLinux := slices.Concat(layer.MusterPrograms, localPrograms)
 	for system, commands := range map[string][]string{"linux": onLinux, "darwin": {"muster"}, "windows": {"muster"}} {
 		list := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}}{{end}}{{end}}")
 		for _, command := range commands {

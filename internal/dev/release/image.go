@@ -12,13 +12,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/partial"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/sync/errgroup"
-
-	"muster.sh/muster/internal/dev/layer"
 )
-
-// ImagePrograms lists the commands in the image. All components share one image, so there is only one image to build,
-// mirror and scan. Each binary is a separate layer.
-var ImagePrograms = layer.MusterPrograms
 
 const (
 	// nonRootUID is the user that the binaries run as. The user is numeric because Kubernetes cannot verify

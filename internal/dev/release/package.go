@@ -14,6 +14,8 @@ import (
 
 	"github.com/distribution/reference"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+
+	"muster.sh/muster/internal/dev/layer"
 )
 
 // Package describes a complete release and its output directory.
@@ -61,7 +63,7 @@ func (p Package) Make(ctx context.Context) (v1.ImageIndex, error) {
 func (p Package) platform(ctx context.Context, platform v1.Platform) (v1.Image, client, error) {
 	commands := []string{"muster"}
 	if platform.OS == "linux" {
-		commands = ImagePrograms
+		commands = layer.MusterPrograms
 	}
 	programs, err := p.Programs(ctx, platform, commands...)
 	if err != nil {
