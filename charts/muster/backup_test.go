@@ -39,3 +39,15 @@ func TestAllStateIsBackedUpOrDeclaredDisposable(t *testing.T) {
 		t.Errorf("only %d objects were checked", checked)
 	}
 }
+
+func TestABackupFindsTheDataThatExtraArgsName(t *testing.T) {
+	workloads, _ := renderWorkloads(t, `api={"enabled":true,"extraArgs":["--database=postgres://db?password=$(PASSWORD)","-v=2","--artifacts","s3://b"]}`)
+	i := slices.IndexFunc(workloads, func(w workload) bool { return w.GetName() == "muster-api" })
+	got := map[string]string{}
+	for _, v := range workloads[i].pod.Containers[0].Env {
+		got[v.Name] = v.Value
+	}
+	if got["MUSTER_API_DATABASE"] != "postgres://db?password=$(PASSWORD)" || got["MUSTER_API_ARTIFACTS"] != "s3://b" {
+		t.Errorf("the variables are %v", got)
+	}
+}

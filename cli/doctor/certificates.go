@@ -14,6 +14,8 @@ import (
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // expiryNotice is how long before its end a certificate causes a warning, unless it is short-lived.
@@ -49,7 +51,7 @@ func (e *examination) certificates(ctx context.Context) ([]Finding, error) {
 
 // servedSecrets returns the Secrets of the chart's pods, Ingresses and Gateway, with the hosts that each must cover.
 func (e *examination) servedSecrets(ctx context.Context, namespace string) (map[string][]string, error) {
-	hosts, own := map[string][]string{}, metav1.ListOptions{LabelSelector: chartObjects}
+	hosts, own := map[string][]string{}, metav1.ListOptions{LabelSelector: chartlabels.Selector}
 	deployments, err := e.Kube.AppsV1().Deployments(namespace).List(ctx, own)
 	if err != nil {
 		return nil, err

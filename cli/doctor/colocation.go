@@ -10,6 +10,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // colocation reports nodes without a colocation agent, and agents that have no service to protect.
@@ -17,7 +18,7 @@ func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 	switch daemons, err := e.daemonSets(); {
 	case err != nil:
 		return nil, nil // The NodeDaemons check reports the error, and agents that do not run.
-	case !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels["app.kubernetes.io/component"] == "colocation" }):
+	case !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels[chartlabels.Component] == "colocation" }):
 		return e.lendingWithoutAgent(ctx), nil
 	}
 	states, err := e.Objects.Resource(v1alpha1.ColocationStateResource).List(ctx, metav1.ListOptions{})

@@ -8,16 +8,12 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
-const (
-	// chartObjects is the label selector for the objects that Muster's Helm chart installs. componentLabel is the label
-	// that holds the component name of each such object.
-	chartObjects   = "app.kubernetes.io/name=muster"
-	componentLabel = "app.kubernetes.io/component"
-	// defaultNamespace is the namespace that the documentation installs Muster in.
-	defaultNamespace = "muster"
-)
+// defaultNamespace is the namespace that the documentation installs Muster in.
+const defaultNamespace = "muster"
 
 // isPreflight reports whether the checks also cover the requirements of components that are not enabled.
 func (e *examination) isPreflight() bool {
@@ -61,7 +57,7 @@ func deploymentsOf(component string) func(*examination, context.Context) ([]Find
 // nodeDaemon returns the DaemonSet of muster-node, or nil if it is not enabled.
 func (e *examination) nodeDaemon() (*appsv1.DaemonSet, error) {
 	all, err := e.daemonSets()
-	if i := slices.IndexFunc(all, func(d appsv1.DaemonSet) bool { return d.Labels[componentLabel] == "node" }); i >= 0 {
+	if i := slices.IndexFunc(all, func(d appsv1.DaemonSet) bool { return d.Labels[chartlabels.Component] == "node" }); i >= 0 {
 		return &all[i], nil
 	}
 	return nil, err

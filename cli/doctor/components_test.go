@@ -17,10 +17,11 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 func chartMeta(component string) metav1.ObjectMeta {
-	labels := map[string]string{"app.kubernetes.io/name": "muster", componentLabel: component}
+	labels := map[string]string{"app.kubernetes.io/name": "muster", chartlabels.Component: component}
 	return metav1.ObjectMeta{Namespace: "muster", Name: "r-" + component, Labels: labels}
 }
 

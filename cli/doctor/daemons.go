@@ -133,7 +133,7 @@ func (e *examination) podSecurity(ctx context.Context) ([]Finding, error) {
 		return nil, err
 	}
 	// MetalLB has its own namespace, which the chart labels.
-	daemons = slices.DeleteFunc(slices.Clone(daemons), func(d appsv1.DaemonSet) bool { return d.Labels[componentLabel] == speakerComponent })
+	daemons = slices.DeleteFunc(slices.Clone(daemons), isSpeaker)
 	name := defaultNamespace
 	if len(daemons) > 0 {
 		name = daemons[0].Namespace

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/pod/imageerror"
 )
 
@@ -26,7 +27,7 @@ type component struct {
 
 // components returns the Deployments with the given component label in all namespaces.
 func (e *examination) components(ctx context.Context, label string) ([]component, error) {
-	options := metav1.ListOptions{LabelSelector: chartObjects + "," + componentLabel + "=" + label}
+	options := metav1.ListOptions{LabelSelector: chartlabels.Select(label)}
 	deployments, err := e.Kube.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, options)
 	if err != nil || len(deployments.Items) == 0 {
 		return nil, err
@@ -82,7 +83,7 @@ func (e *examination) checkReplicas(ctx context.Context, p *component) (*Finding
 	want, ready := ptr.Deref(p.Spec.Replicas, 1), p.Status.ReadyReplicas
 	if want == 0 {
 		replicas := 1 // Most components keep state in a volume or in memory.
-		if name := p.Labels[componentLabel]; name == "scheduler" || name == "gateway" {
+		if name := p.Labels[chartlabels.Component]; name == "scheduler" || name == "gateway" {
 			replicas = 2
 		}
 		return &Finding{

@@ -16,6 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // Level is the severity of a finding.
@@ -150,7 +152,7 @@ func Examine(ctx context.Context, c *Cluster, names ...string) *Report {
 	e.installations = sync.OnceValues(func() ([]installation, error) { return e.findInstallations(ctx) })
 	e.installed = sync.OnceValues(func() (bool, error) { return e.isInstalled(ctx) })
 	e.daemonSets = sync.OnceValues(func() ([]appsv1.DaemonSet, error) {
-		all, err := c.Kube.AppsV1().DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+		all, err := c.Kube.AppsV1().DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 		if err != nil {
 			return nil, err
 		}

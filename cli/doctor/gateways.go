@@ -19,6 +19,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/pod/logtail"
 )
 
@@ -41,7 +42,7 @@ func (e *examination) gateways(ctx context.Context) ([]Finding, error) {
 	}
 	routes = slices.DeleteFunc(routes, func(r gatewayv1.HTTPRoute) bool {
 		owner := metav1.GetControllerOf(&r)
-		return r.Labels["app.kubernetes.io/name"] != "muster" && (owner == nil || owner.Kind != "Microservice")
+		return !chartlabels.Match(r.Labels) && (owner == nil || owner.Kind != "Microservice")
 	})
 	found, used := refusedRoutes(routes), slices.Clone(defaults)
 	for i := range routes {
@@ -107,7 +108,7 @@ func checkGateway(name types.NamespacedName, g *gatewayv1.Gateway, isDefault boo
 		return []Finding{{
 			Level: Warning, Problem: fmt.Sprintf("The default Gateway %s allows only routes from its own namespace.", name), Fix: allowRoutes,
 		}}
-	case g.Labels["app.kubernetes.io/name"] == "muster" && slices.Contains(certificates(g, "https"), g.Name+"-self-signed"):
+	case chartlabels.Match(g.Labels) && slices.Contains(certificates(g, "https"), g.Name+"-self-signed"):
 		return []Finding{{
 			Level: Warning, Problem: fmt.Sprintf("Gateway %s has a self-signed certificate, which clients do not trust.", name),
 			Fix: "Set the chart value gateway.tls.secretName or gateway.tls.issuerRef.",

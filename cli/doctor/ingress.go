@@ -10,11 +10,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/klog/v2"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // ingress checks that the chart's Ingress has a controller and a certificate.
 func (e *examination) ingress(ctx context.Context) ([]Finding, error) {
-	all, err := e.Kube.NetworkingV1().Ingresses(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	all, err := e.Kube.NetworkingV1().Ingresses(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	if err != nil {
 		return nil, err
 	}

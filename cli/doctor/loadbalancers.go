@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +16,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/pod/logtail"
 )
 
@@ -93,7 +95,7 @@ func withoutAddress(services []corev1.Service, pools []addressPool, poolsKnown b
 	var first *corev1.Service
 	for i := range services {
 		s, owner := &services[i], metav1.GetControllerOf(&services[i])
-		own := s.Labels["app.kubernetes.io/name"] == "muster" || owner != nil && (owner.Kind == "Microservice" || owner.Kind == "LightVM")
+		own := chartlabels.Match(s.Labels) || owner != nil && (owner.Kind == "Microservice" || owner.Kind == "LightVM")
 		if own && len(s.Status.LoadBalancer.Ingress) == 0 {
 			names, first = append(names, klog.KObj(s).String()), cmp.Or(first, s)
 		}
@@ -172,7 +174,7 @@ func (e *examination) excludedNodes(nodes []corev1.Node) []Finding {
 	daemons, _ := e.daemonSets() // The NodeDaemons check reports the error.
 	for i := range daemons {
 		d := &daemons[i]
-		if d.Labels[componentLabel] != speakerComponent || slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--ignore-exclude-lb=true") {
+		if !isSpeaker(*d) || slices.Contains(d.Spec.Template.Spec.Containers[0].Args, "--ignore-exclude-lb=true") {
 			continue
 		}
 		selected := selectedNodes(d, nodes)
@@ -207,7 +209,7 @@ func (e *examination) refusedConfiguration(ctx context.Context) ([]Finding, erro
 // setupJobs checks the Jobs with which the chart creates its Gateway and its address pool.
 func (e *examination) setupJobs(ctx context.Context) ([]Finding, error) {
 	jobs, err := e.Kube.BatchV1().Jobs(metav1.NamespaceAll).List(ctx,
-		metav1.ListOptions{LabelSelector: chartObjects + "," + componentLabel + "=setup"})
+		metav1.ListOptions{LabelSelector: chartlabels.Select("setup")})
 	if err != nil {
 		return nil, err
 	}
@@ -223,3 +225,5 @@ func (e *examination) setupJobs(ctx context.Context) ([]Finding, error) {
 	}
 	return found, nil
 }
+
+func isSpeaker(d appsv1.DaemonSet) bool { return d.Labels[chartlabels.Component] == speakerComponent }

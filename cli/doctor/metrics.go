@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/workloadmetrics"
 )
 
@@ -25,11 +26,11 @@ type installation struct {
 // the ConfigMaps that a tenant could have created: the chart binds a ClusterRole in Muster's namespace, and tenants cannot.
 func (e *examination) findInstallations(ctx context.Context) ([]installation, error) {
 	files, err := e.Kube.CoreV1().ConfigMaps(metav1.NamespaceAll).List(ctx,
-		metav1.ListOptions{LabelSelector: chartObjects + "," + componentLabel + "=operators"})
+		metav1.ListOptions{LabelSelector: chartlabels.Select("operators")})
 	if err != nil || len(files.Items) == 0 {
 		return nil, err
 	}
-	bindings, err := e.Kube.RbacV1().ClusterRoleBindings().List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	bindings, err := e.Kube.RbacV1().ClusterRoleBindings().List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 const setDefaultClass = "Install a storage provisioner if there is none, then: " +
@@ -64,10 +65,10 @@ func (e *examination) storage(ctx context.Context) ([]Finding, error) {
 // isLeftOver reports whether a claim belongs to the chart and no Deployment mounts it. Helm keeps claims when their
 // component is disabled.
 func (e *examination) isLeftOver(ctx context.Context, claim *corev1.PersistentVolumeClaim) bool {
-	if claim.Labels["app.kubernetes.io/name"] != "muster" {
+	if !chartlabels.Match(claim.Labels) {
 		return false
 	}
-	all, err := e.Kube.AppsV1().Deployments(claim.Namespace).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	all, err := e.Kube.AppsV1().Deployments(claim.Namespace).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	return err == nil && !slices.ContainsFunc(all.Items, func(d appsv1.Deployment) bool {
 		return slices.ContainsFunc(d.Spec.Template.Spec.Volumes, func(v corev1.Volume) bool {
 			return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == claim.Name
@@ -84,7 +85,7 @@ func isDefaultClass(c storagev1.StorageClass) bool {
 func (e *examination) pendingClaims(ctx context.Context) ([]corev1.PersistentVolumeClaim, error) {
 	return listVisible(e, func(namespace string) ([]corev1.PersistentVolumeClaim, error) {
 		var claims []corev1.PersistentVolumeClaim
-		for _, selector := range []string{chartObjects, v1alpha1.NotebookLabel, v1alpha1.LightVMLabel} {
+		for _, selector := range []string{chartlabels.Selector, v1alpha1.NotebookLabel, v1alpha1.LightVMLabel} {
 			page, err := e.Kube.CoreV1().PersistentVolumeClaims(namespace).List(ctx, metav1.ListOptions{LabelSelector: selector})
 			if err != nil {
 				return nil, err

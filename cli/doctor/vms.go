@@ -8,6 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // defaultVMHandler is the default of the chart value lightVMs.runtimeClass.handler.
@@ -16,7 +18,7 @@ const defaultVMHandler = "lightvm"
 // vmRuntime checks that the container runtime of at least one node has the runtime handler for light VMs. A missing
 // handler is a fault only if a VM exists, because the chart creates the RuntimeClass for light VMs by default.
 func (e *examination) vmRuntime(ctx context.Context) ([]Finding, error) {
-	classes, err := e.Kube.NodeV1().RuntimeClasses().List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	classes, err := e.Kube.NodeV1().RuntimeClasses().List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	if err != nil {
 		return nil, err
 	}

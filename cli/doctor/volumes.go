@@ -10,6 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	stats "k8s.io/kubelet/pkg/apis/stats/v1alpha1"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // minFreeBytes is the free space below which the stores stop writing.
@@ -17,7 +19,7 @@ const minFreeBytes = 32 << 20
 
 // volumes asks the kubelets for the free space of the components' claims. Kubelets do not measure hostPath volumes.
 func (e *examination) volumes(ctx context.Context) ([]Finding, error) {
-	pods, err := e.Kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	pods, err := e.Kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package atomicfile
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,12 +13,19 @@ import (
 // Write replaces the file at path. The new content is on disk when Write returns. The temporary
 // file is hidden and has no extension, so programs that watch the directory ignore it.
 func Write(path string, data []byte, mode fs.FileMode) error {
+	return Stream(path, mode, func(w io.Writer) error {
+		_, err := w.Write(data)
+		return err
+	})
+}
+
+// Stream is like Write, for content that a function writes. If that function fails, the file keeps its old content.
+func Stream(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	next, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
 		return err
 	}
-	_, err = next.Write(data)
-	if err = errors.Join(err, next.Chmod(mode), next.Sync(), next.Close()); err == nil {
+	if err = errors.Join(write(next), next.Chmod(mode), next.Sync(), next.Close()); err == nil {
 		err = os.Rename(next.Name(), path)
 	}
 	if err != nil {

@@ -216,7 +216,7 @@ func (c *collector) flush() error {
 	return writeFile(c.positionsFile(), positions)
 }
 
-// writeFile replaces a file atomically.
+// writeFile replaces a file atomically. Unlike atomicfile.Write, it reuses one temporary file, so that crashes cannot fill the buffer.
 func writeFile(path string, content []byte) error {
 	file, err := os.OpenFile(filepath.Join(filepath.Dir(path), ".new"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 var (
@@ -21,7 +23,7 @@ var (
 
 // Watch returns a collector for the workloads in Muster's own namespaces. Tenants can copy the labels in other namespaces.
 func Watch(ctx context.Context, client kubernetes.Interface, namespaces []string) prometheus.Collector {
-	own := func(o *metav1.ListOptions) { o.LabelSelector = "app.kubernetes.io/name=muster" }
+	own := func(o *metav1.ListOptions) { o.LabelSelector = chartlabels.Selector }
 	var all []cache.SharedIndexInformer
 	for _, namespace := range namespaces {
 		all = append(all, informers.NewFilteredDeploymentInformer(client, namespace, 0, nil, own),

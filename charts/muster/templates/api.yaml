@@ -47,6 +47,18 @@
 {{- else if $database.enabled }}
 {{- $env = prepend $env (dict "name" "MUSTER_API_DATABASE_FILE" "value" (printf "/etc/muster/database/%s" $database.secretKey)) }}
 {{- end }}
+{{- $flag := "" }}
+{{- range $api.extraArgs }}
+{{- $parts := ternary (list $flag .) (regexSplit "=" (toString .) 2) (ne $flag "") }}
+{{- $flag = "" }}
+{{- if has (first $parts) (list "--database" "--database-file" "--artifacts") }}
+{{- if eq (len $parts) 1 }}
+{{- $flag = first $parts }}
+{{- else }}
+{{- $env = append $env (dict "name" (first $parts | replace "--" "MUSTER_API_" | replace "-" "_" | upper) "value" (last $parts | toString)) }}
+{{- end }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

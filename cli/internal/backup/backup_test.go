@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/yaml"
 )
 
@@ -78,9 +80,28 @@ func TestAFailedBackupKeepsThePreviousOne(t *testing.T) {
 			fmt.Fprint(w, result)
 			return result
 		})
-		files, _ := filepath.Glob(path + "*")
+		files, _ := os.ReadDir(filepath.Dir(path))
 		if content, _ := os.ReadFile(path); !errors.Is(err, result) || string(content) != "<nil>" || len(files) != 1 {
 			t.Errorf("got %v, the files %v and the content %q", err, files, content)
+		}
+	}
+}
+
+func TestARepeatedRestoreLeavesAReopenedQueueOpen(t *testing.T) {
+	queue := func(uid, state string) *object {
+		return &object{Object: map[string]any{
+			"apiVersion": "scheduling.volcano.sh/v1beta1", "kind": kindQueue,
+			"metadata": map[string]any{"name": "a", "uid": uid}, "status": map[string]any{"state": state},
+		}}
+	}
+	stored, saved := queue("new", "Open"), queue("old", "Closed")
+	c := fake.NewClientBuilder().WithObjects(stored).WithStatusSubresource(stored).Build()
+	for _, want := range []string{"Closed", "Open"} {
+		stored.Object["status"] = map[string]any{"state": "Open"}
+		err := errors.Join(c.Status().Update(t.Context(), stored), closeOnce(t.Context(), c, stored, saved),
+			c.Get(t.Context(), client.ObjectKeyFromObject(stored), stored))
+		if got := stored.Object["status"].(map[string]any)["state"]; err != nil || got != want {
+			t.Fatalf("the queue is %s, want %s: %v", got, want, err)
 		}
 	}
 }

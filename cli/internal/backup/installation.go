@@ -19,20 +19,16 @@ import (
 	"k8s.io/kubectl/pkg/util/podutils"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/pod/podexec"
 )
 
 const (
-	chartObjects   = "app.kubernetes.io/name=muster"
-	componentLabel = "app.kubernetes.io/component"
-
 	api, registry, scheduler = "api", "registry", "scheduler"
 
 	runtimesName = "muster-scheduler-runtimes"
 	readyTimeout = 3 * time.Minute
 )
-
-var locationFlags = []string{"--storage", "--database", "--database-file", "--artifacts"}
 
 // installation is a Helm release of Muster.
 type installation struct {
@@ -71,33 +67,38 @@ func findInstallation(ctx context.Context, c *apiclient.Caller, out io.Writer) (
 	if in.namespace == "" {
 		return nil, errors.New("the cluster has no installation of Muster's chart: install the chart first")
 	}
-	all, err := conn.Kube.AppsV1().Deployments(in.namespace).List(ctx, metav1.ListOptions{LabelSelector: chartObjects})
+	all, err := conn.Kube.AppsV1().Deployments(in.namespace).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
 	if err != nil {
 		return nil, err
 	}
 	for i, d := range all.Items {
-		in.deployments[d.Labels[componentLabel]] = &all.Items[i]
+		in.deployments[d.Labels[chartlabels.Component]] = &all.Items[i]
 	}
 	return in, nil
 }
 
 func selecting(component string) metav1.ListOptions {
-	return metav1.ListOptions{LabelSelector: chartObjects + "," + componentLabel + "=" + component}
+	return metav1.ListOptions{LabelSelector: chartlabels.Select(component)}
 }
 
-// storageFlags returns the flags that locate the data of a component, or nil if it stores none.
+// storesData reports whether a component has data to back up. The chart sets these variables if muster-api has any.
+func (in *installation) storesData(component string) bool {
+	d := in.deployments[component]
+	return d != nil && (component == registry || slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(v corev1.EnvVar) bool {
+		return slices.Contains([]string{"MUSTER_API_DATABASE", "MUSTER_API_DATABASE_FILE", "MUSTER_API_ARTIFACTS"}, v.Name)
+	}))
+}
+
+// storageFlags returns the flags that locate the registry's data. muster-api reads its variables instead, because the URL of a
+// database can contain a password, and audit logs record commands.
 func (in *installation) storageFlags(component string) (flags []string) {
-	if in.deployments[component] == nil {
-		return nil
-	}
 	args := in.deployments[component].Spec.Template.Spec.Containers[0].Args
 	for i, arg := range args {
-		if name, _, hasValue := strings.Cut(arg, "="); !slices.Contains(locationFlags, name) {
-			continue
-		} else if !hasValue && i+1 < len(args) {
-			arg += "=" + args[i+1]
+		if strings.HasPrefix(arg, "--storage=") {
+			flags = []string{arg}
+		} else if i > 0 && args[i-1] == "--storage" {
+			flags = args[i-1 : i+1]
 		}
-		flags = append(flags, arg)
 	}
 	return flags
 }

@@ -17,7 +17,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/chartlabels"
+	"muster.sh/muster/internal/pod/gpushare"
 	"muster.sh/muster/internal/registryapi"
+	"muster.sh/muster/internal/spark/defaults"
 )
 
 type object = unstructured.Unstructured
@@ -38,7 +41,7 @@ const (
 
 // savedKinds lists an object before the objects that need it. The HTTPRoutes record which service has each host.
 var savedKinds = []savedKind{
-	{apiVersion: "v1", kind: kindNamespace, labels: "app.kubernetes.io/name!=muster", matches: func(o *object) bool {
+	{apiVersion: "v1", kind: kindNamespace, labels: chartlabels.Others, matches: func(o *object) bool {
 		return !strings.HasPrefix(o.GetName(), "kube-")
 	}},
 	{apiVersion: musterVersion, kind: "Flavor"},
@@ -46,12 +49,12 @@ var savedKinds = []savedKind{
 	{apiVersion: musterVersion, kind: "IPPool"},
 	{apiVersion: musterVersion, kind: "IPReservation"},
 	{apiVersion: musterVersion, kind: "NetworkProfile"},
-	{apiVersion: "v1", kind: "ConfigMap", fields: "metadata.name=muster-spark-defaults,metadata.namespace!=kube-public"},
+	{apiVersion: "v1", kind: "ConfigMap", fields: "metadata.name=" + defaults.ConfigMap + ",metadata.namespace!=kube-public"},
 	{apiVersion: "v1", kind: "Secret", labels: v1alpha1.MicroserviceLabel},
 	{apiVersion: "v1", kind: "Secret", labels: v1alpha1.LightVMLabel},
 	{apiVersion: "gateway.networking.k8s.io/v1", kind: "HTTPRoute", labels: v1alpha1.MicroserviceLabel},
 	{apiVersion: "resource.k8s.io/v1", kind: "ResourceClaimTemplate", matches: func(o *object) bool {
-		return strings.HasPrefix(o.GetName(), "muster-gpu-")
+		return gpushare.IsTemplateName(o.GetName())
 	}},
 	{apiVersion: musterVersion, kind: "Notebook"},
 	{apiVersion: musterVersion, kind: "LightVM"},

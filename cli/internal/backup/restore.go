@@ -100,7 +100,7 @@ func (r *restoration) restoreStore(ctx context.Context, archive fs.FS, component
 		return nil
 	case err != nil:
 		return err
-	case r.storageFlags(component) == nil:
+	case !r.storesData(component):
 		return fmt.Errorf("the backup has data of muster-%s, but this installation stores none: install the chart with the saved values",
 			component)
 	}
@@ -111,7 +111,7 @@ func (r *restoration) restoreStore(ctx context.Context, archive fs.FS, component
 	if err := r.run(ctx, component, r.withProgress(content), r.out, args...); err != nil || component != registry {
 		return err
 	}
-	return r.restart(ctx, registry)
+	return r.restart(ctx, registry) // Even without new files, because an earlier run may have been interrupted at this point.
 }
 
 func (r *restoration) restoreRuntimes(ctx context.Context) error {
@@ -151,12 +151,28 @@ func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
 	if err != nil {
 		return err
 	}
-	r.current[saved.GetUID()] = o
-	state, _, _ := unstructured.NestedString(saved.Object, "status", "state")
-	if o.GetKind() == kindQueue && o.GetUID() != saved.GetUID() && (state == "Closed" || state == "Closing") {
-		return r.Status().Patch(ctx, o, client.RawPatch(types.MergePatchType, []byte(`{"status":{"state":"Closed"}}`)))
+	if r.current[saved.GetUID()] = o; o.GetKind() == kindQueue {
+		return closeOnce(ctx, r, o, saved)
 	}
 	return nil
+}
+
+// closedLike is an annotation on a restored Queue. It holds the UID of the closed Queue in the backup.
+const closedLike = "restore.muster.sh/closed-like"
+
+// closeOnce closes a Queue that was closed in the backup, unless an earlier run has done so and an administrator may have reopened it.
+func closeOnce(ctx context.Context, c client.Client, queue, saved *object) error {
+	state, _, _ := unstructured.NestedString(saved.Object, "status", "state")
+	uid := string(saved.GetUID())
+	if state != "Closed" && state != "Closing" || string(queue.GetUID()) == uid || queue.GetAnnotations()[closedLike] == uid {
+		return nil
+	}
+	if err := c.Status().Patch(ctx, queue, client.RawPatch(types.MergePatchType, []byte(`{"status":{"state":"Closed"}}`))); err != nil {
+		return err
+	}
+	patch := client.MergeFrom(queue.DeepCopy())
+	queue.SetAnnotations(labels.Merge(queue.GetAnnotations(), map[string]string{closedLike: uid}))
+	return c.Patch(ctx, queue, patch)
 }
 
 func (r *restoration) checkVolumes(ctx context.Context, saved *object) error {

@@ -9,13 +9,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/atomicfile"
 )
 
 // NewCommand returns the command "muster backup".
@@ -43,19 +43,15 @@ func replaceFile(path string, write func(io.Writer) error) error {
 	if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file: use a name such as muster.zip", path)
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".partial-")
-	if err != nil {
-		return err
+	if err := atomicfile.Stream(path, 0o600, write); err != nil {
+		return fmt.Errorf("no backup was written: %w", err)
 	}
-	if err := errors.Join(write(file), file.Sync(), file.Close()); err != nil {
-		return errors.Join(fmt.Errorf("no backup was written: %w", err), os.Remove(file.Name()))
-	}
-	return os.Rename(file.Name(), path)
+	return nil
 }
 
 // save reads the objects first, so that the backup has every upload and image that they name.
 func (in *installation) save(ctx context.Context, archive *zip.Writer, images bool) error {
-	saved := map[string]bool{api: in.storageFlags(api) != nil, registry: images && in.storageFlags(registry) != nil}
+	saved := map[string]bool{api: in.storesData(api), registry: images && in.storesData(registry)}
 	x, err := in.readCluster(ctx, saved)
 	if err != nil {
 		return err

@@ -9,6 +9,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // volume is a claim whose content is not in a backup.
@@ -23,7 +24,7 @@ type volume struct {
 // listVolumes returns Muster's claims, unless their component is saved.
 func listVolumes(ctx context.Context, c *apiclient.Cluster, saved map[string]bool) (volumes []volume, err error) {
 	for _, user := range []struct{ kind, selector, nameLabel string }{
-		{"component", chartObjects, componentLabel},
+		{"component", chartlabels.Selector, chartlabels.Component},
 		{"Notebook", v1alpha1.NotebookLabel, v1alpha1.NotebookLabel}, {"LightVM", v1alpha1.LightVMLabel, v1alpha1.LightVMLabel},
 	} {
 		claims, err := c.Kube.CoreV1().PersistentVolumeClaims("").List(ctx, metav1.ListOptions{LabelSelector: user.selector})
@@ -31,7 +32,7 @@ func listVolumes(ctx context.Context, c *apiclient.Cluster, saved map[string]boo
 			return nil, err
 		}
 		for _, claim := range claims.Items {
-			if name := claim.Labels[user.nameLabel]; user.selector != chartObjects || !saved[name] {
+			if name := claim.Labels[user.nameLabel]; user.selector != chartlabels.Selector || !saved[name] {
 				volumes = append(volumes, volume{claim.Namespace, claim.Name, user.kind, name})
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // lentShare returns the requested and the offered amount of a lent resource, such as 1.5/4. It returns "" if both are zero.
@@ -44,7 +45,7 @@ func addLentColumns(tab *output.Table, shares [][]string) {
 // hasColocation reports whether the colocation agent is installed, and the user may read its reports.
 func hasColocation(ctx context.Context, c *apiclient.Cluster) bool {
 	agents, err := c.Kube.AppsV1().DaemonSets(metav1.NamespaceAll).List(ctx, metav1.ListOptions{
-		LabelSelector: "app.kubernetes.io/name=muster,app.kubernetes.io/component=colocation",
+		LabelSelector: chartlabels.Select("colocation"),
 	})
 	states := &unstructured.UnstructuredList{}
 	states.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ColocationStateList"))

@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/kube/chartlabels"
 	"muster.sh/muster/internal/version"
 )
 
@@ -64,7 +65,7 @@ func remoteVersion(ctx context.Context, c *apiclient.Caller) (string, error) {
 		return "", err
 	}
 	schedulers, err := conn.Kube.AppsV1().Deployments(metav1.NamespaceAll).List(ctx,
-		metav1.ListOptions{LabelSelector: "app.kubernetes.io/name=muster,app.kubernetes.io/component=scheduler"})
+		metav1.ListOptions{LabelSelector: chartlabels.Select("scheduler")})
 	if apierrors.IsForbidden(err) { // Most users lack this permission.
 		return "Scheduler: unknown (visible only to cluster administrators)", nil
 	}

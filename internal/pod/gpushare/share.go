@@ -90,6 +90,9 @@ func (s Share) TemplateName() string { return fmt.Sprintf("muster-gpu-%dx%dmi", 
 
 var templateName = regexp.MustCompile(`^muster-gpu-([1-9]\d?)x([1-9]\d{0,6})mi$`)
 
+// IsTemplateName reports whether a ResourceClaimTemplate belongs to a share.
+func IsTemplateName(name string) bool { return templateName.MatchString(name) }
+
 // named is the inverse of TemplateName.
 func named(template string) (s Share, ok bool) {
 	found := templateName.FindStringSubmatch(template)
