@@ -224,6 +224,8 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestAReclaimWithANoticeEndsAlthoughALaterJobHasPassedIt": {"a job that passes a reclaim invalidates it", "obsolete.go",
+		"if allows() {", "if false {"},
 	"TestAPreemptionIsJudgedOnlyByItsOwnVictims": {"a preemption must justify the victims of a later one", "obsolete.go",
 		"case isChosen:", "case isChosen && false:"},
 	"TestABookingOutlastsAReclaimOnItsNodes": {"a reclaim on booked nodes ends the booking", "../admission/hold.go",

@@ -152,9 +152,9 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 	return true
 }
 
-// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. It grants the
-// widest rights that a search can use, so that an unrelated change does not end a valid preemption. Notices that no earlier
-// preemption needs do not count, so that the oldest notices stay.
+// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. It must accept
+// every result of a search in the same state, or the search would repeat the notices forever. It therefore grants the widest
+// rights, and disregards the notices, quota and capacity of later preemptions.
 func (m *Machine) queuesStillAllow(g *group) bool {
 	m.recharge()
 	demand := g.demand(g.claim())
@@ -194,6 +194,18 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 	if !g.replacesAdmitted() && m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving).MissingQuota(losses) > 0 {
 		return false
 	}
+	allows := func() bool {
+		rights := m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving)
+		if confined != nil {
+			rights.Confine(confined.stranded)
+		}
+		rights.Ended = endedVictims(g.preempts, m.members)
+		rights.AllowOvershoot()
+		return rights.Allows(losses)
+	}
+	if allows() {
+		return true
+	}
 	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
 	start := m.victimsGoneBy(g)
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
@@ -201,11 +213,5 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}
-	rights := m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving)
-	if confined != nil {
-		rights.Confine(confined.stranded)
-	}
-	rights.Ended = endedVictims(g.preempts, m.members)
-	rights.AllowOvershoot()
-	return rights.Allows(losses)
+	return allows()
 }

@@ -145,3 +145,21 @@ func TestAPreemptionIsJudgedOnlyByItsOwnVictims(t *testing.T) {
 		t.Errorf("the notices do not end\n%s", s.describe())
 	}
 }
+
+// The later job of team passes the reclaiming one. Without that job, the borrower would be within its fair share.
+func TestAReclaimWithANoticeEndsAlthoughALaterJobHasPassedIt(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(5)}, queue.Spec{Name: "borrower", Backfill: true, Notice: new(5 * time.Minute)})
+	submit := func(name, of string, pods int, gpus int64) *workload {
+		return s.submit(workload{name: name, queue: of, minimum: pods, replicas: pods, shape: withGPUs(1, gpus), runtime: 48 * time.Hour})
+	}
+	for i := range 3 {
+		submit(fmt.Sprint("borrower-", i), "borrower", 2, 3)
+	}
+	reclaims := submit("reclaims", "team", 1, 2)
+	submit("passes", "team", 3, 1)
+	if s.run(6 * time.Minute); reclaims.started.IsZero() {
+		t.Errorf("the job waits\n%s", s.describe())
+	}
+}
