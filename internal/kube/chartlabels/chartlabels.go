@@ -5,8 +5,10 @@ package chartlabels
 const (
 	nameKey, name = "app.kubernetes.io/name", "muster"
 
-	// Selector selects the chart's objects, and Others selects all other objects.
-	Selector, Others = nameKey + "=" + name, nameKey + "!=" + name
+	// Selector selects the chart's objects.
+	Selector = nameKey + "=" + name
+	// Others selects all other objects.
+	Others = nameKey + "!=" + name
 	// Component is the label that holds the name of an object's component.
 	Component = "app.kubernetes.io/component"
 )

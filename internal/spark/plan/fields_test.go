@@ -9,6 +9,7 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/spark/sparkspec"
 )
 
@@ -90,7 +91,7 @@ func TestASettingCanOverrideEveryField(t *testing.T) {
 			allocation.Enabled = true
 		}
 		for key, value := range settingsOf(edited) {
-			if old, found := base[key]; found && old == value || features.MatchString(path) {
+			if old, found := base[key]; found && old == value || features.MatchString(path) && !strings.HasSuffix(key, "driver.label."+v1alpha1.QueueLabel) {
 				continue
 			}
 			cleared := edited.DeepCopy()

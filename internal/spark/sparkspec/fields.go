@@ -8,6 +8,8 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/api/v1alpha1"
 )
 
 // Override adds settings to a spec, and clears the fields that would override them.
@@ -31,7 +33,11 @@ func Override(spec *v1beta2.SparkApplicationSpec, conf map[string]string) {
 		spec.DynamicAllocation = nil
 	}
 	if value, found := conf["spark.dynamicAllocation.shuffleTracking.enabled"]; found && spec.DynamicAllocation != nil {
-		spec.DynamicAllocation.ShuffleTrackingEnabled = new(strings.EqualFold(value, "true")) // An empty field means true.
+		tracks := strings.EqualFold(value, "true")
+		spec.DynamicAllocation.ShuffleTrackingEnabled = &tracks // An empty field means true.
+	}
+	if queue, found := conf["spark.kubernetes.driver.label."+v1alpha1.QueueLabel]; found && spec.BatchSchedulerOptions != nil {
+		spec.BatchSchedulerOptions.Queue = &queue
 	}
 	overridePod(&spec.Driver.SparkPodSpec, conf, "spark.kubernetes.driverEnv.", "spark.kubernetes.driver.")
 	overridePod(&spec.Executor.SparkPodSpec, conf, "spark.executorEnv.", "spark.kubernetes.executor.")
