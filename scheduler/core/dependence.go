@@ -36,6 +36,17 @@ func (m *Machine) releaseVictims(ended *preemption.Preemption) {
 	}
 }
 
+// unplannedVictims returns, by gang, the pods with a notice that a preemption waits for on other nodes than its own.
+func unplannedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) map[gang.ID][]gang.PodID {
+	pods := map[gang.ID][]gang.PodID{}
+	for _, id := range ordered.Keys(pre.Departing) {
+		if mem := members[id]; mem != nil && mem.isOnNotice() && !pre.IsOn(mem.node) {
+			pods[mem.Gang] = append(pods[mem.Gang], id)
+		}
+	}
+	return pods
+}
+
 func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodID) {
 	g, of := m.groups[pre.For], m.members[pods[0]].Gang
 	if !m.stillWaits(pre) || pre.Exclusive || g.claim().hasPodAffinity() || pre.Departing[pods[0]] ||

@@ -57,7 +57,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	first, grows := g.topPriority(), g.growth > 0 && g.growthWithinReserve() == 0
 	more := g.demand(g.claim()).All
 	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
-		more = more.Add(g.unusedMinResources().Short(more))
+		more = more.Add(g.reserveQuota(g.unusedMinResources().Short(more)))
 	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
 		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: first != nil && first.NeverPreempts,

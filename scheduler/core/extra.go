@@ -54,7 +54,7 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		}
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
-	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.heldInReserve())}); lacks != nil {
+	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.quotaInReserve())}); lacks != nil {
 		return gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
 	}
 	var v gang.Verdict

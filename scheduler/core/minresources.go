@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -43,6 +45,59 @@ func (g *group) exceedsMinimum() bool {
 // withMinResources raises each resource of a request to the gang's MinResources.
 func (g *group) withMinResources(request resource.Vector) resource.Vector {
 	return request.Add(g.minResources().Short(request))
+}
+
+// reservePool returns the pool in which a gang's later members are expected, or nil if they can be anywhere. That is the pool of its
+// required members, preferably of one with GPUs, unless the pool could never provide the MinResources.
+func (g *group) reservePool() *gang.Pool {
+	if !g.usesPools() || g.minResources().IsZero() {
+		return nil
+	}
+	var like gang.Shape
+	consider := func(s gang.Shape) {
+		if s.Pool != nil && (like.Pool == nil || s.Request.HasGPUs() && !like.Request.HasGPUs()) {
+			like = s
+		}
+	}
+	for _, s := range g.book.Holding(g.decl.ID).Slots {
+		if shape, mem := s.Shape, g.members[s.Claimant]; !s.Elastic && !like.Request.HasGPUs() {
+			if mem != nil {
+				shape.Pool = g.poolOfSlot(mem, s)
+			}
+			consider(shape)
+		}
+	}
+	wants, _ := g.wants(g.need())
+	for i := range wants {
+		consider(wants[i].Shape)
+	}
+	r := planner.Request{Wants: []planner.Want{{Shape: like}}, MinFree: g.minResources(), MinFreeInPool: true}
+	if like.Pool == nil || !r.MissingFree(g.book.Empty()).IsZero() {
+		return nil
+	}
+	return like.Pool
+}
+
+// quotaIn returns the quota that an amount uses in a pool, which can be nil.
+func (x *poolIndex) quotaIn(pool *gang.Pool, amount resource.Vector) resource.Vector {
+	if pool == nil {
+		return amount
+	}
+	return amount.WithFlavor(pool.Flavor, x.counted[pool.Flavor])
+}
+
+// quotaWithReserve returns the quota that the needed members and the rest of the MinResources use.
+func (g *group) quotaWithReserve(n need) resource.Vector {
+	quota := g.quotaFor(n)
+	return quota.Add(g.reserveQuota(g.minResources().Short(quota)))
+}
+
+// reserveQuota returns the quota that a part of the MinResources uses.
+func (g *group) reserveQuota(amount resource.Vector) resource.Vector {
+	if amount.IsZero() {
+		return amount
+	}
+	return g.pools.quotaIn(g.reservePool(), amount)
 }
 
 // openReserve lets a gang hold placeholder capacity for ExpectedTimeout, counting from the given time.
@@ -93,7 +148,8 @@ func (m *Machine) reviewReserve(g *group) {
 	case !held.Short(needed).IsZero():
 		m.book.Release(m.book.Placeholders(id)...)
 		m.holdPlaceholders(g, needed.Sub(more))
-	case !more.IsZero() && !g.reserve.lent && m.queues.CheckLimits(g.queueName(), queue.Demand{All: more, Expected: more}) == nil:
+	case more.IsZero() || g.reserve.lent:
+	case m.queues.CheckLimits(g.queueName(), queue.Demand{All: g.reserveQuota(more), Expected: more}) == nil:
 		if m.holdPlaceholders(g, more); !g.heldInReserve().Equal(held) {
 			return // The next review places the replacements that already wait.
 		}
@@ -105,6 +161,14 @@ func (g *group) heldInReserve() resource.Vector {
 	var sum resource.Vector
 	for _, id := range g.book.Placeholders(g.decl.ID) {
 		sum = sum.Add(g.book.Slot(id).Shape.Request)
+	}
+	return sum
+}
+
+// quotaInReserve returns the quota that a gang's placeholders use.
+func (g *group) quotaInReserve() (sum resource.Vector) {
+	for _, id := range g.book.Placeholders(g.decl.ID) {
+		sum = sum.Add(g.book.SlotQuota(g.book.Slot(id)))
 	}
 	return sum
 }
@@ -163,10 +227,10 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 func (m *Machine) placeOnReserve(g *group) (placed bool) {
 	m.inEachPool(g, func() need { return need{members: g.heldWithoutSlot()} }, func(n need, r *request, w int) {
 		want := r.Wants[w]
-		held, each := g.heldInReserve(), m.pools.quotaOf(&want.Shape)
+		held, paid, each := g.heldInReserve(), g.quotaInReserve(), m.pools.quotaOf(&want.Shape)
 		want.Count = sort.Search(min(want.Count, max(g.slotsAllowed(want.Role, true), 0)), func(before int) bool {
 			usesReserve := !held.Short(each.Scale(int64(before))).Equal(held.Short(each.Scale(int64(before + 1))))
-			return !usesReserve || m.queues.CheckLimits(g.queueName(), queue.Demand{All: each.Scale(int64(before + 1)).Short(held)}) != nil
+			return !usesReserve || m.queues.CheckLimits(g.queueName(), queue.Demand{All: each.Scale(int64(before + 1)).Short(paid)}) != nil
 		})
 		if want.Count == 0 {
 			return

@@ -163,3 +163,22 @@ func TestAReclaimWithANoticeEndsAlthoughALaterJobHasPassedIt(t *testing.T) {
 		t.Errorf("the job waits\n%s", s.describe())
 	}
 }
+
+// The gang with minResources has no right to the victims in the other flavor, whose preemptor is deleted during the restart.
+func TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds(t *testing.T) {
+	s, notice := newFleet(t, "a", "b"), new(40*time.Second)
+	s.queues(queue.Spec{Name: "owner", Backfill: true, Deserved: gpusIn("a", 4)}, queue.Spec{Name: "borrower", Backfill: true, Notice: notice},
+		queue.Spec{Name: "other", Backfill: true, Deserved: gpusIn("b", 4), Notice: notice})
+	s.submit(train("borrowed", "borrower", 4, "a"))
+	s.submit(train("patient", "other", 4, "b"))
+	s.add(trainer("manager", "owner", 4, "a"))
+	urgent := s.add(train("urgent", "other", 1, "b"))
+	urgent.priority = 1
+	s.run(10 * time.Second)
+	urgent.replicas = 0
+	delete(s.Members, s.pods(urgent, false)[0])
+	delete(s.Gangs, urgent.id())
+	s.Restart()
+	s.run(35 * time.Second)
+	s.want(0, 4, 1, 0)
+}

@@ -30,9 +30,9 @@ func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
 }
 
 // nodePenalty ranks a node for a gang's placeholders, where 0 is best. The shapes of future members are unknown, so it
-// prefers nodes that suit the youngest member, and then nodes that are not reserved for the booked gang.
-func (m *Machine) nodePenalty(g *group, row *cluster.Row) (penalty int) {
-	if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) {
+// prefers nodes in the pool that suit the youngest member, and then nodes that are not reserved for the booked gang.
+func (m *Machine) nodePenalty(g *group, pool *gang.Pool, row *cluster.Row) (penalty int) {
+	if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) || !pool.Has(row.Node.Flavor, row.Node.GPUModel) {
 		penalty = 2
 	}
 	if m.holds.Others(g.decl.ID).Covers(row.Node.Name) {
@@ -50,6 +50,7 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		part    float64
 	}
 	var options []option
+	pool := g.reservePool()
 	promised, passed := m.promisesAgainstReserve(g), admission.Holds(nil)
 	if g.phase == Storing { // Admission has counted on the capacity beside these holds.
 		j := m.jobOf(g, need{}, &request{})
@@ -57,7 +58,7 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		passed = m.holds.Outlasted(j).Where(func(h *admission.Hold) bool { return !g.wasBooked || m.holds.Outranks(&h.Rank, own) })
 	}
 	for _, row := range v.Rows {
-		o := option{Row: row, penalty: m.nodePenalty(g, &row), part: partThatFits(amount, row.Free)}
+		o := option{Row: row, penalty: m.nodePenalty(g, pool, &row), part: partThatFits(amount, row.Free)}
 		if passed.Covers(row.Node.Name) {
 			o.penalty += 2
 		}
@@ -74,7 +75,7 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 				piece = scaled(amount, partThatFits(amount, o.Free))
 			}
 			if piece = piece.Sub(piece.Short(o.Free.Positive())); !piece.IsZero() {
-				pieces = append(pieces, placeholder(g, o.Node, piece))
+				pieces = append(pieces, placeholder(g, pool, o.Node, piece))
 				amount, o.Free = amount.Sub(piece), o.Free.Sub(piece)
 			}
 		}
@@ -165,20 +166,21 @@ func (m *Machine) movePlaceholders(g *group, n need, others []*group) bool {
 
 // worstPenalty returns the highest penalty of the nodes that hold a gang's placeholders.
 func (m *Machine) worstPenalty(g *group, v cluster.View) (worst int) {
-	nodes := map[string]bool{}
+	nodes, pool := map[string]bool{}, g.reservePool()
 	for _, id := range m.book.Placeholders(g.decl.ID) {
 		nodes[m.book.Slot(id).Node] = true
 	}
 	for i := range v.Rows {
 		if row := &v.Rows[i]; nodes[row.Node.Name] {
-			worst = max(worst, m.nodePenalty(g, row))
+			worst = max(worst, m.nodePenalty(g, pool, row))
 		}
 	}
 	return worst
 }
 
-func placeholder(g *group, n *cluster.Node, request resource.Vector) ledger.Slot {
+func placeholder(g *group, pool *gang.Pool, n *cluster.Node, request resource.Vector) ledger.Slot {
 	s := ledger.Slot{Gang: g.decl.ID, Node: n.Name, Placeholder: true, Shape: gang.Shape{Request: request}}
+	s.Flavored = g.pools.quotaIn(pool, request).Sub(request)
 	s.Shape.GPUs = &gpushare.Demand{} // A placeholder reserves an amount, and no particular GPUs.
 	for _, t := range n.Taints {
 		s.Shape.Tolerations = append(s.Shape.Tolerations, gang.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})

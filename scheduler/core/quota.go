@@ -117,7 +117,7 @@ func (g *group) demand(n need) queue.Demand {
 		d.NonPreemptible = d.All
 	}
 	if rest := g.minResources().Short(d.All); !rest.IsZero() {
-		d.All, d.Expected = d.All.Add(rest), d.Expected.Add(rest)
+		d.All, d.Expected = d.All.Add(g.reserveQuota(rest)), d.Expected.Add(rest)
 	}
 	return d
 }

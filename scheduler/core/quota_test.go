@@ -197,3 +197,12 @@ func TestPendingIncludesTheWaitingMembersOfRunningGangs(t *testing.T) {
 		t.Errorf("%dm of CPU is pending, want 2000m", got)
 	}
 }
+
+func TestAGangThatNeedsTheQuotaOfItsSiblingIsToldItsShare(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "lab", Backfill: true, Capability: gpusOf(8)},
+		queue.Spec{Name: "left", Parent: "lab", Backfill: true}, queue.Spec{Name: "right", Parent: "lab", Backfill: true})
+	s.submit(train("sibling", "right", 2))
+	s.wantMessage(s.submit(train("whole", "left", 8)), "Queue left would exceed its share of 4 GPUs")
+}

@@ -105,7 +105,7 @@ func (m *Machine) enqueue(g *group) {
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
 	m.queues.Add(g.queueEntry())
-	m.queues.SetRequest(g.decl.ID, g.withMinResources(g.quotaFor(g.need())))
+	m.queues.SetRequest(g.decl.ID, g.quotaWithReserve(g.need()))
 	m.recheckInadmissible(g)
 	m.skipInTurns(g)
 	if until := g.backedOffUntil(); !until.IsZero() {

@@ -25,12 +25,12 @@ func (g *group) pending() resource.Vector {
 		return resource.Vector{}
 	case g.phase == Waiting:
 		expected := g.expected()
-		return g.withMinResources(g.quotaFor(need{members: g.allowedMembers(expected), expected: expected}))
+		return g.quotaWithReserve(need{members: g.allowedMembers(expected), expected: expected})
 	case len(g.order) == g.book.Holding(g.decl.ID).Claimed && g.belowMinimum.Position(g.decl.ID) == 0:
 		return resource.Vector{}
 	}
 	expected := g.expected()
-	return g.quotaFor(need{members: g.allowedMembers(expected), expected: expected, elastic: g.isGrowing()}).Short(g.heldInReserve())
+	return g.quotaFor(need{members: g.allowedMembers(expected), expected: expected, elastic: g.isGrowing()}).Short(g.quotaInReserve())
 }
 
 func (g *group) expected() []expectation {

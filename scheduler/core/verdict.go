@@ -106,6 +106,9 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}) {
 		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim from it once it has started.")
 	}
+	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !lacks.OfCluster() && !g.entitled {
+		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
+	}
 	if v.Code == gang.NoRoom {
 		v = v.Add(g.describeResize(m.resizing)...)
 		if h := m.holds.Of(g.decl.ID); !g.entitled && h != nil && !h.Promised {

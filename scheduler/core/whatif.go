@@ -151,7 +151,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	f.Ahead = m.queues.Ahead(e)
 	m.supposePools(g)
 	n := g.need()
-	demand := queue.Demand{All: g.withMinResources(g.quotaFor(n))}
+	demand := queue.Demand{All: g.quotaWithReserve(n)}
 	refusal := m.turn.Predict(f.Queue, demand)
 	if refusal != nil && refusal.Behind {
 		if own := m.queues.CheckLimits(f.Queue, demand); own != nil || !m.withholdsQuotaBefore(g, e, refusal) {
@@ -286,7 +286,7 @@ func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 
 // waitsBefore reports whether a matching gang would have its turn before the hypothetical gang.
 func (m *Machine) waitsBefore(hypothetical *group, e queue.Entry, matches func(*group) bool) bool {
-	more := hypothetical.withMinResources(hypothetical.quotaFor(hypothetical.need()))
+	more := hypothetical.quotaWithReserve(hypothetical.need())
 	for _, g := range m.groups {
 		if g.phase != Waiting || g.decl.ID == e.Gang || !matches(g) {
 			continue

@@ -142,10 +142,10 @@ func (b *Book) PodQuota(p *cluster.Pod) resource.Vector {
 	return b.table.Node(p.Node).PodQuota(p.Request, p.GPUs)
 }
 
-// SlotQuota returns the quota that a slot uses on its node. A placeholder has no flavor, because its pods are unknown.
+// SlotQuota returns the quota that a slot uses on its node.
 func (b *Book) SlotQuota(s *Slot) resource.Vector {
 	if s.Placeholder {
-		return s.Shape.Request
+		return s.Shape.Request.Add(s.Flavored)
 	}
 	return b.table.Node(s.Node).PodQuota(s.Shape.Request, s.Shape.GPUs)
 }

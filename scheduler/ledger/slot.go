@@ -6,6 +6,7 @@ package ledger
 import (
 	"fmt"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -29,6 +30,8 @@ type Slot struct {
 	// placeholder slot is included in the gang's charge. Such a slot has no role, is never claimed by a pod, and is not
 	// in the gang's Holding.
 	Placeholder bool
+	// Flavored is the quota in a flavor that a placeholder uses in addition to its request, on whatever node it is.
+	Flavored resource.Vector
 	// Elastic is true if the slot is for an optional pod, beyond the gang's minimum number of pods. The slot is
 	// released when that pod ends.
 	Elastic bool

@@ -36,6 +36,8 @@ type Refusal struct {
 	asks []awaited
 	// avoidable is true if the gang might start in another pool while the queue still lacks Resource.
 	avoidable bool
+	// doubled is true if Used can include both a preemptor and its victims.
+	doubled bool
 }
 
 // OfPart reports whether the refusal comes from the separate limit for expected or non-preemptible capacity. Such a
@@ -59,6 +61,9 @@ func (n *node) refusal(more Demand, total resource.Vector) *Refusal {
 	r := n.refuses(more, total, (*node).now)
 	if r != nil && r.OfCluster() && r.at.tree.fitsBesidePreemptions(n, more) {
 		return nil
+	}
+	for at := n; r != nil && at != nil; at = at.parent {
+		r.doubled = at.tree != nil && at.tree.countsTwice() // Only the root has the tree.
 	}
 	if r != nil && more.Flexible {
 		r.avoidable = resource.HasFlavor(r.Resource) || more.All.HasDeviceMemory()

@@ -84,8 +84,8 @@ func (r *Refusal) part() string {
 // used returns a sentence that states how much of the limit is in use.
 func (r *Refusal) used() string {
 	are, used := "are", r.Used
-	if r.OfCluster() {
-		used = min(used, r.Limit) // Victims and their preemptor count twice.
+	if r.OfCluster() || r.doubled {
+		used = min(used, r.Limit)
 	}
 	if resource.IsSingular(r.Resource, used) || used == 0 {
 		are = "is"
