@@ -18,10 +18,11 @@ type FlavorStart struct {
 // maxFlavorStarts limits the predictions for one gang.
 const maxFlavorStarts = 16
 
-// FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference.
+// FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference. A preempting
+// gang has already chosen.
 func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting {
+	if g == nil || g.phase != Waiting || g.preempts != nil {
 		return nil
 	}
 	var starts []FlavorStart

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"sort"
 	"time"
 
@@ -8,7 +9,6 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
-	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -47,35 +47,52 @@ func (g *group) withMinResources(request resource.Vector) resource.Vector {
 	return request.Add(g.minResources().Short(request))
 }
 
-// reservePool returns the pool in which a gang's later members are expected, or nil if they can be anywhere. That is the pool of its
-// required members, preferably of one with GPUs, unless the pool could never provide the MinResources.
+// reservePool returns the flavor to which a gang's later members are confined, or nil if they have a choice. Their GPUs are
+// assumed to be on the nodes that a required member selects.
 func (g *group) reservePool() *gang.Pool {
 	if !g.usesPools() || g.minResources().IsZero() {
 		return nil
 	}
-	var like gang.Shape
-	consider := func(s gang.Shape) {
-		if s.Pool != nil && (like.Pool == nil || s.Request.HasGPUs() && !like.Request.HasGPUs()) {
-			like = s
+	accepted := g.decl.Flavors
+	if len(g.decl.ElasticFlavors) > 0 {
+		accepted = g.decl.ElasticFlavors
+	}
+	if len(accepted) == 1 {
+		return &gang.Pool{Flavor: accepted[0]}
+	} else if !g.minResources().HasGPUs() {
+		return nil
+	}
+	like, flavors := g.typicalMember(), map[string]bool{}
+	where, own := partOf("", &like, false).selector, like.Pool
+	hasModel := where.gpus && own != nil
+	where.gpus = true
+	for _, p := range g.pools.poolsMatching(where, like.Affinity) {
+		mixes := !hasModel || p == *own || p.GPUModel == own.GPUModel && (own.GPUModel != "" || len(g.decl.ElasticFlavors) > 0)
+		if mixes && (len(accepted) == 0 || slices.Contains(accepted, p.Flavor)) {
+			flavors[p.Flavor] = true
 		}
 	}
+	if len(flavors) != 1 {
+		return nil
+	}
+	return &gang.Pool{Flavor: ordered.Keys(flavors)[0]}
+}
+
+// typicalMember returns the shape and the pool of a required member, preferably of one with GPUs.
+func (g *group) typicalMember() (like gang.Shape) {
 	for _, s := range g.book.Holding(g.decl.ID).Slots {
-		if shape, mem := s.Shape, g.members[s.Claimant]; !s.Elastic && !like.Request.HasGPUs() {
-			if mem != nil {
-				shape.Pool = g.poolOfSlot(mem, s)
-			}
-			consider(shape)
+		if n := g.book.Node(s.Node); !s.Elastic && n != nil && !like.Request.HasGPUs() {
+			like = s.Shape
+			like.Pool = new(n.Pool(true))
 		}
 	}
 	wants, _ := g.wants(g.need())
 	for i := range wants {
-		consider(wants[i].Shape)
+		if !like.Request.HasGPUs() {
+			like = wants[i].Shape
+		}
 	}
-	r := planner.Request{Wants: []planner.Want{{Shape: like}}, MinFree: g.minResources(), MinFreeInPool: true}
-	if like.Pool == nil || !r.MissingFree(g.book.Empty()).IsZero() {
-		return nil
-	}
-	return like.Pool
+	return like
 }
 
 // quotaIn returns the quota that an amount uses in a pool, which can be nil.

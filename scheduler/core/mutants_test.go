@@ -224,12 +224,11 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestANoticeStaysIfOnlyTheSearchCanJustifyIt": {"a relocation invalidates its own notice", "obsolete.go", "!pre.Unverifiable && ", ""},
 	"TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds": {"a gang adopts the notices of another pool", "dependence.go",
 		"mem.isOnNotice() && !pre.IsOn(mem.node)", "false"},
 	"TestMinResourcesHoldInAFlavor": {"minResources use no quota of a flavor", "minresources.go",
 		"if !g.usesPools() || g.minResources().IsZero() {", "if true {"},
-	"TestAReclaimWithANoticeEndsAlthoughALaterJobHasPassedIt": {"a job that passes a reclaim invalidates it", "obsolete.go",
-		"if allows() {", "if false {"},
 	"TestAPreemptionIsJudgedOnlyByItsOwnVictims": {"a preemption must justify the victims of a later one", "obsolete.go",
 		"case isChosen:", "case isChosen && false:"},
 	"TestABookingOutlastsAReclaimOnItsNodes": {"a reclaim on booked nodes ends the booking", "../admission/hold.go",

@@ -32,7 +32,7 @@ func (m *Machine) endObsoletePreemptions() {
 		if len(noticed) == 0 || !m.stillWaits(pre) {
 			continue
 		}
-		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
+		due := !pre.Unverifiable && slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
 		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
@@ -152,9 +152,9 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 	return true
 }
 
-// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. It must accept
-// every result of a search in the same state, or the search would repeat the notices forever. It therefore grants the widest
-// rights, and disregards the notices, quota and capacity of later preemptions.
+// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. Only a change of
+// usage or queues may alter the result. It therefore grants the widest rights that a search can use, and disregards the notices,
+// quota and capacity of later preemptions.
 func (m *Machine) queuesStillAllow(g *group) bool {
 	m.recharge()
 	demand := g.demand(g.claim())

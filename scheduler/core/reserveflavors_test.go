@@ -27,11 +27,18 @@ func TestMinResourcesHoldInAFlavor(t *testing.T) {
 		c.queues(queue.Spec{Name: "team", Backfill: true, Capability: slices.Concat(gpusIn("a", limits["a"]), gpusIn("b", limits["b"]))})
 		accepted := rapid.SampledFrom([][]string{nil, {"a"}, {"b"}, {"b", "a"}})
 		for range c.number("groups", 2, 5) {
-			c.create(trainer("", "team", int64(c.number("gpus", 1, 6)), accepted.Draw(rt, "flavors")...), 1)
+			w := trainer("", "team", int64(c.number("gpus", 1, 6)), accepted.Draw(rt, "flavors")...)
+			if c.chance("the manager has no GPU", 1) {
+				if w.shape = withGPUs(1, 0); len(w.flavors) != 1 {
+					w.shape = onNodes(w.shape, "n0", "n2")
+				}
+			}
+			c.create(w, 1)
 		}
 		started := slices.DeleteFunc(slices.Clone(c.workloads), func(w *workload) bool { return c.running(w) == 0 })
 		for _, w := range started {
-			w.replicas = int(w.minResources.Get(gpu))
+			w.replicas += int(w.minResources.Get(gpu) - w.shape.Request.Get(gpu))
+			w.shape.Request = withGPUs(1, 1).Request
 		}
 		c.run(time.Minute)
 		for _, w := range started {
@@ -39,8 +46,8 @@ func TestMinResourcesHoldInAFlavor(t *testing.T) {
 				c.fail("%s lacks workers\n%s", w.name, c.describe())
 			}
 		}
-		for _, node := range c.Bound {
-			if limits[c.Nodes[node].Flavor]--; limits[c.Nodes[node].Flavor] < 0 {
+		for id, node := range c.Bound {
+			if limits[c.Nodes[node].Flavor] -= c.Members[id].Shape.Request.Get(gpu); limits[c.Nodes[node].Flavor] < 0 {
 				c.fail("a capability is exceeded\n%s", c.describe())
 			}
 		}
@@ -73,6 +80,9 @@ func TestAReclaimForMinResourcesRunsBesideAnother(t *testing.T) {
 		s := sharedFlavor(t)
 		manager := s.add(trainer("manager", "nlp", 6, "h"))
 		s.run(2 * time.Second)
+		if starts := s.Machine.FlavorStarts(manager.id()); starts != nil {
+			t.Errorf("a preempting gang is offered %+v", starts)
+		}
 		s.add(train("other", "ops", 2, "h"))
 		if s.run(7 * time.Second); restarts {
 			s.Restart()
