@@ -18,11 +18,10 @@ type FlavorStart struct {
 // maxFlavorStarts limits the predictions for one gang.
 const maxFlavorStarts = 16
 
-// FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference. A preempting
-// gang has already chosen.
+// FlavorStarts returns a prediction for each flavor that a waiting gang can use, in order of preference.
 func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	g := m.groups[id]
-	if g == nil || g.phase != Waiting || g.preempts != nil {
+	if g == nil || g.phase != Waiting {
 		return nil
 	}
 	var starts []FlavorStart

@@ -80,9 +80,6 @@ func TestAReclaimForMinResourcesRunsBesideAnother(t *testing.T) {
 		s := sharedFlavor(t)
 		manager := s.add(trainer("manager", "nlp", 6, "h"))
 		s.run(2 * time.Second)
-		if starts := s.Machine.FlavorStarts(manager.id()); starts != nil {
-			t.Errorf("a preempting gang is offered %+v", starts)
-		}
 		s.add(train("other", "ops", 2, "h"))
 		if s.run(7 * time.Second); restarts {
 			s.Restart()
