@@ -224,7 +224,6 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
-	"TestANoticeStaysIfOnlyTheSearchCanJustifyIt": {"a relocation invalidates its own notice", "obsolete.go", "!pre.Unverifiable && ", ""},
 	"TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds": {"a gang adopts the notices of another pool", "dependence.go",
 		"mem.isOnNotice() && !pre.IsOn(mem.node)", "false"},
 	"TestMinResourcesHoldInAFlavor": {"minResources use no quota of a flavor", "minresources.go",

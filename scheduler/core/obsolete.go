@@ -32,7 +32,7 @@ func (m *Machine) endObsoletePreemptions() {
 		if len(noticed) == 0 || !m.stillWaits(pre) {
 			continue
 		}
-		due := !pre.Unverifiable && slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
+		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
 		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue

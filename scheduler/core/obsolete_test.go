@@ -182,18 +182,3 @@ func TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds(t *testing.T) {
 	s.run(35 * time.Second)
 	s.want(0, 4, 1, 0)
 }
-
-// The elastic pod is within its queue's share once the other victim is gone, but it can restart on the nodes of that victim.
-func TestANoticeStaysIfOnlyTheSearchCanJustifyIt(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(4, 16, 4)
-	s.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(11)},
-		queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(5), Notice: new(5 * time.Minute)})
-	s.submit(workload{name: "first", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 3), "n1", "n3")})
-	s.submit(workload{name: "whole", queue: "borrower", minimum: 3, replicas: 3, shape: withGPUs(1, 2)})
-	s.submit(workload{name: "elastic", queue: "borrower", minimum: 1, replicas: 4, shape: withGPUs(1, 1)})
-	w := s.submit(workload{name: "reclaims", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 2), "n1", "n2")})
-	if s.run(6 * time.Minute); s.running(w) != 2 {
-		t.Errorf("the job waits\n%s", s.describe())
-	}
-}

@@ -56,8 +56,6 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 			m.releaseIfUnneeded(pre, unplanned[id])
 		}
 		m.notices.checkRights = true
-	} else if len(pre.Victims) > 0 && len(m.noticedFor(pre)) > 0 {
-		pre.Unverifiable = !m.queuesStillAllow(g)
 	}
 	m.awaitNotices()
 	m.reviewed[g.decl.ID] = true

@@ -21,9 +21,6 @@ type Preemption struct {
 	Exclusive bool
 	// Victims lists the units that are evicted. It is empty if pods that are already terminating free enough capacity.
 	Victims []Unit
-	// Unverifiable is true if only a search can find the right to evict the victims, for example because they fit elsewhere.
-	// The shares are then not checked when their notices end, or the search would repeat the notices forever.
-	Unverifiable bool
 	// Until is the deadline of the preemption.
 	Until time.Time
 	// TriedAt is the last time that the scheduler tried to place the gang while some of the promised capacity was still
