@@ -240,10 +240,13 @@ func (c *site) staticShare(name string) int64 {
 }
 
 // settle runs until no pod has been evicted or given notice for longer than a notice and a cooldown.
-func (c *site) settle() {
+func (c *site) settle() { c.awaitEnd(func() int { return len(c.evictions) + c.notices }) }
+
+// awaitEnd runs until a count stays the same for longer than a notice and a cooldown.
+func (c *site) awaitEnd(count func() int) {
 	for range 30 {
-		before := len(c.evictions) + c.notices
-		if c.run(20 * time.Minute); len(c.evictions)+c.notices == before {
+		before := count()
+		if c.run(20 * time.Minute); count() == before {
 			return
 		} else if len(c.evictions) > 1000 {
 			break
