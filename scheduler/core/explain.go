@@ -33,6 +33,11 @@ func (m *Machine) explain(g *group) {
 	if code != g.since.code {
 		g.since.code, g.since.at = code, m.now
 	}
+	if m.resuming { // The verdict is older than this leader, and only the time of a start is known.
+		if g.since.at = (time.Time{}); code == gang.Running {
+			g.since.at = g.launched
+		}
+	}
 	if code != gang.Collecting {
 		g.collectingUntil = time.Time{}
 	} else if m.collectsInTime(g) {

@@ -316,9 +316,9 @@ func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 	elastic := train("elastic", "", 1, "a")
 	elastic.elasticFlavors, elastic.replicas = []string{"b"}, 2
 	for want, w := range map[string]workload{
-		"can't start: no node has the flavor typo":                                                       train("typo", "", 1, "typo"),
-		"can't start: no accepted flavor has enough suitable nodes":                                      train("wide", "", 5),
-		"running, but another pod can't start: no accepted flavor has the GPU model of the running pods": elastic,
+		"can't start: no node has the flavor typo":                                                        train("typo", "", 1, "typo"),
+		"can't start: no accepted flavor has enough suitable nodes":                                       train("wide", "", 5),
+		"running, but its next pod can't start: no accepted flavor has the GPU model of the running pods": elastic,
 	} {
 		r, _ := s.Machine.Record(s.submit(w).id())
 		if r.Extra != nil {

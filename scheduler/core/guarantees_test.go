@@ -188,7 +188,7 @@ func TestGuaranteeThatEvictionsEnd(t *testing.T) {
 			}
 			c.create(w, 1)
 		}
-		c.awaitEnd(func() int { return len(c.evictions) }) // Notices can still repeat here: see docs/reference/limits.md.
+		c.settle()
 	})
 }
 

@@ -2,10 +2,8 @@ package core
 
 import (
 	"slices"
-	"time"
 
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -94,48 +92,6 @@ func endedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) (l
 	return losses
 }
 
-// cause identifies the preemption that must justify a notice, by its position. single is true if it evicts the pod without its gang.
-type cause struct {
-	position int
-	single   bool
-}
-
-// causesOfNotices assigns each revocable notice to the preemption that chose the pod. If that preemption has ended, the first one
-// that waits for the pod or its gang inherits the notice. A notice that no preemption needs gets the position after the last.
-func (m *Machine) causesOfNotices() map[gang.PodID]cause {
-	all, chosen, heirs := m.holds.Preemptions(), map[gang.PodID]cause{}, map[gang.ID]int{}
-	for i, pre := range slices.Backward(all) {
-		for _, u := range pre.Victims {
-			for _, p := range u.Pods {
-				chosen[p.ID] = cause{i, !u.Whole}
-			}
-		}
-		for id := range pre.Departing {
-			if mem := m.members[id]; mem != nil {
-				heirs[mem.Gang] = i
-			}
-		}
-	}
-	causes := map[gang.PodID]cause{}
-	for _, id := range m.podsOnNotice() {
-		g := m.groups[m.members[id].Gang]
-		c, isChosen := chosen[id]
-		switch heir, isNeeded := heirs[g.decl.ID]; {
-		case g.isPastNotice():
-			continue
-		case isChosen:
-		case g.isOnNotice() && isNeeded:
-			c = cause{heir, false}
-		default:
-			if c = (cause{slices.Index(all, all.CountsOn(id, nil)), !g.isOnNotice()}); c.position < 0 {
-				c.position = len(all)
-			}
-		}
-		causes[id] = c
-	}
-	return causes
-}
-
 // nodesStillFit reports whether the planned nodes can take the preemptor once the departing pods have ended.
 func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 	after := m.book.Suppose()
@@ -150,68 +106,4 @@ func (m *Machine) nodesStillFit(pre *preemption.Preemption) bool {
 		}
 	}
 	return true
-}
-
-// queuesStillAllow reports whether a preemptor may still evict its victims, and has quota afterward. Only a change of
-// usage or queues may alter the result. It therefore grants the widest rights that a search can use, and disregards the notices,
-// quota and capacity of later preemptions.
-func (m *Machine) queuesStillAllow(g *group) bool {
-	m.recharge()
-	demand := g.demand(g.claim())
-	causes, position := m.causesOfNotices(), slices.Index(m.holds.Preemptions(), g.preempts)
-	var kept []ledger.SlotID
-	for _, pre := range m.holds.Preemptions()[position:] {
-		if len(m.noticedFor(pre)) > 0 {
-			kept = append(kept, pre.Kept(m.book)...)
-			defer m.queues.SupposeWithdrawn(pre.For)()
-		}
-	}
-	confined := confinementOf(m.book, &m.tolerances, g.preempts.Layout.Wants, kept...)
-	var leaving, losses []queue.Loss
-	whole := map[gang.ID]int{}
-	for _, id := range m.departingPods() {
-		pod, _ := m.book.Pod(id)
-		l := queue.Loss{Queue: m.queues.ChargedTo(pod.Gang), Of: m.book.PodQuota(&pod)}
-		c, revocable := causes[id]
-		if !revocable || c.position != position {
-			if !revocable || c.position < position {
-				leaving = append(leaving, l)
-			}
-			continue
-		}
-		if i, listed := whole[pod.Gang]; listed && !c.single {
-			losses[i].Of = losses[i].Of.Add(l.Of)
-			continue
-		}
-		other := m.groups[pod.Gang]
-		l.Priority, l.Elastic, l.Confined = other.queueEntry().Priority, c.single, confined.isSharedBy(other)
-		l.Late = m.holdsUp(other, g)
-		if !l.Elastic {
-			whole[pod.Gang] = len(losses)
-		}
-		losses = append(losses, l)
-	}
-	if !g.replacesAdmitted() && m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving).MissingQuota(losses) > 0 {
-		return false
-	}
-	allows := func() bool {
-		rights := m.queues.ReclaimRights(g.queueEntry(), demand.All, false, leaving)
-		if confined != nil {
-			rights.Confine(confined.stranded)
-		}
-		rights.Ended = endedVictims(g.preempts, m.members)
-		rights.AllowOvershoot()
-		return rights.Allows(losses)
-	}
-	if allows() {
-		return true
-	}
-	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
-	start := m.victimsGoneBy(g)
-	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
-		if other.phase == Started && other.hasOvertaken(g, g.preempts.Layout.Wants, func(end time.Time) bool { return !end.After(start) }) {
-			defer m.queues.SupposeEnded(other.decl.ID)()
-		}
-	}
-	return allows()
 }

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -181,4 +182,40 @@ func TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds(t *testing.T) {
 	s.Restart()
 	s.run(35 * time.Second)
 	s.want(0, 4, 1, 0)
+}
+
+// The elastic pod is within its queue's share once the other victim is gone, but it can restart on the nodes of that victim.
+func TestANoticeStaysIfItsVictimCanMove(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		s := newSteady(t.Fatalf)
+		s.nodes(4, 16, 4)
+		s.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(11)},
+			queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(5), Notice: new(5 * time.Minute)})
+		s.submit(workload{name: "first", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 3), "n1", "n3")})
+		s.submit(workload{name: "whole", queue: "borrower", minimum: 3, replicas: 3, shape: withGPUs(1, 2)})
+		s.submit(workload{name: "elastic", queue: "borrower", minimum: 1, replicas: 4, shape: withGPUs(1, 1)})
+		w := s.submit(workload{name: "reclaims", queue: "team", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 2), "n1", "n2")})
+		if s.run(2 * time.Minute); restarts {
+			s.Restart()
+		}
+		if s.run(4 * time.Minute); s.running(w) != 2 {
+			t.Errorf("restart %t: the job waits\n%s", restarts, s.describe())
+		}
+	}
+}
+
+// Queue a borrows, but its parent is within its share of the flavor b. Another queue's gang is booked for the flavor a.
+func TestTheFirstGangOfALineReclaimsInItsSecondFlavor(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	s.queues(queue.Spec{Name: "other", Backfill: true, Deserved: slices.Concat(gpusIn("a", 2), gpusIn("b", 1))},
+		queue.Spec{Name: "parent", Backfill: true, Weight: 3, Deserved: slices.Concat(gpusIn("a", 0), gpusIn("b", 2))},
+		queue.Spec{Name: "a", Parent: "parent", Backfill: true, Weight: 1}, queue.Spec{Name: "b", Parent: "parent", Backfill: true, Weight: 3})
+	s.submit(train("own", "a", 4, "a"))
+	s.submit(train("borrower", "other", 3, "b"))
+	s.submit(train("sibling", "b", 4, "a"))
+	s.submit(train("booked", "other", 4, "a"))
+	w := s.submit(train("reclaims", "a", 2))
+	if s.run(time.Minute); s.running(w) != 2 {
+		t.Errorf("the job waits\n%s", s.describe())
+	}
 }

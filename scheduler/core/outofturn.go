@@ -24,7 +24,7 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if m.holds.Of(g.decl.ID) == nil && (p.searched[key] || !isFirst && p.shareless[key]) {
 		return false
 	}
-	if (!hasTurn || !isFirst && m.mustLeaveShare(g)) && !m.hasShareInAnyPool(g) {
+	if (!hasTurn || !isFirst && m.mustLeaveShare(g)) && !m.hasTurnInAnyPool(g, isFirst) {
 		p.shareless[key] = !hasTurn
 		return false
 	}
@@ -36,11 +36,13 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	return !p.searched[key]
 }
 
-// hasShareInAnyPool reports whether a gang with a choice of pools could reclaim its queue's share of one of them.
-func (m *Machine) hasShareInAnyPool(g *group) bool {
+// hasTurnInAnyPool reports whether a gang with a choice of pools could preempt out of turn in one of them.
+func (m *Machine) hasTurnInAnyPool(g *group, isFirst bool) bool {
 	assigned := g.assigned
 	defer func() { g.assigned = assigned }()
-	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool { return m.mayClaimShare(g) })
+	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool {
+		return m.mayClaimShare(g) || isFirst && m.mightPreempt(g)
+	})
 }
 
 // mayClaimShare reports whether a gang fits the fair share that the earlier gangs of its queue leave to it.
@@ -92,6 +94,9 @@ func (m *Machine) mightPreempt(g *group) bool {
 		return true // A search also finds late gangs, and constraints that can never be met.
 	}
 	claim := &preemption.Claim{Entry: g.queueEntry(), More: m.queues.Request(g.decl.ID)}
+	if g.usesPools() {
+		claim.More = g.demand(g.need()).All
+	}
 	for range m.notRuledOut(g, preemption.NewReclaimRights(m.book, m.queues, claim, nil)) {
 		return true
 	}

@@ -20,7 +20,7 @@ type pass struct {
 	first    map[line]queue.Entry
 	searched map[kind]bool
 	refused  map[string]bool
-	// hopeless and shareless hold the kinds of gangs for which hasNodesLater and hasShareInAnyPool are false.
+	// hopeless and shareless hold the kinds of gangs for which hasNodesLater and hasTurnInAnyPool are false.
 	hopeless, shareless map[kind]bool
 	// deferred is true if the pass has left a queue to the next backfill round.
 	deferred bool

@@ -2,6 +2,8 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,7 +79,7 @@ func TestElasticMembersShowWhyTheyWait(t *testing.T) {
 	_, published := publishedVerdicts(w, "")
 	id := inQueue(w, "g", "q", 2, 6)
 	w.Pass(2 * time.Second)
-	if want := "[g-5: OverQuota: running, but another pod is waiting for quota: 1 CPU in queue q]"; fmt.Sprint(*published) != want {
+	if want := "[g-5: OverQuota: running, but its next pod is waiting for quota: 1 CPU in queue q]"; fmt.Sprint(*published) != want {
 		t.Errorf("published for members: %q, want %q", *published, want)
 	}
 	r, _ := w.Machine.Record(id)
@@ -103,7 +105,7 @@ func TestVetoedElasticMemberShowsTheVeto(t *testing.T) {
 	_, published := publishedVerdicts(w, id)
 	w.Pod(id, "", "third", constrained())
 	w.Pass(10 * time.Minute)
-	if len(*published) != 1 || !strings.Contains((*published)[0], "third: Vetoed: running, but another pod can't start yet: apart") {
+	if len(*published) != 1 || !strings.Contains((*published)[0], "third: Vetoed: running, but its next pod can't start yet: apart") {
 		t.Errorf("published %q", *published)
 	}
 }
@@ -179,5 +181,36 @@ func TestElasticMembersStopReportingAPreemptionThatHasEnded(t *testing.T) {
 	}
 	if s.run(time.Minute); fmt.Sprint(codes) != "[MakingRoom NoRoom]" {
 		t.Errorf("published %v", codes)
+	}
+}
+
+func TestARestartDoesNotResetTheAgeOfAVerdict(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	began := s.Now
+	runs := s.submit(workload{name: "runs", minimum: 4, replicas: 4, shape: withGPUs(1, 1)})
+	waits := s.submit(workload{name: "waits", minimum: 4, replicas: 4, shape: withGPUs(1, 1)})
+	s.run(time.Hour)
+	s.Restart()
+	s.run(time.Minute)
+	if r, _ := s.Machine.Record(runs.id()); !r.Since.Equal(began) {
+		t.Errorf("the running gang has its verdict since %s, want %s", r.Since, began)
+	}
+	if r, _ := s.Machine.Record(waits.id()); !r.Since.IsZero() {
+		t.Errorf("the waiting gang has its verdict since %s, want an unknown time", r.Since)
+	}
+}
+
+func TestAFinishedGangDoesNotWaitForPods(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	w := s.submit(workload{name: "done", minimum: 2, replicas: 2, shape: withGPUs(1, 1)})
+	w.replicas = 0
+	for _, id := range slices.Sorted(maps.Keys(s.Bound)) {
+		s.end(id, core.Succeeded)
+	}
+	s.run(time.Minute)
+	if r, _ := s.Machine.Record(w.id()); r.Verdict.Describe().Summary != gang.Ended(2).Summary {
+		t.Errorf("got the verdict %q", r.Verdict)
 	}
 }

@@ -93,3 +93,16 @@ func TestAReclaimForMinResourcesRunsBesideAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestALaterJobLeavesTheFlavorQuotaOfAWaitingManager(t *testing.T) {
+	s := newFleet(t, "a", "a", "b", "b")
+	s.queues(queue.Spec{Name: "team", Backfill: true, Capability: gpusIn("a", 6)})
+	first, manager := train("first", "team", 4, "a"), trainer("manager", "team", 6, "a")
+	first.runtime, manager.shape = 10*time.Minute, withGPUs(1, 0)
+	s.submit(first)
+	s.submit(manager)
+	s.submit(train("later", "team", 2, "a"))
+	s.want(4, 0, 0)
+	s.run(10 * time.Minute)
+	s.want(0, 1, 0)
+}

@@ -240,13 +240,10 @@ func (c *site) staticShare(name string) int64 {
 }
 
 // settle runs until no pod has been evicted or given notice for longer than a notice and a cooldown.
-func (c *site) settle() { c.awaitEnd(func() int { return len(c.evictions) + c.notices }) }
-
-// awaitEnd runs until a count stays the same for longer than a notice and a cooldown.
-func (c *site) awaitEnd(count func() int) {
+func (c *site) settle() {
 	for range 30 {
-		before := count()
-		if c.run(20 * time.Minute); count() == before {
+		before := len(c.evictions) + c.notices
+		if c.run(20 * time.Minute); len(c.evictions)+c.notices == before {
 			return
 		} else if len(c.evictions) > 1000 {
 			break

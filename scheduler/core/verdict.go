@@ -218,6 +218,9 @@ func (g *group) whyCollecting() gang.Verdict {
 	if len(g.decl.Gates) > 0 {
 		return gang.Verdict{Code: gang.Collecting, Words: gang.Gated(g.minimumInAll(), len(g.members), g.decl.Gates)}
 	}
+	if len(g.members) == 0 && !g.launched.IsZero() && !g.wasEvicted {
+		return gang.Verdict{Code: gang.Collecting, Words: gang.Ended(g.minimumInAll())}
+	}
 	v := gang.Verdict{Code: gang.Collecting, Words: gang.Incomplete(g.minimumInAll(), len(g.members), g.missing(), g.decl.Owner)}
 	if g.wasEvicted {
 		v = v.Add("The job was evicted. A controller can take minutes to replace evicted pods.")

@@ -71,8 +71,9 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 // predictVariant predicts the outcome for the hypothetical gang g in the place of the waiting gang old. The estimate
 // simulates at most line starts.
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
+	restore := m.queues.SupposeWithdrawn(old.decl.ID)
 	f := m.predictWithout(g, line)
-	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
+	if restore(); old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
 		departing := ordered.Keys(old.preempts.Departing)
 		starts := func() bool { return m.startsAfter(g, m.request(g, g.need()).Request, departing) }
 		if starts() || g.firstAssignment(m.pools.mightFitLater, starts) {

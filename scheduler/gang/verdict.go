@@ -193,7 +193,7 @@ func (v Verdict) Describe() Words {
 		w.Summary, w.Evidence = v.Words.Summary, slices.Concat(v.Words.Evidence, w.Evidence)
 	}
 	if v.Elastic {
-		w.Summary = "running, but another pod " + strings.Replace(w.Summary, "waiting", "is waiting", 1)
+		w.Summary = "running, but its next pod " + strings.Replace(w.Summary, "waiting", "is waiting", 1)
 	}
 	w.Fix = cmp.Or(v.Words.Fix, w.Fix)
 	return w.fit()

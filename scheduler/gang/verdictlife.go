@@ -44,6 +44,11 @@ func Incomplete(minimum, existing, missing int, owner Object) Words {
 	return w
 }
 
+// Ended explains that all pods of a gang have ended, while its declaration still exists.
+func Ended(minimum int) Words {
+	return Words{Summary: "all pods have ended", Evidence: []string{fmt.Sprintf("If new pods are created, %d start together.", minimum)}}
+}
+
 // ClaimGate prefixes the name of a ResourceClaimTemplate, as the implicit gate of a pod whose claim does not exist yet. The
 // name of a real gate has no space.
 const ClaimGate = "ResourceClaimTemplate "

@@ -108,7 +108,8 @@ func (s *search) placeElsewhere(set []int, shares []planner.Share) missing {
 		if len(r.Wants) == 0 {
 			continue
 		}
-		if r.Quick = !s.thorough; !s.placeOn(txn, r) {
+		s.work += len(s.rows)
+		if r.Quick = !s.thorough; !placeOn(txn, r) {
 			return missing{want: -1, unit: u}
 		}
 	}
@@ -139,8 +140,7 @@ func hold(txn *ledger.WhatIf, wants []planner.Want, shares []planner.Share) {
 }
 
 // placeOn holds capacity for a request in a simulation, and reports whether the request fits.
-func (s *search) placeOn(txn *ledger.WhatIf, r planner.Request) bool {
-	s.work += len(s.rows)
+func placeOn(txn *ledger.WhatIf, r planner.Request) bool {
 	shares, v := planner.Plan(txn.View(), r)
 	if v.Code == "" {
 		hold(txn, r.Wants, shares)

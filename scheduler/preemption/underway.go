@@ -21,6 +21,9 @@ type Preemption struct {
 	Exclusive bool
 	// Victims lists the units that are evicted. It is empty if pods that are already terminating free enough capacity.
 	Victims []Unit
+	// MayRelocate is true if the plan may exceed the gang's rights with victims that fit on other nodes. That includes a plan
+	// without victims, which can adopt the notices of such a plan.
+	MayRelocate bool
 	// Until is the deadline of the preemption.
 	Until time.Time
 	// TriedAt is the last time that the scheduler tried to place the gang while some of the promised capacity was still
@@ -37,7 +40,7 @@ type Preemption struct {
 func New(book *ledger.Book, id gang.ID, q *Query, found *Found, lacksQuota bool) *Preemption {
 	p := &Preemption{
 		Capacity: newCapacity(id, q.Request.Wants, found.Shares), Kind: q.Kind, Victims: found.Units,
-		Exclusive: q.Kind == Consolidate,
+		Exclusive: q.Kind == Consolidate, MayRelocate: q.Relocate != nil || len(found.Units) == 0,
 	}
 	if !p.Exclusive && !q.Request.MinFree.IsZero() {
 		p.takeMinFree(book, q, found)

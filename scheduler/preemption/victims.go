@@ -42,6 +42,15 @@ type Unit struct {
 	spare int
 }
 
+// Losses returns the loss of each unit.
+func Losses(units []Unit) []queue.Loss {
+	losses := make([]queue.Loss, len(units))
+	for i := range units {
+		losses[i] = units[i].Loss
+	}
+	return losses
+}
+
 // Pod is a pod that would be evicted.
 type Pod struct {
 	ID gang.PodID

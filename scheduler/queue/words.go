@@ -108,14 +108,14 @@ func (r *Refusal) fix() string {
 	if resource.IsSingular(r.Resource, lack) {
 		are = "is"
 	}
-	text := fmt.Sprintf("The job can start once %s %s released.", resource.Number(r.Resource, lack), are)
+	text := fmt.Sprintf("The job can start once %s %s released", resource.Number(r.Resource, lack), are)
 	if r.OfCluster() {
-		return text + " To start sooner, add nodes."
+		return text + " or reclaimed. If that takes too long, add nodes."
 	}
 	if r.Reserved {
-		return text + fmt.Sprintf(" To start sooner, ask for less, or lower the unused guarantees of the queues below %s.", r.Queue)
+		return text + fmt.Sprintf(". To start sooner, ask for less, or lower the unused guarantees of the queues below %s.", r.Queue)
 	}
-	return text + fmt.Sprintf(" To start sooner, ask for less, or raise %s.", r.field())
+	return text + fmt.Sprintf(". To start sooner, ask for less, or raise %s.", r.field())
 }
 
 // field returns the name of the Queue's field or annotation that sets the limit.
