@@ -140,6 +140,16 @@ func TestNodeDaemons(t *testing.T) {
 		}, []string{"Warning GPUs: No GPU is offered on g1."}},
 		"a GPU node without a driver": {func(w *world) { w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = nil },
 			[]string{"Warning GPUs: No GPU is offered on g1."}},
+		"a wrong driver root": {func(w *world) {
+			w.addDaemon()
+			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = nil
+		}, []string{"Fault GPUs: No GPU is offered on g1."}},
+		"GPU nodes without labels and without a device plugin": {func(w *world) {
+			asks := corev1.ResourceRequirements{Limits: corev1.ResourceList{gpuResource: resource.MustParse("1")}}
+			w.kube = append(w.kube, &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "p"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Resources: asks}}},
+			})
+		}, []string{"Warning GPUs: Pod a/p waits for GPUs, but no node offers any."}},
 		"GPUs that only a DRA driver offers": {func(w *world) {
 			w.addGPUNode(corev1.NodeSystemInfo{}).Status.Capacity = nil
 			w.kube = append(w.kube, &resourcev1.ResourceSlice{

@@ -304,6 +304,12 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			w.kube, w.objects = append(w.kube[:0], lease("muster", "muster-scheduler", 20*time.Second)), nil
 		}, []string{"Fault Scheduler: Muster's scheduler is not installed", "Warning VMRuntime", "Warning Storage", "Warning Gateways",
 			"Warning LoadBalancers", "Warning Ingress", "Warning Monitoring"}},
+		"only the Lease of a deleted pod is left": {func(w *world) {
+			left := lease("muster", "muster-scheduler", 0)
+			left.Spec.HolderIdentity = new("r-scheduler-5d4f-x2b_1")
+			w.kube, w.objects = append(w.kube[:0], left), nil
+		}, []string{"Fault Scheduler: Muster's scheduler is not installed", "Warning VMRuntime", "Warning Storage", "Warning Gateways",
+			"Warning LoadBalancers", "Warning Ingress", "Warning Monitoring"}},
 		"no replica of the job API runs": {func(w *world) { w.install("api", "").Status.ReadyReplicas = 0 },
 			[]string{"Fault JobAPI: 0 of 1 replicas of muster/r-api are ready"}},
 		"the operators are off": {func(w *world) { w.operators.Spec.Replicas = ptr.To(int32(0)) },

@@ -70,9 +70,18 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 	withoutDevices, slicesErr := e.withoutResourceSlices(ctx, withoutCapacity)
 	unserved = append(unserved, withoutDevices...)
 	var found []Finding
+	daemon, _ := e.nodeDaemon() // The check NodeDaemons reports the error.
+	gpuNodes := len(slices.DeleteFunc(slices.Clone(nodes), func(n corev1.Node) bool { return !hasGPUs(&n) }))
+	if gpuNodes == 0 && !offersGPUs(daemon) {
+		found = e.unservedGPUPods(ctx)
+	}
 	if len(unserved) > 0 {
+		level := Warning
+		if offersGPUs(daemon) && len(unserved) == gpuNodes && daemon.Status.NumberReady > 0 {
+			level = Fault
+		}
 		found = append(found, Finding{
-			Level:   Warning,
+			Level:   level,
 			Problem: fmt.Sprintf("No GPU is offered on %s. The device plugin does not run, or finds no NVIDIA driver.", list(unserved)),
 			Fix: "Check the chart values node.enabled and node.driverRoot. For the cause, read the log of the container gpus " +
 				"of muster-node, or of your own device plugin, on that node.",
@@ -85,6 +94,21 @@ func (e *examination) gpus(ctx context.Context) ([]Finding, error) {
 		})
 	}
 	return found, cmp.Or(err, slicesErr)
+}
+
+// unservedGPUPods reports a pod that waits for GPUs in a cluster in which no node is known to have any.
+func (e *examination) unservedGPUPods(ctx context.Context) []Finding {
+	pods, err := e.Kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{FieldSelector: "spec.nodeName=", Limit: 500})
+	for i := 0; err == nil && i < len(pods.Items); i++ {
+		pod := &pods.Items[i]
+		if slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool { _, asks := c.Resources.Limits[gpuResource]; return asks }) {
+			return []Finding{{
+				Level: Warning, Problem: fmt.Sprintf("Pod %s/%s waits for GPUs, but no node offers any.", pod.Namespace, pod.Name),
+				Fix: "If some nodes have GPUs, set the chart value node.enabled=true, or install a device plugin.",
+			}}
+		}
+	}
+	return nil
 }
 
 // withoutResourceSlices filters node names, and keeps the nodes on which no DRA driver offers devices.

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
@@ -55,8 +56,16 @@ func (e *examination) isInstalled(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// The Lease remains after the scheduler is uninstalled, so only an unexpired Lease shows that Muster is installed.
-	return slices.ContainsFunc(leases.Items, func(l coordinationv1.Lease) bool { return heldBy(&l, 0) != "" }), nil
+	// The Lease remains after the chart is uninstalled. Its holder then has the name of a pod of a Deployment that no longer exists.
+	return slices.ContainsFunc(leases.Items, func(l coordinationv1.Lease) bool {
+		holder := heldBy(&l, 0)
+		if !strings.Contains(holder, "-scheduler-") {
+			return holder != ""
+		}
+		name, _, _ := strings.Cut(holder, "_")
+		pod, err := e.Kube.CoreV1().Pods(l.Namespace).Get(ctx, name, metav1.GetOptions{})
+		return err == nil && pod.DeletionTimestamp == nil || err != nil && !apierrors.IsNotFound(err)
+	}), nil
 }
 
 // operator checks that muster-operators, if installed, is running and has a leader.

@@ -17,6 +17,9 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
+    - jsonPath: .metadata.ownerReferences[0].name
+      name: For
+      type: string
     - jsonPath: .spec.queue
       name: Queue
       type: string
