@@ -65,13 +65,9 @@ func (q *queue) add(rows []byte) error {
 	batch := q.encoder.EncodeAll(rows, nil)
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for q.limit > 0 && q.size+int64(len(batch)) > q.limit && q.first < q.next {
-		if len(q.accepted) == 0 {
-			slog.Warn("dropping the oldest lines, because the buffer is full: check the log store, or raise logs.buffer")
-			rows = append(q.noticesFor(q.first), rows...)
-			batch = q.encoder.EncodeAll(rows, nil)
-		}
-		q.removeFirst()
+	for notices := q.makeSpace(len(batch)); len(notices) > 0; notices = q.makeSpace(len(batch)) {
+		rows = append(notices, rows...)
+		batch = q.encoder.EncodeAll(rows, nil)
 	}
 	if err := writeFile(q.path(q.next), batch); err != nil {
 		return err
@@ -82,6 +78,18 @@ func (q *queue) add(rows []byte) error {
 	default:
 	}
 	return nil
+}
+
+// makeSpace drops the oldest batches until a new batch fits, and returns the notices for the lost rows.
+func (q *queue) makeSpace(size int) (notices []byte) {
+	for q.limit > 0 && q.size+int64(size) > q.limit && q.first < q.next {
+		if len(q.accepted) == 0 {
+			slog.Warn("dropping the oldest lines, because the buffer is full: check the log store, or raise logs.buffer")
+			notices = append(notices, q.noticesFor(q.first)...)
+		}
+		q.removeFirst()
+	}
+	return notices
 }
 
 // noticesFor returns one notice for each log that has rows in a lost batch.

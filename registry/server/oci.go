@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"io"
 	"net/http"
 
@@ -36,7 +37,7 @@ func (s *Server) serveOCI(w http.ResponseWriter, plain *http.Request) error {
 	}
 	if r.action != registryapi.Pull || isPushing(r.caller, r.name()) || cache != nil {
 		if forwarded, err := s.Forward(w, plain); forwarded || err != nil {
-			return err
+			return cmp.Or(err, errForwarded)
 		}
 	}
 	result := httpsnoop.CaptureMetricsFn(w, func(w http.ResponseWriter) {

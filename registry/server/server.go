@@ -60,18 +60,24 @@ func New(ctx context.Context, o Options) *Server {
 	return &Server{o, newDistribution(ctx, o.Secret), rate.NewLimiter(rate.Every(time.Second), 100), cache.NewLRUExpireCache(1000)}
 }
 
+// errForwarded reports that the leading replica has responded to a request, and has counted it.
+var errForwarded = errors.New("forwarded to the leader")
+
 // Handler returns the handler for container runtimes and other OCI clients.
 func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
 	for pattern, serve := range map[string]func(http.ResponseWriter, *http.Request) error{"GET /token": s.issueToken, "/v2/": s.serveOCI} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			var err error
 			result := httpsnoop.CaptureMetricsFn(w, func(w http.ResponseWriter) {
-				if err := serve(w, r); err != nil {
+				if err = serve(w, r); err != nil && !errors.Is(err, errForwarded) {
 					s.writeOCIError(w, r, err)
 				}
 			})
-			requests.WithLabelValues(strconv.Itoa(result.Code)).Inc()
+			if !errors.Is(err, errForwarded) {
+				requests.WithLabelValues(strconv.Itoa(result.Code)).Inc()
+			}
 		})
 	}
 	return mux
