@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
@@ -245,5 +246,27 @@ func TestAVMCannotForgeSeries(t *testing.T) {
 	const series = `node_filesystem_size_bytes{job="lightvm", mountpoint="/", namespace="own", pod="%s"}`
 	if want := []string{fmt.Sprintf(series, "empty-name"), fmt.Sprintf(series, "other-labels")}; err != nil || !slices.Equal(got, want) {
 		t.Errorf("the store has %q, want %q; error %v", got, want, err)
+	}
+}
+
+func TestEveryClientOfTheStoreGetsItsCredentials(t *testing.T) {
+	const file = "/etc/muster-metrics/token"
+	set := slices.Concat(allComponents, []string{`metrics.store.enabled=false`, ownPrometheus, `metrics.tokenSecretName="reader"`, `metrics.tenant=42`})
+	flags := map[string][]string{
+		"api": {"--prometheus-token-file=" + file, "--prometheus-tenant=42"}, "operators": {},
+		"vmalert": {"-datasource.bearerTokenFile=" + file, "-datasource.headers=X-Scope-OrgID:42"},
+	}
+	workloads, _ := renderWorkloads(t, set...)
+	for _, w := range workloads {
+		wanted, isClient := flags[w.component()]
+		c := w.pod.Containers[0]
+		mounts := slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == filepath.Dir(file) })
+		hasSecret := slices.ContainsFunc(w.pod.Volumes, func(v corev1.Volume) bool { return v.Secret != nil && v.Secret.SecretName == "reader" })
+		if mounts != isClient || hasSecret != isClient || slices.ContainsFunc(wanted, func(f string) bool { return !slices.Contains(c.Args, f) }) {
+			t.Errorf("%s: mounts the token: %t, has the Secret: %t, arguments: %v", w.GetName(), mounts, hasSecret, c.Args)
+		}
+	}
+	if got := renderPart(t, "operators", set...).operatorsConfig(t).Metrics; got.TokenFile != file || got.Tenant != "42" {
+		t.Errorf("the operators get %+v", got)
 	}
 }

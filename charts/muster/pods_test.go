@@ -15,7 +15,7 @@ import (
 var allComponents = append([]string{
 	`crds.enabled=false`, `api.enabled=true`, `logs.enabled=true`, `node={"enabled":true,"network":"observe","addresses":true}`,
 	`gateway={"enabled":true,"tls":{"secretName":"tls"}}`, `loadBalancer.addresses=["192.0.2.1"]`, ownStore, withAlerts, `mirror.enabled=true`,
-	withRegistry, `colocation.enabled=true`,
+	withRegistry, `colocation.enabled=true`, `image.checkBeforeUpgrade=true`,
 }, historyServer...)
 
 // workload is a rendered object that creates pods.

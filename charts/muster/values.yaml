@@ -59,6 +59,8 @@ image:
   tag: ""
   # The pull policy of Muster's image.
   pullPolicy: IfNotPresent
+  # Start the image in a Helm hook before an upgrade changes anything. An image that cannot be pulled then stops no component.
+  checkBeforeUpgrade: false
 # Secrets in the release's namespace that all of the chart's pods use to pull images, such as [{name: registry}].
 imagePullSecrets: []
 
@@ -333,6 +335,10 @@ metrics:
   # The URL of an existing Prometheus to use as the metrics store, such as http://prometheus.monitoring:9090. It must
   # scrape the kubelets and Muster; see metrics.serviceMonitor.
   url: ""
+  # A Secret in the release's namespace whose key "token" holds a bearer token for metrics.url.
+  tokenSecretName: ""
+  # The tenant for metrics.url, which is sent in the header X-Scope-OrgID, as Mimir and Cortex expect.
+  tenant: ""
   store:
     # Deploy VictoriaMetrics as the metrics store. It scrapes the kubelets, LightVMs, the chart's gateway and Muster.
     enabled: false
@@ -900,4 +906,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-98212b796635
+valuesDigest: sha256-61bc83b7f3d7

@@ -43,7 +43,7 @@ func (e *examination) alerts(ctx context.Context) ([]Finding, error) {
 		if address == "" {
 			continue
 		}
-		if _, err := e.get(ctx, in.namespace, strings.TrimSuffix(address, "/")+"/-/ready"); err != nil {
+		if _, err := e.get(ctx, in.namespace, strings.TrimSuffix(address, "/")+"/-/ready", ""); err != nil {
 			found = append(found, requestFailed("Alertmanager", address, err,
 				"Start Alertmanager, or correct the chart value alerts.alertmanagerURL."))
 		}

@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -98,7 +99,7 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 			found = append(found, e.checkStore(ctx, in)...)
 		}
 		if address := in.Microservices.Prometheus.URL; address != "" && address != in.Metrics.URL {
-			if _, err := e.query(ctx, in.namespace, address, "vector(1)", ""); err != nil {
+			if _, err := e.query(ctx, in.namespace, config.Metrics{URL: address}, "vector(1)", ""); err != nil {
 				found = append(found, requestFailed("The Prometheus for rollout checks", address, err,
 					"Start Prometheus, or correct the chart value microservices.prometheus.url."))
 			}
@@ -109,9 +110,14 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 
 func (e *examination) checkStore(ctx context.Context, in installation) []Finding {
 	found, err := e.runStoreChecks(ctx, in, storeChecks)
-	if err != nil {
+	if errors.Is(err, errRefused) && in.Metrics.TokenFile != "" {
+		return append(found, Finding{
+			Level: NotChecked, Problem: "The metrics store responds, but its series can be read only with Muster's token.",
+			Fix: "To check the store, run muster top NAME for a running workload.",
+		})
+	} else if err != nil {
 		found = append(found, requestFailed("The metrics store", in.Metrics.URL, err,
-			"Start the store, or correct the chart value metrics.url."))
+			"Start the store, or correct the chart values metrics.url, metrics.tokenSecretName and metrics.tenant."))
 	}
 	return found
 }
@@ -119,7 +125,7 @@ func (e *examination) checkStore(ctx context.Context, in installation) []Finding
 func (e *examination) runStoreChecks(ctx context.Context, in installation, checks []storeCheck) ([]Finding, error) {
 	var found []Finding
 	for _, check := range checks {
-		values, err := e.query(ctx, in.namespace, in.Metrics.URL, check.query, check.label)
+		values, err := e.query(ctx, in.namespace, in.Metrics, check.query, check.label)
 		if err != nil {
 			return found, err
 		}
@@ -132,8 +138,8 @@ func (e *examination) runStoreChecks(ctx context.Context, in installation, check
 }
 
 // query returns the sorted values of a label, with one value for each result of a query.
-func (e *examination) query(ctx context.Context, namespace, store, query, label string) ([]string, error) {
-	body, err := e.get(ctx, namespace, strings.TrimSuffix(store, "/")+"/api/v1/query?query="+url.QueryEscape(query))
+func (e *examination) query(ctx context.Context, namespace string, store config.Metrics, query, label string) ([]string, error) {
+	body, err := e.get(ctx, namespace, strings.TrimSuffix(store.URL, "/")+"/api/v1/query?query="+url.QueryEscape(query), store.Tenant)
 	if err != nil {
 		return nil, err
 	}

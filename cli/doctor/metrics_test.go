@@ -33,6 +33,9 @@ func (w *world) useServers(settings string) {
 func (w *world) addServer(t *testing.T, ready bool, failing ...storeCheck) {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Scope-OrgID") == "private" {
+			out.WriteHeader(http.StatusUnauthorized)
+		}
 		result := ""
 		if slices.ContainsFunc(failing, func(c storeCheck) bool { return c.query == r.FormValue("query") }) {
 			result = `{"metric": {"job": "own"}}`
@@ -65,6 +68,12 @@ func TestMetricsAndAlerts(t *testing.T) {
 			"Fault Metrics: The metrics store at http://user:xxxxx@store.muster.svc is unreachable: no ready pod serves port 80 of Service muster/store",
 			"Fault Alerts: Alertmanager at http://store is unreachable",
 		}},
+		"a store that needs Muster's token": {func(w *world) {
+			w.useServers("metrics: {url: 'http://store', tenant: private, tokenFile: /token}")
+			w.addServer(t, true)
+		}, []string{"NotChecked Metrics: The metrics store responds"}},
+		"a missing token": {func(w *world) { w.useServers("metrics: {url: 'http://store', tenant: private}"); w.addServer(t, true) },
+			[]string{"Fault Metrics: The metrics store at http://store is unreachable: the request was refused, with the status 401"}},
 		"a typo in the Prometheus for rollouts": {func(w *world) { w.useServers("microservices: {prometheus: {url: 'http://prom.muster:9090'}}") },
 			[]string{`Fault Metrics: The Prometheus for rollout checks at http://prom.muster:9090 is unreachable: services "prom" not found`}},
 		"a ConfigMap that a tenant could have created": {func(w *world) { w.configure("operators", store) }, nil},

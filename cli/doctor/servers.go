@@ -17,6 +17,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/workloadmetrics"
 )
 
 const (
@@ -27,14 +29,20 @@ const (
 // errOutside marks a failure to reach a server outside the cluster. Muster's pods may still be able to reach the server.
 var errOutside = errors.New("from this machine")
 
+// errRefused marks a response that asks for credentials.
+var errRefused = errors.New("the request was refused")
+
 // get requests a URL that Muster's pods in a namespace use. It reaches a Service through a forwarded port of one of the
-// Service's pods, because NetworkPolicies may block the API server's proxy.
-func (e *examination) get(ctx context.Context, namespace, address string) ([]byte, error) {
+// Service's pods, because NetworkPolicies may block the API server's proxy. The tenant can be empty.
+func (e *examination) get(ctx context.Context, namespace, address, tenant string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, errors.New("invalid URL") // The error would contain the URL's password.
+	}
+	if tenant != "" {
+		request.Header.Set(workloadmetrics.TenantHeader, tenant)
 	}
 	dial := func(ctx context.Context, _, hostPort string) (net.Conn, error) {
 		return e.dial(ctx, namespace, hostPort)
@@ -44,7 +52,9 @@ func (e *examination) get(ctx context.Context, namespace, address string) ([]byt
 		return nil, failed.Err
 	}
 	defer func() { _ = response.Body.Close() }() // The body is only read.
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusForbidden {
+		return nil, fmt.Errorf("%w, with the status %s", errRefused, response.Status)
+	} else if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the response has the status %s", response.Status)
 	}
 	return io.ReadAll(io.LimitReader(response.Body, maxResponseSize))

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
 	prometheus "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 )
@@ -18,13 +17,16 @@ const queryTimeout = 20 * time.Second
 // Store is a client for a server with Prometheus's query API.
 type Store struct{ api prometheus.API }
 
-// NewStore returns a client for the server at a URL.
-func NewStore(address string) (*Store, error) {
-	if parsed, err := url.Parse(address); err != nil || parsed.Host == "" || parsed.Scheme != "http" && parsed.Scheme != "https" {
-		return nil, errors.New("invalid URL of the metrics store: use a URL such as http://prometheus.monitoring:9090")
+// NewStore returns a client for a server that needs no credentials.
+func NewStore(address string) (*Store, error) { return Access{URL: address}.Store() }
+
+// Store returns a client for the server.
+func (a Access) Store() (*Store, error) {
+	client, err := a.Client()
+	if err != nil {
+		return nil, err
 	}
-	client, err := api.NewClient(api.Config{Address: address})
-	return &Store{prometheus.NewAPI(client)}, err
+	return &Store{client}, nil
 }
 
 // Instant evaluates a query at one time.

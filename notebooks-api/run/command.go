@@ -95,6 +95,8 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 		"of deleted pods; only this server should be able to reach it")
 	fs.StringVar(&f.Prometheus, "prometheus", "", "the URL of the metrics store, such as Prometheus or VictoriaMetrics, for charts, "+
 		"peak use, alert previews and idle GPUs in usage")
+	fs.StringVar(&f.PrometheusTokenFile, "prometheus-token-file", "", "a file with a bearer token for the metrics store")
+	fs.StringVar(&f.PrometheusTenant, "prometheus-tenant", "", "the tenant in the metrics store, sent as X-Scope-OrgID")
 	fs.StringVar((*string)(&f.Kernels.Specs), "kernels", "", "a directory of Jupyter kernel specs, each in a file NAME.yaml")
 	fs.StringVar(&f.Kernels.Image, "notebook-image", "", "an image that contains the muster-notebook binary, such as Muster's image, for "+
 		"the pods of kernels and notebooks")

@@ -55,7 +55,8 @@ func newPlatform(config *rest.Config, o Options) (*platform, error) {
 	p := &platform{Options: o}
 	if o.Prometheus != "" {
 		var err error
-		if p.metrics, err = workloadmetrics.NewStore(o.Prometheus); err != nil {
+		access := workloadmetrics.Access{URL: o.Prometheus, TokenFile: o.PrometheusTokenFile, Tenant: o.PrometheusTenant}
+		if p.metrics, err = access.Store(); err != nil {
 			return nil, flagError("--prometheus", err)
 		}
 	}

@@ -63,6 +63,8 @@ type Options struct {
 	LogStore string
 	// Prometheus is the URL of the metrics store, or empty.
 	Prometheus string
+	// PrometheusTokenFile and PrometheusTenant are the optional credentials for the metrics store.
+	PrometheusTokenFile, PrometheusTenant string
 	// Kernels configures remote Jupyter kernels.
 	Kernels kernels.Options
 	// Notebooks configures the origins and profiles of Notebooks.

@@ -45,7 +45,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		export.Store
 	}
 	if c.Metrics.URL != "" {
-		if metrics, err = workloadmetrics.NewStore(c.Metrics.URL); err != nil {
+		if metrics, err = workloadmetrics.Access(c.Metrics).Store(); err != nil {
 			return err
 		}
 	}

@@ -4,25 +4,29 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	prometheus "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
+	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
 // queryTimeout limits a Prometheus query, which blocks a worker.
 const queryTimeout = 10 * time.Second
 
-// newPrometheusQuerier returns a function that queries the Prometheus server at a URL.
-func newPrometheusQuerier(url string) (func(context.Context, string) plan.Answer, error) {
-	client, err := api.NewClient(api.Config{Address: url})
+// newPrometheusQuerier returns a function that queries the Prometheus server at a URL. It sends the credentials of the metrics
+// store only if that is the same server.
+func newPrometheusQuerier(url string, store config.Metrics) (func(context.Context, string) plan.Answer, error) {
+	if strings.TrimSuffix(url, "/") != strings.TrimSuffix(store.URL, "/") {
+		store = config.Metrics{URL: url}
+	}
+	queryAPI, err := workloadmetrics.Access(store).Client()
 	if err != nil {
 		return nil, fmt.Errorf("microservices.prometheus.url: %w", err)
 	}
-	queryAPI := prometheus.NewAPI(client)
 	return func(ctx context.Context, query string) plan.Answer {
 		ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 		defer cancel()

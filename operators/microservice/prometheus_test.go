@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	config "muster.sh/muster/api/config/v1alpha1"
 )
 
 // An empty or failed Prometheus response is not a value: a service may get no requests at night.
@@ -35,7 +37,7 @@ func TestNoDataIsNoValue(t *testing.T) {
 				_, _ = io.WriteString(w, tc.response)
 			}))
 			defer server.Close()
-			ask, err := newPrometheusQuerier(server.URL)
+			ask, err := newPrometheusQuerier(server.URL, config.Metrics{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,5 +46,21 @@ func TestNoDataIsNoValue(t *testing.T) {
 				t.Errorf("query %q returned %+v", asked, got)
 			}
 		})
+	}
+}
+
+func TestAnotherPrometheusDoesNotGetTheCredentialsOfTheStore(t *testing.T) {
+	tenants := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { tenants <- r.Header.Get("X-Scope-OrgID") }))
+	defer server.Close()
+	for store, want := range map[string]string{server.URL + "/": "site", "http://store.invalid": ""} {
+		ask, err := newPrometheusQuerier(server.URL, config.Metrics{URL: store, Tenant: "site"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		ask(t.Context(), "up")
+		if got := <-tenants; got != want {
+			t.Errorf("with the store %s, got the tenant %q, want %q", store, got, want)
+		}
 	}
 }

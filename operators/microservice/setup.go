@@ -37,7 +37,7 @@ import (
 
 // AddToManager adds the Microservice controller for the given namespaces, or for all namespaces if the list is empty.
 // It does nothing if the CRD is not installed, so that the operators still start with an earlier chart.
-func AddToManager(mgr ctrl.Manager, c *config.Microservices, namespaces []string) error {
+func AddToManager(mgr ctrl.Manager, c *config.Microservices, store config.Metrics, namespaces []string) error {
 	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("Microservice")); err != nil || !known {
 		return err
 	}
@@ -60,7 +60,7 @@ func AddToManager(mgr ctrl.Manager, c *config.Microservices, namespaces []string
 		HasRoutes: routes.installed, Now: time.Now,
 	}
 	if c.Prometheus.URL != "" {
-		if r.Ask, err = newPrometheusQuerier(c.Prometheus.URL); err != nil {
+		if r.Ask, err = newPrometheusQuerier(c.Prometheus.URL, store); err != nil {
 			return err
 		}
 	}

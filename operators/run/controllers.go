@@ -45,7 +45,7 @@ var controllers = map[config.Controller]func(ctrl.Manager, *config.OperatorsConf
 		return notebook.AddToManager(mgr, &c.Notebooks, c.Namespaces)
 	},
 	config.MicroserviceController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
-		return microservice.AddToManager(mgr, &c.Microservices, c.Namespaces)
+		return microservice.AddToManager(mgr, &c.Microservices, c.Metrics, c.Namespaces)
 	},
 	config.LightVMController: func(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		return lightvm.AddToManager(mgr, &c.LightVMs, c.Namespaces)

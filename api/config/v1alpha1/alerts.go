@@ -5,6 +5,10 @@ type Metrics struct {
 	// URL is the URL of a server with Prometheus's query API, such as http://prometheus.monitoring:9090. If it is set,
 	// the operators export the series that relate pods to workloads, and evaluate AlertRules.
 	URL string `json:"url,omitempty"`
+	// TokenFile is a file with a bearer token for the store. It is read for each request.
+	TokenFile string `json:"tokenFile,omitempty"`
+	// Tenant is the value of the header X-Scope-OrgID, which selects the tenant in Mimir and Cortex.
+	Tenant string `json:"tenant,omitempty"`
 }
 
 // Alerts configures the AlertRule controller.

@@ -171,6 +171,7 @@ historyServer:
   url: ""
   volume: {}
 image:
+  checkBeforeUpgrade: false
   pullPolicy: IfNotPresent
   repository: ""
   tag: ""
@@ -247,6 +248,8 @@ metrics:
     size: 50Gi
     storageClassName: ""
     verifyKubelets: false
+  tenant: ""
+  tokenSecretName: ""
   url: ""
 microservices:
   gateway: {}
@@ -417,7 +420,7 @@ serviceAccount:
   name: ""
 teams: []
 tolerations: []
-valuesDigest: sha256-98212b796635
+valuesDigest: sha256-61bc83b7f3d7
 visibility:
   annotations: {}
   certificate:

@@ -12,6 +12,23 @@ http://{{ include "muster.componentName" (list . "metrics-store") }}.{{ .Release
 {{- end -}}
 {{- end -}}
 
+{{- /* The path of the metrics store's token in its clients, or an empty string. The next two templates mount it. */ -}}
+{{- define "muster.metricsTokenFile" -}}
+{{- if (.Values.metrics).tokenSecretName }}/etc/muster-metrics/token{{ end -}}
+{{- end -}}
+
+{{- define "muster.metricsTokenMount" -}}
+{{- if (.Values.metrics).tokenSecretName }}
+            - {name: metrics-token, mountPath: /etc/muster-metrics, readOnly: true}
+{{- end }}
+{{- end -}}
+
+{{- define "muster.metricsTokenVolume" -}}
+{{- with (.Values.metrics).tokenSecretName }}
+        - {name: metrics-token, secret: {secretName: {{ quote . }}, items: [{key: token, path: token}]}}
+{{- end }}
+{{- end -}}
+
 {{- /* The scrape interval of the monitors. The queries for workloads need several samples per minute. */ -}}
 {{- define "muster.monitorInterval" -}}
 {{ .Values.metrics.serviceMonitor.interval | default (empty .Values.metrics.url | ternary "" "15s") }}
@@ -39,6 +56,7 @@ muster.monitoringServer renders VictoriaMetrics, vmalert or Alertmanager. Its ar
   kind       ConfigMap or Secret: the object that holds the files.
   files      The files in /etc/muster, by name.
   clients    The components that may connect, in addition to values.allowedFrom. It must not be empty.
+  queries    True if the server queries the metrics store.
   rules      The ClusterRole rules. Without rules, the pod has no token.
 */ -}}
 {{- define "muster.monitoringServer" -}}
@@ -161,11 +179,13 @@ spec:
           env: {{- include "muster.env" (list $root) }}
           resources: {{- toYaml .values.resources | nindent 12 }}
           volumeMounts: {{- include "muster.volumeMounts" $root }}
+            {{- if .queries }}{{ include "muster.metricsTokenMount" $root }}{{ end }}
             - {name: config, mountPath: /etc/muster, readOnly: true}
             {{- if .values.size }}
             - {name: data, mountPath: /data}
             {{- end }}
       volumes: {{- include "muster.volumes" $root }}
+        {{- if .queries }}{{ include "muster.metricsTokenVolume" $root }}{{ end }}
         - name: config
           {{ eq .kind "Secret" | ternary "secret: {secretName" "configMap: {name" }}: {{ $name }}}
         {{- if .values.size }}

@@ -45,6 +45,12 @@ leaves time for vmalert to restart.
 {{- $args := list
   (printf "-rule=http://%s:10266/rules.yaml" $operators) "-configCheckInterval=5s" "-rule.evalDelay=3s" "-rule.resendDelay=20s"
   (printf "-datasource.url=%s" $store) (printf "-notifier.url=%s" (include "muster.alertmanagerURL" .)) "-http.disableCORS" "-enableTCP6" }}
+{{- with include "muster.metricsTokenFile" . }}
+{{- $args = append $args (printf "-datasource.bearerTokenFile=%s" .) }}
+{{- end }}
+{{- with .Values.metrics.tenant }}
+{{- $args = append $args (printf "-datasource.headers=X-Scope-OrgID:%v" .) }}
+{{- end }}
 {{- $files := dict }}
 {{- if $ownStore }}
 {{- /* vmalert saves the start time of each alert in the store, and reads it after a restart. */ -}}
@@ -53,7 +59,7 @@ leaves time for vmalert to restart.
 {{- end }}
 {{- include "muster.monitoringServer" (dict
   "root" . "component" "vmalert" "values" $alerts.vmalert "port" 8880 "args" $args "kind" "ConfigMap" "files" $files
-  "clients" (list "metrics-store")) }}
+  "clients" (list "metrics-store") "queries" true) }}
 {{- end }}
 
 {{- if $alerts.alertmanagerURL }}

@@ -267,6 +267,12 @@ spec:
             {{- with include "muster.metricsURL" . }}
             - {{ printf "--prometheus=%s" . | quote }}
             {{- end }}
+            {{- with include "muster.metricsTokenFile" . }}
+            - --prometheus-token-file={{ . }}
+            {{- end }}
+            {{- with (.Values.metrics).tenant }}
+            - {{ printf "--prometheus-tenant=%v" . | quote }}
+            {{- end }}
             {{- if $api.templates }}
             - --templates=/etc/muster/templates
             {{- end }}
@@ -303,6 +309,7 @@ spec:
           env: {{- include "muster.env" (list $ $env) }}
           resources: {{- toYaml $resources | nindent 12 }}
           volumeMounts: {{- include "muster.volumeMounts" $ }}
+            {{- include "muster.metricsTokenMount" $ }}
             - name: session
               mountPath: /etc/muster/session
               readOnly: true
@@ -349,6 +356,7 @@ spec:
               readOnly: true
             {{- end }}
       volumes: {{- include "muster.volumes" $ }}
+        {{- include "muster.metricsTokenVolume" $ }}
         {{- with $artifacts.volume }}
         - name: artifacts
           {{- toYaml . | nindent 10 }}

@@ -1,6 +1,9 @@
 {{- include "muster.defaults" . -}}
 {{- $metrics := .Values.metrics | default dict }}
 {{- include "muster.requireURL" (list "metrics.url" $metrics.url "http://prometheus.monitoring:9090") }}
+{{- if and (or $metrics.tokenSecretName $metrics.tenant) (not $metrics.url) }}
+{{- fail "metrics.tokenSecretName and metrics.tenant apply to an existing store: set metrics.url, or remove them" }}
+{{- end }}
 {{- if ($metrics.store).enabled }}
 {{- if $metrics.url }}
 {{- fail "metrics.store.enabled and metrics.url are both set: set metrics.store.enabled=false to use your Prometheus, or metrics.url=\"\" to use the chart's store" }}

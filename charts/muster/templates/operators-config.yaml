@@ -32,6 +32,9 @@
 {{- end -}}
 {{- with include "muster.metricsURL" . }}
 {{- $_ := set $fixed "metrics" (dict "url" .) }}
+{{- range $key, $value := dict "tokenFile" (include "muster.metricsTokenFile" $) "tenant" $.Values.metrics.tenant }}
+{{- if $value }}{{ $_ := set $fixed.metrics $key (toString $value) }}{{ end }}
+{{- end }}
 {{- $prometheus := $fixed.microservices.prometheus | default dict }}
 {{- $_ := set $fixed.microservices "prometheus" (merge (dict "url" ($prometheus.url | default .)) $prometheus) }}
 {{- end -}}

@@ -61,6 +61,7 @@ spec:
               drop: [ALL]
           resources: {{- toYaml .Values.operators.resources | nindent 12 }}
           volumeMounts: {{- include "muster.volumeMounts" $ }}
+            {{- include "muster.metricsTokenMount" $ }}
             - name: config
               mountPath: /etc/muster
               readOnly: true
@@ -70,6 +71,7 @@ spec:
               readOnly: true
             {{- end }}
       volumes: {{- include "muster.volumes" $ }}
+        {{- include "muster.metricsTokenVolume" $ }}
         {{- with $channelSecrets }}
         - name: alert-channels
           projected:

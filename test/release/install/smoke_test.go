@@ -104,6 +104,20 @@ func TestATeamMemberUsesASecureInstallation(t *testing.T) {
 		member.awaitOutput(ctx, []string{"hello from the service"}, "exec", "deployment/greeter", "--",
 			"python3", "-c", "from urllib.request import urlopen; print(urlopen('http://greeter.team:8080').read())")
 	})
+	t.Run("an upgrade to a missing image stops nothing", func(t *testing.T) {
+		admin := *s.user
+		admin.t = t
+		images := func() string {
+			return admin.kubectl("get", "deployments", "--namespace", namespace, "--output=jsonpath={..image}")
+		}
+		before := images()
+		_, err := admin.run(s.helm, "upgrade", "muster", today, "--namespace", namespace, "--reset-then-reuse-values",
+			"--set", "image.tag=missing,image.pullPolicy=Never", "--timeout=1s")
+		if err == nil || !strings.Contains(err.Error(), "pre-upgrade") || images() != before {
+			t.Errorf("got the error %v, and the images %s", err, images())
+		}
+		admin.must("upgrade", "muster", today, "--reset-then-reuse-values", "--set", "image.pullPolicy=IfNotPresent,image.tag="+s.image)
+	})
 	console := s.forwardAPI()
 	t.Run("the console shows the job in a browser", func(t *testing.T) { openJobs(ctx, t, console, token) })
 }
