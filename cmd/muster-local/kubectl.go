@@ -3,9 +3,13 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/client-go/tools/clientcmd"
 	kubectl "k8s.io/kubectl/pkg/cmd"
 
 	"muster.sh/muster/internal/dev/localcluster/command"
@@ -20,7 +24,13 @@ func newKubectlCommand() *cobra.Command {
 	if os.Getenv("KUBECONFIG") == "" {
 		if path, err := command.DefaultKubeconfig(); err == nil {
 			_ = os.Setenv("KUBECONFIG", path) // fails only for invalid names
+		} else if _, missing := os.Stat(clientcmd.RecommendedHomeFile); missing != nil && !slices.ContainsFunc(os.Args, namesCluster) {
+			fmt.Fprintf(os.Stderr, "warning: kubectl has no kubeconfig: %v\n", err)
 		}
 	}
 	return kubectl.NewDefaultKubectlCommand()
+}
+
+func namesCluster(arg string) bool {
+	return strings.HasPrefix(arg, "--kubeconfig") || strings.HasPrefix(arg, "--server") || strings.HasPrefix(arg, "--client")
 }

@@ -188,7 +188,8 @@ func (s *stage) askedThroughTheAPIServer(follower, analyst, stranger string) {
 	s.headers = http.Header{"X-Remote-User": {"admin"}, "X-Remote-Group": {"system:masters"}, "Muster-Passed-On": {"true"}}
 	defer func() { s.headers = nil }()
 	for _, token := range []string{"", stranger} {
-		if code := s.ask(follower, token, gangs, &status); code != http.StatusForbidden && code != http.StatusServiceUnavailable {
+		// Without a token, the request looks like one of the API server before the replica has loaded its CA.
+		if code := s.ask(follower, token, gangs, &status); code != http.StatusServiceUnavailable && (token == "" || code != http.StatusForbidden) {
 			s.t.Errorf("the caller got %d", code)
 		}
 		if code := s.ask(follower, token, "/metrics/none", &status); code == http.StatusNotFound {

@@ -138,9 +138,25 @@ func guarded(
 	handler := genericfilters.WithAuthorization(p.handler(authz.Authorizer, replicas), authz.Authorizer, scheme.Codecs)
 	handler = genericfilters.WithAuthentication(handler, replicas.Authenticate(authn.Authenticator),
 		genericfilters.Unauthorized(scheme.Codecs), nil, authn.RequestHeaderConfig)
-	handler = genericfilters.WithRequestInfo(handler, resolver)
+	handler = genericfilters.WithRequestInfo(untilProxyIsKnown(handler), resolver)
 	handler = genericfilters.WithCacheControl(handler)
 	return serverfilters.WithPanicRecovery(handler, resolver), nil
+}
+
+// untilProxyIsKnown asks the API server to retry a request on a connection without a client certificate. A new replica requests
+// none until it has loaded the proxy's CA, and would deny the request as anonymous.
+func untilProxyIsKnown(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		info, _ := apirequest.RequestInfoFrom(r.Context())
+		isProxied := r.Header.Get("X-Remote-User") != "" && r.Header.Get("Authorization") == ""
+		if !info.IsResourceRequest || !isProxied || r.TLS == nil || len(r.TLS.PeerCertificates) > 0 {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Connection", "close")
+		w.Header().Set("Retry-After", "1")
+		http.Error(w, "the scheduler has not loaded the CA of the API server's proxy yet", http.StatusServiceUnavailable)
+	})
 }
 
 // healthPaths are served without authorization.
