@@ -22,7 +22,7 @@ func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
 			return found, ok
 		}
 		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
-			return h.Found && (!mayDelay(h, j.Queue, found.Units, q.Units) || t.onlyTradesQuota(j, &found, h)) &&
+			return h.Found && (!t.mayDelay(h, j.Queue, &found, q.Units) || t.onlyTradesQuota(j, &found, h)) &&
 				t.delays(&j.Claim, found.Shares, h)
 		})
 		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
@@ -44,28 +44,37 @@ func (t *Table) delays(c *Claim, shares []planner.Share, h *Hold) bool {
 }
 
 // mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
-// the same queue. A gang that needs no victims must at least be able to reclaim from a gang that the hold waits for. A hold has
-// a finite number of those, so its gang does not starve.
-func mayDelay(h *Hold, own string, victims, candidates []preemption.Unit) bool {
-	if len(victims) > 0 {
-		return h.Queue != own || slices.ContainsFunc(victims, func(u preemption.Unit) bool { return u.Loss.Queue != own })
+// the same queue. A gang that needs no victims may take only what it could also reclaim from a gang that the hold waits for: the
+// hold's nodes, or else its quota.
+func (t *Table) mayDelay(h *Hold, own string, found *preemption.Found, candidates []preemption.Unit) bool {
+	if len(found.Units) > 0 {
+		return h.Queue != own || slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Loss.Queue != own })
 	}
+	takesNodes := isPlacedOn(found, h)
 	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
-		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang })
+		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang }) &&
+			(!takesNodes || t.runsOn(&u, h))
+	})
+}
+
+func isPlacedOn(found *preemption.Found, h *Hold) bool {
+	return slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return h.IsOn(s.Node) })
+}
+
+// runsOn reports whether a victim has a pod on the nodes of a hold.
+func (t *Table) runsOn(u *preemption.Unit, h *Hold) bool {
+	return slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool {
+		pod, _ := t.cluster.Book.Pod(p.ID)
+		return h.IsOn(pod.Node)
 	})
 }
 
 // onlyTradesQuota reports whether a plan takes the free nodes of an entitled hold, with quota from victims elsewhere in the job's own
 // branch of the queues. Such evictions give no right against other branches, and they can recur forever.
 func (t *Table) onlyTradesQuota(j *Job, found *preemption.Found, h *Hold) bool {
-	return h.Entitled && len(found.Units) > 0 && slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return h.IsOn(s.Node) }) &&
-		!slices.ContainsFunc(found.Units, func(u preemption.Unit) bool {
-			return !t.cluster.Queues.IsCloser(j.Queue, u.Loss.Queue, h.Queue) ||
-				slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool {
-					pod, _ := t.cluster.Book.Pod(p.ID)
-					return h.IsOn(pod.Node)
-				})
-		})
+	return h.Entitled && len(found.Units) > 0 && isPlacedOn(found, h) && !slices.ContainsFunc(found.Units, func(u preemption.Unit) bool {
+		return !t.cluster.Queues.IsCloser(j.Queue, u.Loss.Queue, h.Queue) || t.runsOn(&u, h)
+	})
 }
 
 // Outlasted returns the holds that a job must not delay, and that begin before it ends.

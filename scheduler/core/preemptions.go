@@ -92,7 +92,8 @@ func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
 }
 
 // startPreemptors starts the preemptors that fit now, on capacity from their victims or from elsewhere. While victims
-// are still terminating, it tries at most once per planInterval.
+// are still terminating, it tries at most once per planInterval. During a notice it tries whenever capacity is freed, because
+// a later gang would take that capacity, and the victims would be evicted needlessly.
 func (m *Machine) startPreemptors() {
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		g := m.groups[pre.For]
@@ -102,11 +103,11 @@ func (m *Machine) startPreemptors() {
 		case g.pinned != nil:
 			m.startPinned(g)
 		case g.phase == Waiting && m.wouldFailAgain(g):
-		case next.After(m.now):
+		case next.After(m.now) && (pre.TriedIn == m.book.Changes().Freed || len(m.noticedFor(pre)) == 0):
 			m.alarmAt(g, next)
 		case g.phase == Waiting && len(pre.Departing) > 0 && m.inAnyPoolOfPreemptor(g, func() bool { return m.startsNow(g) }):
 		default:
-			if pre.TriedAt = m.now; g.phase == Started {
+			if pre.TriedAt, pre.TriedIn = m.now, m.book.Changes().Freed; g.phase == Started {
 				m.placeClaim(g)
 			} else {
 				m.tryStart(g)

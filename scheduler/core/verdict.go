@@ -248,7 +248,11 @@ func (g *group) describeMissingRoles() []string {
 func (g *group) preferBorrower(v gang.Verdict) gang.Verdict {
 	switch {
 	case v.Code == gang.OverQuota && g.borrower.Summary != "":
+		limit := v.Words.Summary
 		v.Words = g.borrower // the queue's own usage is not the cause
+		if r := g.queues.CheckLimits(g.queueName(), g.demand(g.need())); r != nil && !r.OfCluster() {
+			v.Words.Summary, v.Words.Evidence = limit, append([]string{"The job is " + g.borrower.Summary + "."}, g.borrower.Evidence...)
+		}
 	case v.Code == gang.NoRoom && g.rejection.Reason != "":
 		return v.OrBetter(gang.PreemptionWouldNotHelp(g.rejection))
 	case v.Code == gang.NoRoom && g.beyondShare && g.borrower.Summary == "":

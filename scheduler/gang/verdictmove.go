@@ -34,7 +34,7 @@ func SayVictims(all []Victims) string {
 // lentTo returns the summary for a gang whose share another queue uses. That queue may exceed only its share of a pool,
 // so the text does not call it a borrower.
 func lentTo(queue string) string {
-	return "waiting for its share of the nodes, which queue " + queue + " is using"
+	return "waiting for its share, which queue " + queue + " is using"
 }
 
 // NotReclaimable explains that borrowed capacity cannot be reclaimed from a queue.

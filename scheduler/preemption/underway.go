@@ -27,8 +27,9 @@ type Preemption struct {
 	// Until is the deadline of the preemption.
 	Until time.Time
 	// TriedAt is the last time that the scheduler tried to place the gang while some of the promised capacity was still
-	// in use.
+	// in use. TriedIn is the ledger's count of freed capacity at that time.
 	TriedAt time.Time
+	TriedIn uint64
 	// Words describes the victims, for the explanation of why the gang is waiting. Obstacle is the reason why an
 	// eviction has not succeeded yet.
 	Words    gang.Words

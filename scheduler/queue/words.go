@@ -139,7 +139,8 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 			continue
 		}
 		at.forShares(more).Short(at.entitled.Sub(at.used.All)).Each(func(name string, _ int64) {
-			if share := at.entitled.Get(name); sentences == nil {
+			limit, limited := at.Capability.Get(name)
+			if share := at.entitled.Get(name); sentences == nil && (!limited || limit > share) {
 				sentences = []string{fmt.Sprintf("Queue %s would exceed its share of %s for this job, so other queues can go first within theirs.",
 					at.Name, resource.Describe(name, share))}
 			}
