@@ -39,6 +39,7 @@ type credentials struct {
 	server *url.URL
 }
 
+// RoundTrip implements http.RoundTripper.
 func (c credentials) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Scheme != c.server.Scheme || r.URL.Host != c.server.Host {
 		return api.DefaultRoundTripper.RoundTrip(r)

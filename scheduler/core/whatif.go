@@ -73,7 +73,8 @@ func (m *Machine) WhatIfInstead(id gang.ID, queue string, roles []gang.Role, fla
 func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 	restore := m.queues.SupposeWithdrawn(old.decl.ID)
 	f := m.predictWithout(g, line)
-	if restore(); old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
+	restore()
+	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
 		departing := ordered.Keys(old.preempts.Departing)
 		starts := func() bool { return m.startsAfter(g, m.request(g, g.need()).Request, departing) }
 		if starts() || g.firstAssignment(m.pools.mightFitLater, starts) {
