@@ -99,8 +99,24 @@ func (t *Table) keepsHeldQuota(j *Job, victims []preemption.Unit) bool {
 		if !j.VictimsEnd.After(h.At) { // Until then, both the job and its victims are charged.
 			c.evicts = evicts
 		}
-		return (h.Promised || t.ownsQuota(h, j, victims)) && !t.EndsBefore(j, h) && !t.KeepsQuota(h, &c)
+		return (h.Promised || t.ownsQuota(h, j, victims)) && !t.EndsBefore(j, h) &&
+			(!t.KeepsQuota(h, &c) || t.reclaimsPromisedShare(h, j, victims))
 	})
+}
+
+// reclaimsPromisedShare reports whether a job reclaims the share that a promised gang of its queue needs. That gang starts
+// regardless of the share, and keeps its nodes, so the queue would get its share twice.
+func (t *Table) reclaimsPromisedShare(h *Hold, j *Job, victims []preemption.Unit) bool {
+	if !h.Promised || h.Queue != j.Queue || !slices.ContainsFunc(victims, func(u preemption.Unit) bool { return u.Loss.Queue != j.Queue }) {
+		return false
+	}
+	queues, needs := t.cluster.Queues, h.Asks
+	for _, e := range h.After {
+		if queues.ChargedTo(e.Gang) == h.Queue {
+			needs = needs.Short(t.cluster.Book.Charge(e.Gang))
+		}
+	}
+	return queues.IsWithinShare(j.Queue, j.Asks) && !queues.IsWithinShare(j.Queue, j.Asks.Add(needs))
 }
 
 // ownsQuota reports whether a hold keeps its quota from a preempting job of the same queue. A gang that waits for a limit does,

@@ -71,7 +71,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 			q.Confined = true
 		}
 		if !grows {
-			if rights.AllowOvershoot(); q.Request.MinFree.IsZero() {
+			if rights.Widen(); q.Request.MinFree.IsZero() {
 				q.Relocate = m.relocated
 			}
 		}

@@ -36,11 +36,13 @@ func takesByRight(s Seen) error {
 		own, theirs := apart(own, theirs), apart(theirs, own)
 		top := own[len(own)-1]
 		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, resource.GPU, resource.GPUMemory, "example.com/gpu", "example.com/gpu@x", "example.com/gpu@y", "cpu@y"}, func(name string) bool {
-			_, share := s.shareRange(top, name)
-			within := used[top.Name].Sub(fresh[top.Name]).Add(more).Get(name) <= share
+			within := slices.ContainsFunc([]queue.Record{top, own[0]}, func(q queue.Record) bool {
+				_, share := s.shareRange(q, name)
+				return used[q.Name].Sub(fresh[q.Name]).Add(more).Get(name) <= share
+			})
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
-				if c := confinementOf(m.book, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
+				if c := confinementOf(m.book, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name)+own[0].Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
 					share = min(share, q.Guaranteed.Get(name))
 				}
 				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))

@@ -86,7 +86,7 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 			rights.Confine(confined.stranded)
 		}
 		rights.Ended = endedVictims(pre, m.members)
-		rights.AllowOvershoot()
+		rights.Widen()
 		return rights.Allows(lost) && !slices.ContainsFunc(moved, func(l queue.Loss) bool { return !rights.Allows([]queue.Loss{l}) })
 	}
 	if !hasQuota(lost) {

@@ -330,6 +330,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"(!takesNodes || t.runsOn(&u, h))", "(!takesNodes || true)"},
 	"TestGuaranteeThatAPreemptorGetsFreedCapacityFirst": {"a preemptor checks for capacity only once a second", "preemptions.go",
 		"len(m.noticedFor(pre)) == 0):", "true):"},
+	"TestGuaranteeOfReclaimInATree": {"a sibling's borrowing prevents a reclaim", "../queue/reclaim.go",
+		"r.ignoresSiblings = true", "r.ignoresSiblings = false"},
 	"TestGuaranteeThatAPromisedStartLasts": {"a gang that waited behind a promise undoes it", "evictable.go",
 		"g.turn.Promised && waited", "false && waited"},
 	"TestGuaranteeThatOnlyBorrowersAreEvicted": {"shares are not checked when a notice ends", "obsolete.go",

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -21,6 +22,9 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 		return false
 	}
 	key := g.kinds().request
+	if slices.ContainsFunc(m.holds.All(), func(h *admission.Hold) bool { return h.Promised && h.Queue == g.queueName() }) {
+		key = g.kinds().run // A shorter job might end before the promised start.
+	}
 	if m.holds.Of(g.decl.ID) == nil && (p.searched[key] || !isFirst && p.shareless[key]) {
 		return false
 	}

@@ -75,3 +75,45 @@ func TestGuaranteeThatAPreemptorGetsFreedCapacityFirst(t *testing.T) {
 		c.run(6 * time.Minute)
 	})
 }
+
+// Both a sibling queue and a queue outside the parent have borrowed the team's share.
+func TestGuaranteeOfReclaimInATree(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		c.NoLog = true
+		c.nodes(6, 32, gpusPerNode)
+		nodes, own, sibling := []string{"n0", "n1", "n2", "n3", "n4", "n5"}, int64(c.number("share", 4, 8)), int64(c.number("sibling", 2, 6))
+		outside, notice := int64(c.number("outside", 2, 4)), new(time.Duration(c.number("notice", 0, 1))*time.Minute)
+		c.queues(queue.Spec{Name: "parent", Backfill: true, Deserved: gpusOf(own + sibling), Notice: notice},
+			queue.Spec{Name: "team", Parent: "parent", Backfill: true, Deserved: gpusOf(own)},
+			queue.Spec{Name: "sibling", Parent: "parent", Backfill: true, Deserved: gpusOf(sibling)},
+			queue.Spec{Name: "outside", Backfill: true, Deserved: gpusOf(outside), Notice: notice})
+		c.create(workload{queue: "outside", minimum: 1, replicas: 12, shape: onNodes(withGPUs(1, 1), nodes[:3]...)}, 1)
+		c.create(workload{queue: "sibling", minimum: 1, replicas: 12, shape: onNodes(withGPUs(1, 1), nodes[3:]...)}, 1)
+		pods, pool := c.number("pods", 1, int(own)), rapid.SampledFrom([][]string{nil, nodes[:3]}).Draw(rt, "pool")
+		w := c.create(workload{queue: "team", minimum: pods, replicas: pods, shape: onNodes(withGPUs(1, 1), pool...)}, 1)
+		if c.settle(); c.running(w) != pods {
+			c.fail("the last job is within its share, and waits\n%s", c.describe())
+		}
+	})
+}
+
+func TestALaterGangDoesNotReclaimTheShareOfAPromisedGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "a", Backfill: true}, queue.Spec{Name: "b", Backfill: true}, queue.Spec{Name: "c", Backfill: true})
+	submit := func(name, of string, runtime time.Duration, nodes ...string) {
+		w := onePod(name, of, 4, runtime)
+		w.shape = onNodes(w.shape, nodes...)
+		s.submit(w)
+	}
+	submit("ends", "b", 20*time.Minute, "n0")
+	submit("stays", "c", 9*time.Hour, "n1")
+	submit("first", queue.Default, 9*time.Hour, "n2")
+	submit("second", queue.Default, 9*time.Hour, "n3")
+	submit("promised", "a", 9*time.Hour, "n0", "n1")
+	submit("long", "a", 9*time.Hour)
+	s.want(1, 1, 1, 1, 0, 0)
+	submit("short", "a", 5*time.Minute)
+	s.wantEvictions(1)
+}

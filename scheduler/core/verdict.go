@@ -179,7 +179,9 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		if first.decl.Owner.Namespace == g.decl.Owner.Namespace {
 			v.WaitingFor = first.decl.Owner
 		}
-		if v.Position > 1 && first.queueName() != v.Queue {
+		if isOther := v.Position > 1 && first.queueName() != v.Queue; isOther && v.WaitingFor.Name != "" {
+			v = v.Add("That job is in queue " + first.queueName() + ", and is first only for the capacity that this job can use.")
+		} else if isOther {
 			v = v.Add("A job of another queue is first for the capacity that this job can use.")
 		}
 		return v.Add(heldReasons[g.heldBack]...)

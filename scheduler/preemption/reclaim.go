@@ -98,9 +98,8 @@ func usedElsewhere(book *ledger.Book, queues *queue.Tree, wants []planner.Want) 
 // queue.ReclaimRights.Confine.
 func (r *ReclaimRights) Confine(stranded resource.Vector) { r.rights.Confine(stranded) }
 
-// AllowOvershoot allows evicting victims that free more capacity than the waiting gang needs. See
-// queue.ReclaimRights.AllowOvershoot.
-func (r *ReclaimRights) AllowOvershoot() { r.rights.AllowOvershoot() }
+// Widen grants the rights of a gang's minimum after a search has failed. See queue.ReclaimRights.Widen.
+func (r *ReclaimRights) Widen() { r.rights.Widen() }
 
 // RulesOut reports whether the waiting gang is forbidden to evict any pod of the gang that l describes. See
 // queue.ReclaimRights.

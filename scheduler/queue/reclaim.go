@@ -30,6 +30,8 @@ type ReclaimRights struct {
 	// busy holds the fair shares that queues would have if the gang's queue had unlimited demand. It is nil unless
 	// AllowOvershoot was called.
 	busy map[*node]resource.Vector
+	// ignoresSiblings is true if Widen was called.
+	ignoresSiblings bool
 	// grounds caches groundsAt.
 	grounds map[*node][]ground
 	// IgnoreReclaimable allows taking borrowed capacity back even from queues that are marked as not reclaimable.
@@ -94,6 +96,13 @@ func (r *ReclaimRights) divide() {
 	} else {
 		r.tree.divideWith(r.claimant.Name, r.more)
 	}
+}
+
+// Widen calls AllowOvershoot. It also lets a gang within its own queue's share reclaim from other branches, even if sibling queues
+// have borrowed the rest of an ancestor's share. Those branches keep their shares, and can reclaim from the siblings.
+func (r *ReclaimRights) Widen() {
+	r.ignoresSiblings = true
+	r.AllowOvershoot()
 }
 
 // AllowOvershoot extends the rights of a gang whose victims free more capacity than the gang needs, for example one
@@ -240,26 +249,43 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 		}
 		parts = append(parts, r.tree.decisive(r.claimant, own, r.more, r.sum(returned))...)
 	}
+	grounds = r.groundsOf(own, own.parent, parts)
+	for _, part := range parts {
+		if r.busy != nil && own.isWithinFair(part) {
+			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, busyShare}) })
+		}
+	}
+	if r.ignoresSiblings && own != r.claimant && !own.keepsBorrowed(r.claimant) {
+		grounds = append(grounds, r.groundsOf(r.claimant, own.parent, parts)...)
+	}
+	r.grounds[own] = grounds
+	return grounds
+}
+
+// groundsOf returns the rights that the usage of the queue own gives the gang against the children of parent.
+func (r *ReclaimRights) groundsOf(own, parent *node, parts []resource.Vector) (grounds []ground) {
 	for _, part := range parts {
 		if own.isWithinFair(part) {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, fairShare}) })
 			grounds = append(grounds, r.confinedGrounds(own, part)...)
-			if r.busy != nil {
-				part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, busyShare}) })
-			}
 		}
 	}
 	for _, part := range r.tree.namedParts(r.more) {
 		if own.isWithinFair(part) && own.isEntitledTo(part) {
 			part.Each(func(name string, _ int64) {
-				if !slices.Contains(own.parent.contended, name) {
+				if !slices.Contains(parent.contended, name) {
 					grounds = append(grounds, ground{name, staticShare})
 				}
 			})
 		}
 	}
-	r.grounds[own] = grounds
 	return grounds
+}
+
+// keepsBorrowed reports whether a queue or a descendant is in use and not reclaimable. It ignores the given leaf.
+func (n *node) keepsBorrowed(leaf *node) bool {
+	return n != leaf && !n.used.All.IsZero() &&
+		(n.NotReclaimable || slices.ContainsFunc(n.children, func(c *node) bool { return c.keepsBorrowed(leaf) }))
 }
 
 // isExceeded reports whether evicting a victim frees the resource of g, and all queues on the path would still exceed
