@@ -39,7 +39,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 	}
 	run := g.run()
 	j.Claim, j.End = *m.claimOf(g, n, r), m.history.Ending(&run, m.now)
-	j.RunsForever, j.Evictable = run.RunsForever, g.mayPassOnForecast()
+	j.RunsForever, j.Evictable = run.RunsForever, !j.Preempts && g.mayPassOnForecast()
 	if j.Preempts {
 		j.Planned, j.AwaitsVictims = ordered.Keys(g.preempts.Takes), len(g.preempts.Departing) > 0
 	} else if g.inherited != nil { // The gang has in effect preempted its predecessor.

@@ -36,15 +36,27 @@ func (m *Machine) releaseVictims(ended *preemption.Preemption) {
 	}
 }
 
-// unplannedVictims returns, by gang, the pods with a notice that a preemption waits for on other nodes than its own.
-func unplannedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) map[gang.ID][]gang.PodID {
-	pods := map[gang.ID][]gang.PodID{}
+// unplannedVictims returns the pods with a notice that a preemption waits for on other nodes than its own, and did not choose. The
+// first list has all of them, because usually none is needed. Each further list has the pods of one gang.
+func unplannedVictims(pre *preemption.Preemption, members map[gang.PodID]*member) [][]gang.PodID {
+	chosen, byGang := map[gang.ID]bool{}, map[gang.ID][]gang.PodID{}
+	for i := range pre.Victims {
+		chosen[pre.Victims[i].Gang] = pre.Victims[i].Whole
+	}
+	var all []gang.PodID
 	for _, id := range ordered.Keys(pre.Departing) {
-		if mem := members[id]; mem != nil && mem.isOnNotice() && !pre.IsOn(mem.node) {
-			pods[mem.Gang] = append(pods[mem.Gang], id)
+		if mem := members[id]; mem != nil && mem.isOnNotice() && !pre.IsOn(mem.node) && !pre.Departing[id] && !chosen[mem.Gang] {
+			all, byGang[mem.Gang] = append(all, id), append(byGang[mem.Gang], id)
 		}
 	}
-	return pods
+	var lists [][]gang.PodID
+	if len(byGang) > 1 {
+		lists = append(lists, all)
+	}
+	for _, id := range ordered.Keys(byGang) {
+		lists = append(lists, byGang[id])
+	}
+	return lists
 }
 
 func (m *Machine) releaseIfUnneeded(pre *preemption.Preemption, pods []gang.PodID) {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
@@ -16,11 +17,17 @@ func (m *Machine) isEntitled(g *group) bool {
 	e, passed := g.queueEntry(), resource.Vector{}
 	wants, _ := g.wants(g.need())
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
-		if other.hasOvertaken(g, wants, m.holds.Booking(e.Gang).MayFollow) {
+		if other.hasOvertaken(g, wants, g.isShort(m.holds.Booking(e.Gang))) {
 			passed = passed.Add(m.book.Charge(other.decl.ID))
 		}
 	}
 	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
+}
+
+// isShort returns a test for the end of a later gang. That gang is short if it ends before the booked start, or runs for less time
+// than g has waited. Every stream of gangs with a known runtime thus becomes short eventually. booked can be nil.
+func (g *group) isShort(booked *admission.Hold) func(end time.Time) bool {
+	return func(end time.Time) bool { return booked.MayFollow(end) || end.Sub(g.now) <= g.now.Sub(g.waitsSince) }
 }
 
 // hasOvertaken reports whether a younger gang of the same queue has taken quota that a waiting gang lacks, or a node that its pods
@@ -45,7 +52,7 @@ func (g *group) hasOvertaken(waiting *group, wants []planner.Want, inTime func(e
 func (m *Machine) revokeEntitlements(starting *group) {
 	for _, h := range m.holds.All() {
 		g := m.groups[h.Gang]
-		if h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, m.holds.Booking(h.Gang).MayFollow) {
+		if h.Entitled && h.Queue == starting.queueName() && !starting.hasOvertaken(g, h.Request.Wants, g.isShort(m.holds.Booking(h.Gang))) {
 			g.entitled = m.isEntitled(g)
 			h.Entitled = g.entitled
 		}

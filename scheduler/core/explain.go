@@ -30,14 +30,15 @@ func (m *Machine) review() {
 // explain publishes a gang's verdict if its code or its reason has changed.
 func (m *Machine) explain(g *group) {
 	code := g.verdictCode()
-	if code != g.since.code {
-		g.since.code, g.since.at = code, m.now
+	switch {
+	case code == gang.Running && (m.resuming || g.since.code == gang.Leaving):
+		g.since.at = g.launched
+	case m.resuming: // The verdict is older than this leader.
+		g.since.at = time.Time{}
+	case code != g.since.code:
+		g.since.at = m.now
 	}
-	if m.resuming { // The verdict is older than this leader, and only the time of a start is known.
-		if g.since.at = (time.Time{}); code == gang.Running {
-			g.since.at = g.launched
-		}
-	}
+	g.since.code = code
 	if code != gang.Collecting {
 		g.collectingUntil = time.Time{}
 	} else if m.collectsInTime(g) {

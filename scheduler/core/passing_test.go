@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"testing"
@@ -116,4 +117,45 @@ func TestALaterGangDoesNotReclaimTheShareOfAPromisedGang(t *testing.T) {
 	s.want(1, 1, 1, 1, 0, 0)
 	submit("short", "a", 5*time.Minute)
 	s.wantEvictions(1)
+}
+
+func TestShortJobsInAnotherPoolDoNotMakeAGangABorrower(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "y", Backfill: true, Deserved: gpusOf(8)})
+	add := func(of string, pods int, gpus int64, runtime time.Duration, nodes ...string) *workload {
+		name := fmt.Sprint("w", len(s.workloads))
+		return s.add(workload{name: name, queue: of, minimum: pods, replicas: pods, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime})
+	}
+	add("y", 1, 3, 5*time.Minute, "n0", "n1")
+	add("y", 1, 3, 10*time.Minute, "n0", "n1")
+	s.run(time.Second)
+	large := add("x", 2, 4, time.Hour, "n0", "n1")
+	for range 15 {
+		s.run(time.Minute)
+		add("x", 1, 1, 3*time.Minute, "n2", "n3")
+		add("y", 1, 1, 3*time.Minute, "n0", "n1")
+	}
+	if large.started.IsZero() {
+		t.Errorf("the large job starves\n%s", s.describe())
+	}
+}
+
+func TestAPreemptorThatLacksQuotaDoesNotAwaitAnUnrelatedNotice(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "long", Backfill: true, Deserved: gpusOf(4), Notice: new(time.Hour)},
+		queue.Spec{Name: "short", Backfill: true, Deserved: gpusOf(4), Capability: gpusOf(4), Notice: new(2 * time.Minute)})
+	var last *workload
+	for priority := range int64(2) {
+		for i, of := range []string{"long", "short"} {
+			w := onePod(fmt.Sprint(of, priority), of, 4, 9*time.Hour)
+			w.shape, w.priority = onNodes(w.shape, fmt.Sprint("n", i)), priority
+			last = s.submit(w)
+		}
+	}
+	r, _ := s.Machine.Record(last.id())
+	if s.run(5 * time.Minute); r.Start.Estimate.Sub(last.started).Abs() > time.Minute {
+		t.Errorf("the estimate was %s, and the job started at %s", r.Start.Estimate, last.started)
+	}
 }

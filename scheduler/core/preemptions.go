@@ -50,13 +50,11 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	for i := range pre.Victims {
 		m.evictVictim(g, &pre.Victims[i])
 	}
-	if m.notices.keptUntil.After(m.now) { // The gang must justify the notices of a previous leader that it waits for.
-		unplanned := unplannedVictims(pre, m.members)
-		for _, id := range ordered.Keys(unplanned) {
-			m.releaseIfUnneeded(pre, unplanned[id])
-		}
-		m.notices.checkRights = true
+	for _, pods := range unplannedVictims(pre, m.members) {
+		m.releaseIfUnneeded(pre, pods)
 	}
+	// The gang must justify the notices of a previous leader that it waits for.
+	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil.After(m.now)
 	m.awaitNotices()
 	m.reviewed[g.decl.ID] = true
 }

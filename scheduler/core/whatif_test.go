@@ -424,7 +424,7 @@ func TestBlockersAreInThePoolOfTheWaitingGang(t *testing.T) {
 	if text := fmt.Sprint(s.Machine.Way(inA).Steps); !strings.Contains(text, "four") || !strings.Contains(text, "one") {
 		t.Errorf("the timeline lacks a gang whose quota is needed: %s", text)
 	}
-	s.wantMessage(s.workloads[5], "another queue is first")
+	s.wantMessage(s.workloads[5], "That job is in queue cv")
 	if use := s.Machine.QuotaUse(inB); use != nil || s.Machine.QuotaUse(inA) == nil {
 		t.Errorf("got the quota %+v for flavor b, but only flavor a lacks quota", use)
 	}
