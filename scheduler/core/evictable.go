@@ -43,7 +43,10 @@ func (m *Machine) placedAgain(u *preemption.Unit) planner.Request {
 // relocated is like placedAgain. The returned request is empty if the planner cannot determine whether the pods of u
 // would start elsewhere.
 func (m *Machine) relocated(u *preemption.Unit) planner.Request {
-	if len(u.Slots) > 0 || slices.ContainsFunc(u.Pods, func(p preemption.Pod) bool { return m.members[p.ID].Shape.NeedsFullCycle }) {
+	isUnknown := func(p preemption.Pod) bool {
+		return m.members[p.ID].Shape.NeedsFullCycle || !u.Whole && m.book.ClaimedBy(p.ID) == nil
+	}
+	if len(u.Slots) > 0 || slices.ContainsFunc(u.Pods, isUnknown) {
 		return planner.Request{}
 	}
 	return m.placedAgain(u)
