@@ -33,7 +33,7 @@ func (g *group) isShort(booked *admission.Hold) func(end time.Time) bool {
 // hasOvertaken reports whether a younger gang of the same queue has taken quota that a waiting gang lacks, or a node that its pods
 // can use, or has a runtime with which it can return the share in time.
 func (g *group) hasOvertaken(waiting *group, wants []planner.Want, inTime func(end time.Time) bool) bool {
-	if !g.launched.After(waiting.waitsSince) || !g.decl.Created.After(waiting.queueEntry().Created) {
+	if g.launched.Before(waiting.waitsSince) || !g.decl.Created.After(waiting.queueEntry().Created) {
 		return false
 	}
 	if lacks := waiting.quota.lacks; lacks != nil && !lacks.OfCluster() {

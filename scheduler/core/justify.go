@@ -98,7 +98,8 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
 	start := m.victimsGoneBy(g)
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
-		if other.phase == Started && other.hasOvertaken(g, pre.Layout.Wants, func(end time.Time) bool { return !end.After(start) }) {
+		if (other.phase == Started || other.starting()) &&
+			other.hasOvertaken(g, pre.Layout.Wants, func(end time.Time) bool { return !end.After(start) }) {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}
