@@ -44,8 +44,8 @@ func (t *Table) delays(c *Claim, shares []planner.Share, h *Hold) bool {
 }
 
 // mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
-// the same queue. A gang that needs no victims may take only what it could also reclaim from a gang that the hold waits for: the
-// hold's nodes, or else its quota.
+// the same queue. A gang that needs no victims must be able to reclaim from a gang that the hold waits for. If it takes the
+// hold's nodes, that gang must run on them.
 func (t *Table) mayDelay(h *Hold, own string, found *preemption.Found, candidates []preemption.Unit) bool {
 	if len(found.Units) > 0 {
 		return h.Queue != own || slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Loss.Queue != own })
