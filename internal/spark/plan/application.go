@@ -26,7 +26,9 @@ func (p *planner) applicationSettings() {
 	setField(s, specPath.Child("memoryOverheadFactor"), keyOverheadFactor, spec.MemoryOverheadFactor)
 	s.set(specPath, "spark.kubernetes.submission.waitAppCompletion", "false")
 	for key, value := range spec.SparkConf {
-		s.set(p.confPath(key), key, value)
+		if !hasKey(p.defaulted, key) || !hasKey(s.props, key) { // A default overrides no field.
+			s.set(p.confPath(key), key, value)
+		}
 	}
 	s.setAll(specPath.Child("hadoopConf"), "spark.hadoop.", spec.HadoopConf)
 

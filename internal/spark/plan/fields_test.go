@@ -10,6 +10,7 @@ import (
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkspec"
 )
 
@@ -74,31 +75,49 @@ func TestEveryFieldHasAnEffectOrAMessage(t *testing.T) {
 	})
 }
 
-// The CLI uses sparkspec.Override, which must know every field that the planner turns into a setting.
-func TestASettingCanOverrideEveryField(t *testing.T) {
-	// These fields do more than their settings, so they win, and the planner warns.
-	features := regexp.MustCompile(`^spec\.(BatchScheduler|Monitoring|\w+ConfigMap$|.*SecurityContext$)`)
+func settingsOf(app *v1beta2.SparkApplication, set defaults.Set) map[string]string {
+	p := newPlanner(app, first, Options{Defaults: set})
+	_, _ = p.make()
+	return p.settings.props
+}
+
+// eachSetting visits the settings that the planner derives from each field, with an application that sets the field.
+func eachSetting(t *testing.T, check func(app *v1beta2.SparkApplication, path, key, value string)) {
+	t.Helper()
 	app := application(t, "")
-	settingsOf := func(app *v1beta2.SparkApplication) map[string]string {
-		p := newPlanner(app, first, Options{})
-		_, _ = p.make()
-		return p.settings.props
-	}
-	base := settingsOf(app)
+	base := settingsOf(app, nil)
 	eachField(reflect.ValueOf(&app.Spec).Elem(), "spec", func(path string) {
 		edited := app.DeepCopy()
 		if allocation := edited.Spec.DynamicAllocation; allocation != nil {
 			allocation.Enabled = true
 		}
-		for key, value := range settingsOf(edited) {
-			if old, found := base[key]; found && old == value || features.MatchString(path) && !strings.HasSuffix(key, "driver.label."+v1alpha1.QueueLabel) {
-				continue
+		for key, value := range settingsOf(edited, nil) {
+			if old, found := base[key]; !found || old != value {
+				check(edited.DeepCopy(), path, key, value)
 			}
-			cleared := edited.DeepCopy()
-			sparkspec.Override(&cleared.Spec, map[string]string{key: "false"})
-			if got := settingsOf(cleared)[key]; got != "false" {
-				t.Errorf("%s keeps %s at %q", path, key, got)
-			}
+		}
+	})
+}
+
+// The CLI uses sparkspec.Override, which must know every field that the planner turns into a setting.
+func TestASettingCanOverrideEveryField(t *testing.T) {
+	// These fields do more than their settings, so they win, and the planner warns.
+	features := regexp.MustCompile(`^spec\.(BatchScheduler|Monitoring|\w+ConfigMap$|.*SecurityContext$)`)
+	eachSetting(t, func(app *v1beta2.SparkApplication, path, key, _ string) {
+		if features.MatchString(path) && !strings.HasSuffix(key, "driver.label."+v1alpha1.QueueLabel) {
+			return
+		}
+		sparkspec.Override(&app.Spec, map[string]string{key: "false"})
+		if got := settingsOf(app, nil)[key]; got != "false" {
+			t.Errorf("%s keeps %s at %q", path, key, got)
+		}
+	})
+}
+
+func TestADefaultOverridesNoField(t *testing.T) {
+	eachSetting(t, func(app *v1beta2.SparkApplication, path, key, value string) {
+		if got := settingsOf(app, defaults.Set{key: {Text: "3"}})[key]; got != value {
+			t.Errorf("%s sets %s to %q, and a default changes it to %q", path, key, value, got)
 		}
 	})
 }

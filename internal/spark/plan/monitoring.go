@@ -41,8 +41,9 @@ func (p *planner) monitor() {
 		if p.app.Spec.SparkConf == nil {
 			p.app.Spec.SparkConf = map[string]string{}
 		}
-		if _, given := p.app.Spec.SparkConf[key]; !given || monitoring.Prometheus != nil {
+		if !p.hasSetting(key) || monitoring.Prometheus != nil {
 			p.app.Spec.SparkConf[key] = value
+			delete(p.defaulted, key)
 		}
 	}
 	if monitoring.Prometheus == nil {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
@@ -13,12 +12,15 @@ import (
 
 // A default never changes a value that the application sets in any form. Spark prefers a setting to a pod template, and a
 // specific setting to a general one, so some defaults must be left out although the application lacks their keys.
+// A field that becomes the same setting as a default needs no rule here, because the planner prefers the field.
 
 const keyOverheadFactor = "spark.kubernetes.memoryOverheadFactor"
 
 // overrides reports whether an application sets the value of a default.
 func (p *planner) overrides(key string) bool {
-	return p.hasSetting(key) || hasField(p.original, key) || p.overridesFor(p.driver(), key) || p.overridesFor(p.executor(), key)
+	return p.hasSetting(key) || sparkspec.HasIdentityField(p.original, key) || // RestrictSparkConf would reject the default.
+		key == "spark.dynamicAllocation.enabled" && p.original.DynamicAllocation != nil ||
+		p.overridesFor(p.driver(), key) || p.overridesFor(p.executor(), key)
 }
 
 func (p *planner) hasSetting(key string) bool { return hasKey(p.original.SparkConf, key) }
@@ -26,21 +28,6 @@ func (p *planner) hasSetting(key string) bool { return hasKey(p.original.SparkCo
 func hasKey[V any](m map[string]V, key string) bool {
 	_, found := m[key]
 	return found
-}
-
-// hasField reports whether a spec sets the field for a setting that would override that field, or be rejected.
-func hasField(spec *v1beta2.SparkApplicationSpec, key string) bool {
-	switch key {
-	case "spark.kubernetes.container.image.pullPolicy":
-		return spec.ImagePullPolicy != nil
-	case "spark.kubernetes.container.image.pullSecrets":
-		return len(spec.ImagePullSecrets) > 0
-	case keyOverheadFactor:
-		return spec.MemoryOverheadFactor != nil
-	case "spark.dynamicAllocation.enabled":
-		return spec.DynamicAllocation != nil
-	}
-	return sparkspec.HasIdentityField(spec, key)
 }
 
 // overridesFor is the part of overrides for the settings of one role.
