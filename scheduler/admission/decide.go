@@ -9,6 +9,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // Job is a claim that might start now.
@@ -26,7 +27,9 @@ type Job struct {
 	Kept     []ledger.SlotID
 	// AwaitsVictims is true while those pods still run. The job has no right to held quota until then.
 	AwaitsVictims bool
-	// VictimsEnd is the time by which the victims of a new preemption would have ended.
+	// Search, if set, describes the pods that the job may evict. VictimsEnd is the time by which they would have ended, for
+	// which End must allow.
+	Search     *preemption.Query
 	VictimsEnd time.Time
 	// Noticed lists the nodes of other queues' pods that a previous leader has given notice, and that no preemption has taken over.
 	Noticed []string
@@ -54,14 +57,18 @@ const (
 	HeldShare
 )
 
-// Decision is a placement or an obstacle.
+// Decision is a placement, with the victims that it needs, or an obstacle.
 type Decision struct {
-	Shares   []planner.Share
+	preemption.Found
 	Obstacle Obstacle
 	// Verdict explains a lack of capacity.
 	Verdict gang.Verdict
 	// Passes is the gang that the job delays if it outlasts its predicted runtime, or "".
 	Passes gang.ID
+}
+
+func placedOn(shares []planner.Share) Decision {
+	return Decision{Found: preemption.Found{Shares: shares}}
 }
 
 // Plan places a request of the job on the free capacity, and ignores the holds.
@@ -97,8 +104,12 @@ func (t *Table) hasQuota(j *Job) bool {
 	return t.cluster.Queues.CheckLimits(j.Queue, j.Demand) == nil
 }
 
-// Decide returns the placement with which a job can start now, or the obstacle. It changes no hold.
+// Decide returns the placement with which a job can start now, or the obstacle. For a job with a Search, it returns the
+// victims and the placement after their end. It changes no hold.
 func (t *Table) Decide(j *Job) Decision {
+	if j.Search != nil {
+		return t.victims(j, j.Search)
+	}
 	if !t.hasQuota(j) {
 		return Decision{Obstacle: Quota}
 	}
@@ -107,7 +118,7 @@ func (t *Table) Decide(j *Job) Decision {
 	case v.Code != "":
 		return Decision{Obstacle: Capacity, Verdict: v}
 	case len(t.holds) == 0:
-		return Decision{Shares: shares}
+		return placedOn(shares)
 	case !j.Preempts && t.ShareOwner(j) != "":
 		return Decision{Obstacle: HeldShare}
 	}
@@ -143,13 +154,13 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 	}
 	if slices.ContainsFunc(shares, func(s planner.Share) bool { return avoided.Covers(s.Node) }) {
 		if others, v := j.Plan(t.cluster.Book, avoided.Avoid(r)); v.Code == "" {
-			return Decision{Shares: others}
+			return placedOn(others)
 		}
 	}
 	for {
 		delayed := binding.Where(func(h *Hold) bool { return !t.KeepsNodes(h, planner.Layout{Wants: r.Wants, Shares: shares}) })
 		if len(delayed) == 0 {
-			return Decision{Shares: shares}
+			return placedOn(shares)
 		}
 		var v gang.Verdict
 		r = delayed.Avoid(r)

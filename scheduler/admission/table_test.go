@@ -176,15 +176,14 @@ func TestAGuessedRuntimeDoesNotPassAHigherPriority(t *testing.T) {
 }
 
 func TestVictimsDoNotDelayAnEarlierGangOfTheQueue(t *testing.T) {
-	for victims, allowed := range map[string]bool{"a": false, "b": true} {
+	for victims, want := range map[string]admission.Obstacle{"a": admission.HeldNodes, "b": admission.None} {
 		f := newFixture()
 		f.run(victims, "n0", 4, time.Hour)
 		f.hold(f.job("a", "n0", 4, time.Hour))
 		j, id := f.job("a", "n0", 1, 2*time.Hour), f.runs[0].Gang
 		unit := preemption.Unit{Gang: id, Whole: true, Cost: 1, Pods: []preemption.Pod{{ID: gang.PodID(id)}}, Loss: queue.Loss{Queue: victims}}
-		if _, ok := f.Victims(j, &preemption.Query{Request: j.Request, Units: []preemption.Unit{unit}, MaxPods: 1}); ok != allowed {
-			t.Errorf("a victim in queue %s is allowed: %t, want %t", victims, ok, allowed)
-		}
+		j.Search = &preemption.Query{Request: j.Request, Units: []preemption.Unit{unit}, MaxPods: 1}
+		f.want(t, j, want)
 	}
 }
 

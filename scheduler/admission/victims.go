@@ -10,23 +10,29 @@ import (
 	"muster.sh/muster/scheduler/preemption"
 )
 
-// Victims returns the evictions with which a job can start, and their placement. It avoids the nodes of the holds that the job
-// may not delay, by adding barriers to the query. The job's end must allow for the time that victims take to terminate.
-func (t *Table) Victims(j *Job, q *preemption.Query) (preemption.Found, bool) {
-	if len(q.Units) > 0 {
-		t.RenewQuota(&j.Rank)
-	}
+// victims avoids the nodes of the holds that a job may not delay, by adding barriers to its query.
+func (t *Table) victims(j *Job, q *preemption.Query) Decision {
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)
-		if ok = ok && t.keepsHeldQuota(j, found.Units); !ok || j.Grows || j.resumesReclaim(found.Shares) {
-			return found, ok
+		switch {
+		case !ok && barred == nil:
+			return Decision{Obstacle: Capacity}
+		case !ok:
+			return Decision{Obstacle: HeldNodes}
+		case !t.keepsHeldQuota(j, found.Units):
+			return Decision{Obstacle: HeldQuota}
+		case j.Grows || j.resumesReclaim(found.Shares):
+			return Decision{Found: found}
 		}
 		delayed := t.Against(&j.Rank).withNodes().Where(func(h *Hold) bool {
-			return h.Found && (!t.mayDelay(h, j.Queue, &found, q.Units) || t.onlyTradesQuota(j, &found, h)) &&
+			return h.Found && (!t.mayDelay(h, j, &found, q.Units) || t.onlyTradesQuota(j, &found, h)) &&
 				t.delays(&j.Claim, found.Shares, h)
 		})
-		if len(delayed) == 0 || slices.Contains(barred, delayed[0]) {
-			return found, len(delayed) == 0
+		if len(delayed) == 0 {
+			return Decision{Found: found}
+		}
+		if slices.Contains(barred, delayed[0]) {
+			return Decision{Obstacle: HeldQuota}
 		}
 		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
 	}
@@ -43,17 +49,17 @@ func (t *Table) delays(c *Claim, shares []planner.Share, h *Hold) bool {
 		!t.KeepsNodes(h, planner.Layout{Wants: c.Request.Wants, Shares: shares})
 }
 
-// mayDelay reports whether a preemption for a gang of the queue own may delay a hold. Only a reclaim passes an earlier gang of
-// the same queue. A gang that needs no victims must be able to reclaim from a gang that the hold waits for. If it takes the
+// mayDelay reports whether a job's preemption may delay a hold. Only a reclaim passes an earlier gang of the same queue. A job
+// that needs no victims must be able to evict a gang that the hold waits for, by a reclaim or by its priority. If it takes the
 // hold's nodes, that gang must run on them.
-func (t *Table) mayDelay(h *Hold, own string, found *preemption.Found, candidates []preemption.Unit) bool {
+func (t *Table) mayDelay(h *Hold, j *Job, found *preemption.Found, candidates []preemption.Unit) bool {
 	if len(found.Units) > 0 {
-		return h.Queue != own || slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Loss.Queue != own })
+		return h.Queue != j.Queue || slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Loss.Queue != j.Queue })
 	}
 	takesNodes := isPlacedOn(found, h)
 	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
-		return u.Loss.Queue != own && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang }) &&
-			(!takesNodes || t.runsOn(&u, h))
+		return (u.Loss.Queue != j.Queue || h.Queue != j.Queue && u.Loss.Priority < j.Priority) &&
+			slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang }) && (!takesNodes || t.runsOn(&u, h))
 	})
 }
 

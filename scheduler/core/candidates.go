@@ -114,7 +114,7 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	n := g.claim()
 	j := m.jobOf(g, n, new(m.request(g, n)))
 	delay := notice + m.opts.limitsOf(q.Kind).Timeout
-	j.VictimsEnd, j.End.At, j.Grows = m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
+	j.Search, j.VictimsEnd, j.End.At, j.Grows = q, m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
 	if m.notices.keptUntil.After(m.now) && !g.isBeyondShare() {
 		for _, id := range m.podsOnNotice() {
 			if mem := m.members[id]; m.queues.ChargedTo(mem.Gang) != j.Queue && m.holds.Preemptions().CountsOn(id, nil) == nil {
@@ -123,4 +123,14 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 		}
 	}
 	return j
+}
+
+// findVictims returns the victims of a job from preemptorOf, and records the obstacle if there are none.
+func (g *group) findVictims(holds *admission.Table, j *admission.Job) (preemption.Found, bool) {
+	if len(j.Search.Units) > 0 {
+		holds.RenewQuota(&j.Rank)
+	}
+	d := holds.Decide(j)
+	g.searchObstacle = d.Obstacle
+	return d.Found, d.Obstacle == admission.None
 }

@@ -104,6 +104,22 @@ func TestAVictimThatDoesNotTerminateIsNamedAndNotChosenAgain(t *testing.T) {
 	s.want(0, 1)
 }
 
+func TestANewLeaderDoesNotWaitAgainForAVictimThatDoesNotTerminate(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 4, 0)
+	s.submit(workload{name: "low", replicas: 2, shape: cores(4)})
+	s.add(workload{name: "urgent", minimum: 1, replicas: 1, shape: cores(4), priority: 10})
+	s.run(time.Second)
+	s.stuck = maps.Clone(s.Dying)
+	for id := range s.stuck {
+		s.Members[id].Deleted = s.Now
+	}
+	s.run(s.Options.Reclaim.Timeout + time.Second)
+	s.Restart()
+	s.run(10 * time.Second)
+	s.want(0, 1)
+}
+
 func TestBorrowedCapacityGoesFirstWhateverItsPriority(t *testing.T) {
 	for _, flavors := range [][]string{{"a", "b"}, {"a", "a"}} {
 		s := newFleet(t, flavors...)

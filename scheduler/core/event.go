@@ -36,6 +36,8 @@ type Member struct {
 	Created   time.Time  `json:"created"`
 	// Bound is the time at which the pod was bound. It is zero if the pod is unbound or the time is unknown.
 	Bound time.Time `json:"bound,omitzero"`
+	// Deleted is the time at which the pod began to terminate, or zero.
+	Deleted time.Time `json:"deleted,omitzero"`
 	// Priority is the pod's priority. A gang has the highest priority of its members.
 	Priority int64 `json:"priority,omitempty"`
 	// NeverPreempts is true if the pod must not preempt running pods of lower priority.

@@ -156,6 +156,8 @@ type searches struct {
 	growsFirst string
 	// foundNoVictims is true once a search for victims has failed for the members that currently need capacity.
 	foundNoVictims bool
+	// searchObstacle is the obstacle of the last search.
+	searchObstacle admission.Obstacle
 	// rejection is the reason why kube-scheduler's filters rejected the last plan.
 	rejection gang.Veto
 	// unplaceable is the reason why kube-scheduler's filters would reject the gang even if all other gangs ended.
@@ -254,7 +256,7 @@ func newGroup(id gang.ID, env *environment) *group {
 // forgetObstacles clears the reasons why earlier searches for victims failed.
 func (s *searches) forgetObstacles() {
 	s.preemptionFailure, s.borrower, s.rejection, s.beyondShare = "", gang.Words{}, gang.Veto{}, false
-	s.unplaceable, s.probed, s.foundNoVictims = gang.Verdict{}, 0, false
+	s.unplaceable, s.probed, s.foundNoVictims, s.searchObstacle = gang.Verdict{}, 0, false, admission.None
 }
 
 // isNonBlocking reports whether other gangs may overtake g while g waits for capacity, because making them wait would

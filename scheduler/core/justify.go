@@ -78,9 +78,7 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 	hasQuota := func(lost []queue.Loss) bool {
 		return g.replacesAdmitted() || m.queues.ReclaimRights(e, asks, false, d.leaving).MissingQuota(lost) == 0
 	}
-	var moved []queue.Loss
-	lost := preemption.Losses(d.victims)
-	allows := func() bool {
+	allows := func(lost, moved []queue.Loss) bool {
 		rights := m.queues.ReclaimRights(e, asks, false, d.leaving)
 		if confined != nil {
 			rights.Confine(confined.stranded)
@@ -89,10 +87,11 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 		rights.Widen()
 		return rights.Allows(lost) && !slices.ContainsFunc(moved, func(l queue.Loss) bool { return !rights.Allows([]queue.Loss{l}) })
 	}
-	if !hasQuota(lost) {
+	losses := preemption.Losses(d.victims)
+	if !hasQuota(losses) {
 		return false
 	}
-	if allows() {
+	if allows(losses, nil) {
 		return true
 	}
 	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
@@ -103,15 +102,15 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}
-	if allowed := allows(); allowed || !pre.MayRelocate {
+	if allowed := allows(losses, nil); allowed || !pre.MayRelocate {
 		return allowed
 	}
 	after := m.book.Suppose()
 	after.Evict(d.pods...)
 	after.Release(kept...)
 	after.Hold(all[:position].Promised(m.book, nil)...)
-	moved, lost = pre.Relocate(after, d.victims, m.relocated)
-	return len(moved) > 0 && hasQuota(lost) && allows()
+	moved, lost := pre.Relocate(after, d.victims, m.relocated)
+	return len(moved) > 0 && hasQuota(lost) && allows(lost, moved)
 }
 
 // departures describes the pods that end if a preemption and all earlier ones continue.

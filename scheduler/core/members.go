@@ -116,6 +116,8 @@ func (m *Machine) podSet(e PodSet) {
 	g := m.groups[mem.Gang]
 	if e.Terminating && !mem.terminating {
 		m.terminate(g, mem)
+		// A previous leader might have waited for the pod in vain.
+		mem.stuck = !m.synced && !mem.Drains && !mem.Deleted.IsZero() && m.now.Sub(mem.Deleted) >= m.opts.Reclaim.Timeout
 	}
 	if e.Pod.Node != "" && mem.state != bound {
 		m.memberBound(g, mem, e.Pod.Node)

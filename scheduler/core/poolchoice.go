@@ -247,10 +247,10 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.Pool == *b.Shape.Pool }
 
 // sharesFlavors returns a test for the gangs whose eviction might help a request of g. Gangs in other flavors help only
-// by freeing plain quota, or by ending a conflict with pod affinity.
+// by freeing plain quota, which the guarantee of a victim's queue can need too, or by ending a conflict with pod affinity.
 func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool {
 	reachesFurther := func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }
-	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, reachesFurther) ||
+	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, reachesFurther) || m.queues.HasGuarantees() ||
 		g.isVetoed() || m.queues.CheckLimits(g.queueName(), queue.Demand{All: g.claim().sum()}) != nil {
 		return func(*group) bool { return true }
 	}

@@ -143,7 +143,7 @@ func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preem
 			if q.Request = r; len(c.avoid) > 0 {
 				q.Request = r.Excluding(func(node string) bool { return c.avoid[node] })
 			}
-			if found, ok = m.holds.Victims(m.preemptorOf(g, q), q); !ok && kind == preemption.Reclaim {
+			if found, ok = g.findVictims(m.holds, m.preemptorOf(g, q)); !ok && kind == preemption.Reclaim {
 				found, ok = m.searchDespiteBudgets(g, q)
 			}
 			if ok {
@@ -293,7 +293,7 @@ func (m *Machine) searchDespiteBudgets(g *group, q *preemption.Query) (preemptio
 	if m.opts.Reclaim.BudgetsFor == 0 || !lifted.LiftBudgets() {
 		return preemption.Found{}, false
 	}
-	found, ok := m.holds.Victims(m.preemptorOf(g, q), &lifted)
+	found, ok := g.findVictims(m.holds, m.preemptorOf(g, &lifted))
 	if q.Work = lifted.Work; ok && g.blockedSince.IsZero() {
 		g.blockedSince = m.now
 		m.storeBlockedSince(g)

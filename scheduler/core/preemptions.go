@@ -5,11 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
-	"muster.sh/muster/scheduler/queue"
 )
 
 // tookCapacity is the failure reason of a preemption whose freed capacity was taken by other pods.
@@ -97,7 +95,7 @@ func (m *Machine) startPreemptors() {
 		g := m.groups[pre.For]
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
-		case len(pre.Departing) == 0 && m.yieldToUrgent(g):
+		case m.yieldCapacity(g):
 		case g.pinned != nil:
 			m.startPinned(g)
 		case g.phase == Waiting && m.wouldFailAgain(g):
@@ -112,38 +110,6 @@ func (m *Machine) startPreemptors() {
 			}
 		}
 	}
-}
-
-// yieldToUrgent starts a gang with a higher priority in g's queue on the capacity that was freed for g, and reports whether it did.
-// That gang would otherwise preempt g, so the trail records the same step.
-func (m *Machine) yieldToUrgent(g *group) bool {
-	for _, h := range m.holds.All() {
-		if urgent := m.groups[h.Gang]; m.canReplace(urgent, g) {
-			m.trail.Add(trailKey(urgent), trailKey(g), queue.Grievance{})
-			m.searchAgain(g.preempts, "a job with a higher priority took the capacity")
-			m.tryStart(urgent)
-			return true
-		}
-	}
-	return false
-}
-
-// mayTakeOver reports whether a waiting gang has the right to the capacity that is freed for another gang. other can be nil.
-func (g *group) mayTakeOver(other *group) bool {
-	return other != nil && g.phase == Waiting && other.phase == Waiting && g.queueName() == other.queueName() &&
-		g.queueEntry().Priority > other.queueEntry().Priority && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns()
-}
-
-func (m *Machine) canReplace(urgent, g *group) bool {
-	if !urgent.mayTakeOver(g) {
-		return false
-	}
-	n := urgent.need()
-	j := m.jobOf(urgent, n, new(m.request(urgent, n)))
-	j.Kept = keptSlots(m.book, g.preempts)
-	m.recharge()
-	defer m.queues.SupposeWithdrawn(g.decl.ID)()
-	return m.holds.Decide(j).Obstacle == admission.None
 }
 
 // stillWaits reports whether the gang of a preemption still needs the capacity, and may use it.

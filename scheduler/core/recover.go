@@ -72,7 +72,7 @@ func (m *Machine) resumePreemption(g *group) bool {
 	}
 	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
 	q.Units = nil
-	found, ok := m.holds.Victims(m.preemptorOf(g, q), q)
+	found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
 	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
 		m.startPreemption(g, q, &found, nil)
 	}

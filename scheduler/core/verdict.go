@@ -104,7 +104,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		return other != nil && other.queueName() != g.queueName() && m.queues.IsOwed(g.queueName(), demand.All) &&
 			slices.ContainsFunc(m.classOf(g).Nodes(m.book), pre.IsOn)
 	}) {
-		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim from it once it has started.")
+		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim the capacity once its victims have ended.")
 	}
 	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !lacks.OfCluster() && !g.entitled {
 		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
@@ -266,9 +266,12 @@ func (g *group) preferBorrower(v gang.Verdict) gang.Verdict {
 	return v
 }
 
-// describePreemptionFailure returns a note on why the gang's last preemption failed, or nil if none failed.
+// describePreemptionFailure returns a note on why the gang's last preemption failed or could not begin, or nil.
 func (g *group) describePreemptionFailure() []string {
-	if g.preemptionFailure == "" {
+	switch {
+	case g.searchObstacle > admission.Capacity:
+		return []string{"No pods are evicted for this job, because a job that goes first needs the nodes, quota or share that it would get."}
+	case g.preemptionFailure == "":
 		return nil
 	}
 	notes := []string{"Preemption failed: " + g.preemptionFailure + "."}

@@ -119,7 +119,7 @@ func TestAShortJobInAnotherPoolDoesNotCostItsQueueABooking(t *testing.T) {
 	}
 }
 
-func TestAnOwnerReclaimsAsSoonAsAnotherPreemptorHasStarted(t *testing.T) {
+func TestAnOwnerGetsTheCapacityThatABorrowerHasFreed(t *testing.T) {
 	for restarts := range 2 {
 		s, notice := newFleet(t, "a", "a", "a", "b", "b"), 5*time.Minute
 		s.queues(queue.Spec{Name: "red", Backfill: true, Deserved: append(gpusIn("a", 4), gpusIn("b", 4)...), Capability: gpusOf(18), Notice: &notice},
@@ -135,13 +135,13 @@ func TestAnOwnerReclaimsAsSoonAsAnotherPreemptorHasStarted(t *testing.T) {
 		} {
 			s.submit(w)
 		}
-		s.wantMessage(s.workloads[5], "once it has started")
+		s.wantMessage(s.workloads[5], "once its victims have ended")
 		if restarts > 0 {
 			s.Restart()
 		}
-		s.run(2*notice - 85*time.Second)
+		s.run(notice + 30*time.Second)
 		s.wantFlavors(s.workloads[5], podsIn{"b": 1})
-		s.wantEvictions(10)
+		s.wantEvictions(8 + 2*restarts) // A new leader assigns the notices again.
 	}
 }
 

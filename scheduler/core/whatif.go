@@ -237,7 +237,7 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 				return false
 			}
 			q := m.victimsQuery(g, e, search.kind)
-			victims, ok := m.supposeHolds(g).Victims(m.preemptorOf(g, q), q)
+			victims, ok := g.findVictims(m.supposeHolds(g), m.preemptorOf(g, q))
 			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found, query = &victims, q
 			}

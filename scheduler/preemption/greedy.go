@@ -117,6 +117,7 @@ func (s *search) collect(inside func(int) bool) *scenario {
 			continue
 		case m.want < 0:
 			if !g.coverQuota() {
+				s.lackedQuota = true
 				return nil
 			}
 			continue

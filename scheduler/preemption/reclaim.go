@@ -111,12 +111,15 @@ func (r *ReclaimRights) Reclaimable(g *Gang, l *Limits, all resource.Vector) []U
 	units := g.reclaimable(l, all)
 	allowed := units[:0]
 	for i := range units {
-		if units[i].Loss = r.loss(g, &units[i]); r.allowsAlone(&units[i]) && !r.isReversible(&units[i]) {
+		if units[i].Loss = r.loss(g, &units[i]); r.MayEvict(&units[i]) {
 			allowed = append(allowed, units[i])
 		}
 	}
 	return allowed
 }
+
+// MayEvict reports whether u is a possible victim.
+func (r *ReclaimRights) MayEvict(u *Unit) bool { return r.allowsAlone(u) && !r.isReversible(u) }
 
 // isReversible reports whether a victim could evict the gang in return. An optional pod cannot evict a whole gang.
 func (r *ReclaimRights) isReversible(u *Unit) bool {

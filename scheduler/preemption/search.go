@@ -44,6 +44,8 @@ type search struct {
 	// ignoresRights is true if the search checks the waiting gang's eviction rights only for each victim separately,
 	// and not for the set as a whole. See relocate.
 	ignoresRights bool
+	// lackedQuota is true if a set of victims freed enough capacity, but no further victims gave the gang quota.
+	lackedQuota bool
 }
 
 const (

@@ -98,7 +98,8 @@ type Rights interface {
 	// set must also be allowed.
 	Allow(units []*Unit) bool
 	// MissingQuota returns the quota that the waiting gang still lacks after the given Units are evicted, as a fraction
-	// of the quota limit. The result is zero if the gang has enough quota. Adding Units never increases the result.
+	// of the quota limit. The result is zero if the gang has enough quota. Adding a Unit increases the result only
+	// from zero, if it leaves a guarantee unused.
 	MissingQuota(units []*Unit) float64
 }
 
@@ -127,14 +128,19 @@ func (q *Query) Find(book *ledger.Book) (Found, bool) {
 // Every victim in the result is necessary. The result is the cheapest set that Search finds within MaxTries, or else a
 // set that was chosen greedily. Search verifies both kinds of result in the same way: it first places the waiting gang,
 // as the scheduler will when the gang starts, and then places the victims one by one. Pods are evicted only from nodes
-// that the waiting gang could use, or that count toward the request's MinFree.
+// that the waiting gang could use, or that count toward the request's MinFree, unless they free quota.
 //
 // The work is bounded regardless of the cluster size: by maxWork for the first solution, and by MaxTries for cheaper
 // solutions. If maxWork is not enough, Search returns false.
 func Search(book *ledger.Book, q *Query) (Found, bool) {
 	s := newSearch(book, q, false)
-	defer func() { q.Work += s.work }()
-	return s.run()
+	found, ok := s.run()
+	if q.Work += s.work; !ok && s.lackedQuota && len(s.units) < len(q.Units) && s.lack(nil) == 0 {
+		s = newSearch(book, q, true) // The victims leave a guarantee unused, so pods on any node can help.
+		found, ok = s.run()
+		q.Work += s.work
+	}
+	return found, ok
 }
 
 // Took returns the approximate time that the given amount of search work takes on one core.

@@ -80,6 +80,9 @@ func (t *Tree) IsGuaranteed(queue string, more resource.Vector) bool {
 	return n != nil && n.staysWithin(more, n.guarantee().Get)
 }
 
+// HasGuarantees reports whether any queue has a guarantee.
+func (t *Tree) HasGuarantees() bool { return !t.root.idle.committed.IsZero() }
+
 // IsEntitled reports whether a request stays within the static shares of a queue and of its ancestors, if some of the queue's
 // usage is ignored.
 func (t *Tree) IsEntitled(queue string, more, ignored resource.Vector) bool {

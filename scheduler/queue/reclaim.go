@@ -28,10 +28,8 @@ type ReclaimRights struct {
 	// Confine was called.
 	confined map[*node]resource.Vector
 	// busy holds the fair shares that queues would have if the gang's queue had unlimited demand. It is nil unless
-	// AllowOvershoot was called.
+	// Widen was called.
 	busy map[*node]resource.Vector
-	// ignoresSiblings is true if Widen was called.
-	ignoresSiblings bool
 	// grounds caches groundsAt.
 	grounds map[*node][]ground
 	// IgnoreReclaimable allows taking borrowed capacity back even from queues that are marked as not reclaimable.
@@ -98,22 +96,19 @@ func (r *ReclaimRights) divide() {
 	}
 }
 
-// Widen calls AllowOvershoot. It also lets a gang within its own queue's share reclaim from other branches, even if sibling queues
-// have borrowed the rest of an ancestor's share. Those branches keep their shares, and can reclaim from the siblings.
-func (r *ReclaimRights) Widen() {
-	r.ignoresSiblings = true
-	r.AllowOvershoot()
-}
-
-// AllowOvershoot extends the rights of a gang whose victims free more capacity than the gang needs, for example one
+// Widen extends the rights of a gang whose victims free more capacity than the gang needs, for example one
 // large pod on each of several nodes. The fair shares of other queues include all capacity that the gang's queue does
 // not request, so those shares can protect the last victim. However, that capacity is only lent to the other queues.
-// After AllowOvershoot, the other queues keep only the shares that they would have if the gang's queue requested all of
+// After Widen, the other queues keep only the shares that they would have if the gang's queue requested all of
 // that capacity.
 //
 // A queue loses pods in this way only to a queue with less demand relative to its weight, so two queues cannot keep
-// evicting each other. AllowOvershoot must be called before the rights are used.
-func (r *ReclaimRights) AllowOvershoot() {
+// evicting each other.
+//
+// Widen also lets a gang within its own queue's share reclaim from other branches, even if sibling queues have borrowed the rest
+// of an ancestor's share. Those branches keep their shares, and can reclaim from the siblings. It must be called before the
+// rights are used.
+func (r *ReclaimRights) Widen() {
 	r.tree.divideWith(r.claimant.Name, most(r.tree.total, r.more))
 	r.busy = r.tree.fairShares()
 	r.divide()
@@ -255,7 +250,7 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, busyShare}) })
 		}
 	}
-	if r.ignoresSiblings && own != r.claimant && !own.keepsBorrowed(r.claimant) {
+	if r.busy != nil && own != r.claimant && !own.keepsBorrowed(r.claimant) {
 		grounds = append(grounds, r.groundsOf(r.claimant, own.parent, parts)...)
 	}
 	r.grounds[own] = grounds

@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
@@ -42,6 +43,9 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		}
 		e.Member.RestartsGang = e.Terminating && !changedAt(p, nodeeviction.RestartsGangCondition, v1.ConditionTrue).IsZero()
 		e.Member.AwaitsResize = !changedAt(p, v1.PodResizePending, v1.ConditionTrue).IsZero()
+		if e.Terminating {
+			e.Member.Deleted = p.DeletionTimestamp.Add(-time.Duration(ptr.Deref(p.DeletionGracePeriodSeconds, 0)) * time.Second)
+		}
 		readEvictionNotice(p, e.Member)
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {

@@ -1,0 +1,126 @@
+package core_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// newBusySite returns a site whose jobs have settled. They never end, so that no start is promised.
+func newBusySite(t *rapid.T) *site {
+	c := newSite(t)
+	for range c.number("jobs", 3, 8) {
+		w := c.anyJob(1000 * time.Hour)
+		w.undeclared = true
+		c.create(w, c.number("copies", 1, 3))
+	}
+	c.settle()
+	return c
+}
+
+// used returns the GPUs that the matching workloads use in a queue and its descendants.
+func (c *site) used(name string, matches func(*workload) bool) (gpus int64) {
+	for id := range c.Bound {
+		if w := c.of[id]; strings.HasPrefix(w.queue, name) && matches(w) {
+			gpus += w.shape.Request.Get(gpu)
+		}
+	}
+	return gpus
+}
+
+// The oracle removes random gangs of other branches, each of which is above the published fair shares. It skips the jobs that
+// were evicted, because they may not repeat a reclaim.
+func TestGuaranteeOfAFairShare(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newBusySite(rt)
+		share, passed := map[string]int64{}, map[string]bool{}
+		for _, q := range c.Machine.QueueRecords() {
+			share[q.Name] = q.FairShare.Get(gpu)
+		}
+		victims := rapid.Permutation(c.workloads).Draw(rt, "victims")
+		for _, w := range c.workloads {
+			var gone []*workload
+			stays := func(o *workload) bool { return !slices.Contains(gone, o) }
+			exceeds := func(name string, o *workload) bool { return c.used(name, stays)+o.minimumGPUs() > share[name] }
+			if c.running(w) > 0 || passed[w.queue] {
+				continue
+			}
+			if exceeds(w.queue, w) || exceeds(w.queue[:2], w) || w.created > w.replicas || !w.minResources.IsZero() {
+				isLimited := len(c.Queues[w.queue].Capability)+len(c.Queues[w.queue[:2]].Capability) > 0
+				passed[w.queue] = isLimited || w.minimumGPUs() <= share[w.queue] // It needs the quota or the share first.
+				continue
+			}
+			for _, v := range victims {
+				if c.running(v) == 0 || v.queue[:2] == w.queue[:2] {
+					continue
+				}
+				gone = append(gone, v)
+				if slices.ContainsFunc(gone, func(o *workload) bool { return !exceeds(o.queue, o) || !exceeds(o.queue[:2], o) }) {
+					gone = gone[:len(gone)-1]
+				}
+			}
+			if !c.fits(w, func(*workload) bool { return true }) && c.fits(w, stays) {
+				c.fail("%s is within its share, and waits\n%s", w.name, c.describe())
+			}
+		}
+	})
+}
+
+func (w *workload) minimumGPUs() int64 { return int64(w.minimum) * w.shape.Request.Get(gpu) }
+
+// An urgent job fits in the place of the other jobs of its queue.
+func TestGuaranteeOfPriority(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newBusySite(rt)
+		job := c.job(3, gpusPerNode, time.Hour)
+		job.priority = 1
+		if job.minimumGPUs() > c.staticShare(job.queue) || !c.fits(&job, func(w *workload) bool { return w.queue != job.queue }) {
+			return
+		}
+		w := c.create(job, 1)
+		if c.run(20 * time.Minute); w.started.IsZero() {
+			c.fail("the last job waits\n%s", c.describe())
+		}
+	})
+}
+
+// The queue that deserves the cluster arrives while a borrower preempts its own job.
+func TestGuaranteeThatABetterClaimAwaitsOnlyOneNotice(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		nodes, notice := c.number("nodes", 1, 3), 5*time.Minute
+		c.nodes(nodes, 32, gpusPerNode)
+		all := nodes * gpusPerNode
+		c.queues(queue.Spec{Name: queue.Root, Notice: &notice}, queue.Spec{Name: "borrower", Backfill: true},
+			queue.Spec{Name: "owner", Backfill: true, Deserved: gpusOf(int64(all))})
+		submit := func(of string, pods int, priority int64) *workload {
+			return c.create(workload{queue: of, minimum: pods, replicas: pods, shape: withGPUs(1, 1), priority: priority}, 1)
+		}
+		submit("borrower", all, 0)
+		submit("borrower", c.number("preemptor", 1, all), 1)
+		owner := submit("owner", c.number("owner", 1, all), 0)
+		if c.run(notice); c.running(owner) == 0 {
+			c.fail("the owner waits\n%s", c.describe())
+		}
+		c.wantEvictions(all)
+	})
+}
+
+// The victim leaves its queue's guarantee unused, so a job on another node must end too.
+func TestAReclaimMakesUpForTheGuaranteeOfItsVictim(t *testing.T) {
+	for _, flavors := range [][]string{{"a", "a"}, {"a", "b"}} {
+		s := newFleet(t, flavors...)
+		s.queues(queue.Spec{Name: "guaranteed", Guarantee: resource.Vector{}.With(gpu, 1)}, queue.Spec{Name: "other"},
+			queue.Spec{Name: "team", Deserved: gpusOf(4)})
+		s.submit(onePod("victim", "guaranteed", 4, 0, "n0"))
+		s.submit(onePod("elsewhere", "other", 4, 0, "n1"))
+		s.submit(onePod("owed", "team", 4, 0, "n0"))
+		s.want(0, 0, 1)
+	}
+}

@@ -1,0 +1,96 @@
+package core
+
+import (
+	"slices"
+
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// A gang with a better claim can arrive while a preemptor waits for its victims. If that gang could evict the preemptor, and fits
+// in its place, it gets the freed capacity. That saves an eviction and a second notice period. The check runs when all
+// victims are terminating, because the preemptor can start before the last one has ended, and again at that end.
+
+// yieldCapacity gives the capacity that was freed for g to another gang, and reports whether it did. A gang that still has
+// a hold was promised its start, and yields only to a higher priority.
+func (m *Machine) yieldCapacity(g *group) bool {
+	pre := g.preempts
+	if g.phase != Waiting || pre.Exclusive || pre.Offered && len(pre.Departing) > 0 {
+		return false
+	}
+	for id := range pre.Departing {
+		if mem := m.members[id]; mem != nil && !mem.terminating {
+			return false
+		}
+	}
+	pre.Offered = true
+	var rivals []queue.Entry
+	for _, h := range m.holds.All() {
+		rivals = append(rivals, h.Entry)
+	}
+	return slices.ContainsFunc(append(rivals, m.queues.NextGangs()...), func(e queue.Entry) bool {
+		rival := m.groups[e.Gang]
+		return (rival.mayTakeOver(g) || rival.mightReclaimFrom(g) && m.holds.Of(g.decl.ID) == nil) && m.replacePreemptor(rival, g)
+	})
+}
+
+// isReady reports whether a gang waits only for capacity or quota.
+func (g *group) isReady() bool {
+	return g.phase == Waiting && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns() && !g.isUnplaceable()
+}
+
+// mayTakeOver reports whether a gang's priority gives it the capacity that is freed for another gang. other can be nil.
+func (g *group) mayTakeOver(other *group) bool {
+	return other != nil && other.phase == Waiting && g.queueName() == other.queueName() &&
+		g.queueEntry().Priority > other.queueEntry().Priority && g.isReady()
+}
+
+// mightReclaimFrom is a quick test for whether a gang that has found no other victims could reclaim from a preemptor. A
+// gang that kube-scheduler might reject must use a checked plan instead.
+func (g *group) mightReclaimFrom(other *group) bool {
+	if !g.foundNoVictims || g.queueName() == other.queueName() || !g.isReady() || g.needsFilters() || other.wantsNonPreemptible() {
+		return false
+	}
+	return !g.isBeyondShare() ||
+		!g.queues.ReclaimRights(g.queueEntry(), g.queues.Request(g.decl.ID), false, nil).RulesOut(queue.Loss{Queue: other.queueName()})
+}
+
+// replacePreemptor searches for victims as if the preemptor had started, and were the only candidate. If that succeeds, g takes
+// over the capacity, and the trail records an eviction.
+func (m *Machine) replacePreemptor(g, preemptor *group) bool {
+	q, own := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim), g.queueName() == preemptor.queueName()
+	q.Relocate, q.Units = nil, []preemption.Unit{{
+		Gang: preemptor.decl.ID, Whole: true, Cost: 1, Slots: preemptor.preempts.Kept(m.book),
+		Loss: queue.Loss{
+			Queue: preemptor.queueName(), Priority: preemptor.queueEntry().Priority, Of: preemptor.demand(preemptor.need()).All,
+			Confined: confinementOf(m.book, &m.tolerances, q.Request.Wants).isSharedBy(preemptor),
+			Elastic:  own, // No pod is evicted, so the preemptionPolicy of g does not apply.
+		},
+	}}
+	rights := q.Rights.(*preemption.ReclaimRights)
+	if !rights.MayEvict(&q.Units[0]) || !own && m.trail.Protected(trailKey(g), q.Grievance)[trailKey(preemptor)] {
+		return false
+	}
+	beside := *q
+	beside.Units = nil
+	if _, fitsBeside := preemption.Search(m.book, &beside); fitsBeside {
+		return false
+	}
+	rights.Weigh(q.Units)
+	q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == preemptor.decl.ID })
+	found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
+	if !ok {
+		return false
+	}
+	why := "queue " + g.queueName() + " had a better claim to the capacity"
+	if own {
+		why = "a job with a higher priority took the capacity"
+	}
+	m.trail.Add(trailKey(g), trailKey(preemptor), q.Grievance)
+	m.searchAgain(preemptor.preempts, why)
+	g.check = nil
+	m.startPreemption(g, q, &preemption.Found{Shares: found.Shares}, nil)
+	m.tryStart(g)
+	return true
+}
