@@ -20,7 +20,7 @@ func (m *Machine) yieldCapacity(g *group) bool {
 		return false
 	}
 	for id := range pre.Departing {
-		if mem := m.members[id]; mem != nil && !mem.terminating {
+		if mem := m.members[id]; mem != nil && (!mem.terminating || m.groups[mem.Gang].isStillLeaving()) {
 			return false
 		}
 	}
@@ -34,6 +34,9 @@ func (m *Machine) yieldCapacity(g *group) bool {
 		return (rival.mayTakeOver(g) || rival.mightReclaimFrom(g) && m.holds.Of(g.decl.ID) == nil) && m.replacePreemptor(rival, g)
 	})
 }
+
+// isStillLeaving reports whether an evicted gang has members that are not terminating yet.
+func (g *group) isStillLeaving() bool { return g.phase == Leaving && g.present[bound] > 0 }
 
 // isReady reports whether a gang waits only for capacity or quota.
 func (g *group) isReady() bool {
