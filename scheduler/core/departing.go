@@ -3,6 +3,7 @@ package core
 import (
 	"slices"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
@@ -13,10 +14,18 @@ import (
 // with the preemption that evicted the pod, and then the oldest. A preemptor that lost its victims' capacity would evict again.
 
 // keepForPreemptions reserves a node's free capacity for the preempting gangs to which that capacity is promised. A
-// gang that needs all resources of the ended pod also gets that pod's NUMA zones.
-func (m *Machine) keepForPreemptions(node string, ended *gang.Shape, order preemption.UnderWay) {
+// gang that needs all resources of the ended pod mem, which can be nil, also gets that pod's NUMA zones.
+func (m *Machine) keepForPreemptions(node string, mem *member, order preemption.UnderWay) {
+	var ended *gang.Shape
+	if mem != nil {
+		ended = &mem.Shape
+	}
 	for _, pre := range order {
-		held, tookZones := pre.Keep(m.book, node, ended)
+		var later resource.Vector
+		if mem == nil || !mem.evicting && !mem.evicted { // A victim's replacement must not get its capacity back.
+			later = freedAfterNotices(m.book.OnNode(node), m.members, m.holds.Preemptions(), pre)
+		}
+		held, tookZones := pre.Keep(m.book, node, ended, later)
 		if tookZones {
 			ended = nil
 		}
@@ -26,11 +35,21 @@ func (m *Machine) keepForPreemptions(node string, ended *gang.Shape, order preem
 	}
 }
 
+// freedAfterNotices returns the requests of the slots' pods that have a notice, and whose capacity a preemption gets first.
+func freedAfterNotices(slots []*ledger.Slot, members map[gang.PodID]*member, all preemption.UnderWay, pre *preemption.Preemption) (sum resource.Vector) {
+	for _, s := range slots {
+		if mem := members[s.Claimant]; mem != nil && mem.isOnNotice() && all.CountsOn(mem.ID, nil) == pre {
+			sum = sum.Add(mem.Shape.Request)
+		}
+	}
+	return sum
+}
+
 // keepFreedBy reserves the capacity of an ended member for preemptions.
 func (m *Machine) keepFreedBy(mem *member) {
 	m.holds.Preemptions().Drop(mem.ID)
 	if len(m.holds.Preemptions()) > 0 {
-		m.keepForPreemptions(mem.node, &mem.Shape, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))
+		m.keepForPreemptions(mem.node, mem, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))
 	}
 }
 

@@ -336,6 +336,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"if !g.foundNoVictims ||", "if true ||"},
 	"TestAReclaimMakesUpForTheGuaranteeOfItsVictim": {"a victim's guarantee prevents a reclaim", "../preemption/greedy.go",
 		"s.lackedQuota = true", "s.lackedQuota = false"},
+	"TestGuaranteeThatANoticeBlocksNoFreeCapacity": {"a preemptor reserves what its victim will free", "departing.go",
+		"sum = sum.Add(mem.Shape.Request)", "continue"},
 	"TestGuaranteeOfPriority": {"free capacity on booked nodes prevents a preemption", "../admission/victims.go",
 		" || h.Queue != j.Queue && u.Loss.Priority < j.Priority", ""},
 	"TestGuaranteeOfReclaimInATree": {"a sibling's borrowing prevents a reclaim", "../queue/reclaim.go",
@@ -365,7 +367,7 @@ var (
 	mutantOfZones = mutant{"a roaming member takes a node whose kubelet rejects it", "nodes.go",
 		"(s.Shape.Aligned == nil || book.Aligned(name))", "(true || m.book.Aligned(name))"}
 	mutantOfKept = mutant{"capacity that victims leave is not kept", "departing.go",
-		"		m.keepForPreemptions(mem.node, &mem.Shape, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))\n", ""}
+		"		m.keepForPreemptions(mem.node, mem, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))\n", ""}
 	mutantOfGrowth = mutant{"a pod that is larger than its slot is taken to fit into it", "../ledger/book.go",
 		"&& takes.Covers(&has)", "&& (takes.Covers(&has) || true)"}
 	mutantOfEnds = mutant{"a member that ended unseen is waited for", "members.go",

@@ -112,6 +112,38 @@ func TestGuaranteeThatABetterClaimAwaitsOnlyOneNotice(t *testing.T) {
 	})
 }
 
+// The victim alone frees enough for the preemptor, so the other GPUs of its node stay available.
+func TestGuaranteeThatANoticeBlocksNoFreeCapacity(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		c.nodes(1, 32, 8)
+		c.queues(queue.Spec{Name: "owner", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)})
+		victim := c.number("victim", 5, 7)
+		c.create(onePod("", "borrower", int64(victim), 0), 1)
+		c.create(onePod("", "owner", int64(c.number("preemptor", 9-victim, victim)), 0), 1)
+		c.create(onePod("", "owner", int64(c.number("small", 1, 8-victim)), 0), 1)
+		c.want(1, 0, 1)
+		c.run(5 * time.Minute)
+		c.want(0, 1, 1)
+	})
+}
+
+func TestAnUnusedGuaranteeDoesNotBlockADeservedFlavor(t *testing.T) {
+	for deservedInB, want := range map[int64][]int{0: {3, 0, 2}, 3: {3, 0, 2}, 4: {4, 7, 0}} {
+		s := newFleet(t, "a", "a", "b")
+		s.queues(queue.Spec{Name: "owner", Deserved: gpusIn("a", 8)}, queue.Spec{Name: "other", Backfill: true},
+			queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu, 1)})
+		if deservedInB > 0 {
+			s.queues(queue.Spec{Name: "other", Backfill: true, Deserved: gpusIn("b", deservedInB)})
+		}
+		s.submit(workload{name: "in-b", queue: "other", replicas: 4, shape: onNodes(withGPUs(1, 1), "n2")})
+		s.submit(workload{name: "in-a", queue: "other", replicas: 7, shape: onNodes(withGPUs(1, 1), "n0", "n1")})
+		s.submit(workload{name: "owed", queue: "owner", minimum: 2, replicas: 2, shape: withGPUs(1, 4), flavors: []string{"a"}})
+		s.run(time.Hour)
+		s.want(want...)
+	}
+}
+
 // The victim leaves its queue's guarantee unused, so a job on another node must end too.
 func TestAReclaimMakesUpForTheGuaranteeOfItsVictim(t *testing.T) {
 	for _, flavors := range [][]string{{"a", "a"}, {"a", "b"}} {

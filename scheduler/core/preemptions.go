@@ -41,15 +41,15 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	m.holds.Begin(pre, m.claimOf(g, n, &request{}))
 	m.skipInTurns(g)
-	for _, node := range ordered.Keys(pre.Takes) {
-		m.keepForPreemptions(node, nil, m.holds.Preemptions())
-	}
 	m.alarmAt(g, pre.Until)
 	for i := range pre.Victims {
 		m.evictVictim(g, &pre.Victims[i])
 	}
 	for _, pods := range unplannedVictims(pre, m.members) {
 		m.releaseIfUnneeded(pre, pods)
+	}
+	for _, node := range ordered.Keys(pre.Takes) {
+		m.keepForPreemptions(node, nil, m.holds.Preemptions())
 	}
 	// The gang must justify the notices of a previous leader that it waits for.
 	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil.After(m.now)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
@@ -16,6 +17,7 @@ func (m *Machine) queuesChanged() {
 	m.trail = preemption.Trail{}
 	m.holds.NoteQueueChange()
 	m.quotasChanged()
+	m.hastenSearches(func(*admission.Hold) bool { return true })
 }
 
 // quotasChanged reevaluates all gangs and charges each gang to its current queue. The cost is acceptable because queues

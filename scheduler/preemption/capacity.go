@@ -85,14 +85,17 @@ func (c *Capacity) IsOn(node string) bool {
 
 // Keep reserves a node's free capacity for the waiting gang, up to the promised amount, and reports whether it reserved
 // any capacity. If the gang needs all resources of a pod that has ended on the node, Keep also reserves that pod's NUMA
-// zones, and tookZones is true.
-func (c *Capacity) Keep(book *ledger.Book, node string, ended *gang.Shape) (held, tookZones bool) {
+// zones, and tookZones is true. The amount in later stays available to other gangs, because victims will free it.
+func (c *Capacity) Keep(book *ledger.Book, node string, ended *gang.Shape, later resource.Vector) (held, tookZones bool) {
 	if !c.IsOn(node) {
 		return false, false
 	}
 	owed := c.owed(book, node)
 	free, _ := book.Free(node)
-	short := owed.Short(free.Short(resource.Vector{})) // ignores overcommitted resources
+	short := owed.Short(free.Short(resource.Vector{}))                       // ignores overcommitted resources
+	if n := book.Node(node); n != nil && n.NUMA == nil && n.GPUMemory == 0 { // Elsewhere, equal amounts are not interchangeable.
+		short = owed.Sub(owed.Short(short.Add(later.Short(short))))
+	}
 	if c.Incomplete[node] = true; short.IsZero() {
 		delete(c.Incomplete, node)
 	}

@@ -31,6 +31,25 @@ func (n *node) forShares(more resource.Vector) resource.Vector {
 	return more.Short(n.sumFlavors(more))
 }
 
+// groundsInOtherFlavors returns the rights of a gang within its deserved amount of a flavor, if the plain resource has guarantees.
+// These withhold capacity in no particular flavor, and must not do so at the expense of a deserved amount.
+func (r *ReclaimRights) groundsInOtherFlavors(own *node) (grounds []ground) {
+	own.sumFlavors(r.more).Each(func(plain string, _ int64) {
+		if own.parent.idle.promised.Get(plain) > 0 && own.staysWithin(r.more, own.namedAmount) {
+			grounds = append(grounds, ground{plain, otherFlavors})
+		}
+	})
+	return grounds
+}
+
+// keepsFlavor reports whether a victim runs in a flavor of the gang, or within an amount that a queue names for its flavor.
+func (r *ReclaimRights) keepsFlavor(n *node, l Loss, gone resource.Vector) bool {
+	left := n.used.All.Sub(gone).Add(l.Of).Sub(l.AboveMinimum)
+	return slices.ContainsFunc(l.Of.Extra, func(a resource.Amount) bool {
+		return resource.HasFlavor(a.Name) && (r.more.Get(a.Name) > 0 || left.Get(a.Name) <= n.namedAmount(a.Name))
+	})
+}
+
 // ownEntitlement returns a queue's static share, without the flavors that it shares whole with its siblings.
 func (n *node) ownEntitlement() resource.Vector {
 	own := n.entitled

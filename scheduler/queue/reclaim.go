@@ -223,6 +223,8 @@ const (
 	// least the static share. Unlike with the other shares, a queue keeps this share in full and for all scarce
 	// resources.
 	busyShare
+	// otherFlavors leaves a queue its deserved and guaranteed amounts in the flavors that the gang does not use.
+	otherFlavors
 )
 
 // groundsAt returns the gang's rights to reclaim capacity from the sibling queues of own, which is the gang's queue or
@@ -252,6 +254,9 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 	}
 	if r.busy != nil && own != r.claimant && !own.keepsBorrowed(r.claimant) {
 		grounds = append(grounds, r.groundsOf(r.claimant, own.parent, parts)...)
+	}
+	if r.busy != nil {
+		grounds = append(grounds, r.groundsInOtherFlavors(own)...)
 	}
 	r.grounds[own] = grounds
 	return grounds
@@ -296,6 +301,10 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 			share = max(r.confined[n].Get(name), n.namedAmount(name))
 		case guaranteeOnly:
 			share = n.guarantee().Get(name)
+		case otherFlavors:
+			if share = n.namedAmount(name); r.keepsFlavor(n, l, gone[n]) {
+				return true
+			}
 		case busyShare:
 			fallsBelow := func(name string) bool {
 				return l.Of.Get(name) > 0 && n.used.All.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
