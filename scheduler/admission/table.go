@@ -79,6 +79,17 @@ func (t *Table) Booking(id gang.ID) *Hold {
 	return nil
 }
 
+// PassedBy returns the first hold on whose nodes a running gang was backfilled, or nil.
+func (t *Table) PassedBy(r *Rank) *Hold {
+	slots := t.cluster.Book.Holding(r.Gang).Slots
+	for _, h := range t.Against(r) {
+		if !t.predates(r.Gang, h) && slices.ContainsFunc(slots, func(s *ledger.Slot) bool { return h.IsOn(s.Node) }) {
+			return h
+		}
+	}
+	return nil
+}
+
 // Version returns a number that changes with any hold.
 func (t *Table) Version() uint64 { return t.version }
 

@@ -11,8 +11,8 @@ import (
 
 // A gang that declares no runtime is expected to run as long as similar gangs did. If the gang was backfilled because
 // of that forecast and runs longer, it can delay the booked gang. The late gang is then evicted for the booked gang,
-// under the rules and limits for reclaiming capacity. Only gangs that were backfilled because of a forecast are evicted
-// in this way.
+// under the rules and limits for reclaiming capacity. The same applies to a backfilled gang that raises its declared
+// runtime.
 
 // backfilled records that a gang started on the nodes of the booked gang, because a forecast predicted that the gang
 // would end in time. The field before names the booked gang.

@@ -248,12 +248,18 @@ func TestWhatIfAgreesWithASubmission(t *testing.T) {
 			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: job.queue, Created: c.Now, Runtime: job.runtime, Flavors: job.flavors,
 			Roles: []gang.Role{{Min: job.minimum, Max: job.minimum, Expected: true, Shape: job.shape}},
 		}, 0), len(c.evictions)
-		before, w, observe, rivals := c.describe(), c.addCopy(job), c.Observe, false
+		before, w, observe, rivals, madeRoom := c.describe(), c.addCopy(job), c.Observe, false, false
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)
+			r, _ := c.Machine.Record(w.id())
+			makesRoom := r.Verdict.Code == gang.MakingRoom
+			madeRoom = madeRoom || makesRoom
 			rivals = rivals || w.started.IsZero() && slices.ContainsFunc(out, func(d core.Decision) bool {
 				check, preempts := d.(core.CheckPlan)
 				release, starts := d.(core.Release)
+				if starts && release.Gang != w.id() && c.of[release.Pod].queue != w.queue && madeRoom && !makesRoom {
+					return true // A better claim took over the freed capacity.
+				}
 				return preempts && check.Gang != w.id() || starts && release.Gang != w.id() && len(c.evictions) == evictions
 			})
 		}

@@ -98,3 +98,24 @@ func TestGuaranteeThatAPromisedStartLasts(t *testing.T) {
 		c.run(3 * time.Hour)
 	})
 }
+
+// The first preemptor is deleted during the notice, and a job of the victim's own queue inherits the victim.
+func TestAnInheritedVictimGetsTheReasonOfItsHeir(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), new(5*time.Minute)
+	s.nodes(1, 16, 4)
+	s.queues(queue.Spec{Name: "q0", Backfill: true, Notice: notice}, queue.Spec{Name: "q1", Backfill: true})
+	s.submit(workload{name: "victim", queue: "q0", minimum: 1, replicas: 2, shape: withGPUs(1, 2)})
+	first := s.submit(onePod("first", "q1", 1, 0))
+	s.submit(onePod("heir", "q0", 1, 0))
+	first.replicas = 0
+	s.end(s.pods(first, false)[0], core.Deleted)
+	s.Observe = func(_ core.Stamped, out []core.Decision) {
+		for _, d := range out {
+			if evict, is := d.(core.Evict); is && !strings.Contains(evict.Reason, "preempted by heir") {
+				t.Errorf("the reason is %q", evict.Reason)
+			}
+		}
+	}
+	s.run(*notice - 30*time.Second)
+	s.want(1, 0, 1)
+}

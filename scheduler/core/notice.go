@@ -215,6 +215,9 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 	case !mem.noticeHasEnded(m.now, saved):
 		m.alarmAt(g, n.Until)
 	default:
+		if heir := m.groups[pre.For]; !pre.Departing[mem.ID] && m.stillWaits(pre) && heir.queueName() == g.queueName() {
+			n.Reason = m.evictionReason(heir, &preemption.Unit{Gang: mem.Gang}) // The notice might have been for another queue's reclaim.
+		}
 		pre.Departing[mem.ID] = true
 		m.evictMember(mem, n.Reason, time.Time{})
 	}

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -50,5 +51,22 @@ func TestWhatIfPredictsTheEvictionOfAnOverrun(t *testing.T) {
 			t.Errorf("got %s, want an eviction: %v", f.Verdict, want)
 		}
 		s.run(5 * time.Minute)
+	}
+}
+
+func TestOnlyABackfilledGangIsHeldToItsFirstRuntime(t *testing.T) {
+	for edited, want := range [][]int{{1, 0, 0}, {0, 2, 0}} {
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.ForecastGrace = time.Minute })
+		s.nodes(2, 16, 4)
+		s.submit(onePod("earlier", "", 4, time.Hour))
+		s.submit(workload{name: "booked", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+		s.submit(onePod("backfilled", "", 4, 10*time.Minute))
+		s.want(1, 0, 1)
+		w := s.workloads[2*edited]
+		decl := s.Gangs[w.id()]
+		decl.Runtime, w.hangs = 48*time.Hour, true
+		s.Declare(decl)
+		s.run(time.Hour)
+		s.want(want...)
 	}
 }
