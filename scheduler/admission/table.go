@@ -79,11 +79,10 @@ func (t *Table) Booking(id gang.ID) *Hold {
 	return nil
 }
 
-// PassedBy returns the first hold on whose nodes a running gang was backfilled, or nil.
-func (t *Table) PassedBy(r *Rank) *Hold {
-	slots := t.cluster.Book.Holding(r.Gang).Slots
-	for _, h := range t.Against(r) {
-		if !t.predates(r.Gang, h) && slices.ContainsFunc(slots, func(s *ledger.Slot) bool { return h.IsOn(s.Node) }) {
+// PassedBy returns the first hold whose nodes a job may use only because it ends in time, or nil.
+func (t *Table) PassedBy(j *Job, found *preemption.Found) *Hold {
+	for _, h := range t.Against(&j.Rank) {
+		if isPlacedOn(found, h) && t.EndsBefore(j, h) {
 			return h
 		}
 	}

@@ -111,7 +111,7 @@ const maxLearned = 5000
 // number of runs and backfills recorded so far. The event e is filled in only if count exceeds lastCount.
 func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 	if count = m.history.Count() + m.unsaved; count > lastCount {
-		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledOnForecast()}
+		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
 		for _, h := range m.holds.All().Promised() {
 			e.Promises = append(e.Promises, Promise{h.Gang, h.At, h.On})
 		}

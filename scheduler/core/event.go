@@ -136,13 +136,15 @@ type Promise struct {
 	Nodes []string  `json:"nodes"`
 }
 
-// Backfilled records that the gang in Gang started ahead of the gang in Before, because earlier runs of similar gangs
-// predicted an end by Until. Runs is the number of earlier runs that the prediction is based on.
+// Backfilled records that the gang in Gang started ahead of the gang in Before, because it was expected to end by
+// Until. Runs is the number of earlier runs that the prediction is based on.
 type Backfilled struct {
 	Gang   gang.ID   `json:"gang"`
 	Before gang.ID   `json:"before"`
 	Until  time.Time `json:"until"`
 	Runs   int       `json:"runs,omitempty"`
+	// Declared is the runtime that the gang declared when it started, or zero.
+	Declared time.Duration `json:"declared,omitempty"`
 }
 
 // PastRun is sent at startup for a gang that finished earlier, to help predict the runtime of other gangs. Application

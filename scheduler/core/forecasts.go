@@ -24,6 +24,15 @@ type backfilled struct {
 	// based on.
 	until time.Time
 	runs  int
+	// declared is the runtime that the gang had declared, or zero.
+	declared time.Duration
+}
+
+// reviewBackfilled puts a gang's record into effect, unless the gang still declares the runtime with which it was backfilled.
+func (g *group) reviewBackfilled() {
+	if g.backfilled = g.startedAhead; g.decl.Runtime > 0 && g.decl.Runtime <= g.startedAhead.declared {
+		g.backfilled = backfilled{}
+	}
 }
 
 // mayPassOnForecast reports whether a gang can be backfilled based on its predicted runtime. The gang must be
@@ -33,11 +42,12 @@ func (g *group) mayPassOnForecast() bool {
 		!g.wantsNonPreemptible() && g.phase == Waiting
 }
 
-// noteBackfilled records that a gang started ahead of the booked gang because of its predicted runtime.
-func (m *Machine) noteBackfilled(g, first *group) {
+// noteBackfilled records that a gang started ahead of the booked gang because of its predicted or declared runtime.
+func (m *Machine) noteBackfilled(g, first *group, declared time.Duration) {
 	run := g.run()
 	end := m.history.Ending(&run, m.now)
-	g.backfilled = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs}
+	g.startedAhead = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs, declared: declared}
+	g.reviewBackfilled()
 	m.cohorts.note(g)
 	m.unsaved++
 }
@@ -54,14 +64,15 @@ func (m *Machine) runBefore(g, first *group) booking.Run {
 	return run
 }
 
-// backfilledOnForecast returns the gangs that started ahead of a still waiting gang because of their predicted runtime.
+// backfilledGangs returns the gangs that started ahead of a still waiting gang because of their expected end.
 // The list is persisted for the next leader.
-func (m *Machine) backfilledOnForecast() []Backfilled {
+func (m *Machine) backfilledGangs() []Backfilled {
 	var out []Backfilled
 	for _, id := range ordered.Keys(m.groups) {
 		g := m.groups[id]
-		if first := m.groups[g.backfilled.before]; first != nil && g.phase == Started && first.phase == Waiting && g.hasPassed(first) {
-			out = append(out, Backfilled{Gang: id, Before: first.decl.ID, Until: g.backfilled.until, Runs: g.backfilled.runs})
+		b := &g.startedAhead
+		if first := m.groups[b.before]; first != nil && g.phase == Started && first.phase == Waiting && b.since.Equal(first.waitsSince) {
+			out = append(out, Backfilled{Gang: id, Before: b.before, Until: b.until, Runs: b.runs, Declared: b.declared})
 		}
 	}
 	return out[:min(len(out), maxLearned)]
@@ -75,7 +86,8 @@ func (m *Machine) restoreBackfilled(g *group) {
 	if !noted || !m.resuming || first == nil || g.hasMembersAfter(m.learnedBy) || first.hasMembersAfter(m.learnedBy) {
 		return
 	}
-	g.backfilled = backfilled{before: b.Before, since: m.now, until: b.Until, runs: b.Runs}
+	g.startedAhead = backfilled{before: b.Before, since: m.now, until: b.Until, runs: b.Runs, declared: b.Declared}
+	g.reviewBackfilled()
 }
 
 // hasMembersAfter reports whether a gang has members that were created after a time.

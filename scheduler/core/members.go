@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -33,13 +32,8 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	}
 	m.tolerances.countRoles(&decl, 1)
 	m.tolerances.countRoles(&g.decl, -1)
-	if g.phase == Started && g.decl.Runtime > 0 && (decl.Runtime == 0 || decl.Runtime > g.decl.Runtime) && g.backfilled.before == "" {
-		// A backfilled gang must not escape its end by declaring a longer runtime.
-		if h := m.holds.PassedBy(&admission.Rank{Entry: g.queueEntry()}); h != nil {
-			m.noteBackfilled(g, m.groups[h.Gang])
-		}
-	}
 	g.decl, g.declared, g.refused = decl, true, gang.Verdict{}
+	g.reviewBackfilled()
 	g.revision++
 	m.charge(decl.ID)
 	if g.phase == Started {

@@ -55,18 +55,35 @@ func TestWhatIfPredictsTheEvictionOfAnOverrun(t *testing.T) {
 }
 
 func TestOnlyABackfilledGangIsHeldToItsFirstRuntime(t *testing.T) {
-	for edited, want := range [][]int{{1, 0, 0}, {0, 2, 0}} {
+	for edited, want := range [][]int{{1, 0, 0}, {0, 2, 0}, {0, 2, 0}} {
 		s := newSteady(t.Fatalf, func(o *core.Options) { o.ForecastGrace = time.Minute })
 		s.nodes(2, 16, 4)
 		s.submit(onePod("earlier", "", 4, time.Hour))
 		s.submit(workload{name: "booked", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
 		s.submit(onePod("backfilled", "", 4, 10*time.Minute))
 		s.want(1, 0, 1)
-		w := s.workloads[2*edited]
+		w := s.workloads[min(2*edited, 2)]
 		decl := s.Gangs[w.id()]
 		decl.Runtime, w.hangs = 48*time.Hour, true
-		s.Declare(decl)
+		if s.run(2 * time.Minute); edited == 2 { // Only a new leader reads the annotation of a Job's pods again.
+			s.Gangs[w.id()] = decl
+			s.Restart()
+		} else {
+			s.Declare(decl)
+		}
 		s.run(time.Hour)
 		s.want(want...)
 	}
+}
+
+func TestAnOverrunAndAReclaimDoNotAlternateForever(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(6, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true}, queue.Spec{Name: "y", Backfill: true})
+	s.submit(onePod("earlier", "x", 4, 10*time.Minute, "n0", "n1"))
+	s.submit(workload{name: "booked", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1"), runtime: 48 * time.Hour})
+	s.submit(onePod("overruns", "y", 4, time.Minute, "n0", "n1")).hangs = true
+	s.run(20 * time.Minute)
+	s.wantEvictions(len(s.evictions))
+	s.want(0, 2, 0)
 }
