@@ -26,7 +26,11 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	}
 	var starts []FlavorStart
 	for _, flavor := range g.usableFlavors() {
-		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
+		p := m.predictVariant(g, g.inFlavor(flavor), maxLine)
+		if g.preempts != nil && admission.OnlyFlavor(g.preempts.Layout.Wants) == flavor {
+			p.Verdict, p.Start = m.verdict(g), Estimate{At: m.victimsGoneBy(g)}
+		}
+		starts = append(starts, FlavorStart{flavor, p})
 	}
 	return starts
 }

@@ -136,6 +136,9 @@ func TestAnOwnerGetsTheCapacityThatABorrowerHasFreed(t *testing.T) {
 			s.submit(w)
 		}
 		s.wantMessage(s.workloads[5], "once its victims have ended")
+		if inA := s.Machine.FlavorStarts(s.workloads[4].id())[0]; inA.Verdict.Code != gang.MakingRoom || inA.Start.At.IsZero() {
+			t.Errorf("a preemptor has no start in its flavor: %+v", inA)
+		}
 		if restarts > 0 {
 			s.Restart()
 		}
