@@ -36,7 +36,9 @@ func (m *Machine) keepForPreemptions(node string, mem *member, order preemption.
 }
 
 // freedAfterNotices returns the requests of the slots' pods that have a notice, and whose capacity a preemption gets first.
-func freedAfterNotices(slots []*ledger.Slot, members map[gang.PodID]*member, all preemption.UnderWay, pre *preemption.Preemption) (sum resource.Vector) {
+func freedAfterNotices(
+	slots []*ledger.Slot, members map[gang.PodID]*member, all preemption.UnderWay, pre *preemption.Preemption,
+) (sum resource.Vector) {
 	for _, s := range slots {
 		if mem := members[s.Claimant]; mem != nil && mem.isOnNotice() && all.CountsOn(mem.ID, nil) == pre {
 			sum = sum.Add(mem.Shape.Request)

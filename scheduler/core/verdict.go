@@ -104,7 +104,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		return other != nil && other.queueName() != g.queueName() && m.queues.IsOwed(g.queueName(), demand.All) &&
 			slices.ContainsFunc(m.classOf(g).Nodes(m.book), pre.IsOn)
 	}) {
-		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim the capacity once its victims have ended.")
+		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim them once its victims have ended.")
 	}
 	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !lacks.OfCluster() && !g.entitled {
 		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
