@@ -336,7 +336,7 @@ var mutantsOfGuarantees = map[string]mutant{
 		"if !g.foundNoVictims ||", "if true ||"},
 	"TestAReclaimMakesUpForTheGuaranteeOfItsVictim": {"a victim's guarantee prevents a reclaim", "../preemption/greedy.go",
 		"s.lackedQuota = true", "s.lackedQuota = false"},
-	"TestGuaranteeThatANoticeBlocksNoFreeCapacity": {"a preemptor reserves what its victim will free", "departing.go",
+	"TestGuaranteeThatANoticeBlocksNoFreeCapacity": {"a preemptor reserves more capacity than it needs", "departing.go",
 		"sum = sum.Add(mem.Shape.Request)", "continue"},
 	"TestGuaranteeOfPriority": {"free capacity on booked nodes prevents a preemption", "../admission/victims.go",
 		" || h.Queue != j.Queue && u.Loss.Priority < j.Priority", ""},
