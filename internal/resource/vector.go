@@ -131,6 +131,16 @@ func (v Vector) Add(w Vector) Vector { return v.plus(w, 1) }
 // Sub returns v − w; amounts may become negative.
 func (v Vector) Sub(w Vector) Vector { return v.plus(w, -1) }
 
+// Max returns the larger amount of each resource. Amounts must not be negative.
+func (v Vector) Max(w Vector) Vector {
+	w.Each(func(name string, value int64) {
+		if value > v.Get(name) {
+			v = v.With(name, value)
+		}
+	})
+	return v
+}
+
 // Scale returns v multiplied by k.
 func (v Vector) Scale(k int64) Vector {
 	if k == 0 {

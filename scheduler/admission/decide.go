@@ -20,6 +20,8 @@ type Job struct {
 	RunsForever bool
 	// Evictable is true if the job can be evicted when it outlasts a predicted runtime.
 	Evictable bool
+	// KeepsRuntime is true if the job can be held to the runtime that it declares now.
+	KeepsRuntime bool
 	// Preempts is true if pods are evicted for the job on the nodes in Planned. Holds on those nodes yield to the job, unless
 	// they are promised. Kept lists the capacity that is already free.
 	Preempts bool
@@ -63,7 +65,7 @@ type Decision struct {
 	Obstacle Obstacle
 	// Verdict explains a lack of capacity.
 	Verdict gang.Verdict
-	// Passes is the gang that the job delays if it outlasts its predicted runtime, or "".
+	// Passes is the gang that the job delays if it runs longer than expected, or "".
 	Passes gang.ID
 }
 
@@ -135,7 +137,20 @@ func (t *Table) Decide(j *Job) Decision {
 			d.Passes = h.Gang
 		}
 	}
+	if d.Obstacle == None && j.KeepsRuntime {
+		d.Passes = t.awaitsEnd(j, d.Shares)
+	}
 	return d
+}
+
+// awaitsEnd returns the first gang whose known start needs the nodes of a job, or "".
+func (t *Table) awaitsEnd(j *Job, shares []planner.Share) gang.ID {
+	for _, h := range t.Against(&j.Rank) {
+		if h.Known && !t.KeepsNodes(h, planner.Layout{Wants: j.Request.Wants, Shares: shares}) {
+			return h.Gang
+		}
+	}
+	return ""
 }
 
 // mayRisk reports whether the job may rely on a predicted runtime to pass a hold, at the risk of an eviction.

@@ -79,16 +79,6 @@ func (t *Table) Booking(id gang.ID) *Hold {
 	return nil
 }
 
-// PassedBy returns the first hold whose nodes a job uses and leaves before that hold begins, or nil.
-func (t *Table) PassedBy(j *Job, found *preemption.Found) *Hold {
-	for _, h := range t.Against(&j.Rank) {
-		if isPlacedOn(found, h) && t.EndsBefore(j, h) {
-			return h
-		}
-	}
-	return nil
-}
-
 // Version returns a number that changes with any hold.
 func (t *Table) Version() uint64 { return t.version }
 

@@ -6,6 +6,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -36,6 +37,17 @@ func (t *Table) victims(j *Job, q *preemption.Query) Decision {
 		}
 		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
 	}
+}
+
+// BarsVictims reports whether a failed query would find victims without the barriers of the holds.
+func (t *Table) BarsVictims(failed *preemption.Query) bool {
+	q := *failed
+	q.Promised, q.MaxTries = slices.DeleteFunc(slices.Clone(q.Promised), func(s ledger.Slot) bool { return s.KeptFor == "" }), 0
+	if len(q.Promised) == len(failed.Promised) {
+		return false
+	}
+	found, ok := q.Find(t.cluster.Book)
+	return ok && len(found.Units) > 0
 }
 
 // resumesReclaim reports whether a placement uses the victims of a previous leader, which count like the job's own.

@@ -45,6 +45,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 	} else if g.inherited != nil { // The gang has in effect preempted its predecessor.
 		j.Preempts, j.Planned = true, g.inherited
 	}
+	j.KeepsRuntime = !j.Preempts && g.phase == Waiting && g.decl.Runtime > 0 && m.opts.ForecastGrace > 0
 	return j
 }
 

@@ -43,7 +43,7 @@ func (g *group) cohort() cohort {
 	priority, _ := g.priority()
 	return cohort{
 		charged: g.queues.ChargedTo(g.decl.ID), queue: g.queueName(), priority: priority,
-		elastic: g.hasElastic(), backfilled: g.backfilled.before != "", terminating: g.present[bound] != g.all[bound],
+		elastic: g.hasElastic(), backfilled: g.backfilled().before != "", terminating: g.present[bound] != g.all[bound],
 		ends: g.endsByItself(), overruns: g.overruns,
 	}
 }

@@ -67,6 +67,13 @@ func (c *confinement) isSharedBy(g *group) bool {
 	})
 }
 
+// runsElsewhere reports whether g has a slot on a node that the confined gang cannot use.
+func (c *confinement) runsElsewhere(g *group) bool {
+	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
+		return slices.ContainsFunc(c.others, func(row cluster.Row) bool { return row.Node.Name == s.Node })
+	})
+}
+
 func (c *confinement) fits(s *gang.Shape) bool {
 	return slices.ContainsFunc(c.others, func(row cluster.Row) bool { return row.Takes(s) && s.Request.Fits(row.Free) })
 }

@@ -20,9 +20,10 @@ func (m *Machine) keepForPreemptions(node string, mem *member, order preemption.
 	if mem != nil {
 		ended = &mem.Shape
 	}
+	isVictim := mem != nil && (mem.evicting || mem.evicted) // Its replacement must not get the capacity back.
 	for _, pre := range order {
 		var later resource.Vector
-		if mem == nil || !mem.evicting && !mem.evicted { // A victim's replacement must not get its capacity back.
+		if len(m.notices.gangs) > 0 && pre.IsOn(node) && !isVictim {
 			later = freedAfterNotices(m.book.OnNode(node), m.members, m.holds.Preemptions(), pre)
 		}
 		held, tookZones := pre.Keep(m.book, node, ended, later)

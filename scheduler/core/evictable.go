@@ -77,6 +77,10 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 			if rights.Widen(); q.Request.MinFree.IsZero() {
 				q.Relocate = m.relocated
 			}
+			lower := m.gangsIn(func(c cohort) bool {
+				return c.charged == e.Queue && m.queues.Priority(c.queue, c.priority) < e.Priority
+			})
+			rights.MayReplace(g.replaceableUsage(lower, confined, more))
 		}
 	}
 	lossOf := func(other *group) queue.Loss {
@@ -118,6 +122,23 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	preemption.RankByPriority(q.Units, e.Queue)
 	rights.Weigh(q.Units)
 	q.Rights = rights
+}
+
+// replaceableUsage returns the share that a waiting gang could get by preempting the given gangs of its queue. A victim that
+// restarts in another pool returns no share.
+func (g *group) replaceableUsage(lower iter.Seq[*group], confined *confinement, more resource.Vector) resource.Vector {
+	var all, inPool resource.Vector
+	if first := g.topPriority(); g.phase != Waiting || first != nil && first.NeverPreempts {
+		return all
+	}
+	for other := range lower {
+		if used := g.book.Charge(other.decl.ID); !used.IsZero() && !other.isNonPreemptible() {
+			if all = all.Add(used); confined == nil || confined.isSharedBy(other) && !confined.runsElsewhere(other) {
+				inPool = inPool.Add(used)
+			}
+		}
+	}
+	return inPool.Max(g.queues.Displaced(g.queueName(), all, more))
 }
 
 // protectTurn keeps a queue that waited behind a job's booking from reversing that order. It cannot evict the job's minimum

@@ -50,7 +50,7 @@ func (m *Machine) explain(g *group) {
 	if code == g.explained && !m.shouldRepublish(g) || code == gang.Reserved && g.complete {
 		return // replacing ended members does not count as a new start
 	}
-	preemptible := g.decl.NonPreemptible && !g.isNonPreemptible() || g.backfilled.before != ""
+	preemptible := g.decl.NonPreemptible && !g.isNonPreemptible() || g.backfilled().before != ""
 	if g.decl.SinglePod && (code == gang.Reserved || code == gang.Running && !preemptible) {
 		return // for a single pod, kube-scheduler publishes this state itself
 	}

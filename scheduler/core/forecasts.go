@@ -14,8 +14,8 @@ import (
 // under the rules and limits for reclaiming capacity. The same applies to a backfilled gang that raises its declared
 // runtime.
 
-// backfilled records that a gang started on the nodes of the booked gang, because a forecast predicted that the gang
-// would end in time. The field before names the booked gang.
+// backfilled records that a gang started on the nodes of the booked gang, because it was expected to end in time. The field
+// before names the booked gang.
 type backfilled struct {
 	before gang.ID
 	// since is the time at which the booked gang began to wait. The record does not apply to a later wait of that gang.
@@ -28,11 +28,12 @@ type backfilled struct {
 	declared time.Duration
 }
 
-// reviewBackfilled puts a gang's record into effect, unless the gang still declares the runtime with which it was backfilled.
-func (g *group) reviewBackfilled() {
-	if g.backfilled = g.startedAhead; g.decl.Runtime > 0 && g.decl.Runtime <= g.startedAhead.declared {
-		g.backfilled = backfilled{}
+// backfilled returns the record of a gang's start on booked nodes, unless its declared runtime still enforces the end.
+func (g *group) backfilled() backfilled {
+	if g.decl.Runtime > 0 && g.decl.Runtime <= g.startedAhead.declared {
+		return backfilled{}
 	}
+	return g.startedAhead
 }
 
 // mayPassOnForecast reports whether a gang can be backfilled based on its predicted runtime. The gang must be
@@ -43,11 +44,10 @@ func (g *group) mayPassOnForecast() bool {
 }
 
 // noteBackfilled records that a gang started ahead of the booked gang because of its predicted or declared runtime.
-func (m *Machine) noteBackfilled(g, first *group, declared time.Duration) {
+func (m *Machine) noteBackfilled(g, first *group) {
 	run := g.run()
 	end := m.history.Ending(&run, m.now)
-	g.startedAhead = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs, declared: declared}
-	g.reviewBackfilled()
+	g.startedAhead = backfilled{before: first.decl.ID, since: first.waitsSince, until: end.At, runs: end.Runs, declared: g.decl.Runtime}
 	m.cohorts.note(g)
 	m.unsaved++
 }
@@ -56,9 +56,9 @@ func (m *Machine) noteBackfilled(g, first *group, declared time.Duration) {
 // that start relies on the gang's predicted end.
 func (m *Machine) runBefore(g, first *group) booking.Run {
 	run := g.run()
-	if g.backfilled.before != "" && g.hasPassed(first) {
+	if g.backfilled().before != "" && g.hasPassed(first) {
 		if h := m.holds.Of(first.decl.ID); h != nil && h.Known {
-			run.Runtime = g.backfilled.until.Sub(g.launched) - booking.Startup
+			run.Runtime = g.backfilled().until.Sub(g.launched) - booking.Startup
 		}
 	}
 	return run
@@ -87,7 +87,6 @@ func (m *Machine) restoreBackfilled(g *group) {
 		return
 	}
 	g.startedAhead = backfilled{before: b.Before, since: m.now, until: b.Until, runs: b.Runs, declared: b.Declared}
-	g.reviewBackfilled()
 }
 
 // hasMembersAfter reports whether a gang has members that were created after a time.
@@ -98,15 +97,15 @@ func (g *group) hasMembersAfter(t time.Time) bool {
 // preemptibleFrom returns the time from which a gang can be evicted, if the gang was backfilled because of its
 // predicted runtime. It returns the zero time for other gangs.
 func (g *group) preemptibleFrom() time.Time {
-	if g.backfilled.before == "" {
+	if g.backfilled().before == "" {
 		return time.Time{}
 	}
-	return g.backfilled.until.Add(g.opts.ForecastGrace)
+	return g.backfilled().until.Add(g.opts.ForecastGrace)
 }
 
 // hasPassed reports whether g overtook the gang first during that gang's current wait, because of a predicted runtime.
 func (g *group) hasPassed(first *group) bool {
-	return g.backfilled.before == first.decl.ID && g.backfilled.since.Equal(first.waitsSince)
+	return g.backfilled().before == first.decl.ID && g.backfilled().since.Equal(first.waitsSince)
 }
 
 // holdsUp reports whether g can be evicted for a gang that has a hold, because it runs longer than its declared or predicted runtime.
@@ -134,12 +133,12 @@ func (m *Machine) describeBackfilled(g *group) []string {
 	if from.IsZero() {
 		return nil
 	}
-	_, namespace, _ := g.backfilled.before.Split()
+	_, namespace, _ := g.backfilled().before.Split()
 	name := ""
-	if first := m.groups[g.backfilled.before]; first != nil && namespace == g.decl.Owner.Namespace {
+	if first := m.groups[g.backfilled().before]; first != nil && namespace == g.decl.Owner.Namespace {
 		name = first.decl.Owner.Name
 	}
-	return gang.Backfilled(name, g.launched, g.backfilled.until, from, g.backfilled.runs)
+	return gang.Backfilled(name, g.launched, g.backfilled().until, from, g.backfilled().runs)
 }
 
 // Forecast is the expected end of a gang that declares no runtime.
@@ -160,7 +159,7 @@ func (g *group) forecast() *Forecast {
 	}
 	run := g.run()
 	end := g.history.Ending(&run, g.now)
-	if end.Runs == 0 && g.backfilled.before == "" {
+	if end.Runs == 0 && g.backfilled().before == "" {
 		return nil
 	}
 	return &Forecast{At: end.At, Runs: end.Runs, PreemptibleFrom: g.preemptibleFrom()}

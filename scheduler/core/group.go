@@ -59,8 +59,8 @@ type group struct {
 	storing
 	reporting
 
-	// startedAhead is set if the gang was backfilled on booked nodes. backfilled equals it if no declared runtime enforces the end.
-	startedAhead, backfilled backfilled
+	// startedAhead is set if the gang was backfilled on booked nodes.
+	startedAhead backfilled
 	// batched is set while the gang waits as part of a batch.
 	batched *batched
 	// eviction is the progress of the eviction of the whole gang.

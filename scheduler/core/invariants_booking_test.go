@@ -118,13 +118,13 @@ func (f OnForecasts) Note(s Seen) (passed, gaveWay int, err error) {
 	m := s.Machine
 	f.forget(m)
 	for _, g := range s.started() {
-		if delete(f, g.decl.ID); g.backfilled.before == "" {
+		if delete(f, g.decl.ID); g.backfilled().before == "" {
 			continue
 		}
 		passed++
-		f[g.decl.ID] = g.backfilled
+		f[g.decl.ID] = g.backfilled()
 		if !m.isPredictedInTime(g) {
-			return 0, 0, fmt.Errorf("%s is backfilled, but is not predicted to end in time: %+v", g.decl.ID, g.backfilled)
+			return 0, 0, fmt.Errorf("%s is backfilled, but is not predicted to end in time: %+v", g.decl.ID, g.backfilled())
 		}
 	}
 	for _, u := range s.moved() {
@@ -154,14 +154,14 @@ func (f OnForecasts) forget(m *Machine) {
 // isPredictedInTime reports whether a gang that was just backfilled on a forecast is expected to end in time, unless
 // another gang is booked by now.
 func (m *Machine) isPredictedInTime(g *group) bool {
-	b := bookedStart{Hold: m.holds.Of(g.backfilled.before)}
+	b := bookedStart{Hold: m.holds.Of(g.backfilled().before)}
 	switch {
 	case g.maxRuntime() > 0:
 		return false
 	case b.Hold == nil || b.isOld(m):
 		return true
 	case b.Known:
-		return !g.backfilled.until.After(b.At.Add(time.Second))
+		return !g.backfilled().until.After(b.At.Add(time.Second))
 	}
 	return m.isOutlived(g, b)
 }
@@ -241,7 +241,7 @@ func (m *Machine) endsInTime(id gang.ID, b bookedStart) bool {
 	if g := m.groups[id]; b.Known {
 		end, known := g.expectedEnd()
 		if g.hasPassed(b.group) {
-			return g.backfilled.until.After(m.now) && !g.backfilled.until.After(b.At) || known && !end.After(b.At)
+			return g.backfilled().until.After(m.now) && !g.backfilled().until.After(b.At) || known && !end.After(b.At)
 		}
 		return known && !end.After(b.At) && end.After(m.now) && (g.phase == Started || g.phase == Leaving || g.starting() || g.wasDeclared)
 	}

@@ -58,15 +58,10 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 func (c *site) chargedGPUs(name string) (gpus int64) {
 	for _, w := range c.workloads {
 		if r, _ := c.Machine.Record(w.id()); w.queue == name && r.Verdict.Code == gang.MakingRoom {
-			gpus += int64(w.minimum) * w.shape.Request.Get(gpu)
+			gpus += w.minimumGPUs()
 		}
 	}
-	for id := range c.Bound {
-		if w := c.of[id]; w.queue == name {
-			gpus += w.shape.Request.Get(gpu)
-		}
-	}
-	return gpus
+	return gpus + c.used(name, func(w *workload) bool { return w.queue == name })
 }
 
 // A promise is worthless if the jobs that waited behind it take the capacity right after the start.

@@ -85,6 +85,7 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 		}
 		rights.Ended = endedVictims(pre, m.members)
 		rights.Widen()
+		rights.MayReplace(queue.LostBy(e.Queue, slices.Concat(lost, d.leaving, rights.Ended)))
 		return rights.Allows(lost) && !slices.ContainsFunc(moved, func(l queue.Loss) bool { return !rights.Allows([]queue.Loss{l}) })
 	}
 	losses := preemption.Losses(d.victims)

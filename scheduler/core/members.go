@@ -33,7 +33,6 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	m.tolerances.countRoles(&decl, 1)
 	m.tolerances.countRoles(&g.decl, -1)
 	g.decl, g.declared, g.refused = decl, true, gang.Verdict{}
-	g.reviewBackfilled()
 	g.revision++
 	m.charge(decl.ID)
 	if g.phase == Started {

@@ -45,7 +45,7 @@ var mutants = []mutant{
 	{"a gang that changes its queue is charged to the old one", "members.go",
 		"	m.charge(decl.ID)\n", ""},
 	{"an inadmissible gang is never requeued", "inadmissible.go",
-		"if !m.recheckInadmissible(m.inadmissible[id]) {", "if !m.recheckInadmissible(m.inadmissible[id]) && false {"},
+		"m.queues.Requeue(id)", ""},
 	{"a namespace uses a queue that it may not use", "queues.go",
 		"return !g.backedOffUntil().IsZero() || g.deniedReason() != \"\"", "return !g.backedOffUntil().IsZero()"},
 	{"a tenant whose members never came doesn't back off", "queues.go",
@@ -153,9 +153,9 @@ var mutantsOfBookings = []mutant{
 // mutantsOfForecasts are bugs in preemption after a wrong forecast.
 var mutantsOfForecasts = []mutant{
 	{"a gang that overtook no gang is evicted for a forecast", "forecasts.go",
-		"return g.backfilled.before == first.decl.ID &&", "return g.backfilled.before != \"\" ||"},
+		"return g.backfilled().before == first.decl.ID &&", "return g.backfilled().before != \"\" ||"},
 	{"a backfilled gang is evicted without a grace period", "forecasts.go",
-		"return g.backfilled.until.Add(g.opts.ForecastGrace)", "return g.backfilled.until"},
+		"return g.backfilled().until.Add(g.opts.ForecastGrace)", "return g.backfilled().until"},
 	{"a gang that declares a runtime is preempted for a forecast", "forecasts.go",
 		"g.maxRuntime() == 0 && !g.decl.RunsForever", "!g.decl.RunsForever"},
 }
@@ -201,7 +201,7 @@ var mutantsOfReclaim = []mutant{
 // mutantsOfShares are bugs in fair shares and growth. The reference shares expose them.
 var mutantsOfShares = []mutant{
 	{"idle queues keep their weight", "../queue/fair.go",
-		"n.demand = most(n.demand, n.guarantee())", "n.demand = most(n.demand, n.entitled)"},
+		"n.demand = n.demand.Max(n.guarantee())", "n.demand = n.demand.Max(n.entitled)"},
 	{"cordoned and tainted nodes count as capacity", "queues.go",
 		"		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))\n", ""},
 	{"members above a minimum add no demand", "shares.go",
@@ -330,6 +330,12 @@ var mutantsOfGuarantees = map[string]mutant{
 		"(!takesNodes || t.runsOn(&u, h))", "(!takesNodes || true)"},
 	"TestGuaranteeThatAPreemptorGetsFreedCapacityFirst": {"a preemptor checks for capacity only once a second", "preemptions.go",
 		"len(m.noticedFor(pre)) == 0):", "true):"},
+	"TestGuaranteeThatAnUrgentJobGetsTheShareOfItsQueue": {"a victim in the own queue returns no share", "../queue/replace.go",
+		"r.replaceable = returning(most)", ""},
+	"TestAGangThatANewNodeCanTakeGoesBeforeElasticPods": {"a requeued gang has no demand", "inadmissible.go",
+		"m.notePending(g)", ""},
+	"TestANewShareIsReclaimedWithoutAPause": {"a change of queues does not end the pause", "queues.go",
+		"bool { return true })", "bool { return false })"},
 	"TestGuaranteeOfAFairShare": {"a gang reclaims no fair share", "../queue/reclaim.go",
 		"grounds = append(grounds, ground{name, fairShare})", "_ = name"},
 	"TestGuaranteeThatABetterClaimAwaitsOnlyOneNotice": {"a preemptor starts only to be evicted", "yield.go",

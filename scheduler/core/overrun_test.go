@@ -76,7 +76,20 @@ func TestOnlyABackfilledGangIsHeldToItsFirstRuntime(t *testing.T) {
 	}
 }
 
-func TestAnOverrunAndAReclaimDoNotAlternateForever(t *testing.T) {
+func TestARaisedRuntimeStandsWithoutForecasts(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.ForecastGrace = 0 })
+	s.nodes(2, 16, 4)
+	s.submit(onePod("earlier", "", 4, time.Hour))
+	s.submit(workload{name: "booked", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	w := s.submit(onePod("backfilled", "", 4, 10*time.Minute))
+	decl := s.Gangs[w.id()]
+	decl.Runtime, w.hangs = 48*time.Hour, true
+	s.Declare(decl)
+	s.wantEvictions(0)
+	s.want(0, 0, 1)
+}
+
+func TestAnOverrunDoesNotReclaimItsNodesAgain(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(6, 16, 4)
 	s.queues(queue.Spec{Name: "x", Backfill: true}, queue.Spec{Name: "y", Backfill: true})
@@ -84,6 +97,6 @@ func TestAnOverrunAndAReclaimDoNotAlternateForever(t *testing.T) {
 	s.submit(workload{name: "booked", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1"), runtime: 48 * time.Hour})
 	s.submit(onePod("overruns", "y", 4, time.Minute, "n0", "n1")).hangs = true
 	s.run(20 * time.Minute)
-	s.wantEvictions(len(s.evictions))
+	s.wantEvictions(1)
 	s.want(0, 2, 0)
 }

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -90,6 +92,70 @@ func TestGuaranteeOfPriority(t *testing.T) {
 	})
 }
 
+// The team's own jobs use its share, in any pool. Another queue has borrowed the free GPUs.
+func TestGuaranteeThatAnUrgentJobGetsTheShareOfItsQueue(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		idle := c.number("nodes in another pool", 0, 2)
+		c.nodes(2+idle, 32, gpusPerNode)
+		for _, name := range []string{"team", "other"} {
+			spec := queue.Spec{Name: name, Backfill: true, Deserved: gpusOf(gpusPerNode)}
+			if name == "team" && c.chance("limited", 1) {
+				spec.Capability = spec.Deserved
+			}
+			if c.chance("notice", 1) {
+				spec.Notice = new(5 * time.Minute)
+			}
+			c.queues(spec)
+		}
+		node := c.number("node of the own jobs", 1, 1+idle)
+		c.create(onePod("", "team", 1, 0, fmt.Sprint("n", node)), c.number("own jobs", 1, gpusPerNode))
+		c.create(onePod("", "other", 1, 0, "n0", "n1"), 2*gpusPerNode)
+		c.settle()
+		urgent := onePod("", "team", int64(c.number("gpus", 1, gpusPerNode)), 0, "n0", "n1")
+		urgent.priority = 1
+		w := c.create(urgent, 1)
+		if node > 1 && c.Queues["team"].Capability == nil { // The own jobs would restart at once.
+			if c.settle(); slices.ContainsFunc(c.workloads, func(o *workload) bool { return o.queue == "team" && o.created > 1 }) {
+				c.fail("a job of the team was evicted\n%s", c.describe())
+			}
+			return
+		}
+		if c.run(6 * time.Minute); c.running(w) == 0 {
+			c.fail("the urgent job waits\n%s", c.describe())
+		}
+		if c.settle(); w.created > 1 || c.used("other", func(*workload) bool { return true }) < gpusPerNode {
+			c.fail("a queue has lost its share\n%s", c.describe())
+		}
+	})
+}
+
+// A job arrives within its static share. If pods are evicted for it, it keeps their capacity.
+func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newBusySite(rt)
+		job := c.job(3, gpusPerNode, 0)
+		for _, name := range []string{job.queue, job.queue[:2]} {
+			if c.used(name, func(*workload) bool { return true })+job.minimumGPUs() > c.staticShare(name) {
+				return
+			}
+		}
+		w, observe, evicted, before := c.addCopy(job), c.Observe, false, c.describe()
+		c.Observe = func(e core.Stamped, out []core.Decision) {
+			observe(e, out)
+			for _, d := range out {
+				if evict, is := d.(core.Evict); is {
+					rt.Logf("%s: %s", evict.Pod, evict.Reason)
+					evicted = evicted || strings.Contains(evict.Reason, w.name)
+				}
+			}
+		}
+		if c.settle(); evicted && c.running(w) == 0 {
+			c.fail("pods were evicted in vain for %+v\nbefore:\n%safter:\n%s", *w, before, c.describe())
+		}
+	})
+}
+
 // The queue that deserves the cluster arrives while a borrower preempts its own job.
 func TestGuaranteeThatABetterClaimAwaitsOnlyOneNotice(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
@@ -154,5 +220,47 @@ func TestAReclaimMakesUpForTheGuaranteeOfItsVictim(t *testing.T) {
 		s.submit(onePod("elsewhere", "other", 4, 0, "n1"))
 		s.submit(onePod("owed", "team", 4, 0, "n0"))
 		s.want(0, 0, 1)
+	}
+}
+
+func TestAGangThatANewNodeCanTakeGoesBeforeElasticPods(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 2)
+	s.queues(queue.Spec{Name: "elastic"}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
+	s.submit(workload{name: "grows", queue: "elastic", minimum: 1, replicas: 6, shape: withGPUs(1, 1)})
+	s.submit(onePod("large", "owner", 4, 0))
+	s.nodes(1, 16, 4)
+	s.wantEvictions(0)
+	s.want(2, 1)
+}
+
+func TestAGangLearnsThatAPromiseBarsItsVictims(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.submit(workload{name: "elastic", minimum: 1, replicas: 2, shape: withGPUs(1, 4), runtime: time.Hour})
+	s.submit(workload{name: "promised", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	w := s.submit(onePod("later", "", 4, 48*time.Hour, "n1"))
+	s.want(2, 0, 0)
+	s.wantMessage(w, "a job that goes first needs the nodes")
+}
+
+func TestANewShareIsReclaimedWithoutAPause(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	s.queues(queue.Spec{Name: "borrower", NotReclaimable: true}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
+	s.submit(onePod("victim", "borrower", 4, 0))
+	s.submit(onePod("owed", "owner", 4, 0))
+	s.run(5 * time.Second)
+	s.queues(queue.Spec{Name: "borrower"})
+	s.run(5 * time.Second)
+	s.want(0, 1)
+}
+
+func TestTheShownShareIncludesTheDeservedFlavors(t *testing.T) {
+	s := newFleet(t, "a", "a", "b")
+	s.queues(queue.Spec{Name: "owner", Deserved: gpusIn("a", 8)}, queue.Spec{Name: "other"})
+	all := s.Machine.QueueRecords()
+	if q := all[slices.IndexFunc(all, func(q core.QueueRecord) bool { return q.Name == "owner" })]; q.Entitled.Get(gpu) != 8 {
+		t.Errorf("the share is %s", q.Entitled)
 	}
 }

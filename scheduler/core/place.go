@@ -1,8 +1,6 @@
 package core
 
 import (
-	"time"
-
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -63,17 +61,11 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 	if g.checks.obstacle = max(g.checks.obstacle, d.Obstacle); d.Obstacle != admission.None {
 		return d
 	}
-	var declared time.Duration
-	if d.Passes == "" && g.decl.Runtime > 0 && !j.Preempts {
-		if h := m.holds.PassedBy(j, &d.Found); h != nil {
-			d.Passes, declared = h.Gang, g.decl.Runtime
-		}
-	}
 	if err := m.startOn(g, r.slots(g, n, d.Shares)); err != nil {
 		return admission.Decision{Obstacle: admission.Capacity, Verdict: gang.Verdict{Code: gang.NoRoom}.Add(err.Error())}
 	}
 	if d.Passes != "" {
-		m.noteBackfilled(g, m.groups[d.Passes], declared)
+		m.noteBackfilled(g, m.groups[d.Passes])
 	}
 	return d
 }

@@ -163,6 +163,9 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 	if q.Kind == preemption.Reclaim {
 		if pace.WasInVain() { // not after the first search, because other gangs might end soon
 			g.borrower = m.describeBorrower(g, q)
+			if g.searchObstacle == admission.Capacity && m.holds.BarsVictims(q) {
+				g.searchObstacle = admission.HeldNodes
+			}
 			m.reviewed[g.decl.ID] = true
 		}
 		if beyond := g.isBeyondShare(); beyond != g.beyondShare {
@@ -311,8 +314,8 @@ func (m *Machine) searchDespiteBudgets(g *group, q *preemption.Query) (preemptio
 func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Words {
 	if strict.Undone {
 		return gang.Words{
-			Summary:  "waiting for capacity that it has already reclaimed and lost again",
-			Evidence: []string{"Another queue has an equal claim, so repeating the eviction would start a cycle."},
+			Summary:  "waiting for capacity that it has lost to another job",
+			Evidence: []string{"Reclaiming it would start a cycle of evictions."},
 			Fix:      "Wait for pods to end, or ask an administrator to raise the queue's deserved amounts.",
 		}
 	}

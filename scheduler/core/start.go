@@ -14,7 +14,7 @@ func (m *Machine) start(g *group) {
 	g.wasBooked, g.turn = m.holds.Of(g.decl.ID) != nil, m.holds.TurnOf(g.decl.ID)
 	m.holds.Drop(g.decl.ID)
 	g.epoch, g.phase = m.nextEpoch(), Storing
-	g.complete, g.launched, g.backfilled, g.startedAhead = false, m.now, backfilled{}, backfilled{}
+	g.complete, g.launched, g.startedAhead = false, m.now, backfilled{}
 	g.runtimeClasses() // cache the classes while all members exist
 	g.quota.lacks = nil
 	g.attempt.end()

@@ -22,7 +22,7 @@ func replaceGang(m *Machine, id gang.ID, successor gang.Gang) {
 	g := m.groups[successor.ID]
 	for other := range m.gangsIn(func(c cohort) bool { return c.backfilled }) {
 		if old.phase == Waiting && old.decl.Queue == successor.Queue && other.hasPassed(old) { // It must still yield if it runs late.
-			other.backfilled.before, other.backfilled.since = successor.ID, g.waitsSince
+			other.startedAhead.before, other.startedAhead.since = successor.ID, g.waitsSince
 		}
 	}
 	if len(nodes) == 0 || g.phase != Waiting || g.mayNotStart() {

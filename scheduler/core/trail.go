@@ -20,6 +20,9 @@ func (m *Machine) extendTrail(g *group, q *preemption.Query, victims []preemptio
 		return exists
 	})
 	for i := range victims {
-		m.trail.Add(trailKey(g), trailKey(m.groups[victims[i].Gang]), q.Grievance)
+		victim := trailKey(m.groups[victims[i].Gang])
+		if m.trail.Add(trailKey(g), victim, q.Grievance); victims[i].Loss.Late {
+			m.trail.NoteOverrun(victim, trailKey(g))
+		}
 	}
 }

@@ -347,8 +347,13 @@ func (m *Machine) startedVerdict(g *group, code gang.Code) gang.Verdict {
 		if g.preempts != nil {
 			v.Words.Fix = "The missing pods will start when the preempted pods have terminated."
 		} else if g.awaitsQuota() {
-			quota := m.queues.CheckLimits(g.queueName(), g.demand(n)).Words()
-			v.Words.Evidence, v.Words.Fix = append(v.Words.Evidence, "The missing pods are "+quota.Summary+"."), quota.Fix
+			lacks := m.queues.CheckLimits(g.queueName(), g.demand(n))
+			quota := lacks.Words()
+			subject := "The missing pods are "
+			if lacks.Never {
+				subject = "The missing part "
+			}
+			v.Words.Evidence, v.Words.Fix = append(v.Words.Evidence, subject+quota.Summary+"."), quota.Fix
 		}
 	case gang.Reserved:
 		waiting := 0

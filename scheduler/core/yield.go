@@ -29,7 +29,12 @@ func (m *Machine) yieldCapacity(g *group) bool {
 	for _, h := range m.holds.All() {
 		rivals = append(rivals, h.Entry)
 	}
-	return slices.ContainsFunc(append(rivals, m.queues.NextGangs()...), func(e queue.Entry) bool {
+	for _, e := range m.queues.NextGangs() {
+		if m.holds.Of(e.Gang) == nil {
+			rivals = append(rivals, e)
+		}
+	}
+	return slices.ContainsFunc(rivals, func(e queue.Entry) bool {
 		rival := m.groups[e.Gang]
 		return (rival.mayTakeOver(g) || rival.mightReclaimFrom(g) && m.holds.Of(g.decl.ID) == nil) && m.replacePreemptor(rival, g)
 	})
@@ -52,7 +57,8 @@ func (g *group) mayTakeOver(other *group) bool {
 // mightReclaimFrom is a quick test for whether a gang that has found no other victims could reclaim from a preemptor. A
 // gang that kube-scheduler might reject must use a checked plan instead.
 func (g *group) mightReclaimFrom(other *group) bool {
-	if !g.foundNoVictims || g.queueName() == other.queueName() || !g.isReady() || g.needsFilters() || other.wantsNonPreemptible() {
+	if !g.foundNoVictims || g.queueName() == other.queueName() || !g.isReady() || g.needsFilters() ||
+		other.wantsNonPreemptible() || g.opts.Reclaim.MinRuntime > 0 {
 		return false
 	}
 	return !g.isBeyondShare() ||

@@ -92,14 +92,14 @@ func (t *Topology) total(d *Demand) wants {
 		aligned := t.wants(d, c.Asks).vector()
 		switch c.Role {
 		case Init:
-			first = most(first, lasting.Add(aligned))
+			first = first.Max(lasting.Add(aligned))
 		case Sidecar:
 			lasting = lasting.Add(aligned)
 		default:
 			apps = apps.Add(aligned)
 		}
 	}
-	w := t.wants(d, most(first, lasting.Add(apps)))
+	w := t.wants(d, first.Max(lasting.Add(apps)))
 	kept := w.memory[:0]
 	for _, m := range w.memory {
 		if apps.Get(m.Name) > 0 {
@@ -126,16 +126,6 @@ func (w wants) vector() resource.Vector {
 		}
 	}
 	return v
-}
-
-// most returns the maximum of a and b for each resource.
-func most(a, b resource.Vector) resource.Vector {
-	b.Each(func(name string, value int64) {
-		if value > a.Get(name) {
-			a = a.With(name, value)
-		}
-	})
-	return a
 }
 
 // Equal reports whether two demands are equivalent for alignment.

@@ -94,7 +94,7 @@ func (c *Capacity) Keep(book *ledger.Book, node string, ended *gang.Shape, later
 	free, _ := book.Free(node)
 	short := owed.Short(free.Short(resource.Vector{}))                       // ignores overcommitted resources
 	if n := book.Node(node); n != nil && n.NUMA == nil && n.GPUMemory == 0 { // Elsewhere, equal amounts are not interchangeable.
-		short = owed.Sub(owed.Short(short.Add(later.Short(short)))) // min(owed, max(short, later))
+		short = short.Max(owed.Sub(owed.Short(later)))
 	}
 	if c.Incomplete[node] = true; short.IsZero() {
 		delete(c.Incomplete, node)

@@ -101,6 +101,9 @@ func (r *ReclaimRights) Confine(stranded resource.Vector) { r.rights.Confine(str
 // Widen grants the rights of a gang's minimum after a search has failed. See queue.ReclaimRights.Widen.
 func (r *ReclaimRights) Widen() { r.rights.Widen() }
 
+// MayReplace lets the gang use the share of its victims in its own queue. See queue.ReclaimRights.MayReplace.
+func (r *ReclaimRights) MayReplace(most resource.Vector) { r.rights.MayReplace(most) }
+
 // RulesOut reports whether the waiting gang is forbidden to evict any pod of the gang that l describes. See
 // queue.ReclaimRights.
 func (r *ReclaimRights) RulesOut(l queue.Loss) bool { return r.rights.RulesOut(l) }

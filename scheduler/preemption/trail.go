@@ -35,28 +35,40 @@ type evictions struct {
 	// first and last are the sequence numbers of the evictions since they were last undone.
 	first, last uint64
 	repeated    bool
+	// overran is true if the other workload has evicted this one for an overrun.
+	overran bool
 	// shortfall is the maximum of queue.Grievance.Shortfall over all evictions.
 	shortfall resource.Vector
 }
 
 // Add records an eviction.
 func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
+	t.count++
+	e := t.between(claimant, victim)
+	if e.last == 0 {
+		e.first = t.count
+	} else if t.wasted[claimant] >= e.first || t.isUndone(claimant, victim, e.first) {
+		e.first, e.repeated = t.count, true
+	}
+	e.last, e.shortfall = t.count, e.shortfall.Max(g.Shortfall)
+}
+
+// NoteOverrun records that a workload was evicted for exceeding its runtime. If it reclaimed the capacity, it would probably
+// lose it again in the same way.
+func (t *Trail) NoteOverrun(late, evictor string) { t.between(late, evictor).overran = true }
+
+func (t *Trail) between(claimant, victim string) *evictions {
 	if t.evictions == nil {
 		t.evictions = map[string]map[string]*evictions{}
 	}
 	if t.evictions[claimant] == nil {
 		t.evictions[claimant] = map[string]*evictions{}
 	}
-	t.count++
-	e := t.evictions[claimant][victim]
-	if e == nil {
-		e = &evictions{first: t.count}
-		t.evictions[claimant][victim] = e
+	if t.evictions[claimant][victim] == nil {
+		t.evictions[claimant][victim] = &evictions{}
 		t.size++
-	} else if t.wasted[claimant] >= e.first || t.isUndone(claimant, victim, e.first) {
-		e.first, e.repeated = t.count, true
 	}
-	e.last, e.shortfall = t.count, e.shortfall.Add(g.Shortfall.Short(e.shortfall))
+	return t.evictions[claimant][victim]
 }
 
 // Protected returns the workloads from which a claimant may not reclaim again. A claim for guaranteed or deserved capacity may
@@ -64,7 +76,7 @@ func (t *Trail) Add(claimant, victim string, g queue.Grievance) {
 func (t *Trail) Protected(claimant string, g queue.Grievance) map[string]bool {
 	protected := map[string]bool{}
 	for victim, e := range t.evictions[claimant] {
-		if g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) &&
+		if e.overran && !g.Owed || g.Shortfall.Fits(e.shortfall) && (e.repeated || !g.Owed) &&
 			(e.repeated && t.wasted[claimant] >= e.first || t.isUndone(claimant, victim, e.first)) {
 			protected[victim] = true
 		}

@@ -99,7 +99,7 @@ type Rights interface {
 	Allow(units []*Unit) bool
 	// MissingQuota returns the quota that the waiting gang still lacks after the given Units are evicted, as a fraction
 	// of the quota limit. The result is zero if the gang has enough quota. Adding a Unit increases the result only
-	// from zero, if it leaves a guarantee unused.
+	// if it leaves a guarantee unused, or needs the share of victims in the gang's own queue.
 	MissingQuota(units []*Unit) float64
 }
 
@@ -136,7 +136,7 @@ func Search(book *ledger.Book, q *Query) (Found, bool) {
 	s := newSearch(book, q, false)
 	found, ok := s.run()
 	if q.Work += s.work; !ok && s.lackedQuota && len(s.units) < len(q.Units) && s.lack(nil) == 0 {
-		s = newSearch(book, q, true) // The victims leave a guarantee unused, so pods on any node can help.
+		s = newSearch(book, q, true) // The victims themselves cause the lack, so pods on any node can help.
 		found, ok = s.run()
 		q.Work += s.work
 	}

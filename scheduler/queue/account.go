@@ -77,7 +77,7 @@ func (n *node) add(d Demand) (matters bool) {
 // commits returns the capacity that a queue keeps from other queues, given the queue's own usage and the capacity that
 // its children keep.
 func (n *node) commits(own, promised resource.Vector) resource.Vector {
-	return most(own.Add(promised), n.guarantee())
+	return own.Add(promised).Max(n.guarantee())
 }
 
 // IsIn reports whether the first queue equals the second queue or is one of its descendants.

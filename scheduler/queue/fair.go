@@ -187,7 +187,7 @@ func (t *Tree) sumDemand(n *node) {
 		t.sumDemand(c)
 		n.demand = n.demand.Add(c.demand)
 	}
-	n.demand = most(n.demand, n.guarantee())
+	n.demand = n.demand.Max(n.guarantee())
 	for _, limit := range n.Capability {
 		n.demand = n.demand.With(limit.Name, min(n.demand.Get(limit.Name), limit.Value))
 	}

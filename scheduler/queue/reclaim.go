@@ -30,8 +30,10 @@ type ReclaimRights struct {
 	// busy holds the fair shares that queues would have if the gang's queue had unlimited demand. It is nil unless
 	// Widen was called.
 	busy map[*node]resource.Vector
+	// replaceable is the share that victims in the gang's own queue can return. It is zero unless MayReplace was called.
+	replaceable returned
 	// grounds caches groundsAt.
-	grounds map[*node][]ground
+	grounds map[level][]ground
 	// IgnoreReclaimable allows taking borrowed capacity back even from queues that are marked as not reclaimable.
 	IgnoreReclaimable bool
 	// Ended lists the gang's victims that have already ended. The resources that the gang lacked before then still justify its
@@ -81,7 +83,7 @@ func (t *Tree) ReclaimRights(e Entry, more resource.Vector, neverPreempts bool, 
 	pending := t.pending[e.Gang]
 	r := &ReclaimRights{
 		tree: t, claimant: t.ensureQueue(e.Queue), more: more, priority: e.Priority, neverPreempts: neverPreempts, leaving: leaving,
-		exists: pending.queue == e.Queue && more.Fits(pending.charge.All), grounds: map[*node][]ground{},
+		exists: pending.queue == e.Queue && more.Fits(pending.charge.All), grounds: map[level][]ground{},
 	}
 	r.divide()
 	return r
@@ -109,7 +111,7 @@ func (r *ReclaimRights) divide() {
 // of an ancestor's share. Those branches keep their shares, and can reclaim from the siblings. It must be called before the
 // rights are used.
 func (r *ReclaimRights) Widen() {
-	r.tree.divideWith(r.claimant.Name, most(r.tree.total, r.more))
+	r.tree.divideWith(r.claimant.Name, r.tree.total.Max(r.more))
 	r.busy = r.tree.fairShares()
 	r.divide()
 }
@@ -139,7 +141,7 @@ func (r *ReclaimRights) RulesOut(l Loss) bool {
 		return !r.allows(l, nil)
 	}
 	own := r.claimant.below(from)
-	return own.parent == nil || len(r.groundsAt(own)) == 0
+	return own.parent == nil || len(r.groundsAt(own, r.replaceable)) == 0
 }
 
 // AllReclaimable reports whether borrowed capacity can be reclaimed from every queue.
@@ -165,6 +167,10 @@ func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector {
 }
 
 func (r *ReclaimRights) allows(l Loss, gone map[*node]resource.Vector) bool {
+	return r.allowsAfter(r.replaceable, l, gone)
+}
+
+func (r *ReclaimRights) allowsAfter(back returned, l Loss, gone map[*node]resource.Vector) bool {
 	from := r.tree.nodes[l.Queue]
 	if from == nil {
 		return false
@@ -180,7 +186,7 @@ func (r *ReclaimRights) allows(l Loss, gone map[*node]resource.Vector) bool {
 		!r.IgnoreReclaimable && slices.ContainsFunc(path, func(n *node) bool { return n.NotReclaimable }) {
 		return false
 	}
-	return slices.ContainsFunc(r.groundsAt(own), func(g ground) bool {
+	return slices.ContainsFunc(r.groundsAt(own, back), func(g ground) bool {
 		return r.isExceeded(g, path, l, gone) && (own.namedAmount(g.resource) > 0 || !r.comesWithDevices(g.resource, path, l, gone))
 	})
 }
@@ -227,25 +233,32 @@ const (
 	otherFlavors
 )
 
+// level holds the arguments of groundsAt.
+type level struct {
+	own      *node
+	returned string
+}
+
 // groundsAt returns the gang's rights to reclaim capacity from the sibling queues of own, which is the gang's queue or
 // one of its ancestors.
 //
 // If there is enough of a resource for all queues, fair shares equal demand, so every queue is within its share. The
 // gang can still lack nodes, because the free capacity is fragmented or in the wrong node pool. In that case, the
 // static shares determine which queues lose capacity.
-func (r *ReclaimRights) groundsAt(own *node) []ground {
-	grounds, known := r.grounds[own]
+func (r *ReclaimRights) groundsAt(own *node, back returned) []ground {
+	grounds, known := r.grounds[level{own, back.key}]
 	if known {
 		return grounds
 	}
 	parts := r.tree.decisive(r.claimant, own, r.more, r.sum(nil))
 	if len(r.Ended) > 0 {
-		var returned []Loss
+		var ended []Loss
 		for _, l := range r.Ended {
-			returned = append(returned, Loss{Queue: l.Queue, Of: l.all().Scale(-1)})
+			ended = append(ended, Loss{Queue: l.Queue, Of: l.all().Scale(-1)})
 		}
-		parts = append(parts, r.tree.decisive(r.claimant, own, r.more, r.sum(returned))...)
+		parts = append(parts, r.tree.decisive(r.claimant, own, r.more, r.sum(ended))...)
 	}
+	defer r.supposeReturned(back)()
 	grounds = r.groundsOf(own, own.parent, parts)
 	for _, part := range parts {
 		if r.busy != nil && own.isWithinFair(part) {
@@ -258,7 +271,7 @@ func (r *ReclaimRights) groundsAt(own *node) []ground {
 	if r.busy != nil {
 		grounds = append(grounds, r.groundsInOtherFlavors(own)...)
 	}
-	r.grounds[own] = grounds
+	r.grounds[level{own, back.key}] = grounds
 	return grounds
 }
 
@@ -354,7 +367,7 @@ func (n *node) isEntitledTo(more resource.Vector) bool {
 }
 
 // MissingQuota returns how much quota the gang's queue and its ancestors still lack after the losses. The result is the
-// sum of the fractions by which the limits would be exceeded.
+// sum of the fractions by which the limits would be exceeded, plus missingShare.
 func (r *ReclaimRights) MissingQuota(losses []Loss) float64 {
 	var off []account
 	total := r.tree.total
@@ -362,8 +375,8 @@ func (r *ReclaimRights) MissingQuota(losses []Loss) float64 {
 		total = total.Sub(l.Unusable.Scale(max(l.Times, 1)))
 		off = append(off, account{l.Queue, Demand{All: l.all().Scale(-1)}})
 	}
+	lack := r.missingShare(losses)
 	defer r.tree.suppose(off)()
-	lack := 0.0
 	r.claimant.grow(Demand{All: r.more}, (*node).now, func(at *node, has, would tally) bool {
 		r.more.Each(func(name string, asked int64) {
 			if r := at.exceedsOf(name, asked, total, has, would); r != nil {

@@ -45,20 +45,21 @@ func (n *node) staysWithin(more resource.Vector, amountOf func(name string) int6
 // IsReversible reports whether a victim could reclaim its capacity as soon as the gang has started. That happens if each queue
 // is within its share of one resource, and above its share of another. Guaranteed and deserved amounts decide such a tie.
 func (r *ReclaimRights) IsReversible(l Loss) bool {
+	defer r.supposeReturned(r.replaceable)()
 	n, from := r.claimant, r.tree.nodes[l.Queue]
 	if l.Late || from == n || !r.tipsBalance(n.below(from), from.below(n)) || n.staysWithin(r.more, n.namedAmount) {
 		return false
 	}
 	defer r.tree.suppose([]account{{n.Name, Demand{All: r.more}}, {l.Queue, Demand{All: l.Of.Scale(-1)}}})()
-	back := ReclaimRights{tree: r.tree, claimant: from, more: l.Of.Short(l.AboveMinimum), leaving: r.leaving, grounds: map[*node][]ground{}}
+	back := ReclaimRights{tree: r.tree, claimant: from, more: l.Of.Short(l.AboveMinimum), leaving: r.leaving, grounds: map[level][]ground{}}
 	claim := []Loss{{Queue: n.Name, Of: r.more}}
 	if reversible := back.Allows(claim); reversible || !l.Confined {
 		return reversible
 	}
 	// In a node pool, the victim's rights depend on which resources are lacking once the gangs behind this gang have started too.
-	back.confined, back.grounds, claim[0].Confined = r.confined, map[*node][]ground{}, true
+	back.confined, back.grounds, claim[0].Confined = r.confined, map[level][]ground{}, true
 	restore := r.tree.suppose([]account{{n.Name, Demand{All: r.tree.pendingIn[n.Name].Short(r.more)}}})
-	back.groundsAt(from.below(n))
+	back.groundsAt(from.below(n), returned{})
 	restore()
 	return back.Allows(claim)
 }

@@ -30,7 +30,7 @@ func (t *Tree) entitle(n *node) {
 				c.entitled = c.entitled.With(d.Name, d.Value)
 			}
 		}
-		c.entitled = most(c.entitled, c.guarantee())
+		c.entitled = c.entitled.Max(c.guarantee())
 		t.entitle(c)
 	}
 }

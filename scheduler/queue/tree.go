@@ -400,7 +400,7 @@ func (t *Tree) promise(n *node) {
 		t.promise(c)
 		n.promised = n.promised.Add(c.committed)
 	}
-	n.committed = most(n.promised, n.guarantee())
+	n.committed = n.promised.Max(n.guarantee())
 	n.idle = n.tally
 }
 
@@ -419,13 +419,6 @@ func (n *node) path() string {
 		return n.Name
 	}
 	return n.parent.path() + " > " + n.Name
-}
-
-// most returns the larger amount of each resource.
-func most(a, b resource.Vector) resource.Vector {
-	out := a
-	b.Each(func(name string, value int64) { out = out.With(name, max(value, a.Get(name))) })
-	return out
 }
 
 // bySeniority orders queues by creation time, then by name.

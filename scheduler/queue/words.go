@@ -141,7 +141,8 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 		at.forShares(more).Short(at.entitled.Sub(at.used.All)).Each(func(name string, _ int64) {
 			limit, limited := at.Capability.Get(name)
 			if share := at.entitled.Get(name); sentences == nil && (!limited || limit > share) {
-				sentences = []string{fmt.Sprintf("Queue %s would exceed its share of %s for this job, so other queues can go first within theirs.",
+				sentences = []string{fmt.Sprintf(
+					"Queue %s would exceed its share of %s if this job started now, so other queues can go first within theirs.",
 					at.Name, resource.Describe(name, share))}
 			}
 		})

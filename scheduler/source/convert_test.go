@@ -2,6 +2,7 @@ package source
 
 import (
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	v1 "k8s.io/api/core/v1"
@@ -230,5 +231,13 @@ func TestGangOf(t *testing.T) {
 				t.Fatalf("%q %q %v, want %q %q", id, role, ok, c.id, c.role)
 			}
 		})
+	}
+}
+
+func TestAMemberHasTheTimeOfItsDeletion(t *testing.T) {
+	p := newPod("p", deleting())
+	p.DeletionGracePeriodSeconds = new(int64(600))
+	if got, want := podSet(p, gang.Shape{}, "podgroup/team/g", "").Member.Deleted, epoch.Add(50*time.Minute); !got.Equal(want) {
+		t.Errorf("deleted at %s, want %s", got, want)
 	}
 }
