@@ -38,7 +38,7 @@ func takesByRight(s Seen) error {
 		if !slices.ContainsFunc([]string{resource.CPU, resource.Memory, resource.Pods, resource.GPU, resource.GPUMemory, "example.com/gpu", "example.com/gpu@x", "example.com/gpu@y", "cpu@y"}, func(name string) bool {
 			within := slices.ContainsFunc([]queue.Record{top, own[0]}, func(q queue.Record) bool {
 				_, share := s.shareRange(q, name)
-				return used[q.Name].Sub(fresh[q.Name]).Add(more).Get(name) <= share
+				return used[q.Name].Sub(fresh[q.Name]).Sub(s.returnedBy(units)).Add(more).Get(name) <= share
 			})
 			return more.Get(name) > 0 && within && !slices.ContainsFunc(theirs, func(q queue.Record) bool {
 				share, _ := s.shareRange(q, name)
@@ -52,6 +52,23 @@ func takesByRight(s Seen) error {
 		}
 	}
 	return nil
+}
+
+// returnedBy returns the usage of the given victims and the departing pods in the preemptor's queue.
+func (s Seen) returnedBy(victims []preemption.Unit) (sum resource.Vector) {
+	m := s.Machine
+	victims, own := slices.Clone(victims), m.groups[s.begun().For].queueName()
+	for _, id := range m.departingPods() {
+		if !s.goes(id) {
+			victims = append(victims, preemption.Unit{Gang: m.members[id].Gang, Pods: []preemption.Pod{{ID: id}}})
+		}
+	}
+	for _, u := range victims {
+		if m.groups[u.Gang].queueName() == own {
+			sum = sum.Add(s.has(&u))
+		}
+	}
+	return sum
 }
 
 // claimed returns the quota that a gang's preemption is for.

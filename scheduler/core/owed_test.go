@@ -130,13 +130,15 @@ func TestGuaranteeThatAnUrgentJobGetsTheShareOfItsQueue(t *testing.T) {
 	})
 }
 
-// A job arrives within its static share. If pods are evicted for it, it keeps their capacity.
+// A job arrives within its static share, apart from lower priorities. If pods are evicted for it, it keeps their capacity.
 func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newBusySite(rt)
 		job := c.job(3, gpusPerNode, 0)
+		job.priority = int64(c.number("priority", 0, 1))
+		counts := func(w *workload) bool { return w.queue != job.queue || job.priority == 0 }
 		for _, name := range []string{job.queue, job.queue[:2]} {
-			if c.used(name, func(*workload) bool { return true })+job.minimumGPUs() > c.staticShare(name) {
+			if c.used(name, counts)+job.minimumGPUs() > c.staticShare(name) {
 				return
 			}
 		}
