@@ -135,7 +135,7 @@ func movesAreNeeded(s Seen) error {
 // units then fit too. The other units stay in place.
 func (s Seen) fitsWithout(units []preemption.Unit) bool {
 	m, pre := s.Machine, s.begun()
-	if pre.Kind == preemption.Reclaim && s.lackWithout(units) > 0 {
+	if pre.Kind == preemption.Reclaim && (s.lackWithout(units) > 0 || s.borrowsWithout(units)) {
 		return false
 	}
 	txn := m.book.Suppose()

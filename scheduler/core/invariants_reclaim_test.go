@@ -71,6 +71,19 @@ func (s Seen) returnedBy(victims []preemption.Unit) (sum resource.Vector) {
 	return sum
 }
 
+// borrowsWithout reports whether a subset of the victims spares the preemptor's own queue, and therefore reclaims beyond a share.
+func (s Seen) borrowsWithout(units []preemption.Unit) bool {
+	g := s.Machine.groups[s.begun().For]
+	isOwn := func(u preemption.Unit) bool { return u.Loss.Queue == g.queueName() }
+	if !slices.ContainsFunc(s.staying(units), isOwn) || len(slices.DeleteFunc(slices.Clone(units), isOwn)) == 0 {
+		return false
+	}
+	return slices.ContainsFunc(s.Machine.chain(g), func(q queue.Record) bool {
+		after := s.usedBefore()[q.Name].Add(s.Machine.claimed(g)).Sub(s.returnedBy(units))
+		return !after.Fits(q.FairShare) || !after.Fits(q.Entitled)
+	})
+}
+
 // claimed returns the quota that a gang's preemption is for.
 func (m *Machine) claimed(g *group) resource.Vector { return g.demand(g.claim()).All }
 
