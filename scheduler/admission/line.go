@@ -67,7 +67,7 @@ func (l *Line) Add(w *Waiter) (start time.Time, flavor string) {
 		}
 		if at, after := l.earliest(w, o, from); after != nil && (best.at.IsZero() || at.Before(best.at)) {
 			best.at, best.wants, capacity, demand = at, slices.Concat(w.Awaited.Request.Wants, o.Request.Wants), after, o.Demand
-			flavor = OnlyFlavor(o.Request.Wants)
+			flavor = onlyFlavor(o.Request.Wants)
 		}
 	}
 	l.quota.Start(w.Gang, w.Queue, demand)
@@ -101,8 +101,7 @@ func (l *Line) earliest(w *Waiter, o *Option, from time.Time) (time.Time, *booki
 	}
 }
 
-// OnlyFlavor returns the flavor of the pods that have one, or "" if they have several.
-func OnlyFlavor(wants []planner.Want) (flavor string) {
+func onlyFlavor(wants []planner.Want) (flavor string) {
 	for i := range wants {
 		if pool := wants[i].Shape.Pool; pool != nil {
 			if flavor != "" && flavor != pool.Flavor {

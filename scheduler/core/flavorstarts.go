@@ -26,11 +26,7 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	}
 	var starts []FlavorStart
 	for _, flavor := range g.usableFlavors() {
-		p := m.predictVariant(g, g.inFlavor(flavor), maxLine)
-		if g.preempts != nil && admission.OnlyFlavor(g.preempts.Layout.Wants) == flavor {
-			p.Verdict, p.Start = m.verdict(g), Estimate{At: m.victimsGoneBy(g)}
-		}
-		starts = append(starts, FlavorStart{flavor, p})
+		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
 	}
 	return starts
 }

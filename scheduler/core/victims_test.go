@@ -2,8 +2,11 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
+
+	"pgregory.net/rapid"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
@@ -319,4 +322,25 @@ func TestABookingOutlastsAReclaimOnItsNodes(t *testing.T) {
 	if s.run(2 * time.Hour); large.started.IsZero() {
 		t.Errorf("the large job waits\n%s", s.describe())
 	}
+}
+
+func TestAPreemptorHasItsStartInSomeFlavor(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := newSite(rt).withFlavorShares()
+		c.SetQueue(queue.Spec{Name: queue.Root, Notice: new(5 * time.Minute)})
+		for i := 0; i < 8 && len(c.flavors) > 1; i++ {
+			job := c.job(2, gpusPerNode, time.Hour)
+			job.priority = int64(c.number("priority", 0, 1))
+			c.create(job, 1)
+			for _, r := range c.Machine.Records() {
+				if r.Verdict.Code != gang.MakingRoom {
+					continue
+				}
+				starts := c.Machine.FlavorStarts(r.Gang)
+				if !slices.ContainsFunc(starts, func(s core.FlavorStart) bool { return s.Verdict.Code == gang.MakingRoom }) {
+					c.fail("%s preempts in no flavor:\n%+v\n%s", r.Gang, starts, c.describe())
+				}
+			}
+		}
+	})
 }

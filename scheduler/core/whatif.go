@@ -8,7 +8,6 @@ import (
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
-	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
@@ -74,8 +73,8 @@ func (m *Machine) predictVariant(old, g *group, line int) Prediction {
 	restore := m.queues.SupposeWithdrawn(old.decl.ID)
 	f := m.predictWithout(g, line)
 	restore()
-	if old.preempts != nil && (f.Verdict.Code == gang.NoRoom || f.Verdict.Code == gang.OverQuota) && g.queueName() == old.queueName() {
-		departing := ordered.Keys(old.preempts.Departing)
+	if old.preempts != nil && waitsForTurn(f.Verdict.Code) && g.queueName() == old.queueName() {
+		departing := m.departingPods() // The other preemptors are charged, so their victims must count as gone.
 		starts := func() bool { return m.startsAfter(g, m.request(g, g.need()).Request, departing) }
 		if starts() || g.firstAssignment(m.pools.mightFitLater, starts) {
 			f.Verdict, f.Start = m.verdict(old), Estimate{At: m.victimsGoneBy(old)}
