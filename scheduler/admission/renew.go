@@ -74,6 +74,17 @@ func (t *Table) RenewQuota(r *Rank) {
 	}
 }
 
+// Outdate marks the holds as stale that a placement could delay, if capacity has been freed since their forecast. It returns
+// them. Such forecasts are otherwise renewed only every few seconds.
+func (t *Table) Outdate(j *Job, shares []planner.Share) Holds {
+	return t.Against(&j.Rank).Where(func(h *Hold) bool {
+		isOld := h.Known && h.FoundIn.Freed != h.book.Changes().Freed && !h.IsPassed() && !j.Preempts &&
+			(h.Class.IsQuota() || slices.ContainsFunc(shares, func(s planner.Share) bool { return h.suits(s.Node) }))
+		h.disturbed = h.disturbed || isOld
+		return isOld
+	})
+}
+
 // BeginStep discards the cached futures, so that no decision depends on an earlier query.
 func (t *Table) BeginStep() { t.step++ }
 

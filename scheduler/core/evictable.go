@@ -54,7 +54,7 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 
 // addReclaimable adds to q the units (sets of pods that are evicted together) that a gang is entitled to evict: see
 // queue.ReclaimRights. If ignoreReclaimable is set, borrowed capacity is also reclaimed from queues that are declared
-// non-reclaimable.
+// non-reclaimable, and from gangs that started on a promise.
 func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, ignoreReclaimable bool) {
 	m.recharge()
 	first, grows := g.topPriority(), g.growth > 0 && g.growthWithinReserve() == 0
@@ -112,7 +112,9 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
-		other.protectTurn(v, g)
+		if other.protectTurn(v, g) && !ignoreReclaimable {
+			v.NonPreemptible, q.AfterPromise = true, true
+		}
 		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {
 			other.addReplaceable(v)
 		}
@@ -143,12 +145,11 @@ func (g *group) replaceableUsage(lower iter.Seq[*group], confined *confinement, 
 
 // protectTurn keeps a queue that waited behind a job's booking from reversing that order. It cannot evict the job's minimum
 // for the share of a pool. After a promise, the gangs that were already waiting can evict that minimum only for an overrun.
-func (g *group) protectTurn(v *preemption.Gang, claimant *group) {
+// The result reports whether that applies.
+func (g *group) protectTurn(v *preemption.Gang, claimant *group) bool {
 	v.Loss.WentFirst = g.turn.Behind[claimant.queueName()] && g.endsByItself()
 	waited := claimant.phase == Waiting && !claimant.waitsSince.After(g.launched)
-	if v.Loss.WentFirst && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late {
-		v.NonPreemptible = true
-	}
+	return v.Loss.WentFirst && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late
 }
 
 // notRuledOut yields at least the gangs that a gang's rights allow it to evict.

@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // These messages never name gangs of other namespaces, because a tenant must not see other tenants' workloads.
@@ -69,4 +70,13 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 	default:
 		return fmt.Sprintf("queue %s is reclaiming capacity for %s", own, name)
 	}
+}
+
+// inheritedReason returns the reason for evicting a victim with a notice, which another preemption might have given.
+func (m *Machine) inheritedReason(pre *preemption.Preemption, victim *group, given string) string {
+	if !m.stillWaits(pre) || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Gang == victim.decl.ID }) {
+		return given
+	}
+	heir := m.groups[pre.For]
+	return m.evictionReason(heir, &preemption.Unit{Gang: victim.decl.ID, Loss: queue.Loss{Late: m.holdsUp(victim, heir)}})
 }

@@ -53,12 +53,14 @@ const (
 // notices tracks the gangs that have members with a notice.
 type notices struct {
 	gangs map[gang.ID]bool
-	// keptUntil is the time until which the notices of a previous leader are kept.
+	// keptUntil is the time until which the notices that no preemption needs are kept.
 	keptUntil time.Time
-	// checkedIn is the state of the nodes when the preemptions were last checked. checkRights is true if queues have changed since,
+	// checkedIn is the state of the ledger when the preemptions were last checked. checkRights is true if queues have changed since,
 	// or if a preemption might have taken over victims that it did not choose.
 	checkedIn   ledger.Changes
 	checkRights bool
+	// rival is the gang whose search has just failed, or "".
+	rival gang.ID
 }
 
 // isOnNotice reports whether a member has a notice and has not been evicted yet.
@@ -167,11 +169,14 @@ func (g *group) isOnNotice() bool { return g.phase == Leaving && !g.eviction.not
 
 func (m *Machine) reviewGangNotice(g *group) {
 	n := g.eviction.notice
-	needed := slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
+	first := slices.IndexFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
 		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
 	})
-	switch {
+	switch needed := first >= 0; {
 	case !g.runs(), needed && g.noticeHasEnded():
+		if needed {
+			g.eviction.why = m.inheritedReason(m.holds.Preemptions()[first], g, g.eviction.why)
+		}
 		g.eviction.notice = Notice{}
 		m.touch(g)
 	case needed:
@@ -215,8 +220,8 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 	case !mem.noticeHasEnded(m.now, saved):
 		m.alarmAt(g, n.Until)
 	default:
-		if heir := m.groups[pre.For]; !pre.Departing[mem.ID] && m.stillWaits(pre) && heir.queueName() == g.queueName() {
-			n.Reason = m.evictionReason(heir, &preemption.Unit{Gang: mem.Gang}) // The notice might have been for another queue's reclaim.
+		if !pre.Departing[mem.ID] {
+			n.Reason = m.inheritedReason(pre, g, n.Reason)
 		}
 		pre.Departing[mem.ID] = true
 		m.evictMember(mem, n.Reason, time.Time{})

@@ -15,14 +15,18 @@ import (
 // endObsoletePreemptions ends the preemptions that a change has invalidated, which withdraws their notices. Their gangs search
 // for victims again without a cooldown.
 func (m *Machine) endObsoletePreemptions() {
+	if rival := m.groups[m.notices.rival]; rival != nil {
+		m.contestNotices(rival)
+	}
 	now := m.book.Changes()
-	now.Freed = 0
+	freed := m.notices.checkedIn.Freed != now.Freed
+	m.notices.checkedIn.Freed, m.notices.rival = now.Freed, ""
 	nodes, queues := m.notices.checkedIn != now, m.notices.checkRights
 	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 {
 		return
 	}
 	ended := m.notices.ended(m.groups)
-	if !nodes && !queues && len(ended) == 0 {
+	if !nodes && !queues && !freed && len(ended) == 0 {
 		return
 	}
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
@@ -31,6 +35,7 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
+		m.spareVictims(m.groups[pre.For], due)
 		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue

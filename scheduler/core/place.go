@@ -54,6 +54,17 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 	j := m.jobOf(g, n, r)
 	m.holds.RenewQuota(&j.Rank)
 	d := m.holds.Decide(j)
+	if d.Obstacle == admission.None {
+		if old := m.holds.Outdate(j, d.Shares); len(old) > 0 { // An early end might allow an earlier start.
+			m.holds.RenewQuota(&j.Rank)
+			for _, h := range old {
+				if m.holds.Booking(h.Gang) == h {
+					m.renew(h)
+				}
+			}
+			d = m.holds.Decide(j)
+		}
+	}
 	if (d.Obstacle == admission.HeldQuota) != (g.heldBack == admission.HeldQuota) {
 		m.reviewed[g.decl.ID] = true
 	}

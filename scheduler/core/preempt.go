@@ -166,6 +166,9 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 			if g.searchObstacle == admission.Capacity && m.holds.BarsVictims(q) {
 				g.searchObstacle = admission.HeldNodes
 			}
+			if len(m.notices.gangs) > 0 && !g.contestedIn.Equal(g.waitsSince) {
+				m.notices.rival, m.nothingToOffer = g.decl.ID, false
+			}
 			m.reviewed[g.decl.ID] = true
 		}
 		if beyond := g.isBeyondShare(); beyond != g.beyondShare {
@@ -319,7 +322,7 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 			Fix:      "Wait for pods to end, or ask an administrator to raise the queue's deserved amounts.",
 		}
 	}
-	if m.queues.AllReclaimable() && !strict.HasBudgets() {
+	if m.queues.AllReclaimable() && !strict.HasBudgets() && !strict.AfterPromise {
 		return gang.Words{}
 	}
 	q := *strict
@@ -333,6 +336,12 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 		return gang.Words{}
 	}
 	switch kept, budget := strict.Rights.(*preemption.ReclaimRights).FirstKept(found.Units, m.budgets); {
+	case kept == nil && strict.AfterPromise:
+		return gang.Words{
+			Summary:  "waiting for capacity that was promised to another job",
+			Evidence: []string{"The jobs that were waiting at a promised start cannot reclaim from that job."},
+			Fix:      "Wait for pods to end.",
+		}
 	case kept == nil:
 		return gang.Words{}
 	case budget == "":

@@ -65,7 +65,7 @@ func TestAHigherPriorityTakesOverAReclaimIfItFits(t *testing.T) {
 				w.shape.NeedsFullCycle = hasVolumes
 				s.submit(w)
 			}
-			s.wantMessage(s.workloads[3], "gets it first")
+			s.wantMessage(s.workloads[3], map[int]string{1: "can save their work until", 2: "gets it first"}[pods])
 			s.run(notice)
 			s.want(want...)
 			s.wantEvictions(1)
@@ -147,7 +147,7 @@ func TestAnOwnerGetsTheCapacityThatABorrowerHasFreed(t *testing.T) {
 		}
 		s.run(notice + 30*time.Second)
 		s.wantFlavors(s.workloads[5], podsIn{"b": 1})
-		s.wantEvictions(8 + 2*restarts) // A new leader assigns the notices again.
+		s.wantEvictions(7) // the GPUs of the two owners
 	}
 }
 

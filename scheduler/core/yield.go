@@ -2,18 +2,21 @@ package core
 
 import (
 	"slices"
+	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
 // A gang with a better claim can arrive while a preemptor waits for its victims. If that gang could evict the preemptor, and fits
 // in its place, it gets the freed capacity. That saves an eviction and a second notice period. The check runs when all
-// victims are terminating, because the preemptor can start before the last one has ended, and again at that end.
+// victims are terminating, because the preemptor can start before the last one has ended, and again at that end. While
+// the victims still have their notices, the gang takes over those instead, so that it can spare the victims that it does not need.
 
-// yieldCapacity gives the capacity that was freed for g to another gang, and reports whether it did. A gang that still has
-// a hold was promised its start, and yields only to a higher priority.
+// yieldCapacity gives the capacity that was freed for g to another gang, and reports whether it did.
 func (m *Machine) yieldCapacity(g *group) bool {
 	pre := g.preempts
 	if g.phase != Waiting || pre.Exclusive || pre.Offered && len(pre.Departing) > 0 {
@@ -36,7 +39,7 @@ func (m *Machine) yieldCapacity(g *group) bool {
 	}
 	return slices.ContainsFunc(rivals, func(e queue.Entry) bool {
 		rival := m.groups[e.Gang]
-		return (rival.mayTakeOver(g) || rival.mightReclaimFrom(g) && m.holds.Of(g.decl.ID) == nil) && m.replacePreemptor(rival, g)
+		return rival.mightDisplace(g, m.holds) && m.replacePreemptor(rival, g)
 	})
 }
 
@@ -45,13 +48,20 @@ func (g *group) isStillLeaving() bool { return g.phase == Leaving && g.present[b
 
 // isReady reports whether a gang waits only for capacity or quota.
 func (g *group) isReady() bool {
-	return g.phase == Waiting && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns() && !g.isUnplaceable()
+	return g.phase == Waiting && g.preempts == nil && !g.mayNotStart() && g.attempts == 0 && !g.awaitsReturns() && !g.isUnplaceable() &&
+		!g.futile.until.After(g.now)
 }
 
 // mayTakeOver reports whether a gang's priority gives it the capacity that is freed for another gang. other can be nil.
 func (g *group) mayTakeOver(other *group) bool {
 	return other != nil && other.phase == Waiting && g.queueName() == other.queueName() &&
 		g.queueEntry().Priority > other.queueEntry().Priority && g.isReady()
+}
+
+// mightDisplace is a quick test for a better claim. A preemptor that still has a hold was promised its start, and yields only to
+// a higher priority.
+func (g *group) mightDisplace(preemptor *group, holds *admission.Table) bool {
+	return g.mayTakeOver(preemptor) || g.mightReclaimFrom(preemptor) && holds.Of(preemptor.decl.ID) == nil
 }
 
 // mightReclaimFrom is a quick test for whether a gang that has found no other victims could reclaim from a preemptor. A
@@ -65,41 +75,94 @@ func (g *group) mightReclaimFrom(other *group) bool {
 		!g.queues.ReclaimRights(g.queueEntry(), g.queues.Request(g.decl.ID), false, nil).RulesOut(queue.Loss{Queue: other.queueName()})
 }
 
-// replacePreemptor searches for victims as if the preemptor had started, and were the only candidate. If that succeeds, g takes
-// over the capacity, and the trail records an eviction.
-func (m *Machine) replacePreemptor(g, preemptor *group) bool {
-	q, own := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim), g.queueName() == preemptor.queueName()
-	q.Relocate, q.Units = nil, []preemption.Unit{{
+// asVictim returns a preemptor as if it had started, and whether the query of g could then evict it.
+func (m *Machine) asVictim(preemptor, g *group, q *preemption.Query) (preemption.Unit, bool) {
+	own := g.queueName() == preemptor.queueName()
+	u := preemption.Unit{
 		Gang: preemptor.decl.ID, Whole: true, Cost: 1, Slots: preemptor.preempts.Kept(m.book),
 		Loss: queue.Loss{
 			Queue: preemptor.queueName(), Priority: preemptor.queueEntry().Priority, Of: preemptor.demand(preemptor.need()).All,
-			Confined: confinementOf(m.book, &m.tolerances, q.Request.Wants).isSharedBy(preemptor),
+			Confined: q.Confined && confinementOf(m.book, &m.tolerances, q.Request.Wants).isSharedBy(preemptor),
 			Elastic:  own, // No pod is evicted, so the preemptionPolicy of g does not apply.
 		},
-	}}
-	rights := q.Rights.(*preemption.ReclaimRights)
-	if !rights.MayEvict(&q.Units[0]) || !own && m.trail.Protected(trailKey(g), q.Grievance)[trailKey(preemptor)] {
+	}
+	return u, q.Rights.(*preemption.ReclaimRights).MayEvict(&u) && (own || !m.trail.Protected(trailKey(g), q.Grievance)[trailKey(preemptor)])
+}
+
+// describeTakeover returns the reason why a preemptor lost its capacity to g.
+func (g *group) describeTakeover(preemptor *group) string {
+	if g.queueName() == preemptor.queueName() {
+		return "a job with a higher priority took the capacity"
+	}
+	return "queue " + g.queueName() + " had a better claim to the capacity"
+}
+
+// replacePreemptor searches for victims as if the preemptor had started, and were the only candidate. If that succeeds, g takes
+// over the capacity, and the trail records an eviction.
+func (m *Machine) replacePreemptor(g, preemptor *group) bool {
+	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
+	q.Relocate, q.Units = nil, nil
+	u, allowed := m.asVictim(preemptor, g, q)
+	if !allowed {
 		return false
 	}
-	beside := *q
-	beside.Units = nil
-	if _, fitsBeside := preemption.Search(m.book, &beside); fitsBeside {
+	if _, fitsBeside := preemption.Search(m.book, q); fitsBeside {
 		return false
 	}
-	rights.Weigh(q.Units)
+	q.Units = []preemption.Unit{u}
+	q.Rights.(*preemption.ReclaimRights).Weigh(q.Units)
 	q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == preemptor.decl.ID })
 	found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
 	if !ok {
 		return false
 	}
-	why := "queue " + g.queueName() + " had a better claim to the capacity"
-	if own {
-		why = "a job with a higher priority took the capacity"
-	}
 	m.trail.Add(trailKey(g), trailKey(preemptor), q.Grievance)
-	m.searchAgain(preemptor.preempts, why)
+	m.searchAgain(preemptor.preempts, g.describeTakeover(preemptor))
 	g.check = nil
 	m.startPreemption(g, q, &preemption.Found{Shares: found.Shares}, nil)
 	m.tryStart(g)
 	return true
+}
+
+// contestNotices ends the preemptions with a worse claim, if g finds victims only without them. As after a restart, their notices
+// stay while the gangs search again, beginning with g. A gang does that only once in each wait, so that notices end.
+func (m *Machine) contestNotices(g *group) {
+	losers := slices.DeleteFunc(slices.Clone(m.holds.Preemptions()), func(pre *preemption.Preemption) bool {
+		other := m.groups[pre.For]
+		return !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0
+	})
+	if len(losers) == 0 {
+		return
+	}
+	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
+	losers = slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
+		_, allowed := m.asVictim(m.groups[pre.For], g, q)
+		return !allowed
+	})
+	searchWithoutLosers := func() admission.Decision {
+		for _, pre := range losers {
+			defer m.queues.SupposeWithdrawn(pre.For)()
+		}
+		q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
+		for _, pre := range losers {
+			q.Kept = append(q.Kept, pre.Kept(m.book)...)
+			q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == pre.For })
+		}
+		return m.holds.Decide(m.preemptorOf(g, q))
+	}
+	d := searchWithoutLosers()
+	losers = slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
+		return m.groups[pre.For].queueName() != g.queueName() && !slices.ContainsFunc(ordered.Keys(pre.Takes), d.IsOn)
+	})
+	if d.Obstacle != admission.None || len(losers) == 0 {
+		return
+	}
+	m.notices.keptUntil = time.Time{}
+	for _, pre := range losers {
+		m.searchAgain(pre, g.describeTakeover(m.groups[pre.For]))
+	}
+	g.contestedIn = g.waitsSince
+	m.notices.adopt(m.now.Add(m.opts.Reclaim.After))
+	delete(m.sleeping, search{g.decl.ID, preemption.Reclaim})
+	m.searchLater(g, preemption.Reclaim, time.Millisecond)
 }

@@ -121,6 +121,7 @@ func (s *search) placeElsewhere(set []int, shares []planner.Share) missing {
 func (s *search) supposeGone(set []int) *ledger.WhatIf {
 	txn := s.book.Suppose()
 	txn.Evict(s.q.Leaving...)
+	txn.Release(s.q.Kept...)
 	txn.Hold(s.q.Promised...)
 	for _, u := range set {
 		for _, i := range s.units[u].rows {

@@ -76,6 +76,7 @@ func newSearch(book *ledger.Book, q *Query, allUnits bool) *search {
 	}
 	txn := book.Suppose()
 	txn.Evict(q.Leaving...)
+	txn.Release(q.Kept...)
 	txn.Hold(q.Promised...)
 	s.rows = slices.Clone(txn.View().Rows)
 	for i := range s.rows {
@@ -271,6 +272,7 @@ func (s *search) without(i int, set []int) cluster.Row {
 	}
 	txn := s.book.Suppose()
 	txn.Evict(s.leaving[i]...)
+	txn.Release(s.q.Kept...)
 	txn.Hold(s.promised[i]...)
 	for _, u := range set {
 		txn.Evict(s.units[u].on[i]...)

@@ -61,6 +61,23 @@ func New(book *ledger.Book, id gang.ID, q *Query, found *Found, lacksQuota bool)
 	return p
 }
 
+// Narrow adopts the result of a search among the preemption's own victims. Its capacity must have been released.
+func (p *Preemption) Narrow(book *ledger.Book, q *Query, found *Found, lacksQuota bool) {
+	next, spared := New(book, p.For, q, found, lacksQuota).Capacity, map[gang.PodID]bool{}
+	for _, id := range (&Found{Units: q.Units}).Pods() {
+		_, needed := next.Departing[id]
+		spared[id] = !needed
+	}
+	for id, alone := range p.Departing {
+		if !spared[id] {
+			next.Departing[id] = alone
+		}
+	}
+	p.Capacity, p.Victims = next, slices.DeleteFunc(slices.Clone(p.Victims), func(u Unit) bool {
+		return slices.ContainsFunc(u.Pods, func(pod Pod) bool { return spared[pod.ID] })
+	})
+}
+
 // RetryAt returns the earliest time for the next attempt to place the gang, if capacity is still being freed. Otherwise
 // it returns the zero time.
 func (p *Preemption) RetryAt(interval time.Duration) time.Time {

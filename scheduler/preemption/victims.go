@@ -69,11 +69,15 @@ type Query struct {
 	// that other waiting gangs will take as soon as that capacity is free.
 	Leaving  []gang.PodID
 	Promised []ledger.Slot
+	// Kept lists the slots that are reserved for the waiting gang itself.
+	Kept []ledger.SlotID
 	// Rights restricts the choice of victims, in addition to the disruption budgets. Nil means no restriction.
 	Rights Rights
 	// Grievance is the strength of a reclaim. Undone is true if the Trail has excluded possible victims.
 	Grievance queue.Grievance
 	Undone    bool
+	// AfterPromise is true if a gang was excluded because it started on a promise.
+	AfterPromise bool
 	// Confined is true if the rights include the share of a node pool.
 	Confined bool
 	// Relocate, if set, returns the planner request for placing a Unit on other nodes, or an empty request. The search
@@ -103,12 +107,23 @@ type Rights interface {
 	MissingQuota(units []*Unit) float64
 }
 
+// OnlyQuota is the Rights of a search among victims that are already justified.
+type OnlyQuota struct{ Rights }
+
+// Allow implements Rights.
+func (OnlyQuota) Allow([]*Unit) bool { return true }
+
 // Found is the result of a search: the victims whose eviction lets the gang start.
 type Found struct {
 	Units []Unit
 	// Shares is the placement of the gang after the evictions.
 	Shares []planner.Share
 	Cost   float64
+}
+
+// IsOn reports whether the placement uses a node.
+func (f *Found) IsOn(node string) bool {
+	return slices.ContainsFunc(f.Shares, func(s planner.Share) bool { return s.Node == node })
 }
 
 // Find searches for victims, if the query has any evictable Units or terminating pods. For a consolidation, a result

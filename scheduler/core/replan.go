@@ -1,0 +1,81 @@
+package core
+
+import (
+	"cmp"
+	"slices"
+
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
+)
+
+// A victim must still be necessary when its notice ends. A preemptor therefore repeats its search among its own victims. Each new
+// plan withdraws a notice and gives none, so the plans cannot alternate.
+
+// maxEagerVictims is the number of victims up to which a search follows each release of capacity, before a later gang can take it.
+const maxEagerVictims = 64
+
+// spareVictims moves a preemption to a plan with fewer victims, if there is one. due is true if a notice has ended.
+func (m *Machine) spareVictims(g *group, due bool) {
+	all, pre := m.holds.Preemptions(), g.preempts
+	if g.pinned != nil || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Relocates }) {
+		return // Other nodes would need new checks.
+	}
+	noticed, later := m.noticedFor(pre), all[slices.Index(all, pre)+1:]
+	if slices.ContainsFunc(noticed, func(id gang.PodID) bool { return later.CountsOn(id, nil) != nil }) {
+		return // The last of these preemptions can still spare its victims.
+	}
+	units := g.revocable(slices.DeleteFunc(noticed, func(id gang.PodID) bool { return all.CountsOn(id, pre) != nil }), m.members)
+	if len(units) == 0 || !due && len(units) > maxEagerVictims {
+		return
+	}
+	own, deadline := (&preemption.Found{Units: units}).Pods(), latest(m.victimsGoneBy(g), m.now)
+	slices.Sort(own)
+	q := &preemption.Query{
+		Kind: pre.Kind, Request: m.request(g, g.claim()).Request, Units: units, MaxPods: len(own),
+		Promised: all.Promised(m.book, pre), Kept: pre.Kept(m.book),
+		Leaving: slices.DeleteFunc(all.Departing(nil), func(id gang.PodID) bool {
+			_, isOwn := slices.BinarySearch(own, id)
+			return isOwn || m.members[id] == nil || m.members[id].notice.Until.After(deadline)
+		}),
+	}
+	restore := m.queues.SupposeWithdrawn(pre.For)
+	claim := &preemption.Claim{Entry: g.queueEntry(), More: g.demand(g.claim()).All, HasQuota: g.replacesAdmitted()}
+	rights, j := preemption.NewReclaimRights(m.book, m.queues, claim, q.Leaving), m.preemptorOf(g, q)
+	rights.Weigh(q.Units)
+	q.Rights, q.Promised = preemption.OnlyQuota{Rights: rights}, append(q.Promised, m.holds.PromisesAgainst(j).Barriers()...)
+	d := m.holds.Decide(j)
+	if restore(); d.Obstacle != admission.None || len(d.Units) == len(units) ||
+		slices.ContainsFunc(m.holds.Pins().Nodes(), d.IsOn) {
+		return
+	}
+	m.holds.End(pre)
+	pre.Narrow(m.book, q, &d.Found, !g.hasQuotaNow())
+	m.holds.Begin(pre, m.claimOf(g, g.claim(), &request{}))
+	for _, node := range ordered.Keys(pre.Takes) {
+		m.keepForPreemptions(node, nil, m.holds.Preemptions())
+	}
+	pre.Words, m.reviewed[pre.For] = gang.WaitingForVictims(m.victimsOf(g, d.Units), false), true
+}
+
+// revocable groups pods with a notice into the victims that a preemptor could spare. Those in its own queue stay while it also
+// reclaims, because they might return the share for that.
+func (g *group) revocable(pods []gang.PodID, members map[gang.PodID]*member) []preemption.Unit {
+	costs, causes := map[preemption.Victim]float64{}, map[gang.PodID]cause{}
+	for _, u := range g.preempts.Victims {
+		costs[u.Victim()] = u.Cost
+	}
+	for _, id := range pods {
+		causes[id] = cause{single: !members[id].notice.Whole}
+	}
+	units := g.departuresAt(0, pods, causes).victims
+	for i := range units {
+		units[i].Cost = cmp.Or(costs[units[i].Victim()], 1)
+	}
+	isOwn := func(u preemption.Unit) bool { return u.Loss.Queue == g.queueName() }
+	if others := slices.DeleteFunc(slices.Clone(units), isOwn); len(others) > 0 {
+		return others
+	}
+	return units
+}

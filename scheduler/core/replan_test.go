@@ -1,0 +1,90 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// finish ends a workload now.
+func (s *steady) finish(w *workload) {
+	w.ends = s.Now
+	s.run(time.Second)
+}
+
+// Jobs of one GPU fill the cluster. During the notice, some of them end, and jobs with a better claim arrive. Every eviction must
+// be for a GPU that a new job gets.
+func TestGuaranteeThatEveryVictimIsStillNeeded(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		nodes := c.number("nodes", 2, 4)
+		c.nodes(nodes, 32, gpusPerNode)
+		all := nodes * gpusPerNode
+		share := c.number("share", 2, all)
+		c.queues(queue.Spec{Name: queue.Root, Notice: new(5 * time.Minute)},
+			queue.Spec{Name: "owner", Backfill: true, Deserved: gpusOf(int64(share))},
+			queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(int64(all - share))})
+		c.create(onePod("", "borrower", 1, 0), all)
+		submit := func(of string, priority int64) {
+			pods := c.number("pods", 1, share)
+			c.create(workload{queue: of, minimum: pods, replicas: pods, shape: withGPUs(1, 1), priority: priority}, 1)
+		}
+		submit(rapid.SampledFrom([]string{"owner", "borrower"}).Draw(rt, "preemptor"), 1)
+		if c.chance("better claim", 1) {
+			submit("owner", 2)
+		}
+		ended := c.number("ends", 0, 3)
+		for _, w := range rapid.Permutation(c.workloads[:all]).Draw(rt, "order")[:ended] {
+			rt.Logf("%s ends", w.name)
+			c.finish(w)
+		}
+		c.settle()
+		if needed := int(c.used("", func(w *workload) bool { return w.priority > 0 })); len(c.evictions) > max(needed-ended, 0) {
+			c.fail("%d evictions for %d GPUs, after %d ends\n%s", len(c.evictions), needed, ended, c.describe())
+		}
+	})
+}
+
+func TestAVictimIsSparedIfALaterVictimFreesEnoughForBoth(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(12)}, queue.Spec{Name: "y", Notice: new(5 * time.Minute)})
+	s.submit(workload{name: "large", queue: "y", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	s.submit(onePod("small", "y", 4, 0))
+	s.add(onePod("first", "x", 4, 0))
+	s.submit(onePod("second", "x", 4, 0))
+	s.run(5 * time.Minute)
+	s.want(0, 1, 1, 1)
+	s.wantEvictions(2)
+}
+
+func TestBackfillKeepsTheStartThatAnEarlyEndAllows(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.submit(onePod("short", "", 4, 10*time.Minute))
+	long := s.submit(onePod("long", "", 4, 10*time.Hour))
+	s.submit(workload{name: "booked", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	s.submit(onePod("later", "", 1, 5*time.Hour))
+	long.replicas = 0
+	s.Remove(long.id())
+	s.run(time.Second)
+	s.end(s.pods(long, false)[0], core.Deleted)
+	s.run(10 * time.Minute)
+	s.want(0, 0, 2, 0)
+}
+
+func TestAGangLearnsThatAPromisedStartIsProtected(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true})
+	s.submit(onePod("earlier", "x", 4, 10*time.Minute))
+	s.submit(workload{name: "promised", queue: "x", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	w := s.submit(onePod("later", "", 1, time.Hour))
+	s.run(15 * time.Minute)
+	s.want(0, 2, 0)
+	s.wantMessage(w, "promised to another job")
+}
