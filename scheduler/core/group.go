@@ -175,8 +175,8 @@ type searches struct {
 	futile   futility
 	// pace schedules the next search for victims, for each kind of preemption.
 	pace [preemption.Kinds]preemption.Pace
-	// contestedIn is the beginning of the last wait in which the gang took over notices.
-	contestedIn time.Time
+	// contested is the time at which the gang last took over notices.
+	contested time.Time
 	// reclaimEnded is the time at which the gang's last reclaim ended.
 	reclaimEnded time.Time
 	// spared is the period in which the gang waits for other gangs to end instead of evicting them.

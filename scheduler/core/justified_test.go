@@ -41,7 +41,7 @@ func TestGuaranteeThatOnlyBorrowersAreEvicted(t *testing.T) {
 		}
 		for range c.number("jobs", 6, 14) {
 			w := c.job(2, gpusPerNode, time.Duration(c.number("minutes", 2, 30))*time.Minute)
-			if c.chance("elastic", 3) {
+			if w.priority = int64(c.number("priority", 0, 1)); c.chance("elastic", 3) {
 				w.replicas += c.number("more pods", 1, 3)
 			}
 			c.create(w, c.number("copies", 1, 2))

@@ -2,6 +2,7 @@ package core
 
 import (
 	"slices"
+	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
@@ -42,6 +43,10 @@ func (m *Machine) endObsoletePreemptions() {
 		}
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
+		if g := m.groups[pre.For]; g.contested.Add(contestTime).After(m.now) { // It must choose its own victims before the losers do.
+			m.notices.keptUntil, g.foundNoVictims = time.Time{}, true
+			m.searchLater(g, pre.Kind, time.Millisecond)
+		}
 	}
 }
 

@@ -166,7 +166,7 @@ func (m *Machine) noteVainSearch(g *group, q *preemption.Query) {
 			if g.searchObstacle == admission.Capacity && m.holds.BarsVictims(q) {
 				g.searchObstacle = admission.HeldNodes
 			}
-			if len(m.notices.gangs) > 0 && !g.contestedIn.Equal(g.waitsSince) {
+			if len(m.notices.gangs) > 0 && g.contested.Before(g.waitsSince) {
 				m.notices.rival, m.nothingToOffer = g.decl.ID, false
 			}
 			m.reviewed[g.decl.ID] = true

@@ -13,8 +13,9 @@ import (
 // A victim must still be necessary when its notice ends. A preemptor therefore repeats its search among its own victims. Each new
 // plan withdraws a notice and gives none, so the plans cannot alternate.
 
-// maxEagerVictims is the number of victims up to which a search follows each release of capacity, before a later gang can take it.
-const maxEagerVictims = 64
+// maxEagerWork is the product of victims and nodes up to which a search follows each release of capacity, before a later gang can
+// take it.
+const maxEagerWork = 4096
 
 // spareVictims moves a preemption to a plan with fewer victims, if there is one. due is true if a notice has ended.
 func (m *Machine) spareVictims(g *group, due bool) {
@@ -27,7 +28,7 @@ func (m *Machine) spareVictims(g *group, due bool) {
 		return // The last of these preemptions can still spare its victims.
 	}
 	units := g.revocable(slices.DeleteFunc(noticed, func(id gang.PodID) bool { return all.CountsOn(id, pre) != nil }), m.members)
-	if len(units) == 0 || !due && len(units) > maxEagerVictims {
+	if len(units) == 0 || !due && len(units)*len(m.nodes) > maxEagerWork {
 		return
 	}
 	own, deadline := (&preemption.Found{Units: units}).Pods(), latest(m.victimsGoneBy(g), m.now)
@@ -44,10 +45,11 @@ func (m *Machine) spareVictims(g *group, due bool) {
 	claim := &preemption.Claim{Entry: g.queueEntry(), More: g.demand(g.claim()).All, HasQuota: g.replacesAdmitted()}
 	rights, j := preemption.NewReclaimRights(m.book, m.queues, claim, q.Leaving), m.preemptorOf(g, q)
 	rights.Weigh(q.Units)
-	q.Rights, q.Promised = preemption.OnlyQuota{Rights: rights}, append(q.Promised, m.holds.PromisesAgainst(j).Barriers()...)
+	held, pinned := m.holds.Outlasted(j), m.holds.Pins().Nodes()
+	q.Rights, q.Promised = preemption.OnlyQuota{Rights: rights}, append(q.Promised, held.Promised().Barriers()...)
+	q.Request = q.Request.Excluding(func(node string) bool { return !pre.IsOn(node) && (held.Covers(node) || slices.Contains(pinned, node)) })
 	d := m.holds.Decide(j)
-	if restore(); d.Obstacle != admission.None || len(d.Units) == len(units) ||
-		slices.ContainsFunc(m.holds.Pins().Nodes(), d.IsOn) {
+	if restore(); d.Obstacle != admission.None || len(d.Units) == len(units) {
 		return
 	}
 	m.holds.End(pre)

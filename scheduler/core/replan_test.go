@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -87,4 +88,33 @@ func TestAGangLearnsThatAPromisedStartIsProtected(t *testing.T) {
 	s.run(15 * time.Minute)
 	s.want(0, 2, 0)
 	s.wantMessage(w, "promised to another job")
+}
+
+func TestAPreemptorSparesNoVictimAtTheExpenseOfABooking(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(8)}, queue.Spec{Name: "y", Deserved: gpusOf(8)},
+		queue.Spec{Name: "z", Notice: new(5 * time.Minute)}, queue.Spec{Name: "fixed", NotReclaimable: true})
+	s.submit(workload{name: "victims", queue: "z", replicas: 2, shape: withGPUs(1, 4)})
+	first, second := s.submit(onePod("first", "fixed", 4, 0)), s.submit(onePod("second", "fixed", 4, 0))
+	s.submit(workload{name: "booked", queue: "y", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n2", "n3")})
+	s.submit(workload{name: "reclaims", queue: "x", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	s.finish(first)
+	s.finish(second)
+	s.want(2, 0, 0, 2, 0)
+}
+
+func TestWhatIfPredictsTheTakeoverOfANotice(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
+	s.submit(onePod("low", "borrower", 4, 0))
+	s.submit(workload{name: "high", queue: "borrower", minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 1})
+	f := s.Machine.WhatIf(gang.Gang{
+		ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: "owner", Created: s.Now,
+		Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, 4)}},
+	}, 0)
+	s.submit(onePod("owed", "owner", 4, 0))
+	s.run(f.Start.At.Sub(s.Now))
+	s.want(0, 0, 1)
 }

@@ -138,7 +138,7 @@ func TestAnOwnerGetsTheCapacityThatABorrowerHasFreed(t *testing.T) {
 		} {
 			s.submit(w)
 		}
-		s.wantMessage(s.workloads[5], "once its victims have ended")
+		s.wantMessage(s.workloads[5], "can save their work until")
 		if inA := s.Machine.FlavorStarts(s.workloads[4].id())[0]; inA.Verdict.Code != gang.MakingRoom || inA.Start.At.IsZero() {
 			t.Errorf("a preemptor has no start in its flavor: %+v", inA)
 		}
@@ -147,7 +147,7 @@ func TestAnOwnerGetsTheCapacityThatABorrowerHasFreed(t *testing.T) {
 		}
 		s.run(notice + 30*time.Second)
 		s.wantFlavors(s.workloads[5], podsIn{"b": 1})
-		s.wantEvictions(7) // the GPUs of the two owners
+		s.wantEvictions(6) // The owners need seven GPUs, and one is free.
 	}
 }
 

@@ -94,13 +94,18 @@ func (m *Machine) steps(r planner.Request, f *booking.Future, awaited []booking.
 	}
 	each := (len(awaited) + maxSteps - 1) / maxSteps
 	txn := f.Present()
-	next, known, left := Step{}, true, len(awaited)
+	next, known, left, last := Step{}, true, len(awaited), time.Time{}
 	for _, e := range f.Endings {
 		if txn.End(e.Gang); !waitsFor[e.Gang] {
 			continue
 		}
 		left--
-		next.Ended, next.At, known = append(next.Ended, Ended{e.Gang, m.groups[e.Gang].decl.Owner}), e.At, known && e.Known
+		other := m.groups[e.Gang]
+		if end := other.eviction.notice.Until.Add(GraceAfterNotice); other.isOnNotice() && end.Before(e.At) {
+			e.At = end
+		}
+		last = latest(last, e.At)
+		next.Ended, next.At, known = append(next.Ended, Ended{e.Gang, other.decl.Owner}), last, known && e.Known
 		if len(next.Ended) < each && left > 0 {
 			continue
 		}

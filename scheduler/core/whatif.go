@@ -237,6 +237,11 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 			}
 			q := m.victimsQuery(g, e, search.kind)
 			victims, ok := g.findVictims(m.supposeHolds(g), m.preemptorOf(g, q))
+			if !ok && search.afterFailure {
+				var losers preemption.UnderWay
+				losers, q, victims = m.searchDisplacing(g, e)
+				ok = len(losers) > 0
+			}
 			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found, query = &victims, q
 			}

@@ -124,45 +124,53 @@ func (m *Machine) replacePreemptor(g, preemptor *group) bool {
 	return true
 }
 
-// contestNotices ends the preemptions with a worse claim, if g finds victims only without them. As after a restart, their notices
-// stay while the gangs search again, beginning with g. A gang does that only once in each wait, so that notices end.
-func (m *Machine) contestNotices(g *group) {
-	losers := slices.DeleteFunc(slices.Clone(m.holds.Preemptions()), func(pre *preemption.Preemption) bool {
+// searchDisplacing searches for the victims of g without the preemptions that have a worse claim and have only given notices. It
+// returns those that the plan displaces, or none if there is no plan.
+func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.UnderWay, q *preemption.Query, found preemption.Found) {
+	for _, pre := range m.holds.Preemptions() {
 		other := m.groups[pre.For]
-		return !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0
-	})
+		if !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0 {
+			continue
+		}
+		if q == nil {
+			q = m.victimsQuery(g, e, preemption.Reclaim)
+		}
+		if _, allowed := m.asVictim(other, g, q); allowed {
+			losers = append(losers, pre)
+		}
+	}
+	if len(losers) == 0 {
+		return nil, q, found
+	}
+	for _, pre := range losers {
+		defer m.queues.SupposeWithdrawn(pre.For)()
+	}
+	q = m.victimsQuery(g, e, preemption.Reclaim)
+	for _, pre := range losers {
+		q.Kept = append(q.Kept, pre.Kept(m.book)...)
+		q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == pre.For })
+	}
+	d := m.holds.Clone().Decide(m.preemptorOf(g, q))
+	return slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
+		return d.Obstacle != admission.None || m.groups[pre.For].queueName() != e.Queue && !slices.ContainsFunc(ordered.Keys(pre.Takes), d.IsOn)
+	}), q, d.Found
+}
+
+// contestTime is how long displaced preemptors have to find their victims again, before the remaining notices are withdrawn.
+const contestTime = 5 * planInterval
+
+// contestNotices ends the preemptions that g displaces. As after a restart, their notices stay while the gangs search again,
+// beginning with g. A gang does that only once in each wait, so that notices end.
+func (m *Machine) contestNotices(g *group) {
+	losers, _, _ := m.searchDisplacing(g, g.queueEntry())
 	if len(losers) == 0 {
 		return
 	}
-	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
-	losers = slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
-		_, allowed := m.asVictim(m.groups[pre.For], g, q)
-		return !allowed
-	})
-	searchWithoutLosers := func() admission.Decision {
-		for _, pre := range losers {
-			defer m.queues.SupposeWithdrawn(pre.For)()
-		}
-		q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
-		for _, pre := range losers {
-			q.Kept = append(q.Kept, pre.Kept(m.book)...)
-			q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == pre.For })
-		}
-		return m.holds.Decide(m.preemptorOf(g, q))
-	}
-	d := searchWithoutLosers()
-	losers = slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
-		return m.groups[pre.For].queueName() != g.queueName() && !slices.ContainsFunc(ordered.Keys(pre.Takes), d.IsOn)
-	})
-	if d.Obstacle != admission.None || len(losers) == 0 {
-		return
-	}
-	m.notices.keptUntil = time.Time{}
 	for _, pre := range losers {
 		m.searchAgain(pre, g.describeTakeover(m.groups[pre.For]))
+		m.searchLater(m.groups[pre.For], preemption.Reclaim, planInterval)
 	}
-	g.contestedIn = g.waitsSince
-	m.notices.adopt(m.now.Add(m.opts.Reclaim.After))
+	g.contested, m.notices.keptUntil = m.now, latest(m.notices.keptUntil, m.now.Add(contestTime))
 	delete(m.sleeping, search{g.decl.ID, preemption.Reclaim})
 	m.searchLater(g, preemption.Reclaim, time.Millisecond)
 }
