@@ -16,8 +16,8 @@ type confinement struct {
 	// stranded is the free capacity of the nodes that the gang cannot use.
 	stranded resource.Vector
 	others   []cluster.Row
-	// shared caches isSharedBy for each role and shape.
-	shared map[string]bool
+	// shared caches isSharedBy for each role and shape, and isOther the names in others.
+	shared, isOther map[string]bool
 }
 
 // confinementOf describes the otherwise usable nodes that the given members cannot run on. It returns nil if there are
@@ -69,9 +69,13 @@ func (c *confinement) isSharedBy(g *group) bool {
 
 // runsElsewhere reports whether g has a slot on a node that the confined gang cannot use.
 func (c *confinement) runsElsewhere(g *group) bool {
-	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
-		return slices.ContainsFunc(c.others, func(row cluster.Row) bool { return row.Node.Name == s.Node })
-	})
+	if c.isOther == nil {
+		c.isOther = make(map[string]bool, len(c.others))
+		for i := range c.others {
+			c.isOther[c.others[i].Node.Name] = true
+		}
+	}
+	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool { return c.isOther[s.Node] })
 }
 
 func (c *confinement) fits(s *gang.Shape) bool {

@@ -53,9 +53,9 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 }
 
 // addReclaimable adds to q the units (sets of pods that are evicted together) that a gang is entitled to evict: see
-// queue.ReclaimRights. If ignoreReclaimable is set, borrowed capacity is also reclaimed from queues that are declared
+// queue.ReclaimRights. If unprotected is set, borrowed capacity is also reclaimed from queues that are declared
 // non-reclaimable, and from gangs that started on a promise.
-func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, ignoreReclaimable bool) {
+func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, unprotected bool) {
 	m.recharge()
 	first, grows := g.topPriority(), g.growth > 0 && g.growthWithinReserve() == 0
 	more := g.demand(g.claim()).All
@@ -64,7 +64,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 	}
 	rights := preemption.NewReclaimRights(m.book, m.queues, &preemption.Claim{
 		Entry: e, More: more, Wants: q.Request.Wants, NeverPreempts: first != nil && first.NeverPreempts,
-		IgnoreReclaimable: ignoreReclaimable, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
+		IgnoreReclaimable: unprotected, HasQuota: g.replacesAdmitted(), Separable: grows || g.decl.SinglePod,
 		IsUnusable: func(node string) bool { return m.book.IsUnusable(node, m.tolerances.tolerate) },
 	}, q.Leaving)
 	var confined *confinement
@@ -112,7 +112,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, i
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
-		if other.protectTurn(v, g) && !ignoreReclaimable {
+		if other.protectTurn(v, g) && !unprotected {
 			v.NonPreemptible, q.AfterPromise = true, true
 		}
 		if g.foundNoVictims && !v.NonPreemptible && v.Loss.Queue != e.Queue {

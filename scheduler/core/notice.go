@@ -172,11 +172,12 @@ func (m *Machine) reviewGangNotice(g *group) {
 	first := slices.IndexFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
 		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
 	})
-	switch needed := first >= 0; {
+	needed := first >= 0
+	if needed {
+		g.eviction.why = m.inheritedReason(m.holds.Preemptions()[first], g, g.eviction.why)
+	}
+	switch {
 	case !g.runs(), needed && g.noticeHasEnded():
-		if needed {
-			g.eviction.why = m.inheritedReason(m.holds.Preemptions()[first], g, g.eviction.why)
-		}
 		g.eviction.notice = Notice{}
 		m.touch(g)
 	case needed:

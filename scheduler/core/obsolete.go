@@ -22,7 +22,7 @@ func (m *Machine) endObsoletePreemptions() {
 	now := m.book.Changes()
 	freed := m.notices.checkedIn.Freed != now.Freed
 	m.notices.checkedIn.Freed, m.notices.rival = now.Freed, ""
-	nodes, queues := m.notices.checkedIn != now, m.notices.checkRights
+	nodes, queues := m.notices.checkedIn != now, m.notices.checkRights || m.notices.checkedIn.Nodes != now.Nodes // Shares follow the nodes.
 	if m.notices.checkedIn, m.notices.checkRights = now, false; len(m.notices.gangs) == 0 {
 		return
 	}

@@ -230,10 +230,11 @@ func TestAGangThatANewNodeCanTakeGoesBeforeElasticPods(t *testing.T) {
 	s.nodes(1, 16, 2)
 	s.queues(queue.Spec{Name: "elastic"}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
 	s.submit(workload{name: "grows", queue: "elastic", minimum: 1, replicas: 6, shape: withGPUs(1, 1)})
+	s.submit(onePod("no-gpus", "owner", 0, 0))
 	s.submit(onePod("large", "owner", 4, 0))
 	s.nodes(1, 16, 4)
 	s.wantEvictions(0)
-	s.want(2, 1)
+	s.want(2, 1, 1)
 }
 
 func TestAGangLearnsThatAPromiseBarsItsVictims(t *testing.T) {

@@ -20,7 +20,7 @@ const maxEagerWork = 4096
 // spareVictims moves a preemption to a plan with fewer victims, if there is one. due is true if a notice has ended.
 func (m *Machine) spareVictims(g *group, due bool) {
 	all, pre := m.holds.Preemptions(), g.preempts
-	if g.pinned != nil || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Relocates }) {
+	if g.pinned != nil || pre.Exclusive || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Relocates }) {
 		return // Other nodes would need new checks.
 	}
 	noticed, later := m.noticedFor(pre), all[slices.Index(all, pre)+1:]

@@ -105,16 +105,48 @@ func TestAPreemptorSparesNoVictimAtTheExpenseOfABooking(t *testing.T) {
 }
 
 func TestWhatIfPredictsTheTakeoverOfANotice(t *testing.T) {
+	for _, preemptor := range []string{"borrower", "owner"} {
+		s := newSteady(t.Fatalf)
+		s.nodes(1, 16, 4)
+		s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
+		victim := s.submit(onePod("victim", "borrower", 4, 5*time.Hour))
+		s.submit(workload{name: "first", queue: preemptor, minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 1})
+		f := s.Machine.WhatIf(gang.Gang{
+			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: "owner", Created: s.Now,
+			Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, 4)}},
+		}, 2)
+		s.submit(workload{name: "heir", queue: "owner", minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 2})
+		s.wantMessage(victim, "for heir")
+		s.run(f.Start.At.Sub(s.Now) - time.Minute)
+		s.want(1, 0, 0)
+		s.run(time.Minute)
+		s.want(0, 0, 1)
+	}
+}
+
+func TestALostNodeWithdrawsTheNoticesOfAShrunkenShare(t *testing.T) {
 	s := newSteady(t.Fatalf)
-	s.nodes(1, 16, 4)
-	s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
-	s.submit(onePod("low", "borrower", 4, 0))
-	s.submit(workload{name: "high", queue: "borrower", minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 1})
-	f := s.Machine.WhatIf(gang.Gang{
-		ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: "owner", Created: s.Now,
-		Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, 4)}},
-	}, 0)
-	s.submit(onePod("owed", "owner", 4, 0))
-	s.run(f.Start.At.Sub(s.Now))
-	s.want(0, 0, 1)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "x"}, queue.Spec{Name: "y", Notice: new(5 * time.Minute)})
+	victim := s.submit(workload{name: "victim", queue: "y", minimum: 3, replicas: 3, shape: withGPUs(1, 4)})
+	s.submit(workload{name: "reclaims", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+	s.wantMessage(victim, "stopping by")
+	n := s.Nodes["n3"]
+	n.Unschedulable = true
+	s.SetNode(n)
+	s.run(time.Second)
+	s.wantMessage(victim, "running")
+}
+
+func TestTheTimelineShowsTheEndOfANotice(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), 5*time.Minute
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x", Capability: gpusOf(4), Notice: &notice}, queue.Spec{Name: "y"})
+	s.submit(workload{name: "victim", queue: "x", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 2), "n0"), runtime: time.Hour})
+	s.submit(onePod("short", "y", 2, 10*time.Minute, "n0"))
+	w := s.submit(onePod("booked", "y", 4, time.Hour, "n0"))
+	s.submit(workload{name: "urgent", queue: "x", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), "n1"), priority: 1})
+	if steps := s.Machine.Way(w.id()).Steps; len(steps) == 0 || steps[len(steps)-1].At.After(s.Now.Add(10*time.Minute)) {
+		t.Errorf("steps: %+v\n%s", steps, s.describe())
+	}
 }

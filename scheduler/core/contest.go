@@ -1,0 +1,66 @@
+package core
+
+import (
+	"slices"
+	"time"
+
+	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// A gang with a better claim takes over a preemptor's notices, so that it can spare the victims that it does not need. Once the
+// victims are terminating, yieldCapacity applies instead.
+
+// searchDisplacing searches for the victims of g without the preemptions that have a worse claim and have only given notices. It
+// returns those that the plan displaces, or none if there is no plan.
+func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.UnderWay, q *preemption.Query, found preemption.Found) {
+	for _, pre := range m.holds.Preemptions() {
+		other := m.groups[pre.For]
+		if !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0 {
+			continue
+		}
+		if q == nil {
+			q = m.victimsQuery(g, e, preemption.Reclaim)
+		}
+		if _, allowed := m.asVictim(other, g, q); allowed {
+			losers = append(losers, pre)
+		}
+	}
+	if len(losers) == 0 {
+		return nil, q, found
+	}
+	for _, pre := range losers {
+		defer m.queues.SupposeWithdrawn(pre.For)()
+	}
+	q = m.victimsQuery(g, e, preemption.Reclaim)
+	for _, pre := range losers {
+		q.Kept = append(q.Kept, pre.Kept(m.book)...)
+		q.Promised = slices.DeleteFunc(q.Promised, func(s ledger.Slot) bool { return s.KeptFor == pre.For })
+	}
+	d := m.holds.Clone().Decide(m.preemptorOf(g, q))
+	return slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
+		return d.Obstacle != admission.None || m.groups[pre.For].queueName() != e.Queue && !slices.ContainsFunc(ordered.Keys(pre.Takes), d.IsOn)
+	}), q, d.Found
+}
+
+// contestTime is how long displaced preemptors have to find their victims again, before the remaining notices are withdrawn.
+const contestTime = 5 * planInterval
+
+// contestNotices ends the preemptions that g displaces. As after a restart, their notices stay while the gangs search again,
+// beginning with g. A gang does that only once in each wait, so that notices end.
+func (m *Machine) contestNotices(g *group) {
+	losers, _, _ := m.searchDisplacing(g, g.queueEntry())
+	if len(losers) == 0 {
+		return
+	}
+	for _, pre := range losers {
+		m.searchAgain(pre, g.describeTakeover(m.groups[pre.For]))
+		m.searchLater(m.groups[pre.For], preemption.Reclaim, planInterval)
+	}
+	g.contested, m.notices.keptUntil = m.now, latest(m.notices.keptUntil, m.now.Add(contestTime))
+	delete(m.sleeping, search{g.decl.ID, preemption.Reclaim})
+	m.searchLater(g, preemption.Reclaim, time.Millisecond)
+}
