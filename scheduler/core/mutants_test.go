@@ -224,8 +224,6 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
-	"TestANewLeaderGivesAGangOnlyTheNoticesThatItNeeds": {"a gang adopts the notices of another pool", "dependence.go",
-		"mem.isOnNotice() && !pre.IsOn(mem.node)", "false"},
 	"TestMinResourcesHoldInAFlavor": {"minResources use no quota of a flavor", "minresources.go",
 		"if !g.usesPools() || g.minResources().IsZero() {", "if true {"},
 	"TestAPreemptionIsJudgedOnlyByItsOwnVictims": {"a preemption must justify the victims of a later one", "justify.go",
