@@ -258,12 +258,3 @@ func TestANewShareIsReclaimedWithoutAPause(t *testing.T) {
 	s.run(5 * time.Second)
 	s.want(0, 1)
 }
-
-func TestTheShownShareIncludesTheDeservedFlavors(t *testing.T) {
-	s := newFleet(t, "a", "a", "b")
-	s.queues(queue.Spec{Name: "owner", Deserved: gpusIn("a", 8)}, queue.Spec{Name: "other"})
-	all := s.Machine.QueueRecords()
-	if q := all[slices.IndexFunc(all, func(q core.QueueRecord) bool { return q.Name == "owner" })]; q.Entitled.Get(gpu) != 8 {
-		t.Errorf("the share is %s", q.Entitled)
-	}
-}

@@ -62,11 +62,11 @@ func (n *node) ownEntitlement() resource.Vector {
 }
 
 // withFlavorTotals returns a queue's static share for display. If flavors divide all of a resource, only their shares apply, so
-// the share of the resource is their sum. Otherwise it is at least that sum.
+// the share of the resource is their sum.
 func (n *node) withFlavorTotals(share, total resource.Vector) resource.Vector {
 	rest, ofFlavors := n.forShares(total), n.sumFlavors(n.entitled)
 	total.Each(func(name string, _ int64) {
-		if rest.Get(name) == 0 || share.Get(name) < ofFlavors.Get(name) {
+		if rest.Get(name) == 0 {
 			share = share.With(name, ofFlavors.Get(name))
 		}
 	})
