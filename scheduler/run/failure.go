@@ -67,7 +67,8 @@ func (f *failures) handle(
 		"node", e.Node, "veto", e.Veto, "bindFailed", e.BindFailed, "plugin", e.Plugin, "reason", e.Reason)
 	if fit := (*framework.FitError)(nil); errors.As(status.AsError(), &fit) && fit.Diagnosis.UnschedulablePlugins.Has(names.DynamicResources) {
 		go func() {
-			if f.awaitDeallocation(f.running, profile.SharedDRAManager().ResourceClaims(), place.Node) {
+			claims := profile.SharedDRAManager().ResourceClaims()
+			if awaitAllocation(f.running, claims, pod) || f.awaitDeallocation(f.running, claims, place.Node) {
 				e.Passing, e.ClaimChanged = true, true
 			}
 			f.report(e, place)

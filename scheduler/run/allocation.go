@@ -9,17 +9,32 @@ import (
 	resourceapi "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	fwk "k8s.io/kube-scheduler/framework"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/scheduler/gang"
 )
 
-// The planner reuses the devices of a pod as soon as the pod ends, but Kubernetes deallocates its resource claims later. A member
-// that is rejected in between keeps its capacity and tries again. Otherwise a later gang would get the devices.
+// The planner reuses the devices of a pod as soon as the pod ends, but Kubernetes deallocates its resource claims later.
+// kube-scheduler also rejects a pod while it allocates a shared claim for another pod. In both cases the member keeps its capacity
+// and tries again. Otherwise a later gang would get the devices, or the aborted start would cancel the allocation.
 
 const (
-	deallocationInterval = 50 * time.Millisecond
-	deallocationTimeout  = 30 * time.Second
+	allocationInterval = 50 * time.Millisecond
+	allocationTimeout  = 30 * time.Second
 )
+
+// awaitAllocation waits until no allocation is pending for the claims that a pod names. It returns false if none was pending,
+// or if the wait timed out.
+func awaitAllocation(ctx context.Context, tracker fwk.ResourceClaimTracker, pod *v1.Pod) bool {
+	isPending := func(c v1.PodResourceClaim) bool {
+		claim, err := tracker.Get(pod.Namespace, ptr.Deref(c.ResourceClaimName, ""))
+		return err == nil && tracker.GetPendingAllocation(claim.UID) != nil
+	}
+	return slices.ContainsFunc(pod.Spec.ResourceClaims, isPending) &&
+		wait.PollUntilContextTimeout(ctx, allocationInterval, allocationTimeout, false, func(context.Context) (bool, error) {
+			return !slices.ContainsFunc(pod.Spec.ResourceClaims, isPending), nil
+		}) == nil
+}
 
 // awaitDeallocation waits until the claims of ended pods on a node are deallocated. It returns false if there were no such
 // claims, or if the wait timed out.
@@ -29,7 +44,7 @@ func (f *failures) awaitDeallocation(ctx context.Context, tracker fwk.ResourceCl
 	if err != nil || len(claims) == 0 {
 		return false
 	}
-	return wait.PollUntilContextTimeout(ctx, deallocationInterval, deallocationTimeout, false, func(context.Context) (bool, error) {
+	return wait.PollUntilContextTimeout(ctx, allocationInterval, allocationTimeout, false, func(context.Context) (bool, error) {
 		claims = slices.DeleteFunc(claims, func(c *resourceapi.ResourceClaim) bool {
 			now, err := tracker.Get(c.Namespace, c.Name)
 			return err != nil || !f.isAbandoned(now, node)
