@@ -143,10 +143,10 @@ func (t *Table) Decide(j *Job) Decision {
 	return d
 }
 
-// awaitsEnd returns the first gang whose known start needs the nodes of a job, or "".
+// awaitsEnd returns the first gang whose promised start needs the nodes of a job, or "".
 func (t *Table) awaitsEnd(j *Job, shares []planner.Share) gang.ID {
 	for _, h := range t.Against(&j.Rank) {
-		if h.Known && !t.KeepsNodes(h, planner.Layout{Wants: j.Request.Wants, Shares: shares}) {
+		if h.Promised && !t.KeepsNodes(h, planner.Layout{Wants: j.Request.Wants, Shares: shares}) {
 			return h.Gang
 		}
 	}

@@ -74,9 +74,30 @@ func (t *Table) RenewQuota(r *Rank) {
 	}
 }
 
-// Outdate marks the holds as stale that a placement could delay, if capacity has been freed since their forecast. It returns
+// RenewAndDecide is like Decide, but first updates the forecasts that the job could delay, because an early end might allow an
+// earlier start. renew must renew a booking.
+func (t *Table) RenewAndDecide(j *Job, renew func(*Hold)) Decision {
+	t.RenewQuota(&j.Rank)
+	d := t.Decide(j)
+	if d.Obstacle != None {
+		return d
+	}
+	old := t.outdate(j, d.Shares)
+	if len(old) == 0 {
+		return d
+	}
+	t.RenewQuota(&j.Rank)
+	for _, h := range old {
+		if t.Booking(h.Gang) == h {
+			renew(h)
+		}
+	}
+	return t.Decide(j)
+}
+
+// outdate marks the holds as stale that a placement could delay, if capacity has been freed since their forecast. It returns
 // them. Such forecasts are otherwise renewed only every few seconds.
-func (t *Table) Outdate(j *Job, shares []planner.Share) Holds {
+func (t *Table) outdate(j *Job, shares []planner.Share) Holds {
 	return t.Against(&j.Rank).Where(func(h *Hold) bool {
 		isOld := h.Known && h.FoundIn.Freed != h.book.Changes().Freed && !h.IsPassed() && !j.Preempts &&
 			(h.Class.IsQuota() || slices.ContainsFunc(shares, func(s planner.Share) bool { return h.suits(s.Node) }))

@@ -112,6 +112,9 @@ func (g *group) nextDeadline(now time.Time) time.Time {
 	consider(g.collectingUntil)
 	consider(g.explainsAt)
 	consider(g.reserve.until)
+	if g.check != nil {
+		consider(g.check.keepsTurnUntil)
+	}
 	for i := range g.pace {
 		consider(g.pace[i].Next)
 	}

@@ -95,7 +95,7 @@ func (p *pass) backfill(first *group) bool {
 		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]bool{},
 	}
 	if first.phase == Waiting {
-		p.searched[first.kinds().request] = true
+		p.searched[first.peersIn(first.kinds().request)] = true
 	}
 	for m.recharge(); ; m.recharge() {
 		g := p.next()
@@ -168,7 +168,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 		}
 		g.checks.notBackfilledIn = r.stateOf(g)
 	}
-	if isReady && !g.isVetoed() && len(m.holds.Pins()) == 0 {
+	if isReady && g.isTypical() && len(m.holds.Pins()) == 0 {
 		r.failed[k.run] = true
 		r.failed[k.request] = r.failed[k.request] || g.checks.obstacle == admission.Capacity
 	}

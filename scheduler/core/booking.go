@@ -66,7 +66,7 @@ func (p *pass) hasNodesLater(g *group) bool {
 		_, v := planWithout(m.book, m.request(g, g.need()).Request, m.endsByItself)
 		c.fitsLater, c.fitsLaterIn = v.Code == "", nodes
 	}
-	p.hopeless[g.kinds().request] = !c.fitsLater
+	p.hopeless[g.kinds().request] = !c.fitsLater && !g.isVetoed()
 	return c.fitsLater
 }
 

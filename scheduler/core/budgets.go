@@ -12,18 +12,18 @@ import (
 
 // haveBudgetsExpired reports whether disruption budgets have blocked an eviction for the maximum allowed time, counting
 // from since.
-func (m *Machine) haveBudgetsExpired(since time.Time) bool {
-	until := m.budgetsHoldUntil(since)
-	return !until.IsZero() && !until.After(m.now)
+func (e *environment) haveBudgetsExpired(since time.Time) bool {
+	until := e.budgetsHoldUntil(since)
+	return !until.IsZero() && !until.After(e.now)
 }
 
 // budgetsHoldUntil returns the time until which budgets may delay an eviction that has been blocked since the given
 // time. It returns the zero time if there is no limit or the eviction is not blocked.
-func (m *Machine) budgetsHoldUntil(since time.Time) time.Time {
-	if m.opts.Reclaim.BudgetsFor == 0 || since.IsZero() {
+func (e *environment) budgetsHoldUntil(since time.Time) time.Time {
+	if e.opts.Reclaim.BudgetsFor == 0 || since.IsZero() {
 		return time.Time{}
 	}
-	return since.Add(m.opts.Reclaim.BudgetsFor)
+	return since.Add(e.opts.Reclaim.BudgetsFor)
 }
 
 // evictMember orders the eviction of a member. If disruption budgets have blocked the eviction for longer than the

@@ -8,6 +8,7 @@ import (
 	"unique"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
 )
@@ -74,9 +75,7 @@ func (g *group) kinds() *kinds {
 		wants, keys := g.wants(g.need())
 		for i := range wants {
 			role, _ := d.Role(wants[i].Role)
-			if key = fmt.Appendln(key, keys[i], wants[i].Count, role.Topology, role.Expected); wants[i].Shape.NeedsFullCycle {
-				key = append(key, workloadOf(g)...) // The shape does not show volumes or pod affinity.
-			}
+			key = fmt.Appendln(key, keys[i], wants[i].Count, role.Topology, role.Expected)
 		}
 		g.checks.kinds = &kinds{
 			request: unique.Make(string(key)), flavors: strings.Join(d.Flavors, ","),
@@ -84,6 +83,26 @@ func (g *group) kinds() *kinds {
 		}
 	}
 	return g.checks.kinds
+}
+
+// isTypical reports whether the failures of a gang predict those of its kind. A kind does not show volumes or pod affinity, so
+// that is true only until these have been an obstacle.
+func (g *group) isTypical() bool {
+	return !g.isVetoed() && !g.isUnplaceable() && g.rejection == gang.Veto{} && g.futile.cooldown == 0
+}
+
+// peers identifies the gangs of a kind. If workload is set, it includes only the gangs of that workload.
+type peers struct {
+	kind     kind
+	workload string
+}
+
+// peersIn returns the gangs of a kind whose search for victims fails if the search of g does.
+func (g *group) peersIn(k kind) peers {
+	if g.isTypical() || !g.needsFilters() {
+		return peers{kind: k}
+	}
+	return peers{k, workloadOf(g)}
 }
 
 // waiterOf describes a real or hypothetical gang for an estimate.
@@ -112,11 +131,16 @@ func (m *Machine) preemptorOf(g *group, q *preemption.Query) *admission.Job {
 	for i := range q.Units {
 		notice = max(notice, m.groups[q.Units[i].Gang].noticePeriod())
 	}
+	for _, id := range q.Leaving {
+		if mem := m.members[id]; mem != nil {
+			notice = max(notice, mem.notice.Until.Sub(m.now))
+		}
+	}
 	n := g.claim()
 	j := m.jobOf(g, n, new(m.request(g, n)))
 	delay := notice + m.opts.limitsOf(q.Kind).Timeout
 	j.Search, j.VictimsEnd, j.End.At, j.Grows = q, m.now.Add(delay), j.End.At.Add(delay), g.growth > 0
-	if m.notices.keptUntil.After(m.now) && !g.isBeyondShare() {
+	if m.notices.keptUntil().After(m.now) && !g.isBeyondShare() {
 		for _, id := range m.podsOnNotice() {
 			if mem := m.members[id]; m.queues.ChargedTo(mem.Gang) != j.Queue && m.holds.Preemptions().CountsOn(id, nil) == nil {
 				j.Noticed = append(j.Noticed, mem.node)

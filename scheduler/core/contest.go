@@ -6,7 +6,7 @@ import (
 
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ledger"
-	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -17,15 +17,16 @@ import (
 // searchDisplacing searches for the victims of g without the preemptions that have a worse claim and have only given notices. It
 // returns those that the plan displaces, or none if there is no plan.
 func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.UnderWay, q *preemption.Query, found preemption.Found) {
+	var confined *confinement
 	for _, pre := range m.holds.Preemptions() {
 		other := m.groups[pre.For]
 		if !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0 {
 			continue
 		}
 		if q == nil {
-			q = m.victimsQuery(g, e, preemption.Reclaim)
+			q, confined = m.queryWithoutVictims(g)
 		}
-		if _, allowed := m.asVictim(other, g, q); allowed {
+		if _, allowed := m.asVictim(other, g, q, confined); allowed {
 			losers = append(losers, pre)
 		}
 	}
@@ -42,7 +43,8 @@ func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.U
 	}
 	d := m.holds.Clone().Decide(m.preemptorOf(g, q))
 	return slices.DeleteFunc(losers, func(pre *preemption.Preemption) bool {
-		return d.Obstacle != admission.None || m.groups[pre.For].queueName() != e.Queue && !slices.ContainsFunc(ordered.Keys(pre.Takes), d.IsOn)
+		overlaps := slices.ContainsFunc(d.Shares, func(s planner.Share) bool { return pre.IsOn(s.Node) })
+		return d.Obstacle != admission.None || m.groups[pre.For].queueName() != e.Queue && !overlaps
 	}), q, d.Found
 }
 
@@ -60,7 +62,16 @@ func (m *Machine) contestNotices(g *group) {
 		m.searchAgain(pre, g.describeTakeover(m.groups[pre.For]))
 		m.searchLater(m.groups[pre.For], preemption.Reclaim, planInterval)
 	}
-	g.contested, m.notices.keptUntil = m.now, latest(m.notices.keptUntil, m.now.Add(contestTime))
+	g.contested, m.notices.contestedUntil = m.now, m.now.Add(contestTime)
 	delete(m.sleeping, search{g.decl.ID, preemption.Reclaim})
 	m.searchLater(g, preemption.Reclaim, time.Millisecond)
+}
+
+// abandonContest withdraws the notices that g has just taken over but cannot justify. It lets g choose its own victims before
+// the displaced gangs do.
+func (m *Machine) abandonContest(g *group) {
+	if g.contested.Add(contestTime).After(m.now) {
+		m.notices.contestedUntil, g.foundNoVictims = time.Time{}, true
+		m.searchLater(g, preemption.Reclaim, max(time.Millisecond, m.notices.adoptedUntil.Sub(m.now)))
+	}
 }

@@ -87,9 +87,9 @@ func (m *Machine) endsByItself(id gang.ID) bool {
 func (g *group) endsByItself() bool { return !g.decl.RunsForever || g.phase == Leaving }
 
 // noteRun records the runtime of a gang that ended normally, to predict later runtimes.
-func (m *Machine) noteRun(g *group) {
+func (g *group) noteRun() {
 	if g.phase == Started && !g.launched.IsZero() && !g.decl.RunsForever {
-		m.history.Add(m.now.Sub(g.launched), g.runtimeClasses()...)
+		g.history.Add(g.now.Sub(g.launched), g.runtimeClasses()...)
 	}
 }
 

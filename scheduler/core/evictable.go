@@ -52,12 +52,10 @@ func (m *Machine) relocated(u *preemption.Unit) planner.Request {
 	return m.placedAgain(u)
 }
 
-// addReclaimable adds to q the units (sets of pods that are evicted together) that a gang is entitled to evict: see
-// queue.ReclaimRights. If unprotected is set, borrowed capacity is also reclaimed from queues that are declared
-// non-reclaimable, and from gangs that started on a promise.
-func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, unprotected bool) {
+// addRights gives q the rights with which a gang reclaims, and returns them with the confinement that they assume, or nil.
+func (m *Machine) addRights(g *group, e queue.Entry, q *preemption.Query, unprotected bool) (*preemption.ReclaimRights, *confinement) {
 	m.recharge()
-	first, grows := g.topPriority(), g.growth > 0 && g.growthWithinReserve() == 0
+	first, grows := g.topPriority(), g.growsBeyondReserve()
 	more := g.demand(g.claim()).All
 	if g.growth > 0 && !grows { // Members within MinResources cannot be evicted separately, so all of them must fit the queue's share.
 		more = more.Add(g.reserveQuota(g.unusedMinResources().Short(more)))
@@ -83,10 +81,21 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 			rights.MayReplace(g.replaceableUsage(lower, confined, more))
 		}
 	}
+	q.Rights, q.Grievance = rights, rights.Grievance()
+	return rights, confined
+}
+
+func (g *group) growsBeyondReserve() bool { return g.growth > 0 && g.growthWithinReserve() == 0 }
+
+// addReclaimable adds to q the units (sets of pods that are evicted together) that a gang is entitled to evict: see
+// queue.ReclaimRights. If unprotected is set, borrowed capacity is also reclaimed from queues that are declared
+// non-reclaimable, and from gangs that started on a promise.
+func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, unprotected bool) {
+	rights, confined := m.addRights(g, e, q, unprotected)
+	grows := g.growsBeyondReserve()
 	lossOf := func(other *group) queue.Loss {
 		return queue.Loss{Queue: m.queues.ChargedTo(other.decl.ID), Priority: other.queueEntry().Priority, Late: m.holdsUp(other, g)}
 	}
-	q.Grievance = rights.Grievance()
 	protected, mayHelp := m.trail.Protected(trailKey(g), q.Grievance), m.sharesFlavors(g, &q.Request)
 	mayLose := func(other *group) bool {
 		l := lossOf(other)
@@ -123,7 +132,6 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 	}
 	preemption.RankByPriority(q.Units, e.Queue)
 	rights.Weigh(q.Units)
-	q.Rights = rights
 }
 
 // replaceableUsage returns the share that a waiting gang could get by preempting the given gangs of its queue. A victim that

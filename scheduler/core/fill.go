@@ -52,7 +52,7 @@ func (m *Machine) repairStarted() (first *group) {
 			m.freeAllSlots(g)
 			m.reset(g)
 			m.enqueue(g)
-			m.notePending(g)
+			g.notePending()
 		}
 		if first == nil && m.belowMinimum.Position(e.Gang) > 0 && g.preempts == nil && !g.awaitsQuota() && m.fitsOnceOthersEnd(g) {
 			first = g

@@ -24,6 +24,8 @@ type futility struct {
 	// rejected is true if a member has failed after the evictions for a reason that kube-scheduler's filters would not
 	// detect, such as a failed binding.
 	rejected bool
+	// onlyWaited is true if the last preemption had no victims, and waited for pods that were ending anyway.
+	onlyWaited bool
 	// cooldown is the length of the last pause in evictions, and until is the end of that pause.
 	cooldown time.Duration
 	until    time.Time

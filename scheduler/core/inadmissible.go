@@ -75,7 +75,7 @@ func (m *Machine) requeueAdmissible() {
 	m.inadmissibleIn = now
 	for _, id := range ordered.Keys(m.inadmissible) {
 		if g := m.inadmissible[id]; !m.recheckInadmissible(g) {
-			m.notePending(g) // Without its demand, the gang would count as a borrower in this pass.
+			g.notePending() // Without its demand, the gang would count as a borrower in this pass.
 			m.queues.Requeue(id)
 		}
 	}

@@ -30,7 +30,7 @@ func noticesAreKept(s Seen) error {
 		if s.Before.gangs[id].noticeUntil.After(m.now) && g.phase == Leaving && !g.isOnNotice() && g.runs() && !reported && g.eviction.why != lostMembers {
 			return fmt.Errorf("the notice of %s ends early, without a checkpoint", id)
 		}
-		if !m.synced || m.unfinished || m.notices.keptUntil.After(m.now) || g.phase == Leaving && (!g.isOnNotice() || g.inFlight()) {
+		if !m.synced || m.unfinished || m.notices.keptUntil().After(m.now) || g.phase == Leaving && (!g.isOnNotice() || g.inFlight()) {
 			continue
 		}
 		for _, mem := range g.order {

@@ -54,7 +54,8 @@ func takesByRight(s Seen) error {
 	return nil
 }
 
-// returnedBy returns the usage of the given victims and the departing pods in the preemptor's queue.
+// returnedBy returns the usage of the given victims and the departing pods in the preemptor's queue, up to the usage of lower
+// priorities there.
 func (s Seen) returnedBy(victims []preemption.Unit) (sum resource.Vector) {
 	m := s.Machine
 	victims, own := slices.Clone(victims), m.groups[s.begun().For].queueName()
@@ -68,7 +69,18 @@ func (s Seen) returnedBy(victims []preemption.Unit) (sum resource.Vector) {
 			sum = sum.Add(s.has(&u))
 		}
 	}
-	return sum
+	var lower resource.Vector
+	for id, g := range m.groups {
+		if g.queueName() == own && g.queueEntry().Priority < m.groups[s.begun().For].queueEntry().Priority {
+			lower = lower.Add(m.book.Charge(id))
+			for _, u := range victims {
+				if u.Gang == id {
+					lower = lower.Add(s.has(&u).Short(m.book.Charge(id))) // Its empty slots are already free.
+				}
+			}
+		}
+	}
+	return sum.Sub(sum.Short(lower))
 }
 
 // borrowsWithout reports whether a subset of the victims spares the preemptor's own queue, and therefore reclaims beyond a share.

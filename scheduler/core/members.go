@@ -67,7 +67,7 @@ func (m *Machine) gangRefused(e GangRefused) {
 // gangGone ends a gang, and learns from its runtime.
 func (m *Machine) gangGone(id gang.ID) {
 	if g, ok := m.groups[id]; ok {
-		m.noteRun(g)
+		g.noteRun()
 	}
 	endGang(m, id)
 }

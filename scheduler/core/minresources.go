@@ -140,7 +140,7 @@ func (m *Machine) reviewReserves() {
 	for _, id := range ordered.Keys(m.reserving) {
 		if g := m.groups[id]; g.phase == Started && g.reserve.triedAt != m.book.Changes() {
 			m.reviewReserve(g)
-			m.notePending(g)
+			g.notePending()
 		}
 	}
 }
@@ -224,7 +224,7 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 		return func() {}
 	}
 	m.book.Release(m.book.Placeholders(g.decl.ID)...)
-	m.notePending(g)
+	g.notePending()
 	searchedBefore := g.foundNoVictims
 	return func() {
 		switch {
@@ -234,7 +234,7 @@ func (m *Machine) suspendPlaceholders(g *group) (resume func()) {
 			held, g.reserve.lent = resource.Vector{}, true
 		}
 		m.holdPlaceholders(g, held)
-		m.notePending(g)
+		g.notePending()
 		m.recharge()
 	}
 }

@@ -53,8 +53,8 @@ const (
 // notices tracks the gangs that have members with a notice.
 type notices struct {
 	gangs map[gang.ID]bool
-	// keptUntil is the time until which the notices that no preemption needs are kept.
-	keptUntil time.Time
+	// adoptedUntil and contestedUntil end the periods in which gangs find their victims again, after a restart or a takeover.
+	adoptedUntil, contestedUntil time.Time
 	// checkedIn is the state of the ledger when the preemptions were last checked. checkRights is true if queues have changed since,
 	// or if a preemption might have taken over victims that it did not choose.
 	checkedIn   ledger.Changes
@@ -62,6 +62,9 @@ type notices struct {
 	// rival is the gang whose search has just failed, or "".
 	rival gang.ID
 }
+
+// keptUntil returns the time until which the notices that no preemption needs are kept.
+func (n *notices) keptUntil() time.Time { return latest(n.adoptedUntil, n.contestedUntil) }
 
 // isOnNotice reports whether a member has a notice and has not been evicted yet.
 func (mem *member) isOnNotice() bool { return !mem.notice.IsZero() && mem.runs() && !mem.evicting }
@@ -113,7 +116,7 @@ func (m *Machine) setNotice(mem *member, n Notice) {
 // adopt takes over the notices of a previous leader.
 func (n *notices) adopt(firstSearch time.Time) {
 	if len(n.gangs) > 0 {
-		n.keptUntil = firstSearch.Add(adoptionTime)
+		n.adoptedUntil = firstSearch.Add(adoptionTime)
 	}
 }
 
@@ -182,8 +185,8 @@ func (m *Machine) reviewGangNotice(g *group) {
 		m.touch(g)
 	case needed:
 		m.alarmAt(g, n.Until)
-	case m.notices.keptUntil.After(m.now):
-		m.alarmAt(g, m.notices.keptUntil)
+	case m.notices.keptUntil().After(m.now):
+		m.alarmAt(g, m.notices.keptUntil())
 	case !g.inFlight():
 		m.withdrawNotices(g)
 		g.phase, g.epoch, g.eviction, g.needsQuota = Started, m.nextEpoch(), gangEviction{}, true
@@ -213,11 +216,11 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 		m.holds.Preemptions().Drop(mem.ID)
 		m.setNotice(mem, Notice{})
 		m.searchAgain(pre, "a pod with a notice became part of its job's minimum")
-	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil.After(m.now):
+	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil().After(m.now):
 		m.holds.Preemptions().Drop(mem.ID)
 		m.setNotice(mem, Notice{})
 	case pre == nil:
-		m.alarmAt(g, m.notices.keptUntil)
+		m.alarmAt(g, m.notices.keptUntil())
 	case !mem.noticeHasEnded(m.now, saved):
 		m.alarmAt(g, n.Until)
 	default:

@@ -2,7 +2,6 @@ package core
 
 import (
 	"slices"
-	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
@@ -36,17 +35,16 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
-		m.spareVictims(m.groups[pre.For], due)
+		if g := m.groups[pre.For]; g.pinned == nil { // startElsewhere does that for a pinned gang.
+			m.spareVictims(g, noticed, due)
+		}
 		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
 		}
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
-		if g := m.groups[pre.For]; g.contested.Add(contestTime).After(m.now) { // It must choose its own victims before the losers do.
-			m.notices.keptUntil, g.foundNoVictims = time.Time{}, true
-			m.searchLater(g, pre.Kind, time.Millisecond)
-		}
+		m.abandonContest(m.groups[pre.For])
 	}
 }
 
@@ -88,7 +86,7 @@ func (m *Machine) searchAgain(pre *preemption.Preemption, why string) {
 	g.attempt.invalidate()
 	m.endClaim(g)
 	g.preemptionFailure = why
-	m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil.Sub(m.now)))
+	m.searchLater(g, pre.Kind, max(planInterval, m.notices.keptUntil().Sub(m.now)))
 	m.touch(g)
 }
 

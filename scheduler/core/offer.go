@@ -1,7 +1,10 @@
 package core
 
 import (
+	"slices"
+
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -45,6 +48,9 @@ func (m *Machine) offer() {
 func (m *Machine) admit(belowMinimum *group) bool {
 	m.requeueAdmissible()
 	m.reviewHolds(belowMinimum)
+	if slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return m.groups[pre.For].keepsTurn() }) {
+		return false
+	}
 	p := newPass(m)
 	m.quotaAwaited, m.crowded = false, false
 	clear(m.blocked)

@@ -25,7 +25,8 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 	if slices.ContainsFunc(m.holds.All(), func(h *admission.Hold) bool { return h.Promised && h.Queue == g.queueName() }) {
 		key = g.kinds().run // A shorter job might end before the promised start.
 	}
-	if m.holds.Of(g.decl.ID) == nil && (p.searched[key] || !isFirst && p.shareless[key]) {
+	searched := p.searched[peers{kind: key}] || g.needsFilters() && p.searched[peers{key, workloadOf(g)}]
+	if m.holds.Of(g.decl.ID) == nil && (searched || !isFirst && p.shareless[key]) {
 		return false
 	}
 	if (!hasTurn || !isFirst && m.mustLeaveShare(g)) && !m.hasTurnInAnyPool(g, isFirst) {
@@ -33,11 +34,12 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 		return false
 	}
 	if p.round != nil && !isFirst && g.check == nil && g.pace[preemption.Reclaim].WasInVain() {
-		p.round.retries, p.searched[key] = append(p.round.retries, g), true
+		p.round.retries, p.searched[g.peersIn(key)] = append(p.round.retries, g), true
 		return false
 	}
-	p.searched[key] = !m.reclaimFor(g)
-	return !p.searched[key]
+	began := m.reclaimFor(g)
+	p.searched[g.peersIn(key)] = !began
+	return began
 }
 
 // hasTurnInAnyPool reports whether a gang with a choice of pools could preempt out of turn in one of them.

@@ -18,7 +18,7 @@ type pass struct {
 	// first holds the earliest waiting gang of each line. searched and refused hold the kinds of gangs and the queues for
 	// which no preemption could begin.
 	first    map[line]queue.Entry
-	searched map[kind]bool
+	searched map[peers]bool
 	refused  map[string]bool
 	// hopeless and shareless hold the kinds of gangs for which hasNodesLater and hasTurnInAnyPool are false.
 	hopeless, shareless map[kind]bool
@@ -46,7 +46,7 @@ func newPass(m *Machine) *pass {
 	m.passes++
 	return &pass{
 		m: m, bookings: m.holds.Bookings(), first: map[line]queue.Entry{},
-		searched: map[kind]bool{}, refused: map[string]bool{}, hopeless: map[kind]bool{}, shareless: map[kind]bool{},
+		searched: map[peers]bool{}, refused: map[string]bool{}, hopeless: map[kind]bool{}, shareless: map[kind]bool{},
 	}
 }
 

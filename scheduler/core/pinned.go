@@ -59,32 +59,61 @@ func (m *Machine) startPinned(g *group) {
 	}
 }
 
-// elsewhereInterval is the interval at which a pinned gang looks for other nodes during the notice of its victims.
+// elsewhereInterval is the interval at which a pinned gang looks for other nodes during the notice of its victims. Until the
+// filters reject such nodes, it also looks whenever capacity is freed.
 const elsewhereInterval = 5 * time.Second
 
 // startElsewhere starts a pinned gang on capacity that became free during the notice of its victims, if kube-scheduler's
-// filters accept the new nodes.
+// filters accept the new nodes. If that capacity is not enough, it might replace some of the victims.
 func (m *Machine) startElsewhere(g *group) {
 	pre := g.preempts
-	switch c := g.activeCheck(); {
-	case c != nil && c.result == nil:
-	case c != nil:
-		pinned, assigned := g.pinned, g.assigned
-		g.check, g.pinned, g.assigned = nil, c.members, c.assigned
-		if c.result.Rejection != nil || !m.isPlanOf(g, c.members) || !g.hasQuotaNow() || !m.placePinned(g) {
-			g.pinned, g.assigned = pinned, assigned
-			m.alarmAt(g, m.now.Add(elsewhereInterval)) // The filters can lag behind, such as after a device recovers.
-		}
-	case len(m.notices.gangs) == 0:
-	case pre.TriedAt.Add(elsewhereInterval).After(m.now):
-		m.alarmAt(g, pre.TriedAt.Add(elsewhereInterval))
-	case m.noticesEnd(pre).After(m.now):
-		pre.TriedAt = m.now
-		if assigned := g.assigned; !m.checkFreeNodes(g) && g.phase == Waiting {
-			m.inAnyPoolOfPreemptor(g, func() bool { return m.checkFreeNodes(g) })
-			g.assigned = assigned // The preemption continues until the check has passed.
-		}
+	if c := g.activeCheck(); c != nil && (c.result == nil || m.usePlanElsewhere(g, c)) {
+		return
 	}
+	if len(m.notices.gangs) == 0 || !m.noticesEnd(pre).After(m.now) {
+		return
+	}
+	next, freed := pre.TriedAt.Add(elsewhereInterval), m.book.Changes().Freed
+	due := !next.After(m.now)
+	if due {
+		pre.TriedAt = m.now
+	} else if m.alarmAt(g, next); pre.Rejected || pre.TriedIn == freed {
+		return
+	}
+	pre.TriedIn = freed
+	if assigned := g.assigned; !m.checkFreeNodes(g) && g.phase == Waiting {
+		m.inAnyPoolOfPreemptor(g, func() bool { return m.checkFreeNodes(g) })
+		g.assigned = assigned // The preemption continues until the check has passed.
+	}
+	if g.check == nil {
+		m.spareVictims(g, m.noticedFor(pre), due)
+	}
+	if g.check != nil && !pre.Rejected {
+		g.check.keepsTurnUntil = m.now.Add(planInterval)
+		m.alarmAt(g, g.check.keepsTurnUntil)
+	}
+}
+
+// usePlanElsewhere applies the result of a check from startElsewhere, and reports whether the gang has its capacity.
+func (m *Machine) usePlanElsewhere(g *group, c *planCheck) bool {
+	pre, pinned, assigned := g.preempts, g.pinned, g.assigned
+	switch pre.Rejected = c.result.Rejection != nil; {
+	case pre.Rejected: // The filters can lag behind, such as after a device recovers, so the gang keeps trying.
+	case c.smaller != nil:
+		m.spareVictims(g, m.noticedFor(pre), true)
+	default:
+		if g.pinned, g.assigned = c.members, c.assigned; m.isPlanOf(g, c.members) && g.hasQuotaNow() && m.placePinned(g) {
+			return true
+		}
+		g.pinned, g.assigned = pinned, assigned
+	}
+	g.check = nil
+	return false
+}
+
+// keepsTurn reports whether waiting gangs must not take the capacity that is being checked for a preemptor. g can be nil.
+func (g *group) keepsTurn() bool {
+	return g != nil && g.check != nil && g.check.keepsTurnUntil.After(g.now)
 }
 
 // checkFreeNodes requests a check of a plan without evictions, and reports whether there is such a plan.

@@ -51,20 +51,7 @@ func (m *Machine) startsNow(g *group) bool {
 
 // startIfFits starts a gang if it is admitted.
 func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
-	j := m.jobOf(g, n, r)
-	m.holds.RenewQuota(&j.Rank)
-	d := m.holds.Decide(j)
-	if d.Obstacle == admission.None {
-		if old := m.holds.Outdate(j, d.Shares); len(old) > 0 { // An early end might allow an earlier start.
-			m.holds.RenewQuota(&j.Rank)
-			for _, h := range old {
-				if m.holds.Booking(h.Gang) == h {
-					m.renew(h)
-				}
-			}
-			d = m.holds.Decide(j)
-		}
-	}
+	d := m.holds.RenewAndDecide(m.jobOf(g, n, r), m.renew)
 	if (d.Obstacle == admission.HeldQuota) != (g.heldBack == admission.HeldQuota) {
 		m.reviewed[g.decl.ID] = true
 	}

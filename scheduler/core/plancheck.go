@@ -54,9 +54,13 @@ const (
 type planCheck struct {
 	// assigned holds the pools of a plan that would replace a preemption.
 	assigned assignment
-	epoch    Epoch
-	kind     preemption.Kind
-	expires  time.Time
+	// keepsTurnUntil limits how long other gangs wait for the result.
+	keepsTurnUntil time.Time
+	// smaller is set if the plan would spare some victims of a preemption.
+	smaller *preemption.Check
+	epoch   Epoch
+	kind    preemption.Kind
+	expires time.Time
 	// revision is the gang's revision when the plan was made.
 	revision uint64
 	members  []preemption.PlannedMember

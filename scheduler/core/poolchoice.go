@@ -195,7 +195,7 @@ func (m *Machine) poolsChanged(g *group) {
 		m.queues.Changed(g.decl.ID)
 	}
 	m.holds.Drop(g.decl.ID)
-	m.notePending(g)
+	g.notePending()
 	m.reviewed[g.decl.ID], m.nothingToOffer = true, false
 }
 
@@ -229,7 +229,7 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		if slices.EqualFunc(wants, searched, samePool) || lacks != nil && (lacks.Never || lacks.OfPart() || kind == preemption.Consolidate) {
 			return false
 		}
-		m.notePending(g)
+		g.notePending()
 		other, victims, exist := m.search(g, kind, c)
 		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
 		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found, g.queueName())) {
@@ -238,7 +238,7 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		return ok && (kind == preemption.Consolidate || !found.EvictsGang())
 	})
 	g.assigned, g.growth = best, growth
-	if m.notePending(g); changed {
+	if g.notePending(); changed {
 		m.poolsChanged(g)
 	}
 	return q, found, ok

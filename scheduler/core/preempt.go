@@ -271,9 +271,24 @@ func (m *Machine) searchLater(g *group, kind preemption.Kind, after time.Duratio
 	m.alarmAt(g, g.pace[kind].Next)
 }
 
-// victimsQuery builds the query for the victims that would let a gang start. Pods that are already being evicted for
-// other gangs count as gone, and the capacity promised to those gangs counts as used.
+// victimsQuery builds the query for the victims that would let a gang start.
 func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *preemption.Query {
+	if kind == preemption.Consolidate {
+		return m.query(g, kind, m.addConsolidatable)
+	}
+	return m.query(g, kind, func(q *preemption.Query) { m.addReclaimable(g, e, q, false) })
+}
+
+// queryWithoutVictims builds a query that has the gang's rights, but no candidates.
+func (m *Machine) queryWithoutVictims(g *group) (q *preemption.Query, confined *confinement) {
+	q = m.query(g, preemption.Reclaim, func(q *preemption.Query) { _, confined = m.addRights(g, g.queueEntry(), q, false) })
+	q.Relocate = nil
+	return q, confined
+}
+
+// query builds a query whose rights and candidates come from add. Pods that are already being evicted for other gangs count as
+// gone, and the capacity promised to those gangs counts as used.
+func (m *Machine) query(g *group, kind preemption.Kind, add func(*preemption.Query)) *preemption.Query {
 	limits := m.opts.limitsOf(kind)
 	q := &preemption.Query{
 		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(),
@@ -281,11 +296,7 @@ func (m *Machine) victimsQuery(g *group, e queue.Entry, kind preemption.Kind) *p
 		Budgets:  m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}
 	q.Request.Excluded = g.vetoTest() // ignores the nodes that are held for other gangs: see interferes
-	if kind == preemption.Consolidate {
-		m.addConsolidatable(q)
-	} else {
-		m.addReclaimable(g, e, q, false)
-	}
+	add(q)
 	if len(m.holds.All().Promised()) > 0 {
 		q.Promised = append(q.Promised, m.holds.PromisesAgainst(m.preemptorOf(g, q)).Barriers()...)
 	}

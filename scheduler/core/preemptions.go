@@ -32,7 +32,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	m.replaceInMinimums(pre)
 	m.extendTrail(g, q, pre.Victims)
-	g.preempts = pre
+	g.preempts, g.futile.onlyWaited = pre, len(pre.Victims) == 0
 	g.pace[pre.Kind].Next = pre.Until
 	g.forgetObstacles()
 	if g.quota.lacks != nil {
@@ -40,7 +40,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		g.attempt.invalidate() // the last attempt predates the quota shortage, so it is stale
 	}
 	m.holds.Begin(pre, m.claimOf(g, n, &request{}))
-	m.skipInTurns(g)
+	g.skipInTurns()
 	m.alarmAt(g, pre.Until)
 	for i := range pre.Victims {
 		m.evictVictim(g, &pre.Victims[i])
@@ -52,16 +52,16 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		m.keepForPreemptions(node, nil, m.holds.Preemptions())
 	}
 	// The gang must justify the notices of a previous leader that it waits for.
-	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil.After(m.now)
+	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil().After(m.now)
 	m.awaitNotices()
 	m.reviewed[g.decl.ID] = true
 }
 
 // skipInTurns excludes a preempting gang from the passes over the waiting gangs, because capacity is already promised
 // to that gang.
-func (m *Machine) skipInTurns(g *group) {
+func (g *group) skipInTurns() {
 	if g.preempts != nil && !g.preempts.Exclusive && g.phase == Waiting {
-		m.queues.MarkInadmissible(g.decl.ID)
+		g.queues.MarkInadmissible(g.decl.ID)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
-	"muster.sh/muster/scheduler/preemption"
 )
 
 // takeOver runs once, after the Machine has received all existing objects. Gangs with bound members resume from the
@@ -70,8 +69,7 @@ func (m *Machine) resumePreemption(g *group) bool {
 		m.resumesLeft = 0
 		return false
 	}
-	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
-	q.Units = nil
+	q, _ := m.queryWithoutVictims(g)
 	found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
 	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
 		m.startPreemption(g, q, &found, nil)

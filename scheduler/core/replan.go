@@ -17,18 +17,23 @@ import (
 // take it.
 const maxEagerWork = 4096
 
-// spareVictims moves a preemption to a plan with fewer victims, if there is one. due is true if a notice has ended.
-func (m *Machine) spareVictims(g *group, due bool) {
+// spareVictims moves a preemption to a plan with fewer victims, if there is one. noticed is the result of noticedFor. For a pinned
+// gang, it requests a check of that plan, unless the plan has just passed one. An expensive search runs only if it is due.
+func (m *Machine) spareVictims(g *group, noticed []gang.PodID, due bool) {
 	all, pre := m.holds.Preemptions(), g.preempts
-	if g.pinned != nil || pre.Exclusive || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Relocates }) {
-		return // Other nodes would need new checks.
+	if pre.Exclusive || slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Relocates }) ||
+		slices.ContainsFunc(m.holds.Pins(), func(p admission.Pin) bool { return p.Gang == pre.For }) {
+		return // The plan depends on the nodes of other pods.
 	}
-	noticed, later := m.noticedFor(pre), all[slices.Index(all, pre)+1:]
+	if !due && cmp.Or(len(pre.Victims), len(noticed))*len(m.nodes) > maxEagerWork {
+		return
+	}
+	later := all[slices.Index(all, pre)+1:]
 	if slices.ContainsFunc(noticed, func(id gang.PodID) bool { return later.CountsOn(id, nil) != nil }) {
 		return // The last of these preemptions can still spare its victims.
 	}
 	units := g.revocable(slices.DeleteFunc(noticed, func(id gang.PodID) bool { return all.CountsOn(id, pre) != nil }), m.members)
-	if len(units) == 0 || !due && len(units)*len(m.nodes) > maxEagerWork {
+	if len(units) == 0 {
 		return
 	}
 	own, deadline := (&preemption.Found{Units: units}).Pods(), latest(m.victimsGoneBy(g), m.now)
@@ -52,6 +57,9 @@ func (m *Machine) spareVictims(g *group, due bool) {
 	if restore(); d.Obstacle != admission.None || len(d.Units) == len(units) {
 		return
 	}
+	if g.pinned != nil && !m.pinIfChecked(g, q, &d.Found) {
+		return
+	}
 	m.holds.End(pre)
 	pre.Narrow(m.book, q, &d.Found, !g.hasQuotaNow())
 	m.holds.Begin(pre, m.claimOf(g, g.claim(), &request{}))
@@ -59,6 +67,20 @@ func (m *Machine) spareVictims(g *group, due bool) {
 		m.keepForPreemptions(node, nil, m.holds.Preemptions())
 	}
 	pre.Words, m.reviewed[pre.For] = gang.WaitingForVictims(m.victimsOf(g, d.Units), false), true
+}
+
+// pinIfChecked pins a gang to the nodes of a smaller plan, if that plan has passed kube-scheduler's filters. Otherwise it requests
+// a check and returns false.
+func (m *Machine) pinIfChecked(g *group, q *preemption.Query, found *preemption.Found) bool {
+	n := g.claim()
+	r := m.request(g, n)
+	check := preemption.Check{Members: plannedMembers(r.slots(g, n, found.Shares), found.Shares), Leaving: q.Leaving, Victims: found.Pods()}
+	if c := g.check; c == nil || !slices.Equal(c.members, check.Members) || !slices.Equal(c.smaller.Victims, check.Victims) {
+		m.sendCheck(g, &planCheck{members: check.Members, smaller: &check}, check)
+		return false
+	}
+	g.pinned, m.nothingToOffer = check.Members, false
+	return true
 }
 
 // revocable groups pods with a notice into the victims that a preemptor could spare. Those in its own queue stay while it also

@@ -36,7 +36,7 @@ func (m *Machine) settleGroup(g *group) {
 	if g.phase == Started && m.withUnplaced.Position(g.decl.ID) > 0 {
 		m.awaitBestPools(g)
 	}
-	m.notePending(g)
+	g.notePending()
 	m.noteOverrun(g)
 	m.cohorts.note(g)
 	m.reviewed[g.decl.ID] = true
@@ -56,7 +56,7 @@ func (m *Machine) reset(g *group) {
 	if g.inFlight() {
 		m.decide(ShutLatch{Gang: g.decl.ID, Epoch: g.epoch, Reason: "nothing of the gang runs any more"})
 	}
-	m.noteRun(g)
+	g.noteRun()
 	g.wasEvicted = g.phase == Leaving
 	m.dropReservation(g)
 	clear(g.lost)
@@ -107,7 +107,7 @@ func (m *Machine) enqueue(g *group) {
 	m.queues.Add(g.queueEntry())
 	m.queues.SetRequest(g.decl.ID, g.quotaWithReserve(g.need()))
 	m.recheckInadmissible(g)
-	m.skipInTurns(g)
+	g.skipInTurns()
 	if until := g.backedOffUntil(); !until.IsZero() {
 		m.alarmAt(g, until)
 	}

@@ -12,9 +12,9 @@ import (
 // The fair shares of queues depend on demand and on usable capacity. This file reports both values to the queues.
 
 // notePending reports a gang's pending requests to the queues.
-func (m *Machine) notePending(g *group) {
+func (g *group) notePending() {
 	g.addsNoDemand = g.cannotStart()
-	m.queues.SetPending(g.decl.ID, g.queueName(), g.pending())
+	g.queues.SetPending(g.decl.ID, g.queueName(), g.pending())
 }
 
 // pending returns the requests of a gang's members that wait for capacity, up to the maximum size of each role. It
@@ -56,7 +56,7 @@ func (g *group) isBeyondShare() bool {
 func (m *Machine) reviewPending() {
 	for id := range m.reviewed {
 		if g := m.groups[id]; g != nil && g.addsNoDemand != g.cannotStart() {
-			m.notePending(g)
+			g.notePending()
 		}
 	}
 }

@@ -131,11 +131,13 @@ func onNodes(s gang.Shape, nodes ...string) gang.Shape {
 // job draws a gang whose pods are all required.
 func (c *site) job(maxPods, maxGPUs int, runtime time.Duration) workload {
 	pods := c.number("pods", 1, maxPods)
-	return workload{
+	w := workload{
 		queue: rapid.SampledFrom(c.leaves).Draw(c.t, "queue"), minimum: pods, replicas: pods, runtime: runtime,
 		shape:   onNodes(withGPUs(1, int64(c.number("gpus", 1, maxGPUs))), rapid.SampledFrom(c.pools).Draw(c.t, "pool")...),
 		flavors: rapid.SampledFrom(c.flavors).Draw(c.t, "accepted flavors"),
 	}
+	w.shape.NeedsFullCycle = c.chance("volumes", 2)
+	return w
 }
 
 // anyJob is like job, but the gang can also be elastic or have minResources.

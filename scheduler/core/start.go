@@ -26,7 +26,7 @@ func (m *Machine) start(g *group) {
 	g.admission = &admitted{g.decl.Queue}
 	m.openReserve(g, m.now)
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
-	m.notePending(g)
+	g.notePending()
 	m.revokeEntitlements(g)
 	g.grantAtStart()
 	if m.book.Holding(g.decl.ID).Unclaimed() == 0 {

@@ -120,9 +120,8 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		return v
 	}
 	if m.holds.Of(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
-		if _, why := m.plan(g, m.request(g, g.need()).Request); why.Code != "" {
-			v.Words.Fix = "With quota, the job must still reclaim nodes or wait for them. " + why.Describe().Fix
-		}
+		_, nodes := m.plan(g, m.request(g, g.need()).Request)
+		v = withMissingNodes(v, nodes)
 	}
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
 		lost := m.Unavailable().Get(lacks.Resource)
@@ -132,6 +131,14 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		if tainted := m.book.Unusable(m.tolerances.tolerate).Get(lacks.Resource) - lost; tainted > 0 {
 			v = v.Add("Nodes with taints that no job tolerates have another " + resource.Describe(lacks.Resource, tainted) + ".")
 		}
+	}
+	return v
+}
+
+// withMissingNodes corrects the fix for a lack of quota, if the planner's verdict shows that nodes are missing too.
+func withMissingNodes(v, nodes gang.Verdict) gang.Verdict {
+	if nodes.Code != "" {
+		v.Words.Fix = "With quota, the job must still reclaim nodes or wait for them. " + nodes.Describe().Fix
 	}
 	return v
 }
@@ -275,6 +282,9 @@ func (g *group) describePreemptionFailure() []string {
 		return nil
 	}
 	notes := []string{"Preemption failed: " + g.preemptionFailure + "."}
+	if g.futile.onlyWaited {
+		notes[0] = "The job no longer waits for the pods that were ending: " + g.preemptionFailure + "."
+	}
 	if f := &g.futile; f.until.After(g.now) && f.stuckAt == nil {
 		notes = append(notes, "The next attempt is at "+gang.ExactClock(f.until)+".")
 	}

@@ -169,6 +169,9 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		f.Verdict = gang.Verdict{Code: quotaCode(refusal), Queue: f.Queue, Words: m.describeRefusal(g, refusal)}
 		if refusal.Behind {
 			f.Verdict = g.behind(f.Ahead + 1)
+		} else if m.queues.IsBookable(refusal) {
+			_, nodes := m.plan(g, m.request(g, n).Request)
+			f.Verdict = withMissingNodes(f.Verdict, nodes)
 		}
 		return f
 	}
@@ -189,8 +192,7 @@ func (m *Machine) supposeDecision(g *group, hasQuota bool) admission.Decision {
 	j.Admitted = hasQuota
 	defer m.queues.SupposePending(j.Gang, j.Queue, j.Demand.All)()
 	holds := m.supposeHolds(g)
-	holds.RenewQuota(&j.Rank)
-	return holds.Decide(j)
+	return holds.RenewAndDecide(j, func(h *admission.Hold) { holds.Renew(h, "") })
 }
 
 // supposeHolds returns a copy of the holds for a hypothetical gang whose demand is pending. That demand can raise the queue's

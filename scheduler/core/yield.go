@@ -36,7 +36,8 @@ func (m *Machine) yieldCapacity(g *group) bool {
 	}
 	return slices.ContainsFunc(rivals, func(e queue.Entry) bool {
 		rival := m.groups[e.Gang]
-		return rival.mightDisplace(g, m.holds) && m.replacePreemptor(rival, g)
+		needsCheck := e.Queue != g.queueName() && rival.needsFilters() // kube-scheduler might reject the rival.
+		return !needsCheck && rival.mightDisplace(g, m.holds) && m.replacePreemptor(rival, g)
 	})
 }
 
@@ -61,10 +62,9 @@ func (g *group) mightDisplace(preemptor *group, holds *admission.Table) bool {
 	return g.mayTakeOver(preemptor) || g.mightReclaimFrom(preemptor) && holds.Of(preemptor.decl.ID) == nil
 }
 
-// mightReclaimFrom is a quick test for whether a gang that has found no other victims could reclaim from a preemptor. A
-// gang that kube-scheduler might reject must use a checked plan instead.
+// mightReclaimFrom is a quick test for whether a gang that has found no other victims could reclaim from a preemptor.
 func (g *group) mightReclaimFrom(other *group) bool {
-	if !g.foundNoVictims || g.queueName() == other.queueName() || !g.isReady() || g.needsFilters() ||
+	if !g.foundNoVictims || g.queueName() == other.queueName() || !g.isReady() ||
 		other.wantsNonPreemptible() || g.opts.Reclaim.MinRuntime > 0 {
 		return false
 	}
@@ -73,13 +73,13 @@ func (g *group) mightReclaimFrom(other *group) bool {
 }
 
 // asVictim returns a preemptor as if it had started, and whether the query of g could then evict it.
-func (m *Machine) asVictim(preemptor, g *group, q *preemption.Query) (preemption.Unit, bool) {
+func (m *Machine) asVictim(preemptor, g *group, q *preemption.Query, confined *confinement) (preemption.Unit, bool) {
 	own := g.queueName() == preemptor.queueName()
 	u := preemption.Unit{
 		Gang: preemptor.decl.ID, Whole: true, Cost: 1, Slots: preemptor.preempts.Kept(m.book),
 		Loss: queue.Loss{
 			Queue: preemptor.queueName(), Priority: preemptor.queueEntry().Priority, Of: preemptor.demand(preemptor.need()).All,
-			Confined: q.Confined && confinementOf(m.book, &m.tolerances, q.Request.Wants).isSharedBy(preemptor),
+			Confined: confined.isSharedBy(preemptor),
 			Elastic:  own, // No pod is evicted, so the preemptionPolicy of g does not apply.
 		},
 	}
@@ -97,9 +97,8 @@ func (g *group) describeTakeover(preemptor *group) string {
 // replacePreemptor searches for victims as if the preemptor had started, and were the only candidate. If that succeeds, g takes
 // over the capacity, and the trail records an eviction.
 func (m *Machine) replacePreemptor(g, preemptor *group) bool {
-	q := m.victimsQuery(g, g.queueEntry(), preemption.Reclaim)
-	q.Relocate, q.Units = nil, nil
-	u, allowed := m.asVictim(preemptor, g, q)
+	q, confined := m.queryWithoutVictims(g)
+	u, allowed := m.asVictim(preemptor, g, q, confined)
 	if !allowed {
 		return false
 	}

@@ -24,6 +24,8 @@ type search struct {
 	// there. Both changes happen regardless of which victims the search chooses.
 	leaving  map[int][]gang.PodID
 	promised map[int][]ledger.Slot
+	// kept holds the slots on each node that count as free.
+	kept map[int][]ledger.SlotID
 	// units lists the possible victims whose eviction could free capacity, cheapest first.
 	units []unit
 	// onRow lists, for each node, the indices of the possible victims that have a pod or slot on the node, in ascending
@@ -72,7 +74,7 @@ type unit struct {
 func newSearch(book *ledger.Book, q *Query, allUnits bool) *search {
 	s := &search{
 		q: q, book: book, at: map[string]int{}, emptied: map[rowVictims]cluster.Row{},
-		leaving: map[int][]gang.PodID{}, promised: map[int][]ledger.Slot{}, banned: map[int]bool{},
+		leaving: map[int][]gang.PodID{}, promised: map[int][]ledger.Slot{}, kept: map[int][]ledger.SlotID{}, banned: map[int]bool{},
 	}
 	txn := book.Suppose()
 	txn.Evict(q.Leaving...)
@@ -90,6 +92,11 @@ func newSearch(book *ledger.Book, q *Query, allUnits bool) *search {
 	for _, p := range q.Promised {
 		if i, ok := s.at[p.Node]; ok {
 			s.promised[i] = append(s.promised[i], p)
+		}
+	}
+	for _, id := range q.Kept {
+		if i, ok := s.at[book.Slot(id).Node]; ok {
+			s.kept[i] = append(s.kept[i], id)
 		}
 	}
 	s.count()
@@ -272,7 +279,7 @@ func (s *search) without(i int, set []int) cluster.Row {
 	}
 	txn := s.book.Suppose()
 	txn.Evict(s.leaving[i]...)
-	txn.Release(s.q.Kept...)
+	txn.Release(s.kept[i]...)
 	txn.Hold(s.promised[i]...)
 	for _, u := range set {
 		txn.Evict(s.units[u].on[i]...)

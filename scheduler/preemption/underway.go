@@ -30,6 +30,8 @@ type Preemption struct {
 	// in use. TriedIn is the ledger's count of freed capacity at that time.
 	TriedAt time.Time
 	TriedIn uint64
+	// Rejected is true if kube-scheduler's filters rejected the last plan that would have replaced this one.
+	Rejected bool
 	// Offered is true once gangs with a better claim could take over the capacity.
 	Offered bool
 	// Words describes the victims, for the explanation of why the gang is waiting. Obstacle is the reason why an

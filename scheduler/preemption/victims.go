@@ -121,11 +121,6 @@ type Found struct {
 	Cost   float64
 }
 
-// IsOn reports whether the placement uses a node.
-func (f *Found) IsOn(node string) bool {
-	return slices.ContainsFunc(f.Shares, func(s planner.Share) bool { return s.Node == node })
-}
-
 // Find searches for victims, if the query has any evictable Units or terminating pods. For a consolidation, a result
 // without victims counts as a failure.
 func (q *Query) Find(book *ledger.Book) (Found, bool) {

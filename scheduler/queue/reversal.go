@@ -45,9 +45,12 @@ func (n *node) staysWithin(more resource.Vector, amountOf func(name string) int6
 // IsReversible reports whether a victim could reclaim its capacity as soon as the gang has started. That happens if each queue
 // is within its share of one resource, and above its share of another. Guaranteed and deserved amounts decide such a tie.
 func (r *ReclaimRights) IsReversible(l Loss) bool {
-	defer r.supposeReturned(r.replaceable)()
 	n, from := r.claimant, r.tree.nodes[l.Queue]
-	if l.Late || from == n || !r.tipsBalance(n.below(from), from.below(n)) || n.staysWithin(r.more, n.namedAmount) {
+	if l.Late || from == n {
+		return false
+	}
+	defer r.supposeReturned(r.replaceable)()
+	if !r.tipsBalance(n.below(from), from.below(n)) || n.staysWithin(r.more, n.namedAmount) {
 		return false
 	}
 	defer r.tree.suppose([]account{{n.Name, Demand{All: r.more}}, {l.Queue, Demand{All: l.Of.Scale(-1)}}})()
