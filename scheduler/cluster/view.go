@@ -68,7 +68,7 @@ func (r *Row) Takes(s *gang.Shape) bool {
 	switch {
 	case s.Pool != nil && !s.Pool.Has(r.Node.Flavor, r.Node.GPUModel), !hasGPUsFor(r.Node, s):
 		return false
-	case r.open && len(s.Affinity) == 0:
+	case r.open && len(s.Affinity)+len(s.Volumes) == 0:
 		return true
 	case !r.open && len(s.Tolerations) == 0:
 		return false
@@ -145,6 +145,9 @@ func Suits(n *Node, s *gang.Shape) []gang.Constraint {
 	if !s.Admits(n.Name, n.Labels) {
 		out = append(out, gang.NodeAffinity)
 	}
+	if !s.ReachesVolumes(n.Labels) {
+		out = append(out, gang.NoVolume)
+	}
 	switch {
 	case hasGPUsFor(n, s):
 	case n.GPUMemory == 0:
@@ -163,7 +166,7 @@ func hasGPUsFor(n *Node, s *gang.Shape) bool {
 // Takes reports whether a pod of the given shape may run on a node, that is, whether Suits returns no constraints. It
 // does not check free resources.
 func Takes(n *Node, s *gang.Shape) bool {
-	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels) &&
+	return n.Ready && !cordoned(n, s) && blockingTaint(n, s) == nil && s.Admits(n.Name, n.Labels) && s.ReachesVolumes(n.Labels) &&
 		s.Pool.Has(n.Flavor, n.GPUModel) && hasGPUsFor(n, s)
 }
 

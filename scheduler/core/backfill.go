@@ -52,7 +52,8 @@ type backfillRound struct {
 	// depth counts the distinct requests of each group of competitors. considered counts all gangs, and planned those with quota.
 	depth               map[competitors]int
 	considered, planned int
-	seen                map[line]bool
+	// seen holds the last distinct request of each line.
+	seen map[line]queue.Entry
 	// retries lists the gangs behind the first of their line whose searches for victims have failed before.
 	retries []*group
 }
@@ -81,7 +82,7 @@ func (p *pass) backfill(first *group) bool {
 		m.alarmAt(first, next)
 		return false
 	}
-	m.backfilledAt, m.backfillPause = m.now, p.pauseAfter(1)
+	m.backfilledAt, m.backfillPause, m.cutOff = m.now, p.pauseAfter(1), cutOff{}
 	m.holds.ForgetShares()
 	p.await(first)
 	defer p.confirmHolds()
@@ -92,7 +93,7 @@ func (p *pass) backfill(first *group) bool {
 	m.growWithinShares(true)
 	m.turn.Stop(first.queueName())
 	p.round = &backfillRound{
-		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]bool{},
+		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]queue.Entry{},
 	}
 	if first.phase == Waiting {
 		p.searched[first.peersIn(first.kinds().request)] = true
@@ -139,8 +140,30 @@ func (p *pass) isBeyondDepth(g *group) bool {
 	if k := g.kinds(); r.failed[k.request] || r.failed[k.run] || g.mayNotStart() {
 		return true
 	}
-	c := r.competitorsOf(g)
-	return r.planned >= maxDepths*m.opts.Backfill || r.depth[c] >= m.opts.Backfill && r.seen[line{g.queueName(), c.class}]
+	return r.endsLine(g)
+}
+
+// endsLine reports whether the round has used up its depth for the line of a gang, and records that for explanations.
+func (r *backfillRound) endsLine(g *group) bool {
+	c, depth := r.competitorsOf(g), r.m.opts.Backfill
+	own := line{g.queueName(), c.class}
+	last, seen := r.seen[own]
+	ends := r.planned >= maxDepths*depth || r.depth[c] >= depth && seen
+	if ends && seen {
+		r.m.cutOff[own] = last
+	}
+	return ends
+}
+
+// cutOff holds the last gang that a backfill round considered, for each line in which it reached its depth.
+type cutOff map[line]queue.Entry
+
+// describe returns a note if the round did not reach an entry.
+func (c cutOff) describe(e queue.Entry, class admission.Class) []string {
+	if last, exists := c[line{e.Queue, class}]; exists && last.Before(e) {
+		return []string{"It is not backfilled yet, because more different jobs are ahead of it than backfill.depth allows."}
+	}
+	return nil
 }
 
 // tryStart starts a gang if it is admitted in any of its pools, and reports whether it did. It updates the gang's quota.
@@ -149,7 +172,11 @@ func (r *backfillRound) tryStart(g *group) bool {
 	if !r.failed[k.request] && !r.failed[k.run] {
 		c := r.competitorsOf(g)
 		r.depth[c]++
-		r.seen[line{g.queueName(), c.class}] = true
+		e := g.queueEntry()
+		if last, seen := r.seen[line{e.Queue, c.class}]; !seen || last.Before(e) {
+			r.seen[line{e.Queue, c.class}] = e
+		}
+		r.endsLine(g)
 	}
 	isReady := !g.awaitsReturns() && g.retryAt.IsZero()
 	tries := isReady && g.checks.notBackfilledIn != r.stateOf(g)

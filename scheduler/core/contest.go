@@ -52,13 +52,14 @@ func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.U
 const contestTime = 5 * planInterval
 
 // contestNotices ends the preemptions that g displaces. As after a restart, their notices stay while the gangs search again,
-// beginning with g. A gang does that only once in each wait, so that notices end.
+// beginning with g. A gang does that only once in each wait, so that notices end. The trail records an eviction.
 func (m *Machine) contestNotices(g *group) {
-	losers, _, _ := m.searchDisplacing(g, g.queueEntry())
+	losers, q, _ := m.searchDisplacing(g, g.queueEntry())
 	if len(losers) == 0 {
 		return
 	}
 	for _, pre := range losers {
+		m.trail.Add(trailKey(g), trailKey(m.groups[pre.For]), q.Grievance)
 		m.searchAgain(pre, g.describeTakeover(m.groups[pre.For]))
 		m.searchLater(m.groups[pre.For], preemption.Reclaim, planInterval)
 	}

@@ -169,3 +169,35 @@ func TestAPreemptorKeepsTheCapacityOfItsOwnVictims(t *testing.T) {
 	s.run(time.Hour)
 	s.wantEvictions(len(s.evictions))
 }
+
+// Only the gang with the lower priority may reclaim memory, and the service takes over its notices.
+func TestTakeoversOfNoticesDoNotHideACycle(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), 5*time.Minute
+	s.nodes(5, 16, 4)
+	s.queues(queue.Spec{Name: "idle", Weight: 3}, queue.Spec{Name: "x", Weight: 2, Backfill: true, Deserved: gpusOf(2), Notice: &notice},
+		queue.Spec{Name: "y", Backfill: true, Deserved: gpusOf(6), Notice: &notice})
+	small, large := onNodes(sized(2, 9, 1), "n0", "n1", "n2"), onNodes(sized(2, 124, 1), "n0", "n1", "n2")
+	s.submit(workload{name: "service", replicas: 11, shape: small, priority: 1})
+	s.submit(workload{name: "elastic", queue: "y", minimum: 1, replicas: 7, shape: large})
+	s.submit(workload{name: "lower", minimum: 1, replicas: 4, shape: large})
+	s.Restart()
+	s.submit(workload{name: "elsewhere", queue: "x", minimum: 1, replicas: 8, shape: sized(2, 9, 1)})
+	s.run(time.Hour)
+	s.wantEvictions(len(s.evictions))
+}
+
+// Short jobs in another pool use up the queue's share during each notice.
+func TestLaterJobsUndoANoticeOnlyOnce(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "y", Deserved: gpusOf(1), Notice: new(5 * time.Minute)})
+	s.submit(onePod("borrows", "y", 4, 0, "n0"))
+	w := s.submit(onePod("reclaims", "x", 4, time.Minute, "n0"))
+	for _, name := range []string{"a", "b", "c"} {
+		s.submit(onePod(name, "x", 4, 8*time.Minute, "n1"))
+		s.run(10 * time.Minute)
+	}
+	if s.notices != 2 || w.started.IsZero() {
+		t.Errorf("%d notices\n%s", s.notices, s.describe())
+	}
+}

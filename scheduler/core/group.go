@@ -177,6 +177,8 @@ type searches struct {
 	pace [preemption.Kinds]preemption.Pace
 	// contested is the time at which the gang last took over notices.
 	contested time.Time
+	// withdrew is the time at which the queues last ceased to justify the notices for the gang.
+	withdrew time.Time
 	// reclaimEnded is the time at which the gang's last reclaim ended.
 	reclaimEnded time.Time
 	// spared is the period in which the gang waits for other gangs to end instead of evicting them.

@@ -136,6 +136,13 @@ func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) 
 			v.Temporary = true
 		}
 	}
+	if v.RuledOut[gang.NoVolume] > 0 && fitsWithoutVolumes(empty, r) {
+		v.Veto.Check = "VolumeBinding"
+		v = v.OrBetter(gang.Words{
+			Summary: "can't start: the nodes of its volumes are unavailable or unsuitable",
+			Fix:     "Compare the node affinity of its PersistentVolumes with the nodes, or use new volumes.",
+		})
+	}
 	if v.Code = gang.TooBig; v.RuledOut[gang.NodeAffinity] == 0 {
 		return v, big
 	}
@@ -145,4 +152,13 @@ func (x *poolIndex) exceedsEmptyCluster(r planner.Request) (gang.Verdict, bool) 
 		}
 	}
 	return v, big
+}
+
+func fitsWithoutVolumes(empty cluster.View, r planner.Request) bool {
+	r.Wants = slices.Clone(r.Wants)
+	for i := range r.Wants {
+		r.Wants[i].Shape.Volumes = nil
+	}
+	_, v := planner.Plan(empty, r.Unvetoed())
+	return v.Code == ""
 }

@@ -95,11 +95,13 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 	if allows(losses, nil) {
 		return true
 	}
-	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower.
-	start := m.victimsGoneBy(g)
+	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower. Other later gangs can do so only once
+	// in each wait, because a stream of them would undo every notice.
+	start, again := m.victimsGoneBy(g), g.phase == Waiting && g.withdrew.After(g.waitsSince)
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
+		follows := again && other.launched.After(g.withdrew) && e.Before(other.queueEntry())
 		if (other.phase == Started || other.starting()) &&
-			other.hasOvertaken(g, pre.Layout.Wants, func(end time.Time) bool { return !end.After(start) }) {
+			(follows || other.hasOvertaken(g, pre.Layout.Wants, func(end time.Time) bool { return !end.After(start) })) {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}

@@ -73,6 +73,7 @@ type Machine struct {
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration
+	cutOff        cutOff
 	// learnedBy is the time at which a previous leader saved its runtime history. earlierBackfilled holds the gangs
 	// that were backfilled because of a predicted runtime before that time, and unsaved counts such gangs and the
 	// promises after that time.

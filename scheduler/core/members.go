@@ -183,6 +183,9 @@ func (m *Machine) upsertMember(t Member) *member {
 	if g.phase == Started && m.book.ClaimedBy(mem.ID) != nil {
 		t.Role = mem.Role // the member has already claimed a slot of its previous role
 	}
+	if g.starting() || mem.isOut() {
+		t.Shape.Volumes = mem.Shape.Volumes // The start itself binds volumes.
+	}
 	if mem.state != bound && (mem.Role != t.Role || !reflect.DeepEqual(mem.Shape, t.Shape)) {
 		m.tolerances.count(&t.Shape, 1)
 		m.tolerances.count(&mem.Shape, -1)

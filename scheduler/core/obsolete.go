@@ -35,16 +35,20 @@ func (m *Machine) endObsoletePreemptions() {
 			continue
 		}
 		due := slices.ContainsFunc(noticed, func(id gang.PodID) bool { return ended[id] })
-		if g := m.groups[pre.For]; g.pinned == nil { // startElsewhere does that for a pinned gang.
+		g := m.groups[pre.For]
+		if g.pinned == nil { // startElsewhere does that for a pinned gang.
 			m.spareVictims(g, noticed, due)
 		}
-		allowed := !queues && !due || m.queuesStillAllow(m.groups[pre.For])
+		allowed := !queues && !due || m.queuesStillAllow(g)
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
 		}
+		if !allowed {
+			g.withdrew = m.now
+		}
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
-		m.abandonContest(m.groups[pre.For])
+		m.abandonContest(g)
 	}
 }
 

@@ -75,6 +75,7 @@ func (m *Machine) admit(belowMinimum *group) bool {
 		}
 	}
 	m.holds.ForgetShares()
+	clear(m.cutOff)
 	return m.holds.Preemptions().Exclusive() == nil && !p.deferred
 }
 

@@ -18,7 +18,7 @@ func (p *pass) confirmHolds() {
 		if m.holds.Of(h.Gang) != h || m.groups[h.Gang].preempts != nil {
 			continue
 		}
-		if m.renew(h); m.holds.CanPromise(h) && !p.isContested(h) {
+		if m.renew(h); m.holds.CanPromise(h) && m.groups[h.Gang].isPredictable() && !p.isContested(h) {
 			h.Promised = true
 			m.unsaved++
 		}
@@ -28,6 +28,11 @@ func (p *pass) confirmHolds() {
 			m.alarmAt(m.groups[h.Gang], at)
 		}
 	}
+}
+
+// isPredictable reports whether kube-scheduler can be expected to accept the nodes that the planner chooses for a gang.
+func (g *group) isPredictable() bool {
+	return !g.needsFilters() || g.isTypical() && !g.need().hasPodAffinity()
 }
 
 // isContested reports whether another gang might take the nodes of a booking: a started gang for its MinResources, a preemptor, or

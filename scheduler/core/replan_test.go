@@ -1,13 +1,11 @@
 package core_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
-	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -64,23 +62,6 @@ func TestAVictimIsSparedIfALaterVictimFreesEnoughForBoth(t *testing.T) {
 	s.run(5 * time.Minute)
 	s.want(0, 1, 1, 1)
 	s.wantEvictions(2)
-}
-
-func TestAVictimIsSparedOnlyForANodeThatTheFiltersAccept(t *testing.T) {
-	for rejected, evictions := range map[string]int{"": 1, "n2": 2} {
-		s, shape := newSteady(t.Fatalf), withGPUs(1, 4)
-		s.nodes(3, 16, 4)
-		s.queues(queue.Spec{Name: "x", Deserved: gpusOf(12)}, queue.Spec{Name: "y", Notice: new(5 * time.Minute)})
-		s.submit(workload{name: "victims", queue: "y", replicas: 2, shape: onNodes(shape, "n0", "n1")})
-		s.submit(onePod("ends", "x", 4, 3*time.Minute))
-		s.Veto = func(_ *core.Member, node string) string {
-			return map[string]string{rejected: "volume in another zone"}[node]
-		}
-		shape.NeedsFullCycle = true
-		s.submit(workload{name: "reclaims", queue: "x", minimum: 2, replicas: 2, shape: shape})
-		s.wantEvictions(evictions)
-		s.want(2-evictions, 0, 2)
-	}
 }
 
 func TestBackfillKeepsTheStartThatAnEarlyEndAllows(t *testing.T) {
@@ -169,65 +150,4 @@ func TestTheTimelineShowsTheEndOfANotice(t *testing.T) {
 	if steps := s.Machine.Way(w.id()).Steps; len(steps) == 0 || steps[len(steps)-1].At.After(s.Now.Add(10*time.Minute)) {
 		t.Errorf("steps: %+v\n%s", steps, s.describe())
 	}
-}
-
-func TestAWaitForTerminatingPodsIsNoFailedPreemption(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(1, 16, 4)
-	s.SetQueue(queue.Spec{Name: queue.Default, AllowsLent: new(true)})
-	lend := func(milliCPU int64) {
-		n := s.Nodes["n0"]
-		n.Allocatable = n.Allocatable.With(resource.LentCPU, milliCPU)
-		s.SetNode(n)
-	}
-	lend(1000)
-	job := workload{name: "old", minimum: 1, replicas: 1, shape: gang.Shape{Request: resource.Vector{Pods: 1}.With(resource.LentCPU, 1000)}}
-	old := s.submit(job)
-	pod := s.pods(old, true)[0]
-	old.replicas, s.stuck, s.Dying[pod], job.name = 0, map[gang.PodID]bool{pod: true}, true, "new"
-	s.Remove(old.id())
-	s.SendPod(pod)
-	w := s.submit(job)
-	s.wantMessage(w, "already ending")
-	lend(500)
-	s.run(10 * time.Second)
-	if text := s.describe(); strings.Contains(text, "Preemption failed") || !strings.Contains(text, "latency-sensitive") {
-		t.Error(text)
-	}
-}
-
-func TestWhatIfReportsMissingNodesBesideMissingQuota(t *testing.T) {
-	for nodes := 1; nodes <= 2; nodes++ {
-		s := newSteady(t.Fatalf)
-		s.nodes(nodes, 16, 4)
-		s.queues(queue.Spec{Name: "x", Capability: gpusOf(4), Backfill: true})
-		s.submit(onePod("runs", "x", 4, 0))
-		if got := s.whatIf("x", 4).Verdict.String(); strings.Contains(got, "must still reclaim nodes") != (nodes == 1) {
-			t.Errorf("with %d nodes: %s", nodes, got)
-		}
-	}
-}
-
-func TestAGangLearnsThatItCanReclaimFromAPreemptorLater(t *testing.T) {
-	s := newSteady(t.Fatalf, func(o *core.Options) { o.Reclaim.MinRuntime = time.Second })
-	s.nodes(1, 16, 4)
-	s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner", Deserved: gpusOf(4)})
-	s.submit(onePod("victim", "borrower", 4, 0))
-	s.submit(workload{name: "first", queue: "borrower", minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 1})
-	s.wantMessage(s.submit(onePod("owed", "owner", 4, 0)), "once its victims have ended")
-}
-
-func TestARejectedGangDoesNotStandForItsKind(t *testing.T) {
-	s, shape := newSteady(t.Fatalf), withGPUs(1, 4)
-	s.nodes(2, 16, 4)
-	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "y"}, queue.Spec{Name: "fixed", NotReclaimable: true})
-	s.submit(onePod("stays", "fixed", 4, 0, "n0"))
-	s.submit(onePod("victim", "y", 4, 0))
-	s.Veto = func(mem *core.Member, node string) string {
-		return map[string]string{"zonal-001 on n1": "volume in another zone"}[mem.Name+" on "+node]
-	}
-	shape.NeedsFullCycle = true
-	s.submit(workload{name: "zonal", queue: "x", minimum: 1, replicas: 1, shape: shape})
-	s.submit(workload{name: "regional", queue: "x", minimum: 1, replicas: 1, shape: shape})
-	s.want(1, 0, 0, 1)
 }

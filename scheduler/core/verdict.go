@@ -179,6 +179,9 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		return g.whyCollecting()
 	case code == gang.Behind:
 		v := g.behind(m.queues.Position(g.decl.ID))
+		if len(m.cutOff) > 0 {
+			v = v.Add(m.cutOff.describe(g.queueEntry(), m.classOf(g))...)
+		}
 		first := m.goesBefore(g)
 		if first == nil || first.isNonBlocking() {
 			return v.Add(heldReasons[g.heldBack]...)

@@ -92,6 +92,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		case found == nil:
 			if m.opts.Reclaim.MaxPods > 0 && (len(m.budgets) > 0 || !m.queues.AllReclaimable()) {
 				restore := m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)
+				g.blockedSince = m.now
 				g.borrower = m.describeBorrower(g, m.victimsQuery(g, e, preemption.Reclaim))
 				f.Verdict = g.preferBorrower(f.Verdict)
 				restore()
@@ -179,7 +180,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	case d.Obstacle == admission.Capacity:
 		f.Verdict = m.whyNotPlaced(g, r, d.Verdict)
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
-		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...)
+		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...).Add(m.cutOff.describe(e, m.classOf(g))...)
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}
@@ -284,7 +285,7 @@ func (g *group) lacksQuotaOfPart() bool {
 // isBlockedBefore reports whether a gang that waits ahead of e cannot be passed. e is the entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	backfills := m.opts.Backfill > 0 && m.holds.Preemptions().Exclusive() == nil
-	return m.waitsBefore(hypothetical, e, func(g *group) bool {
+	return m.cutOff.describe(e, m.classOf(hypothetical)) != nil || m.waitsBefore(hypothetical, e, func(g *group) bool {
 		if g.queueName() == e.Queue && !m.queues.Backfills(e.Queue) {
 			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
 		}

@@ -18,6 +18,8 @@ type Shape struct {
 	// term. If Affinity is empty, all nodes match.
 	Affinity    []Term       `json:"affinity,omitempty"`
 	Tolerations []Toleration `json:"tolerations,omitempty"`
+	// Volumes holds the node affinity of each bound volume that has one. A node must match a term of each volume.
+	Volumes [][]Term `json:"volumes,omitempty"`
 	// HostPorts lists the host ports that must be free, as "protocol/address/port".
 	HostPorts []string `json:"hostPorts,omitempty"`
 	// Aligned is the member's demand for NUMA-aligned resources, or nil if it has none.
@@ -31,7 +33,7 @@ type Shape struct {
 	// HasSoftPodAffinity is true if the pod prefers to run near or away from other pods. Only the pod's own
 	// kube-scheduler cycle can evaluate such a preference.
 	HasSoftPodAffinity bool `json:"sociable,omitempty"`
-	// NeedsFullCycle is true if the pod has constraints that Shape does not model: volumes, pod affinity, topology
+	// NeedsFullCycle is true if the pod has constraints that Shape does not fully model: volumes, pod affinity, topology
 	// spread or resource claims. The pod's own kube-scheduler cycle checks these constraints before any pod of the gang
 	// is bound.
 	NeedsFullCycle bool `json:"opaque,omitempty"`
@@ -115,6 +117,16 @@ func (s *Shape) Admits(nodeName string, labels map[string]string) bool {
 		}
 	}
 	return false
+}
+
+// ReachesVolumes reports whether the shape's volumes are available on a node with the given labels.
+func (s *Shape) ReachesVolumes(labels map[string]string) bool {
+	for _, terms := range s.Volumes {
+		if !slices.ContainsFunc(terms, func(t Term) bool { return t.Admits("", labels) }) {
+			return false
+		}
+	}
+	return true
 }
 
 // Effect is the effect of a taint.

@@ -64,6 +64,7 @@ const (
 	NotReady      Constraint = "not ready"
 	Unschedulable Constraint = "cordoned"
 	NodeAffinity  Constraint = "node selector or affinity"
+	NoVolume      Constraint = "volume node affinity"
 	HostPort      Constraint = "host port in use"
 	Unaligned     Constraint = "no NUMA zone with enough of all"
 	ZonesUnknown  Constraint = "NUMA zones not reported yet"

@@ -229,10 +229,10 @@ func (t *Tree) Position(id gang.ID) int {
 	return 0
 }
 
-// Head returns the first entry of the queue in which a gang waits.
+// Head returns the first entry of the queue in which a gang waits, apart from inadmissible gangs.
 func (t *Tree) Head(id gang.ID) (Entry, bool) {
 	if n := t.waits[id]; n != nil {
-		return n.waiting.After(nil)
+		return n.admissible.After(nil)
 	}
 	return Entry{}, false
 }

@@ -74,6 +74,7 @@ type collector struct {
 	budgetsSeen uint64
 	matched     int
 	devices     devices
+	volumes     volumes
 	// jobs are all Jobs by UID, and jobsOf the Jobs of each gang.
 	jobs   map[types.UID]*job
 	jobsOf map[gang.ID]map[*job]bool
@@ -167,7 +168,7 @@ func newCollector(s settings) *collector {
 		hyperNodes: map[string]hyperNode{}, at: map[string]map[string]string{},
 		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{}, onNotice: map[types.UID]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
-		devices: newDevices(), queues: map[string]queue.Spec{}, homes: map[string]string{},
+		devices: newDevices(), volumes: newVolumes(), queues: map[string]queue.Spec{}, homes: map[string]string{},
 		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
 		apps:       map[gang.ID]*app{},
 		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
@@ -354,7 +355,7 @@ func (c *collector) emitPod(p *pod) {
 	e := podSet(p.obj, c.withDevices(ShapeOf(c.constrain(p)), claimed), p.gang, p.role)
 	e.Pod.OnGPUs = claimed.OnGPUs()
 	if e.Member != nil {
-		e.Member.Budgets = c.budgetsOf(p)
+		e.Member.Budgets, e.Member.Shape.Volumes = c.budgetsOf(p), c.volumes.of(p.obj)
 		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {

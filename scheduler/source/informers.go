@@ -19,7 +19,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 )
 
-// sharedInformers returns the informers from kube-scheduler's factory: nodes, pods, namespaces, pod controllers and, if
+// sharedInformers returns the informers from kube-scheduler's factory: nodes, pods, namespaces, volumes, pod controllers and, if
 // enabled, disruption budgets and devices.
 func (s *Source) sharedInformers() []watched {
 	shared := []watched{
@@ -33,6 +33,10 @@ func (s *Source) sharedInformers() []watched {
 			func(n *v1.Namespace) { s.step(func(c *collector) { c.setNamespace(n.Name, "") }) },
 		)},
 		{informer: s.cfg.Informers.Batch().V1().Jobs().Informer(), handler: s.jobHandler()},
+		{informer: s.cfg.Informers.Core().V1().PersistentVolumes().Informer(), handler: handle(
+			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, boundVolumeOf(v)) }) },
+			func(v *v1.PersistentVolume) { s.step(func(c *collector) { c.setVolume(v.Name, nil) }) },
+		)},
 	}
 	for _, k := range s.owners.kinds {
 		shared = append(shared, watched{informer: k.informer, handler: s.ownerHandler(k)})

@@ -69,7 +69,7 @@ func (s *Source) ExpectedShape(p *v1.Pod, queue string, gpuMemory apiresource.Qu
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	shape := s.collector.expectedShape(p, queue)
-	if gpuMemory.IsZero() {
+	if shape.Volumes = s.collector.volumes.of(p); gpuMemory.IsZero() {
 		return shape
 	}
 	shares := s.collector.devices.DemandOfShares(podRequest(p).Get(resource.GPU)/resource.WholeGPU, gpuMemory)
