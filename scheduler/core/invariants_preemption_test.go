@@ -320,6 +320,9 @@ func promisesAreKept(s Seen) error {
 	m := s.Machine
 	for _, pre := range m.holds.Preemptions() {
 		g := m.groups[pre.For]
+		if g.keepsTurn() {
+			break
+		}
 		if g.pinned != nil || g.awaitsReturns() || !g.retryAt.IsZero() || m.shortOfCapacity() != nil || len(pre.Incomplete) > 0 && len(pre.Departing) > 0 && pre.TriedAt.Add(planInterval).After(m.now) {
 			continue
 		}

@@ -164,7 +164,7 @@ func (m *Machine) refuses(turn *queue.Turn, e queue.Entry, g *group) bool {
 // first gang that waits for capacity, it checks the first gang of each queue against the unreserved capacity.
 func noGangWaitsNeedlessly(s Seen) error {
 	m := s.Machine
-	if !m.synced || m.unfinished || m.crowded {
+	if !m.synced || m.unfinished || m.crowded || anyKeepsTurn(m.holds.Preemptions(), m.groups) {
 		return nil
 	}
 	for e := range m.belowMinimum.All() {

@@ -84,6 +84,11 @@ func endGang(m *Machine, id gang.ID) {
 	if g.phase == Started {
 		m.trail.Forget(trailKey(g))
 	}
+	for _, mem := range g.order {
+		if mem.runs() {
+			m.holds.Preemptions().NoteOrphan(mem.ID, m.now)
+		}
+	}
 	m.cancelEvictions(g)
 	m.withdrawNotices(g)
 	m.dropReservation(g)
@@ -130,6 +135,7 @@ func (m *Machine) podSet(e PodSet) {
 // its slot even though the pod might still exist for a while.
 func (m *Machine) terminate(g *group, mem *member) {
 	g.setTerminating(mem)
+	m.holds.Preemptions().NoteTerminating(mem.ID)
 	mem.evicted = mem.evicting
 	g.attempt.invalidate()
 	m.touch(g)

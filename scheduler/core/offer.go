@@ -1,10 +1,7 @@
 package core
 
 import (
-	"slices"
-
 	"muster.sh/muster/scheduler/admission"
-	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -48,7 +45,7 @@ func (m *Machine) offer() {
 func (m *Machine) admit(belowMinimum *group) bool {
 	m.requeueAdmissible()
 	m.reviewHolds(belowMinimum)
-	if slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return m.groups[pre.For].keepsTurn() }) {
+	if anyKeepsTurn(m.holds.Preemptions(), m.groups) {
 		return false
 	}
 	p := newPass(m)

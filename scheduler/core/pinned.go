@@ -41,6 +41,7 @@ func (m *Machine) startPinned(g *group) {
 		return
 	}
 	switch c := g.activeCheck(); {
+	case pre.AwaitsDeletionUntil.After(m.now):
 	case c == nil && pre.TriedAt.Add(planInterval).After(m.now):
 		m.alarmAt(g, pre.TriedAt.Add(planInterval))
 	case c == nil:
@@ -114,6 +115,10 @@ func (m *Machine) usePlanElsewhere(g *group, c *planCheck) bool {
 // keepsTurn reports whether waiting gangs must not take the capacity that is being checked for a preemptor. g can be nil.
 func (g *group) keepsTurn() bool {
 	return g != nil && g.check != nil && g.check.keepsTurnUntil.After(g.now)
+}
+
+func anyKeepsTurn(all preemption.UnderWay, groups map[gang.ID]*group) bool {
+	return slices.ContainsFunc(all, func(pre *preemption.Preemption) bool { return groups[pre.For].keepsTurn() })
 }
 
 // checkFreeNodes requests a check of a plan without evictions, and reports whether there is such a plan.

@@ -91,13 +91,15 @@ func (m *Machine) evictVictim(preemptor *group, u *preemption.Unit) {
 // are still terminating, it tries at most once per planInterval. During a notice it tries whenever capacity is freed, because
 // a later gang would take that capacity, and the victims would be evicted needlessly.
 func (m *Machine) startPreemptors() {
+	isTurnKept := false
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		g := m.groups[pre.For]
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
-		case m.yieldCapacity(g):
+		case isTurnKept && len(m.noticedFor(pre)) > 0, m.yieldCapacity(g):
 		case g.pinned != nil:
 			m.startPinned(g)
+			isTurnKept = isTurnKept || g.keepsTurn()
 		case g.phase == Waiting && m.wouldFailAgain(g):
 		case next.After(m.now) && (pre.TriedIn == m.book.Changes().Freed || len(m.noticedFor(pre)) == 0):
 			m.alarmAt(g, next)
@@ -149,6 +151,8 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 	g := m.groups[pre.For]
 	planned, ended := g.phase == Waiting && g.pinned == nil, len(pre.Departing) == 0
 	switch {
+	case pre.AwaitsDeletionUntil.After(m.now) && pre.Until.After(m.now):
+		m.alarmAt(g, pre.AwaitsDeletionUntil)
 	case g.pinned != nil && g.rechecks >= maxRechecks:
 		g.futile.rejected = g.futile.evictedFor != ""
 		return pre.Obstacle

@@ -151,3 +151,23 @@ func TestTheTimelineShowsTheEndOfANotice(t *testing.T) {
 		t.Errorf("steps: %+v\n%s", steps, s.describe())
 	}
 }
+
+func TestAPreemptorKeepsItsNodesIfAVictimIsDeleted(t *testing.T) {
+	for _, volumes := range []bool{false, true} {
+		s, urgent := newSteady(t.Fatalf), onePod("urgent", "x", 4, 0)
+		s.nodes(1, 16, 4)
+		s.queues(queue.Spec{Name: "x", Notice: new(5 * time.Minute)})
+		victim := s.submit(onePod("victim", "x", 4, 0))
+		urgent.priority, urgent.shape.NeedsFullCycle, victim.replicas = 1, volumes, 0
+		w, pod := s.submit(urgent), s.pods(victim, true)[0]
+		s.Remove(victim.id())
+		s.run(2 * time.Second)
+		s.stuck, s.Dying[pod] = map[gang.PodID]bool{pod: true}, true
+		s.SendPod(pod)
+		s.run(20 * time.Second)
+		s.wantMessage(w, "waiting for preempted pods to end")
+		clear(s.stuck)
+		s.run(2 * time.Second)
+		s.want(0, 1)
+	}
+}

@@ -30,6 +30,9 @@ type Preemption struct {
 	// in use. TriedIn is the ledger's count of freed capacity at that time.
 	TriedAt time.Time
 	TriedIn uint64
+	// AwaitsDeletionUntil is the time by which the pods of a deleted victim should be terminating.
+	AwaitsDeletionUntil time.Time
+	orphans             []gang.PodID
 	// Rejected is true if kube-scheduler's filters rejected the last plan that would have replaced this one.
 	Rejected bool
 	// Offered is true once gangs with a better claim could take over the capacity.
@@ -164,6 +167,27 @@ func (all UnderWay) Departing(pods []gang.PodID) []gang.PodID {
 func (all UnderWay) Drop(pod gang.PodID) {
 	for _, p := range all {
 		delete(p.Departing, pod)
+	}
+}
+
+// deletionLag is how much later than its PodGroup the pods of a deleted job might be deleted.
+const deletionLag = 5 * time.Second
+
+// NoteOrphan records that the gang of a running pod is gone, which cancels the pod's eviction.
+func (all UnderWay) NoteOrphan(pod gang.PodID, now time.Time) {
+	for _, p := range all {
+		if _, awaited := p.Departing[pod]; awaited {
+			p.orphans, p.AwaitsDeletionUntil = append(p.orphans, pod), now.Add(deletionLag)
+		}
+	}
+}
+
+// NoteTerminating makes the preemptions that needed an orphan wait for its end again.
+func (all UnderWay) NoteTerminating(pod gang.PodID) {
+	for _, p := range all {
+		if slices.Contains(p.orphans, pod) {
+			p.Departing[pod] = false
+		}
 	}
 }
 
