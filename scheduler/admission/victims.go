@@ -68,7 +68,7 @@ func (t *Table) mayDelay(h *Hold, j *Job, found *preemption.Found, candidates []
 	if len(found.Units) > 0 {
 		return h.Queue != j.Queue || slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Loss.Queue != j.Queue })
 	}
-	takesNodes := isPlacedOn(found, h)
+	takesNodes := isPlacedOn(found, h) && h.Request.MinFree.IsZero() // MinFree counts on other nodes too.
 	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
 		return (u.Loss.Queue != j.Queue || h.Queue != j.Queue && u.Loss.Priority < j.Priority) &&
 			slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang }) && (!takesNodes || t.runsOn(&u, h))

@@ -89,7 +89,7 @@ func (g *group) growsBeyondReserve() bool { return g.growth > 0 && g.growthWithi
 
 // addReclaimable adds to q the units (sets of pods that are evicted together) that a gang is entitled to evict: see
 // queue.ReclaimRights. If unprotected is set, borrowed capacity is also reclaimed from queues that are declared
-// non-reclaimable, and from gangs that started on a promise.
+// non-reclaimable, and from gangs that are non-preemptible or started on a promise.
 func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, unprotected bool) {
 	rights, confined := m.addRights(g, e, q, unprotected)
 	grows := g.growsBeyondReserve()
@@ -117,7 +117,8 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 	}
 	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
 		other := m.groups[v.ID]
-		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible || grows && !other.decl.SinglePod
+		q.NonPreemptible = q.NonPreemptible || v.NonPreemptible
+		v.Loss, v.NonPreemptible = lossOf(other), v.NonPreemptible && !unprotected || grows && !other.decl.SinglePod
 		if other.preempts != nil && !other.preempts.Exclusive { // Capacity that is only promised to a gang does not make it a borrower.
 			v.Loss.AboveMinimum = other.demand(other.claim()).All
 		}
@@ -157,7 +158,7 @@ func (g *group) replaceableUsage(lower iter.Seq[*group], confined *confinement, 
 func (g *group) protectTurn(v *preemption.Gang, claimant *group) bool {
 	v.Loss.WentFirst = g.turn.Behind[claimant.queueName()] && g.endsByItself()
 	waited := claimant.phase == Waiting && !claimant.waitsSince.After(g.launched)
-	return v.Loss.WentFirst && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late
+	return g.endsByItself() && g.turn.Promised && waited && v.Loss.Queue != claimant.queueName() && !v.Loss.Late
 }
 
 // notRuledOut yields at least the gangs that a gang's rights allow it to evict.

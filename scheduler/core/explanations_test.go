@@ -85,3 +85,16 @@ func TestAJobThatNeverFitsIsNotNamedAsFirst(t *testing.T) {
 	s.submit(onePod("large", "fifo", 4, 0))
 	s.wantMessage(s.submit(onePod("small", "fifo", 1, 0)), "large is first")
 }
+
+func TestANonPreemptibleBlockerIsNamed(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y", Deserved: gpusOf(4), MaxNonPreemptible: gpusOf(4)})
+	decl := s.Gangs[s.add(onePod("protected", "y", 4, 0, "n0")).id()]
+	decl.NonPreemptible = true
+	s.Declare(decl)
+	s.submit(onePod("borrows", "y", 2, 0, "n1"))
+	urgent := onePod("urgent", "y", 4, 0, "n0")
+	urgent.priority = 1
+	s.wantMessage(s.submit(urgent), "a non-preemptible job uses")
+}

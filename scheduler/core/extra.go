@@ -55,7 +55,11 @@ func (m *Machine) whyExtraWait(g *group, waiting []*member) gang.Verdict {
 		return gang.Verdict{Code: gang.OverQuota, Role: want.Role, Queue: name, Words: gang.AtMaximum(role.Max, want.Role)}
 	}
 	if lacks := m.queues.CheckLimits(name, queue.Demand{All: m.pools.quotaOf(&want.Shape).Short(g.quotaInReserve())}); lacks != nil {
-		return gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
+		v := gang.Verdict{Code: quotaCode(lacks), Queue: name, Words: lacks.Words()}
+		if lacks.OfCluster() {
+			return g.preferBorrower(v)
+		}
+		return v
 	}
 	var v gang.Verdict
 	if placeholders := m.book.Placeholders(g.decl.ID); len(placeholders) > 0 {

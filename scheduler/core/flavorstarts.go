@@ -61,7 +61,8 @@ func (g *group) usableFlavors() []string {
 
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
-	if !g.firstFreeAssignment(func() bool { return m.supposeDecision(g, false).Obstacle == admission.None }) {
+	pending := g.demand(g.need()).All // A gang counts as demand only in the pools that it waits for.
+	if !g.firstFreeAssignment(func() bool { return m.supposeDecision(g, pending, false).Obstacle == admission.None }) {
 		m.assignBestPools(g)
 	}
 }

@@ -114,3 +114,40 @@ func TestAnInheritedVictimGetsTheReasonOfItsHeir(t *testing.T) {
 	s.run(*notice - 30*time.Second)
 	s.want(1, 0, 1)
 }
+
+// One preemptor evicts an optional pod, and another one the whole gang. A third one needs the gang too, and loses its rights with
+// the second.
+func TestTheEvictionOfAnOptionalPodDoesNotJustifyThatOfItsGang(t *testing.T) {
+	s, notice := newSteady(t.Fatalf), new(5*time.Minute)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "y", Weight: 100, Deserved: gpusOf(4), Notice: notice})
+	s.submit(workload{name: "victim", queue: "y", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+	s.submit(onePod("own", "y", 4, 0, "n0", "n1"))
+	s.submit(onePod("second", "x", 2, 0, "n0"))
+	s.submit(onePod("third", "x", 2, 0, "n0"))
+	s.submit(workload{name: "urgent", queue: "x", minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, 4), "n2"), priority: 1})
+	s.wantEvictions(1)
+}
+
+func TestAPromisedGangStaysProtectedInAnotherFlavor(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	for i, name := range []string{"n0", "n1", "n2", "n3"} {
+		n := s.Nodes[name]
+		n.Flavor = []string{"a", "b"}[i%2]
+		s.SetNode(n)
+	}
+	s.queues(queue.Spec{Name: "x", Backfill: true, Weight: 5}, queue.Spec{Name: "y", Backfill: true, Weight: 5})
+	submit := func(of string, pods int, gpus int64, minutes int, flavors []string, nodes ...string) {
+		w := onePod(fmt.Sprint("w", len(s.workloads)), of, gpus, time.Duration(minutes)*time.Minute, nodes...)
+		w.minimum, w.replicas, w.flavors = pods, pods, flavors
+		s.submit(w)
+	}
+	submit("x", 2, 2, 11, []string{"b", "a"}, "n2", "n3")
+	submit("y", 1, 2, 89, []string{"b"})
+	submit("y", 1, 4, 54, []string{"a"}, "n2")
+	submit("x", 2, 2, 23, []string{"b", "a"}, "n2", "n3")
+	submit("x", 2, 1, 44, nil)
+	submit("y", 1, 1, 39, nil, "n2", "n3")
+	s.wantEvictions(0)
+}

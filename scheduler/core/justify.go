@@ -30,8 +30,8 @@ func (m *Machine) causesOfNotices() map[gang.PodID]cause {
 				chosen[p.ID] = cause{i, !u.Whole}
 			}
 		}
-		for id := range pre.Departing {
-			if mem := m.members[id]; mem != nil {
+		for id, alone := range pre.Departing {
+			if mem := m.members[id]; mem != nil && !alone {
 				heirs[mem.Gang] = i
 			}
 		}

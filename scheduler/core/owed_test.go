@@ -11,6 +11,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -130,13 +131,16 @@ func TestGuaranteeThatAnUrgentJobGetsTheShareOfItsQueue(t *testing.T) {
 	})
 }
 
-// A job arrives within its static share, apart from lower priorities. If pods are evicted for it, it keeps their capacity.
+// A job arrives within its static share, apart from lower priorities on its nodes. If pods are evicted for it, it keeps their capacity.
 func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newBusySite(rt)
 		job := c.job(3, gpusPerNode, 0)
 		job.priority = int64(c.number("priority", 0, 1))
-		counts := func(w *workload) bool { return w.queue != job.queue || job.priority == 0 }
+		counts := func(w *workload) bool {
+			return w.queue != job.queue || job.priority == 0 ||
+				slices.ContainsFunc(c.pods(w, true), func(id gang.PodID) bool { return !c.accepts(&job, c.Bound[id]) })
+		}
 		for _, name := range []string{job.queue, job.queue[:2]} {
 			if c.used(name, counts)+job.minimumGPUs() > c.staticShare(name) {
 				return

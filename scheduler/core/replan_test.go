@@ -33,7 +33,7 @@ func TestGuaranteeThatEveryVictimIsStillNeeded(t *testing.T) {
 		submit := func(of string, priority int64) {
 			pods, shape := c.number("pods", 1, share), withGPUs(1, 1)
 			shape.NeedsFullCycle = c.chance("volumes", 1)
-			c.create(workload{queue: of, minimum: pods, replicas: pods, shape: shape, priority: priority}, 1)
+			c.create(workload{queue: of, minimum: pods, replicas: pods, shape: shape, priority: priority, spark: c.chance("spark", 1)}, 1)
 		}
 		submit(rapid.SampledFrom([]string{"owner", "borrower"}).Draw(rt, "preemptor"), 1)
 		if c.chance("better claim", 1) {
@@ -170,4 +170,13 @@ func TestAPreemptorKeepsItsNodesIfAVictimIsDeleted(t *testing.T) {
 		s.run(2 * time.Second)
 		s.want(0, 1)
 	}
+}
+
+func TestADriverAndItsExecutorsReclaimOneNode(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 64, 0)
+	s.queues(queue.Spec{Name: "x"}, queue.Spec{Name: "y"})
+	s.submit(workload{name: "small", queue: "y", replicas: 64, shape: withGPUs(1, 0)})
+	s.submit(workload{name: "app", queue: "x", minimum: 4, replicas: 4, shape: withGPUs(4, 0), spark: true})
+	s.want(48, 4)
 }

@@ -137,6 +137,7 @@ func (c *site) job(maxPods, maxGPUs int, runtime time.Duration) workload {
 		flavors: rapid.SampledFrom(c.flavors).Draw(c.t, "accepted flavors"),
 	}
 	w.shape.NeedsFullCycle = c.chance("volumes", 2)
+	w.spark = c.chance("spark", 2) && (len(c.flavors) == 1 || len(w.flavors) == 1) // The oracles assume one flavor for all roles.
 	return w
 }
 
@@ -160,8 +161,10 @@ func (c *site) create(w workload, copies int) (last *workload) {
 	for range copies {
 		last = c.addCopy(w)
 	}
-	c.t.Logf("%s: %d × %s in %s, %d to %d pods of %s, priority %d, runtime %s, nodes %v, flavors %v, minResources %s", c.Now.Format(time.TimeOnly),
-		copies, last.name, w.queue, w.minimum, w.replicas, w.shape.Request, w.priority, w.runtime, w.shape.Affinity, w.flavors, w.minResources)
+	c.t.Logf("%s: %d × %s in %s, %d to %d pods of %s, priority %d, runtime %s, nodes %v, flavors %v, minResources %s, volumes %v, spark %v",
+		c.Now.Format(time.TimeOnly),
+		copies, last.name, w.queue, w.minimum, w.replicas, w.shape.Request, w.priority, w.runtime, w.shape.Affinity, w.flavors, w.minResources,
+		w.shape.NeedsFullCycle, last.spark)
 	c.run(20 * time.Second)
 	return last
 }

@@ -27,6 +27,9 @@ type workload struct {
 	// template is set for the pods of a Deployment.
 	template string
 	created  int
+	// spark is true if the first pod of a gang is a driver, which creates the other pods once it runs.
+	spark  bool
+	driver gang.PodID
 
 	flavors, elasticFlavors []string
 	// runtime, if set, is how long the gang runs. The gang declares its runtime unless undeclared is true.
@@ -114,6 +117,10 @@ func (s *steady) add(w workload) *workload {
 		if g.MinResources = w.minResources; !w.undeclared {
 			g.Runtime = w.runtime
 		}
+		if w.spark = w.spark && w.minimum > 1 && w.minResources.IsZero(); w.spark {
+			g.Roles = gangtest.Spark("", w.minimum-1, w.shape).Roles
+			g.MinMember, g.Roles[1].Max = 0, w.replicas-1
+		}
 		s.Declare(g)
 	}
 	return &w
@@ -126,6 +133,9 @@ func (s *steady) run(d time.Duration) {
 		dying := slices.Sorted(maps.Keys(s.Dying))
 		s.replace()
 		step := s.finishJobs(end).Sub(s.Now)
+		if slices.ContainsFunc(s.workloads, s.lacksExecutors) {
+			step = 0
+		}
 		if at, due := s.Machine.NextDeadline(); due {
 			step = min(step, at.Sub(s.Now))
 		}
@@ -142,6 +152,10 @@ func (s *steady) run(d time.Duration) {
 			s.fail("%v", s.Faults)
 		}
 	}
+}
+
+func (s *steady) lacksExecutors(w *workload) bool {
+	return w.spark && s.Bound[w.driver] != "" && !s.Dying[w.driver] && strings.HasSuffix(string(w.driver), fmt.Sprintf("-%03d", w.created))
 }
 
 // finishJobs ends the gangs that have reached their runtime. It returns the next end, or limit if that is earlier.
@@ -187,6 +201,14 @@ func (s *steady) replace() {
 	}
 	for _, w := range s.workloads {
 		for n := existing[w]; n < w.replicas; n++ {
+			role := ""
+			if w.spark && w.minimum > 0 {
+				if role = "executor"; s.Members[w.driver] == nil {
+					role, w.driver = "driver", gang.PodID(fmt.Sprintf("%s-%03d", w.name, w.created+1))
+				} else if s.Bound[w.driver] == "" || s.Dying[w.driver] {
+					break
+				}
+			}
 			w.created++
 			name, id, controller := fmt.Sprintf("%s-%03d", w.name, w.created), w.id(), ""
 			if w.minimum == 0 {
@@ -198,7 +220,7 @@ func (s *steady) replace() {
 			pod := gang.PodID(name)
 			s.of[pod] = w
 			s.Members[pod] = &core.Member{
-				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller,
+				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller, Role: role,
 			}
 			if w.template != "" {
 				s.Members[pod].Deployment, s.Members[pod].Template = w.name, w.template

@@ -90,7 +90,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 	if g.preempts == nil && waitsForTurn(f.Verdict.Code) {
 		switch q, found := m.predictEvictions(g, e, f.Verdict.Code); {
 		case found == nil:
-			if m.opts.Reclaim.MaxPods > 0 && (len(m.budgets) > 0 || !m.queues.AllReclaimable()) {
+			if m.opts.Reclaim.MaxPods > 0 {
 				restore := m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)
 				g.blockedSince = m.now
 				g.borrower = m.describeBorrower(g, m.victimsQuery(g, e, preemption.Reclaim))
@@ -111,7 +111,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
 		case len(q.Leaving) > 0:
 			// The verdict has counted the quota of both a preemptor and its victims.
-			if d := m.supposeDecision(g, g.hasQuotaNow()); d.Obstacle == admission.None {
+			if d := m.supposeDecision(g, g.demand(g.need()).All, g.hasQuotaNow()); d.Obstacle == admission.None {
 				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, d.Shares)
 				break
 			}
@@ -176,9 +176,11 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 		}
 		return f
 	}
-	switch r, d := m.request(g, n).Request, m.supposeDecision(g, false); {
+	switch r, d := m.request(g, n).Request, m.supposeDecision(g, demand.All, false); {
 	case d.Obstacle == admission.Capacity:
-		f.Verdict = m.whyNotPlaced(g, r, d.Verdict)
+		if f.Verdict = m.whyNotPlaced(g, r, d.Verdict); f.Verdict.Code == gang.NoRoom && f.Ahead > 0 && m.isBlockedBefore(g, e) {
+			f.Verdict = f.Verdict.Add("It must also wait for its turn behind an earlier job.")
+		}
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
 		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...).Add(m.cutOff.describe(e, m.classOf(g))...)
 	default:
@@ -187,11 +189,12 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	return f
 }
 
-// supposeDecision returns the admission decision for a hypothetical gang. If hasQuota is true, it checks no limits.
-func (m *Machine) supposeDecision(g *group, hasQuota bool) admission.Decision {
+// supposeDecision returns the admission decision for a hypothetical gang that adds pending demand to its queue. If hasQuota is
+// true, it checks no limits.
+func (m *Machine) supposeDecision(g *group, pending resource.Vector, hasQuota bool) admission.Decision {
 	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
 	j.Admitted = hasQuota
-	defer m.queues.SupposePending(j.Gang, j.Queue, j.Demand.All)()
+	defer m.queues.SupposePending(j.Gang, j.Queue, pending)()
 	holds := m.supposeHolds(g)
 	return holds.RenewAndDecide(j, func(h *admission.Hold) { holds.Renew(h, "") })
 }
@@ -272,7 +275,7 @@ func (m *Machine) wouldSearch(g *group, e queue.Entry) bool {
 	rank := g.rank()
 	rank.Asks = g.demand(g.need()).All
 	g.wouldHold = isFirst && (isLimited || m.holds.CanHold(&rank, own.class))
-	return isFirst && m.supposeDecision(g, false).Obstacle != admission.HeldShare || m.mayClaimShare(g)
+	return isFirst && m.supposeDecision(g, rank.Asks, false).Obstacle != admission.HeldShare || m.mayClaimShare(g)
 }
 
 // lacksQuotaOfPart reports whether a gang exceeds its queue's separate limit for expected or non-preemptible capacity,

@@ -127,6 +127,9 @@ func (s *search) collect(inside func(int) bool) *scenario {
 			m.want = w // freeing capacity for the gang's other pods might leave enough capacity for the pods that do not fit
 			best, row = g.bestBundle(m, inside, bundles[w])
 		}
+		if best.gain == 0 && m.jammed {
+			best, row = g.bundleOnSharedNode(inside)
+		}
 		if best.gain == 0 {
 			return nil
 		}
@@ -210,6 +213,23 @@ func (g *scenario) bundleOn(i, w int) bundle {
 		b.gain += g.times(w, j, g.row(j, b.units)) - g.fit[w][j]
 	}
 	return b
+}
+
+// bundleOnSharedNode returns the cheapest victim on a node for which different pods of the gang compete, and the index of that
+// node. For example, a node can fit either a driver or all of its executors, so that no victim increases the count of either.
+func (g *scenario) bundleOnSharedNode(inside func(int) bool) (bundle, int) {
+	for u := 0; u < len(g.units) && !g.isExhausted(); u++ {
+		for _, i := range g.units[u].rows {
+			competing := 0
+			for w := range g.fit {
+				competing += min(g.fit[w][i], 1)
+			}
+			if g.work++; competing > 1 && inside(i) && !g.has[u] && !g.banned[u] && g.allowed(join(g.set, []int{u})) {
+				return bundle{units: []int{u}, gain: 1}, i
+			}
+		}
+	}
+	return bundle{}, -1
 }
 
 // coverMinFree adds the cheapest victims that increase the cluster's free capacity toward the request's MinFree. It

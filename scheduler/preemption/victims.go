@@ -76,8 +76,8 @@ type Query struct {
 	// Grievance is the strength of a reclaim. Undone is true if the Trail has excluded possible victims.
 	Grievance queue.Grievance
 	Undone    bool
-	// AfterPromise is true if a gang was excluded because it started on a promise.
-	AfterPromise bool
+	// AfterPromise and NonPreemptible are true if a gang was excluded because it started on a promise, or is non-preemptible.
+	AfterPromise, NonPreemptible bool
 	// Confined is true if the rights include the share of a node pool.
 	Confined bool
 	// Relocate, if set, returns the planner request for placing a Unit on other nodes, or an empty request. The search

@@ -104,8 +104,9 @@ func New(cfg Config) (*Source, error) {
 	if cfg.Clock == nil {
 		cfg.Clock = clock.RealClock{}
 	}
-	// kube-scheduler's plugins might not watch namespaces. Request the namespace informer now, so that the factory
-	// starts it with the other informers.
+	// kube-scheduler's plugins might not watch namespaces or volumes. Request these informers now, so that the factory
+	// starts them with the other informers.
+	cfg.Informers.Core().V1().PersistentVolumes().Informer()
 	cfg.Informers.Core().V1().Namespaces().Informer()
 	// kube-scheduler does not read these kinds, so unused fields can be removed from the cached objects.
 	must(cfg.Informers.Batch().V1().Jobs().Informer().SetTransform(trimOwner))
