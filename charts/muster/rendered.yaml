@@ -982,6 +982,11 @@ spec:
       expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.?status.?phase.orValue('') in ['Succeeded', 'Failed'])"
     - name: not-the-scheduler
       expression: request.userInfo.username != 'system:serviceaccount:muster:muster-scheduler'
+    - name: not-the-controller-of-a-service
+      expression: >-
+        !oldObject.metadata.?ownerReferences.orValue([]).exists(o, o.apiVersion == 'apps/v1') ||
+        request.userInfo.username != 'system:kube-controller-manager' &&
+        !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
   validations:
     - expression: request.?options.?gracePeriodSeconds.orValue(oldObject.spec.terminationGracePeriodSeconds) <= 30
       message: "the pod has a preemption notice, so its grace period must be at most 30 seconds: use --grace-period=30"

@@ -18,6 +18,12 @@ spec:
       expression: "!has(oldObject.metadata.deletionTimestamp) && !(oldObject.?status.?phase.orValue('') in ['Succeeded', 'Failed'])"
     - name: not-the-scheduler
       expression: request.userInfo.username != 'SCHEDULER_USER'
+    # The scheduler ends the notice of a cancelled job, but cannot see that a service was deleted or scaled down.
+    - name: not-the-controller-of-a-service
+      expression: >-
+        !oldObject.metadata.?ownerReferences.orValue([]).exists(o, o.apiVersion == 'apps/v1') ||
+        request.userInfo.username != 'system:kube-controller-manager' &&
+        !request.userInfo.username.startsWith('system:serviceaccount:kube-system:')
   validations:
     # The limit equals core.GraceAfterNotice.
     - expression: request.?options.?gracePeriodSeconds.orValue(oldObject.spec.terminationGracePeriodSeconds) <= 30

@@ -45,6 +45,8 @@ func longGracePeriods(s *scenario, job, tfJob []*corev1.Pod) {
 	s.requireWithdrawal(noticed)
 	s.must(remove(tfJob[0], long))
 
+	s.deleteServiceWithNotice(job[0].Spec.NodeName)
+
 	s.limitGracePeriods(`"60"`)
 	s.awaitAdmission("at most 60", func() error { return remove(tfJob[0], long) })
 	s.awaitAdmission("at most 60", func() error { return evict(long) })
@@ -56,6 +58,25 @@ func longGracePeriods(s *scenario, job, tfJob []*corev1.Pod) {
 	s.awaitAdmission("at most 30", func() error { return create(job[0]) })
 	s.limitGracePeriods("null")
 	s.awaitAdmission("", func() error { return create(job[0]) })
+}
+
+// deleteServiceWithNotice requires that a pod with a notice and a long grace period is deleted with its Deployment.
+func (s *scenario) deleteServiceWithNotice(node string) {
+	pods, deployments := s.Client().CoreV1().Pods(testcluster.Namespace), s.Client().AppsV1().Deployments(testcluster.Namespace)
+	objects, err := testcluster.Objects(`---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 2, selector: {matchLabels: {app: web}}, template: {
+  metadata: {labels: {app: web}}, spec: {nodeName: ` + node + `, terminationGracePeriodSeconds: 3600, containers: [{name: a, image: a}]}}}}`)
+	s.must(err)
+	s.must(s.Apply(s.ctx, objects...))
+	name := s.awaitPods("web", "ready", isReady)[0].Name
+	notice := []byte(`{"status": {"conditions": [{"type": "muster.sh/PreemptionNotice", "status": "True"}]}}`)
+	_, err = pods.Patch(s.ctx, name, types.StrategicMergePatchType, notice, metav1.PatchOptions{}, "status")
+	s.must(err)
+	s.awaitAdmission("preemption notice", func() error {
+		return pods.Delete(s.ctx, name, metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}})
+	})
+	s.must(deployments.Delete(s.ctx, "web", metav1.DeleteOptions{}))
+	s.awaitGone("web")
 }
 
 func cancelledVictim(s *scenario, _, _ []*corev1.Pod) {
