@@ -129,8 +129,8 @@ type queueing struct {
 	// bookedFor is the last booked start time. delayedByOverrun is true if that time last moved because other gangs ran late.
 	bookedFor        time.Time
 	delayedByOverrun bool
-	// wasBooked is true if the gang had a hold when it last started.
-	wasBooked bool
+	// wasBooked and hadPreemption are true if the gang had a hold or a preemption when it last started.
+	wasBooked, hadPreemption bool
 	// inherited lists the nodes of the gang's predecessor, during replaceGang.
 	inherited []string
 	// entitled is the value of admission.Rank.Entitled.

@@ -154,7 +154,7 @@ func (m *Machine) parked(e Parked) {
 // resource claims has changed or kube-scheduler's cache may still contain the pods that the gang has waited for. If the start
 // were aborted, other pods could take the capacity.
 func (g *group) triesAgain(mem *member, e Parked) bool {
-	staleCache := e.Passing && (g.futile.evictedFor != "" || g.wasBooked) && mem.state == released
+	staleCache := e.Passing && (g.futile.evictedFor != "" || g.hadPreemption || g.wasBooked) && mem.state == released
 	return (staleCache || e.ClaimChanged) && g.phase == Starting && g.epoch == e.Epoch &&
 		!mem.terminating && mem.retries < maxRetries && g.book.ClaimedBy(mem.ID) != nil
 }

@@ -345,6 +345,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"mem != nil && !alone", "mem != nil || alone"},
 	"TestAPromisedGangStaysProtectedInAnotherFlavor": {"a promise protects only the booked flavor", "evictable.go",
 		"return g.endsByItself() && g.turn.Promised", "return v.Loss.WentFirst && g.turn.Promised"},
+	"TestAResumedPreemptorKeepsItsNodesWhileTheCacheIsStale": {"a stale cache aborts a resumed preemptor", "latch.go",
+		"|| g.hadPreemption ", ""},
 	"TestANewShareIsReclaimedWithoutAPause": {"a change of queues does not end the pause", "queues.go",
 		"bool { return true })", "bool { return false })"},
 	"TestGuaranteeThatEveryVictimIsStillNeeded": {"a better claim takes over no notices", "obsolete.go",

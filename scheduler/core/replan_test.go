@@ -180,3 +180,20 @@ func TestADriverAndItsExecutorsReclaimOneNode(t *testing.T) {
 	s.submit(workload{name: "app", queue: "x", minimum: 4, replicas: 4, shape: withGPUs(4, 0), spark: true})
 	s.want(48, 4)
 }
+
+func TestAResumedPreemptorKeepsItsNodesWhileTheCacheIsStale(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.CheckPlans = false })
+	s.nodes(1, 8, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y", Notice: new(5 * time.Minute)})
+	s.submit(workload{name: "victims", queue: "y", replicas: 3, shape: withGPUs(1, 2)})
+	owner, stale := s.submit(onePod("owner", "x", 4, 0)), 2
+	s.Restart()
+	s.Passing, s.Veto = true, func(m *core.Member, _ string) string {
+		if s.of[m.ID] == owner && stale > 0 {
+			stale--
+			return "Insufficient example.com/gpu"
+		}
+		return ""
+	}
+	s.wantEvictions(2)
+}

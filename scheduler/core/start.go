@@ -18,7 +18,7 @@ func (m *Machine) start(g *group) {
 	g.runtimeClasses() // cache the classes while all members exist
 	g.quota.lacks = nil
 	g.attempt.end()
-	if g.preempts != nil { // Capacity that was only promised to the gang could not be reclaimed.
+	if g.hadPreemption = g.preempts != nil; g.hadPreemption { // Capacity that was only promised to the gang could not be reclaimed.
 		m.hastenSearches(func(h *admission.Hold) bool { return h.Queue != g.queueName() && m.queues.IsOwed(h.Queue, h.Asks) })
 	}
 	m.endClaim(g)
