@@ -3,6 +3,7 @@ package preemption
 import (
 	"slices"
 
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/ordered"
 )
 
@@ -24,7 +25,7 @@ func (s *search) cheapest(than []int, tries int) []int {
 		}
 		fits := s.allowed(c.set)
 		if fits && !c.odd {
-			if _, m := s.suppose(c.set); m == nothing {
+			if s.missingAfter(c.set, func(int, cluster.Row) {}) == nothing {
 				tries -= proofTries
 				if _, m := s.prove(c.set); m == nothing {
 					return c.set

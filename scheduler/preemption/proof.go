@@ -64,20 +64,27 @@ type supposed struct {
 // suppose returns the new state of each node that changes when the given set of victims is evicted. As a quick check,
 // it also reports a Want (group of identical pods) that does not fit even if the gang's other pods are ignored.
 func (s *search) suppose(set []int) ([]supposed, missing) {
-	rows, total := []supposed{}, slices.Clone(s.total)
+	var rows []supposed
+	m := s.missingAfter(set, func(i int, row cluster.Row) { rows = append(rows, supposed{i, row}) })
+	return rows, m
+}
+
+// missingAfter is like suppose, but passes each changed node to visit.
+func (s *search) missingAfter(set []int, visit func(int, cluster.Row)) missing {
+	total := slices.Clone(s.total)
 	for _, i := range s.rowsOf(set) {
 		row := s.without(i, set)
-		rows = append(rows, supposed{i, row})
+		visit(i, row)
 		for w := range total {
 			total[w] += s.times(w, i, row) - s.fit[w][i]
 		}
 	}
 	for w := range total {
 		if lack := s.q.Request.Wants[w].Count - total[w]; lack > 0 {
-			return rows, missing{want: w, members: lack, unit: -1}
+			return missing{want: w, members: lack, unit: -1}
 		}
 	}
-	return rows, nothing
+	return nothing
 }
 
 // plan runs the planner for the waiting gang on the given simulated node states.

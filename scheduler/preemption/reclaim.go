@@ -24,6 +24,8 @@ type ReclaimRights struct {
 	losses []queue.Loss
 	kinds  map[*Unit]int
 	claim  *Claim
+	// buffer holds the result of lost, which a search calls thousands of times.
+	buffer []queue.Loss
 }
 
 // Claim is a waiting gang's request for quota from its queue.
@@ -200,20 +202,21 @@ func (r *ReclaimRights) MissingQuota(units []*Unit) float64 {
 	return r.rights.MissingQuota(r.lost(units))
 }
 
+// lost returns the losses of units. The result is valid until the next call.
 func (r *ReclaimRights) lost(units []*Unit) []queue.Loss {
 	times := make([]int64, len(r.losses))
 	for _, u := range units {
 		times[r.kinds[u]]++
 	}
-	var out []queue.Loss
+	r.buffer = r.buffer[:0]
 	for kind, n := range times {
 		if n > 0 {
 			l := r.losses[kind]
 			l.Times = n
-			out = append(out, l)
+			r.buffer = append(r.buffer, l)
 		}
 	}
-	return out
+	return r.buffer
 }
 
 // FirstKept returns the first Unit that is protected from eviction, or nil if no Unit is protected. budget is the name

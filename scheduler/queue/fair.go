@@ -66,7 +66,7 @@ func (t *Tree) IsWithinShare(queue string, more resource.Vector) bool {
 	t.update()
 	t.divide()
 	n := t.nodes[queue]
-	return n != nil && slices.ContainsFunc(t.decisive(n, n, more, nil), n.isWithinFair)
+	return n != nil && (n.isWithinFair(t.root.forShares(more)) || slices.ContainsFunc(t.decisive(n, n, more, nil), n.isWithinFair))
 }
 
 // WouldBorrow reports whether the start of a waiting gang would take its queue beyond its fair share.

@@ -87,7 +87,9 @@ func (t *Tree) HasGuarantees() bool { return !t.root.idle.committed.IsZero() }
 // usage is ignored.
 func (t *Tree) IsEntitled(queue string, more, ignored resource.Vector) bool {
 	t.update()
-	defer t.suppose([]account{{queue, Demand{All: ignored.Scale(-1)}}})()
+	if !ignored.IsZero() {
+		defer t.suppose([]account{{queue, Demand{All: ignored.Scale(-1)}}})()
+	}
 	for at := t.nodes[queue]; at != nil && at != t.root; at = at.parent {
 		if !at.isEntitledTo(at.forShares(more)) {
 			return false

@@ -129,7 +129,7 @@ func (t *Tree) fairShares() map[*node]resource.Vector {
 // capacity after all other victims are gone. A queue therefore loses at most the capacity that it has borrowed, plus
 // the amount by which its last victim exceeds that capacity.
 func (r *ReclaimRights) Allows(losses []Loss) bool {
-	gone := r.sum(losses)
+	gone := r.sumBelow(r.tree.root, losses)
 	return !slices.ContainsFunc(losses, func(l Loss) bool { return !r.allows(l, gone) })
 }
 
@@ -155,12 +155,17 @@ func (t *Tree) AllReclaimable() bool {
 }
 
 // sum returns the total loss of each queue, including its descendants.
-func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector {
+func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector { return r.sumBelow(nil, losses) }
+
+// sumBelow is like sum, but omits top and its ancestors.
+func (r *ReclaimRights) sumBelow(top *node, losses []Loss) map[*node]resource.Vector {
 	gone := map[*node]resource.Vector{}
-	for _, l := range slices.Concat(r.leaving, losses) {
-		all := l.all()
-		for at := r.tree.nodes[l.Queue]; at != nil; at = at.parent {
-			gone[at] = all.Add(gone[at]) // This order allocates nothing for the first loss.
+	for _, list := range [][]Loss{r.leaving, losses} {
+		for i := range list {
+			all := list[i].all()
+			for at := r.tree.nodes[list[i].Queue]; at != nil && at != top; at = at.parent {
+				gone[at] = all.Add(gone[at]) // This order allocates nothing for the first loss.
+			}
 		}
 	}
 	return gone
