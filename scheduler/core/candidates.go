@@ -85,7 +85,7 @@ func (g *group) kinds() *kinds {
 	return g.checks.kinds
 }
 
-// isTypical reports whether the failures of a gang predict those of its kind. A kind does not show volumes or pod affinity, so
+// isTypical reports whether all gangs of a kind fail if this gang does. A kind does not show volumes or pod affinity, so
 // that is true only until these have been an obstacle.
 func (g *group) isTypical() bool {
 	return !g.isVetoed() && !g.isUnplaceable() && g.rejection == gang.Veto{} && g.futile.cooldown == 0

@@ -19,7 +19,7 @@ func (v Verdict) Cause() cause.Code {
 	switch {
 	case v.Closed:
 		return cause.QueueClosed
-	case (v.Code == Vetoed || v.Code == TooBig || v.Unplaceable) && strings.HasPrefix(v.Veto.Check, "Volume"): // the names of kube-scheduler's plugins
+	case (v.Code == Vetoed || v.Code == TooBig || v.Unplaceable) && strings.HasPrefix(v.Veto.Check, "Volume"): // kube-scheduler's plugins
 		return cause.VolumeUnavailable
 	case v.Code == TooBig && (v.Temporary || v.LacksLent()):
 		return cause.InsufficientCapacity
