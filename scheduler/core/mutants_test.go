@@ -347,6 +347,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"return g.endsByItself() && g.turn.Promised", "return v.Loss.WentFirst && g.turn.Promised"},
 	"TestAResumedPreemptorKeepsItsNodesWhileTheCacheIsStale": {"a stale cache aborts a resumed preemptor", "latch.go",
 		"|| g.hadPreemption ", ""},
+	"TestAnUrgentJobPassesABookingForMinResources": {"minResources block an urgent job", "poolchoice.go",
+		"return !h.Request.MinFree.IsZero()", "return false"},
 	"TestANewShareIsReclaimedWithoutAPause": {"a change of queues does not end the pause", "queues.go",
 		"bool { return true })", "bool { return false })"},
 	"TestGuaranteeThatEveryVictimIsStillNeeded": {"a better claim takes over no notices", "obsolete.go",

@@ -262,3 +262,15 @@ func TestANewShareIsReclaimedWithoutAPause(t *testing.T) {
 	s.run(5 * time.Second)
 	s.want(0, 1)
 }
+
+// The booking needs free capacity in both flavors, so it waits for a job that the urgent job could preempt.
+func TestAnUrgentJobPassesABookingForMinResources(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	s.queues(queue.Spec{Name: "x", Backfill: true}, queue.Spec{Name: "y", Backfill: true, Deserved: gpusOf(2)})
+	s.submit(train("runs", "x", 4, "a"))
+	booked, urgent := train("booked", "y", 4, "b", "a"), train("urgent", "x", 4, "b")
+	booked.minResources, urgent.priority = booked.shape.Request.Scale(6).With(resource.Pods, 0), 1
+	s.submit(booked)
+	s.submit(urgent)
+	s.want(4, 0, 4)
+}

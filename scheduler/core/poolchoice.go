@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -247,10 +248,12 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 func samePool(a, b planner.Want) bool { return a.Shape.Pool == nil || *a.Shape.Pool == *b.Shape.Pool }
 
 // sharesFlavors returns a test for the gangs whose eviction might help a request of g. Gangs in other flavors help only
-// by freeing plain quota, which the guarantee of a victim's queue can need too, or by ending a conflict with pod affinity.
+// by freeing plain quota, which the guarantee of a victim's queue can need too, by freeing capacity for any gang's MinResources,
+// or by ending a conflict with pod affinity.
 func (m *Machine) sharesFlavors(g *group, r *planner.Request) func(*group) bool {
 	reachesFurther := func(w planner.Want) bool { return w.Shape.Pool == nil || w.Shape.HasPodAffinity }
 	if !r.MinFree.IsZero() || slices.ContainsFunc(r.Wants, reachesFurther) || m.queues.HasGuarantees() ||
+		slices.ContainsFunc(m.holds.All(), func(h *admission.Hold) bool { return !h.Request.MinFree.IsZero() }) ||
 		g.isVetoed() || m.queues.CheckLimits(g.queueName(), queue.Demand{All: g.claim().sum()}) != nil {
 		return func(*group) bool { return true }
 	}
