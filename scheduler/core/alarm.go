@@ -112,6 +112,7 @@ func (g *group) nextDeadline(now time.Time) time.Time {
 	consider(g.collectingUntil)
 	consider(g.explainsAt)
 	consider(g.reserve.until)
+	consider(g.awaitsDrainUntil)
 	if g.check != nil {
 		consider(g.check.keepsTurnUntil)
 	}

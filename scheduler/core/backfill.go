@@ -189,7 +189,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 		return true
 	}
 	m.awaitBestPools(g)
-	if m.noteQuota(g, m.requestQuota(g, g.queueEntry())); tries && g.quota.lacks == nil {
+	if m.noteQuota(g, g.requestQuota(m.turn, g.queueEntry())); tries && g.quota.lacks == nil {
 		if m.startsNow(g) {
 			return true
 		}

@@ -131,13 +131,13 @@ func (m *Machine) awaitsNodes(g *group) bool {
 		return false
 	}
 	h := m.holds.Of(g.decl.ID)
-	return m.keepsBooking(g) || h != nil && m.holds.LacksNodesAt(h, h.At) && m.holds.CanHold(&h.Rank, m.classOf(g))
+	return g.keepsBooking(m.holds) || h != nil && m.holds.LacksNodesAt(h, h.At) && m.holds.CanHold(&h.Rank, m.classOf(g))
 }
 
 // keepsBooking reports whether a waiting gang has booked nodes, and will have quota by its booked start.
-func (m *Machine) keepsBooking(g *group) bool {
-	h := m.holds.Booking(g.decl.ID)
-	return h != nil && h.Found && !h.Repairs && (h.IsDue(m.now) || h.IsPassed() || m.holds.LendsQuota(h) || m.holds.KeepsQuota(h, nil))
+func (g *group) keepsBooking(holds *admission.Table) bool {
+	h := holds.Booking(g.decl.ID)
+	return h != nil && h.Found && !h.Repairs && (h.IsDue(g.now) || h.IsPassed() || holds.LendsQuota(h) || holds.KeepsQuota(h, nil))
 }
 
 // deservesHold reports whether a waiting gang would start sooner if other gangs left it nodes or quota.

@@ -92,9 +92,9 @@ func (m *Machine) departingPods() []gang.PodID {
 
 // noteStuckVictims keeps later preemptions from relying on the terminating pods that a gang has awaited in vain. It returns a
 // clause that identifies one of them.
-func (m *Machine) noteStuckVictims(g *group) (clause string) {
+func (g *group) noteStuckVictims(members map[gang.PodID]*member) (clause string) {
 	for _, id := range ordered.Keys(g.preempts.Departing) {
-		if mem := m.members[id]; mem != nil && mem.terminating {
+		if mem := members[id]; mem != nil && mem.terminating {
 			mem.stuck, clause = true, "; "+g.describePod(mem)+" is still terminating"
 		}
 	}

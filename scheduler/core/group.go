@@ -179,6 +179,8 @@ type searches struct {
 	contested time.Time
 	// withdrew is the time at which the queues last ceased to justify the notices for the gang.
 	withdrew time.Time
+	// awaitsDrainUntil ends the pause of awaitDrain.
+	awaitsDrainUntil time.Time
 	// reclaimEnded is the time at which the gang's last reclaim ended.
 	reclaimEnded time.Time
 	// spared is the period in which the gang waits for other gangs to end instead of evicting them.

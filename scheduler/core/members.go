@@ -279,6 +279,9 @@ func (m *Machine) podGone(e PodGone) {
 	m.withdrawPlacement(mem)
 	m.vacateSlot(g, mem, e.End)
 	m.keepFreedBy(mem)
+	if mem.state == bound && !mem.evicted && !mem.evicting {
+		m.awaitDrain(mem)
+	}
 	m.touch(g)
 }
 

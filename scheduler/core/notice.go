@@ -53,8 +53,11 @@ const (
 // notices tracks the gangs that have members with a notice.
 type notices struct {
 	gangs map[gang.ID]bool
-	// adoptedUntil and contestedUntil end the periods in which gangs find their victims again, after a restart or a takeover.
+	// adoptedUntil and contestedUntil end the periods in which gangs find their victims again, after a restart or a change
+	// of plans.
 	adoptedUntil, contestedUntil time.Time
+	// drainedAt is the last time at which a preemptor began to wait for a node to drain.
+	drainedAt time.Time
 	// checkedIn is the state of the ledger when the preemptions were last checked. checkRights is true if queues have changed since,
 	// or if a preemption might have taken over victims that it did not choose.
 	checkedIn   ledger.Changes

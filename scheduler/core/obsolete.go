@@ -43,12 +43,15 @@ func (m *Machine) endObsoletePreemptions() {
 		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
 			continue
 		}
-		if !allowed {
-			g.withdrew = m.now
-		}
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
-		m.abandonContest(g)
+		if allowed { // A plan for other nodes probably needs most of the same victims.
+			m.notices.contestedUntil = m.now.Add(contestTime)
+			m.searchLater(g, pre.Kind, planInterval)
+		} else {
+			g.withdrew = m.now
+			m.abandonContest(g)
+		}
 	}
 }
 

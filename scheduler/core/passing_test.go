@@ -66,7 +66,8 @@ func TestGuaranteeThatAPreemptorGetsFreedCapacityFirst(t *testing.T) {
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)
 			first := slices.IndexFunc(out, func(d core.Decision) bool { _, starts := d.(core.Release); return starts })
-			if first < 0 || !waits {
+			isPartlyBound := func(w *workload) bool { return w != urgent && w.spark && c.running(w) > 0 && c.running(w) < w.minimum }
+			if first < 0 || !waits || c.running(urgent) > 0 || slices.ContainsFunc(c.workloads, isPartlyBound) { // fits does not see the slots of executors.
 				return
 			}
 			if waits = out[first].(core.Release).Gang != urgent.id(); waits && isRevocable() && c.fits(urgent, func(*workload) bool { return true }) {

@@ -112,15 +112,6 @@ func (m *Machine) usePlanElsewhere(g *group, c *planCheck) bool {
 	return false
 }
 
-// keepsTurn reports whether waiting gangs must not take the capacity that is being checked for a preemptor. g can be nil.
-func (g *group) keepsTurn() bool {
-	return g != nil && g.check != nil && g.check.keepsTurnUntil.After(g.now)
-}
-
-func anyKeepsTurn(all preemption.UnderWay, groups map[gang.ID]*group) bool {
-	return slices.ContainsFunc(all, func(pre *preemption.Preemption) bool { return groups[pre.For].keepsTurn() })
-}
-
 // checkFreeNodes requests a check of a plan without evictions, and reports whether there is such a plan.
 func (m *Machine) checkFreeNodes(g *group) bool {
 	n := g.claim()
@@ -175,11 +166,11 @@ func (m *Machine) holdPins(g *group, blockers []preemption.Victim) {
 // interferes reports whether a plan could conflict with a preemption in progress. kube-scheduler's filters see the
 // members of the preempting gang only after they are bound. A conflicting plan waits until then, because evicting pods
 // elsewhere instead might be unnecessary.
-func (m *Machine) interferes(g *group, r *planner.Request, shares []planner.Share) bool {
-	held, hasPodAffinity := m.holds.PinsAgainst(g.decl.ID).Excluding(g.decl.Owner.Namespace, nil), g.claim().hasPodAffinity()
+func (g *group) interferes(holds *admission.Table, r *planner.Request, shares []planner.Share) bool {
+	held, hasPodAffinity := holds.PinsAgainst(g.decl.ID).Excluding(g.decl.Owner.Namespace, nil), g.claim().hasPodAffinity()
 	return slices.ContainsFunc(shares, func(s planner.Share) bool {
 		return held != nil && held(&r.Wants[s.Want].Shape, s.Node) ||
-			hasPodAffinity && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool { return pre.IsOn(s.Node) })
+			hasPodAffinity && slices.ContainsFunc(holds.Preemptions(), func(pre *preemption.Preemption) bool { return pre.IsOn(s.Node) })
 	})
 }
 

@@ -31,11 +31,11 @@ func (m *Machine) holdPlaceholders(g *group, amount resource.Vector) {
 
 // nodePenalty ranks a node for a gang's placeholders, where 0 is best. The shapes of future members are unknown, so it
 // prefers nodes in the pool that suit the youngest member, and then nodes that are not reserved for the booked gang.
-func (m *Machine) nodePenalty(g *group, pool *gang.Pool, row *cluster.Row) (penalty int) {
+func (g *group) nodePenalty(holds *admission.Table, pool *gang.Pool, row *cluster.Row) (penalty int) {
 	if len(g.order) > 0 && !row.Takes(&g.order[len(g.order)-1].Shape) || !pool.Has(row.Node.Flavor, row.Node.GPUModel) {
 		penalty = 2
 	}
-	if m.holds.Others(g.decl.ID).Covers(row.Node.Name) {
+	if holds.Others(g.decl.ID).Covers(row.Node.Name) {
 		penalty++
 	}
 	return penalty
@@ -58,7 +58,7 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 		passed = m.holds.Outlasted(j).Where(func(h *admission.Hold) bool { return !g.wasBooked || m.holds.Outranks(&h.Rank, own) })
 	}
 	for _, row := range v.Rows {
-		o := option{Row: row, penalty: m.nodePenalty(g, pool, &row), part: partThatFits(amount, row.Free)}
+		o := option{Row: row, penalty: g.nodePenalty(m.holds, pool, &row), part: partThatFits(amount, row.Free)}
 		if passed.Covers(row.Node.Name) {
 			o.penalty += 2
 		}
@@ -148,7 +148,7 @@ func (m *Machine) movePlaceholders(g *group, n need, others []*group) bool {
 	}
 	for _, other := range others {
 		view := trial.View()
-		pieces, rest := m.planPlaceholders(other, view, other.heldInReserve(), m.worstPenalty(other, view))
+		pieces, rest := m.planPlaceholders(other, view, other.heldInReserve(), other.worstPenalty(m.holds, view))
 		if !rest.IsZero() {
 			return false
 		}
@@ -165,14 +165,14 @@ func (m *Machine) movePlaceholders(g *group, n need, others []*group) bool {
 }
 
 // worstPenalty returns the highest penalty of the nodes that hold a gang's placeholders.
-func (m *Machine) worstPenalty(g *group, v cluster.View) (worst int) {
+func (g *group) worstPenalty(holds *admission.Table, v cluster.View) (worst int) {
 	nodes, pool := map[string]bool{}, g.reservePool()
-	for _, id := range m.book.Placeholders(g.decl.ID) {
-		nodes[m.book.Slot(id).Node] = true
+	for _, id := range g.book.Placeholders(g.decl.ID) {
+		nodes[g.book.Slot(id).Node] = true
 	}
 	for i := range v.Rows {
 		if row := &v.Rows[i]; nodes[row.Node.Name] {
-			worst = max(worst, m.nodePenalty(g, pool, row))
+			worst = max(worst, g.nodePenalty(holds, pool, row))
 		}
 	}
 	return worst

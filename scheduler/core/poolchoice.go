@@ -179,7 +179,7 @@ func (m *Machine) assignBestPools(g *group) (changed bool) {
 // awaitBestPools is like assignBestPools, for a gang that exists. A gang that preempts or has a valid booking keeps its
 // assignment.
 func (m *Machine) awaitBestPools(g *group) (changed bool) {
-	if changed = g.usesPools() && g.preempts == nil && g.activeCheck() == nil && !m.keepsBooking(g) && m.assignBestPools(g); changed {
+	if changed = g.usesPools() && g.preempts == nil && g.activeCheck() == nil && !g.keepsBooking(m.holds) && m.assignBestPools(g); changed {
 		m.poolsChanged(g)
 	}
 	return changed

@@ -165,7 +165,7 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
 		return tookCapacity
 	case !pre.Until.After(m.now):
-		return pre.WhyTimedOut(m.opts.limitsOf(pre.Kind)) + m.noteStuckVictims(g)
+		return pre.WhyTimedOut(m.opts.limitsOf(pre.Kind)) + g.noteStuckVictims(m.members)
 	}
 	return ""
 }

@@ -107,7 +107,7 @@ func (m *Machine) recharge() {
 	}
 	if now := m.book.Changes(); now != m.totalAt || m.tolerances.changed {
 		m.totalAt, m.tolerances.changed = now, false
-		m.queues.SetTotal(m.book.ForGangs())
+		m.queues.SetTotal(m.book.ForGangs().Add(m.book.OnLostNodes())) // Such pods take nothing from the remaining nodes.
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
 	}
 }

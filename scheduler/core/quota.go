@@ -13,25 +13,25 @@ import (
 
 // lacksQuota reports whether a gang must wait because its queue has no quota for it.
 func (m *Machine) lacksQuota(g *group, e queue.Entry) bool {
-	if g.quota.current && !g.isUnplaceable() && m.isRefusedAsBefore(g, e) {
+	if g.quota.current && !g.isUnplaceable() && g.isRefusedAsBefore(m.turn, e) {
 		g.quota.version = m.queues.Version()
 		return g.quota.lacks != nil
 	}
-	m.noteQuota(g, m.requestQuota(g, e))
+	m.noteQuota(g, g.requestQuota(m.turn, e))
 	return g.quota.lacks != nil
 }
 
 // requestQuota returns why a gang gets no quota in this pass over the waiting gangs, or nil if the gang gets quota. The
 // missing quota is withheld from later gangs, unless the gang could not use that quota.
-func (m *Machine) requestQuota(g *group, e queue.Entry) *queue.Refusal {
+func (g *group) requestQuota(turn *queue.Turn, e queue.Entry) *queue.Refusal {
 	more := g.demand(g.need())
 	more.Flexible = g.usesPools() && g.poolChoices(g.need()) != nil
 	if g.isUnplaceable() {
-		if lacks := m.queues.CheckLimits(e.Queue, more); lacks != nil {
+		if lacks := g.queues.CheckLimits(e.Queue, more); lacks != nil {
 			return lacks
 		}
 	}
-	return m.turn.RequestQuota(e, more)
+	return turn.RequestQuota(e, more)
 }
 
 // quotaResult is the result of a gang's most recent quota request.
@@ -66,11 +66,11 @@ func (m *Machine) recheckLimits(g *group) {
 }
 
 // isRefusedAsBefore reports whether an unchanged gang would get the same result as for its last quota request.
-func (m *Machine) isRefusedAsBefore(g *group, e queue.Entry) bool {
+func (g *group) isRefusedAsBefore(turn *queue.Turn, e queue.Entry) bool {
 	if g.quota.lacks != nil {
-		return m.turn.StillRefused(e, g.quota.lacks)
+		return turn.StillRefused(e, g.quota.lacks)
 	}
-	return g.quota.version == m.queues.Version() && m.turn.NoGangAwaitsQuota()
+	return g.quota.version == g.queues.Version() && turn.NoGangAwaitsQuota()
 }
 
 // sameRefusal reports whether two refusals have the same summary. The current usage of a queue is not part of the

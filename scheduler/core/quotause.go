@@ -43,7 +43,7 @@ func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 		return nil
 	}
 	limit := m.exceededLimit(first.quota.lacks)
-	if limit == nil {
+	if limit == nil || first != g && limit.OfCluster() && m.queues.CheckLimits(g.queueName(), g.demand(g.need())) == nil {
 		return nil
 	}
 	asked := g.demand(g.need()).All.Get(limit.Resource)

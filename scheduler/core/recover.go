@@ -2,11 +2,13 @@ package core
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/preemption"
 )
 
 // takeOver runs once, after the Machine has received all existing objects. Gangs with bound members resume from the
@@ -65,16 +67,35 @@ func (m *Machine) resumePreemption(g *group) bool {
 		return false
 	}
 	m.resumesLeft--
-	if len(m.departingPods()) == 0 {
+	var ends []time.Time
+	for _, id := range m.departingPods() {
+		ends = append(ends, m.members[id].notice.Until)
+	}
+	if len(ends) == 0 {
 		m.resumesLeft = 0
 		return false
 	}
-	q, _ := m.queryWithoutVictims(g)
-	found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
-	if ok = ok && !m.interferes(g, &q.Request, found.Shares); ok {
-		m.startPreemption(g, q, &found, nil)
+	slices.SortFunc(ends, time.Time.Compare)
+	ends = slices.CompactFunc(ends, time.Time.Equal)
+	var query *preemption.Query
+	var plan preemption.Found
+	first := sort.Search(len(ends), func(i int) bool { // The first gang gets the notices that end first.
+		q := m.query(g, preemption.Reclaim, func(q *preemption.Query) {
+			q.Leaving = m.holds.Preemptions().Departing(slices.DeleteFunc(q.Leaving, func(id gang.PodID) bool {
+				return m.members[id].notice.Until.After(ends[i])
+			}))
+			m.addRights(g, g.queueEntry(), q, false)
+		})
+		found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
+		if ok = ok && !g.interferes(m.holds, &q.Request, found.Shares); ok {
+			query, plan = q, found
+		}
+		return ok
+	})
+	if first < len(ends) {
+		m.startPreemption(g, query, &plan, nil)
 	}
-	return ok
+	return first < len(ends)
 }
 
 // firstBoundAt returns the earliest time at which one of the gang's bound members was bound.

@@ -13,6 +13,8 @@ import (
 type closedNodes struct {
 	pools map[string]*closedPool
 	nodes map[string]closedNode
+	// lost holds the requests of the pods on each node that no longer exists.
+	lost map[string]resource.Vector
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -30,18 +32,15 @@ type closedNode struct {
 }
 
 func newClosedNodes() closedNodes {
-	return closedNodes{pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, stale: map[string]bool{}}
+	return closedNodes{
+		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
+	}
 }
 
 // Unusable returns the free capacity that no gang can use: on nodes that are cordoned or not ready,
 // and on nodes whose taints are not tolerated. Capacity that pods use on such nodes is not included.
 func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
-	if len(b.closed.stale) > 0 {
-		for name := range b.closed.stale {
-			b.refreshClosed(name)
-		}
-		b.closed.stale = map[string]bool{}
-	}
+	b.refreshStale()
 	var sum resource.Vector
 	for _, p := range b.closed.pools {
 		if !p.isUsable(isTolerated) {
@@ -51,10 +50,28 @@ func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
 	return sum
 }
 
-// IsUnusable reports whether the most recent call to Unusable included the free capacity of the given node.
+// OnLostNodes returns the requests of the pods whose nodes were deleted. Kubernetes deletes such pods about a minute later.
+func (b *Book) OnLostNodes() (sum resource.Vector) {
+	b.refreshStale()
+	for _, used := range b.closed.lost {
+		sum = sum.Add(used)
+	}
+	return sum
+}
+
+func (b *Book) refreshStale() {
+	if len(b.closed.stale) > 0 {
+		for name := range b.closed.stale {
+			b.refreshClosed(name)
+		}
+		b.closed.stale = map[string]bool{}
+	}
+}
+
+// IsUnusable reports whether the most recent call to Unusable included the free capacity of the given node, or the node is lost.
 func (b *Book) IsUnusable(node string, isTolerated func([]gang.Taint) bool) bool {
 	n, closed := b.closed.nodes[node]
-	return closed && !b.closed.pools[n.pool].isUsable(isTolerated)
+	return !b.closed.lost[node].IsZero() || closed && !b.closed.pools[n.pool].isUsable(isTolerated)
 }
 
 func (p *closedPool) isUsable(isTolerated func([]gang.Taint) bool) bool {
@@ -71,6 +88,9 @@ func (b *Book) refreshClosed(name string) {
 		delete(c.nodes, name)
 	}
 	row, exists := b.table.Row(name)
+	if delete(c.lost, name); !exists && !b.table.Used(name).IsZero() {
+		c.lost[name] = b.table.Used(name)
+	}
 	if !exists || cluster.Takes(row.Node, &gang.Shape{}) {
 		return
 	}

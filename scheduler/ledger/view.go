@@ -202,7 +202,7 @@ func (b *Book) ZonesTouched() []string {
 
 func (b *Book) changed(node string) {
 	b.rows.stale[node] = true
-	if _, closed := b.closed.nodes[node]; closed {
+	if _, closed := b.closed.nodes[node]; closed || b.table.Node(node) == nil {
 		b.closed.stale[node] = true
 	}
 	if b.table.HasZones(node) || b.zoned[node] {

@@ -1,0 +1,68 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// newLender returns nodes that the queue x deserves and y can borrow, beside a full node with an idle guarantee.
+func newLender(t *testing.T, nodes int) *steady {
+	s := newSteady(t.Fatalf)
+	s.nodes(nodes+1, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(int64(4 * nodes))},
+		queue.Spec{Name: "y", Backfill: true, Notice: new(5 * time.Minute)},
+		queue.Spec{Name: "idle", Guarantee: resource.Vector{}.With(gpu, 1)}, queue.Spec{Name: "fixed", NotReclaimable: true})
+	s.submit(onePod("stays", "fixed", 3, 0, fmt.Sprint("n", nodes)))
+	return s
+}
+
+func TestAPreemptorGetsANodeThatDrainsPodByPod(t *testing.T) {
+	for _, minimum := range []int{0, 4} {
+		s := newLender(t, 2)
+		s.submit(onePod("victim", "y", 4, 0))
+		ends := s.submit(workload{name: "ends", queue: "x", minimum: minimum, replicas: 4, shape: onNodes(withGPUs(1, 1), "n1")})
+		s.submit(workload{name: "backlog", queue: "y", replicas: 4, shape: onNodes(withGPUs(1, 1), "n1")})
+		s.submit(onePod("owner", "x", 4, 0))
+		ends.replicas = 0
+		for _, id := range s.pods(ends, true) {
+			s.end(id, core.Succeeded)
+			s.run(300 * time.Millisecond)
+		}
+		s.wantEvictions(0)
+		s.want(1, 1, 0, 0, 1)
+	}
+}
+
+func TestPodsOfADeletedNodeTakeNoQuotaFromOtherNodes(t *testing.T) {
+	s := newLender(t, 3)
+	s.submit(workload{name: "victims", queue: "y", replicas: 3, shape: withGPUs(1, 4)})
+	w := s.submit(workload{name: "owner", queue: "x", minimum: 2, replicas: 3, shape: withGPUs(1, 4)})
+	delete(s.Nodes, "n0")
+	s.Send(core.NodeGone{Name: "n0"})
+	if s.wantEvictions(2); s.running(w) != 2 || s.notices != 3 {
+		t.Errorf("%d notices\n%s", s.notices, s.describe())
+	}
+}
+
+func TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst(t *testing.T) {
+	s := newLender(t, 3)
+	for _, node := range []string{"n0", "n1", "n2"} {
+		s.submit(onePod("on-"+node, "y", 4, 0, node))
+	}
+	var owners []*workload
+	for i := range 3 {
+		owners = append(owners, s.submit(onePod(fmt.Sprint("owner", i), "x", 4, 0)))
+	}
+	s.Restart()
+	s.run(3*time.Minute + 10*time.Second)
+	for _, w := range owners {
+		if s.run(30 * time.Second); s.running(w) == 0 {
+			t.Fatalf("%s waits\n%s", w.name, s.describe())
+		}
+	}
+}
