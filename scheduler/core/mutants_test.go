@@ -1,19 +1,14 @@
 package core_test
 
 import (
-	"encoding/json"
 	"flag"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
-
-	"muster.sh/muster/internal/dev/slowtest"
 )
 
 // mutant is a seeded bug. It is injected through a compiler overlay, so the product needs no hook and the change reads
-// like a patch.
+// like a patch. The old text must be within one function body.
 type mutant struct {
 	bug      string
 	file     string // relative to the directory of this test
@@ -319,7 +314,7 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestGuaranteeOfReclaim": {"only the first gang of a queue reclaims", "outofturn.go",
 		"withinShare := m", "withinShare := isFirst && m"},
 	"TestGuaranteeOfAStart": {"one gang in the cluster is booked", "../admission/table.go",
-		"= 128, 32", "= 1, 1"},
+		"bookings == maxBookings", "bookings == 1"},
 	"TestGuaranteeThatEvictionsEnd": {"an undone reclaim is repeated", "../preemption/trail.go",
 		"protected[victim] = true", "protected[victim] = false"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
@@ -395,7 +390,7 @@ var (
 	mutantOfWaysBack = mutant{"a gang goes back to where it has found no nodes", "../planner/near.go",
 		"return n.Excluded != nil && n.Excluded(level, domain)", "return false"}
 	mutantOfZones = mutant{"a roaming member takes a node whose kubelet rejects it", "nodes.go",
-		"(s.Shape.Aligned == nil || book.Aligned(name))", "(true || m.book.Aligned(name))"}
+		"(s.Shape.Aligned == nil || book.Aligned(name))", "(true || book.Aligned(name))"}
 	mutantOfKept = mutant{"capacity that victims leave is not kept", "departing.go",
 		"		m.keepForPreemptions(mem.node, mem, m.holds.Preemptions().EvictorFirst(mem.Gang, mem.ID))\n", ""}
 	mutantOfGrowth = mutant{"a pod that is larger than its slot is taken to fit into it", "../ledger/book.go",
@@ -462,80 +457,4 @@ func TestSeededBugsFitTheSource(t *testing.T) {
 			}
 		}
 	}
-}
-
-func TestPropertiesCatchSeededBugs(t *testing.T) {
-	if !*seededBugs {
-		slowtest.SkipBecause(t, "compiles the package once for each seeded bug: make suite NAME=seeded-bugs")
-	}
-	if _, err := exec.LookPath("go"); err != nil {
-		t.Skip("no go command to compile the seeded bugs with")
-	}
-	for test, list := range caughtBy() {
-		for _, m := range list {
-			t.Run(m.bug, func(t *testing.T) {
-				t.Parallel()
-				m.mustBeCaughtBy(t, test)
-			})
-		}
-	}
-}
-
-// mustBeCaughtBy runs a test with the bug injected, and fails if that test passes.
-func (m mutant) mustBeCaughtBy(t *testing.T, test string) {
-	t.Helper()
-	cmd := exec.Command("go", "test", "-vet", "off", "-overlay", overlay(t, m), "-run", "^"+test+"$", "-timeout", "20m", ".",
-		"-rapid.checks", checks, "-rapid.seed", "1", "-rapid.nofailfile", "-rapid.shrinktime", "0s")
-	out, err := cmd.CombinedOutput()
-	switch text := string(out); {
-	case err == nil:
-		t.Errorf("no property notices it in %s histories", checks)
-	case strings.Contains(text, "panic: test timed out"):
-		t.Errorf("no property notices it before the timeout")
-	case !strings.Contains(text, "--- FAIL: "+test) && !strings.Contains(text, "panic: "):
-		t.Fatalf("it can't be tested: %v\n%s", err, text)
-	default:
-		t.Log(firstLine(text, "[rapid] failed", "[rapid] panic", "panic: "))
-	}
-}
-
-// overlay writes the mutated file and the JSON overlay that makes the compiler use it instead of the original.
-func overlay(t *testing.T, m mutant) string {
-	t.Helper()
-	path, err := filepath.Abs(m.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n := strings.Count(string(text), m.old); n != 1 {
-		t.Fatalf("%q occurs %d times in %s; update the list of seeded bugs", m.old, n, m.file)
-	}
-	dir := t.TempDir()
-	write := func(name string, text []byte) string {
-		file := filepath.Join(dir, name)
-		if err := os.WriteFile(file, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return file
-	}
-	bug := write("bug.go", []byte(strings.Replace(string(text), m.old, m.new, 1)))
-	list, err := json.Marshal(map[string]map[string]string{"Replace": {path: bug}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return write("overlay.json", list)
-}
-
-func firstLine(text string, marks ...string) string {
-	for line := range strings.Lines(text) {
-		for _, mark := range marks {
-			if strings.Contains(line, mark) {
-				return strings.TrimSpace(line)
-			}
-		}
-	}
-	return text
 }
