@@ -102,14 +102,6 @@ func (t *Table) countSoft(n *Node, by int) {
 	}
 }
 
-// Used returns the requests of the pods on a node, even if the node was removed.
-func (t *Table) Used(name string) (sum resource.Vector) {
-	if s := t.byName[name]; s != nil {
-		sum = s.used
-	}
-	return sum
-}
-
 // Soft reports whether any node has a PreferNoSchedule taint.
 func (t *Table) Soft() bool { return t.soft > 0 }
 

@@ -20,7 +20,8 @@ func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.U
 	var confined *confinement
 	for _, pre := range m.holds.Preemptions() {
 		other := m.groups[pre.For]
-		if !m.stillWaits(pre) || other.phase != Waiting || !g.mightDisplace(other, m.holds) || len(m.noticedFor(pre)) == 0 {
+		hasWorseClaim := m.stillWaits(pre) && (g.precedesGrowthOf(other) || other.phase == Waiting && g.mightDisplace(other, m.holds))
+		if !hasWorseClaim || len(m.noticedFor(pre)) == 0 {
 			continue
 		}
 		if q == nil {
@@ -46,6 +47,24 @@ func (m *Machine) searchDisplacing(g *group, e queue.Entry) (losers preemption.U
 		overlaps := slices.ContainsFunc(d.Shares, func(s planner.Share) bool { return pre.IsOn(s.Node) })
 		return d.Obstacle != admission.None || m.groups[pre.For].queueName() != e.Queue && !overlaps
 	}), q, d.Found
+}
+
+// precedesGrowthOf reports whether a waiting gang could preempt the optional members for which another gang of its queue reclaims.
+func (g *group) precedesGrowthOf(other *group) bool {
+	return other != nil && other.growsBeyondReserve() && g.queueName() == other.queueName() &&
+		g.queueEntry().Priority >= other.queueEntry().Priority && g.isReady()
+}
+
+// searchInsteadOfGang returns a plan that takes over the notices for optional members, if that avoids the eviction of a whole
+// gang in the found plan. Otherwise it returns nil.
+func (m *Machine) searchInsteadOfGang(g *group, found *preemption.Found) (*preemption.Query, *preemption.Found) {
+	isGrowth := func(pre *preemption.Preemption) bool { return g.precedesGrowthOf(m.groups[pre.For]) }
+	if found.EvictsGang() && !g.contested.After(g.waitsSince) && slices.ContainsFunc(m.holds.Preemptions(), isGrowth) {
+		if losers, q, other := m.searchDisplacing(g, g.queueEntry()); slices.ContainsFunc(losers, isGrowth) && !other.EvictsGang() {
+			return q, &other
+		}
+	}
+	return nil, nil
 }
 
 // contestTime is how long displaced preemptors have to find their victims again, before the remaining notices are withdrawn.

@@ -98,3 +98,9 @@ func TestANonPreemptibleBlockerIsNamed(t *testing.T) {
 	urgent.priority = 1
 	s.wantMessage(s.submit(urgent), "a non-preemptible job uses")
 }
+
+func TestFullNodesAreNamedBesideAnIdleGuarantee(t *testing.T) {
+	s := newLender(t, 1)
+	s.submit(onePod("runs", "x", 4, 0))
+	s.wantMessage(s.submit(onePod("waits", "x", 4, 0)), "even without the guarantees. Checked 2 nodes: 2 not enough GPU")
+}

@@ -96,7 +96,10 @@ func guaranteesAreKept(s Seen) error {
 // leavesGuarantees walks up from a gang's queue while the usage exceeds the guarantee, and checks the capacity left for
 // the sibling queues.
 func (m *Machine) leavesGuarantees(g *group, got resource.Vector) (err error) {
-	records, promised, total := m.queues.Records(), m.recordsWithPromises(), m.book.ForGangs().Add(m.book.OnLostNodes())
+	records, promised, total := m.queues.Records(), m.recordsWithPromises(), m.book.ForGangs()
+	for _, used := range m.book.OnLostNodes() {
+		total = total.Add(used)
+	}
 	got.Each(func(name string, _ int64) {
 		for _, at := range m.chain(g) {
 			if at.Used.Get(name) <= at.Guaranteed.Get(name) {

@@ -134,13 +134,16 @@ func (g *group) departuresAt(position int, departing []gang.PodID, causes map[ga
 		}
 		pod, _ := g.book.Pod(id)
 		l := queue.Loss{Queue: g.queues.ChargedTo(pod.Gang), Of: g.book.PodQuota(&pod)}
-		d.pods = append(d.pods, id)
+		if d.pods = append(d.pods, id); g.book.Node(pod.Node) == nil {
+			l.Unusable = l.Of
+		}
 		switch i, listed := whole[pod.Gang]; {
 		case !revocable || c.position < position:
 			d.leaving = append(d.leaving, l)
 		case listed && !c.single:
 			u := &d.victims[i]
 			u.Pods, u.Loss.Of = append(u.Pods, preemption.Pod{ID: id}), u.Loss.Of.Add(l.Of)
+			u.Loss.Unusable = u.Loss.Unusable.Add(l.Unusable)
 		default:
 			if l.Elastic = c.single; !c.single {
 				whole[pod.Gang] = len(d.victims)

@@ -346,7 +346,7 @@ var mutantsOfGuarantees = map[string]mutant{
 		"return !h.Request.MinFree.IsZero()", "return false"},
 	"TestAPreemptorGetsANodeThatDrainsPodByPod": {"a backlog takes a draining node", "members.go", "m.awaitDrain(mem)", ""},
 	"TestPodsOfADeletedNodeTakeNoQuotaFromOtherNodes": {"lost pods use the remaining nodes", "queues.go",
-		".Add(m.book.OnLostNodes())", ""},
+		"total = total.Add(used)", "_ = used"},
 	"TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst": {"a new leader mixes up the notices", "recover.go",
 		"After(ends[i])", "After(ends[len(ends)-1])"},
 	"TestANewShareIsReclaimedWithoutAPause": {"a change of queues does not end the pause", "queues.go",

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -175,12 +176,10 @@ func (g *group) isOnNotice() bool { return g.phase == Leaving && !g.eviction.not
 
 func (m *Machine) reviewGangNotice(g *group) {
 	n := g.eviction.notice
-	first := slices.IndexFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
-		return slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone })
-	})
-	needed := first >= 0
+	evictor := g.evictorAmong(m.holds.Preemptions())
+	needed := evictor != nil
 	if needed {
-		g.eviction.why = m.inheritedReason(m.holds.Preemptions()[first], g, g.eviction.why)
+		g.eviction.why = m.inheritedReason(evictor, g, g.eviction.why)
 	}
 	switch {
 	case !g.runs(), needed && g.noticeHasEnded():
@@ -197,6 +196,22 @@ func (m *Machine) reviewGangNotice(g *group) {
 		m.restoreWithin(g, g.memberTimeout())
 		m.touch(g)
 	}
+}
+
+// evictorAmong returns the first preemption that waits for the whole gang, or nil. It prefers a preemption that has chosen the gang
+// or gets one of its nodes.
+func (g *group) evictorAmong(all preemption.UnderWay) (first *preemption.Preemption) {
+	for _, pre := range all {
+		if !slices.ContainsFunc(g.order, func(mem *member) bool { alone, counts := pre.Departing[mem.ID]; return counts && !alone }) {
+			continue
+		}
+		if slices.ContainsFunc(g.order, func(mem *member) bool { return pre.IsOn(mem.node) }) ||
+			slices.ContainsFunc(pre.Victims, func(u preemption.Unit) bool { return u.Gang == g.decl.ID }) {
+			return pre
+		}
+		first = cmp.Or(first, pre)
+	}
+	return first
 }
 
 func (g *group) noticeHasEnded() bool {

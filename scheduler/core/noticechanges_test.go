@@ -66,3 +66,40 @@ func TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestAfterARestartAVictimNamesTheGangThatGetsItsNode(t *testing.T) {
+	s, urgent := newLender(t, 2), onePod("urgent", "x", 4, 0, "n1")
+	victim := s.submit(onePod("victim", "y", 4, 0, "n0"))
+	s.submit(workload{name: "elastic", queue: "y", replicas: 2, shape: onNodes(withGPUs(1, 2), "n1")})
+	s.submit(onePod("early", "x", 4, 0, "n0"))
+	urgent.priority = 1
+	s.submit(urgent)
+	s.Restart()
+	s.run(time.Minute)
+	s.wantMessage(victim, "for early")
+}
+
+func TestPodsOfADeletedNodeDoNotMakeTheirQueueABorrower(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 16, 4)
+	s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y", Deserved: gpusOf(8), Notice: new(5 * time.Minute)})
+	s.submit(workload{name: "borrows", queue: "y", replicas: 3, shape: onNodes(withGPUs(1, 4), "n0", "n1", "n2")})
+	s.wantMessage(s.submit(onePod("owner", "x", 4, 0, "n0", "n1")), "preempted pods")
+	delete(s.Nodes, "n2")
+	s.Send(core.NodeGone{Name: "n2"})
+	s.wantEvictions(0)
+}
+
+func TestAWaitingGangTakesOverTheNoticesForOptionalPodsOfItsQueue(t *testing.T) {
+	for priority := range int64(2) {
+		s, job := newSteady(t.Fatalf), onePod("new", "x", 1, 0)
+		s.nodes(2, 16, 4)
+		s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(6)}, queue.Spec{Name: "y", Deserved: gpusOf(2), Notice: new(5 * time.Minute)})
+		s.submit(workload{name: "borrows", queue: "y", minimum: 2, replicas: 6, shape: withGPUs(1, 1)})
+		s.submit(workload{name: "grows", queue: "x", minimum: 2, replicas: 6, shape: withGPUs(1, 1)})
+		job.priority = priority
+		s.submit(job)
+		s.wantEvictions(4)
+		s.want(2, 5, 1)
+	}
+}

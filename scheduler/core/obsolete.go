@@ -40,12 +40,13 @@ func (m *Machine) endObsoletePreemptions() {
 			m.spareVictims(g, noticed, due)
 		}
 		allowed := !queues && !due || m.queuesStillAllow(g)
-		if allowed && (!nodes && !queues || m.nodesStillFit(pre)) {
+		fits := !nodes && !queues || m.nodesStillFit(pre)
+		if allowed && fits {
 			continue
 		}
 		queues = true // A later preemption might inherit the victims.
 		m.searchAgain(pre, "queues, their usage or nodes changed during the notice")
-		if allowed { // A plan for other nodes probably needs most of the same victims.
+		if !fits { // A plan for other nodes probably needs most of the same victims.
 			m.notices.contestedUntil = m.now.Add(contestTime)
 			m.searchLater(g, pre.Kind, planInterval)
 		} else {

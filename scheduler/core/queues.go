@@ -107,7 +107,12 @@ func (m *Machine) recharge() {
 	}
 	if now := m.book.Changes(); now != m.totalAt || m.tolerances.changed {
 		m.totalAt, m.tolerances.changed = now, false
-		m.queues.SetTotal(m.book.ForGangs().Add(m.book.OnLostNodes())) // Such pods take nothing from the remaining nodes.
+		total, lost := m.book.ForGangs(), m.book.OnLostNodes()
+		for _, used := range lost {
+			total = total.Add(used) // Such pods take nothing from the remaining nodes.
+		}
+		m.queues.SetTotal(total)
+		m.queues.SetLost(lost)
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
 	}
 }

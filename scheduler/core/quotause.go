@@ -42,7 +42,7 @@ func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 		!m.queues.IsIn(g.queueName(), first.quota.lacks.Queue) {
 		return nil
 	}
-	limit := m.exceededLimit(first.quota.lacks)
+	limit := exceededLimit(m.groups, first.quota.lacks)
 	if limit == nil || first != g && limit.OfCluster() && m.queues.CheckLimits(g.queueName(), g.demand(g.need())) == nil {
 		return nil
 	}
@@ -61,11 +61,11 @@ func (m *Machine) QuotaUse(id gang.ID) *QuotaUse {
 
 // exceededLimit returns a refusal that has the amounts of the limit. A refusal that is caused by an earlier gang has no
 // amounts, so the result is then the earlier gang's refusal.
-func (m *Machine) exceededLimit(r *queue.Refusal) *queue.Refusal {
+func exceededLimit(groups map[gang.ID]*group, r *queue.Refusal) *queue.Refusal {
 	if !r.Behind {
 		return r
 	}
-	for _, g := range m.groups {
+	for _, g := range groups {
 		first := g.quota.lacks
 		if g.phase == Waiting && first != nil && !first.Behind && !first.Never &&
 			first.Queue == r.Queue && first.Resource == r.Resource && first.Part == r.Part {

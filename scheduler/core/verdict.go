@@ -11,6 +11,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // verdictCode returns the code of a gang's verdict.
@@ -121,7 +122,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}
 	if m.holds.Of(g.decl.ID) != nil && g.borrower.Summary == "" && g == m.groups[g.decl.ID] {
 		_, nodes := m.plan(g, m.request(g, g.need()).Request)
-		v = withMissingNodes(v, nodes)
+		v = withMissingNodes(v, nodes, g.quota.lacks)
 	}
 	if lacks := m.queues.CheckLimits(g.queueName(), demand); lacks != nil && lacks.OfCluster() {
 		lost := m.Unavailable().Get(lacks.Resource)
@@ -135,9 +136,15 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	return v
 }
 
-// withMissingNodes corrects the fix for a lack of quota, if the planner's verdict shows that nodes are missing too.
-func withMissingNodes(v, nodes gang.Verdict) gang.Verdict {
-	if nodes.Code != "" {
+// withMissingNodes corrects the explanation of a lack of quota, if the planner's verdict shows that nodes are missing too.
+func withMissingNodes(v, nodes gang.Verdict, lacks *queue.Refusal) gang.Verdict {
+	switch {
+	case nodes.Code == "":
+	case lacks != nil && lacks.OfCluster() && !lacks.Behind:
+		full := nodes.Describe()
+		v.Words.Fix = full.Fix
+		v.Words.Evidence = slices.Concat([]string{"The job would not fit even without the guarantees."}, full.Evidence, v.Words.Evidence)
+	default:
 		v.Words.Fix = "With quota, the job must still reclaim nodes or wait for them. " + nodes.Describe().Fix
 	}
 	return v

@@ -172,7 +172,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			f.Verdict = g.behind(f.Ahead + 1)
 		} else if m.queues.IsBookable(refusal) {
 			_, nodes := m.plan(g, m.request(g, n).Request)
-			f.Verdict = withMissingNodes(f.Verdict, nodes)
+			f.Verdict = withMissingNodes(f.Verdict, nodes, refusal)
 		}
 		return f
 	}
@@ -247,6 +247,8 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 				var losers preemption.UnderWay
 				losers, q, victims = m.searchDisplacing(g, e)
 				ok = len(losers) > 0
+			} else if other, better := m.searchInsteadOfGang(g, &victims); better != nil {
+				q, victims = other, *better
 			}
 			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
 				found, query = &victims, q

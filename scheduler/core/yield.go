@@ -78,7 +78,7 @@ func (m *Machine) asVictim(preemptor, g *group, q *preemption.Query, confined *c
 	u := preemption.Unit{
 		Gang: preemptor.decl.ID, Whole: true, Cost: 1, Slots: preemptor.preempts.Kept(m.book),
 		Loss: queue.Loss{
-			Queue: preemptor.queueName(), Priority: preemptor.queueEntry().Priority, Of: preemptor.demand(preemptor.need()).All,
+			Queue: preemptor.queueName(), Priority: preemptor.queueEntry().Priority, Of: preemptor.demand(preemptor.claim()).All,
 			Confined: confined.isSharedBy(preemptor),
 			Elastic:  own, // No pod is evicted, so the preemptionPolicy of g does not apply.
 		},
@@ -88,6 +88,9 @@ func (m *Machine) asVictim(preemptor, g *group, q *preemption.Query, confined *c
 
 // describeTakeover returns the reason why a preemptor lost its capacity to g.
 func (g *group) describeTakeover(preemptor *group) string {
+	if preemptor.growth > 0 {
+		return "a waiting job took the capacity"
+	}
 	if g.queueName() == preemptor.queueName() {
 		return "a job with a higher priority took the capacity"
 	}

@@ -13,8 +13,8 @@ import (
 type closedNodes struct {
 	pools map[string]*closedPool
 	nodes map[string]closedNode
-	// lost holds the requests of the pods on each node that no longer exists.
-	lost map[string]resource.Vector
+	// lost holds the nodes that no longer exist, but still have pods.
+	lost map[string]bool
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -33,7 +33,7 @@ type closedNode struct {
 
 func newClosedNodes() closedNodes {
 	return closedNodes{
-		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
+		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]bool{}, stale: map[string]bool{},
 	}
 }
 
@@ -50,13 +50,19 @@ func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
 	return sum
 }
 
-// OnLostNodes returns the requests of the pods whose nodes were deleted. Kubernetes deletes such pods about a minute later.
-func (b *Book) OnLostNodes() (sum resource.Vector) {
-	b.refreshStale()
-	for _, used := range b.closed.lost {
-		sum = sum.Add(used)
+// OnLostNodes returns the quota that each gang uses on deleted nodes, with "" for the pods outside any gang. Kubernetes deletes
+// such pods about a minute later.
+func (b *Book) OnLostNodes() map[gang.ID]resource.Vector {
+	if b.refreshStale(); len(b.closed.lost) == 0 {
+		return nil
 	}
-	return sum
+	used := map[gang.ID]resource.Vector{}
+	for node := range b.closed.lost {
+		for p := range b.table.PodsOn(node) {
+			used[p.Gang] = used[p.Gang].Add(b.PodQuota(&p))
+		}
+	}
+	return used
 }
 
 func (b *Book) refreshStale() {
@@ -71,7 +77,7 @@ func (b *Book) refreshStale() {
 // IsUnusable reports whether the most recent call to Unusable included the free capacity of the given node, or the node is lost.
 func (b *Book) IsUnusable(node string, isTolerated func([]gang.Taint) bool) bool {
 	n, closed := b.closed.nodes[node]
-	return !b.closed.lost[node].IsZero() || closed && !b.closed.pools[n.pool].isUsable(isTolerated)
+	return b.closed.lost[node] || closed && !b.closed.pools[n.pool].isUsable(isTolerated)
 }
 
 func (p *closedPool) isUsable(isTolerated func([]gang.Taint) bool) bool {
@@ -88,8 +94,10 @@ func (b *Book) refreshClosed(name string) {
 		delete(c.nodes, name)
 	}
 	row, exists := b.table.Row(name)
-	if delete(c.lost, name); !exists && !b.table.Used(name).IsZero() {
-		c.lost[name] = b.table.Used(name)
+	if delete(c.lost, name); !exists {
+		for range b.table.PodsOn(name) {
+			c.lost[name] = true
+		}
 	}
 	if !exists || cluster.Takes(row.Node, &gang.Shape{}) {
 		return

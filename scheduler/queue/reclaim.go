@@ -129,8 +129,21 @@ func (t *Tree) fairShares() map[*node]resource.Vector {
 // capacity after all other victims are gone. A queue therefore loses at most the capacity that it has borrowed, plus
 // the amount by which its last victim exceeds that capacity.
 func (r *ReclaimRights) Allows(losses []Loss) bool {
-	gone := r.sumBelow(r.tree.root, losses)
+	gone := r.sumBelow(r.tree.root, r.lostBeside(losses), r.leaving, losses)
 	return !slices.ContainsFunc(losses, func(l Loss) bool { return !r.allows(l, gone) })
+}
+
+// lostBeside returns the usage on deleted nodes that the given and the earlier evictions do not include.
+func (r *ReclaimRights) lostBeside(losses []Loss) (rest []Loss) {
+	for name, lost := range r.tree.lost {
+		for _, l := range slices.Concat(r.leaving, losses) {
+			if l.Queue == name {
+				lost = lost.Short(l.Unusable.Scale(max(l.Times, 1)))
+			}
+		}
+		rest = append(rest, Loss{Queue: name, Of: lost})
+	}
+	return rest
 }
 
 // RulesOut reports whether all pods of a running gang are safe from the waiting gang, regardless of other evictions. l
@@ -155,12 +168,14 @@ func (t *Tree) AllReclaimable() bool {
 }
 
 // sum returns the total loss of each queue, including its descendants.
-func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector { return r.sumBelow(nil, losses) }
+func (r *ReclaimRights) sum(losses []Loss) map[*node]resource.Vector {
+	return r.sumBelow(nil, r.leaving, losses)
+}
 
-// sumBelow is like sum, but omits top and its ancestors.
-func (r *ReclaimRights) sumBelow(top *node, losses []Loss) map[*node]resource.Vector {
+// sumBelow adds up the losses of each queue below top, which can be nil.
+func (r *ReclaimRights) sumBelow(top *node, lists ...[]Loss) map[*node]resource.Vector {
 	gone := map[*node]resource.Vector{}
-	for _, list := range [][]Loss{r.leaving, losses} {
+	for _, list := range lists {
 		for i := range list {
 			all := list[i].all()
 			for at := r.tree.nodes[list[i].Queue]; at != nil && at != top; at = at.parent {

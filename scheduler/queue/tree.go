@@ -19,6 +19,8 @@ type Tree struct {
 	// nominal is the capacity of all nodes that queues share. unusable is the part that no gang can use, and total is
 	// the rest.
 	nominal, unusable, total resource.Vector
+	// lost holds the usage of each queue on deleted nodes.
+	lost map[string]resource.Vector
 	// totals changes whenever total is recomputed.
 	totals uint64
 	// accounts holds the charge of each gang.
@@ -154,6 +156,17 @@ func (t *Tree) SetUnusable(unusable resource.Vector) {
 	if !t.unusable.Equal(unusable) {
 		t.unusable = unusable
 		t.resize()
+	}
+}
+
+// SetLost records the usage of gangs on deleted nodes. It counts toward limits, but does not make a queue a borrower.
+func (t *Tree) SetLost(used map[gang.ID]resource.Vector) {
+	if t.lost = nil; len(used) > 0 {
+		t.lost = map[string]resource.Vector{}
+	}
+	for id, amount := range used {
+		name := t.accounts[id].queue
+		t.lost[name] = t.lost[name].Add(amount)
 	}
 }
 
