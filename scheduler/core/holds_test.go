@@ -267,3 +267,15 @@ func TestABookedGangKeepsItsNodesWhileTheCacheIsStale(t *testing.T) {
 	s.run(10 * time.Minute)
 	s.want(0, 1, 0)
 }
+
+func TestAGangStopsBlockingOthersWhenItsEmptyNodeIsLost(t *testing.T) {
+	s := newSteady(t.Fatalf, func(o *core.Options) { o.Backfill = 0 })
+	s.nodes(2, 16, 4)
+	s.submit(onePod("runs", "", 2, time.Hour, "n0"))
+	s.submit(workload{name: "large", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	s.submit(onePod("small", "", 1, 0))
+	delete(s.Nodes, "n1")
+	s.Send(core.NodeGone{Name: "n1"})
+	s.run(time.Second)
+	s.want(1, 0, 1)
+}

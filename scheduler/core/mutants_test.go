@@ -20,9 +20,6 @@ var mutants = []mutant{
 		"return !ok || p.Node != s.Node", "return !ok || p.Node != \"\""},
 	{"a released slot stays on the board", "../ledger/book.go",
 		"	b.unfile(s)\n	b.slotChanged(s)", "	b.unfile(s)\n	b.changed(s.Node)"},
-	{"a gang that waits for a lost node keeps waiting", "../ledger/book.go",
-		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++\n\tb.changes.Freed++",
-		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++"},
 	{"a plan takes one member more than there is capacity for", "../planner/plan.go",
 		"limit = int(s.Request.Times(p.free(i), int64(limit)))", "limit = min(int(s.Request.Times(p.free(i), int64(limit)))+1, limit)"},
 	{"the youngest gang starts first", "../queue/fifo.go",
@@ -37,8 +34,6 @@ var mutants = []mutant{
 		"for at := n; at != nil; at = at.parent {", "for at := n; at == n; at = at.parent {"},
 	{"capacity that is only held is not charged", "../ledger/charge.go",
 		"if s != nil && s.KeptFor == \"\" && b.Counts(s) {\n		b.charges", "if s != nil && s.KeptFor == \"\" && b.Counts(s) && s.Claimant != \"\" {\n		b.charges"},
-	{"a gang that changes its queue is charged to the old one", "members.go",
-		"	m.charge(decl.ID)\n", ""},
 	{"an inadmissible gang is never requeued", "inadmissible.go",
 		"m.queues.Requeue(id)", ""},
 	{"a namespace uses a queue that it may not use", "queues.go",
@@ -219,6 +214,11 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestAGangStopsBlockingOthersWhenItsEmptyNodeIsLost": {"a gang that waits for a lost node keeps waiting", "../ledger/book.go",
+		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++\n\tb.changes.Freed++",
+		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++"},
+	"TestATerminatingPodIsChargedToTheQueueOfALateDeclaration": {"a gang that changes its queue is charged to the old one", "members.go",
+		"	m.charge(decl.ID)\n", ""},
 	"TestMinResourcesHoldInAFlavor": {"minResources use no quota of a flavor", "minresources.go",
 		"if !g.usesPools() || g.minResources().IsZero() {", "if true {"},
 	"TestAPreemptionIsJudgedOnlyByItsOwnVictims": {"a preemption must justify the victims of a later one", "justify.go",
@@ -272,9 +272,9 @@ var mutantsOfScenarios = map[string]mutant{
 		"len(wants) > 1 {", "false {"},
 	"TestReplacementsOfSucceededMembersJoinTheMinimum": {"replacements of succeeded members stay elastic", "serve.go",
 		"	g.refillMinimum()\n", ""},
-	"TestQueuesReachTheirShares/two_queues_share": {"capacity that neither gang can use counts between them", "preempt.go",
+	"TestQueuesReachTheirShares/two_queues_share_the_node_that_both_select": {"capacity that neither gang can use counts between them", "preempt.go",
 		"g.foundNoVictims = true", "g.foundNoVictims = false"},
-	"TestAGangSearchesAgainWhenItsShareGrows": {"a larger share does not end the pause between searches", "preempt.go",
+	"TestAWaitForQuotaDoesNotCountOnNodesThatItCanReclaim": {"a larger share does not end the pause between searches", "preempt.go",
 		"case g.beyondShare && !g.isBeyondShare():", "case false:"},
 }
 

@@ -206,3 +206,20 @@ func TestAGangThatNeedsTheQuotaOfItsSiblingIsToldItsShare(t *testing.T) {
 	s.submit(train("sibling", "right", 2))
 	s.wantMessage(s.submit(train("whole", "left", 8)), "Queue left would exceed its share of 4 GPUs")
 }
+
+func TestATerminatingPodIsChargedToTheQueueOfALateDeclaration(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	s.queues(queue.Spec{Name: "x"})
+	w := s.submit(onePod("ends", "x", 4, 0))
+	decl := s.Gangs[w.id()]
+	s.Dying[s.pods(w, true)[0]] = true
+	s.Remove(w.id())
+	s.Restart()
+	s.Declare(decl)
+	for _, q := range s.Machine.QueueRecords() {
+		if q.Used.IsZero() == (q.Name == "x") {
+			t.Errorf("queue %s uses %s", q.Name, q.Used)
+		}
+	}
+}

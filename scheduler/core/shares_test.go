@@ -419,15 +419,17 @@ func TestAGangSearchesAgainWhenItsShareGrows(t *testing.T) {
 
 // Queue c comes first in every turn, and waits for quota that it cannot reclaim.
 func TestAGangReclaimsQuotaFromASiblingWhileItsParentIsBehind(t *testing.T) {
-	s := newSteady(t.Fatalf)
-	s.nodes(2, 8, 0)
-	s.queues(queue.Spec{Name: "p", NotReclaimable: true}, queue.Spec{Name: "a", Parent: "p"}, queue.Spec{Name: "b", Parent: "p"},
-		queue.Spec{Name: "c"}, queue.Spec{Name: "idle", Guarantee: resource.Vector{MilliCPU: 4000}})
-	s.submit(workload{name: "a", queue: "a", replicas: 12, shape: one})
-	s.submit(workload{name: "c", queue: "c", minimum: 6, replicas: 6, shape: one})
-	s.submit(workload{name: "b", queue: "b", minimum: 2, replicas: 2, shape: one})
-	s.want(10, 0, 2)
-	s.wantEvictions(2)
+	for _, depth := range []int{0, 100} {
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.Backfill = depth })
+		s.nodes(2, 8, 0)
+		s.queues(queue.Spec{Name: "p", NotReclaimable: true}, queue.Spec{Name: "a", Parent: "p"}, queue.Spec{Name: "b", Parent: "p"},
+			queue.Spec{Name: "c"}, queue.Spec{Name: "idle", Guarantee: resource.Vector{MilliCPU: 4000}})
+		s.submit(workload{name: "a", queue: "a", replicas: 12, shape: one})
+		s.submit(workload{name: "c", queue: "c", minimum: 6, replicas: 6, shape: one})
+		s.submit(workload{name: "b", queue: "b", minimum: 2, replicas: 2, shape: one})
+		s.want(10, 0, 2)
+		s.wantEvictions(2)
+	}
 }
 
 // The borrower has three of the four GPUs of each node. It may lose four pods, but two nodes have six.
