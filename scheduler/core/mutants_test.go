@@ -208,8 +208,6 @@ var mutantsOfConvergence = []mutant{
 		"case m.opts.CheckPlans && len(g.claim().members) > 0 &&", "case false &&"},
 	{"a gang evicts for a plan that the filters have rejected", "plancheck.go",
 		"if c.result.Rejection != nil || !m.isPlanOf(g, c.members) {", "if !m.isPlanOf(g, c.members) {"},
-	{"a queue takes back capacity that was reclaimed from it", "../queue/fair.go",
-		"return more.Fits(n.fair.Sub(n.used.All))", "return true"},
 }
 
 // mutantsOfScenarios are caught by the named tests.
@@ -307,6 +305,8 @@ var mutantsOfTurns = map[string]mutant{
 }
 
 var mutantsOfGuarantees = map[string]mutant{
+	"TestRecreatedGangsDoNotKeepEvictingEachOther": {"a queue takes back capacity that was reclaimed from it", "../queue/fair.go",
+		"return more.Fits(n.fair.Sub(n.used.All))", "return true"},
 	"TestWhatIfAgreesWithASubmission": {"a prediction ignores the rights that follow a failed search", "whatif.go",
 		"g.foundNoVictims = search.afterFailure", "g.foundNoVictims = false"},
 	"TestGuaranteeOfBackfill": {"copies of a request use up the backfill depth", "backfill.go",
