@@ -140,13 +140,12 @@ func (p *pass) isBeyondDepth(g *group) bool {
 	if k := g.kinds(); r.failed[k.request] || r.failed[k.run] || g.mayNotStart() {
 		return true
 	}
-	return r.endsLine(g)
+	return r.endsLine(g, r.competitorsOf(g))
 }
 
 // endsLine reports whether the round has used up its depth for the line of a gang, and records that for explanations.
-func (r *backfillRound) endsLine(g *group) bool {
-	c, depth := r.competitorsOf(g), r.m.opts.Backfill
-	own := line{g.queueName(), c.class}
+func (r *backfillRound) endsLine(g *group, c competitors) bool {
+	own, depth := line{g.queueName(), c.class}, r.m.opts.Backfill
 	last, seen := r.seen[own]
 	ends := r.planned >= maxDepths*depth || r.depth[c] >= depth && seen
 	if ends && seen {
@@ -158,9 +157,15 @@ func (r *backfillRound) endsLine(g *group) bool {
 // cutOff holds the last gang that a backfill round considered, for each line in which it reached its depth.
 type cutOff map[line]queue.Entry
 
+// omits reports whether the round did not reach an entry.
+func (c cutOff) omits(e queue.Entry, class admission.Class) bool {
+	last, exists := c[line{e.Queue, class}]
+	return exists && last.Before(e)
+}
+
 // describe returns a note if the round did not reach an entry.
 func (c cutOff) describe(e queue.Entry, class admission.Class) []string {
-	if last, exists := c[line{e.Queue, class}]; exists && last.Before(e) {
+	if c.omits(e, class) {
 		return []string{"It is not backfilled yet, because more different jobs are ahead of it than backfill.depth allows."}
 	}
 	return nil
@@ -176,7 +181,7 @@ func (r *backfillRound) tryStart(g *group) bool {
 		if last, seen := r.seen[line{e.Queue, c.class}]; !seen || last.Before(e) {
 			r.seen[line{e.Queue, c.class}] = e
 		}
-		r.endsLine(g)
+		r.endsLine(g, c)
 	}
 	isReady := !g.awaitsReturns() && g.retryAt.IsZero()
 	tries := isReady && g.checks.notBackfilledIn != r.stateOf(g)

@@ -353,3 +353,19 @@ func (h *history) scatter() {
 	}
 	h.arrive()
 }
+
+func TestAGangThatWaitsForServicesDoesNotCancelALaterConsolidation(t *testing.T) {
+	s, service := newScattered(moves), gangtest.Group("service", 1)
+	s.run(small())
+	s.Node("large", 8, 64)
+	service.RunsForever = true
+	s.Declare(service)
+	s.Pod(service.ID, "", "service-0", gangtest.Shape(8, 1))
+	s.wait("earlier", 1, 8)
+	s.Pass(time.Hour)
+	s.large = s.wait("large", 2, 4)
+	s.Pass(moves.After)
+	s.Pass(time.Second)
+	s.Node("empty", 0, 0) // causes another pass
+	wantVerdict(t, s.World, s.large, gang.MakingRoom, "2 pods of small")
+}

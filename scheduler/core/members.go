@@ -189,8 +189,8 @@ func (m *Machine) upsertMember(t Member) *member {
 	if g.phase == Started && m.book.ClaimedBy(mem.ID) != nil {
 		t.Role = mem.Role // the member has already claimed a slot of its previous role
 	}
-	if g.starting() || mem.isOut() {
-		t.Shape.Volumes = mem.Shape.Volumes // The start itself binds volumes.
+	if mem.newVolumes = nil; g.starting() || mem.isOut() { // The start itself binds volumes.
+		mem.newVolumes, t.Shape.Volumes = t.Shape.Volumes, mem.Shape.Volumes
 	}
 	if mem.state != bound && (mem.Role != t.Role || !reflect.DeepEqual(mem.Shape, t.Shape)) {
 		m.tolerances.count(&t.Shape, 1)
@@ -204,6 +204,18 @@ func (m *Machine) upsertMember(t Member) *member {
 		}
 	}
 	return mem
+}
+
+// adoptVolumes confines the members of a waiting gang to the volumes that an aborted start has bound.
+func (g *group) adoptVolumes() {
+	for _, mem := range g.order {
+		if mem.newVolumes != nil && mem.state == held {
+			shape := mem.Shape
+			shape.Volumes, mem.newVolumes = mem.newVolumes, nil
+			g.change(mem, mem.Role, shape)
+			g.attempt.invalidate()
+		}
+	}
 }
 
 // forgetOldTemplate clears the recorded reasons why a waiting gang could not start, when its required members now

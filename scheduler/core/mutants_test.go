@@ -146,8 +146,6 @@ var mutantsOfForecasts = []mutant{
 		"return g.backfilled().before == first.decl.ID &&", "return g.backfilled().before != \"\" ||"},
 	{"a backfilled gang is evicted without a grace period", "forecasts.go",
 		"return g.backfilled().until.Add(g.opts.ForecastGrace)", "return g.backfilled().until"},
-	{"a gang that declares a runtime is preempted for a forecast", "forecasts.go",
-		"g.maxRuntime() == 0 && !g.decl.RunsForever", "!g.decl.RunsForever"},
 }
 
 // mutantsOfConsolidation are bugs in consolidation.
@@ -264,7 +262,9 @@ var mutantsOfScenarios = map[string]mutant{
 		"(!lacks.Behind || g.isOwedQuota())", "!lacks.Behind"},
 	"TestAGangKeepsFreedCapacityWhileTheCacheStillHasItsVictim": {"a stale cache aborts a start after evictions", "latch.go",
 		"if g.triesAgain(mem, e) {", "if false {"},
-	"TestAnUnplaceableGangDoesNotCancelThePreemptionOfALaterGang": {"a gang that others may pass cancels their preemption", "preempt.go",
+	"TestTheRuntimeOfAQueueIsNoForecast": {"a gang that has a runtime is backfilled on a forecast", "forecasts.go",
+		"g.maxRuntime() == 0 && !g.decl.RunsForever", "!g.decl.RunsForever"},
+	"TestAGangThatWaitsForServicesDoesNotCancelALaterConsolidation": {"a gang that others may pass cancels their preemption", "preempt.go",
 		" && !g.isNonBlocking(): // the other preemptor", ": // the other preemptor"},
 	"TestMembersThatCannotStartDoNotStopTheGrowthOfOthers": {"a gang grows only by its oldest members", "claim.go",
 		"len(wants) > 1 {", "false {"},
@@ -345,8 +345,8 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestAnUrgentJobPassesABookingForMinResources": {"minResources block an urgent job", "poolchoice.go",
 		"return !h.Request.MinFree.IsZero()", "return false"},
 	"TestAPreemptorGetsANodeThatDrainsPodByPod": {"a backlog takes a draining node", "members.go", "m.awaitDrain(mem)", ""},
-	"TestPodsOfADeletedNodeTakeNoQuotaFromOtherNodes": {"lost pods use the remaining nodes", "queues.go",
-		"total = total.Add(used)", "_ = used"},
+	"TestPodsOfADeletedNodeTakeNoQuotaFromOtherNodes": {"lost pods use the remaining nodes", "../queue/tree.go",
+		"all = all.Add(amount)", ""},
 	"TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst": {"a new leader mixes up the notices", "recover.go",
 		"After(ends[i])", "After(ends[len(ends)-1])"},
 	"TestANewShareIsReclaimedWithoutAPause": {"a change of queues does not end the pause", "queues.go",

@@ -103,3 +103,35 @@ func TestAWaitingGangTakesOverTheNoticesForOptionalPodsOfItsQueue(t *testing.T) 
 		s.want(2, 5, 1)
 	}
 }
+
+// A tenant can create such a pod by setting nodeName.
+func TestAPodOnANodeThatDoesNotExistRaisesNoShare(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(named("x", "y", "z")...)
+	s.submit(workload{name: "borrows", queue: "y", replicas: 8, shape: withGPUs(1, 1)})
+	s.submit(onePod("ghost", "z", 1000, 0))
+	s.BindOutside("ghost-001", "nowhere")
+	s.submit(onePod("owner", "x", 2, 0))
+	s.want(6, 1, 1)
+	for _, q := range s.Machine.QueueRecords() {
+		if q.Entitled.Get(gpu) != 2 {
+			t.Errorf("the static share of queue %s is %s", q.Name, q.Entitled)
+		}
+	}
+}
+
+// Both waiting jobs lack quota, and the later one reserves the free GPUs beside the victim of the urgent one.
+func TestAPreemptorTakesTheCapacityThatIsReservedForALowerPriority(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(10), Notice: new(5 * time.Minute)})
+	ends, urgent := onePod("ends", "q", 4, 3*time.Minute, "n0"), onePod("urgent", "q", 2, 0, "n1", "n2")
+	ends.priority, ends.undeclared, urgent.priority = 1, true, 1
+	s.submit(ends)
+	s.submit(workload{name: "victim", queue: "q", minimum: 3, replicas: 3, shape: onNodes(withGPUs(1, 2), "n1", "n2")})
+	s.submit(urgent)
+	s.wantMessage(s.submit(onePod("later", "q", 4, 0, "n1", "n2")), "pods that are")
+	s.wantEvictions(0)
+	s.want(0, 3, 1, 0)
+}

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -99,4 +100,16 @@ func TestAnOverrunDoesNotReclaimItsNodesAgain(t *testing.T) {
 	s.run(20 * time.Minute)
 	s.wantEvictions(1)
 	s.want(0, 2, 0)
+}
+
+func TestTheRuntimeOfAQueueIsNoForecast(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	s.queues(queue.Spec{Name: "long", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "short", Backfill: true, MaxRuntime: time.Hour})
+	s.submit(onePod("runs", "long", 3, 2*time.Hour))
+	s.submit(onePod("booked", "long", 4, time.Hour))
+	w := s.submit(onePod("passes", "short", 1, 0))
+	if r, _ := s.Machine.Record(w.id()); r.Verdict.Code != gang.Running || len(r.Verdict.Describe().Evidence) > 0 {
+		t.Errorf("got %s", r.Verdict)
+	}
 }

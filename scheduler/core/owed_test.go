@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -86,8 +87,16 @@ func TestGuaranteeOfPriority(t *testing.T) {
 		if job.minimumGPUs() > c.staticShare(job.queue) || !c.fits(&job, func(w *workload) bool { return w.queue != job.queue }) {
 			return
 		}
+		// Priority gives no right to the free capacity that is booked for another queue, unless the job has victims.
+		isBooked := func(other *workload) bool {
+			_, booked := c.Machine.Booked()[other.id()]
+			return booked && other.queue != job.queue &&
+				slices.ContainsFunc(slices.Collect(maps.Keys(c.Nodes)), func(n string) bool { return c.accepts(other, n) && c.accepts(&job, n) })
+		}
 		w := c.create(job, 1)
-		if c.run(20 * time.Minute); w.started.IsZero() {
+		c.run(20 * time.Minute)
+		hasVictims := c.used(job.queue, func(*workload) bool { return true }) > 0
+		if w.started.IsZero() && (hasVictims || !slices.ContainsFunc(c.workloads, isBooked)) {
 			c.fail("the last job waits\n%s", c.describe())
 		}
 	})
@@ -141,10 +150,15 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 			return w.queue != job.queue || job.priority == 0 ||
 				slices.ContainsFunc(c.pods(w, true), func(id gang.PodID) bool { return !c.accepts(&job, c.Bound[id]) })
 		}
+		all, needs := c.staticShare(""), map[string]int64{}
 		for _, name := range []string{job.queue, job.queue[:2]} {
-			if c.used(name, counts)+job.minimumGPUs() > c.staticShare(name) {
-				return
-			}
+			needs[name] = c.used(name, counts) + job.minimumGPUs()
+		}
+		isWithinShareOf := func(gpus int64) bool {
+			return needs[job.queue]*all <= c.staticShare(job.queue)*gpus && needs[job.queue[:2]]*all <= c.staticShare(job.queue[:2])*gpus
+		}
+		if !isWithinShareOf(all) {
+			return
 		}
 		w, observe, evicted, before := c.addCopy(job), c.Observe, false, c.describe()
 		c.Observe = func(e core.Stamped, out []core.Decision) {
@@ -156,10 +170,26 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 				}
 			}
 		}
-		if c.settle(); evicted && c.running(w) == 0 {
+		// The evictions can free nodes outside the pool of the job, which lowers the shares of that pool.
+		if c.settle(); evicted && c.running(w) == 0 && isWithinShareOf(all-c.freeOutside(w)) {
 			c.fail("pods were evicted in vain for %+v\nbefore:\n%safter:\n%s", *w, before, c.describe())
 		}
 	})
+}
+
+// freeOutside returns the free GPUs of the nodes that a workload cannot use.
+func (c *site) freeOutside(w *workload) (gpus int64) {
+	for node := range c.Nodes {
+		if !c.accepts(w, node) {
+			gpus += gpusPerNode
+		}
+	}
+	for id, node := range c.Bound {
+		if !c.accepts(w, node) {
+			gpus -= c.of[id].shape.Request.Get(gpu)
+		}
+	}
+	return gpus
 }
 
 // The queue that deserves the cluster arrives while a borrower preempts its own job.

@@ -65,8 +65,10 @@ func TestGuaranteeThatAPreemptorGetsFreedCapacityFirst(t *testing.T) {
 		}
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)
-			if r, _ := c.Machine.Record(urgent.id()); r.Phase == core.Storing { // A driver is released after its capacity is stored.
-				waits = false
+			for _, d := range out { // A driver is released after its capacity is stored.
+				if store, is := d.(core.StoreReservation); is && store.Gang == urgent.id() && len(store.Slots) > 0 {
+					waits = false
+				}
 			}
 			first := slices.IndexFunc(out, func(d core.Decision) bool { _, starts := d.(core.Release); return starts })
 			isPartlyBound := func(w *workload) bool { return w != urgent && w.spark && c.running(w) > 0 && c.running(w) < w.minimum }

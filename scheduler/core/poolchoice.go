@@ -215,13 +215,20 @@ func (g *group) noteHeldPools(r *planner.Request) {
 	}
 }
 
-// searchInAnyPool is like search, but gives the gang the assignment whose victims come first in the order of evictions.
-func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) (*preemption.Query, preemption.Found, bool) {
-	q, found, ok := m.search(g, kind, c)
-	if ok && (kind == preemption.Consolidate || !found.EvictsGang()) || c.round > 0 || !g.usesPools() {
+// victimSearch searches for victims in a gang's current assignment.
+type victimSearch func() (*preemption.Query, preemption.Found, bool)
+
+// searchInAnyPool gives a real or hypothetical gang the assignment whose victims come first in the order of evictions. If fixed is
+// true, the gang keeps its assignment.
+func (m *Machine) searchInAnyPool(
+	g *group, kind preemption.Kind, fixed bool, search victimSearch,
+) (*preemption.Query, preemption.Found, bool) {
+	q, found, ok := search()
+	isBest := func() bool { return ok && (kind == preemption.Consolidate || !found.EvictsGang()) }
+	if isBest() || fixed || !g.usesPools() {
 		return q, found, ok
 	}
-	best, growth, changed := g.assigned, g.growth, false
+	best, growth, changed, isReal := g.assigned, g.growth, false, m.groups[g.decl.ID] == g
 	searched, _ := g.wants(g.nextMembers())
 	g.firstAssignment(m.pools.mightFitLater, func() bool {
 		n := g.nextMembers()
@@ -230,17 +237,20 @@ func (m *Machine) searchInAnyPool(g *group, kind preemption.Kind, c *planCheck) 
 		if slices.EqualFunc(wants, searched, samePool) || lacks != nil && (lacks.Never || lacks.OfPart() || kind == preemption.Consolidate) {
 			return false
 		}
-		g.notePending()
-		other, victims, exist := m.search(g, kind, c)
+		if isReal {
+			g.notePending()
+		}
+		other, victims, exist := search()
 		// Pods on notice leave only if a preemption counts on them, for example after a restart of the scheduler.
 		if exist && len(victims.Units)+len(m.notices.gangs) > 0 && (!ok || victims.GoesBefore(&found, g.queueName())) {
 			q, found, ok, best, growth, changed = other, victims, true, g.assigned, g.growth, true
 		}
-		return ok && (kind == preemption.Consolidate || !found.EvictsGang())
+		return isBest()
 	})
-	g.assigned, g.growth = best, growth
-	if g.notePending(); changed {
-		m.poolsChanged(g)
+	if g.assigned, g.growth = best, growth; isReal {
+		if g.notePending(); changed {
+			m.poolsChanged(g)
+		}
 	}
 	return q, found, ok
 }

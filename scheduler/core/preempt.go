@@ -86,7 +86,9 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		}
 		c = &planCheck{avoid: map[string]bool{}, maxGrowth: g.growth / 2} // the filters may accept fewer members
 	}
-	q, found, ok := m.searchInAnyPool(g, kind, c)
+	q, found, ok := m.searchInAnyPool(g, kind, c.round > 0, func() (*preemption.Query, preemption.Found, bool) {
+		return m.search(g, kind, c)
+	})
 	switch _, better := m.searchInsteadOfGang(g, &found); {
 	case ok && better != nil:
 		m.notices.rival, m.nothingToOffer = g.decl.ID, false

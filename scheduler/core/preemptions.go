@@ -94,12 +94,14 @@ func (m *Machine) startPreemptors() {
 	isTurnKept := false
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		g := m.groups[pre.For]
+		if m.stillWaits(pre) && !isTurnKept {
+			m.displaceLowerPriorities(g)
+		}
 		switch next := pre.RetryAt(planInterval); {
 		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
 		case isTurnKept && len(m.noticedFor(pre)) > 0, m.yieldCapacity(g):
 		case g.pinned != nil:
 			m.startPinned(g)
-			isTurnKept = isTurnKept || g.keepsTurn()
 		case g.phase == Waiting && m.wouldFailAgain(g):
 		case next.After(m.now) && (pre.TriedIn == m.book.Changes().Freed || len(m.noticedFor(pre)) == 0):
 			m.alarmAt(g, next)
@@ -111,6 +113,7 @@ func (m *Machine) startPreemptors() {
 				m.tryStart(g)
 			}
 		}
+		isTurnKept = isTurnKept || g.keepsTurn()
 	}
 }
 

@@ -107,12 +107,8 @@ func (m *Machine) recharge() {
 	}
 	if now := m.book.Changes(); now != m.totalAt || m.tolerances.changed {
 		m.totalAt, m.tolerances.changed = now, false
-		total, lost := m.book.ForGangs(), m.book.OnLostNodes()
-		for _, used := range lost {
-			total = total.Add(used) // Such pods take nothing from the remaining nodes.
-		}
-		m.queues.SetTotal(total)
-		m.queues.SetLost(lost)
+		m.queues.SetTotal(m.book.ForGangs())
+		m.queues.SetLost(m.book.OnLostNodes())
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
 	}
 }

@@ -40,6 +40,8 @@ type member struct {
 	evictionError      string
 	// notice is the notice that this Machine has given or adopted.
 	notice Notice
+	// newVolumes is a value for Shape.Volumes that arrived during a start, or nil.
+	newVolumes [][]gang.Term
 }
 
 // isOut reports whether a member is released to kube-scheduler and not bound yet.

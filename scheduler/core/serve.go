@@ -102,6 +102,9 @@ func (m *Machine) enqueue(g *group) {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
 		g.bookedFor, g.delayedByOverrun = time.Time{}, false
 	}
+	if g.epoch > 0 {
+		g.adoptVolumes()
+	}
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
 	m.queues.Add(g.queueEntry())

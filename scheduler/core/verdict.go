@@ -107,7 +107,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}) {
 		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim them once its victims have ended.")
 	}
-	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !lacks.OfCluster() && !g.entitled {
+	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !g.entitled {
 		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
 	}
 	if v.Code == gang.NoRoom {

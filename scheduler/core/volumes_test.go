@@ -86,3 +86,22 @@ func TestARejectedGangDoesNotStandForItsKind(t *testing.T) {
 	s.submit(workload{name: "regional", queue: "x", minimum: 1, replicas: 1, shape: shape})
 	s.want(1, 0, 0, 1)
 }
+
+func TestAVolumeThatAnAbortedStartHasBoundConfinesItsPod(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	s.Async = true
+	w := s.add(onePod("local", "", 4, 0))
+	s.replace()
+	s.Members["local-001"].Shape = s.withVolumeOn(w.shape, "lost")
+	s.SendPod("local-001")
+	s.nodes(1, 16, 4)
+	delete(s.Nodes, "n0")
+	s.Send(core.NodeGone{Name: "n0"})
+	s.Async = false
+	s.DeliverAll()
+	s.run(time.Minute)
+	if r, _ := s.Machine.Record(w.id()); r.Verdict.Cause() != cause.VolumeUnavailable {
+		t.Errorf("got %s", r.Verdict)
+	}
+}

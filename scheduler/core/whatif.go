@@ -156,7 +156,11 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 	demand := queue.Demand{All: g.quotaWithReserve(n)}
 	refusal := m.turn.Predict(f.Queue, demand)
 	if refusal != nil && refusal.Behind {
-		if own := m.queues.CheckLimits(f.Queue, demand); own != nil || !m.withholdsQuotaBefore(g, e, refusal) {
+		withholds := func(earlier *group) bool {
+			lacks := earlier.quota.lacks
+			return lacks != nil && !lacks.Never && (earlier.queueName() == e.Queue || !lacks.Behind && lacks.Queue == refusal.Queue)
+		}
+		if own := m.queues.CheckLimits(f.Queue, demand); own != nil || !m.waitsBefore(g, e, withholds) {
 			refusal = own
 		}
 	}
@@ -211,14 +215,6 @@ func (m *Machine) supposeHolds(g *group) *admission.Table {
 	return holds
 }
 
-// withholdsQuotaBefore reports whether a gang ahead of the hypothetical gang waits for the quota that a refusal names.
-func (m *Machine) withholdsQuotaBefore(hypothetical *group, e queue.Entry, r *queue.Refusal) bool {
-	return m.waitsBefore(hypothetical, e, func(g *group) bool {
-		lacks := g.quota.lacks
-		return lacks != nil && !lacks.Never && (g.queueName() == e.Queue || !lacks.Behind && lacks.Queue == r.Queue)
-	})
-}
-
 // predictEvictions returns the victims of a hypothetical gang with the given verdict, and their query, or nil.
 func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*preemption.Query, *preemption.Found) {
 	quota := code == gang.OverQuota
@@ -234,32 +230,23 @@ func (m *Machine) predictEvictions(g *group, e queue.Entry, code gang.Code) (*pr
 			continue
 		}
 		g.foundNoVictims = search.afterFailure
-		var found *preemption.Found
-		var query *preemption.Query
-		find := func() (done bool) {
+		q, found, ok := m.searchInAnyPool(g, search.kind, false, func() (q *preemption.Query, found preemption.Found, ok bool) {
 			defer m.queues.SupposePending(e.Gang, e.Queue, g.demand(g.need()).All)()
 			if !m.wouldSearch(g, e) {
-				return false
+				return nil, found, false
 			}
-			q := m.victimsQuery(g, e, search.kind)
-			victims, ok := g.findVictims(m.supposeHolds(g), m.preemptorOf(g, q))
-			if !ok && search.afterFailure {
-				var losers preemption.UnderWay
-				losers, q, victims = m.searchDisplacing(g, e)
-				ok = len(losers) > 0
-			} else if other, better := m.searchInsteadOfGang(g, &victims); better != nil {
-				q, victims = other, *better
+			q = m.victimsQuery(g, e, search.kind)
+			if found, ok = g.findVictims(m.supposeHolds(g), m.preemptorOf(g, q)); !ok && search.afterFailure {
+				losers, other, displacing := m.searchDisplacing(g, e)
+				return other, displacing, len(losers) > 0
 			}
-			if ok && (found == nil || len(victims.Units) > 0 && victims.GoesBefore(found, e.Queue)) {
-				found, query = &victims, q
+			if other, better := m.searchInsteadOfGang(g, &found); better != nil {
+				return other, *better, true
 			}
-			return found != nil && !found.EvictsGang()
-		}
-		if !find() && search.kind == preemption.Reclaim {
-			g.firstAssignment(m.pools.mightFitLater, find)
-		}
-		if found != nil {
-			return query, found
+			return q, found, ok
+		})
+		if ok {
+			return q, &found
 		}
 	}
 	return nil, nil
@@ -290,7 +277,7 @@ func (g *group) lacksQuotaOfPart() bool {
 // isBlockedBefore reports whether a gang that waits ahead of e cannot be passed. e is the entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	backfills := m.opts.Backfill > 0 && m.holds.Preemptions().Exclusive() == nil
-	return m.cutOff.describe(e, m.classOf(hypothetical)) != nil || m.waitsBefore(hypothetical, e, func(g *group) bool {
+	return m.cutOff.omits(e, m.classOf(hypothetical)) || m.waitsBefore(hypothetical, e, func(g *group) bool {
 		if g.queueName() == e.Queue && !m.queues.Backfills(e.Queue) {
 			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
 		}

@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/ledger"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -51,9 +52,42 @@ func (g *group) isReady() bool {
 }
 
 // mayTakeOver reports whether a gang's priority gives it the capacity that is freed for another gang. other can be nil.
-func (g *group) mayTakeOver(other *group) bool {
+func (g *group) mayTakeOver(other *group) bool { return g.isMoreUrgentThan(other) && g.isReady() }
+
+// isMoreUrgentThan reports whether another gang waits in the same queue with a lower priority. other can be nil.
+func (g *group) isMoreUrgentThan(other *group) bool {
 	return other != nil && other.phase == Waiting && g.queueName() == other.queueName() &&
-		g.queueEntry().Priority > other.queueEntry().Priority && g.isReady()
+		g.queueEntry().Priority > other.queueEntry().Priority
+}
+
+// displaceLowerPriorities ends the preemptions of less urgent gangs, if a preemptor can spare its victims by starting on their
+// reserved capacity.
+func (m *Machine) displaceLowerPriorities(g *group) {
+	pre := g.preempts
+	if g.phase != Waiting || len(m.notices.gangs) == 0 || pre.Rejected || pre.TriedIn == m.book.Changes().Freed {
+		return
+	}
+	var lower preemption.UnderWay
+	var kept []ledger.SlotID
+	for _, other := range m.holds.Preemptions() {
+		if slots := other.Kept(m.book); len(slots) > 0 && m.stillWaits(other) && g.isMoreUrgentThan(m.groups[other.For]) {
+			lower, kept = append(lower, other), append(kept, slots...)
+		}
+	}
+	if len(lower) == 0 || len(m.noticedFor(pre)) == 0 {
+		return
+	}
+	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
+	if m.holds.Decide(j).Obstacle != admission.Capacity {
+		return
+	}
+	j.Kept = slices.Concat(j.Kept, kept)
+	shares := m.holds.Decide(j).Shares
+	for _, other := range lower {
+		if slices.ContainsFunc(shares, func(s planner.Share) bool { return other.IsOn(s.Node) }) {
+			m.searchAgain(other, g.describeTakeover(m.groups[other.For]))
+		}
+	}
 }
 
 // mightDisplace is a quick test for a better claim. A preemptor that still has a hold was promised its start, and yields only to

@@ -129,12 +129,13 @@ func (t *Tree) fairShares() map[*node]resource.Vector {
 // capacity after all other victims are gone. A queue therefore loses at most the capacity that it has borrowed, plus
 // the amount by which its last victim exceeds that capacity.
 func (r *ReclaimRights) Allows(losses []Loss) bool {
-	gone := r.sumBelow(r.tree.root, r.lostBeside(losses), r.leaving, losses)
+	gone := r.goneAfter(losses)
 	return !slices.ContainsFunc(losses, func(l Loss) bool { return !r.allows(l, gone) })
 }
 
-// lostBeside returns the usage on deleted nodes that the given and the earlier evictions do not include.
-func (r *ReclaimRights) lostBeside(losses []Loss) (rest []Loss) {
+// goneAfter returns the usage that each queue loses through the given and the earlier evictions, or has on deleted nodes.
+func (r *ReclaimRights) goneAfter(losses []Loss) map[*node]resource.Vector {
+	var rest []Loss
 	for name, lost := range r.tree.lost {
 		for _, l := range slices.Concat(r.leaving, losses) {
 			if l.Queue == name {
@@ -143,7 +144,7 @@ func (r *ReclaimRights) lostBeside(losses []Loss) (rest []Loss) {
 		}
 		rest = append(rest, Loss{Queue: name, Of: lost})
 	}
-	return rest
+	return r.sumBelow(r.tree.root, rest, r.leaving, losses)
 }
 
 // RulesOut reports whether all pods of a running gang are safe from the waiting gang, regardless of other evictions. l

@@ -144,8 +144,9 @@ func (n *node) exceedsOf(name string, asked int64, total resource.Vector, has, w
 	case limited && grows && committed > limit:
 		r.Used, r.Limit, r.Reserved = committed-asked, limit, true
 	// If no unused guarantees are involved, the gang lacks capacity, not quota.
-	case n.parent == nil && grows && committed > total.Get(name) && (committed > used || n.guaranteeMayFallIdle(name)):
-		r.Used, r.Limit, r.Reserved = committed-asked, total.Get(name), true
+	case n.parent == nil && grows && committed-n.tree.allLost.Get(name) > total.Get(name) &&
+		(committed > used || n.guaranteeMayFallIdle(name)):
+		r.Used, r.Limit, r.Reserved = committed-n.tree.allLost.Get(name)-asked, total.Get(name), true
 	default:
 		return nil
 	}

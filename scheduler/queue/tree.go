@@ -19,8 +19,9 @@ type Tree struct {
 	// nominal is the capacity of all nodes that queues share. unusable is the part that no gang can use, and total is
 	// the rest.
 	nominal, unusable, total resource.Vector
-	// lost holds the usage of each queue on deleted nodes.
-	lost map[string]resource.Vector
+	// lost holds the usage of each queue on deleted nodes, and allLost is the sum.
+	lost    map[string]resource.Vector
+	allLost resource.Vector
 	// totals changes whenever total is recomputed.
 	totals uint64
 	// accounts holds the charge of each gang.
@@ -159,14 +160,21 @@ func (t *Tree) SetUnusable(unusable resource.Vector) {
 	}
 }
 
-// SetLost records the usage of gangs on deleted nodes. It counts toward limits, but does not make a queue a borrower.
+// SetLost records the usage of gangs on deleted nodes. It counts toward capabilities, but takes nothing from the remaining nodes,
+// and does not make a queue a borrower.
 func (t *Tree) SetLost(used map[gang.ID]resource.Vector) {
 	if t.lost = nil; len(used) > 0 {
 		t.lost = map[string]resource.Vector{}
 	}
+	var all resource.Vector
 	for id, amount := range used {
 		name := t.accounts[id].queue
 		t.lost[name] = t.lost[name].Add(amount)
+		all = all.Add(amount)
+	}
+	if !t.allLost.Equal(all) {
+		t.allLost = all
+		t.resize()
 	}
 }
 

@@ -36,7 +36,7 @@ func (r *Refusal) Words() gang.Words {
 		Fix:      r.fix(),
 	}
 	if r.OfCluster() {
-		w.Summary = fmt.Sprintf("waiting for capacity: %s not guaranteed to other queues", asked)
+		w.Summary = fmt.Sprintf("waiting for capacity: %s in the cluster", asked)
 	}
 	return w
 }

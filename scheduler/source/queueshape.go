@@ -89,18 +89,23 @@ func (c *collector) queuesChanged() {
 // reshape emits new events for the waiting gang members, the pods with devices, and the future Spark executors whose
 // requests or placement constraints have changed.
 func (c *collector) reshape() {
+	c.emitAgain(func(p *pod) bool { return !p.isBound() || len(p.claims)+len(p.emitted.Pod.Request.Extra) > 0 })
+	for _, id := range ordered.Keys(c.apps) {
+		c.declareApp(c.apps[id])
+	}
+}
+
+// emitAgain emits the matching pods that were emitted before, in a fixed order.
+func (c *collector) emitAgain(matches func(*pod) bool) {
 	var pods []*pod
 	for _, p := range c.pods {
-		if p.emitted != nil && (!p.isBound() || len(p.claims)+len(p.emitted.Pod.Request.Extra) > 0) {
+		if p.emitted != nil && matches(p) {
 			pods = append(pods, p)
 		}
 	}
 	slices.SortFunc(pods, func(a, b *pod) int { return cmp.Compare(a.obj.UID, b.obj.UID) })
 	for _, p := range pods {
 		c.emitPod(p)
-	}
-	for _, id := range ordered.Keys(c.apps) {
-		c.declareApp(c.apps[id])
 	}
 }
 

@@ -1,9 +1,7 @@
 package source
 
 import (
-	"cmp"
 	"reflect"
-	"slices"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -60,16 +58,9 @@ func (c *collector) setVolume(name string, v *boundVolume) {
 	if v != nil {
 		c.volumes.byName[name], c.volumes.byClaim[v.claim] = v, v
 	}
-	var changed []*pod
-	for _, p := range c.pods {
-		if !p.isBound() && p.emitted != nil && !reflect.DeepEqual(p.emitted.Member.Shape.Volumes, c.volumes.of(p.obj)) {
-			changed = append(changed, p)
-		}
-	}
-	slices.SortFunc(changed, func(a, b *pod) int { return cmp.Compare(a.obj.UID, b.obj.UID) })
-	for _, p := range changed {
-		c.emitPod(p)
-	}
+	c.emitAgain(func(p *pod) bool {
+		return !p.isBound() && !reflect.DeepEqual(p.emitted.Member.Shape.Volumes, c.volumes.of(p.obj))
+	})
 }
 
 // of returns the value of gang.Shape.Volumes for a pod.
