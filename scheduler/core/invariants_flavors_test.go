@@ -41,7 +41,10 @@ func flavorsAreRespected(s Seen) error {
 		for _, q := range m.chain(g) {
 			for _, limit := range q.Capability {
 				name, flavor := resource.CutFlavor(limit.Name)
-				if used := m.usedInFlavor(q.Name, name, flavor); flavor != "" && flavor == n.Flavor && slot.Shape.Request.Get(name) > 0 && used > limit.Value {
+				if flavor == "" || flavor != n.Flavor || slot.Shape.Request.Get(name) == 0 {
+					continue
+				}
+				if used := m.usedInFlavor(q.Name, name, flavor); used > limit.Value && !s.usesReserve(slot.Gang, limit.Name) {
 					return fmt.Errorf("%s gets capacity, and queue %s has %d of %d %s", slot.Gang, q.Name, used, limit.Value, limit.Name)
 				}
 			}
@@ -59,6 +62,24 @@ func (s Seen) movesInFlavor(slot *ledger.Slot) bool {
 		}
 	}
 	return false
+}
+
+// usesReserve reports whether a gang's new slots use only the flavor quota of the placeholders that they replace. A gang keeps
+// that quota if an administrator lowers its limit.
+func (s Seen) usesReserve(id gang.ID, quota string) bool {
+	book, left := s.Machine.book, int64(0)
+	for _, old := range s.Before.slots {
+		if old.Gang == id && old.Placeholder && book.Slot(old.ID) == nil {
+			left += old.Flavored.Get(quota)
+		}
+	}
+	reserved := left > 0
+	for _, slot := range s.Machine.allSlots() {
+		if slot.Gang == id && s.Before.slots[slot.ID] == nil {
+			left -= book.SlotQuota(slot).Get(quota)
+		}
+	}
+	return reserved && left >= 0
 }
 
 func (m *Machine) usedInFlavor(in, name, flavor string) (sum int64) {
