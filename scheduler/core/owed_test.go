@@ -87,7 +87,7 @@ func TestGuaranteeOfPriority(t *testing.T) {
 		if job.minimumGPUs() > c.staticShare(job.queue) || !c.fits(&job, func(w *workload) bool { return w.queue != job.queue }) {
 			return
 		}
-		// Priority gives no right to the free capacity that is booked for another queue, unless the job has victims.
+		// Priority gives no right to the free capacity that is booked for another queue.
 		isBooked := func(other *workload) bool {
 			_, booked := c.Machine.Booked()[other.id()]
 			return booked && other.queue != job.queue &&
@@ -95,8 +95,9 @@ func TestGuaranteeOfPriority(t *testing.T) {
 		}
 		w := c.create(job, 1)
 		c.run(20 * time.Minute)
-		hasVictims := c.used(job.queue, func(*workload) bool { return true }) > 0
-		if w.started.IsZero() && (hasVictims || !slices.ContainsFunc(c.workloads, isBooked)) {
+		all := func(*workload) bool { return true }
+		needsFreeNodes := c.fits(w, all) && c.used(job.queue, all) < job.minimumGPUs()
+		if w.started.IsZero() && (!needsFreeNodes || !slices.ContainsFunc(c.workloads, isBooked)) {
 			c.fail("the last job waits\n%s", c.describe())
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
@@ -60,8 +61,8 @@ func (g *group) isMoreUrgentThan(other *group) bool {
 		g.queueEntry().Priority > other.queueEntry().Priority
 }
 
-// displaceLowerPriorities ends the preemptions of less urgent gangs, if a preemptor can spare its victims by starting on their
-// reserved capacity.
+// displaceLowerPriorities lets a preemptor spare its victims by starting on the capacity that is reserved for less urgent gangs. It
+// ends only the preemptions that wait for nothing but those victims, because they would end with its start anyway.
 func (m *Machine) displaceLowerPriorities(g *group) {
 	pre := g.preempts
 	if g.phase != Waiting || len(m.notices.gangs) == 0 || pre.Rejected || pre.TriedIn == m.book.Changes().Freed {
@@ -69,12 +70,16 @@ func (m *Machine) displaceLowerPriorities(g *group) {
 	}
 	var lower preemption.UnderWay
 	var kept []ledger.SlotID
+	isIndependent := func(id gang.PodID) bool { _, shared := pre.Departing[id]; return !shared }
 	for _, other := range m.holds.Preemptions() {
-		if slots := other.Kept(m.book); len(slots) > 0 && m.stillWaits(other) && g.isMoreUrgentThan(m.groups[other.For]) {
-			lower, kept = append(lower, other), append(kept, slots...)
+		if len(other.Victims) > 0 || len(other.Departing) == 0 || !m.stillWaits(other) || !g.isMoreUrgentThan(m.groups[other.For]) {
+			continue
+		}
+		if noticed := m.noticedFor(other); len(noticed) == len(other.Departing) && !slices.ContainsFunc(noticed, isIndependent) {
+			lower, kept = append(lower, other), append(kept, other.Kept(m.book)...)
 		}
 	}
-	if len(lower) == 0 || len(m.noticedFor(pre)) == 0 {
+	if len(kept) == 0 {
 		return
 	}
 	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
