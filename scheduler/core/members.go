@@ -209,7 +209,7 @@ func (m *Machine) upsertMember(t Member) *member {
 // adoptVolumes confines the members of a waiting gang to the volumes that an aborted start has bound.
 func (g *group) adoptVolumes() {
 	for _, mem := range g.order {
-		if mem.newVolumes != nil && mem.state == held {
+		if mem.newVolumes != nil && mem.state == held && !reflect.DeepEqual(mem.newVolumes, mem.Shape.Volumes) {
 			shape := mem.Shape
 			shape.Volumes, mem.newVolumes = mem.newVolumes, nil
 			g.change(mem, mem.Role, shape)
