@@ -95,12 +95,25 @@ func TestGuaranteeOfPriority(t *testing.T) {
 		}
 		w := c.create(job, 1)
 		c.run(20 * time.Minute)
-		all := func(*workload) bool { return true }
-		needsFreeNodes := c.fits(w, all) && c.used(job.queue, all) < job.minimumGPUs()
+		needsFreeNodes := c.fits(w, func(*workload) bool { return true }) && !c.fitsInOwnPods(w)
 		if w.started.IsZero() && (!needsFreeNodes || !slices.ContainsFunc(c.workloads, isBooked)) {
 			c.fail("the last job waits\n%s", c.describe())
 		}
 	})
+}
+
+// fitsInOwnPods reports whether a gang fits one flavor with only the GPUs that its queue uses on suitable nodes.
+func (c *site) fitsInOwnPods(w *workload) bool {
+	onNode, inFlavor := map[string]int64{}, map[string]int{}
+	for id, node := range c.Bound {
+		if other := c.of[id]; other.queue == w.queue && c.accepts(w, node) {
+			onNode[node] += other.shape.Request.Get(gpu)
+		}
+	}
+	for node, gpus := range onNode {
+		inFlavor[c.Nodes[node].Flavor] += int(gpus / w.shape.Request.Get(gpu))
+	}
+	return max(inFlavor[""], inFlavor["a"], inFlavor["b"]) >= w.minimum
 }
 
 // The team's own jobs use its share, in any pool. Another queue has borrowed the free GPUs.
