@@ -97,10 +97,8 @@ func guaranteesAreKept(s Seen) error {
 // the sibling queues.
 func (m *Machine) leavesGuarantees(g *group, got resource.Vector) (err error) {
 	records, promised, total := m.queues.Records(), m.recordsWithPromises(), m.book.ForGangs()
-	for _, mem := range m.members {
-		if pod, isBound := m.book.Pod(mem.ID); isBound && m.book.Node(pod.Node) == nil {
-			total = total.Add(m.book.PodQuota(&pod))
-		}
+	for _, used := range m.book.OnLostNodes() {
+		total = total.Add(used)
 	}
 	got.Each(func(name string, _ int64) {
 		for _, at := range m.chain(g) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/resource"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -105,13 +106,14 @@ func TestAWaitingGangTakesOverTheNoticesForOptionalPodsOfItsQueue(t *testing.T) 
 }
 
 // A tenant can create such a pod by setting nodeName.
-func TestAPodOnANodeThatDoesNotExistRaisesNoShare(t *testing.T) {
+func TestAPodOnANodeThatDoesNotExistChangesNoShare(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(2, 16, 4)
 	s.queues(named("x", "y", "z")...)
 	s.submit(workload{name: "borrows", queue: "y", replicas: 8, shape: withGPUs(1, 1)})
 	s.submit(onePod("ghost", "z", 1000, 0))
 	s.BindOutside("ghost-001", "nowhere")
+	s.Send(core.PodSet{Pod: cluster.Pod{ID: "no-gang", Node: "nowhere", Request: withGPUs(1, 4).Request}})
 	s.submit(onePod("owner", "x", 2, 0))
 	s.want(6, 1, 1)
 	for _, q := range s.Machine.QueueRecords() {
