@@ -8,6 +8,7 @@ import (
 
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/internal/dev/slowtest"
@@ -23,13 +24,13 @@ func TestARestartedSchedulerKnowsHowLongGangsRun(t *testing.T) {
 		name := fmt.Sprint("run-", i)
 		s.podGroup(name, 1)
 		s.pod(name, name, "1")
-		s.await(name+" runs", func() bool { return len(s.bound()) == i+1 })
-		p, err := s.client.CoreV1().Pods("default").Get(s.ctx, name, metav1.GetOptions{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.Status.Phase = v1.PodSucceeded
-		if _, err := s.client.CoreV1().Pods("default").UpdateStatus(s.ctx, p, metav1.UpdateOptions{}); err != nil {
+		pods := s.client.CoreV1().Pods("default")
+		s.await(name+" runs", func() bool {
+			p, err := pods.Get(s.ctx, name, metav1.GetOptions{})
+			return err == nil && p.Status.Phase == v1.PodRunning
+		})
+		succeed := []byte(`{"status": {"phase": "Succeeded"}}`)
+		if _, err := pods.Patch(s.ctx, name, types.MergePatchType, succeed, metav1.PatchOptions{}, "status"); err != nil {
 			t.Fatal(err)
 		}
 	}
