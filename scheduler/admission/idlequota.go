@@ -10,17 +10,25 @@ import (
 
 // Quota is of no use to a gang until it also has nodes. This file lets other gangs use it in the meantime.
 
-// LacksNodesAt reports whether a gang that waits for quota cannot have its nodes until after a time. It counts only on blockers
-// that are older than the hold, and that the gang cannot reclaim from.
-func (t *Table) LacksNodesAt(h *Hold, at time.Time) bool {
-	return h.onNodes != nil && slices.ContainsFunc(h.onNodes.After, func(e booking.Ending) bool {
+// LacksNodesAt reports whether a gang that waits for quota cannot have its nodes until after a time.
+func (t *Table) LacksNodesAt(h *Hold, at time.Time) bool { return t.nodesFrom(h, at).After(at) }
+
+// nodesFrom returns the first time, beginning with at, when a gang that waits for quota might have its nodes. It counts only on
+// blockers that are older than the hold, and that the gang cannot reclaim from.
+func (t *Table) nodesFrom(h *Hold, at time.Time) time.Time {
+	if h.onNodes == nil {
+		return at
+	}
+	for _, e := range h.onNodes.After {
 		if !e.Known || !e.At.After(at) || !t.predates(e.Gang, h) {
-			return false
+			continue
 		}
 		queues, used := t.cluster.Queues, t.cluster.Book.Charge(e.Gang)
-		name := queues.ChargedTo(e.Gang)
-		return name == h.Queue || queues.IsEntitled(name, used, used) || !h.Asks.Fits(queues.FairShare(h.Queue))
-	})
+		if name := queues.ChargedTo(e.Gang); name == h.Queue || queues.IsEntitled(name, used, used) || !h.Asks.Fits(queues.FairShare(h.Queue)) {
+			at = e.At
+		}
+	}
+	return at
 }
 
 // LendsQuota reports whether a booking waits for a gang of another queue that has no known end. Its quota

@@ -195,5 +195,5 @@ func (t *Table) KeepsQuota(h *Hold, c *Claim) bool {
 	if !limited {
 		q = &quota{table: t, hold: h}
 	}
-	return q.sufficesBeside(future.EndedBy(h.At), c)
+	return q.sufficesBeside(future.EndedBy(t.nodesFrom(h, h.At)), c)
 }

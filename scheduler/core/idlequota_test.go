@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -38,6 +39,26 @@ func TestAWaitForQuotaAndNodesAllowsBackfillUntilBothAreFree(t *testing.T) {
 		s.want(1, 1, 0, 1, 0)
 		s.wantMessage(big, "must still reclaim nodes")
 	}
+}
+
+func TestWhatIfCountsTheQuotaThatReturnsWithTheNodes(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 4)
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(6)})
+	s.submit(onePod("frees-quota", "q", 2, time.Hour, "n0"))
+	s.submit(onePod("frees-node", "q", 3, 2*time.Hour, "n1"))
+	s.submit(onePod("waits", "q", 3, time.Hour, "n1"))
+	long := onePod("long", "q", 1, 9*time.Hour, "n0")
+	f := s.Machine.WhatIf(gang.Gang{
+		ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: "q", Created: s.Now, Runtime: long.runtime,
+		Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: long.shape}},
+	}, 0)
+	if f.Verdict.Code != gang.Reserved {
+		t.Errorf("predicted %s", f.Verdict)
+	}
+	s.submit(long)
+	s.run(2 * time.Hour)
+	s.want(0, 0, 1, 1)
 }
 
 func TestAWaitForQuotaDoesNotCountOnNodesThatItCanReclaim(t *testing.T) {
