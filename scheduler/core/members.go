@@ -189,8 +189,12 @@ func (m *Machine) upsertMember(t Member) *member {
 	if g.phase == Started && m.book.ClaimedBy(mem.ID) != nil {
 		t.Role = mem.Role // the member has already claimed a slot of its previous role
 	}
-	if mem.newVolumes = nil; g.starting() || mem.isOut() { // The start itself binds volumes.
-		mem.newVolumes, t.Shape.Volumes = t.Shape.Volumes, mem.Shape.Volumes
+	delete(g.newVolumes, mem.ID)
+	if (g.starting() || mem.isOut()) && !reflect.DeepEqual(t.Shape.Volumes, mem.Shape.Volumes) { // The start itself binds volumes.
+		if g.newVolumes == nil {
+			g.newVolumes = map[gang.PodID][][]gang.Term{}
+		}
+		g.newVolumes[mem.ID], t.Shape.Volumes = t.Shape.Volumes, mem.Shape.Volumes
 	}
 	if mem.state != bound && (mem.Role != t.Role || !reflect.DeepEqual(mem.Shape, t.Shape)) {
 		m.tolerances.count(&t.Shape, 1)
@@ -206,13 +210,21 @@ func (m *Machine) upsertMember(t Member) *member {
 	return mem
 }
 
-// adoptVolumes confines the members of a waiting gang to the volumes that an aborted start has bound.
+// adoptVolumes confines the members that have returned from a failed start to the volumes that it has bound.
 func (g *group) adoptVolumes() {
-	for _, mem := range g.order {
-		if mem.newVolumes != nil && mem.state == held && !reflect.DeepEqual(mem.newVolumes, mem.Shape.Volumes) {
+	if g.starting() {
+		return
+	}
+	for id, volumes := range g.newVolumes {
+		mem := g.members[id]
+		if mem != nil && mem.isOut() {
+			continue
+		}
+		if delete(g.newVolumes, id); mem != nil && mem.state == held {
 			shape := mem.Shape
-			shape.Volumes, mem.newVolumes = mem.newVolumes, nil
+			shape.Volumes = volumes
 			g.change(mem, mem.Role, shape)
+			g.noteRevision(mem)
 			g.attempt.invalidate()
 		}
 	}

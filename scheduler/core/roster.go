@@ -40,8 +40,6 @@ type member struct {
 	evictionError      string
 	// notice is the notice that this Machine has given or adopted.
 	notice Notice
-	// newVolumes is a value for Shape.Volumes that arrived during a start, or nil.
-	newVolumes [][]gang.Term
 }
 
 // isOut reports whether a member is released to kube-scheduler and not bound yet.
@@ -94,6 +92,8 @@ type roster struct {
 	// withGPUs counts the members that request GPUs.
 	withGPUs int
 	arrivals int
+	// newVolumes holds the values for Shape.Volumes that arrived while members were starting.
+	newVolumes map[gang.PodID][][]gang.Term
 }
 
 func newRoster() roster {

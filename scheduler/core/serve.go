@@ -15,6 +15,7 @@ import (
 
 // settleGroup reconciles one gang after a change.
 func (m *Machine) settleGroup(g *group) {
+	g.adoptVolumes()
 	if g.phase == Started {
 		m.updateSlots(g)
 		m.noteComplete(g)
@@ -101,9 +102,6 @@ func (m *Machine) enqueue(g *group) {
 	if g.phase != Waiting {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
 		g.bookedFor, g.delayedByOverrun = time.Time{}, false
-	}
-	if g.epoch > 0 {
-		g.adoptVolumes()
 	}
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed

@@ -105,3 +105,28 @@ func TestAVolumeThatAnAbortedStartHasBoundConfinesItsPod(t *testing.T) {
 		t.Errorf("got %s", r.Verdict)
 	}
 }
+
+func TestAVolumeThatAFailedBindHasBoundConfinesAnOptionalMember(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	w := s.submit(onePod("local", "", 4, 0))
+	s.Async, w.replicas = true, 2
+	s.replace()
+	planned, _ := s.Board.Placement("local-002")
+	s.Members["local-002"].Shape = s.withVolumeOn(w.shape, "lost")
+	s.SendPod("local-002")
+	delete(s.Nodes, planned.Node)
+	s.Send(core.NodeGone{Name: planned.Node})
+	s.Async = false
+	s.DeliverAll()
+	s.Observe = func(_ core.Stamped, out []core.Decision) {
+		for _, d := range out {
+			if _, starts := d.(core.Release); starts {
+				t.Fatal("the member was placed away from its volume")
+			}
+		}
+	}
+	s.nodes(2, 16, 4)
+	s.run(time.Minute)
+	s.want(1)
+}
