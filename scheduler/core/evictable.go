@@ -19,8 +19,9 @@ import (
 // addConsolidatable adds to q all units (sets of pods that are evicted together) that can be moved to other nodes now.
 // It skips gangs with a notice period, because no other gang starts during a consolidation.
 func (m *Machine) addConsolidatable(q *preemption.Query) {
+	total := m.book.ForGangs()
 	for v := range m.evictable(maps.Values(m.groups), func(g *group) bool { return g.phase == Started && g.noticePeriod() == 0 }) {
-		q.Units = append(q.Units, v.Consolidatable(&m.opts.Consolidation, m.book.ForGangs(), m.placedAgain)...)
+		q.Units = append(q.Units, v.Consolidatable(&m.opts.Consolidation, total, m.placedAgain)...)
 	}
 }
 
@@ -115,6 +116,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 		}
 		return other != g && other.isStable() && mayHelp(other) && mayLose(other)
 	}
+	total := m.book.ForGangs()
 	for v := range m.evictable(m.notRuledOut(g, rights), isCandidate) {
 		other := m.groups[v.ID]
 		q.NonPreemptible = q.NonPreemptible || v.NonPreemptible
@@ -129,7 +131,7 @@ func (m *Machine) addReclaimable(g *group, e queue.Entry, q *preemption.Query, u
 			other.addReplaceable(v)
 		}
 		v.Loss.Confined = confined.isSharedBy(other)
-		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, m.book.ForGangs())...)
+		q.Units = append(q.Units, rights.Reclaimable(v, &m.opts.Reclaim, total)...)
 	}
 	preemption.RankByPriority(q.Units, e.Queue)
 	rights.Weigh(q.Units)

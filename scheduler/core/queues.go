@@ -107,10 +107,8 @@ func (m *Machine) recharge() {
 	}
 	if now := m.book.Changes(); now != m.totalAt || m.tolerances.changed {
 		m.totalAt, m.tolerances.changed = now, false
-		lost := m.book.OnLostNodes()
-		m.queues.SetTotal(m.book.ForGangs().Add(lost[""])) // ForGangs also subtracts the other pods of lost nodes.
-		delete(lost, "")
-		m.queues.SetLost(lost)
+		m.queues.SetTotal(m.book.ForGangs())
+		m.queues.SetLost(m.book.OnLostNodes())
 		m.queues.SetUnusable(m.book.Unusable(m.tolerances.tolerate))
 	}
 }

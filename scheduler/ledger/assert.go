@@ -111,8 +111,8 @@ func (b *Book) assertCharges() error {
 		}
 	}
 	same := maps.EqualFunc(fresh.of, b.charges.of, resource.Vector.Equal)
-	if !same || !fresh.forGangs().Equal(b.ForGangs()) {
-		return fmt.Errorf("ledger: gangs have %v of %s, charged are %v of %s", fresh.of, fresh.forGangs(), b.charges.of, b.ForGangs())
+	if !same || !fresh.forGangs().Equal(b.charges.forGangs()) {
+		return fmt.Errorf("ledger: gangs have %v of %s, charged are %v of %s", fresh.of, fresh.forGangs(), b.charges.of, b.charges.forGangs())
 	}
 	if !maps.EqualFunc(fresh.expected, b.charges.expected, resource.Vector.Equal) {
 		return fmt.Errorf("ledger: %v is held for members without a pod, counted is %v", fresh.expected, b.charges.expected)

@@ -56,8 +56,15 @@ func (b *Book) Recharged() []gang.ID {
 }
 
 // ForGangs returns the capacity that is available to all gangs together: the allocatable capacity of the nodes, minus
-// the requests of pods outside any gang.
-func (b *Book) ForGangs() resource.Vector { return b.charges.forGangs() }
+// the requests of their pods outside any gang.
+func (b *Book) ForGangs() resource.Vector {
+	b.refreshStale()
+	total := b.charges.forGangs()
+	for _, foreign := range b.closed.lost {
+		total = total.Add(foreign)
+	}
+	return total
+}
 
 func (c *charges) forGangs() resource.Vector { return c.nodes.Sub(c.foreign) }
 

@@ -13,8 +13,8 @@ import (
 type closedNodes struct {
 	pools map[string]*closedPool
 	nodes map[string]closedNode
-	// lost holds the nodes that no longer exist, but still have pods.
-	lost map[string]bool
+	// lost holds the nodes that no longer exist but still have pods, each with the quota of its pods outside any gang.
+	lost map[string]resource.Vector
 	// stale holds the nodes that have changed since the sums of free capacity were last read.
 	stale map[string]bool
 }
@@ -33,7 +33,7 @@ type closedNode struct {
 
 func newClosedNodes() closedNodes {
 	return closedNodes{
-		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]bool{}, stale: map[string]bool{},
+		pools: map[string]*closedPool{}, nodes: map[string]closedNode{}, lost: map[string]resource.Vector{}, stale: map[string]bool{},
 	}
 }
 
@@ -50,8 +50,7 @@ func (b *Book) Unusable(isTolerated func([]gang.Taint) bool) resource.Vector {
 	return sum
 }
 
-// OnLostNodes returns the quota that each gang uses on deleted nodes, with "" for the pods outside any gang. Kubernetes deletes
-// such pods about a minute later.
+// OnLostNodes returns the quota that each gang uses on deleted nodes. Kubernetes deletes such pods about a minute later.
 func (b *Book) OnLostNodes() map[gang.ID]resource.Vector {
 	if b.refreshStale(); len(b.closed.lost) == 0 {
 		return nil
@@ -62,6 +61,7 @@ func (b *Book) OnLostNodes() map[gang.ID]resource.Vector {
 			used[p.Gang] = used[p.Gang].Add(b.PodQuota(&p))
 		}
 	}
+	delete(used, "")
 	return used
 }
 
@@ -77,7 +77,8 @@ func (b *Book) refreshStale() {
 // IsUnusable reports whether the most recent call to Unusable included the free capacity of the given node, or the node is lost.
 func (b *Book) IsUnusable(node string, isTolerated func([]gang.Taint) bool) bool {
 	n, closed := b.closed.nodes[node]
-	return b.closed.lost[node] || closed && !b.closed.pools[n.pool].isUsable(isTolerated)
+	_, lost := b.closed.lost[node]
+	return lost || closed && !b.closed.pools[n.pool].isUsable(isTolerated)
 }
 
 func (p *closedPool) isUsable(isTolerated func([]gang.Taint) bool) bool {
@@ -95,8 +96,12 @@ func (b *Book) refreshClosed(name string) {
 	}
 	row, exists := b.table.Row(name)
 	if delete(c.lost, name); !exists {
-		for range b.table.PodsOn(name) {
-			c.lost[name] = true
+		var foreign resource.Vector
+		for p := range b.table.PodsOn(name) {
+			if p.Gang == "" {
+				foreign = foreign.Add(b.PodQuota(&p))
+			}
+			c.lost[name] = foreign
 		}
 	}
 	if !exists || cluster.Takes(row.Node, &gang.Shape{}) {
