@@ -94,11 +94,12 @@ func (m *Machine) startPreemptors() {
 	isTurnKept := false
 	for _, pre := range slices.Clone(m.holds.Preemptions()) {
 		g := m.groups[pre.For]
-		if m.stillWaits(pre) && !isTurnKept {
+		mayStart := m.stillWaits(pre) && !g.awaitsReturns() && (g.phase != Waiting || g.retryAt.IsZero())
+		if mayStart && !isTurnKept {
 			m.displaceLowerPriorities(g)
 		}
 		switch next := pre.RetryAt(planInterval); {
-		case !m.stillWaits(pre), g.awaitsReturns(), g.phase == Waiting && !g.retryAt.IsZero():
+		case !mayStart:
 		case isTurnKept && len(m.noticedFor(pre)) > 0, m.yieldCapacity(g):
 		case g.pinned != nil:
 			m.startPinned(g)

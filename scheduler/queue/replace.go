@@ -40,7 +40,7 @@ func (r *ReclaimRights) missingShare(losses []Loss) float64 {
 	if r.replaceable.amount.IsZero() {
 		return 0
 	}
-	own, gone := returning(r.sum(losses)[r.claimant]), r.goneAfter(losses)
+	own, gone := returning(LostBy(r.claimant.Name, r.leaving).Add(LostBy(r.claimant.Name, losses))), r.goneAfter(losses)
 	if !slices.ContainsFunc(losses, func(l Loss) bool { return !r.allowsAfter(own, l, gone) && r.allows(l, gone) }) {
 		return 0
 	}
