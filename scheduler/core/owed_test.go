@@ -93,9 +93,20 @@ func TestGuaranteeOfPriority(t *testing.T) {
 			return booked && other.queue != job.queue &&
 				slices.ContainsFunc(slices.Collect(maps.Keys(c.Nodes)), func(n string) bool { return c.accepts(other, n) && c.accepts(&job, n) })
 		}
+		submitted := c.Now
 		w := c.create(job, 1)
 		c.run(20 * time.Minute)
 		needsFreeNodes := c.fits(w, func(*workload) bool { return true }) && !c.fitsInOwnPods(w)
+		// Nor does it raise the queue's share of a pool, toward which the victims that restart elsewhere still count.
+		tookPool := func(other *workload) bool {
+			return other.queue != job.queue && !other.started.Before(submitted) &&
+				slices.ContainsFunc(c.pods(other, true), func(id gang.PodID) bool { return c.accepts(w, c.Bound[id]) })
+		}
+		runsElsewhere := func(own *workload) bool { return own.created > own.replicas && c.runsOutside(own, w) }
+		if moved := c.used(job.queue, runsElsewhere); moved > 0 && slices.ContainsFunc(c.workloads, tookPool) &&
+			(moved+job.minimumGPUs())*c.staticShare("") > c.staticShare(job.queue)*(c.staticShare("")-c.freeOutside(w)) {
+			return
+		}
 		if w.started.IsZero() && (!needsFreeNodes || !slices.ContainsFunc(c.workloads, isBooked)) {
 			c.fail("the last job waits\n%s", c.describe())
 		}
@@ -104,16 +115,13 @@ func TestGuaranteeOfPriority(t *testing.T) {
 
 // fitsInOwnPods reports whether a gang fits one flavor with only the GPUs that its queue uses on suitable nodes.
 func (c *site) fitsInOwnPods(w *workload) bool {
-	onNode, inFlavor := map[string]int64{}, map[string]int{}
+	onNode := map[string]int64{}
 	for id, node := range c.Bound {
-		if other := c.of[id]; other.queue == w.queue && c.accepts(w, node) {
+		if other := c.of[id]; other.queue == w.queue {
 			onNode[node] += other.shape.Request.Get(gpu)
 		}
 	}
-	for node, gpus := range onNode {
-		inFlavor[c.Nodes[node].Flavor] += int(gpus / w.shape.Request.Get(gpu))
-	}
-	return max(inFlavor[""], inFlavor["a"], inFlavor["b"]) >= w.minimum
+	return c.fitsOneFlavor(w, func(node string) int64 { return onNode[node] })
 }
 
 // The team's own jobs use its share, in any pool. Another queue has borrowed the free GPUs.
@@ -161,8 +169,7 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 		job := c.job(3, gpusPerNode, 0)
 		job.priority = int64(c.number("priority", 0, 1))
 		counts := func(w *workload) bool {
-			return w.queue != job.queue || job.priority == 0 ||
-				slices.ContainsFunc(c.pods(w, true), func(id gang.PodID) bool { return !c.accepts(&job, c.Bound[id]) })
+			return w.queue != job.queue || job.priority == 0 || c.runsOutside(w, &job)
 		}
 		all, needs := c.staticShare(""), map[string]int64{}
 		for _, name := range []string{job.queue, job.queue[:2]} {
@@ -189,6 +196,11 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 			c.fail("pods were evicted in vain for %+v\nbefore:\n%safter:\n%s", *w, before, c.describe())
 		}
 	})
+}
+
+// runsOutside reports whether a workload runs on a node that a job cannot use.
+func (c *site) runsOutside(w, job *workload) bool {
+	return slices.ContainsFunc(c.pods(w, true), func(id gang.PodID) bool { return !c.accepts(job, c.Bound[id]) })
 }
 
 // freeOutside returns the free GPUs of the nodes that a workload cannot use.

@@ -189,17 +189,11 @@ func (c *site) accepts(w *workload, node string) bool {
 
 // fits reports whether a gang fits one flavor and all limits, beside the running pods of the workloads that stay.
 func (c *site) fits(w *workload, stays func(*workload) bool) bool {
-	each := w.shape.Request.Get(gpu)
-	onNode, inQueue, inFlavor := map[string]int64{}, map[string]int64{w.queue: each * int64(w.minimum)}, map[string]int{}
+	onNode, inQueue := map[string]int64{}, map[string]int64{w.queue: w.minimumGPUs()}
 	for id, node := range c.Bound {
 		if other := c.of[id]; stays(other) {
 			onNode[node] += other.shape.Request.Get(gpu)
 			inQueue[other.queue] += other.shape.Request.Get(gpu)
-		}
-	}
-	for name, n := range c.Nodes {
-		if c.accepts(w, name) {
-			inFlavor[n.Flavor] += int((gpusPerNode - onNode[name]) / each)
 		}
 	}
 	for name, spec := range c.Queues {
@@ -207,7 +201,19 @@ func (c *site) fits(w *workload, stays func(*workload) bool) bool {
 			return false
 		}
 	}
-	return c.committed("", inQueue) <= int64(gpusPerNode*len(c.Nodes)) && max(inFlavor[""], inFlavor["a"], inFlavor["b"]) >= w.minimum
+	return c.committed("", inQueue) <= int64(gpusPerNode*len(c.Nodes)) &&
+		c.fitsOneFlavor(w, func(node string) int64 { return gpusPerNode - onNode[node] })
+}
+
+// fitsOneFlavor reports whether a gang's minimum fits the given GPUs of its nodes.
+func (c *site) fitsOneFlavor(w *workload, gpus func(node string) int64) bool {
+	pods := map[string]int{}
+	for name, n := range c.Nodes {
+		if c.accepts(w, name) {
+			pods[n.Flavor] += int(gpus(name) / w.shape.Request.Get(gpu))
+		}
+	}
+	return max(pods[""], pods["a"], pods["b"]) >= w.minimum
 }
 
 // committed returns the GPUs that a queue and its descendants use or are guaranteed.
