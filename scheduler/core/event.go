@@ -65,6 +65,8 @@ type Member struct {
 	Template   string `json:"template,omitempty"`
 	// ReplicaType is the pod's role in a training job, such as chief or worker. Only explanations use it.
 	ReplicaType string `json:"replicaType,omitempty"`
+	// FormerHome is the queue in which a running pod's gang started, if its namespace has named another queue since then.
+	FormerHome string `json:"formerHome,omitempty"`
 	// Budgets lists the disruption budgets that cover the pod. It is usually empty.
 	Budgets []string `json:"budgets,omitempty"`
 	// RestartsGang is true if the pod has lost its GPU, and is terminating together with the other members.

@@ -38,15 +38,18 @@ func (m *Machine) quotasChanged() {
 }
 
 // admitted is the queue name with which a gang started. The gang stays in that queue while it holds capacity, even if
-// its declaration later names another queue.
-type admitted struct{ named string }
+// its declaration or its namespace later names another queue.
+type admitted struct{ named, formerHome string }
 
 // admitBound admits a gang whose pods were not bound by this Machine. If the gang's namespace may not use the named
 // queue, the gang is charged to the namespace's default queue.
 func (m *Machine) admitBound(g *group) {
-	g.admission = &admitted{g.decl.Queue}
+	g.admission = &admitted{named: g.decl.Queue}
 	if g.queueName() != m.queues.Charged(g.decl.Queue, g.decl.Owner.Namespace) {
 		g.admission.named = ""
+	}
+	for _, mem := range g.order {
+		g.admission.formerHome = cmp.Or(g.admission.formerHome, mem.FormerHome)
 	}
 	m.charge(g.decl.ID)
 }
@@ -54,6 +57,9 @@ func (m *Machine) admitBound(g *group) {
 // queueName returns the queue that a gang is charged to.
 func (g *group) queueName() string {
 	if g.admission != nil {
+		if home := g.admission.formerHome; home != "" && g.queues.Exists(home) {
+			return home
+		}
 		return g.queues.Of(g.admission.named, g.decl.Owner.Namespace)
 	}
 	return g.queues.Of(g.decl.Queue, g.decl.Owner.Namespace)

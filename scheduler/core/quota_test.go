@@ -94,6 +94,28 @@ func TestPodCannotGrantItselfAccessToAQueue(t *testing.T) {
 	}
 }
 
+func TestAGangStaysInItsFormerHomeWhileThatQueueExists(t *testing.T) {
+	w := coretest.Cluster(1, 4)
+	w.SetQueue(queue.Spec{Name: "old", Namespaces: []string{"team"}})
+	w.SetQueue(queue.Spec{Name: "new"})
+	w.SetHome("default", "old")
+	id := inQueue(w, "g", "", 1, 1)
+	expect := func(want string) {
+		t.Helper()
+		if r, _ := w.Machine.Record(id); r.Queue != want {
+			t.Errorf("the gang is in queue %s, want %s", r.Queue, want)
+		}
+	}
+	w.Members["g-0"].FormerHome = "old"
+	w.SendPod("g-0")
+	w.SetHome("default", "new")
+	expect("old")
+	w.Restart()
+	expect("old")
+	w.RemoveQueue("old")
+	expect("new")
+}
+
 func TestABoundNamespaceStartsNothingInAQueueThatDoesNotListIt(t *testing.T) {
 	o := core.DefaultOptions()
 	o.BindNamespaces = true

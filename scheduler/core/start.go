@@ -23,7 +23,7 @@ func (m *Machine) start(g *group) {
 	}
 	m.endClaim(g)
 	m.queues.Remove(g.decl.ID)
-	g.admission = &admitted{g.decl.Queue}
+	g.admission = &admitted{named: g.decl.Queue}
 	m.openReserve(g, m.now)
 	m.holdPlaceholders(g, g.minResources().Short(g.capacityOfMinimum()))
 	g.notePending()

@@ -51,6 +51,9 @@ func (t *Tree) Exceeds(name string, more resource.Vector) bool {
 	return false
 }
 
+// Exists reports whether a queue is declared, or is the default queue.
+func (t *Tree) Exists(name string) bool { return name == Default || t.isDeclared(name) }
+
 func (t *Tree) isDeclared(name string) bool {
 	n := t.nodes[name]
 	return n != nil && n.declared

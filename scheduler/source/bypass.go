@@ -58,7 +58,8 @@ func (c *collector) keepCharge(p *pod, before *v1.Pod) {
 // of the gang's bound pods, and reports the change once.
 func (c *collector) deferQueue(g *group) {
 	d := g.declared
-	current, declared := c.resolveQueue(g.queue, d.gang.Owner.Namespace), c.resolveQueue(d.gang.Queue, d.gang.Owner.Namespace)
+	namespace := d.gang.Owner.Namespace
+	current, declared := c.resolveQueue(c.queueOfGang(d.gang.ID), namespace), c.resolveQueue(d.gang.Queue, namespace)
 	if declared == current {
 		g.deferredQueue = ""
 		return
@@ -81,27 +82,43 @@ func (c *collector) deferQueue(g *group) {
 // storeQueue requests a pod condition that records the queue of a bound gang member. It does nothing if the pod already
 // has the condition, or the condition was already requested.
 func (c *collector) storeQueue(p *pod) {
-	if p.isBound() && !p.queueKept && keptQueue(p.obj) == "" {
-		p.queueKept = true
-		c.request(keepQueue{p.obj, c.queueOf(p)})
+	if !p.isBound() || p.queueKept || storedQueue(p.obj) != nil {
+		return
+	}
+	p.queueKept = true
+	if home := c.formerHomes[p.gang]; home != nil {
+		c.request(keepQueue{p.obj, home.queue, namespaceChanged})
+	} else {
+		c.request(keepQueue{p.obj, c.queueOf(p), quotaBypass})
 	}
 }
+
+// quotaBypass is the reason of a pod condition that stores the queue from before a tenant's change.
+const quotaBypass = "QuotaBypass"
 
 // keepQueue is a request to store a pod's queue in the pod status, which tenants cannot write. Without the stored
 // queue, the next leader would have to trust the pod's labels or the PodGroup.
 type keepQueue struct {
-	pod   *v1.Pod
-	queue string
+	pod           *v1.Pod
+	queue, reason string
 }
 
 func (keepQueue) isTask() {}
 
-// keptQueue returns the queue that is stored in the status of a pod, or "".
-func keptQueue(p *v1.Pod) string {
+// storedQueue returns the condition that stores the queue of a pod, or nil.
+func storedQueue(p *v1.Pod) *v1.PodCondition {
 	for i := range p.Status.Conditions {
 		if c := &p.Status.Conditions[i]; c.Type == v1alpha1.QueuePodCondition {
-			return c.Message
+			return c
 		}
+	}
+	return nil
+}
+
+// keptQueue returns the stored queue that replaces the one that a pod names, or "".
+func keptQueue(p *v1.Pod) string {
+	if c := storedQueue(p); c != nil && c.Reason != namespaceChanged {
+		return c.Message
 	}
 	return ""
 }

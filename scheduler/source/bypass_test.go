@@ -171,7 +171,7 @@ func TestOtherChangesOfARunningGangsQueue(t *testing.T) {
 	}{
 		"another queue than the namespace's": {func(v *view) { declare(v, "other") }, "", map[string]string{"p": "own"}, "stays charged"},
 		"the namespace's queue by name":      {func(v *view) { declare(v, "own") }, "", nil, ""},
-		"a new queue of the namespace":       {func(v *view) { v.setNamespace("team", "other"); declare(v, "") }, "", nil, ""},
+		"a new queue of the namespace":       {func(v *view) { v.setNamespace("team", "other"); declare(v, "") }, "", map[string]string{"p": "own"}, ""},
 		"a PodGroup that is created again":   {func(v *view) { v.removeGroup(id); declare(v, "other") }, "", map[string]string{"p": "own"}, "stays charged"},
 		"the same while its pods terminate": {func(v *view) {
 			v.removeGroup(id)

@@ -89,6 +89,8 @@ type collector struct {
 	// queues holds the spec of each Queue object, as last emitted. homes maps namespaces to their queues.
 	queues map[string]queue.Spec
 	homes  map[string]string
+	// formerHomes holds the gangs that were running when their namespace got another queue.
+	formerHomes map[gang.ID]*formerHome
 	// flavors holds the Flavor objects, and counted holds the result of countFlavors.
 	flavors flavors.Set
 	counted map[string][]string
@@ -169,7 +171,8 @@ func newCollector(s settings) *collector {
 		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{}, onNotice: map[types.UID]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
 		devices: newDevices(), volumes: newVolumes(), queues: map[string]queue.Spec{}, homes: map[string]string{},
-		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
+		formerHomes: map[gang.ID]*formerHome{},
+		pods:        map[types.UID]*pod{}, guarded: map[string]*guarded{},
 		apps:       map[gang.ID]*app{},
 		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
 		priorities: map[string]int64{}, noticed: lru.New(maxNoticed), flavors: flavors.Set{},
@@ -351,11 +354,12 @@ func (c *collector) emitPod(p *pod) {
 	if !p.isBound() && (p.gang == "" || gated(p.obj) || c.awaitsClaims(p.obj)) {
 		return
 	}
+	home := c.trackHome(p)
 	claimed := c.claimed(p)
 	e := podSet(p.obj, c.withDevices(ShapeOf(c.constrain(p)), claimed), p.gang, p.role)
 	e.Pod.OnGPUs = claimed.OnGPUs()
 	if e.Member != nil {
-		e.Member.Budgets, e.Member.Shape.Volumes = c.budgetsOf(p), c.volumes.of(p.obj)
+		e.Member.Budgets, e.Member.Shape.Volumes, e.Member.FormerHome = c.budgetsOf(p), c.volumes.of(p.obj), home
 		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {
@@ -396,6 +400,7 @@ func (c *collector) leave(p *pod) {
 		c.endApp(app)
 	}
 	c.leaveRestart(p)
+	c.leaveHome(p)
 	if client := c.clients[p.gang]; client != nil {
 		c.leaveClient(client, p)
 	}

@@ -81,6 +81,7 @@ func (c *collector) setNamespace(name string, home string) {
 	if c.homes[name] == home {
 		return
 	}
+	c.keepHome(name)
 	c.homes[name] = home
 	if home == "" {
 		delete(c.homes, name)

@@ -21,16 +21,20 @@ import (
 
 // queueOf returns the queue that the gang of a pod is charged to.
 func (c *collector) queueOf(p *pod) string {
-	var named string
-	switch g, a, cl := c.groups[p.gang], c.apps[p.gang], c.clients[p.gang]; {
+	return c.resolveQueue(c.queueOfGang(p.gang), p.obj.Namespace)
+}
+
+// queueNamedBy returns the queue that a gang names, or "".
+func (c *collector) queueNamedBy(id gang.ID) string {
+	switch g, a, cl := c.groups[id], c.apps[id], c.clients[id]; {
 	case g != nil:
-		named = g.queue
+		return g.queue
 	case a != nil:
-		named = a.queue
+		return a.queue
 	case cl != nil:
-		named = cl.queue
+		return cl.queue
 	}
-	return c.resolveQueue(named, p.obj.Namespace)
+	return ""
 }
 
 // resolveQueue returns the same queue as [queue.Tree.Of].

@@ -142,7 +142,7 @@ func (s *Source) keepQueue(ctx context.Context, e keepQueue) {
 	patch, err := json.Marshal(map[string]any{
 		"metadata": map[string]any{"uid": e.pod.UID},
 		"status": map[string]any{"conditions": []v1.PodCondition{{
-			Type: v1alpha1.QueuePodCondition, Status: v1.ConditionTrue, Reason: "QuotaBypass", Message: e.queue,
+			Type: v1alpha1.QueuePodCondition, Status: v1.ConditionTrue, Reason: e.reason, Message: e.queue,
 			LastTransitionTime: metav1.NewTime(s.cfg.Clock.Now()),
 		}}},
 	})

@@ -145,7 +145,7 @@ func (c *collector) declareApp(a *app) {
 	g.Roles, g.Gates = slices.Clone(g.Roles), c.gatesOf(a.id)
 	for i := range g.Roles {
 		if g.Roles[i].Expected {
-			g.Roles[i].Shape = c.expectedShape(a.executor, a.queue)
+			g.Roles[i].Shape = c.expectedShape(a.executor, c.queueOfGang(a.id))
 		}
 	}
 	if !reflect.DeepEqual(a.posted, g) {

@@ -9,6 +9,7 @@ import (
 	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -61,6 +62,17 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 	s.await("the third pod replaces the first", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, testcluster.And(has("single-"), testcluster.Running)) == 2 && testcluster.Count(pods, has("single-")) == 2
 	})
+	s.status("own", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 2, Allocated: cpus(2)}, "")
+
+	// Running pods stay in their queue, although the namespace loses its access.
+	s.patch("namespaces", testcluster.Namespace, `{"metadata":{"labels":{"muster.sh/queue":"other"}}}`)
+	s.run("stray", 2)
+	s.await("the running pods show their queue", func(pods []*corev1.Pod) bool {
+		return testcluster.Count(pods, func(p *corev1.Pod) bool { return jobview.PodQueue(p) == "own" }) == 2
+	})
+	s.must(c.Outage(ctx, testcluster.MusterComponent))
+	s.must(c.CreatePod(ctx, c.Pod("single-3", 1, 0)))
+	s.status("other", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 3, Allocated: cpus(3)}, "")
 	s.status("own", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 2, Allocated: cpus(2)}, "")
 	c.RequireNoFault(t, 0)
 }

@@ -1,0 +1,75 @@
+package source
+
+import (
+	"k8s.io/apimachinery/pkg/types"
+
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
+
+// A gang that names no queue starts in the queue of its namespace. If the namespace gets another queue, the gang stays in its former
+// home while it runs. Its pods store that queue for the next leader.
+
+// namespaceChanged is the reason of a pod condition that stores a former home. No tenant has chosen that queue, so it needs no
+// access check.
+const namespaceChanged = "NamespaceChanged"
+
+// formerHome is the queue of a gang, and the running pods that keep the gang there.
+type formerHome struct {
+	queue string
+	pods  map[types.UID]bool
+}
+
+// keepHome keeps the running gangs of a namespace in the queue that the namespace is about to leave.
+func (c *collector) keepHome(namespace string) {
+	stays := func(p *pod) bool {
+		return p.obj.Namespace == namespace && p.runsInGang() && c.queueNamedBy(p.gang) == ""
+	}
+	for _, p := range c.pods {
+		if p.emitted != nil && stays(p) && c.formerHomes[p.gang] == nil {
+			c.formerHomes[p.gang] = &formerHome{c.resolveQueue("", namespace), map[types.UID]bool{}}
+		}
+	}
+	c.emitAgain(stays)
+}
+
+func (p *pod) runsInGang() bool { return p.gang != "" && p.isBound() && !p.deletion }
+
+// trackHome returns the former home of a running pod, or "". It makes sure that the pod stores it.
+func (c *collector) trackHome(p *pod) string {
+	if !p.runsInGang() {
+		c.leaveHome(p)
+		return ""
+	}
+	if stored := storedQueue(p.obj); stored != nil && stored.Reason == namespaceChanged && c.formerHomes[p.gang] == nil {
+		c.formerHomes[p.gang] = &formerHome{stored.Message, map[types.UID]bool{}}
+	}
+	home := c.formerHomes[p.gang]
+	if home == nil {
+		return ""
+	}
+	home.pods[p.obj.UID] = true
+	c.storeQueue(p)
+	return home.queue
+}
+
+func (c *collector) leaveHome(p *pod) {
+	if home := c.formerHomes[p.gang]; home != nil {
+		if delete(home.pods, p.obj.UID); len(home.pods) == 0 {
+			delete(c.formerHomes, p.gang)
+			if kindOf(p.gang) != kindPod {
+				c.queuesChanged() // The waiting members need the node groups of the new queue.
+			}
+		}
+	}
+}
+
+// queueOfGang returns the former home of a gang if that queue still exists, and otherwise the queue that the gang names, or "".
+func (c *collector) queueOfGang(id gang.ID) string {
+	if home := c.formerHomes[id]; home != nil {
+		if _, exists := c.queues[home.queue]; exists || home.queue == queue.Default {
+			return home.queue
+		}
+	}
+	return c.queueNamedBy(id)
+}
