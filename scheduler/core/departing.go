@@ -2,6 +2,7 @@ package core
 
 import (
 	"slices"
+	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
@@ -85,9 +86,21 @@ func (m *Machine) terminatingPodsFor(g *group) []gang.PodID {
 	return slices.DeleteFunc(m.terminatingPods(), func(id gang.PodID) bool { return m.holds.Preemptions().CountsOn(id, g.preempts) != nil })
 }
 
-// departingPods returns the terminating pods and all pods that are being evicted for waiting gangs.
+// departingPods returns the terminating pods and all pods that are being evicted. An eviction that no preemption waits for, such as
+// one from a previous leader, counts until it is refused.
 func (m *Machine) departingPods() []gang.PodID {
-	return m.holds.Preemptions().Departing(append(m.terminatingPods(), m.podsOnNotice()...))
+	pods := append(m.terminatingPods(), m.podsOnNotice()...)
+	for g := range m.gangsIn(func(c cohort) bool { return c.leaving }) {
+		if !g.isPastNotice() || !g.whyNotEvicted(time.Time{}).IsZero() {
+			continue
+		}
+		for _, mem := range g.order {
+			if mem.runs() {
+				pods = append(pods, mem.ID)
+			}
+		}
+	}
+	return m.holds.Preemptions().Departing(pods)
 }
 
 // noteStuckVictims keeps later preemptions from relying on the terminating pods that a gang has awaited in vain. It returns a

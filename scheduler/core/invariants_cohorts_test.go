@@ -9,8 +9,8 @@ func cohortsAreCurrent(s Seen) error {
 	for id, g := range m.groups {
 		got, want := m.cohorts.of[id], g.cohort()
 		want.elastic, want.backfilled, want.terminating = want.elastic || got.elastic, want.backfilled || got.backfilled, want.terminating || got.terminating
-		want.ends = want.ends || got.ends
-		if got.terminating != want.terminating || g.phase != Collecting && got.ends != want.ends || g.declared && g.phase == Started && (got != want || m.cohorts.gangs[got][id] != g) {
+		want.ends, want.leaving = want.ends || got.ends, want.leaving || got.leaving
+		if got.terminating != want.terminating || got.leaving != want.leaving || g.phase != Collecting && got.ends != want.ends || g.declared && g.phase == Started && (got != want || m.cohorts.gangs[got][id] != g) {
 			return fmt.Errorf("%s is indexed as %+v, want %+v", id, got, want)
 		}
 	}
