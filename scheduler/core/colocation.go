@@ -20,9 +20,6 @@ func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
 		if mem := m.members[id]; mem != nil && m.groups[mem.Gang] != nil && m.groups[mem.Gang].declared {
 			g := m.groups[mem.Gang]
 			name := m.queues.Charged(g.queueName(), g.decl.Owner.Namespace)
-			if mem.FormerHome == g.queueName() {
-				name = mem.FormerHome
-			}
 			grants[i] = ClassGrant{name, m.queues.Class(name)}
 		}
 	}
