@@ -93,18 +93,23 @@ func TestGuaranteeOfPriority(t *testing.T) {
 			return booked && other.queue != job.queue &&
 				slices.ContainsFunc(slices.Collect(maps.Keys(c.Nodes)), func(n string) bool { return c.accepts(other, n) && c.accepts(&job, n) })
 		}
-		submitted := c.Now
+		submitted, borrowed := c.Now, c.used(job.queue, func(*workload) bool { return true }) > c.staticShare(job.queue)
+		reasons := c.recordEvictionReasons()
 		w := c.create(job, 1)
 		c.run(20 * time.Minute)
 		needsFreeNodes := c.fits(w, func(*workload) bool { return true }) && !c.fitsInOwnPods(w)
-		// Nor does it raise the queue's share of a pool, toward which the victims that restart elsewhere still count.
+		// Nor does it protect borrowed capacity. Another queue can reclaim that first, and victims that restart elsewhere still count
+		// toward the share of the pool.
 		tookPool := func(other *workload) bool {
 			return other.queue != job.queue && !other.started.Before(submitted) &&
 				slices.ContainsFunc(c.pods(other, true), func(id gang.PodID) bool { return c.accepts(w, c.Bound[id]) })
 		}
 		runsElsewhere := func(own *workload) bool { return own.created > own.replicas && c.runsOutside(own, w) }
-		if moved := c.used(job.queue, runsElsewhere); moved > 0 && slices.ContainsFunc(c.workloads, tookPool) &&
-			(moved+job.minimumGPUs())*c.staticShare("") > c.staticShare(job.queue)*(c.staticShare("")-c.freeOutside(w)) {
+		moved, all := c.used(job.queue, runsElsewhere), c.staticShare("")
+		exceedsPool := moved > 0 && (moved+job.minimumGPUs())*all > c.staticShare(job.queue)*(all-c.freeOutside(w))
+		wasReclaimed := borrowed && reasons.Len() > 0 && !strings.Contains(reasons.String(), w.name) &&
+			!c.fits(w, func(other *workload) bool { return other.queue != job.queue })
+		if (exceedsPool || wasReclaimed) && slices.ContainsFunc(c.workloads, tookPool) {
 			return
 		}
 		if w.started.IsZero() && (!needsFreeNodes || !slices.ContainsFunc(c.workloads, isBooked)) {
@@ -181,21 +186,27 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 		if !isWithinShareOf(all) {
 			return
 		}
-		w, observe, evicted, before := c.addCopy(job), c.Observe, false, c.describe()
-		c.Observe = func(e core.Stamped, out []core.Decision) {
-			observe(e, out)
-			for _, d := range out {
-				if evict, is := d.(core.Evict); is {
-					rt.Logf("%s: %s", evict.Pod, evict.Reason)
-					evicted = evicted || strings.Contains(evict.Reason, w.name)
-				}
-			}
-		}
+		w, reasons, before := c.addCopy(job), c.recordEvictionReasons(), c.describe()
 		// The evictions can free nodes outside the pool of the job, which lowers the shares of that pool.
-		if c.settle(); evicted && c.running(w) == 0 && isWithinShareOf(all-c.freeOutside(w)) {
+		if c.settle(); strings.Contains(reasons.String(), w.name) && c.running(w) == 0 && isWithinShareOf(all-c.freeOutside(w)) {
 			c.fail("pods were evicted in vain for %+v\nbefore:\n%safter:\n%s", *w, before, c.describe())
 		}
 	})
+}
+
+// recordEvictionReasons collects the reasons of all later evictions, which name the preemptors.
+func (c *site) recordEvictionReasons() *strings.Builder {
+	reasons, observe := &strings.Builder{}, c.Observe
+	c.Observe = func(e core.Stamped, out []core.Decision) {
+		observe(e, out)
+		for _, d := range out {
+			if evict, is := d.(core.Evict); is {
+				c.t.Logf("%s: %s", evict.Pod, evict.Reason)
+				fmt.Fprintln(reasons, evict.Reason)
+			}
+		}
+	}
+	return reasons
 }
 
 // runsOutside reports whether a workload runs on a node that a job cannot use.
