@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
@@ -325,6 +326,9 @@ func promisesAreKept(s Seen) error {
 		}
 		if g.pinned != nil || g.awaitsReturns() || !g.retryAt.IsZero() || m.shortOfCapacity() != nil || len(pre.Incomplete) > 0 && len(pre.Departing) > 0 && pre.TriedAt.Add(planInterval).After(m.now) {
 			continue
+		}
+		if len(pre.Departing) > 0 && len(m.holds.Others(pre.For)) > 0 && g.checks.obstacle == admission.HeldQuota {
+			continue // The victims still use the quota that the gang will get.
 		}
 		if r := m.request(g, g.claim()).Request; g.hasQuotaNow() && fits(g.beginFor().View(), r) {
 			return fmt.Errorf("%s waits although the capacity freed for it is available", g.decl.ID)
