@@ -341,3 +341,16 @@ func TestAnUrgentJobPassesABookingForMinResources(t *testing.T) {
 	s.submit(urgent)
 	s.want(4, 0, 4)
 }
+
+func TestAnOvertakenGangLearnsThatTheFreeCapacityIsReserved(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	urgent := func(w workload) { w.priority = 1; s.submit(w) }
+	urgent(onePod("short", "", 2, 10*time.Minute))
+	urgent(onePod("long", "", 2, 10*time.Hour))
+	w := s.submit(onePod("overtaken", "", 2, 0))
+	urgent(onePod("large", "", 4, 0))
+	s.run(time.Hour)
+	s.want(0, 1, 0, 0)
+	s.wantMessage(w, "The free capacity is reserved")
+}

@@ -46,7 +46,15 @@ func (m *Machine) startsNow(g *group) bool {
 	n := g.need()
 	r := m.request(g, n)
 	r.Unexplained = true
-	return (g.preempts != nil || !m.pools.lacksCapacity(&r.Request)) && m.startIfFits(g, n, &r).Obstacle == admission.None
+	if g.preempts == nil && m.pools.lacksCapacity(&r.Request) {
+		return false
+	}
+	obstacle := m.startIfFits(g, n, &r).Obstacle
+	if obstacle > admission.Quota && g.attempt.failed && g.preempts == nil { // A lack of capacity no longer explains the wait.
+		g.attempt.invalidate()
+		m.reviewed[g.decl.ID] = true
+	}
+	return obstacle == admission.None
 }
 
 // startIfFits starts a gang if it is admitted.
