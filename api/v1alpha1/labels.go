@@ -108,8 +108,8 @@ const (
 	// VerdictPodCondition is the type of a condition that the scheduler adds to one waiting pod of a gang. Its reason is
 	// a code for the cause of the wait. The condition stays on the pod after the pod gets a node.
 	VerdictPodCondition = "muster.sh/LastVerdict"
-	// QueuePodCondition is the type of a condition that the scheduler adds to a bound pod whose queue or gang was
-	// changed. Its message is the name of the queue that the pod stays charged to.
+	// QueuePodCondition is the type of a condition that the scheduler adds to a bound pod whose queue, gang or namespace's
+	// queue was changed. Its message is the name of the queue that the pod stays charged to.
 	QueuePodCondition = "muster.sh/Queue"
 	// ClassPodCondition is the type of a condition that the scheduler adds to a bound pod. Its reason is the pod's workload
 	// class. A standard pod usually has no such condition.

@@ -19,7 +19,7 @@ func (t *Tree) Of(named, namespace string) string {
 // namespace may not use it, Charged returns the namespace's own queue.
 func (t *Tree) Charged(named, namespace string) string {
 	name := t.Of(named, namespace)
-	if n := t.nodes[name]; n != nil && n != t.root && (n.declared || name == Default) && t.admits(n, namespace, t.binds) {
+	if n := t.nodes[name]; n != nil && n != t.root && t.Exists(name) && t.admits(n, namespace, t.binds) {
 		return name
 	}
 	return t.Of("", namespace)
@@ -134,7 +134,7 @@ func (t *Tree) IsOnlyClosed(name, namespace string) bool {
 func (t *Tree) lastingDenial(name, namespace string) string {
 	n := t.nodes[name]
 	switch {
-	case n == nil || (!n.declared && name != Default && n != t.root):
+	case n == nil || !t.Exists(name) && n != t.root:
 		return fmt.Sprintf("queue %s doesn't exist; create it, or use another queue", name)
 	case n == t.root || len(n.children) > 0:
 		return fmt.Sprintf("queue %s has queues below it; name one of those", name)

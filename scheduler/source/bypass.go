@@ -79,17 +79,20 @@ func (c *collector) deferQueue(g *group) {
 	}
 }
 
-// storeQueue requests a pod condition that records the queue of a bound gang member. It does nothing if the pod already
-// has the condition, or the condition was already requested.
+// storeQueue requests a pod condition that records the queue of a bound gang member, unless it exists or was already requested.
+// It replaces a stored former home if the gang has moved.
 func (c *collector) storeQueue(p *pod) {
-	if !p.isBound() || p.queueKept || storedQueue(p.obj) != nil {
-		return
+	if stored := storedQueue(p.obj); stored != nil && p.keptIn == "" {
+		p.keptIn = stored.Message
 	}
-	p.queueKept = true
-	if home := c.formerHomes[p.gang]; home != nil {
-		c.request(keepQueue{p.obj, home.queue, namespaceChanged})
-	} else {
-		c.request(keepQueue{p.obj, c.queueOf(p), quotaBypass})
+	switch home := c.formerHomes[p.gang]; {
+	case !p.isBound() || keptQueue(p.obj) != "":
+	case home != nil && p.keptIn != home.queue:
+		p.keptIn = home.queue
+		c.request(keepQueue{p.obj, p.keptIn, namespaceChanged})
+	case p.keptIn == "":
+		p.keptIn = c.queueOf(p)
+		c.request(keepQueue{p.obj, p.keptIn, quotaBypass})
 	}
 }
 

@@ -133,8 +133,8 @@ type pod struct {
 	emitted *core.PodSet
 	// deletion is true if the pod was marked for deletion before it ended.
 	deletion bool
-	// queueKept is true once the pod condition that stores the queue has been requested.
-	queueKept bool
+	// keptIn is the queue in the pod condition that storeQueue has last requested or found.
+	keptIn string
 	// These fields record the Job, claims, gates and node groups under which the pod is tracked, so that the pod's
 	// entries can be removed later.
 	job        types.UID

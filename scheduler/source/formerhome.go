@@ -16,8 +16,8 @@ const namespaceChanged = "NamespaceChanged"
 
 // formerHome is the queue of a gang, and the running pods that keep the gang there.
 type formerHome struct {
-	queue string
-	pods  map[types.UID]bool
+	queue, namespace string
+	pods             map[types.UID]bool
 }
 
 // keepHome keeps the running gangs of a namespace in the queue that the namespace is about to leave.
@@ -27,10 +27,20 @@ func (c *collector) keepHome(namespace string) {
 	}
 	for _, p := range c.pods {
 		if p.emitted != nil && stays(p) && c.formerHomes[p.gang] == nil {
-			c.formerHomes[p.gang] = &formerHome{c.resolveQueue("", namespace), map[types.UID]bool{}}
+			c.formerHomes[p.gang] = &formerHome{c.resolveQueue("", namespace), namespace, map[types.UID]bool{}}
 		}
 	}
 	c.emitAgain(stays)
+}
+
+// replaceHome moves the gangs whose former home was deleted to the queues of their namespaces.
+func (c *collector) replaceHome(deleted string) {
+	for _, home := range c.formerHomes {
+		if home.queue == deleted && deleted != queue.Default {
+			home.queue = c.resolveQueue("", home.namespace)
+		}
+	}
+	c.emitAgain(func(p *pod) bool { return c.formerHomes[p.gang] != nil })
 }
 
 func (p *pod) runsInGang() bool { return p.gang != "" && p.isBound() && !p.deletion }
@@ -42,7 +52,7 @@ func (c *collector) trackHome(p *pod) string {
 		return ""
 	}
 	if stored := storedQueue(p.obj); stored != nil && stored.Reason == namespaceChanged && c.formerHomes[p.gang] == nil {
-		c.formerHomes[p.gang] = &formerHome{stored.Message, map[types.UID]bool{}}
+		c.formerHomes[p.gang] = &formerHome{stored.Message, p.obj.Namespace, map[types.UID]bool{}}
 	}
 	home := c.formerHomes[p.gang]
 	if home == nil {

@@ -35,6 +35,10 @@ func TestARunningGangKeepsTheQueueOfItsNamespace(t *testing.T) {
 	v.expectHome("late", "old")
 	v.expectHome("named", "")
 
+	v.removeQueue("old")
+	v.expectStored(map[string]string{"first": "newer", "late": "newer"}, "")
+	v.expectHome("late", "newer")
+
 	v.removePod(first)
 	v.removePod(late)
 	v.setPod(newPod("again", inGroup("g"), on("n1")))

@@ -71,6 +71,7 @@ func (c *collector) emitQueue(name string) {
 func (c *collector) removeQueue(name string) {
 	delete(c.queues, name)
 	c.emit(core.QueueGone{Name: name})
+	c.replaceHome(name)
 	c.setNodeGroups(name, nil)
 	c.countFlavors()
 	c.queuesChanged()
