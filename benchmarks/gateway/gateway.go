@@ -18,7 +18,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/echo"
 	"muster.sh/muster/internal/dev/localcluster"
 )
@@ -36,7 +35,7 @@ var manifests = []string{
 	`{apiVersion: v1, kind: Service, metadata: {name: echo},
 	  spec: {type: LoadBalancer, selector: {app: echo}, ports: [{port: 80, targetPort: ` + echo.HTTPPort + `}]}}`,
 	`{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: echo},
-	  spec: {parentRefs: [{namespace: ` + chart.RenderedNamespace + `, name: ` + chart.GatewayName + `}], hostnames: [` + host + `],
+	  spec: {parentRefs: [{namespace: ` + localcluster.MusterNamespace + `, name: ` + localcluster.GatewayName + `}], hostnames: [` + host + `],
 	  rules: [{backendRefs: [{name: echo, port: 80}]}]}}`,
 }
 
@@ -94,8 +93,8 @@ func (o *options) run(ctx context.Context, out, progress io.Writer) (err error) 
 		for _, path := range []struct{ name, scheme, address string }{
 			{"directly to the pod", "http", net.JoinHostPort(pod, echo.HTTPPort)},
 			{"load balancer", "http", net.JoinHostPort(service, "80")},
-			{"gateway, HTTP", "http", net.JoinHostPort(chart.GatewayAddress, "80")},
-			{"gateway, HTTPS", "https", net.JoinHostPort(chart.GatewayAddress, "443")},
+			{"gateway, HTTP", "http", net.JoinHostPort(localcluster.GatewayAddress, "80")},
+			{"gateway, HTTPS", "https", net.JoinHostPort(localcluster.GatewayAddress, "443")},
 		} {
 			r, err := measure(ctx, target{
 				url:  path.scheme + "://" + host,

@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"encoding/json"
@@ -25,6 +25,7 @@ import (
 	"pgregory.net/rapid"
 	"sigs.k8s.io/yaml"
 
+	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/mutation"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/spark/connect"
@@ -45,12 +46,9 @@ type rule struct {
 func rules(t *testing.T) []rule {
 	t.Helper()
 	var all []rule
-	for _, a := range JobAdmissions() {
-		if a.Binding.Spec.PolicyName != a.Policy.Name {
-			t.Errorf("policy %s has no binding", a.Policy.Name)
-		}
-		r := rule{validator: compile(t, a.Policy)}
-		for _, match := range a.Policy.Spec.MatchConstraints.ResourceRules {
+	for _, policy := range jobPolicies(t) {
+		r := rule{validator: compile(t, &policy)}
+		for _, match := range policy.Spec.MatchConstraints.ResourceRules {
 			r.resources = append(r.resources, match.Resources...)
 		}
 		all = append(all, r)
@@ -268,7 +266,7 @@ func TestNothingIsRefusedThatWouldRun(t *testing.T) {
 // definition returns a validator for the schema of a resource's CRD.
 func definition(t *testing.T, resource schema.GroupVersionResource) validation.SchemaValidator {
 	t.Helper()
-	for _, crd := range JobDefinitions() {
+	for _, crd := range chart.JobDefinitions() {
 		if crd.Spec.Names.Plural != resource.Resource {
 			continue
 		}

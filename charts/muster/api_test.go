@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"reflect"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	chart "muster.sh/muster/charts/muster"
 )
 
 func TestTheChartDeploysTheAPIIfEnabled(t *testing.T) {
@@ -28,7 +30,7 @@ func TestTheChartDeploysTheAPIIfEnabled(t *testing.T) {
 			r := renderPart(t, "api", c.set...)
 			pod := r.deployment.Spec.Template
 			container := pod.Spec.Containers[0]
-			if !reflect.DeepEqual(r.clusterRole.Rules, APIClusterRules()) || r.clusterwide.RoleRef.Name != r.clusterRole.Name {
+			if !reflect.DeepEqual(r.clusterRole.Rules, chart.Rules("api-cluster")) || r.clusterwide.RoleRef.Name != r.clusterRole.Name {
 				t.Errorf("unexpected cluster-wide rules: %v", r.clusterRole.Rules)
 			}
 			if pod.Spec.ServiceAccountName != r.account.Name || r.clusterwide.Subjects[0].Name != r.account.Name {

@@ -1,15 +1,20 @@
-package chart
+package chart_test
 
 import (
 	"reflect"
 	"slices"
 	"testing"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	chart "muster.sh/muster/charts/muster"
 )
 
 func TestTheServerMayImpersonateTheGroupsThatAreListedAndNoOthers(t *testing.T) {
 	r := renderPart(t, "api", `api.enabled=true`, `api.corsOrigins=["https://console.example.com"]`,
 		`api.oidc={"issuerURL":"https://login.example.com","clientID":"muster","groupsClaim":"groups","impersonateGroups":["oidc:nlp","CN=ml,OU=teams"]}`)
-	if want := APIRules("oidc:nlp", "CN=ml,OU=teams"); !reflect.DeepEqual(r.clusterRole.Rules, want) {
+	groups := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"groups"}, ResourceNames: []string{"oidc:nlp", "CN=ml,OU=teams"}, Verbs: []string{"impersonate"}}
+	if want := append(chart.Rules("api-cluster", "api-impersonation"), groups); !reflect.DeepEqual(r.clusterRole.Rules, want) {
 		t.Errorf("got rules %v, want %v", r.clusterRole.Rules, want)
 	}
 	args := r.deployment.Spec.Template.Spec.Containers[0].Args

@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"encoding/json"
@@ -13,6 +13,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	visibility "muster.sh/muster/api/visibility/v1alpha1"
+	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -26,7 +27,7 @@ func grants(rules []rbacv1.PolicyRule, group, resource, verb string) bool {
 func has(list []string, s string) bool { return slices.Contains(list, s) || slices.Contains(list, "*") }
 
 func TestSchedulerHasNoExcessPermissions(t *testing.T) {
-	rules := SchedulerClusterRules()
+	rules := chart.Rules("scheduler-cluster")
 	for _, never := range [][3]string{
 		{"", "secrets", "get"}, {"", "secrets", "list"}, {"", "secrets", "watch"},
 		{"", "configmaps", "list"}, {"", "configmaps", "watch"}, {"", "configmaps", "update"}, {"", "configmaps", "create"},
@@ -43,11 +44,11 @@ func TestSchedulerHasNoExcessPermissions(t *testing.T) {
 		}
 	}
 	for _, resource := range []string{"podtemplates", "pods", "secrets"} {
-		if grants(SchedulerAutoscalingRules(), "", resource, "update") || grants(rules, "", resource, "create") {
+		if grants(chart.Rules("scheduler-autoscaling"), "", resource, "update") || grants(rules, "", resource, "create") {
 			t.Errorf("the scheduler may write %s", resource)
 		}
 	}
-	for _, r := range slices.Concat(rules, SchedulerNamespaceRules(), SchedulerAutoscalingRules()) {
+	for _, r := range slices.Concat(rules, chart.Rules("scheduler-namespace"), chart.Rules("scheduler-autoscaling")) {
 		if slices.Contains(r.APIGroups, "*") || slices.Contains(r.Resources, "*") || slices.Contains(r.Verbs, "*") || len(r.NonResourceURLs) > 0 {
 			t.Errorf("rule %v has a wildcard", r)
 		}
@@ -56,7 +57,7 @@ func TestSchedulerHasNoExcessPermissions(t *testing.T) {
 			t.Errorf("rule %v is for more than its own API", r)
 		}
 	}
-	for _, r := range VisibilityRules() {
+	for _, r := range chart.Rules("visibility") {
 		if !slices.Equal(r.APIGroups, []string{visibility.GroupVersion.Group}) || has(r.Resources, "*") || has(r.Verbs, "*") {
 			t.Errorf("all users may %v", r)
 		}
@@ -64,7 +65,7 @@ func TestSchedulerHasNoExcessPermissions(t *testing.T) {
 }
 
 func TestSchedulerHasRequiredPermissions(t *testing.T) {
-	rules := SchedulerClusterRules()
+	rules := chart.Rules("scheduler-cluster")
 	for _, need := range [][3]string{
 		{"", "nodes", "watch"}, {"", "pods", "watch"}, {"", "pods/binding", "create"}, {"", "pods/eviction", "create"}, {"", "pods/status", "patch"}, {"", "pods", "delete"},
 		{"", "configmaps", "get"}, {"", "limitranges", "watch"}, {"node.k8s.io", "runtimeclasses", "watch"}, {"events.k8s.io", "events", "create"},
@@ -85,23 +86,23 @@ func TestSchedulerHasRequiredPermissions(t *testing.T) {
 	}
 	for _, verb := range []string{"list", "create", "delete"} {
 		for _, need := range [][2]string{{"", "podtemplates"}, {"autoscaling.x-k8s.io", "provisioningrequests"}, {"autoscaling.x-k8s.io", "capacitybuffers"}} {
-			if !grants(SchedulerAutoscalingRules(), need[0], need[1], verb) {
+			if !grants(chart.Rules("scheduler-autoscaling"), need[0], need[1], verb) {
 				t.Errorf("the scheduler may not %s %s of group %q", verb, need[1], need[0])
 			}
 		}
 	}
 	for _, verb := range []string{"create", "get", "update"} {
-		if !grants(SchedulerNamespaceRules(), "coordination.k8s.io", "leases", verb) {
+		if !grants(chart.Rules("scheduler-namespace"), "coordination.k8s.io", "leases", verb) {
 			t.Errorf("the scheduler may not %s its lease", verb)
 		}
-		if !grants(SchedulerNamespaceRules(), "", "configmaps", verb) {
+		if !grants(chart.Rules("scheduler-namespace"), "", "configmaps", verb) {
 			t.Errorf("the scheduler may not %s its learned runtimes", verb)
 		}
 	}
 }
 
 func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
-	rules := slices.Concat(OperatorsClusterRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules(), OperatorsIngressRules())
+	rules := chart.Rules("operators-cluster", "operators-secret", "operators-global", "operators-tensorflow", "operators-lifecycle", "operators-notebook", "operators-microservice", "operators-lightvm", "operators-alerts", "operators-ingress")
 	rules = slices.DeleteFunc(rules, func(r rbacv1.PolicyRule) bool { // The only ConfigMap that they may read.
 		return slices.Equal(slices.Concat(r.Verbs, r.Resources, r.ResourceNames), []string{"get", "configmaps", "muster-spark-defaults"})
 	})
@@ -122,7 +123,7 @@ func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
 			t.Errorf("the operators may %s %s of group %q", never[2], never[1], never[0])
 		}
 	}
-	for _, r := range slices.Concat(rules, OperatorsNamespaceRules()) {
+	for _, r := range slices.Concat(rules, chart.Rules("operators-namespace")) {
 		if slices.Contains(r.APIGroups, "*") || slices.Contains(r.Resources, "*") || slices.Contains(r.Verbs, "*") || len(r.NonResourceURLs) > 0 {
 			t.Errorf("rule %v has a wildcard", r)
 		}
@@ -132,7 +133,7 @@ func TestOperatorsHaveNoExcessPermissions(t *testing.T) {
 // Users who may edit or view a namespace get the same access to its jobs, and no other permissions.
 func TestTenantRolesCoverOnlyJobs(t *testing.T) {
 	var jobs []string
-	for _, crd := range JobDefinitions() {
+	for _, crd := range chart.JobDefinitions() {
 		jobs = append(jobs, crd.Spec.Group+"/"+crd.Spec.Names.Plural)
 	}
 	for _, kind := range jobview.All {
@@ -141,9 +142,9 @@ func TestTenantRolesCoverOnlyJobs(t *testing.T) {
 		}
 	}
 	slices.Sort(jobs)
-	for _, role := range JobRoles() {
+	for _, role := range []string{"jobs-edit", "jobs-view"} {
 		var given []string
-		for _, r := range role.Rules {
+		for _, r := range chart.Rules(role) {
 			for _, resource := range r.Resources {
 				job, isStatus := strings.CutSuffix(resource, "/status")
 				readsStatus := isStatus && slices.Equal(r.Verbs, []string{"get"}) && slices.Contains(jobs, r.APIGroups[0]+"/"+job)
@@ -151,12 +152,12 @@ func TestTenantRolesCoverOnlyJobs(t *testing.T) {
 					given = append(given, r.APIGroups[0]+"/"+resource)
 				}
 			}
-			if writes := has(r.Verbs, "create"); len(r.APIGroups) != 1 || has(r.Verbs, "*") || writes != (role.Name == "muster-jobs-edit") {
-				t.Errorf("%s may %v", role.Name, r)
+			if writes := has(r.Verbs, "create"); len(r.APIGroups) != 1 || has(r.Verbs, "*") || writes != (role == "jobs-edit") {
+				t.Errorf("%s may %v", role, r)
 			}
 		}
 		if slices.Sort(given); !slices.Equal(given, jobs) {
-			t.Errorf("%s is for %v, want %v", role.Name, given, jobs)
+			t.Errorf("%s is for %v, want %v", role, given, jobs)
 		}
 	}
 }
@@ -167,14 +168,14 @@ func TestEveryCRDIsExposed(t *testing.T) {
 		t.Fatal(err)
 	}
 	var given []string
-	for _, crd := range slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()) {
+	for _, crd := range slices.Concat(chart.CustomResourceDefinitions(), chart.JobDefinitions(), chart.NodeDefinitions()) {
 		given = append(given, fmt.Sprintf("crds/%s_%s.yaml", crd.Spec.Group, crd.Spec.Names.Plural))
 	}
 	slices.Sort(given)
 	if !slices.Equal(files, given) {
 		t.Fatalf("the files are %v, but the package returns the CRDs %v", files, given)
 	}
-	crd := CustomResourceDefinitions()[0]
+	crd := chart.CustomResourceDefinitions()[0]
 	if crd.Name != "reservations.muster.sh" || crd.Spec.Group != v1alpha1.GroupVersion.Group || crd.Spec.Versions[0].Name != v1alpha1.GroupVersion.Version {
 		t.Fatalf("it defines %s %s", crd.Name, crd.Spec.Versions[0].Name)
 	}
@@ -182,7 +183,7 @@ func TestEveryCRDIsExposed(t *testing.T) {
 
 // kubectl apply stores a copy of the object in an annotation, and the total size of annotations is limited.
 func TestKubectlCanApplyEveryDefinition(t *testing.T) {
-	for _, crd := range slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()) {
+	for _, crd := range slices.Concat(chart.CustomResourceDefinitions(), chart.JobDefinitions(), chart.NodeDefinitions()) {
 		data, err := json.Marshal(crd)
 		if err != nil {
 			t.Fatal(err)

@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ func TestTheExamplesInstallTheirComponentsWithSecureSettings(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			objects := objectsOf(string(out))
+			objects := objectsOf(t, out)
 			var got []string
 			for _, object := range objects {
 				if kind := object.GetKind(); kind == "Deployment" || kind == "DaemonSet" {

@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"encoding/json"
@@ -9,6 +9,8 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	"muster.sh/muster/internal/dev/chartrender"
 )
 
 // renderNetwork returns the rendered objects and the objects of the setup Jobs as JSON, by "KIND/NAME".
@@ -18,8 +20,12 @@ func renderNetwork(t *testing.T, set ...string) map[string]string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	objects, texts := objectsOf(string(out)), map[string]string{}
-	for _, o := range append(objects, appliedByJobs(objects)...) {
+	objects, texts := objectsOf(t, out), map[string]string{}
+	applied, err := chartrender.ReplaceSetup(objects)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, o := range append(objects, applied...) {
 		text, err := json.Marshal(o.Object)
 		if err != nil {
 			t.Fatal(err)
@@ -97,7 +103,11 @@ func TestTheChartSkipsServedGatewayCRDs(t *testing.T) {
 
 // Across namespaces, Traefik and MetalLB may write only status and events, and only Traefik may read Secrets.
 func TestTraefikAndMetalLBHaveNoExcessPermissions(t *testing.T) {
-	roles := slices.DeleteFunc(Gateway(), func(o *unstructured.Unstructured) bool { return o.GetKind() != "ClusterRole" })
+	objects, err := chartrender.ReplaceSetup(embedded(t, "{crds: {enabled: false}, gateway: {enabled: true}, loadBalancer: {addresses: [192.0.2.0/28]}}", "gateway", "load-balancer"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	roles := slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() != "ClusterRole" })
 	if len(roles) != 3 {
 		t.Fatalf("got %d ClusterRoles, want 3", len(roles))
 	}
@@ -109,7 +119,7 @@ func TestTraefikAndMetalLBHaveNoExcessPermissions(t *testing.T) {
 		for _, rule := range role.Rules {
 			writes := slices.ContainsFunc(rule.Verbs, func(verb string) bool { return verb != "get" && verb != "list" && verb != "watch" })
 			for _, resource := range rule.Resources {
-				if resource == "*" || resource == "secrets" && role.Name != GatewayName ||
+				if resource == "*" || resource == "secrets" && role.Name != "muster-gateway" ||
 					writes && resource != "events" && !strings.HasSuffix(resource, "/status") {
 					t.Errorf("%s may %v %s", role.Name, rule.Verbs, resource)
 				}

@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"os"
@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/registry/cluster"
 )
@@ -44,7 +45,7 @@ func TestTheRulesCoverEveryRegisteredKind(t *testing.T) {
 }
 
 func TestTheOperatorsRulesCoverEveryManagedKind(t *testing.T) {
-	rules := OperatorsRules(&config.OperatorsConfiguration{
+	rules, _ := chart.OperatorsRules(&config.OperatorsConfiguration{
 		Controllers: []config.Controller{config.SparkController, config.TensorFlowController, config.LifecycleController},
 	})
 	for _, k := range append([]*jobview.Kind{jobview.Submitted}, jobview.Managed...) {
@@ -57,8 +58,8 @@ func TestTheOperatorsRulesCoverEveryManagedKind(t *testing.T) {
 
 func TestTheRegistryMayListEveryWorkload(t *testing.T) {
 	var role rbacv1.ClusterRole
-	for _, o := range Registry("registry.test", nil) {
-		if o.GetKind() == "ClusterRole" && o.GetName() == RegistryName {
+	for _, o := range embedded(t, "registry: {enabled: true}", "registry-rbac") {
+		if o.GetKind() == "ClusterRole" && o.GetName() == "muster-registry" {
 			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &role); err != nil {
 				t.Fatal(err)
 			}

@@ -1,10 +1,12 @@
-package chart
+package chart_test
 
 import (
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+
+	chart "muster.sh/muster/charts/muster"
 )
 
 func TestTheChartDeploysLogStorageIfEnabled(t *testing.T) {
@@ -27,7 +29,7 @@ func TestTheChartDeploysLogStorageIfEnabled(t *testing.T) {
 	if got := reused.daemons.Spec.Template.Spec.Containers[0].Image; got != api.deployment.Spec.Template.Spec.Containers[0].Image {
 		t.Errorf("with the values of an earlier release, the collector has the image %s", got)
 	}
-	if !reflect.DeepEqual(collector.clusterRole.Rules, LogCollectorRules()) {
+	if !reflect.DeepEqual(collector.clusterRole.Rules, chart.Rules("log-collector")) {
 		t.Errorf("the collector may do %v", collector.clusterRole.Rules)
 	}
 	if store.service.Name != "r-logs" || store.service.Spec.Ports[0].Port != 9428 || !reflect.DeepEqual(store.service.Spec.Selector, store.deployment.Spec.Template.Labels) {

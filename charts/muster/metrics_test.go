@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/workloadmetrics"
@@ -164,7 +165,8 @@ func scrapeJobs(t *testing.T) map[string]map[string]any {
 	var file struct {
 		Jobs []map[string]any `json:"scrape_configs"`
 	}
-	if err := yaml.Unmarshal([]byte(Monitoring(MetricsStoreName).Files["scrape.yaml"]), &file); err != nil {
+	store := chartrender.ProcessOf(embedded(t, "{metrics: {store: {enabled: true}}, alerts: {enabled: true}}", "metrics-store"), "muster-metrics-store")
+	if err := yaml.Unmarshal([]byte(store.Files["scrape.yaml"]), &file); err != nil {
 		t.Fatal(err)
 	}
 	jobs := map[string]map[string]any{}
@@ -178,7 +180,7 @@ func TestTheStoreTrustsOnlyNodesAndPodsInItsOwnNamespace(t *testing.T) {
 	jobs := scrapeJobs(t)
 	for name, job := range jobs {
 		discovery := job["kubernetes_sd_configs"].([]any)[0].(map[string]any)
-		trusted := discovery["role"] == "node" || fmt.Sprint(discovery["namespaces"]) == "map[names:["+RenderedNamespace+"]]"
+		trusted := discovery["role"] == "node" || fmt.Sprint(discovery["namespaces"]) == "map[names:[muster]]"
 		if job["follow_redirects"] != false || trusted == (name == "lightvm") || !trusted && (job["authorization"] != nil || job["honor_labels"] != nil) {
 			t.Errorf("job %s is %v", name, job)
 		}

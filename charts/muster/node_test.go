@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"fmt"
@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	chart "muster.sh/muster/charts/muster"
 )
 
 // hostAccess summarizes a container's access to its node.
@@ -71,12 +73,12 @@ func TestMusterNodeHostAccessMatchesTheDocs(t *testing.T) {
 		if pod.HostNetwork || pod.HostPID || pod.HostIPC || *pod.AutomountServiceAccountToken {
 			t.Errorf("%s: it shares more of the node: %+v", set, pod)
 		}
-		rules := NodeClusterRules()
+		rules := chart.Rules("node-cluster")
 		if strings.Contains(set, "dra") {
-			rules = append(rules, NodeClaimsRules()...)
+			rules = append(rules, chart.Rules("node-claims")...)
 		}
 		if strings.Contains(set, "vfs") || strings.Contains(set, "addresses") {
-			rules = append(rules, NodeNetworksRules()...)
+			rules = append(rules, chart.Rules("node-networks")...)
 		}
 		if !reflect.DeepEqual(r.clusterRole.Rules, rules) || r.clusterwide.RoleRef.Name != r.clusterRole.Name || r.clusterwide.Subjects[0].Name != pod.ServiceAccountName {
 			t.Errorf("%s: %v may do %v", set, r.clusterwide.Subjects, r.clusterRole.Rules)
@@ -123,9 +125,9 @@ func TestNetworkDaemonHostAccessFollowsTheMode(t *testing.T) {
 		if journals := slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.HasPrefix(arg, "--journal=") }); journals != (mode == "enforce") {
 			t.Errorf("%s: it is started with %v", mode, pod.Containers[0].Args)
 		}
-		rules := NetworkClusterRules()
+		rules := chart.Rules("network-cluster")
 		if mode == "enforce" {
-			rules = append(rules, NetworkEvictionRules()...)
+			rules = append(rules, chart.Rules("network-eviction")...)
 		}
 		if !reflect.DeepEqual(r.clusterRole.Rules, rules) || r.clusterwide.Subjects[0].Name != pod.ServiceAccountName {
 			t.Errorf("%s: %v may do %v", mode, r.clusterwide.Subjects, r.clusterRole.Rules)

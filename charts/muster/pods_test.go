@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"fmt"
@@ -30,7 +30,7 @@ func renderWorkloads(t *testing.T, set ...string) (workloads []workload, others 
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, object := range objectsOf(string(out)) {
+	for _, object := range objectsOf(t, out) {
 		w := workload{Unstructured: object}
 		if pod, found, _ := unstructured.NestedMap(object.Object, "spec", "template", "spec"); !found {
 			others = append(others, object)

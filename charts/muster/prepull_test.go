@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"reflect"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	chart "muster.sh/muster/charts/muster"
 )
 
 func TestPrePullIsOptionalAndNeedsTheOperators(t *testing.T) {
@@ -22,7 +23,7 @@ func TestPrePullIsOptionalAndNeedsTheOperators(t *testing.T) {
 	}
 	r := render(t, "prePull.enabled=true")
 	c, err := config.ParseScheduler([]byte(r.settings.Data["scheduler.yaml"]))
-	if err != nil || !c.PrePull.Enabled || !reflect.DeepEqual(r.clusterRole.Rules, SchedulerRules(c)) {
+	if err != nil || !c.PrePull.Enabled || !reflect.DeepEqual(r.clusterRole.Rules, chart.SchedulerRules(c)) {
 		t.Errorf("the scheduler's configuration %+v does not enable pre-pull, or does not match its rules: %v", c, err)
 	}
 }

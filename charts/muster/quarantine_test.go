@@ -1,11 +1,13 @@
-package chart
+package chart_test
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	chart "muster.sh/muster/charts/muster"
 )
 
 func TestQuarantineIsOptionalAndRestricted(t *testing.T) {
@@ -23,7 +25,7 @@ func TestQuarantineIsOptionalAndRestricted(t *testing.T) {
 	if err != nil || !c.Quarantine.Enabled || c.Quarantine.Probe.Image != r.deployment.Spec.Template.Spec.Containers[0].Image {
 		t.Fatalf("got the configuration %+v, error %v", c, err)
 	}
-	if !reflect.DeepEqual(r.clusterRole.Rules, OperatorsRules(c)) || !reflect.DeepEqual(r.role.Rules, append(OperatorsNamespaceRules(), QuarantineNamespaceRules()...)) {
+	if !reflect.DeepEqual(r.clusterRole.Rules, slices.Concat(chart.OperatorsRules(c))) || !reflect.DeepEqual(r.role.Rules, append(chart.Rules("operators-namespace"), chart.Rules("operators-quarantine-namespace")...)) {
 		t.Error("the rules do not match the configuration")
 	}
 	out, err := helm(t, image, "operators.config."+enabled)

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"embed"
 	"slices"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -8,74 +9,47 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 )
 
-// The cluster-wide permissions of a component depend on its configuration. Helm derives them from the values, and this
-// file derives them from the configuration for installations without Helm. Tests check that both agree.
+//go:embed files/*-rules.yaml
+var ruleFiles embed.FS
 
-// SchedulerRules returns the RBAC rules that muster-scheduler needs with the given configuration.
+// Rules returns the RBAC rules in files/NAME-rules.yaml for each name.
+func Rules(names ...string) (rules []rbacv1.PolicyRule) {
+	for _, name := range names {
+		rules = append(rules, read[[]rbacv1.PolicyRule](ruleFiles, "files/"+name+"-rules.yaml")...)
+	}
+	return rules
+}
+
+// Helm derives the permissions of a component from the values. "muster doctor" sees only the configuration, and uses the following
+// functions. Tests check that both agree.
+
+// SchedulerRules returns the cluster-wide rules that muster-scheduler needs.
 func SchedulerRules(c *config.SchedulerConfiguration) []rbacv1.PolicyRule {
-	rules := SchedulerClusterRules()
-	if c.Autoscaling.Request != config.NoRequest {
-		rules = append(rules, SchedulerAutoscalingRules()...)
-	}
-	if c.PrePull.Enabled {
-		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerPrePullRules)...)
-	}
-	if c.Colocation.Lending || c.Colocation.Enabled {
-		rules = append(rules, parse[[]rbacv1.PolicyRule](schedulerLendingRules)...)
-	}
-	if c.ReplacesVolcano() {
-		rules = append(rules, SchedulerVolcanoRules()...)
-	}
-	return rules
+	return slices.Concat(Rules("scheduler-cluster"),
+		rulesIf(c.Autoscaling.Request != config.NoRequest, "scheduler-autoscaling"),
+		rulesIf(c.PrePull.Enabled, "scheduler-pre-pull"),
+		rulesIf(c.Colocation.Lending || c.Colocation.Enabled, "scheduler-lending"),
+		rulesIf(c.ReplacesVolcano(), "scheduler-volcano"))
 }
 
-// OperatorsRules returns the RBAC rules that muster-operators needs with the given configuration.
-func OperatorsRules(c *config.OperatorsConfiguration) []rbacv1.PolicyRule {
-	rules := OperatorsJobRules()
-	if c.Spark.ReadSparkConfigMaps {
-		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsConfigMapRules)...)
+// OperatorsRules returns the rules that muster-operators needs in each namespace that it watches, and in the whole cluster.
+func OperatorsRules(c *config.OperatorsConfiguration) (watched, global []rbacv1.PolicyRule) {
+	watched = slices.Concat(Rules("operators-cluster"),
+		rulesIf(!c.Spark.RestrictSparkConf, "operators-secret"), rulesIf(c.Spark.ReadSparkConfigMaps, "operators-config-map"))
+	for _, controller := range []config.Controller{
+		config.TensorFlowController, config.LifecycleController, config.NotebookController, config.MicroserviceController,
+		config.LightVMController, config.AlertsController,
+	} {
+		watched = append(watched, rulesIf(slices.Contains(c.Controllers, controller), "operators-"+string(controller))...)
 	}
-	if !c.Spark.RestrictSparkConf {
-		rules = append(rules, OperatorsSecretRules()...)
-	}
-	if slices.Contains(c.Controllers, config.TensorFlowController) {
-		rules = append(rules, OperatorsTensorFlowRules()...)
-	}
-	if slices.Contains(c.Controllers, config.LifecycleController) {
-		rules = append(rules, OperatorsLifecycleRules()...)
-	}
-	if slices.Contains(c.Controllers, config.NotebookController) {
-		rules = append(rules, OperatorsNotebookRules()...)
-	}
-	if slices.Contains(c.Controllers, config.MicroserviceController) {
-		rules = append(rules, OperatorsMicroserviceRules()...)
-	}
-	if slices.Contains(c.Controllers, config.LightVMController) {
-		rules = append(rules, OperatorsLightVMRules()...)
-	}
-	if slices.Contains(c.Controllers, config.AlertsController) {
-		rules = append(rules, OperatorsAlertsRules()...)
-	}
-	if c.Spark.Ingress.URLFormat != "" || c.Spark.Ingress.OfPorts {
-		rules = append(rules, OperatorsIngressRules()...)
-	}
-	rules = append(rules, OperatorsGlobalRules()...)
-	if c.PrePull.Enabled {
-		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsPrePullRules)...)
-	}
-	if c.Quarantine.Enabled {
-		rules = append(rules, parse[[]rbacv1.PolicyRule](operatorsQuarantineRules)...)
-	}
-	return rules
+	watched = append(watched, rulesIf(c.Spark.Ingress.URLFormat != "" || c.Spark.Ingress.OfPorts, "operators-ingress")...)
+	return watched, slices.Concat(Rules("operators-global"),
+		rulesIf(c.PrePull.Enabled, "operators-pre-pull"), rulesIf(c.Quarantine.Enabled, "operators-quarantine"))
 }
 
-// APIRules returns the RBAC rules that muster-api needs, including the rules to impersonate the given groups.
-func APIRules(impersonateGroups ...string) []rbacv1.PolicyRule {
-	rules := APIClusterRules()
-	if len(impersonateGroups) == 0 {
-		return rules
+func rulesIf(needed bool, name string) []rbacv1.PolicyRule {
+	if !needed {
+		return nil
 	}
-	return append(append(rules, parse[[]rbacv1.PolicyRule](apiImpersonationRules)...), rbacv1.PolicyRule{
-		APIGroups: []string{""}, Resources: []string{"groups"}, ResourceNames: impersonateGroups, Verbs: []string{"impersonate"},
-	})
+	return Rules(name)
 }

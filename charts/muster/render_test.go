@@ -1,4 +1,4 @@
-package chart
+package chart_test
 
 import (
 	"bytes"
@@ -29,6 +29,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/visibility/v1alpha1"
+	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -177,13 +178,13 @@ func (r *rendered) add(t *testing.T, document []byte) {
 }
 
 func TestSchedulerConfigurationAndPermissions(t *testing.T) {
-	asking := slices.Concat(SchedulerClusterRules(), SchedulerAutoscalingRules())
+	asking := chart.Rules("scheduler-cluster", "scheduler-autoscaling")
 	for name, c := range map[string]struct {
 		set   []string
 		rules []rbacv1.PolicyRule
 		want  func(*config.SchedulerConfiguration)
 	}{
-		"nothing is set": {nil, SchedulerClusterRules(), func(*config.SchedulerConfiguration) {}},
+		"nothing is set": {nil, chart.Rules("scheduler-cluster"), func(*config.SchedulerConfiguration) {}},
 		"autoscaling with requests": {
 			[]string{`config.autoscaling={"request":"ProvisioningRequest","provisioningClassName":"check-capacity.autoscaling.x-k8s.io"}`}, asking,
 			func(c *config.SchedulerConfiguration) {
@@ -195,10 +196,10 @@ func TestSchedulerConfigurationAndPermissions(t *testing.T) {
 				c.Autoscaling.Request, c.Autoscaling.MarkPods = config.RequestBuffers, true
 			}},
 		"autoscaling with marks only": {
-			[]string{`config.autoscaling={"request":"None","markPods":true}`}, SchedulerClusterRules(),
+			[]string{`config.autoscaling={"request":"None","markPods":true}`}, chart.Rules("scheduler-cluster"),
 			func(c *config.SchedulerConfiguration) { c.Autoscaling.MarkPods = true }},
 		"gangs below their minimum are evicted": {
-			[]string{`config.gangs.belowMinimum.policy="Go"`}, SchedulerClusterRules(),
+			[]string{`config.gangs.belowMinimum.policy="Go"`}, chart.Rules("scheduler-cluster"),
 			func(c *config.SchedulerConfiguration) { c.Gangs.BelowMinimum.Policy = config.GoBelowMinimum }},
 		"consolidation and all other settings": {
 			[]string{`config.consolidation={"enabled":true,"maxMoves":3}`, `config.placement.strategy="Fragmentation"`,
@@ -217,8 +218,8 @@ func TestSchedulerConfigurationAndPermissions(t *testing.T) {
 			if err != nil || !reflect.DeepEqual(got, want) {
 				t.Errorf("the scheduler reads\n%+v, error %v, want\n%+v", got, err, want)
 			}
-			if !reflect.DeepEqual(r.clusterRole.Rules, c.rules) || !reflect.DeepEqual(SchedulerRules(got), c.rules) {
-				t.Errorf("got the cluster-wide rules %v with Helm, and %v without Helm", r.clusterRole.Rules, SchedulerRules(got))
+			if !reflect.DeepEqual(r.clusterRole.Rules, c.rules) || !reflect.DeepEqual(chart.SchedulerRules(got), c.rules) {
+				t.Errorf("got the cluster-wide rules %v with Helm, and %v without Helm", r.clusterRole.Rules, chart.SchedulerRules(got))
 			}
 			r.check(t)
 		})
@@ -236,6 +237,7 @@ func TestReplaceVolcano(t *testing.T) {
 		"with additional names":   {[]string{`replaceVolcano=true`, `config.additionalSchedulerNames=["batch"]`}, []string{"muster", "batch", "volcano"}, config.EnqueueEmpty},
 		"already named volcano":   {[]string{`replaceVolcano=true`, `schedulerName="volcano"`}, []string{"volcano"}, config.EnqueueEmpty},
 		"only the scheduler name": {[]string{`schedulerName="volcano"`}, []string{"volcano"}, config.IgnoreEmpty},
+		"the configured name":     {[]string{`config.schedulerName="volcano"`}, []string{"volcano"}, config.IgnoreEmpty},
 		"by the configuration":    {[]string{`config.additionalSchedulerNames=["volcano"]`}, []string{"muster", "volcano"}, config.IgnoreEmpty},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -247,8 +249,8 @@ func TestReplaceVolcano(t *testing.T) {
 			if !slices.Equal(got.GangSchedulerNames(), c.names) || got.PodGroups.Empty != c.empty {
 				t.Errorf("it serves %v, and does %s with empty PodGroups", got.GangSchedulerNames(), got.PodGroups.Empty)
 			}
-			if !reflect.DeepEqual(SchedulerRules(got), r.clusterRole.Rules) {
-				t.Errorf("got the cluster-wide rules %v with Helm, and %v without Helm", r.clusterRole.Rules, SchedulerRules(got))
+			if !reflect.DeepEqual(chart.SchedulerRules(got), r.clusterRole.Rules) {
+				t.Errorf("got the cluster-wide rules %v with Helm, and %v without Helm", r.clusterRole.Rules, chart.SchedulerRules(got))
 			}
 			if may := grants(r.clusterRole.Rules, "scheduling.volcano.sh", "queues", "create"); may != got.ReplacesVolcano() {
 				t.Errorf("permission to create queues is %t", may)
@@ -275,10 +277,10 @@ func TestOperatorsConfigurationAndPermissions(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("the operators read\n%+v, error %v, want\n%+v", got, err, want)
 	}
-	if !reflect.DeepEqual(r.clusterRole.Rules, slices.Concat(OperatorsJobRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules(), OperatorsGlobalRules())) {
+	if !reflect.DeepEqual(r.clusterRole.Rules, chart.Rules("operators-cluster", "operators-tensorflow", "operators-lifecycle", "operators-notebook", "operators-microservice", "operators-lightvm", "operators-alerts", "operators-global")) {
 		t.Errorf("unexpected cluster-wide rules: %v", r.clusterRole.Rules)
 	}
-	if !reflect.DeepEqual(r.role.Rules, OperatorsNamespaceRules()) || r.role.Namespace != "ns" {
+	if !reflect.DeepEqual(r.role.Rules, chart.Rules("operators-namespace")) || r.role.Namespace != "ns" {
 		t.Errorf("in %s they may do %v", r.role.Namespace, r.role.Rules)
 	}
 	if r.deployment.Spec.Template.Spec.ServiceAccountName != r.account.Name || r.clusterwide.Subjects[0].Name != r.account.Name {
@@ -287,8 +289,8 @@ func TestOperatorsConfigurationAndPermissions(t *testing.T) {
 }
 
 func TestDisabledFeaturesGrantNoPermissions(t *testing.T) {
-	base, tokens, tf, life, ingresses := OperatorsJobRules(), OperatorsSecretRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsIngressRules()
-	jobs := slices.Concat(tf, life, OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules())
+	base, tokens, tf, life, ingresses := chart.Rules("operators-cluster"), chart.Rules("operators-secret"), chart.Rules("operators-tensorflow"), chart.Rules("operators-lifecycle"), chart.Rules("operators-ingress")
+	jobs := slices.Concat(tf, life, chart.Rules("operators-notebook"), chart.Rules("operators-microservice"), chart.Rules("operators-lightvm"), chart.Rules("operators-alerts"))
 	for set, want := range map[string][]rbacv1.PolicyRule{
 		`operators.config={}`: slices.Concat(base, tokens, jobs),
 		`operators.config={"spark":{"restrictSparkConf":true}}`:                                   slices.Concat(base, jobs),
@@ -299,13 +301,13 @@ func TestDisabledFeaturesGrantNoPermissions(t *testing.T) {
 		`operators.config={"spark":{"ingress":{"ofPorts":true}}}`:                                 slices.Concat(base, tokens, jobs, ingresses),
 		`operators={"config":{"controllers":["spark"]},"extraArgs":["--controllers=tensorflow"]}`: slices.Concat(base, tokens, jobs),
 	} {
-		r, want := renderPart(t, "operators", set), slices.Concat(want, OperatorsGlobalRules())
+		r, want := renderPart(t, "operators", set), slices.Concat(want, chart.Rules("operators-global"))
 		if !reflect.DeepEqual(r.clusterRole.Rules, want) {
 			t.Errorf("%s: they may do %v everywhere", set, r.clusterRole.Rules)
 		}
 		c, err := config.ParseOperators([]byte(r.settings.Data["operators.yaml"]))
-		if err != nil || !strings.Contains(set, "extraArgs") && !reflect.DeepEqual(OperatorsRules(c), want) {
-			t.Errorf("%s: without Helm they may do %v everywhere, error %v", set, OperatorsRules(c), err)
+		if err != nil || !strings.Contains(set, "extraArgs") && !reflect.DeepEqual(slices.Concat(chart.OperatorsRules(c)), want) {
+			t.Errorf("%s: without Helm they may do %v everywhere, error %v", set, slices.Concat(chart.OperatorsRules(c)), err)
 		}
 	}
 }
@@ -318,10 +320,10 @@ func TestOperatorsCanBeConfinedToNamespaces(t *testing.T) {
 			t.Errorf("%s: the operators watch %v (%v)", set, c, err)
 		}
 		namespaced, everywhere := r.roles[0], r.roles[1]
-		if !reflect.DeepEqual(namespaced.Rules, slices.Concat(OperatorsJobRules(), OperatorsSecretRules(), OperatorsTensorFlowRules(), OperatorsLifecycleRules(), OperatorsNotebookRules(), OperatorsMicroserviceRules(), OperatorsLightVMRules(), OperatorsAlertsRules())) {
+		if !reflect.DeepEqual(namespaced.Rules, chart.Rules("operators-cluster", "operators-secret", "operators-tensorflow", "operators-lifecycle", "operators-notebook", "operators-microservice", "operators-lightvm", "operators-alerts")) {
 			t.Errorf("%s: they may do %v there", set, namespaced.Rules)
 		}
-		if !reflect.DeepEqual(everywhere.Rules, OperatorsGlobalRules()) || r.clusterwide.RoleRef.Name != everywhere.Name || r.clusterwide.Name == namespaced.Name {
+		if !reflect.DeepEqual(everywhere.Rules, chart.Rules("operators-global")) || r.clusterwide.RoleRef.Name != everywhere.Name || r.clusterwide.Name == namespaced.Name {
 			t.Errorf("%s: %+v gives them %v everywhere", set, r.clusterwide, everywhere.Rules)
 		}
 		var where []string
@@ -342,11 +344,10 @@ func TestOperatorsCanBeConfinedToNamespaces(t *testing.T) {
 func TestTheChartAddsJobsToKubernetesRoles(t *testing.T) {
 	for set, adds := range map[string]bool{`operators.aggregateRoles=true`: true, `operators.aggregateRoles=false`: false} {
 		roles := renderPart(t, "jobs", set).roles
-		for i, want := range JobRoles() {
-			for label := range want.Labels {
-				if _, labelled := roles[i].Labels[label]; labelled != adds || !reflect.DeepEqual(roles[i].Rules, want.Rules) {
-					t.Errorf("%s: there is %+v", set, roles[i])
-				}
+		for i, name := range []string{"edit", "view"} {
+			_, labelled := roles[i].Labels["rbac.authorization.k8s.io/aggregate-to-"+name]
+			if labelled != adds || !reflect.DeepEqual(roles[i].Rules, chart.Rules("jobs-"+name)) {
+				t.Errorf("%s: there is %+v", set, roles[i])
 			}
 		}
 	}
@@ -357,8 +358,8 @@ func TestTheChartAddsJobsToKubernetesRoles(t *testing.T) {
 
 func TestAdmissionPoliciesAreOnByDefault(t *testing.T) {
 	var all []string
-	for _, a := range JobAdmissions() {
-		all = append(all, a.Policy.Name, a.Binding.Spec.PolicyName)
+	for _, policy := range jobPolicies(t) {
+		all = append(all, policy.Name, policy.Name) // Each has a binding.
 	}
 	slices.Sort(all)
 	const checks = "r.microservice-checks.muster.sh"
@@ -380,7 +381,7 @@ func TestAdmissionPoliciesAreOnByDefault(t *testing.T) {
 // check verifies that the objects of a release are consistent with each other.
 func (r *rendered) check(t *testing.T) {
 	t.Helper()
-	if !reflect.DeepEqual(r.role.Rules, SchedulerNamespaceRules()) || r.role.Namespace != "ns" {
+	if !reflect.DeepEqual(r.role.Rules, chart.Rules("scheduler-namespace")) || r.role.Namespace != "ns" {
 		t.Errorf("in %s it may do %v", r.role.Namespace, r.role.Rules)
 	}
 	pod := r.deployment.Spec.Template
@@ -434,7 +435,7 @@ func TestTheChartRegistersTheVisibilityAPI(t *testing.T) {
 			*spec.Service.Port != r.service.Spec.Ports[0].Port || !reflect.DeepEqual(r.service.Spec.Selector, scheduler.deployment.Spec.Template.Labels) {
 			t.Errorf("%s: it asks %+v, which is %+v", name, spec.Service, r.service)
 		}
-		if !reflect.DeepEqual(r.clusterRole.Rules, VisibilityRules()) || r.clusterwide.RoleRef.Name != r.clusterRole.Name || r.clusterwide.Subjects[0].Name != c.whoMay {
+		if !reflect.DeepEqual(r.clusterRole.Rules, chart.Rules("visibility")) || r.clusterwide.RoleRef.Name != r.clusterRole.Name || r.clusterwide.Subjects[0].Name != c.whoMay {
 			t.Errorf("%s: %v may %v", name, r.clusterwide.Subjects, r.clusterRole.Rules)
 		}
 	}
@@ -558,7 +559,7 @@ func TestTheChartRefusesAHistoryServerThatCanNotWork(t *testing.T) {
 func TestCRDsAreInstalledAndKeptByDefault(t *testing.T) {
 	r := render(t, `crds={}`)
 	var want []string
-	for _, crd := range slices.Concat(CustomResourceDefinitions(), JobDefinitions(), NodeDefinitions()) {
+	for _, crd := range slices.Concat(chart.CustomResourceDefinitions(), chart.JobDefinitions(), chart.NodeDefinitions()) {
 		want = append(want, crd.Name)
 	}
 	slices.Sort(want)

@@ -314,6 +314,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 			[]string{"Fault JobAPI: 0 of 1 replicas of muster/r-api are ready"}},
 		"the operators are off": {func(w *world) { w.operators.Spec.Replicas = ptr.To(int32(0)) },
 			[]string{"Fault Operators: Deployment muster/r-operators is scaled to 0"}},
+		"a permission for notebooks is missing": {func(w *world) { w.denied = "notebooks" }, []string{"Fault Rights: muster/r-operators lacks"}},
 		"a permission is missing": {func(w *world) { w.denied = "tfjobs" },
 			[]string{"Fault Rights: muster/r-scheduler lacks 1 of its", "Fault Rights: muster/r-operators lacks"}},
 		"Volcano's scheduler serves other pods": {func(w *world) { w.kube = append(w.kube, lease("volcano-system", "volcano", 0)) }, nil},

@@ -38,13 +38,13 @@ func (e *examination) permissions(ctx context.Context) ([]Finding, error) {
 			c = config.NewSchedulerConfiguration()
 		}
 		more, err := e.checkPermissions(ctx, &schedulers[i], append(attributes(metav1.NamespaceAll, chart.SchedulerRules(c)),
-			attributes(schedulers[i].Namespace, chart.SchedulerNamespaceRules())...))
+			attributes(schedulers[i].Namespace, chart.Rules("scheduler-namespace"))...))
 		if found = append(found, more...); err != nil {
 			return found, err
 		}
 	}
 	for i := range apis {
-		more, err := e.checkPermissions(ctx, &apis[i], attributes(metav1.NamespaceAll, chart.APIClusterRules()))
+		more, err := e.checkPermissions(ctx, &apis[i], attributes(metav1.NamespaceAll, chart.Rules("api-cluster")))
 		if found = append(found, more...); err != nil {
 			return found, err
 		}
@@ -67,20 +67,9 @@ func (p *component) operatorsPermissions() []authorizationv1.ResourceAttributes 
 	if err != nil {
 		c = config.NewOperatorsConfiguration()
 	}
-	jobs := chart.OperatorsJobRules()
-	if !c.Spark.RestrictSparkConf {
-		jobs = append(jobs, chart.OperatorsSecretRules()...)
-	}
-	if slices.Contains(p.controllers(), config.TensorFlowController) {
-		jobs = append(jobs, chart.OperatorsTensorFlowRules()...)
-	}
-	if slices.Contains(p.controllers(), config.LifecycleController) {
-		jobs = append(jobs, chart.OperatorsLifecycleRules()...)
-	}
-	if c.Spark.Ingress.URLFormat != "" || c.Spark.Ingress.OfPorts {
-		jobs = append(jobs, chart.OperatorsIngressRules()...)
-	}
-	all := append(attributes(metav1.NamespaceAll, chart.OperatorsGlobalRules()), attributes(p.Namespace, chart.OperatorsNamespaceRules())...)
+	c.Controllers = p.controllers()
+	jobs, global := chart.OperatorsRules(c)
+	all := append(attributes(metav1.NamespaceAll, global), attributes(p.Namespace, chart.Rules("operators-namespace"))...)
 	if len(c.Namespaces) == 0 {
 		return append(all, attributes(metav1.NamespaceAll, jobs)...)
 	}

@@ -11,7 +11,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -75,8 +74,8 @@ func (e *examination) sparkAccounts(ctx context.Context) (map[string][]string, e
 // suggests granting permissions to the default service account, because every pod in the namespace would get them.
 func sparkAccountFix(namespace, account string) string {
 	bind := func(account string) string {
-		return fmt.Sprintf("kubectl -n %s create rolebinding %s-driver --clusterrole=%s --serviceaccount=%[1]s:%[2]s",
-			namespace, account, chart.SparkDriverRole().Name)
+		return fmt.Sprintf("kubectl -n %s create rolebinding %s-driver --clusterrole=muster-spark-driver --serviceaccount=%[1]s:%[2]s",
+			namespace, account)
 	}
 	if account != "default" {
 		return bind(account)

@@ -210,7 +210,7 @@ func (s *stage) publish(scheduler string) {
 		s.t.Fatal(err)
 	}
 	everybody := metav1.ObjectMeta{Name: "visibility"}
-	if _, err := s.client.RbacV1().ClusterRoles().Create(s.ctx, &rbacv1.ClusterRole{ObjectMeta: everybody, Rules: chart.VisibilityRules()}, metav1.CreateOptions{}); err != nil {
+	if _, err := s.client.RbacV1().ClusterRoles().Create(s.ctx, &rbacv1.ClusterRole{ObjectMeta: everybody, Rules: chart.Rules("visibility")}, metav1.CreateOptions{}); err != nil {
 		s.t.Fatal(err)
 	}
 	if _, err := s.client.RbacV1().ClusterRoleBindings().Create(s.ctx, &rbacv1.ClusterRoleBinding{

@@ -25,7 +25,7 @@ rules:
 {{- if or .Values.colocation.enabled ((.Values.config).colocation).enabled ((.Values.config).colocation).lending }}
 {{ .Files.Get "files/scheduler-lending-rules.yaml" }}
 {{- end }}
-{{- if or .Values.replaceVolcano (eq .Values.schedulerName "volcano") (has "volcano" (dig "additionalSchedulerNames" list .Values.config)) }}
+{{- if has "volcano" (include "muster.schedulerNames" . | fromJsonArray) }}
 {{ .Files.Get "files/scheduler-volcano-rules.yaml" }}
 {{- end }}
 ---

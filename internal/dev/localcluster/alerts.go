@@ -17,7 +17,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/input/userfile"
 )
 
@@ -86,7 +85,7 @@ func (c *Cluster) publishMetricsConfig(ctx context.Context) error {
 	if c.plan.ports[MetricsStoreComponent] == 0 { // The cluster has never had metrics.
 		return nil
 	}
-	files := c.client.CoreV1().ConfigMaps(chart.RenderedNamespace)
+	files := c.client.CoreV1().ConfigMaps(MusterNamespace)
 	if err := files.Delete(ctx, name, metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
 		return err
 	}

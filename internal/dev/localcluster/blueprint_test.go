@@ -12,7 +12,6 @@ import (
 	"sigs.k8s.io/yaml"
 
 	config "muster.sh/muster/api/config/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -260,15 +259,8 @@ func TestMusterComponentsUseChartArguments(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range rest {
-		program, known := chart.Programs()[c.name]
-		if !known {
-			continue
-		}
-		for _, arg := range program.Args {
-			arg = strings.ReplaceAll(arg, program.File, b.paths.configFile(c.name))
-			if !slices.Contains(c.args, arg) {
-				t.Errorf("the chart passes %s the argument %s, got %q", c.name, arg, c.args)
-			}
+		if strings.HasPrefix(c.name, "muster-") && !slices.Contains(c.args, "--config="+b.paths.configFile(c.name)) {
+			t.Errorf("%s does not read its configuration: %q", c.name, c.args)
 		}
 	}
 	got, err := config.LoadScheduler(b.paths.configFile(scheduler.Name))

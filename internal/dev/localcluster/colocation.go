@@ -7,7 +7,6 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/guest"
 )
 
@@ -28,7 +27,10 @@ func (c *Cluster) startColocationOnNodes(ctx context.Context) error {
 
 // StartColocation applies the chart's colocation agent and admission policies. args are additional flags for the agent.
 func (c *Cluster) StartColocation(ctx context.Context, args ...string) error {
-	objects := chart.Colocation()
+	objects, err := renderColocation()
+	if err != nil {
+		return err
+	}
 	daemons := objects[slices.IndexFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() == "DaemonSet" })]
 	containers, _, _ := unstructured.NestedFieldNoCopy(daemons.Object, "spec", "template", "spec", "containers")
 	agent := containers.([]any)[0].(map[string]any)
@@ -44,5 +46,5 @@ func (c *Cluster) StartColocation(ctx context.Context, args ...string) error {
 	if err := c.applyNodePrograms(ctx, objects); err != nil || len(c.nodes) == 0 {
 		return err
 	}
-	return c.awaitDaemonSet(ctx, chart.ColocationName)
+	return c.awaitDaemonSet(ctx, ColocationName)
 }

@@ -18,7 +18,6 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/sparkdist"
 )
 
@@ -97,18 +96,15 @@ func APIToken(ctx context.Context, client kubernetes.Interface, lifetime time.Du
 	return response.Status.Token, nil
 }
 
-// apiObjects returns the RBAC objects and the admission policy of muster-api, and the APIUser service account.
-func apiObjects() []any {
-	const role = "muster-local:" + APIUser
-	objects := rbacObjects(APIComponent, chart.APIClusterRules(), nil)
-	for _, object := range chart.SubmittedByPolicy() {
-		objects = append(objects, object)
-	}
-	return append(objects,
+// apiUserObjects returns the APIUser service account and its binding.
+func apiUserObjects() []any {
+	role := roleName(APIUser)
+	return []any{
 		&corev1.ServiceAccount{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ServiceAccount"},
 			ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceDefault, Name: APIUser}},
 		&rbacv1.ClusterRoleBinding{
 			TypeMeta: rbacKind("ClusterRoleBinding"), ObjectMeta: metav1.ObjectMeta{Name: role}, RoleRef: rbacRole("ClusterRole", "admin"),
 			Subjects: []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: metav1.NamespaceDefault, Name: APIUser}},
-		})
+		},
+	}
 }

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -35,7 +34,11 @@ func (c *Cluster) collectLogs(ctx context.Context) error {
 		return nil
 	}
 	return c.steps.run(ctx, "log collector", func(ctx context.Context) error {
-		if err := c.applyNodePrograms(ctx, chart.LogCollector(c.plan.logStoreURL())); err != nil {
+		objects, err := renderLogCollector(c.plan.logStoreURL())
+		if err != nil {
+			return err
+		}
+		if err := c.applyNodePrograms(ctx, objects); err != nil {
 			return err
 		}
 		return c.awaitDaemonSet(ctx, "muster-logs-collector")

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/utils/ptr"
 
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
 
@@ -44,9 +44,9 @@ type monitoringServer struct {
 // monitoringServers returns the servers that the cluster runs.
 func (s *Spec) monitoringServers() []monitoringServer {
 	servers := []monitoringServer{
-		{MetricsStoreComponent, chart.MetricsStoreName, toolchain.VictoriaMetrics, "-httpListenAddr="},
-		{AlertmanagerComponent, chart.AlertmanagerName, toolchain.Alertmanager, "--web.listen-address="},
-		{VMAlertComponent, chart.VMAlertName, toolchain.VictoriaMetrics, "-httpListenAddr="},
+		{MetricsStoreComponent, metricsStoreName, toolchain.VictoriaMetrics, "-httpListenAddr="},
+		{AlertmanagerComponent, alertmanagerName, toolchain.Alertmanager, "--web.listen-address="},
+		{VMAlertComponent, vmAlertName, toolchain.VictoriaMetrics, "-httpListenAddr="},
 	}
 	switch {
 	case s.Metrics == nil:
@@ -107,10 +107,15 @@ func (c *Cluster) startMonitoringServer(ctx context.Context, name string) error 
 		return nil
 	}
 	return c.steps.run(ctx, name, func(ctx context.Context) error {
-		if err := c.authorize(ctx, servers[i]); err != nil {
+		objects, err := renderMonitoring()
+		if err != nil {
 			return err
 		}
-		part, err := c.plan.monitoringServer(servers[i])
+		deployed := chartrender.ProcessOf(objects, servers[i].object)
+		if err := c.authorize(ctx, servers[i], deployed.Access); err != nil {
+			return err
+		}
+		part, err := c.plan.monitoringServer(servers[i], deployed)
 		if err != nil {
 			return err
 		}
@@ -122,19 +127,15 @@ func (c *Cluster) startMonitoringServer(ctx context.Context, name string) error 
 }
 
 // authorize creates the server's service account, if the chart has one, and writes a token for it.
-func (c *Cluster) authorize(ctx context.Context, server monitoringServer) error {
-	rbac := chart.Monitoring(server.object).RBAC
-	if len(rbac) == 0 {
+func (c *Cluster) authorize(ctx context.Context, server monitoringServer, access []*unstructured.Unstructured) error {
+	if len(access) == 0 {
 		return nil
 	}
-	namespace, err := unstructuredOf([]any{&corev1.Namespace{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
-	}})
-	if err := errors.Join(err, c.Apply(ctx, append(namespace, rbac...)...)); err != nil {
+	if err := c.Apply(ctx, withNamespace(access...)...); err != nil {
 		return err
 	}
 	const lifetime = 365 * 24 * time.Hour
-	accounts := c.client.CoreV1().ServiceAccounts(chart.RenderedNamespace)
+	accounts := c.client.CoreV1().ServiceAccounts(MusterNamespace)
 	response, err := accounts.CreateToken(ctx, server.object, &authenticationv1.TokenRequest{
 		Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: ptr.To(int64(lifetime.Seconds()))},
 	}, metav1.CreateOptions{})
@@ -146,17 +147,16 @@ func (c *Cluster) authorize(ctx context.Context, server monitoringServer) error 
 
 // monitoringServer writes the server's files and returns its component. It replaces the paths and addresses of a pod
 // with the local ones.
-func (b *blueprint) monitoringServer(server monitoringServer) (component, error) {
-	const domain = "." + chart.RenderedNamespace + ".svc:"
+func (b *blueprint) monitoringServer(server monitoringServer, deployed chartrender.Process) (component, error) {
+	const domain = "." + MusterNamespace + ".svc:"
 	files := filepath.Join(b.paths.config(), server.name)
 	local := strings.NewReplacer(
-		"/etc/muster/", files+"/", "=/data", "="+filepath.Join(b.paths.monitoring(), server.name),
+		chartrender.ConfigDir, files+"/", "=/data", "="+filepath.Join(b.paths.monitoring(), server.name),
 		podCredentials+"token", strconv.Quote(b.paths.token(server.name)), podCredentials+"ca.crt", strconv.Quote(b.ca.CertFile("ca")),
-		chart.MetricsStoreName+domain+"8428", b.private(MetricsStoreComponent),
-		chart.AlertmanagerName+domain+"9093", b.private(AlertmanagerComponent),
+		metricsStoreName+domain+"8428", b.private(MetricsStoreComponent),
+		alertmanagerName+domain+"9093", b.private(AlertmanagerComponent),
 		OperatorsComponent+domain+"10264", b.bound(OperatorsComponent), OperatorsComponent+domain+"10266", b.bound(portAlertRules),
 	)
-	deployed := chart.Monitoring(server.object)
 	err := os.MkdirAll(files, 0o700)
 	for name, content := range deployed.Files {
 		data := []byte(local.Replace(content))

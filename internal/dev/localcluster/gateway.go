@@ -14,7 +14,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/pki"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
@@ -28,7 +27,7 @@ const (
 
 // gatewayConfig is the part of the operators' configuration that selects the Gateway. The console has the host localhost.
 const gatewayConfig = `microservices:
-  gateway: {namespace: ` + chart.RenderedNamespace + `, name: ` + chart.GatewayName + `}
+  gateway: {namespace: ` + MusterNamespace + `, name: ` + GatewayName + `}
   reservedHosts: [localhost]
 `
 
@@ -36,11 +35,11 @@ const gatewayConfig = `microservices:
 const gatewayManifest = `
 apiVersion: v1
 kind: Namespace
-metadata: {name: ` + chart.RenderedNamespace + `}
+metadata: {name: ` + MusterNamespace + `}
 ---
 apiVersion: v1
 kind: Secret
-metadata: {namespace: ` + chart.RenderedNamespace + `, name: ` + chart.GatewaySecret + `}
+metadata: {namespace: ` + MusterNamespace + `, name: ` + gatewaySecret + `}
 type: kubernetes.io/tls
 stringData: {tls.crt: %q, tls.key: %q}
 `
@@ -50,21 +49,21 @@ const consoleManifest = `
 ---
 apiVersion: v1
 kind: Service
-metadata: {namespace: ` + chart.RenderedNamespace + `, name: console}
+metadata: {namespace: ` + MusterNamespace + `, name: console}
 spec: {ports: [{name: http, port: 80}]}
 ---
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
-metadata: {namespace: ` + chart.RenderedNamespace + `, name: console, labels: {kubernetes.io/service-name: console}}
+metadata: {namespace: ` + MusterNamespace + `, name: console, labels: {kubernetes.io/service-name: console}}
 addressType: IPv4
 endpoints: [{addresses: [%q], conditions: {ready: true}}]
 ports: [{name: http, port: %d}]
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
-metadata: {namespace: ` + chart.RenderedNamespace + `, name: console}
+metadata: {namespace: ` + MusterNamespace + `, name: console}
 spec:
-  parentRefs: [{name: ` + chart.GatewayName + `}]
+  parentRefs: [{name: ` + GatewayName + `}]
   hostnames: [localhost]
   rules: [{backendRefs: [{name: console, port: 80}]}]
 `
@@ -117,7 +116,7 @@ func (c *Cluster) startGateway(ctx context.Context) error {
 func (c *Cluster) forwardGateway(ctx context.Context) error {
 	for name, port := range map[string]string{portGatewayHTTP: "80", portGatewayHTTPS: "443"} {
 		listen := net.JoinHostPort(loopback, strconv.Itoa(c.plan.ports[name]))
-		if _, err := c.hub.Forward(ctx, listen, net.JoinHostPort(chart.GatewayAddress, port)); err != nil {
+		if _, err := c.hub.Forward(ctx, listen, net.JoinHostPort(GatewayAddress, port)); err != nil {
 			return err
 		}
 	}
@@ -147,13 +146,14 @@ func (c *Cluster) gatewayObjects() ([]*unstructured.Unstructured, error) {
 		manifest = fmt.Appendf(manifest, consoleManifest, c.plan.net.bind, c.plan.ports[APIComponent])
 	}
 	objects, err := decodeManifest(manifest)
-	for _, object := range chart.Gateway() {
+	gateway, renderErr := renderGateway()
+	for _, object := range gateway {
 		if !isDefinition(object) {
 			objects = append(objects, object)
 			err = errors.Join(err, removeResources(object))
 		}
 	}
-	return objects, errors.Join(certificateErr, err)
+	return objects, errors.Join(certificateErr, renderErr, err)
 }
 
 // awaitGateway waits until a request from the host gets a response from the Gateway.
@@ -185,9 +185,9 @@ func (c *Cluster) LoadGatewayImages(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		programs[chart.MetalLBControllerImage] = tools.Program(toolchain.MetalLB, "controller")
-		programs[chart.MetalLBSpeakerImage] = tools.Program(toolchain.MetalLB, "speaker")
-		programs[chart.TraefikImage], err = toolchain.Traefik(ctx)
+		programs[MetalLBControllerImage] = tools.Program(toolchain.MetalLB, "controller")
+		programs[MetalLBSpeakerImage] = tools.Program(toolchain.MetalLB, "speaker")
+		programs[TraefikImage], err = toolchain.Traefik(ctx)
 		return err
 	})
 	if err != nil {

@@ -20,7 +20,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/network"
 	"muster.sh/muster/internal/dev/localcluster/pki"
 	"muster.sh/muster/internal/registryapi"
@@ -35,7 +34,7 @@ const (
 )
 
 // registryServiceIPs has fixed addresses for the registry's Services. Kubernetes assigns addresses in this range last.
-var registryServiceIPs = map[string]string{chart.RegistryName: registryIP, chart.RegistryAPIName: "10.96.0.51"}
+var registryServiceIPs = map[string]string{RegistryName: registryIP, RegistryName + "-api": "10.96.0.51"}
 
 // ImageRegistry returns the name of the image registry, localhost:PORT, or "" if Spec.ImageRegistry is not set.
 func (c *Cluster) ImageRegistry() string {
@@ -71,14 +70,14 @@ func (c *Cluster) removeImageRegistry(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("create client: %w", err)
 	}
-	const namespace = chart.RenderedNamespace
+	const namespace = MusterNamespace
 	now, selector := *metav1.NewDeleteOptions(0), metav1.ListOptions{LabelSelector: registrySelector}
 	return utilerrors.FilterOut(utilerrors.NewAggregate([]error{
 		client.Resource(apiServiceResource).DeleteCollection(ctx, now, selector),
 		c.client.AppsV1().Deployments(namespace).DeleteCollection(ctx, now, selector),
 		c.client.AppsV1().ReplicaSets(namespace).DeleteCollection(ctx, now, selector),
 		c.client.CoreV1().Pods(namespace).DeleteCollection(ctx, now, selector),
-		c.client.CoordinationV1().Leases(namespace).Delete(ctx, chart.RegistryName, now),
+		c.client.CoordinationV1().Leases(namespace).Delete(ctx, RegistryName, now),
 	}), apierrors.IsNotFound)
 }
 
@@ -87,7 +86,7 @@ func (c *Cluster) startImageRegistry(ctx context.Context) error {
 	if !c.spec.ImageRegistry {
 		return nil
 	}
-	program, err := c.findProgram(ctx, c.plan.binary, chart.RegistryName, []string{"CGO_ENABLED=0"})
+	program, err := c.findProgram(ctx, c.plan.binary, RegistryName, []string{"CGO_ENABLED=0"})
 	if err != nil {
 		return err
 	}
@@ -111,10 +110,9 @@ func (c *Cluster) imageRegistryObjects() ([]*unstructured.Unstructured, error) {
 	if err != nil {
 		return nil, err
 	}
-	objects, err := unstructuredOf([]any{&corev1.Namespace{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
-	}, secret})
-	for _, object := range chart.Registry(c.ImageRegistry(), secret.Data["ca.crt"]) {
+	objects, secretErr := unstructuredOf([]any{secret})
+	registry, err := renderRegistry(c.ImageRegistry(), secret.Data["ca.crt"])
+	for _, object := range registry {
 		if object.GetKind() == "Service" {
 			err = errors.Join(err, unstructured.SetNestedField(object.Object, registryServiceIPs[object.GetName()], "spec", "clusterIP"))
 		}
@@ -123,7 +121,7 @@ func (c *Cluster) imageRegistryObjects() ([]*unstructured.Unstructured, error) {
 		}
 		objects = append(objects, object)
 	}
-	return objects, err
+	return withNamespace(objects...), errors.Join(secretErr, err)
 }
 
 // imageRegistrySecret returns the registry's keys. They are stored in files, so passwords stay valid after a restart.
@@ -132,13 +130,13 @@ func (c *Cluster) imageRegistrySecret() (*corev1.Secret, error) {
 	if err != nil {
 		return nil, err
 	}
-	hosts := []string{chart.RegistryAPIName + "." + chart.RenderedNamespace + ".svc"}
+	hosts := []string{RegistryName + "-api." + MusterNamespace + ".svc"}
 	if err := errors.Join(ca.Ensure(pki.Certificate{File: "tls", User: "registry", Hosts: hosts}), ca.EnsureKeyPair("tokens")); err != nil {
 		return nil, err
 	}
 	secret := &corev1.Secret{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: chart.RenderedNamespace, Name: chart.RegistryName}, Data: map[string][]byte{},
+		ObjectMeta: metav1.ObjectMeta{Namespace: MusterNamespace, Name: RegistryName}, Data: map[string][]byte{},
 	}
 	for key, file := range map[string]string{
 		"key": ca.KeyFile("tokens"), "tls.crt": ca.CertFile("tls"), "tls.key": ca.KeyFile("tls"), "ca.crt": ca.CertFile("ca"),
@@ -187,7 +185,7 @@ func (c *Cluster) awaitImageRegistry(ctx context.Context) error {
 
 // imageRegistryCrash returns the registry's last output if the registry keeps exiting, as it does with an invalid flag.
 func (c *Cluster) imageRegistryCrash(ctx context.Context) error {
-	pods, err := c.client.CoreV1().Pods(chart.RenderedNamespace).List(ctx, metav1.ListOptions{LabelSelector: registrySelector})
+	pods, err := c.client.CoreV1().Pods(MusterNamespace).List(ctx, metav1.ListOptions{LabelSelector: registrySelector})
 	if err != nil {
 		return err
 	}

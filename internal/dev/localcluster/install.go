@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -21,7 +19,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/api/visibility/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/layer"
 )
 
@@ -47,7 +45,7 @@ func (c *Cluster) InstallMuster(ctx context.Context, schedulerCPU resource.Quant
 	})
 }
 
-// LoadMusterImage loads the image [chart.RenderedImage] on the real nodes.
+// LoadMusterImage loads the image [chartrender.Image] on the real nodes.
 func (c *Cluster) LoadMusterImage(ctx context.Context) error {
 	archive := filepath.Join(c.paths.dir, "muster.tar")
 	defer func() { _ = os.Remove(archive) }() // best-effort cleanup
@@ -77,32 +75,23 @@ func (c *Cluster) writeMusterImage(archive string) error {
 	}
 	w := layer.NewWriter(file, time.Time{})
 	err = w.Stream(binDir+"/"+binaryName, binary, info.Size(), 0o755)
-	for _, program := range append(slices.Collect(maps.Keys(chart.Programs())), APIComponent) {
+	for _, program := range []string{musterProgram, OperatorsComponent, APIComponent} {
 		err = errors.Join(err, w.Link(binDir+"/"+program, binaryName))
 	}
 	if err := errors.Join(err, w.Close(), file.Close()); err != nil {
 		return err
 	}
-	return layer.WriteImage(archive, chart.RenderedImage, v1.Config{Env: []string{"PATH=/" + binDir}}, []string{packed}, func(int64) {})
+	return layer.WriteImage(archive, chartrender.Image, v1.Config{Env: []string{"PATH=/" + binDir}}, []string{packed}, func(int64) {})
 }
 
 // chartObjects returns the objects that Helm would create. The chart's resource requests are removed, so that jobs can
 // use most of a small machine.
 func chartObjects(schedulerCPU resource.Quantity) ([]*unstructured.Unstructured, error) {
-	objects := []any{&corev1.Namespace{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
-	}}
-	for _, definition := range append(chart.CustomResourceDefinitions(), chart.JobDefinitions()...) {
-		objects = append(objects, definition)
-	}
-	for _, admission := range chart.JobAdmissions() {
-		objects = append(objects, admission.Policy, admission.Binding)
-	}
-	all, err := unstructuredOf(objects)
+	objects, err := chartrender.Objects(MusterNamespace, "", "*")
 	if err != nil {
 		return nil, err
 	}
-	for _, object := range chart.Rendered() {
+	for _, object := range objects {
 		if err := removeResources(object); err != nil {
 			return nil, err
 		}
@@ -111,9 +100,8 @@ func chartObjects(schedulerCPU resource.Quantity) ([]*unstructured.Unstructured,
 				return nil, err
 			}
 		}
-		all = append(all, object)
 	}
-	return all, nil
+	return withNamespace(objects...), nil
 }
 
 // requestCPUOnEachNode spreads a Deployment's pods evenly over the nodes, and makes each pod request cpu.
@@ -150,7 +138,7 @@ func (c *Cluster) awaitMuster(ctx context.Context) error {
 	defer cancel()
 	var unavailable string
 	err := wait.PollUntilContextCancel(ctx, 200*time.Millisecond, true, func(ctx context.Context) (bool, error) {
-		all, err := c.client.AppsV1().Deployments(chart.RenderedNamespace).List(ctx, metav1.ListOptions{})
+		all, err := c.client.AppsV1().Deployments(MusterNamespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return false, err
 		}
@@ -163,7 +151,7 @@ func (c *Cluster) awaitMuster(ctx context.Context) error {
 		return unavailable == "", nil
 	})
 	if err != nil {
-		return fmt.Errorf("wait for Deployment %s/%s: %w", chart.RenderedNamespace, unavailable, err)
+		return fmt.Errorf("wait for Deployment %s/%s: %w", MusterNamespace, unavailable, err)
 	}
 	client, err := dynamic.NewForConfig(c.config)
 	if err != nil {

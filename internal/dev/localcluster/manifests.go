@@ -25,8 +25,6 @@ import (
 	"k8s.io/client-go/restmapper"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
-
-	chart "muster.sh/muster/charts/muster"
 )
 
 const (
@@ -48,7 +46,11 @@ func (s *Spec) ownObjects() ([]*unstructured.Unstructured, error) {
 		return nil, fmt.Errorf("CoreDNS's role: %w", err)
 	}
 	if s.Gateway { // The operators look for the Gateway API when they start.
-		objects = append(objects, slices.DeleteFunc(chart.Gateway(), func(o *unstructured.Unstructured) bool { return !isDefinition(o) })...)
+		gateway, err := renderGateway()
+		if err != nil {
+			return nil, err
+		}
+		objects = append(objects, ofKinds(gateway, "CustomResourceDefinition")...)
 	}
 	return append(objects, rbac...), nil
 }

@@ -7,13 +7,18 @@ import (
 	"testing"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/dev/chartrender"
 )
 
 // The chart's paths and addresses are replaced as text, so a change of the chart must not leave one behind.
 func TestMonitoringServersUseOnlyLocalPathsAndAddresses(t *testing.T) {
 	b := newBlueprint(t, Spec{Nodes: 1, Operators: &OperatorsSpec{}, Metrics: &MetricsSpec{}})
 	for _, server := range b.spec.monitoringServers() {
-		c, err := b.monitoringServer(server)
+		objects, err := renderMonitoring()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := b.monitoringServer(server, chartrender.ProcessOf(objects, server.object))
 		if err != nil {
 			t.Fatal(err)
 		}

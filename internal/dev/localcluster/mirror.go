@@ -10,8 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
-
-	chart "muster.sh/muster/charts/muster"
 )
 
 // startMirror deploys the chart's image mirror and its tracker on the real nodes.
@@ -25,16 +23,20 @@ func (c *Cluster) startMirror(ctx context.Context) error {
 			return err
 		}
 		secret := &corev1.Secret{
-			ObjectMeta: metav1.ObjectMeta{Name: chart.MirrorName}, StringData: map[string]string{"key": rand.Text() + rand.Text()},
+			ObjectMeta: metav1.ObjectMeta{Name: MirrorName}, StringData: map[string]string{"key": rand.Text() + rand.Text()},
 		}
-		_, err := c.client.CoreV1().Secrets(chart.RenderedNamespace).Create(ctx, secret, metav1.CreateOptions{})
+		_, err := c.client.CoreV1().Secrets(MusterNamespace).Create(ctx, secret, metav1.CreateOptions{})
 		if err != nil && !apierrors.IsAlreadyExists(err) {
 			return err
 		}
-		if err := c.applyNodePrograms(ctx, chart.Mirror()); err != nil {
+		objects, err := renderMirror()
+		if err != nil {
 			return err
 		}
-		if err := c.awaitDaemonSet(ctx, chart.MirrorName); err != nil {
+		if err := c.applyNodePrograms(ctx, objects); err != nil {
+			return err
+		}
+		if err := c.awaitDaemonSet(ctx, MirrorName); err != nil {
 			return err
 		}
 		return c.awaitTracker(ctx)
@@ -43,7 +45,7 @@ func (c *Cluster) startMirror(ctx context.Context) error {
 
 func (c *Cluster) awaitTracker(ctx context.Context) error {
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, readyTimeout, true, func(ctx context.Context) (bool, error) {
-		tracker, err := c.client.AppsV1().Deployments(chart.RenderedNamespace).Get(ctx, chart.MirrorName+"-tracker", metav1.GetOptions{})
+		tracker, err := c.client.AppsV1().Deployments(MusterNamespace).Get(ctx, MirrorName+"-tracker", metav1.GetOptions{})
 		return err == nil && tracker.Status.ReadyReplicas > 0, err
 	})
 	if err != nil {

@@ -1,8 +1,9 @@
 package localcluster
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
-	"slices"
 
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -11,6 +12,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 )
 
 // musterProgram is the muster-local subcommand that runs Muster's scheduler.
@@ -29,67 +31,62 @@ func MusterScheduler() SchedulerSpec {
 
 // musterObjects returns the objects that the chart installs, except for Muster's own Deployments and other workloads.
 // In a local cluster, those components run as host processes.
-func musterObjects(spec *Spec) ([]*unstructured.Unstructured, error) {
-	var objects []any
+func musterObjects(spec *Spec) (objects []*unstructured.Unstructured, err error) {
+	add := func(more []*unstructured.Unstructured, failure error) {
+		objects, err = append(objects, more...), errors.Join(err, failure)
+	}
 	for _, scheduler := range spec.Schedulers {
 		if scheduler.Program != musterProgram {
 			continue
 		}
-		for _, definition := range chart.CustomResourceDefinitions() {
-			objects = append(objects, definition)
-		}
+		add(unstructuredOf(chart.CustomResourceDefinitions()))
 		if scheduler.User != "" {
-			rules, err := schedulerRules(scheduler.Config, spec)
+			values, err := schedulerValues(scheduler.Config, spec)
 			if err != nil {
 				return nil, err
 			}
-			objects = append(objects, schedulerRBAC(scheduler.User, rules)...)
+			add(hostRoles(scheduler.User, values, "scheduler-rbac"))
+			add(hostPolicies(scheduler.User, values, "grace-period-policy"))
 		}
 	}
 	if spec.Operators != nil {
-		for _, definition := range chart.JobDefinitions() {
-			objects = append(objects, definition)
-		}
-		for _, admission := range chart.JobAdmissions() {
-			objects = append(objects, admission.Policy, admission.Binding)
-		}
-		for _, role := range chart.JobRoles() {
-			objects = append(objects, &role)
-		}
-		for _, class := range chart.RuntimeClasses() {
-			objects = append(objects, class)
-		}
-		notebookRole, driverRole := chart.NotebookSparkRole(), chart.SparkDriverRole()
-		objects = append(objects, &notebookRole, &driverRole)
-		c, err := operatorsConfig(spec.Operators.Config, spec)
+		values, err := operatorsValues(spec.Operators.Config, spec)
 		if err != nil {
 			return nil, err
 		}
-		objects = append(objects, operatorsAccess(c)...)
+		add(unstructuredOf(chart.JobDefinitions()))
+		add(hostRoles(OperatorsComponent, values, "operators-rbac"))
+		add(hostPolicies(OperatorsComponent, values, "operators-admission", "quarantine", "jobs-rbac", "lightvms"))
 	}
 	if spec.runsAgent() {
-		for _, definition := range append(chart.NodeDefinitions(), chart.NetworkAttachmentDefinition()) {
-			objects = append(objects, definition)
-		}
-		rules := slices.Concat(chart.NodeClusterRules(), chart.NodeClaimsRules(), chart.NodeNetworksRules(),
-			chart.NetworkClusterRules(), chart.NetworkEvictionRules())
-		objects = append(objects, rbacObjects(nodeUser, rules, nil)...)
+		add(unstructuredOf(append(chart.NodeDefinitions(), chart.NetworkAttachmentDefinition())))
+		add(hostRoles(nodeUser, nodeValues, "node", "network"))
 	}
 	if spec.GPUShares {
-		for _, class := range chart.DeviceClasses() {
-			objects = append(objects, class)
-		}
+		add(DeviceClasses())
 	}
 	if spec.API != nil {
-		objects = append(objects, apiObjects()...)
+		const values = "api: {enabled: true}"
+		add(hostRoles(APIComponent, values, "api"))
+		add(hostPolicies(APIComponent, values, "submitted-by"))
+		add(unstructuredOf(apiUserObjects()))
 	}
 	if spec.provisionsVolumes() {
-		objects = append(objects, storageObjects()...)
+		add(unstructuredOf(storageObjects()))
 	}
-	return unstructuredOf(objects)
+	return objects, err
 }
 
-func unstructuredOf(objects []any) ([]*unstructured.Unstructured, error) {
+// nodeValues enables every function of muster-node.
+const nodeValues = "node: {enabled: true, dra: all, addresses: true, network: enforce}"
+
+// DeviceClasses returns the chart's classes for the claims of GPUs and virtual functions.
+func DeviceClasses() ([]*unstructured.Unstructured, error) {
+	objects, err := chartrender.Objects(hostNamespace, nodeValues, "node")
+	return ofKinds(objects, "DeviceClass"), err
+}
+
+func unstructuredOf[T any](objects []T) ([]*unstructured.Unstructured, error) {
 	var converted []*unstructured.Unstructured
 	for _, object := range objects {
 		fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
@@ -101,76 +98,36 @@ func unstructuredOf(objects []any) ([]*unstructured.Unstructured, error) {
 	return converted, nil
 }
 
-// schedulerRules returns the cluster-wide RBAC rules that the chart grants to a scheduler with this configuration.
-func schedulerRules(configuration string, spec *Spec) (rules []rbacv1.PolicyRule, err error) {
+// schedulerValues returns the values that determine the permissions of a scheduler.
+func schedulerValues(configuration string, spec *Spec) (values string, err error) {
 	c := config.NewSchedulerConfiguration()
 	if configuration != "" {
 		if c, err = config.ParseScheduler([]byte(configuration)); err != nil {
-			return nil, fmt.Errorf("configuration of %s: %w", musterProgram, err)
+			return "", fmt.Errorf("configuration of %s: %w", musterProgram, err)
 		}
 	}
 	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
 	c.Colocation.Lending = c.Colocation.Lending || spec.Colocation
-	return chart.SchedulerRules(c), nil
+	text, err := json.Marshal(c)
+	return fmt.Sprintf("config: %s", text), err
 }
 
-// operatorsConfig returns the configuration that determines the permissions of the operators.
-func operatorsConfig(configuration string, spec *Spec) (c *config.OperatorsConfiguration, err error) {
-	c = config.NewOperatorsConfiguration()
+// operatorsValues returns the values that determine the permissions of the operators.
+func operatorsValues(configuration string, spec *Spec) (values string, err error) {
+	c := config.NewOperatorsConfiguration()
 	if configuration != "" {
 		if c, err = config.ParseOperators([]byte(configuration)); err != nil {
-			return nil, fmt.Errorf("configuration of %s: %w", OperatorsComponent, err)
+			return "", fmt.Errorf("configuration of %s: %w", OperatorsComponent, err)
 		}
 	}
 	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
 	c.Quarantine.Enabled = c.Quarantine.Enabled || spec.Quarantine
-	return c, nil
+	c.Namespaces = nil // A new cluster does not have them, so it cannot bind roles there.
+	text, err := json.Marshal(c)
+	return fmt.Sprintf("operators: {config: %s}", text), err
 }
 
-// operatorsAccess returns the objects with which the chart grants and limits the permissions of the operators.
-func operatorsAccess(c *config.OperatorsConfiguration) (objects []any) {
-	namespaceRules := chart.OperatorsNamespaceRules()
-	if c.Quarantine.Enabled {
-		namespaceRules = append(namespaceRules, chart.QuarantineNamespaceRules()...)
-		for _, object := range chart.QuarantinePolicy(OperatorsComponent) {
-			objects = append(objects, object)
-		}
-	}
-	return append(objects, rbacObjects(OperatorsComponent, chart.OperatorsRules(c), namespaceRules)...)
-}
-
-// schedulerRBAC returns the RBAC objects that give user the permissions of Muster's scheduler, and the policies that exempt user.
-func schedulerRBAC(user string, rules []rbacv1.PolicyRule) []any {
-	const reader = "extension-apiserver-authentication-reader"
-	objects := rbacObjects(user, rules, chart.SchedulerNamespaceRules())
-	for _, object := range chart.GracePeriodPolicies(user) {
-		objects = append(objects, object)
-	}
-	// The scheduler needs this role to authenticate requests for its metrics.
-	return append(objects, &rbacv1.RoleBinding{
-		TypeMeta: rbacKind("RoleBinding"), ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: roleName(user) + ":" + reader},
-		Subjects: rbacUser(user), RoleRef: rbacRole("Role", reader),
-	})
-}
-
-// rbacObjects returns the roles and bindings for a user. They grant clusterRules in the whole cluster, and leaseRules
-// in the namespace of the leader election Leases.
-func rbacObjects(user string, clusterRules, leaseRules []rbacv1.PolicyRule) []any {
-	meta := metav1.ObjectMeta{Name: roleName(user)}
-	system := metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: meta.Name}
-	return []any{
-		&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: meta, Rules: clusterRules},
-		&rbacv1.Role{TypeMeta: rbacKind("Role"), ObjectMeta: system, Rules: leaseRules},
-		&rbacv1.ClusterRoleBinding{
-			TypeMeta: rbacKind("ClusterRoleBinding"), ObjectMeta: meta, Subjects: rbacUser(user), RoleRef: rbacRole("ClusterRole", meta.Name),
-		},
-		&rbacv1.RoleBinding{
-			TypeMeta: rbacKind("RoleBinding"), ObjectMeta: system, Subjects: rbacUser(user), RoleRef: rbacRole("Role", meta.Name),
-		},
-	}
-}
-
-func roleName(user string) string { return "muster-local:" + user }
+func roleName(name string) string { return "muster-local:" + name }
 
 func rbacKind(kind string) metav1.TypeMeta {
 	return metav1.TypeMeta{APIVersion: rbacv1.SchemeGroupVersion.String(), Kind: kind}

@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/node"
 	"muster.sh/muster/internal/dev/localcluster/node/inside"
 )
@@ -19,12 +18,6 @@ import (
 // applyNodePrograms applies Muster's namespace and objects of the chart. Their pods run the node's copy of muster-local,
 // so that Muster's image is not needed.
 func (c *Cluster) applyNodePrograms(ctx context.Context, objects []*unstructured.Unstructured) error {
-	manifests, err := unstructuredOf([]any{&corev1.Namespace{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Namespace"}, ObjectMeta: metav1.ObjectMeta{Name: chart.RenderedNamespace},
-	}})
-	if err != nil {
-		return err
-	}
 	for _, o := range objects {
 		if template, found, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "template"); found {
 			if err := useNodeBinary(template.(map[string]any)); err != nil {
@@ -32,7 +25,7 @@ func (c *Cluster) applyNodePrograms(ctx context.Context, objects []*unstructured
 			}
 		}
 	}
-	return c.Apply(ctx, append(manifests, objects...)...)
+	return c.Apply(ctx, withNamespace(objects...)...)
 }
 
 func useNodeBinary(template map[string]any) (err error) {
@@ -53,7 +46,7 @@ func useNodeBinary(template map[string]any) (err error) {
 // awaitDaemonSet waits until a DaemonSet in Muster's namespace is ready on all real nodes.
 func (c *Cluster) awaitDaemonSet(ctx context.Context, name string) error {
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, readyTimeout, true, func(ctx context.Context) (bool, error) {
-		d, err := c.client.AppsV1().DaemonSets(chart.RenderedNamespace).Get(ctx, name, metav1.GetOptions{})
+		d, err := c.client.AppsV1().DaemonSets(MusterNamespace).Get(ctx, name, metav1.GetOptions{})
 		return err == nil && int(d.Status.NumberReady) >= len(c.nodes) && d.Status.ObservedGeneration >= d.Generation, err
 	})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/machineimage"
 	"muster.sh/muster/internal/dev/sparkdist"
@@ -28,23 +28,15 @@ type PlatformSpec struct {
 
 // referenceValues replaces the example's hosts, addresses and images. The console and the registry share the host localhost,
 // because only browsers and curl resolve its subdomains. No name reaches an OIDC issuer from both pods and the host.
-const referenceValues = `
-image: {repository: ` + musterRepository + `, tag: %[1]q}
+const referenceValues = gatewayValues + `
+image: {repository: ` + chartrender.Repository + `, tag: %[1]q}
 caConfigMapName: private-ca
-gateway:
-  image: ` + chart.TraefikImage + `
-  tls: {secretName: ` + chart.GatewaySecret + `}
-  service: {annotations: {metallb.io/loadBalancerIPs: ` + chart.GatewayAddress + `}}
-loadBalancer:
-  addresses: [` + chart.LoadBalancerAddresses + `]
-  controllerImage: ` + chart.MetalLBControllerImage + `
-  speakerImage: ` + chart.MetalLBSpeakerImage + `
 api:
   publicURL: https://localhost:%[2]d
   notebookOrigins: https://*.notebooks.localhost:%[2]d
   oidc: {issuerURL: "", impersonateGroups: []}
 registry: {host: "localhost:%[2]d"}
-mirror: {cacheSize: 5Gi, minFreePercent: 1}
+mirror: {` + mirrorDisk + `}
 node: {mockGPUs: 4, nodeSelector: {nvidia.com/gpu.present: "true"}}
 notebooks: {profiles: {small: {image: ` + sparkdist.NotebookImage + `}}}
 lightVMs: {machineImage: ` + machineimage.Local + `}
@@ -61,11 +53,11 @@ const referenceManifest = `
 ---
 apiVersion: v1
 kind: Namespace
-metadata: {name: ` + chart.RenderedNamespace + `, labels: {pod-security.kubernetes.io/enforce: privileged}}
+metadata: {name: ` + MusterNamespace + `, labels: {pod-security.kubernetes.io/enforce: privileged}}
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: {namespace: ` + chart.RenderedNamespace + `, name: private-ca}
+metadata: {namespace: ` + MusterNamespace + `, name: private-ca}
 data: {ca.crt: %q}
 `
 
@@ -91,7 +83,7 @@ func (c *Cluster) preparePlatform(ctx context.Context) error {
 	if !present(filepath.Join(c.chartDir(), "Chart.yaml")) {
 		return fmt.Errorf("platform: %s has no chart: run the muster-local that make build creates in a checkout", c.chartDir())
 	}
-	c.hub.ForwardFromNodes(c.plan.ports[portGatewayHTTPS], net.JoinHostPort(chart.GatewayAddress, "443"))
+	c.hub.ForwardFromNodes(c.plan.ports[portGatewayHTTPS], net.JoinHostPort(GatewayAddress, "443"))
 	return c.forwardGateway(ctx)
 }
 
@@ -141,7 +133,7 @@ func (c *Cluster) providePrerequisites(ctx context.Context) error {
 // UpgradePlatform installs or upgrades the reference installation, with additional arguments for Helm.
 func (c *Cluster) UpgradePlatform(ctx context.Context, args ...string) error {
 	helm := exec.CommandContext(ctx, c.tools.Program(toolchain.Helm, "helm"), "upgrade", "--install", "muster", c.chartDir(),
-		"--kubeconfig", c.Kubeconfig(), "--namespace", chart.RenderedNamespace, "--wait", "--wait-for-jobs", "--timeout=10m",
+		"--kubeconfig", c.Kubeconfig(), "--namespace", MusterNamespace, "--wait", "--wait-for-jobs", "--timeout=10m",
 		"--values", filepath.Join(c.chartDir(), "examples", "platform.yaml"), "--values", c.paths.configFile("values"))
 	for _, file := range c.spec.Platform.Values {
 		helm.Args = append(helm.Args, "--values", file)

@@ -9,11 +9,10 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/layer"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
-
-const musterRepository = "muster.local/muster"
 
 // platformServers maps the binaries of other projects to the tools that build them.
 var platformServers = map[string]string{
@@ -35,7 +34,7 @@ func (c *Cluster) loadPlatformImages(ctx context.Context) (tag string, err error
 	}
 	tag = fmt.Sprintf("local-%.6x", versions.Sum(nil))
 	config := v1.Config{User: "65532:65532", Env: []string{"PATH=/usr/local/bin"}}
-	if err := c.loadFiles(ctx, musterRepository+":"+tag, config, files); err != nil {
+	if err := c.loadFiles(ctx, chartrender.Repository+":"+tag, config, files); err != nil {
 		return "", err
 	}
 	for program, tool := range platformServers {

@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/yaml"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster/network"
 	"muster.sh/muster/internal/workloadmetrics"
 )
@@ -59,8 +58,8 @@ func (b *blueprint) scrapedProcesses() map[string][]string {
 	}
 	if b.spec.Operators != nil {
 		targets[OperatorsComponent] = []string{b.bound(OperatorsComponent)}
-		targets[chart.VMAlertName] = []string{b.private(VMAlertComponent)}
-		targets[chart.AlertmanagerName] = []string{b.private(AlertmanagerComponent)}
+		targets[vmAlertName] = []string{b.private(VMAlertComponent)}
+		targets[alertmanagerName] = []string{b.private(AlertmanagerComponent)}
 	}
 	if b.spec.API != nil {
 		targets[APIComponent] = []string{b.bound(APIComponent)}

@@ -2,13 +2,10 @@ package localcluster
 
 import (
 	"context"
-	"encoding/base64"
 	"fmt"
 	"os"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
-	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -16,7 +13,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/api/visibility/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 )
 
 var apiServiceResource = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}
@@ -33,7 +30,7 @@ func (s *Spec) visible() *SchedulerSpec {
 }
 
 // serviceName returns the DNS name by which the API server reaches the scheduler.
-func (s *SchedulerSpec) serviceName() string { return s.Name + "." + metav1.NamespaceSystem + ".svc" }
+func (s *SchedulerSpec) serviceName() string { return s.Name + "." + hostNamespace + ".svc" }
 
 // unregisterVisibility deletes the APIService left by an earlier start of the cluster. API discovery partly fails while
 // an APIService has no backend.
@@ -60,7 +57,7 @@ func (c *Cluster) registerVisibility(ctx context.Context, scheduler *SchedulerSp
 		return fmt.Errorf("register the visibility API: %w", err)
 	}
 	// The API server calls the first replica, which forwards requests to the leader.
-	objects, err := unstructuredOf(visibilityObjects(scheduler.Name, c.plan.net.bind, c.plan.ports[scheduler.replicas()[0]], ca))
+	objects, err := visibilityObjects(scheduler.Name, c.plan.net.bind, c.plan.ports[scheduler.replicas()[0]], ca)
 	if err != nil {
 		return err
 	}
@@ -74,29 +71,19 @@ func (c *Cluster) registerVisibility(ctx context.Context, scheduler *SchedulerSp
 	return awaitCondition(ctx, client, apiServiceResource, v1alpha1.APIService, "Available")
 }
 
-// visibilityObjects returns the equivalent of the chart's objects for the visibility API. The Service points to an
-// address instead of a pod.
-func visibilityObjects(scheduler, address string, port int, ca []byte) []any {
-	const role = "muster-local:visibility"
-	return []any{
-		&corev1.Service{
-			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Service"},
-			ObjectMeta: metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: scheduler},
-			Spec:       corev1.ServiceSpec{Type: corev1.ServiceTypeExternalName, ExternalName: address},
-		},
-		&rbacv1.ClusterRole{TypeMeta: rbacKind("ClusterRole"), ObjectMeta: metav1.ObjectMeta{Name: role}, Rules: chart.VisibilityRules()},
-		&rbacv1.ClusterRoleBinding{
-			TypeMeta: rbacKind("ClusterRoleBinding"), ObjectMeta: metav1.ObjectMeta{Name: role}, RoleRef: rbacRole("ClusterRole", role),
-			Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
-		},
-		&unstructured.Unstructured{Object: map[string]any{
-			"apiVersion": "apiregistration.k8s.io/v1", "kind": "APIService", "metadata": map[string]any{"name": v1alpha1.APIService},
-			"spec": map[string]any{
-				"group": v1alpha1.GroupVersion.Group, "version": v1alpha1.GroupVersion.Version,
-				"groupPriorityMinimum": int64(100), "versionPriority": int64(100),
-				"service":  map[string]any{"namespace": metav1.NamespaceSystem, "name": scheduler, "port": int64(port)},
-				"caBundle": base64.StdEncoding.EncodeToString(ca),
-			},
-		}},
+// visibilityObjects returns the chart's objects for the visibility API. The Service points to an address instead of a pod.
+func visibilityObjects(scheduler, address string, port int, ca []byte) ([]*unstructured.Unstructured, error) {
+	objects, err := chartrender.Objects(hostNamespace, fmt.Sprintf("visibility: {certificate: {caBundle: %q}}", ca), "scheduler-visibility")
+	for _, o := range objects {
+		switch o.SetLabels(nil); o.GetKind() { // The labels would suggest that Helm has installed Muster.
+		case "Service":
+			o.SetName(scheduler)
+			o.Object["spec"] = map[string]any{"type": "ExternalName", "externalName": address}
+		case "APIService":
+			o.Object["spec"].(map[string]any)["service"] = map[string]any{"namespace": hostNamespace, "name": scheduler, "port": int64(port)}
+		default:
+			prefixRole(o)
+		}
 	}
+	return objects, err
 }

@@ -44,7 +44,8 @@ func (s *fixture) confine(ctx context.Context, t *testing.T) {
 	must(err)
 	configured, err := config.ParseOperators([]byte(operatorsConfig))
 	must(err)
-	for name, rules := range map[string][]rbacv1.PolicyRule{"jobs": chart.OperatorsRules(configured), "global": chart.OperatorsGlobalRules()} {
+	jobs, global := chart.OperatorsRules(configured)
+	for name, rules := range map[string][]rbacv1.PolicyRule{"jobs": jobs, "global": global} {
 		_, err := rights.ClusterRoles().Create(ctx, &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: name}, Rules: rules}, metav1.CreateOptions{})
 		must(err)
 	}

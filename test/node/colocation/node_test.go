@@ -15,7 +15,6 @@ import (
 	"k8s.io/client-go/tools/remotecommand"
 
 	"muster.sh/muster/api/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/pod/podexec"
@@ -58,9 +57,10 @@ const (
 
 func TestANodeAppliesClassesAndTakesBackLentCapacity(t *testing.T) {
 	slowtest.Skip(t)
-	ctx := testcluster.Within(t, 6*time.Minute)
+	ctx := testcluster.Within(t, 8*time.Minute)
+	agentArgs := []string{"--half-life=1s", "--evict-after=3s"}
 	f := &fixture{testcluster.StartReal(ctx, t, testcluster.RealSpec{
-		Nodes: 1, CPUs: 2, Colocation: true, ColocationArgs: []string{"--half-life=1s", "--evict-after=3s"},
+		Nodes: 1, CPUs: 2, Colocation: true, ColocationArgs: agentArgs,
 	}), t, ctx}
 	image, err := localcluster.ShellImage(ctx)
 	f.must(err)
@@ -75,8 +75,8 @@ func TestANodeAppliesClassesAndTakesBackLentCapacity(t *testing.T) {
 
 	shop := f.pod("shop", "muster.sh/queue: web", "cpu: 1, memory: 512Mi")
 	shop.Annotations = map[string]string{v1alpha1.SysctlsAnnotation: "net.core.somaxconn=7777, net.ipv4.tcp_tw_reuse=x"}
-	shop.Spec.Containers[0].Command = []string{"sh", "-c", "mkfifo /go /first; cat /proc/sys/net/core/somaxconn > /first; cat /go; " +
-		"for i in $(seq $((2 * $(nproc)))); do yes > /dev/null & done; cat /go; killall yes; sleep infinity"}
+	shop.Spec.Containers[0].Command = []string{"sh", "-c", "mkfifo /go /first; cat /proc/sys/net/core/somaxconn > /first; while cat /go; do " +
+		"for i in $(seq $((2 * $(nproc)))); do yes > /dev/null & done; cat /go; killall yes; done"}
 	f.start(shop, testcluster.Running)
 	if got, err := f.shell("shop", "cat /first"); got != "7777" {
 		t.Errorf("somaxconn is %q: %v", got, err)
@@ -122,8 +122,20 @@ func TestANodeAppliesClassesAndTakesBackLentCapacity(t *testing.T) {
 	f.awaitCgroup(job, throttled, "0")
 	f.awaitCgroup(job, idle, "1")
 
+	t.Log("lending is disabled")
+	remaining := f.pod("remaining", lent, "cpu: 500m, memory: 128Mi")
+	remaining.Spec.Containers[0].Command = guest.Spec.Containers[0].Command
+	f.start(remaining, testcluster.Running)
+	f.must(f.StartColocation(ctx, append(agentArgs, "--lending=false")...))
+	f.awaitState("nothing is lent", func(s *v1alpha1.ColocationState) bool { return s.LentMilliCPU == 0 })
+	_, err = f.shell("shop", "echo > /go")
+	f.must(err)
+	f.awaitEvent("remaining", "Evicted", "need the CPUs")
+	_, err = f.shell("shop", "echo > /go")
+	f.must(err)
+
 	t.Log("the agent is removed")
-	f.must(f.Client().AppsV1().DaemonSets(chart.RenderedNamespace).Delete(ctx, chart.ColocationName, metav1.DeleteOptions{}))
+	f.must(f.Client().AppsV1().DaemonSets(localcluster.MusterNamespace).Delete(ctx, localcluster.ColocationName, metav1.DeleteOptions{}))
 	f.awaitCgroup(job, weight, "512", "20")
 	f.awaitCgroup(f.start(f.pod("last", "muster.sh/queue: jobs", "cpu: 10m"), testcluster.Running), idle, "0")
 }

@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/test/testcluster"
 )
@@ -150,7 +149,7 @@ func (n *neighbors) quota(t *testing.T, dir string, limitMiB int) {
 }
 
 func (n *neighbors) restore(t *testing.T) {
-	must(t, n.Client().AppsV1().DaemonSets(chart.RenderedNamespace).Delete(n.ctx, chart.ColocationName, metav1.DeleteOptions{}))
+	must(t, n.Client().AppsV1().DaemonSets(localcluster.MusterNamespace).Delete(n.ctx, localcluster.ColocationName, metav1.DeleteOptions{}))
 	weight := n.run(t, n.standard, read(n.standard, "cpu.weight"))
 	for _, pod := range []*corev1.Pod{n.batch, n.service} {
 		n.awaitOutput(t, n.standard, read(pod, "cpu.weight cpu.idle io.max memory.high "+protection), weight+" 0 max 0 0 0")

@@ -3,6 +3,7 @@ package gpus
 import (
 	"context"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/ptr"
 
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -36,10 +37,12 @@ func large(name string, gpus int64) *resourceapi.ResourceClaim {
 // pod gets healthy GPUs through a claim.
 func (s suite) claims(t *testing.T) {
 	on := s.RealNodes()[1]
-	for _, class := range chart.DeviceClasses() {
-		if _, err := s.Client().ResourceV1().DeviceClasses().Create(s.ctx, class, metav1.CreateOptions{}); err != nil {
-			t.Fatal(err)
-		}
+	classes, err := localcluster.DeviceClasses()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Apply(s.ctx, classes...); err != nil {
+		t.Fatal(err)
 	}
 	s.create(t, s.pod("earlier", on, 1))
 	s.await(t, "earlier", "has its GPU", running)

@@ -22,7 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/cert"
 
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/network"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/testregistry"
@@ -89,14 +89,14 @@ func TestNodesPullThroughTheMirror(t *testing.T) {
 	f.run(plain, "frozen", nodes[0])
 	t.Logf("with a frozen mirror, a pod started after %s", time.Since(frozen).Round(time.Second))
 	f.await("the kubelet has restarted the frozen mirror", func() bool {
-		pods, err := f.Client().CoreV1().Pods(chart.RenderedNamespace).List(ctx,
+		pods, err := f.Client().CoreV1().Pods(localcluster.MusterNamespace).List(ctx,
 			metav1.ListOptions{LabelSelector: "app.kubernetes.io/component=mirror", FieldSelector: "spec.nodeName=" + nodes[0]})
 		f.must(err)
 		status := pods.Items[0].Status.ContainerStatuses[0]
 		return status.RestartCount > 0 && status.Ready
 	})
 
-	f.must(f.Client().AppsV1().DaemonSets(chart.RenderedNamespace).Delete(ctx, chart.MirrorName, metav1.DeleteOptions{}))
+	f.must(f.Client().AppsV1().DaemonSets(localcluster.MusterNamespace).Delete(ctx, localcluster.MirrorName, metav1.DeleteOptions{}))
 	for _, node := range nodes {
 		f.await(node+" has its original configuration", func() bool {
 			return maps.Equal(f.registryConfig(node), map[string]string{

@@ -24,7 +24,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/testregistry"
 	"muster.sh/muster/internal/registryapi"
@@ -79,7 +79,7 @@ func TestOnlyPodsOfTheSameNamespaceRunAPushedImage(t *testing.T) {
 	f.awaitEvent(token, registryapi.Pull, stranger, http.StatusForbidden)
 
 	// With the role edit, only the admission policy restricts the registry's account.
-	_, registry := f.grantEdit(chart.RenderedNamespace, chart.RegistryName)
+	_, registry := f.grantEdit(localcluster.MusterNamespace, localcluster.RegistryName)
 	_, err := registry.CoreV1().Secrets(owner).Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "opaque"}}, dryRun)
 	if !apierrors.IsForbidden(err) || !strings.Contains(err.Error(), "only Secrets of type") {
 		t.Errorf("creating an opaque Secret as the registry returned %v", err)

@@ -24,6 +24,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	chart "muster.sh/muster/charts/muster"
+	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/postgrestest"
 	"muster.sh/muster/notebooks-api/artifacts"
 	"muster.sh/muster/notebooks-api/auth"
@@ -75,7 +76,11 @@ func newFixture(t *testing.T) *fixture {
 	if postgrestest.IsInstalled() {
 		s.database = postgrestest.Shared(t).Database(t)
 	}
-	if err := c.Apply(ctx, chart.SubmittedByPolicy()...); err != nil {
+	policy, err := chartrender.Objects("muster", "api: {enabled: true}", "submitted-by")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Apply(ctx, policy...); err != nil {
 		t.Fatal(err)
 	}
 	s.tenant("a", "edit")
@@ -141,7 +146,8 @@ func (s *fixture) tenant(name, role string) {
 func (s *fixture) serve() {
 	s.Helper()
 	if s.server == nil {
-		s.server = s.allowed("muster-api", chart.APIRules(outside))
+		group := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"groups"}, ResourceNames: []string{outside}, Verbs: []string{"impersonate"}}
+		s.server = s.allowed("muster-api", append(chart.Rules("api-cluster", "api-impersonation"), group))
 	}
 	on, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

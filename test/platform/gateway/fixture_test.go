@@ -16,7 +16,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	chart "muster.sh/muster/charts/muster"
 	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/dev/localcluster"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
@@ -28,8 +27,8 @@ import (
 const echoImage = "muster.local/echo:1"
 
 // localImages selects the images that the test loads, because the nodes cannot pull images.
-const localImages = "image.repository=muster.local/muster,image.tag=local,gateway.image=" + chart.TraefikImage +
-	",loadBalancer.controllerImage=" + chart.MetalLBControllerImage + ",loadBalancer.speakerImage=" + chart.MetalLBSpeakerImage
+const localImages = "image.repository=muster.local/muster,image.tag=local,gateway.image=" + localcluster.TraefikImage +
+	",loadBalancer.controllerImage=" + localcluster.MetalLBControllerImage + ",loadBalancer.speakerImage=" + localcluster.MetalLBSpeakerImage
 
 // fixture is a cluster with two nodes, its administrator, and a client outside the cluster.
 type fixture struct {
