@@ -141,7 +141,9 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 			return err
 		}
 		why = strings.Replace(why, "can't start", "can't be changed", 1)
-		if hindered || step.Status.Reason == string(jobview.WaitingForQuota) { // Keep the earlier reason and its interval.
+		reason := jobview.Reason(step.Status.Reason)
+		resizeWaits := reason == jobview.WaitingForQuota || reason == jobview.WaitingForCapacity
+		if hindered || resizeWaits { // Keep the earlier reason and its interval.
 			step.Status.Message = why + ". Also: " + step.Status.Message
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/lightvm/plan"
 )
 
@@ -38,20 +39,20 @@ type Quota struct {
 // the queue's usage to include the increase.
 const schedulerTimeout = 5 * time.Second
 
-// Admit calls resize if the queue of a LightVM's pod has quota for the additional resources in growth. Otherwise it
-// returns the reason why the resize must wait.
-func (q *Quota) Admit(ctx context.Context, pod *corev1.Pod, growth corev1.ResourceList, resize func() error) (reason string, err error) {
+// Admit calls resize if the scheduler would admit the additional resources in growth. Otherwise it returns why the resize must wait.
+func (q *Quota) Admit(ctx context.Context, pod *corev1.Pod, growth corev1.ResourceList, resize func() error) (*plan.Wait, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	queue, reason, err := q.check(ctx, pod, growth)
+	queue, waits, err := q.check(ctx, pod, growth)
 	if err != nil {
-		return fmt.Sprintf("cannot check the quota for the new size: %v; to apply the size without this check, stop and start the VM", err), nil
+		waits = &plan.Wait{Reason: jobview.WaitingForQuota, Message: fmt.Sprintf(
+			"cannot check the quota for the new size: %v; to apply the size without this check, stop and start the VM", err)}
 	}
-	if reason != "" {
-		return reason, nil
+	if waits != nil {
+		return waits, nil
 	}
 	if err := resize(); err != nil {
-		return "", err
+		return nil, err
 	}
 	// Wait until the queue's usage includes this resize, so that the next quota check sees it. If other pods of the
 	// queue end meanwhile, the usage never reaches the expected value, and the timeout ends the wait.
@@ -59,12 +60,11 @@ func (q *Quota) Admit(ctx context.Context, pod *corev1.Pod, growth corev1.Resour
 		now, err := q.Scheduler.Queue(ctx, queue.Name)
 		return err == nil && hasGrown(queue.Used, now.Used, growth), nil
 	})
-	return "", nil
+	return nil, nil
 }
 
-// check returns a pod's queue if the queue has quota for the additional resources in growth. Otherwise it returns the
-// reason why the resize must wait.
-func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.ResourceList) (*explainv1.Queue, string, error) {
+// check returns a pod's queue, or why the resize must wait.
+func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.ResourceList) (*explainv1.Queue, *plan.Wait, error) {
 	ctx, cancel := context.WithTimeout(ctx, schedulerTimeout)
 	defer cancel()
 	request := explainv1.WhatIf{
@@ -85,17 +85,17 @@ func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.Resour
 	case err == nil:
 		request.Queue = gang.Queue // The pod's label may have changed since the pod was admitted.
 	case !errors.As(err, &problem) || problem.Status != http.StatusNotFound:
-		return nil, "", err
+		return nil, nil, err
 	}
 	forecast, err := q.Scheduler.WhatIf(ctx, pod.Namespace, request)
 	if err != nil {
-		return nil, "", err
+		return nil, nil, err
 	}
-	if reason := plan.QuotaReason(forecast, growth); reason != "" {
-		return nil, reason, nil
+	if waits := plan.WaitOf(forecast, pod.Spec.NodeName, growth); waits != nil {
+		return nil, waits, nil
 	}
 	queue, err := q.Scheduler.Queue(ctx, forecast.Queue)
-	return queue, "", err
+	return queue, nil, err
 }
 
 // hasGrown reports whether the usage of a queue has grown by at least the given amounts.

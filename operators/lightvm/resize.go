@@ -17,13 +17,13 @@ import (
 	"muster.sh/muster/operators/onepod"
 )
 
-// quotaRecheck is how often a resize that waits for quota asks the scheduler again.
+// quotaRecheck is how often a waiting resize asks the scheduler again.
 const quotaRecheck = 5 * time.Second
 
 // causeNodeCapacity is the cause with which the API server rejects a resize that exceeds the node's allocatable resources.
 const causeNodeCapacity = "NodeCapacity"
 
-// resize changes the CPU and memory of a running pod to the values in the LightVM's spec. An increase waits for quota;
+// resize changes the CPU and memory of a running pod to the values in the LightVM's spec. An increase waits for quota and capacity;
 // a decrease is applied immediately.
 func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *corev1.Pod, step *plan.Step) error {
 	if pod.Status.Phase != corev1.PodRunning {
@@ -56,12 +56,17 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	if stored.ResourceVersion != pod.ResourceVersion {
 		return onepod.ErrStale
 	}
-	reason, err := r.Quota.Admit(ctx, pod, growth, func() error { return r.patchSize(ctx, pod, resized) })
-	if reason == "" {
+	waits, err := r.Quota.Admit(ctx, pod, growth, func() error { return r.patchSize(ctx, pod, resized) })
+	if waits == nil {
 		return err
 	}
-	step.Hold("LightVMResizePending", reason)
-	step.Status.Reason, step.After = string(jobview.WaitingForQuota), quotaRecheck
+	if waits.Reason == jobview.WaitingForCapacity { // Waiting does not help if the node is too small.
+		if err := r.patchSize(ctx, pod, resized, client.DryRunAll); err != nil {
+			return err
+		}
+	}
+	step.Hold("LightVMResizePending", waits.Message)
+	step.Status.Reason, step.After = string(waits.Reason), quotaRecheck
 	if smaller := plan.ResizeWithout(vm, pod, growth); smaller != nil {
 		return r.patchSize(ctx, pod, smaller)
 	}
@@ -70,8 +75,9 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 
 // patchSize resizes a pod only if the pod is unchanged since it was read, because the quota check used that version of
 // the pod.
-func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod) error {
-	err := r.Client.SubResource("resize").Patch(ctx, resized, client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{}))
+func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod, options ...client.SubResourcePatchOption) error {
+	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
+	err := r.Client.SubResource("resize").Patch(ctx, resized, patch, options...)
 	if apierrors.HasStatusCause(err, causeNodeCapacity) {
 		return onepod.Hindrance(plan.TooLarge(resized))
 	}

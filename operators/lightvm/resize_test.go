@@ -67,7 +67,7 @@ func (fullQueue) Gang(context.Context, string, string, string) (*explainv1.Gang,
 }
 
 func (fullQueue) WhatIf(context.Context, string, explainv1.WhatIf) (*explainv1.Foretold, error) {
-	return &explainv1.Foretold{Queue: "games", Verdict: &explainv1.Verdict{Code: "OverQuota"}}, nil
+	return &explainv1.Foretold{Queue: "games", Verdict: &explainv1.Verdict{Code: "OverQuota", Summary: "waiting for quota"}}, nil
 }
 
 func TestAWaitForQuotaAndARejectedDiskSizeShareOneMessageAndOneEvent(t *testing.T) {
@@ -82,7 +82,7 @@ func TestAWaitForQuotaAndARejectedDiskSizeShareOneMessageAndOneEvent(t *testing.
 	r.Quota = &Quota{Scheduler: fullQueue{}}
 	s := r.resizeRunning("100Gi").Status
 	if s.Reason != string(jobview.WaitingForQuota) || !strings.Contains(s.Message, "the disk can't grow to 100Gi") ||
-		!strings.Contains(s.Message, ". Also: waiting for quota in queue games") {
+		!strings.Contains(s.Message, ". Also: cannot add cpu=") {
 		t.Errorf("got the reason %s and the message %q", s.Reason, s.Message)
 	}
 	r.settle()

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"sort"
 	"time"
@@ -118,6 +120,32 @@ func (g *group) growthWithinShare() int {
 	return sort.Search(len(members), func(i int) bool {
 		return !g.queues.IsWithinShare(g.queueName(), g.quotaFor(need{members: members[:i+1], elastic: true}))
 	})
+}
+
+// searchLargest returns the result of a search. For a growing gang, it finds the largest number of new members that have victims,
+// because each further round would take another notice period.
+func (g *group) searchLargest(c *planCheck, search func() (*preemption.Query, preemption.Found, bool)) (
+	q *preemption.Query, found preemption.Found, ok bool,
+) {
+	if g.growth = 0; g.isGrowing() {
+		g.growth = max(min(cmp.Or(g.growthWithinReserve(), g.growthWithinShare()), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
+	}
+	possible, tooMany, obstacle := 0, g.growth+1, admission.None
+	for ; ; g.growth = (possible + tooMany) / 2 {
+		query, victims, fits := search()
+		if fits || !ok {
+			q, found, ok, obstacle = query, victims, fits, g.searchObstacle
+		}
+		if fits {
+			possible = g.growth
+		} else {
+			tooMany = g.growth
+		}
+		if tooMany-possible <= 1 {
+			g.growth, g.searchObstacle = cmp.Or(possible, g.growth), obstacle
+			return q, found, ok
+		}
+	}
 }
 
 // isGrowing reports whether a gang claims capacity for members beyond its minimum size.

@@ -354,3 +354,15 @@ func TestAnOvertakenGangLearnsThatTheFreeCapacityIsReserved(t *testing.T) {
 	s.want(0, 1, 0, 0)
 	s.wantMessage(w, "The free capacity is reserved")
 }
+
+func TestAnElasticGangReclaimsAllThatItCanInOneNoticePeriod(t *testing.T) {
+	for evictable := 1; evictable < 14; evictable++ {
+		s := newSteady(t.Fatalf)
+		s.nodes(1, 64, 16)
+		s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner", Deserved: gpusOf(16)})
+		s.submit(workload{name: "victim", queue: "borrower", minimum: 15 - evictable, replicas: 15, shape: withGPUs(1, 1)})
+		s.submit(workload{name: "grows", queue: "owner", minimum: 1, replicas: 16, shape: withGPUs(1, 1)})
+		s.run(6 * time.Minute)
+		s.want(15-evictable, 1+evictable)
+	}
+}

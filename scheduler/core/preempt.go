@@ -1,8 +1,6 @@
 package core
 
 import (
-	"cmp"
-	"math"
 	"time"
 
 	"muster.sh/muster/internal/resource"
@@ -87,7 +85,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		c = &planCheck{avoid: map[string]bool{}, maxGrowth: g.growth / 2} // the filters may accept fewer members
 	}
 	q, found, ok := m.searchInAnyPool(g, kind, c.round > 0, func() (*preemption.Query, preemption.Found, bool) {
-		return m.search(g, kind, c)
+		return g.searchLargest(c, func() (*preemption.Query, preemption.Found, bool) { return m.search(g, kind, c) })
 	})
 	switch _, better := m.searchInsteadOfGang(g, &found); {
 	case ok && better != nil:
@@ -128,37 +126,29 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 	return false
 }
 
-// search looks for victims outside the nodes in c.avoid. For a growing gang, it halves the number of new members until
-// it finds victims. If kube-scheduler's filters will check the plan, search ignores earlier node rejections (vetoes),
-// because a victim might have caused them. Earlier rejections still apply if all members are only expected, because
+// search looks for victims outside the nodes in c.avoid. If kube-scheduler's filters will check the plan, it ignores earlier
+// node rejections (vetoes), because a victim might have caused them. They still apply if all members are only expected, because
 // there is no pod to check.
 func (m *Machine) search(g *group, kind preemption.Kind, c *planCheck) (q *preemption.Query, found preemption.Found, ok bool) {
-	if g.growth = 0; g.isGrowing() {
-		g.growth = max(min(cmp.Or(g.growthWithinReserve(), g.growthWithinShare()), cmp.Or(c.maxGrowth, math.MaxInt)), 1)
+	q = m.victimsQuery(g, g.queueEntry(), kind)
+	requests := []planner.Request{q.Request}
+	if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() && len(g.claim().members) > 0 {
+		requests = []planner.Request{q.Request.Unvetoed(), q.Request.Unvetoed()}
+		requests[0].Excluded = g.nodeVetoTest()
 	}
-	for ; ; g.growth /= 2 {
-		q = m.victimsQuery(g, g.queueEntry(), kind)
-		requests := []planner.Request{q.Request}
-		if m.opts.CheckPlans && kind == preemption.Reclaim && g.isVetoed() && len(g.claim().members) > 0 {
-			requests = []planner.Request{q.Request.Unvetoed(), q.Request.Unvetoed()}
-			requests[0].Excluded = g.nodeVetoTest()
+	for _, r := range requests {
+		if q.Request = r; len(c.avoid) > 0 {
+			q.Request = r.Excluding(func(node string) bool { return c.avoid[node] })
 		}
-		for _, r := range requests {
-			if q.Request = r; len(c.avoid) > 0 {
-				q.Request = r.Excluding(func(node string) bool { return c.avoid[node] })
-			}
-			if found, ok = g.findVictims(m.holds, m.preemptorOf(g, q)); !ok && kind == preemption.Reclaim {
-				found, ok = m.searchDespiteBudgets(g, q)
-			}
-			if ok {
-				break
-			}
+		if found, ok = g.findVictims(m.holds, m.preemptorOf(g, q)); !ok && kind == preemption.Reclaim {
+			found, ok = m.searchDespiteBudgets(g, q)
 		}
-		m.searchTook += preemption.Took(q.Work + gangWork*len(m.groups) + podWork*len(m.members))
-		if ok || g.growth <= 1 {
-			return q, found, ok
+		if ok {
+			break
 		}
 	}
+	m.searchTook += preemption.Took(q.Work + gangWork*len(m.groups) + podWork*len(m.members))
+	return q, found, ok
 }
 
 // noteVainSearch schedules the next search after a search that found no victims.

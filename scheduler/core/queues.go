@@ -25,9 +25,11 @@ func (m *Machine) queuesChanged() {
 func (m *Machine) quotasChanged() {
 	m.notices.checkRights = true
 	for _, id := range ordered.Keys(m.groups) {
-		m.charge(id)
-		m.touch(m.groups[id])
-		g := m.groups[id]
+		g, before := m.groups[id], m.queues.ChargedTo(id)
+		if m.charge(id); before != m.queues.ChargedTo(id) {
+			g.extraShown.next = time.Time{} // The published verdict names the former queue.
+		}
+		m.touch(g)
 		if g.entitled, g.turn.Promised = false, false; g.preempts != nil { // The gang might have quota in another flavor now.
 			g.attempt.invalidate()
 		} else if g.spared.until.After(m.now) {

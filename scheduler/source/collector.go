@@ -109,7 +109,7 @@ type collector struct {
 	emitting bool
 	// starting is true while the pods in replay are processed.
 	starting bool
-	// awaited holds the bound Spark drivers whose gangs must be emitted before the Synced event.
+	// awaited holds the existing Spark drivers whose gangs must be emitted before the Synced event.
 	awaited      map[types.UID]bool
 	reservations []reservation
 	synced       bool

@@ -266,7 +266,7 @@ func TestFirstObservedEndOfMemberIsEmitted(t *testing.T) {
 	}
 }
 
-func TestStartEmitsDriversFirstAndWaitsForRunningDriversSettings(t *testing.T) {
+func TestStartEmitsDriversFirstAndWaitsForTheirSettings(t *testing.T) {
 	s := newScenario(t,
 		newPod("e1", executorOf("a"), ownedBy("Pod", "a", "uid-a"), on("n1"), created(time.Second)),
 		newPod("b", driverOf("b"), created(5*time.Second)),
@@ -276,9 +276,9 @@ func TestStartEmitsDriversFirstAndWaitsForRunningDriversSettings(t *testing.T) {
 	s.expect("a on n1 is driver of spark/team/a", "b is driver of spark/team/b", "e1 on n1 is executor of spark/team/a",
 		"read a-conf within 0s", "read b-conf within 30s")
 	s.settings("a", 1)
-	s.expect("gang spark/team/a; driver 1..1; executor 1..1 expected "+executorShape, "synced")
+	s.expect("gang spark/team/a; driver 1..1; executor 1..1 expected " + executorShape)
 	s.settings("b", 1)
-	s.expect("gang spark/team/b; driver 1..1; executor 1..1 expected " + executorShape)
+	s.expect("gang spark/team/b; driver 1..1; executor 1..1 expected "+executorShape, "synced")
 }
 
 func TestStartDoesNotWaitForADriverThatEndsOrHasLostItsSettings(t *testing.T) {

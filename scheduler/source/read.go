@@ -51,6 +51,9 @@ func (s *Source) readConf(ctx context.Context, e readConf) {
 				"pod", klog.KObj(e.driver), "configMap", e.properties.ConfigMap, "err", err)
 			s.step(func(c *collector) { c.confMissing(e.driver.UID, err) })
 		}
+		if e.driver.Spec.NodeName == "" && pause == initialPollInterval { // An incomplete submission must not delay a new leader.
+			s.step(func(c *collector) { c.awaitedDone(e.driver.UID) })
+		}
 		if late {
 			pause = latePollInterval
 		}

@@ -226,6 +226,13 @@ func TestStartPostsAllThatExistsAndThenSynced(t *testing.T) {
 	}
 }
 
+func TestANewLeaderKnowsAllWaitingApplicationsBeforeItSchedules(t *testing.T) {
+	b := newBench(t, time.Hour, []runtime.Object{
+		newPod("d", driverOf("app")), configMap("d-conf", properties(2)), newPod("incomplete", driverOf("other")),
+	}, nil)
+	b.inOrder(b.await("synced"), "gang spark/team/app", "synced")
+}
+
 // awaitGone polls, as the fake client offers no event for it.
 func (b *bench) awaitGone(of schema.GroupVersionResource, namespace, name string) {
 	b.t.Helper()

@@ -92,9 +92,9 @@ func (c *collector) joinDriver(p *pod, of membership) {
 	if p.obj.Spec.NodeName != "" {
 		// A driver is bound only after its settings have been read, so the ConfigMaps must already exist.
 		read.timeout = 0
-		if !c.synced {
-			c.awaited[p.obj.UID] = true
-		}
+	}
+	if c.starting || p.isBound() && !c.synced { // Otherwise later gangs would take the application's capacity or its turn.
+		c.awaited[p.obj.UID] = true
 	}
 	c.request(read)
 }

@@ -128,7 +128,7 @@ func New(cfg Config) (*Source, error) {
 
 // Start posts the existing state, and then posts changes until ctx is canceled. It must be called once, after Watch,
 // when this process becomes the leader. It returns once the existing state is posted. core.Synced follows as soon as
-// the settings of running Spark applications have been read. post must not block, and is never called concurrently.
+// the settings of existing Spark applications have been read. post must not block, and is never called concurrently.
 func (s *Source) Start(ctx context.Context, post func(core.Event)) error {
 	found, err := s.listReservations(ctx)
 	if err != nil {

@@ -156,7 +156,7 @@ func startOf(g *explainv1.Gang) string {
 		text = estimateText(s) + ", if the jobs ahead of it start and end on time, and no other job goes first"
 	case !s.By.IsZero():
 		text = estimateText(s) + ", unless other jobs go first; sooner if jobs without a declared runtime end"
-	case g.Verdict.Code == "OverQuota":
+	case g.Verdict.Code == "OverQuota" && s.Nodes == 0:
 		text = "unknown: the job must first get quota"
 	case s.Nodes > 0:
 		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job"

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +11,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/jobview"
 )
 
 // Growth returns the amounts by which a resize increases a pod's resource requests, and therefore its queue's usage.
@@ -37,30 +39,43 @@ func ResizeWithout(vm *v1alpha1.LightVM, pod *corev1.Pod, growth corev1.Resource
 	return Resize(vm, pod)
 }
 
-// QuotaReason explains why a pod's queue does not allow the pod's requests to increase by growth. forecast is the
-// scheduler's forecast for a new pod that requests only the increase. The result is empty if the queue allows the
-// increase.
-func QuotaReason(forecast *explainv1.Foretold, growth corev1.ResourceList) string {
-	if forecast.Verdict == nil {
-		return ""
-	}
-	var cause string
-	switch verdict := forecast.Verdict; verdict.Code {
-	case "NoRoom", "TooBig":
-		return "" // The queue has quota. The kubelet decides whether the node has capacity.
-	case "OverQuota", "NeverInQueue":
-		cause = "it would exceed the limit of this queue or a parent queue, or use the guarantee of another queue; " +
-			`free quota, choose a smaller size, or ask an administrator ("muster queues" shows the limits)`
-	case "Behind":
-		cause = "jobs that have waited longer go first"
-	default:
-		cause = cmp.Or(verdict.Summary, verdict.Message)
+// Wait explains why a pod cannot grow yet.
+type Wait struct {
+	Reason  jobview.Reason
+	Message string
+}
+
+// WaitOf returns why a pod's requests cannot increase by growth, or nil. forecast is the scheduler's forecast for a new pod on the
+// same node that requests only the increase.
+func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceList) *Wait {
+	verdict := forecast.Verdict
+	if verdict == nil {
+		return nil
 	}
 	var amounts []string
+	isFull := false
 	for _, name := range resizable {
 		if more, grows := growth[name]; grows {
-			amounts = append(amounts, fmt.Sprintf("%s %s", name, &more))
+			amounts = append(amounts, fmt.Sprintf("%s=%s", name, &more))
+			isFull = isFull || slices.ContainsFunc(verdict.RuledOut, func(r explainv1.RuledOut) bool {
+				return r.Constraint == "resource/"+string(name)
+			})
 		}
 	}
-	return fmt.Sprintf("waiting for quota in queue %s to grow by %s: %s", forecast.Queue, strings.Join(amounts, " and "), cause)
+	reason, cause := jobview.WaitingForQuota, cmp.Or(verdict.Summary, verdict.Message)
+	switch verdict.Code {
+	case "NoRoom", "TooBig":
+		if !isFull { // A constraint such as a cordon applies only to new pods.
+			return nil
+		}
+		// The kubelet would defer the resize, and then take freed capacity that is booked for other jobs.
+		reason, cause = jobview.WaitingForCapacity, "node "+node+" does not have enough free capacity; "+fullNodeFix
+	case "OverQuota", "NeverInQueue":
+		cause += `; free quota, choose a smaller size, or ask an administrator ("muster queues" shows the limits and the usage)`
+	case "Behind":
+		cause = "the free capacity or quota is reserved for jobs that have waited longer"
+	}
+	return &Wait{reason, fmt.Sprintf("cannot add %s yet: %s", strings.Join(amounts, " and "), cause)}
 }
+
+const fullNodeFix = "wait, choose a smaller size, or stop and start the VM to move it to another node"

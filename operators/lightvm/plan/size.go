@@ -169,8 +169,7 @@ func ResizeWaits(pod *corev1.Pod) string {
 				pod.Spec.NodeName, describeRequests(pod), tooLargeFix)
 		}
 		return fmt.Sprintf("waiting for the resize: node %s does not have enough free capacity for %s; Kubernetes already "+
-			"counts the new size, so other jobs may have to wait too; wait, choose a smaller size, or stop and start the VM to move it to "+
-			"another node", pod.Spec.NodeName, describeRequests(pod))
+			"counts the new size, so other jobs may have to wait too; %s", pod.Spec.NodeName, describeRequests(pod), fullNodeFix)
 	}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizeInProgress && c.Status == corev1.ConditionTrue && c.Reason == corev1.PodReasonError {

@@ -3,7 +3,6 @@ package gpus
 import (
 	"context"
 	"regexp"
-	"slices"
 	"testing"
 	"time"
 

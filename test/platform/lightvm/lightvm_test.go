@@ -269,7 +269,7 @@ func (s *fixture) work(t *testing.T) {
 		}
 		run(t, on, "systemctl kill --signal=KILL muster-size")
 		s.awaitOutput(t, on, sizeOf, "1024\n2")
-		// Beside another pod, the kubelet defers a larger size. The machine keeps showing its current size.
+		// Beside another pod, a larger size waits.
 		neighbor := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "neighbor"}, Spec: corev1.PodSpec{
 			NodeName:   up.Status.Node,
 			Containers: []corev1.Container{{Name: "main", Image: "muster.local/pause:1", Resources: corev1.ResourceRequirements{Requests: size("1", "16Mi")}}},
@@ -283,6 +283,13 @@ func (s *fixture) work(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.change(t, "t1", func(spec *v1alpha1.LightVMSpec) { spec.Resources.Limits = size("3500m", "2Gi") })
+		s.await(t, "t1", "waiting", func(is *v1alpha1.LightVM) bool { return is.Status.Reason == "WaitingForCapacity" })
+		// If the other pod arrives just after the operator's check, the kubelet defers the size. The machine keeps showing its current size.
+		resized := pod.DeepCopy()
+		resized.Spec.Containers[0].Resources.Limits, resized.Spec.Containers[0].Resources.Requests = size("3500m", "2Gi"), size("3500m", "2Gi")
+		if err := s.SubResource("resize").Patch(s.ctx, resized, client.StrategicMergeFrom(pod)); err != nil {
+			t.Fatal(err)
+		}
 		s.await(t, "t1", "deferred", func(is *v1alpha1.LightVM) bool {
 			return strings.HasPrefix(is.Status.Message, "waiting for the resize")
 		})

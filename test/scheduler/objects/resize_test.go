@@ -5,30 +5,18 @@ import (
 	"fmt"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/client-go/util/retry"
 
 	"muster.sh/muster/test/testcluster"
 )
 
-// size returns the CPU and memory requests of the pod of a LightVM. It also grants them, as kubelets do and
-// simulated nodes do not.
+// size returns the CPU and memory requests of the pod of a LightVM.
 func (f *fixture) size(t *testing.T, vm *unstructured.Unstructured) string {
 	t.Helper()
-	pods := f.Client().CoreV1().Pods(testcluster.Namespace)
-	var size corev1.ResourceRequirements
-	must(t, retry.RetryOnConflict(retry.DefaultBackoff, func() error {
-		pod, err := pods.Get(f.ctx, vm.GetName()+"-vm", metav1.GetOptions{})
-		if err != nil {
-			return err
-		}
-		size = pod.Spec.Containers[0].Resources
-		pod.Status.ContainerStatuses[0].Resources, pod.Status.ContainerStatuses[0].AllocatedResources = &size, size.Requests
-		_, err = pods.UpdateStatus(f.ctx, pod, metav1.UpdateOptions{})
-		return err
-	}))
+	pod, err := f.Client().CoreV1().Pods(testcluster.Namespace).Get(f.ctx, vm.GetName()+"-vm", metav1.GetOptions{})
+	must(t, err)
+	size := pod.Spec.Containers[0].Resources
 	return size.Requests.Cpu().String() + " " + size.Requests.Memory().String()
 }
 
@@ -63,12 +51,12 @@ func (f *fixture) resizesWithinQuota(t *testing.T) {
 	// The queue's own capability holds the resize until it is raised.
 	output := make(chan string, 1)
 	go func() { output <- f.muster("vm", "resize", "left", "--memory", "8Gi", "--wait") }()
-	f.awaitStatus(t, a, "waiting for quota in queue left to grow by memory 7Gi")
+	f.awaitStatus(t, a, "cannot add memory=7Gi yet")
 	f.awaitEvent(t, a, "LightVMResizePending")
 	requireText(t, f.size(t, a), "1 1Gi")
 	must(t, f.patch(left, `{"spec": {"capability": {"memory": "8Gi"}}}`))
 	f.awaitSize(t, a, "1 8Gi")
-	requireText(t, <-output, "waiting for quota in queue left", "is resized")
+	requireText(t, <-output, "queue left", "is resized")
 
 	// Two resizes at the same time compete for the parent's 3 free CPUs. Only one gets them.
 	resize(a, 4, "8Gi")
@@ -99,5 +87,21 @@ func (f *fixture) resizesWithinQuota(t *testing.T) {
 	f.awaitStatus(t, a, waits)
 	f.remove(t, reserved)
 	f.awaitSize(t, a, "2 512Mi")
-	f.remove(t, a, b, left, right, studio)
+
+	// On a full node, the pod keeps its size. Otherwise it would take the next free capacity, even from a booked job.
+	pod, err := f.Client().CoreV1().Pods(testcluster.Namespace).Get(f.ctx, a.GetName()+"-vm", metav1.GetOptions{})
+	must(t, err)
+	node, err := f.Client().CoreV1().Nodes().Get(f.ctx, pod.Spec.NodeName, metav1.GetOptions{})
+	must(t, err)
+	cpus := int(node.Status.Allocatable.Cpu().Value())
+	must(t, f.patch(studio, `{"spec": {"capability": null}}`))
+	neighbor := f.create(t, fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: neighbor}, spec: {schedulerName: muster,
+		nodeSelector: {kubernetes.io/hostname: %s}, containers: [{name: c, image: m, resources: {requests: {cpu: 100m}}}]}}`, node.Name))
+	f.awaitStatus(t, neighbor, `"phase":"Running"`)
+	resize(a, cpus, "512Mi")
+	f.awaitStatus(t, a, `"reason":"WaitingForCapacity"`)
+	requireText(t, f.size(t, a), "2 512Mi")
+	resize(a, cpus+1, "512Mi")
+	f.awaitStatus(t, a, "is too small")
+	f.remove(t, neighbor, a, b, left, right, studio)
 }

@@ -36,6 +36,34 @@ spec:
   next:
 ` + finalStatus("Succeeded", "PodCompleted", 0, "Completed")
 
+// podResize is the KWOK stage that grants the size of a VM. The API server refuses to resize a pod that reports no size. Other pods
+// skip this stage, which saves a write.
+const podResize = `
+apiVersion: kwok.x-k8s.io/v1alpha1
+kind: Stage
+metadata:
+  name: pod-resize
+spec:
+  resourceRef:
+    apiGroup: v1
+    kind: Pod
+  selector:
+    matchExpressions:
+    - key: '.metadata.labels["muster.sh/lightvm"]'
+      operator: Exists
+    - key: '.metadata.deletionTimestamp'
+      operator: DoesNotExist
+    - key: '.status.phase == "Running" and .spec.containers[0].resources != .status.containerStatuses[0].resources | tostring'
+      operator: In
+      values: ["true"]
+  next:
+    statusTemplate: |
+      containerStatuses:
+      {{ range $i, $status := .status.containerStatuses }}
+      - {{ set (deepCopy $status) "resources" (index $.spec.containers $i).resources | toJson }}
+      {{ end }}
+`
+
 // finalStatus returns the status template of a pod whose containers have all exited.
 func finalStatus(phase, podReason string, exitCode int, containerReason string) string {
 	return fmt.Sprintf(`    statusTemplate: |
@@ -119,7 +147,7 @@ spec:
 // default pod-complete stage is omitted, because it completes every Job pod immediately.
 func stages() (map[internalversion.StageResourceRef][]*internalversion.Stage, error) {
 	byResource := map[internalversion.StageResourceRef][]*internalversion.Stage{}
-	for _, text := range []string{nodefast.DefaultNodeInit, podfast.DefaultPodReady, podComplete, podKill, podDelete} {
+	for _, text := range []string{nodefast.DefaultNodeInit, podfast.DefaultPodReady, podResize, podComplete, podKill, podDelete} {
 		var external v1alpha1.Stage
 		if err := yaml.Unmarshal([]byte(text), &external); err != nil {
 			return nil, fmt.Errorf("read KWOK stage: %w", err)
