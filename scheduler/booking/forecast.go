@@ -96,7 +96,9 @@ func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) {
 	wasKnown, wasAt := f.Known, f.At
 	if !f.findEarlier(r, o) {
 		f.Known, f.Awaited, f.WhyUnknown = false, nil, "jobs that go before it need these nodes"
-		if f.Booking, _ = f.Future(o).Earliest(r); f.Found {
+		future := f.Future(o)
+		if f.Booking, _ = future.Earliest(r); f.Found {
+			f.avoidGuesses(r, *future)
 			f.awaitEnds(o.Now)
 		}
 	}
@@ -104,6 +106,19 @@ func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) {
 		f.WhyLater = why
 	}
 	f.FoundIn, f.FoundAt = o.Book.Changes(), o.Now
+}
+
+// avoidGuesses replaces the booking if the known ends allow an equally early start. Otherwise later gangs would get the capacity
+// that is spare only if the guessed ends occur.
+func (f *Forecast) avoidGuesses(r planner.Request, future Future) {
+	isGuess := func(e Ending) bool { return !e.Known }
+	if !slices.ContainsFunc(f.After, isGuess) || isGuess(f.After[len(f.After)-1]) {
+		return
+	}
+	future.Endings = slices.DeleteFunc(slices.Clone(future.EndedBy(f.At)), isGuess)
+	if certain, ok := future.Earliest(r); ok {
+		f.Booking = certain
+	}
 }
 
 // findEarlier moves the booking to an earlier start if possible, and otherwise keeps the booking if it is still

@@ -43,7 +43,7 @@ var mutants = []mutant{
 	{"members above the minimum need no quota", "fill.go",
 		"if (elastic || g.needsQuota) && want.Count > 0 {", "if false {"},
 	{"gangs are not reevaluated when queues change", "queues.go",
-		"		m.touch(m.groups[id])\n", ""},
+		"		m.touch(g)\n", ""},
 	{"capacity that others have taken is still promised", "nodes.go",
 		"if !had {", "if !had && p.Node == \"\" {"},
 	{"a pod that seemed to fail to bind is taken off its node", "nodes.go",

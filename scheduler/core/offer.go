@@ -189,7 +189,7 @@ func (m *Machine) wouldFailAgain(g *group) bool {
 	if !g.attempt.blocksOthers || now.Taken == g.attempt.changes.Taken {
 		return true
 	}
-	if !m.stillFitsLater(g, m.request(g, g.need()).Request) {
+	if !g.stillFitsWithout(m.request(g, g.need()).Request, m.endsByItself) {
 		return false
 	}
 	g.attempt.changes = now

@@ -366,3 +366,18 @@ func TestAnElasticGangReclaimsAllThatItCanInOneNoticePeriod(t *testing.T) {
 		s.want(15-evictable, 1+evictable)
 	}
 }
+
+func TestARestartKeepsTheNoticesForAGrowingGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 8)
+	s.queues(queue.Spec{Name: "borrower", Notice: new(5 * time.Minute)}, queue.Spec{Name: "owner"})
+	s.submit(workload{name: "victim", queue: "borrower", minimum: 1, replicas: 7, shape: withGPUs(1, 1)})
+	s.submit(workload{name: "grows", queue: "owner", minimum: 1, replicas: 8, shape: withGPUs(1, 1)})
+	for range 3 {
+		s.Restart()
+		s.run(100 * time.Second)
+	}
+	if s.want(4, 4); s.notices != 3 {
+		t.Errorf("got %d notices, want 3", s.notices)
+	}
+}

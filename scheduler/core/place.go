@@ -11,10 +11,9 @@ import (
 // minIndexedNodes is the cluster size from which the planner uses an index.
 const minIndexedNodes = 400
 
-// stillFitsLater reports whether a gang will still fit on the nodes that it waits for, once the other gangs on those
-// nodes have ended.
-func (m *Machine) stillFitsLater(g *group, r planner.Request) bool {
-	_, v := planner.Plan(m.book.Without(m.endsByItself, g.attempt.awaitedNodes), r)
+// stillFitsWithout is like fitsWithout, but considers only the nodes that the gang already waits for.
+func (g *group) stillFitsWithout(r planner.Request, gone func(gang.ID) bool) bool {
+	_, v := planner.Plan(g.book.Without(gone, g.attempt.awaitedNodes), r)
 	return v.Code == ""
 }
 
@@ -106,7 +105,7 @@ func (g *group) beginFor() *ledger.Txn {
 // services (gangs that never end) use. If the gang will not fit, whyNotPlaced returns a more specific reason.
 func (m *Machine) whyNotPlaced(g *group, r planner.Request, v gang.Verdict) gang.Verdict {
 	g.attempt.usesLent = usesLent(r)
-	if g.attempt.blocksOthers && !g.attempt.heldByServices && m.stillFitsLater(g, r) {
+	if g.attempt.blocksOthers && !g.attempt.heldByServices && g.stillFitsWithout(r, m.endsByItself) {
 		return v
 	}
 	if g.attempt.blocksOthers, g.attempt.heldByServices = g.fitsWithout(r, m.endsByItself), false; g.attempt.blocksOthers {

@@ -91,7 +91,8 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case ok && better != nil:
 		m.notices.rival, m.nothingToOffer = g.decl.ID, false
 		m.searchLater(g, kind, planInterval)
-	case !ok, g.growth > 0 && len(found.Units) == 0: // a gang that can grow without evictions must not delay the booked gang
+	case !ok, g.growth > 0 && len(found.Units) == 0 && !m.adoptsNotices(found.Shares):
+		// A gang that can grow without evictions must not delay the booked gang.
 		if c.round == 0 && g.rejection.Reason != "" { // this search did not confirm the earlier rejection
 			g.rejection, m.reviewed[g.decl.ID] = gang.Veto{}, true
 		}

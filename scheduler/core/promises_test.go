@@ -154,3 +154,18 @@ func TestABookingYieldsIfItsQueueUsesItsShareElsewhere(t *testing.T) {
 func onePod(name, in string, gpus int64, runtime time.Duration, nodes ...string) workload {
 	return workload{name: name, queue: in, minimum: 1, replicas: 1, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime}
 }
+
+// The neighbor declares no runtime, so the scheduler guesses that it ends sooner the younger it is.
+func TestAGangDoesNotRelyOnTheEndOfANeighborThatItFitsBeside(t *testing.T) {
+	for _, age := range []time.Duration{0, time.Minute, time.Hour, 24 * time.Hour} {
+		s := newSteady(t.Fatalf)
+		s.nodes(2, 16, 8)
+		s.submit(onePod("neighbor", "", 4, 0))
+		s.run(age)
+		s.submit(onePod("blocker", "", 8, 3*time.Hour))
+		s.submit(workload{name: "wide", minimum: 6, replicas: 6, shape: withGPUs(1, 2)})
+		s.submit(onePod("later", "", 1, 100*time.Hour))
+		s.run(3 * time.Hour)
+		s.want(1, 0, 6, 0)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -96,6 +97,14 @@ func (m *Machine) resumePreemption(g *group) bool {
 		m.startPreemption(g, query, &plan, nil)
 	}
 	return first < len(ends)
+}
+
+// adoptsNotices reports whether a plan uses a node on which the previous leader gave a notice that no preemption has taken over.
+func (m *Machine) adoptsNotices(shares []planner.Share) bool {
+	return m.notices.adoptedUntil.After(m.now) && slices.ContainsFunc(m.podsOnNotice(), func(id gang.PodID) bool {
+		return m.holds.Preemptions().CountsOn(id, nil) == nil &&
+			slices.ContainsFunc(shares, func(s planner.Share) bool { return s.Node == m.members[id].node })
+	})
 }
 
 // firstBoundAt returns the earliest time at which one of the gang's bound members was bound.

@@ -79,7 +79,7 @@ func (m *Machine) explainExtra(g *group) {
 	case g.phase != Started || g.all[bound] == len(g.order):
 		*x = extraShown{}
 		return
-	case x.next.After(m.now) && (x.verdict.Code != gang.MakingRoom || g.preempts != nil):
+	case x.next.After(m.now) && (x.verdict.Code == "" || (x.verdict.Code == gang.MakingRoom) == (g.preempts != nil)):
 		m.explainAt(g, x.next)
 		return
 	}
