@@ -35,8 +35,8 @@ var manifests = []string{
 	`{apiVersion: v1, kind: Service, metadata: {name: echo},
 	  spec: {type: LoadBalancer, selector: {app: echo}, ports: [{port: 80, targetPort: ` + echo.HTTPPort + `}]}}`,
 	`{apiVersion: gateway.networking.k8s.io/v1, kind: HTTPRoute, metadata: {name: echo},
-	  spec: {parentRefs: [{namespace: ` + localcluster.MusterNamespace + `, name: ` + localcluster.GatewayName + `}], hostnames: [` + host + `],
-	  rules: [{backendRefs: [{name: echo, port: 80}]}]}}`,
+	  spec: {parentRefs: [{namespace: ` + localcluster.MusterNamespace + `, name: ` + localcluster.GatewayName + `}],
+	  hostnames: [` + host + `], rules: [{backendRefs: [{name: echo, port: 80}]}]}}`,
 }
 
 type options struct {

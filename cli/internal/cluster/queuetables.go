@@ -109,5 +109,18 @@ func topTable(queues []branch, u unit) *output.Table {
 	if pending > 0 {
 		l.Summary += fmt.Sprintf(" They request %s %s.", u.number(pending), u.heading)
 	}
+	if slices.ContainsFunc(queues, func(b branch) bool { return b.borrowsFlavorOf(u) }) {
+		l.Summary += " Borrowing is counted for each flavor."
+	}
 	return l
+}
+
+// borrowsFlavorOf reports whether a queue borrows one flavor of a resource, which it can do while its total is within DESERVED.
+func (b *branch) borrowsFlavorOf(u unit) bool {
+	for name := range b.Borrowed {
+		if strings.HasPrefix(name, u.name+"@") && amountOf(b.Borrowed, name) > 0 {
+			return true
+		}
+	}
+	return false
 }

@@ -90,10 +90,15 @@ func explainStatus(cmd *cobra.Command, a *apiclient.Scheduler, name string, g *e
 	starting := g != nil && g.Verdict.Code == codeRunning && s.State == jobview.Queued && slices.ContainsFunc(s.Pods, isStarting)
 	// The scheduler does not know about failed probes.
 	unhealthy := s.State == jobview.PhaseRunning && s.Message != j.Message && slices.ContainsFunc(s.Pods, mayFailProbes)
-	if g != nil && active && !starting && !unhealthy && (s.Cause == "" || s.Cause == cause.Starting || string(s.Cause) == g.Verdict.Cause) {
+	if g != nil && active && !starting && !unhealthy && (s.Cause == "" || s.Cause == cause.Starting || explains(g, s.Cause)) {
 		return false, nil
 	}
 	return true, showStatus(ctx, conn, out, j, pods, &s, &output.Details{})
+}
+
+// explains reports whether the scheduler gives a cause for a gang or for its pods above the minimum.
+func explains(g *explainv1.Gang, c cause.Code) bool {
+	return string(c) == g.Verdict.Cause || g.Extra != nil && g.Extra.Verdict != nil && string(c) == g.Extra.Verdict.Cause
 }
 
 func isStarting(p jobview.PodStatus) bool { return p.Node != "" && p.Phase == corev1.PodPending }

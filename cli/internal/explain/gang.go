@@ -205,7 +205,7 @@ const maxEndings = 6
 // estimateText returns an estimated start time in the words that the console also uses.
 func estimateText(s *explainv1.Start) string {
 	if !s.By.IsZero() {
-		return "probably by " + clock(s.By)
+		return "probably by " + clock(s.By.Add(time.Minute-1))
 	}
 	return "about " + clock(s.Supposed)
 }

@@ -113,7 +113,7 @@ func TestWaitForQuotaShowsHoldersATimeAndHelpfulChanges(t *testing.T) {
 		},
 	}
 	for got, want := range map[string]string{
-		startOf(g):           "probably by " + clock(at) + ", unless other jobs go first; sooner if jobs without a declared runtime end",
+		startOf(g):           "probably by " + clock(at.Add(time.Minute-1)) + ", unless other jobs go first; sooner if jobs without a declared runtime end",
 		holdersText(g.Quota): "a/sweep (8 CPUs until " + clock(at) + "), another tenant (4 CPUs), 2 more",
 		alternativesText(g.Alternatives): "the job would start now if small; or about " + clock(at) + " if medium " +
 			"(if you submit it again, 1 waiting job will go first)",

@@ -74,6 +74,7 @@ func (j *Job) Headline(s *jobview.Status) (string, output.Tone) {
 	case s.Schedule != nil && !s.Schedule.NextRun.IsZero():
 		return strings.TrimSuffix("next run at "+FormatTime(s.Schedule.NextRun, s.Schedule.TimeZone)+"; "+j.Progress, "; "), output.ToneNormal
 	case s.State == jobview.Queued && s.Cause.IsFailure(): // The job waits for a retry.
+	case s.State == jobview.PhaseRunning && s.HasNotice():
 	case j.Progress != "" && !j.Ended && s.State != jobview.Suspended && s.State != jobview.Cancelled:
 		return j.Progress, output.ToneNormal // Pods beyond the gang's minimum size may still be pending.
 	case s.Cause == "" || s.Message == "":

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
@@ -79,6 +80,19 @@ func jobFrom(k *jobview.Kind, o client.Object) Job { return Job{k.Of(o)} }
 func TestTheHeadlineOfAJobThatWaitsForARetryIsItsFailure(t *testing.T) {
 	j := Job{jobview.Job{Progress: "3 of 4 succeeded"}}
 	if got, _ := j.Headline(&jobview.Status{State: jobview.Queued, Cause: cause.ProgramFailed, Message: "index 3 failed"}); got != "index 3 failed" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestNoticesReplaceTheProgressInTheHeadline(t *testing.T) {
+	pods := make([]corev1.Pod, 2)
+	for i, name := range []string{"a", "b"} {
+		pods[i].Name, pods[i].Spec.Containers, pods[i].Status.Phase = name, []corev1.Container{{Name: "main"}}, corev1.PodRunning
+		pods[i].Status.Conditions = []corev1.PodCondition{{Type: v1alpha1.NoticePodCondition, Status: corev1.ConditionTrue, Reason: v1alpha1.NoticeForPod}}
+	}
+	j := jobFrom(jobview.BatchJob, &batchv1.Job{Status: batchv1.JobStatus{Active: 2, Ready: new(int32(2))}})
+	j.Progress = "1 of 4 succeeded"
+	if got, _ := headlineOf(&j, pods); !strings.HasPrefix(got, "2 pods are being preempted; pod a is stopping by") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -24,9 +24,23 @@ func describeNotice(pod *corev1.Pod) string {
 // withNotice replaces a finding with the preemption notice of a running pod, unless the finding needs action. This also
 // hides the failed readiness probes that report a checkpoint.
 func (seen *Observed) withNotice(f Finding) Finding {
-	pod := first(seen.Pods, func(p *PodStatus) bool { return p.notice != "" && p.Phase == corev1.PodRunning })
+	pod := first(seen.Pods, (*PodStatus).hasNotice)
 	if pod == nil || f.Cause.NeedsAction() {
 		return f
 	}
+	count := 1
+	for i := range seen.Pods {
+		if p := &seen.Pods[i]; p.hasNotice() && p.notice != pod.notice { // The pods of a whole gang have the same message.
+			count++
+		}
+	}
+	if count > 1 {
+		return Finding{Message: fmt.Sprintf("%d pods are being preempted; %s", count, pod.notice)}
+	}
 	return Finding{Message: pod.notice}
 }
+
+func (p *PodStatus) hasNotice() bool { return p.notice != "" && p.Phase == corev1.PodRunning }
+
+// HasNotice reports whether a running pod has a preemption notice.
+func (s *Status) HasNotice() bool { return first(s.Pods, (*PodStatus).hasNotice) != nil }

@@ -18,9 +18,9 @@ export function startTimeOf(start: Start | undefined): StartTime | undefined {
   return start?.at ? { at: new Date(start.at), basis: 'reserved' } : undefined
 }
 
-// formatStart rounds a reserved time up, because it is an upper bound.
+// formatStart rounds upper bounds up.
 function formatStart({ at, basis }: StartTime, now: Date): string {
-  return formatTime(basis === 'reserved' ? new Date(Math.ceil(at.getTime() / 60_000) * 60_000) : at, now)
+  return formatTime(basis !== 'estimated' ? new Date(Math.ceil(at.getTime() / 60_000) * 60_000) : at, now)
 }
 
 // shortTime returns a start time for a table or a chart, such as "by 14:30".
