@@ -74,6 +74,8 @@ type Machine struct {
 	backfilledAt  time.Time
 	backfillPause time.Duration
 	cutOff        cutOff
+	// unbooked is true until a new leader has considered the waiting gangs. Predictions cannot rely on the holds before that.
+	unbooked bool
 	// learnedBy is the time at which a previous leader saved its runtime history. earlierBackfilled holds the gangs
 	// that were backfilled because of a predicted runtime before that time, and unsaved counts such gangs and the
 	// promises after that time.

@@ -73,6 +73,7 @@ func (m *Machine) admit(belowMinimum *group) bool {
 	}
 	m.holds.ForgetShares()
 	clear(m.cutOff)
+	m.unbooked = m.unbooked && p.deferred
 	return m.holds.Preemptions().Exclusive() == nil && !p.deferred
 }
 

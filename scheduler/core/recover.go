@@ -21,7 +21,7 @@ func (m *Machine) takeOver() {
 	m.synced, m.resuming = true, true
 	m.notices.adopt(m.now.Add(m.opts.Reclaim.After))
 	m.resumesLeft = max(m.opts.Reclaim.AtOnce, 1)
-	if len(m.groups) > 0 {
+	if m.unbooked = len(m.groups) > 0; m.unbooked {
 		m.backfilledAt, m.backfillPause = m.now, planInterval // gangs at the front of the queues start immediately, but backfill can wait
 	}
 	for _, id := range ordered.Keys(m.groups) {
