@@ -40,7 +40,7 @@ func (seen *Observed) withNotice(f Finding) Finding {
 	return Finding{Message: pod.notice}
 }
 
-func (p *PodStatus) hasNotice() bool { return p.notice != "" && p.Phase == corev1.PodRunning }
+func (s *PodStatus) hasNotice() bool { return s.notice != "" && s.Phase == corev1.PodRunning }
 
 // HasNotice reports whether a running pod has a preemption notice.
 func (s *Status) HasNotice() bool { return first(s.Pods, (*PodStatus).hasNotice) != nil }
