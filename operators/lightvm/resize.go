@@ -12,7 +12,6 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/cause"
-	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
 )
@@ -60,10 +59,8 @@ func (r *Reconciler) resize(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	if waits == nil {
 		return err
 	}
-	if waits.Reason == jobview.WaitingForCapacity { // Waiting does not help if the node is too small.
-		if err := r.patchSize(ctx, pod, resized, client.DryRunAll); err != nil {
-			return err
-		}
+	if err := r.patchSize(ctx, pod, resized, client.DryRunAll); err != nil { // Waiting does not help if the node is too small.
+		return err
 	}
 	step.Hold("LightVMResizePending", waits.Message)
 	step.Status.Reason, step.After = string(waits.Reason), quotaRecheck

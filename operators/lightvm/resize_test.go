@@ -82,7 +82,7 @@ func TestAWaitForQuotaAndARejectedDiskSizeShareOneMessageAndOneEvent(t *testing.
 	r.Quota = &Quota{Scheduler: fullQueue{}}
 	s := r.resizeRunning("100Gi").Status
 	if s.Reason != string(jobview.WaitingForQuota) || !strings.Contains(s.Message, "the disk can't grow to 100Gi") ||
-		!strings.Contains(s.Message, ". Also: cannot add cpu=") {
+		!strings.Contains(s.Message, ". Also: cannot add cpu=") || !strings.Contains(s.Message, "waiting for quota") {
 		t.Errorf("got the reason %s and the message %q", s.Reason, s.Message)
 	}
 	r.settle()

@@ -40,11 +40,10 @@ func (a *attempt) fail(at ledger.Changes, why gang.Verdict) {
 // checks caches the results of the checks that run before the scheduler tries to place a gang. Any change to the gang
 // invalidates these results.
 type checks struct {
-	// fits is true if the gang would fit the empty cluster. fitsIn is the version of the nodes for which that result is
-	// valid.
-	fits   bool
-	fitsIn uint64
-	// fitsLater and fitsLaterIn are the same for a cluster in which only services run.
+	// tooBig is true if the gang would not fit the empty cluster, in the version tooBigIn of the nodes.
+	tooBig   bool
+	tooBigIn uint64
+	// fitsLater is true if the gang would fit a cluster in which only services run, in the version fitsLaterIn.
 	fitsLater   bool
 	fitsLaterIn uint64
 	// notBackfilledIn is the state of the cluster when the gang last failed to be backfilled.

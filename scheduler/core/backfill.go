@@ -82,7 +82,7 @@ func (p *pass) backfill(first *group) bool {
 		m.alarmAt(first, next)
 		return false
 	}
-	m.backfilledAt, m.backfillPause, m.cutOff, m.unbooked = m.now, p.pauseAfter(1), cutOff{}, false
+	m.backfilledAt, m.backfillPause, m.cutOff = m.now, p.pauseAfter(1), cutOff{}
 	m.holds.ForgetShares()
 	p.await(first)
 	defer p.confirmHolds()

@@ -96,8 +96,7 @@ func (m *Machine) dropHold(id gang.ID) {
 
 // renew recomputes a booking, unless it is still valid.
 func (m *Machine) renew(h *admission.Hold) {
-	why, nodes := h.WhyStale(m.now), h.On
-	overran := false
+	why, overran := h.WhyStale(m.now), false
 	if h.IsDue(m.now) {
 		late := m.describeLateGangs(h)
 		why, overran = cmp.Or(late, why), late != ""
@@ -106,10 +105,7 @@ func (m *Machine) renew(h *admission.Hold) {
 		return
 	}
 	m.holds.RenewQuota(&h.Rank)
-	promised := h.Promised
-	if m.holds.Renew(h, why); promised && (!h.Promised || !slices.Equal(nodes, h.On)) {
-		m.unsaved++
-	}
+	m.holds.Renew(h, why)
 	g := m.groups[h.Gang]
 	if !g.bookedFor.IsZero() && (!h.Known || h.At.After(g.bookedFor)) { // The gang might have lost its earlier hold.
 		h.WhyLater, g.delayedByOverrun = why, overran

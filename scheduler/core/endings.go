@@ -107,14 +107,12 @@ func (m *Machine) pastRun(e PastRun) {
 // maxLearned is the maximum number of gang classes whose runtimes are persisted for the next leader.
 const maxLearned = 5000
 
-// Learned returns the runtime history, and the gangs that were backfilled because of a predicted runtime. count is the
-// number of runs and backfills recorded so far. The event e is filled in only if count exceeds lastCount.
+// Learned returns the runtime history, the holds, and the gangs that were backfilled because of a predicted runtime. count is the
+// number of changes to them so far. The event e is filled in only if count exceeds lastCount.
 func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
-	if count = m.history.Count() + m.unsaved; count > lastCount {
+	if count = m.history.Count() + m.holds.Version() + m.unsaved; count > lastCount {
 		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
-		for _, h := range m.holds.All().Promised() {
-			e.Promises = append(e.Promises, Promise{h.Gang, h.At, h.On})
-		}
+		e.Holds = storedHolds(m.holds, m.groups)
 	}
 	return e, count
 }
@@ -122,7 +120,7 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 // relearn restores the state that a previous leader got from Learned.
 func (m *Machine) relearn(e RunsLearned) {
 	m.history.Relearn(e.Runs)
-	m.learnedBy, m.earlierPromises = e.At, e.Promises
+	m.learnedBy, m.earlierHolds = e.At, e.Holds
 	for _, b := range e.Backfilled {
 		m.earlierBackfilled[b.Gang] = b
 	}

@@ -128,14 +128,28 @@ type RunsLearned struct {
 	// Backfilled lists the gangs that started ahead of a still waiting gang because their runtime was predicted to be
 	// short.
 	Backfilled []Backfilled `json:"backfilled,omitempty"`
-	Promises   []Promise    `json:"promises,omitempty"`
+	// Holds lists the booked gangs and the preemptors, in the order in which they are served.
+	Holds []StoredHold `json:"holds,omitempty"`
 }
 
-// Promise records that a waiting gang is guaranteed to start by a time, on the given nodes.
-type Promise struct {
-	Gang  gang.ID   `json:"gang"`
-	At    time.Time `json:"at"`
-	Nodes []string  `json:"nodes"`
+// IsEmpty reports whether there is nothing to restore.
+func (e RunsLearned) IsEmpty() bool { return len(e.Runs)+len(e.Backfilled)+len(e.Holds) == 0 }
+
+// StoredHold records that a gang has won its turn. A new leader cannot derive that from the cluster, because it depends on the
+// order of past events.
+type StoredHold struct {
+	Gang  gang.ID  `json:"gang"`
+	Nodes []string `json:"nodes,omitempty"`
+	// Promised is the guaranteed start, or the zero time.
+	Promised time.Time `json:"promised,omitzero"`
+	// Queue and Resource name the limit, if the gang waits for quota instead of nodes.
+	Queue    string `json:"queue,omitempty"`
+	Resource string `json:"resource,omitempty"`
+	// Entitled is true if the gang has been within its static share.
+	Entitled bool `json:"entitled,omitempty"`
+	// Preempts is true if the gang waits for victims. Growth is the number of optional members that it preempts for.
+	Preempts bool `json:"preempts,omitempty"`
+	Growth   int  `json:"growth,omitempty"`
 }
 
 // Backfilled records that the gang in Gang started ahead of the gang in Before, because it was expected to end by

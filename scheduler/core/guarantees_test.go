@@ -245,10 +245,7 @@ func TestWhatIfAgreesWithASubmission(t *testing.T) {
 		c.settle()
 		job := c.job(3, gpusPerNode, time.Duration(c.number("hours", 1, 96))*time.Hour)
 		job.priority = int64(c.number("priority", 0, 1))
-		f, evictions := c.Machine.WhatIf(gang.Gang{
-			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: job.queue, Created: c.Now, Runtime: job.runtime, Flavors: job.flavors,
-			Roles: []gang.Role{{Min: job.minimum, Max: job.minimum, Expected: true, Shape: job.shape}},
-		}, job.priority), len(c.evictions)
+		f, evictions := c.predict(&job), len(c.evictions)
 		before, w, observe, rivals, madeRoom := c.describe(), c.addCopy(job), c.Observe, false, false
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)

@@ -87,3 +87,16 @@ func TestAnEstimateUsesQuotaThatAnEarlierGangNeedsOnlyLater(t *testing.T) {
 		t.Errorf("the estimate was %s, and the job started at %s", estimate, last.started)
 	}
 }
+
+func TestAJobThatFitsNoNodeAddsNoDemandWhileItLacksQuota(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Capability: gpusOf(8)})
+	s.submit(onePod("running", "x", 4, 0))
+	s.submit(onePod("impossible", "x", 6, 0))
+	for _, q := range s.Machine.QueueRecords() {
+		if q.Name == "x" && q.FairShare.Get(gpu) != 4 {
+			t.Errorf("got the fair share %s, want the 4 GPUs in use", q.FairShare)
+		}
+	}
+}

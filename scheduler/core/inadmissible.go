@@ -33,25 +33,25 @@ func (m *Machine) skipIfInadmissible(g *group) bool {
 
 // checkFitsCluster checks whether a gang would fit the empty cluster, before the gang reaches the front of its queue.
 // It returns true if the gang is too big. The gang is then reported as too big immediately, and does not block its
-// queue. A lack of quota comes first, unless it only means that the cluster is full.
+// queue. A lack of quota comes first, unless it only means that the cluster is full, but such a gang adds no demand either.
 func (m *Machine) checkFitsCluster(g *group) bool {
-	if g.quota.lacks != nil && !g.quota.lacks.OfCluster() {
-		return false
-	}
-	nodes := m.book.Changes().Nodes
-	checked := g.attempt.failed && !g.isTooBig() && g.attempt.changes.Nodes == nodes || g.checks.fits && g.checks.fitsIn == nodes
+	nodes, isLimited := m.book.Changes().Nodes, g.quota.lacks != nil && !g.quota.lacks.OfCluster()
+	checked := g.attempt.failed && !g.isTooBig() && g.attempt.changes.Nodes == nodes && !g.checks.tooBig ||
+		g.checks.tooBigIn == nodes && nodes > 0 && (!g.checks.tooBig || isLimited)
 	if checked || g.awaitsReturns() || !g.retryAt.IsZero() {
 		return false
 	}
 	r := m.request(g, g.need()).Request
-	g.checks.fits, g.checks.fitsIn = true, nodes
 	v, big := m.pools.exceedsEmptyCluster(r)
-	if !big || v.Unsure {
+	if big = big && !v.Unsure; big != g.checks.tooBig {
+		m.reviewed[g.decl.ID] = true
+	}
+	if g.checks.tooBig, g.checks.tooBigIn = big, nodes; !big || isLimited {
 		return false
 	}
 	g.attempt.fail(m.book.Changes(), v)
 	withheld := g.quota.lacks != nil
-	g.checks.fits, g.quota, m.reviewed[g.decl.ID] = false, quotaResult{}, true
+	g.quota, m.reviewed[g.decl.ID] = quotaResult{}, true
 	skipped := m.skipIfInadmissible(g)
 	if skipped && withheld { // This pass still keeps the gang's missing quota from other gangs.
 		m.nothingToOffer = false

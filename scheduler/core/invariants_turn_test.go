@@ -136,7 +136,7 @@ func (s Seen) isWithinShare(slot *ledger.Slot) bool {
 
 // looked reports whether this step ran a backfill round.
 func (s Seen) looked() bool {
-	return s.Machine.backfilledAt != s.Before.backfilledAt && !s.Machine.resuming
+	return s.Machine.backfilledAt != s.Before.backfilledAt
 }
 
 // firstWaitingForCapacity returns the first gang in turn order that has quota and waits for capacity.

@@ -68,14 +68,12 @@ type Machine struct {
 	holds   *admission.Table
 	holdsIn uint64
 	classes admission.Classes
-	// earlierPromises lists the start times that a previous leader promised.
-	earlierPromises []Promise
+	// earlierHolds lists the holds of a previous leader, until they are restored.
+	earlierHolds []StoredHold
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration
 	cutOff        cutOff
-	// unbooked is true until a new leader has considered the waiting gangs. Predictions cannot rely on the holds before that.
-	unbooked bool
 	// learnedBy is the time at which a previous leader saved its runtime history. earlierBackfilled holds the gangs
 	// that were backfilled because of a predicted runtime before that time, and unsaved counts such gangs and the
 	// promises after that time.

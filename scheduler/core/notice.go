@@ -47,7 +47,7 @@ const (
 	// GraceAfterNotice limits the termination grace period of a pod whose notice has ended.
 	GraceAfterNotice = 30 * time.Second
 	// adoptionTime is how long a new leader keeps notices that no preemption needs, beyond the delay of its first search.
-	// Preemptions are not stored, so the waiting gangs must first find their victims again.
+	// The gangs whose preemptions were not stored yet must first find their victims again.
 	adoptionTime = 15 * time.Second
 )
 

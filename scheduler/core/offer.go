@@ -9,7 +9,7 @@ import (
 // waiting gangs in queue order, and to optional members of started gangs. Optional members go before waiting gangs of
 // other queues only if their own queue is below its fair share and the other queue would exceed its share.
 func (m *Machine) offer() {
-	m.restorePromises()
+	m.restoreHolds()
 	m.dropPinHolds()
 	for !m.nothingToOffer || m.offeredIn != m.book.Changes() || m.offeredQueues != m.queues.Changes() {
 		m.nothingToOffer, m.offeredIn, m.offeredQueues = true, m.book.Changes(), m.queues.Changes()
@@ -73,7 +73,6 @@ func (m *Machine) admit(belowMinimum *group) bool {
 	}
 	m.holds.ForgetShares()
 	clear(m.cutOff)
-	m.unbooked = m.unbooked && p.deferred
 	return m.holds.Preemptions().Exclusive() == nil && !p.deferred
 }
 

@@ -48,18 +48,17 @@ func (m *Machine) startsNow(g *group) bool {
 	if g.preempts == nil && m.pools.lacksCapacity(&r.Request) {
 		return false
 	}
-	obstacle := m.startIfFits(g, n, &r).Obstacle
-	if obstacle > admission.Quota && g.attempt.failed && g.preempts == nil { // A lack of capacity no longer explains the wait.
-		g.attempt.invalidate()
-		m.reviewed[g.decl.ID] = true
-	}
-	return obstacle == admission.None
+	return m.startIfFits(g, n, &r).Obstacle == admission.None
 }
 
 // startIfFits starts a gang if it is admitted.
 func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 	d := m.holds.RenewAndDecide(m.jobOf(g, n, r), m.renew)
 	if (d.Obstacle == admission.HeldQuota) != (g.heldBack == admission.HeldQuota) {
+		m.reviewed[g.decl.ID] = true
+	}
+	if d.Obstacle > admission.Quota && g.attempt.failed && g.preempts == nil { // A lack of capacity no longer explains the wait.
+		g.attempt.invalidate()
 		m.reviewed[g.decl.ID] = true
 	}
 	g.heldBack = d.Obstacle

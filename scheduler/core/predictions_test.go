@@ -23,9 +23,15 @@ func TestWhatIfCountsOnPodsWithANotice(t *testing.T) {
 
 // whatIf predicts the start of one pod.
 func (s *steady) whatIf(name string, gpus int64) core.Prediction {
+	return s.predict(new(onePod("", name, gpus, 0)))
+}
+
+// predict predicts the start of a workload's minimum.
+func (s *steady) predict(w *workload) core.Prediction {
 	return s.Machine.WhatIf(gang.Gang{
-		ID: "supposed/default/", Queue: name, Created: s.Now, Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, gpus)}},
-	}, 0)
+		ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Queue: w.queue, Created: s.Now, Runtime: w.runtime, Flavors: w.flavors,
+		Roles: []gang.Role{{Min: w.minimum, Max: w.minimum, Expected: true, Shape: w.shape}},
+	}, w.priority)
 }
 
 func TestWhatIfDoesNotChargeBothAPreemptorAndItsVictim(t *testing.T) {

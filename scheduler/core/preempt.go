@@ -60,7 +60,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 	case kind != preemption.Reclaim:
 	case m.opts.Reclaim.MaxPods == 0:
 		m.moveWithoutReclaim(g)
-	case m.resumePreemption(g):
+	case g.phase == Waiting && m.resumePreemption(g, nil):
 		return true
 	}
 	limits, c := m.opts.limitsOf(kind), g.activeCheck()

@@ -40,6 +40,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		g.attempt.invalidate() // the last attempt predates the quota shortage, so it is stale
 	}
 	m.holds.Begin(pre, m.claimOf(g, n, &request{}))
+	m.unsaved++
 	g.skipInTurns()
 	m.alarmAt(g, pre.Until)
 	for i := range pre.Victims {

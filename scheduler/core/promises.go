@@ -4,10 +4,8 @@ import (
 	"slices"
 
 	"muster.sh/muster/scheduler/admission"
-	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
-	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -52,33 +50,6 @@ func (p *pass) isContested(h *admission.Hold) bool {
 			return goesFirst && m.deservesHold(g) &&
 				slices.ContainsFunc(g.poolChoices(g.need()), func(c choice) bool { return slices.ContainsFunc(c.pools, isBooked) })
 		})
-}
-
-// restorePromises books the gangs to which a previous leader promised a start time.
-func (m *Machine) restorePromises() {
-	for _, p := range m.earlierPromises {
-		g := m.groups[p.Gang]
-		if g == nil || !m.deservesHold(g) || p.At.Before(m.now) {
-			continue
-		}
-		n := g.need()
-		if g.firstAssignment(m.pools.mightFitLater, func() bool {
-			_, v := planner.Plan(m.book.Empty(), m.request(g, n).Excluding(func(node string) bool { return !slices.Contains(p.Nodes, node) }))
-			return v.Code == ""
-		}) {
-			m.poolsChanged(g)
-		}
-		h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
-		// This leader knows only when pods were bound, which is slightly after their gangs started.
-		h.Booking, h.Known, h.Promised = booking.Booking{Found: true, At: p.At.Add(booking.Startup), On: p.Nodes}, true, true
-	}
-	if m.earlierPromises != nil {
-		m.earlierPromises = nil
-		for _, h := range m.holds.Bookings() {
-			m.renew(h)
-		}
-		m.unsaved++
-	}
 }
 
 // promisesAgainstReserve returns the promises whose nodes a started gang must not use for its MinResources.

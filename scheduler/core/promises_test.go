@@ -171,21 +171,18 @@ func TestAGangDoesNotRelyOnTheEndOfANeighborThatItFitsBeside(t *testing.T) {
 }
 
 // A VM grows as soon as a prediction allows it.
-func TestANewLeaderPredictsNoStartBeforeItHasBooked(t *testing.T) {
+func TestANewLeaderBooksBeforeItsFirstPrediction(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(1, 16, 8)
 	s.submit(onePod("blocker", "", 4, 0))
 	s.submit(onePod("booked", "", 8, 0))
 	s.Restart()
 	wantPrediction := func(gpus int64, want gang.Code) {
-		g := gang.Gang{ID: "supposed/default/", Created: s.Now, Runtime: 1000 * time.Hour,
-			Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: withGPUs(1, gpus)}}}
-		if got := s.Machine.WhatIf(g, 0).Verdict; got.Code != want {
+		job := onePod("", "", gpus, 1000*time.Hour)
+		if got := s.predict(&job).Verdict; got.Code != want {
 			t.Errorf("for %d GPUs: got %s, want %s", gpus, got, want)
 		}
 	}
-	wantPrediction(1, gang.Behind)
-	s.run(2 * time.Second)
 	wantPrediction(1, gang.Behind)
 	wantPrediction(0, gang.Reserved)
 }

@@ -21,9 +21,6 @@ func (m *Machine) takeOver() {
 	m.synced, m.resuming = true, true
 	m.notices.adopt(m.now.Add(m.opts.Reclaim.After))
 	m.resumesLeft = max(m.opts.Reclaim.AtOnce, 1)
-	if m.unbooked = len(m.groups) > 0; m.unbooked {
-		m.backfilledAt, m.backfillPause = m.now, planInterval // gangs at the front of the queues start immediately, but backfill can wait
-	}
 	for _, id := range ordered.Keys(m.groups) {
 		m.groups[id].explained = gang.Running // the previous leader has already reported the running gangs
 		m.touch(m.groups[id])
@@ -61,10 +58,10 @@ func (m *Machine) resume(g *group) {
 }
 
 // resumePreemption reserves the capacity of terminating pods for a gang, if that lets the gang start without further
-// evictions, and reports whether it did. Preemptions are not stored. Without this step, the victims' replacements would
-// take the freed capacity before the new leader's first search for victims is due.
-func (m *Machine) resumePreemption(g *group) bool {
-	if !m.resuming || m.resumesLeft == 0 || g.phase != Waiting {
+// evictions, and reports whether it did. Without this step, the victims' replacements would take the freed capacity before the new
+// leader's first search for victims is due. nodes is nil unless the previous leader has stored the preemption.
+func (m *Machine) resumePreemption(g *group, nodes []string) bool {
+	if !m.resuming || m.resumesLeft == 0 {
 		return false
 	}
 	m.resumesLeft--
@@ -87,6 +84,7 @@ func (m *Machine) resumePreemption(g *group) bool {
 			}))
 			m.addRights(g, g.queueEntry(), q, false)
 		})
+		q.Request = onlyOn(q.Request, nodes)
 		found, ok := g.findVictims(m.holds, m.preemptorOf(g, q))
 		if ok = ok && !g.interferes(m.holds, &q.Request, found.Shares); ok {
 			query, plan = q, found

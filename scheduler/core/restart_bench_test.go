@@ -26,6 +26,7 @@ func BenchmarkRestart(tb *testing.B) {
 		b := unsynced(core.DefaultOptions())
 		began := time.Now()
 		b.existing(5000, 2500, 1000)
+		b.send(core.RunsLearned{Holds: []core.StoredHold{{Gang: gangtest.Group("waits0", 0).ID}}})
 		read += time.Since(began)
 
 		began = time.Now()

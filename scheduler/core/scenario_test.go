@@ -121,6 +121,8 @@ func event(e core.Event) string {
 		return fmt.Sprintf("node %s: %s", e.Node.Name, e.Node.Allocatable)
 	case core.NodeGone:
 		return fmt.Sprintf("node %s is gone", e.Name)
+	case core.RunsLearned:
+		return fmt.Sprintf("stored holds: %d", len(e.Holds))
 	case core.GangSet:
 		return fmt.Sprintf("gang %s is declared", short(e.Gang.ID))
 	case core.GangGone:

@@ -44,7 +44,7 @@ func (g *group) expected() []expectation {
 // Such a gang adds no demand, so it does not reduce the shares of other queues.
 func (g *group) cannotStart() bool {
 	return g.phase == Waiting &&
-		(g.mayNotStart() || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.exceedsLimit())
+		(g.mayNotStart() || g.isUnplaceable() || g.attempt.failed && g.isTooBig() || g.quota.lacks != nil && g.checks.tooBig || g.exceedsLimit())
 }
 
 // isBeyondShare reports whether a waiting gang needs more than the fair share of its queue.

@@ -277,7 +277,7 @@ func (g *group) lacksQuotaOfPart() bool {
 // isBlockedBefore reports whether a gang that waits ahead of e cannot be passed. e is the entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	backfills := m.opts.Backfill > 0 && m.holds.Preemptions().Exclusive() == nil
-	return m.unbooked || m.cutOff.omits(e, m.classOf(hypothetical)) || m.waitsBefore(hypothetical, e, func(g *group) bool {
+	return m.unfinished || m.cutOff.omits(e, m.classOf(hypothetical)) || m.waitsBefore(hypothetical, e, func(g *group) bool {
 		if g.queueName() == e.Queue && !m.queues.Backfills(e.Queue) {
 			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
 		}

@@ -32,6 +32,8 @@ func (v Verdict) behind() Words {
 		w.Fix = "A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m."
 	}
 	switch {
+	case v.Position == 1 && v.WaitingFor.Name != "":
+		w.Evidence = []string{"First in line, but " + v.WaitingFor.Name + " goes first for the capacity that this job can use."}
 	case v.Position == 1:
 		w.Evidence = []string{"First in line; the capacity is in use, or another job goes first."}
 	case v.Position > 1 && v.WaitingFor.Name != "":

@@ -26,7 +26,7 @@ const (
 )
 
 // Store writes the run times of past gangs into a ConfigMap. If the data is too large, it keeps only the most recently
-// seen classes of similar gangs.
+// seen classes of similar gangs, and then only the first holds.
 func Store(into *v1.ConfigMap, e core.RunsLearned) error {
 	for {
 		data, err := compress(e)
@@ -40,6 +40,9 @@ func Store(into *v1.ConfigMap, e core.RunsLearned) error {
 			into.Labels[v1alpha1.ManagedByLabel] = v1alpha1.ManagedBy
 			into.BinaryData = map[string][]byte{Key: data}
 			return nil
+		}
+		if len(e.Runs) == 0 {
+			e.Holds, e.Backfilled = e.Holds[:len(e.Holds)/2], e.Backfilled[:len(e.Backfilled)/2]
 		}
 		e.Runs = e.Runs[(len(e.Runs)+1)/2:]
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apiserver/pkg/authentication/authenticatorfactory"
 	"k8s.io/apiserver/pkg/authorization/authorizer"
 	genericfilters "k8s.io/apiserver/pkg/endpoints/filters"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
@@ -138,18 +139,19 @@ func guarded(
 	handler := genericfilters.WithAuthorization(p.handler(authz.Authorizer, replicas), authz.Authorizer, scheme.Codecs)
 	handler = genericfilters.WithAuthentication(handler, replicas.Authenticate(authn.Authenticator),
 		genericfilters.Unauthorized(scheme.Codecs), nil, authn.RequestHeaderConfig)
-	handler = genericfilters.WithRequestInfo(untilProxyIsKnown(handler), resolver)
+	handler = genericfilters.WithRequestInfo(untilProxyIsKnown(handler, authn.RequestHeaderConfig), resolver)
 	handler = genericfilters.WithCacheControl(handler)
 	return serverfilters.WithPanicRecovery(handler, resolver), nil
 }
 
-// untilProxyIsKnown asks the API server to retry a request on a connection without a client certificate. A new replica requests
-// none until it has loaded the proxy's CA, and would deny the request as anonymous.
-func untilProxyIsKnown(next http.Handler) http.Handler {
+// untilProxyIsKnown asks the API server to retry a request that a new replica would deny as anonymous. Such a replica has not loaded
+// the names of the proxy's headers, or the proxy's CA, without which it requests no client certificate.
+func untilProxyIsKnown(next http.Handler, proxy *authenticatorfactory.RequestHeaderConfig) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		info, _ := apirequest.RequestInfoFrom(r.Context())
 		isProxied := r.Header.Get("X-Remote-User") != "" && r.Header.Get("Authorization") == ""
-		if !info.IsResourceRequest || !isProxied || r.TLS == nil || len(r.TLS.PeerCertificates) > 0 {
+		isLoaded := proxy == nil || len(proxy.UsernameHeaders.Value()) > 0 && len(proxy.CAContentProvider.CurrentCABundleContent()) > 0
+		if !info.IsResourceRequest || !isProxied || r.TLS == nil || isLoaded && len(r.TLS.PeerCertificates) > 0 {
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -29,7 +29,7 @@ func (c *collector) start(found []reservation, learned core.RunsLearned) {
 	c.emitting = true
 	c.tasks, c.early = append(c.tasks, c.early...), nil
 	c.emitAll()
-	if len(learned.Runs) > 0 {
+	if !learned.IsEmpty() {
 		c.emit(learned)
 	}
 	c.emitRuns(pods)

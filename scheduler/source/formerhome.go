@@ -35,12 +35,15 @@ func (c *collector) keepHome(namespace string) {
 
 // replaceHome moves the gangs whose former home was deleted to the queues of their namespaces.
 func (c *collector) replaceHome(deleted string) {
-	for _, home := range c.formerHomes {
+	moved := map[gang.ID]bool{}
+	for id, home := range c.formerHomes {
 		if home.queue == deleted && deleted != queue.Default {
-			home.queue = c.resolveQueue("", home.namespace)
+			home.queue, moved[id] = c.resolveQueue("", home.namespace), true
 		}
 	}
-	c.emitAgain(func(p *pod) bool { return c.formerHomes[p.gang] != nil })
+	if len(moved) > 0 {
+		c.emitAgain(func(p *pod) bool { return moved[p.gang] })
+	}
 }
 
 func (p *pod) runsInGang() bool { return p.gang != "" && p.isBound() && !p.deletion }

@@ -36,3 +36,18 @@ func TestLearnedRunTimesArePostedAtStart(t *testing.T) {
 		})
 	}
 }
+
+func TestHoldsArePostedBeforeAnyJobHasEnded(t *testing.T) {
+	want := core.RunsLearned{Holds: []core.StoredHold{{Gang: "podgroup/default/large", Nodes: []string{"n1"}}}}
+	stored := &v1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: learnedIn.Namespace, Name: learnedIn.Name}}
+	if err := learned.Store(stored, want); err != nil {
+		t.Fatal(err)
+	}
+	b := newBench(t, time.Hour, []runtime.Object{stored}, nil)
+	b.await("synced")
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if got := b.posted[0]; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

@@ -3,6 +3,7 @@ package source
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -32,6 +33,7 @@ const (
 // readConf polls the ConfigMaps that hold a Spark application's settings until the ConfigMaps exist.
 func (s *Source) readConf(ctx context.Context, e readConf) {
 	began, pause, late := s.cfg.Clock.Now(), initialPollInterval, false
+	awaited := e.driver.Spec.NodeName == ""
 	for {
 		in, err := s.fetchConf(ctx, e)
 		if err == nil {
@@ -51,7 +53,8 @@ func (s *Source) readConf(ctx context.Context, e readConf) {
 				"pod", klog.KObj(e.driver), "configMap", e.properties.ConfigMap, "err", err)
 			s.step(func(c *collector) { c.confMissing(e.driver.UID, err) })
 		}
-		if e.driver.Spec.NodeName == "" && pause == initialPollInterval { // An incomplete submission must not delay a new leader.
+		if awaited && (apierrors.IsNotFound(err) || errors.Is(err, errNoKey)) { // An incomplete submission must not delay a new leader.
+			awaited = false
 			s.step(func(c *collector) { c.awaitedDone(e.driver.UID) })
 		}
 		if late {
@@ -95,6 +98,8 @@ func (s *Source) fetchConf(ctx context.Context, e readConf) (conf, error) {
 	return in, nil
 }
 
+var errNoKey = errors.New("no key")
+
 // configMap reads one entry of a ConfigMap.
 func (s *Source) configMap(ctx context.Context, namespace string, at sparkconf.Source) (string, error) {
 	select {
@@ -109,7 +114,7 @@ func (s *Source) configMap(ctx context.Context, namespace string, at sparkconf.S
 	}
 	text, ok := cm.Data[at.Key]
 	if !ok {
-		return "", fmt.Errorf("configmap %q has no key %q", at.ConfigMap, at.Key)
+		return "", fmt.Errorf("configmap %q has %w %q", at.ConfigMap, errNoKey, at.Key)
 	}
 	return text, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/resource"
 )
 
 // branch is a queue with its depth in the queue tree.
@@ -118,7 +119,7 @@ func topTable(queues []branch, u unit) *output.Table {
 // borrowsFlavorOf reports whether a queue borrows one flavor of a resource, which it can do while its total is within DESERVED.
 func (b *branch) borrowsFlavorOf(u unit) bool {
 	for name := range b.Borrowed {
-		if strings.HasPrefix(name, u.name+"@") && amountOf(b.Borrowed, name) > 0 {
+		if plain, flavor := resource.CutFlavor(name); plain == u.name && flavor != "" && amountOf(b.Borrowed, name) > 0 {
 			return true
 		}
 	}

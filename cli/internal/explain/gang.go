@@ -151,7 +151,7 @@ func startOf(g *explainv1.Gang) string {
 	switch {
 	case !s.At.IsZero(): // An upper bound is rounded up.
 		text = fmt.Sprintf("%s at the latest, in %s, on %s",
-			clock(s.At.Add(time.Minute-1)), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
+			clockAfter(s.At), duration.HumanDuration(max(time.Until(s.At), 0)), output.Count(s.Nodes, "node"))
 	case !s.Supposed.IsZero():
 		text = estimateText(s) + ", if the jobs ahead of it start and end on time, and no other job goes first"
 	case !s.By.IsZero():
@@ -202,10 +202,13 @@ func endingsText(s *explainv1.Start) string {
 // maxEndings limits the number of jobs that endingsText names.
 const maxEndings = 6
 
+// clockAfter formats an upper bound, which must not be rounded down.
+func clockAfter(t time.Time) string { return clock(t.Add(time.Minute - 1)) }
+
 // estimateText returns an estimated start time in the words that the console also uses.
 func estimateText(s *explainv1.Start) string {
 	if !s.By.IsZero() {
-		return "probably by " + clock(s.By.Add(time.Minute-1))
+		return "probably by " + clockAfter(s.By)
 	}
 	return "about " + clock(s.Supposed)
 }

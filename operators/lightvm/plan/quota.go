@@ -71,9 +71,10 @@ func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceLis
 		// The kubelet would defer the resize, and then take freed capacity that is booked for other jobs.
 		reason, cause = jobview.WaitingForCapacity, "node "+node+" does not have enough free capacity; "+fullNodeFix
 	case "OverQuota", "NeverInQueue":
-		cause += `; free quota, choose a smaller size, or ask an administrator ("muster queues" shows the limits and the usage)`
+		cause += `; free quota, choose a smaller size, or ask an administrator ` +
+			`("muster queues" shows the limits, the usage, and the guarantees that withhold capacity)`
 	case "Behind":
-		cause = "the free capacity or quota is reserved for jobs that have waited longer"
+		cause = "the free capacity or quota is reserved for jobs that have waited longer (\"muster top\" shows the waiting jobs)"
 	}
 	return &Wait{reason, fmt.Sprintf("cannot add %s yet: %s", strings.Join(amounts, " and "), cause)}
 }

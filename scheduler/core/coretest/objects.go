@@ -214,7 +214,7 @@ func (w *World) Existing() []core.Event {
 	for _, name := range ordered.Keys(w.Homes) {
 		out = append(out, core.NamespaceSet{Name: name, Queue: w.Homes[name]})
 	}
-	if len(w.Learned.Runs)+len(w.Learned.Promises) > 0 {
+	if !w.Learned.IsEmpty() {
 		out = append(out, w.Learned)
 	}
 	for _, r := range w.Ran {

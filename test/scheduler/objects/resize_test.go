@@ -51,7 +51,7 @@ func (f *fixture) resizesWithinQuota(t *testing.T) {
 	// The queue's own capability holds the resize until it is raised.
 	output := make(chan string, 1)
 	go func() { output <- f.muster("vm", "resize", "left", "--memory", "8Gi", "--wait") }()
-	f.awaitStatus(t, a, "cannot add memory=7Gi yet")
+	f.awaitStatus(t, a, "cannot add memory=7Gi yet: waiting for quota")
 	f.awaitEvent(t, a, "LightVMResizePending")
 	requireText(t, f.size(t, a), "1 1Gi")
 	must(t, f.patch(left, `{"spec": {"capability": {"memory": "8Gi"}}}`))
