@@ -5,6 +5,7 @@ import (
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -35,6 +36,9 @@ func (t *Table) End(pre *preemption.Preemption) {
 	t.preemptions = slices.DeleteFunc(t.preemptions, isEnded)
 	for _, h := range t.holds {
 		h.passedBy = slices.DeleteFunc(h.passedBy, isEnded)
+		// The forecast has avoided the preemptor's capacity, which a canceled preemption returns without freeing any slot.
+		h.disturbed = h.disturbed ||
+			!h.Promised && slices.ContainsFunc(pre.Layout.Shares, func(s planner.Share) bool { return h.suits(s.Node) })
 	}
 	t.cluster.Queues.Withdraw(pre.For)
 	t.cluster.Book.Release(pre.Kept(t.cluster.Book)...)

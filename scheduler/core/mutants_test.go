@@ -244,7 +244,7 @@ var mutantsOfScenarios = map[string]mutant{
 		"return min(n, *limit)", "return n"},
 	"TestManagersCannotFillTheCluster": {"minResources is not reserved", "placeholders.go",
 		"txn.Hold(piece)", "_ = piece"},
-	"TestARestartKeepsBookingsAndNotices": {"a new leader restores only promises", "storedholds.go",
+	"TestGuaranteeAcrossARestart": {"a new leader restores only promises", "storedholds.go",
 		"if g == nil || !m.deservesHold(g)", "if g == nil || e.Promised.IsZero() || !m.deservesHold(g)"},
 	"TestARestartDuringReclaimEvictsNoFurtherPods": {"a new leader resumes no preemption", "recover.go",
 		"!m.resuming || m.resumesLeft == 0", "true"},

@@ -14,7 +14,7 @@ import (
 )
 
 // No job ends or arrives, and no notice expires. A new leader may give further notices, because it has forgotten past reclaims.
-func TestARestartKeepsBookingsAndNotices(t *testing.T) {
+func TestGuaranteeAcrossARestart(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newSite(rt).withFlavorShares()
 		for range c.number("jobs", 3, 8) {
