@@ -104,3 +104,12 @@ func TestFullNodesAreNamedBesideAnIdleGuarantee(t *testing.T) {
 	s.submit(onePod("runs", "x", 4, 0))
 	s.wantMessage(s.submit(onePod("waits", "x", 4, 0)), "even without the guarantees. Checked 2 nodes: 2 not enough GPU")
 }
+
+func TestTheFirstJobOfAQueueNamesTheJobThatGoesFirst(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 8)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "y", Backfill: true})
+	s.submit(onePod("blocker", "x", 4, time.Hour))
+	s.submit(onePod("booked", "x", 8, time.Hour))
+	s.wantMessage(s.submit(onePod("other", "y", 2, 0)), "First in line, but booked goes first")
+}

@@ -55,6 +55,23 @@ func TestNewestRunsAreKeptIfTooLarge(t *testing.T) {
 	}
 }
 
+func TestFirstHoldsAreKeptIfTooLarge(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	e := core.RunsLearned{Holds: make([]core.StoredHold, 40)}
+	for i := range e.Holds {
+		for range 3000 {
+			e.Holds[i].Nodes = append(e.Holds[i].Nodes, strconv.FormatUint(random.Uint64(), 36))
+		}
+	}
+	var stored v1.ConfigMap
+	if err := learned.Store(&stored, e); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := learned.Read(&stored); err != nil || !reflect.DeepEqual(got.Holds, e.Holds[:20]) {
+		t.Errorf("got %d holds (%v), want the first 20", len(got.Holds), err)
+	}
+}
+
 func TestInvalidDataIsAnError(t *testing.T) {
 	for name, data := range map[string][]byte{"nothing": nil, "no archive": []byte("runs")} {
 		if _, err := learned.Read(&v1.ConfigMap{BinaryData: map[string][]byte{learned.Key: data}}); err == nil {

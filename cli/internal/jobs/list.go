@@ -25,7 +25,7 @@ func NewListCommand(c *apiclient.Caller) *cobra.Command {
 		Use: "jobs", Short: "List jobs of all kinds", Args: cobra.NoArgs,
 		Long: `List jobs and schedules of all kinds, with the progress of each job or the reason why it is waiting or
 has failed. An application that spark-submit started is named after its driver pod. Notebooks, services
-and VMs have their own commands.`,
+and VMs have their own commands. For PodGroups and single pods, use "muster explain NAME".`,
 		Example: "  muster jobs\n  muster jobs -A -o wide\n  muster jobs --watch\n  muster jobs --schedule etl",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			conn, err := c.Connect()

@@ -55,6 +55,7 @@ func hostRoles(user, values string, templates ...string) ([]*unstructured.Unstru
 	objects = ofKinds(objects, roleKinds...)
 	for _, o := range objects {
 		if prefixRole(o); o.Object["subjects"] != nil {
+			o.SetName(o.GetName() + ":" + user) // Several schedulers can share a role.
 			o.Object["subjects"] = []any{map[string]any{"apiGroup": rbacv1.GroupName, "kind": rbacv1.UserKind, "name": user}}
 		}
 	}

@@ -74,7 +74,7 @@ func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceLis
 		cause += `; free quota, choose a smaller size, or ask an administrator ` +
 			`("muster queues" shows the limits, the usage, and the guarantees that withhold capacity)`
 	case "Behind":
-		cause = "the free capacity or quota is reserved for jobs that have waited longer (\"muster top\" shows the waiting jobs)"
+		cause = "the free capacity or quota is reserved for jobs that have waited longer"
 	}
 	return &Wait{reason, fmt.Sprintf("cannot add %s yet: %s", strings.Join(amounts, " and "), cause)}
 }
