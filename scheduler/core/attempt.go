@@ -49,8 +49,9 @@ type checks struct {
 	// notBackfilledIn is the state of the cluster when the gang last failed to be backfilled.
 	notBackfilledIn backfillState
 	obstacle        admission.Obstacle
-	// class is valid for the version of the nodes in classIn.
+	// class and reach are valid for the version of the nodes in classIn.
 	class   admission.Class
+	reach   reach
 	classIn uint64
 	kinds   *kinds
 }

@@ -52,15 +52,22 @@ type backfillRound struct {
 	// depth counts the distinct requests of each group of competitors. considered counts all gangs, and planned those with quota.
 	depth               map[competitors]int
 	considered, planned int
-	// seen holds the last distinct request of each line.
-	seen map[line]queue.Entry
+	// seen holds the last distinct request of each backlog.
+	seen cutOff
 	// retries lists the gangs behind the first of their line whose searches for victims have failed before.
 	retries []*group
 }
 
 // competitors identifies the gangs that can use the same nodes, or that wait for quota in the same queue.
 type competitors struct {
-	class   admission.Class
+	// class holds the nodes that the gangs wait for, and reach those that they accept.
+	class admission.Class
+	reach reach
+}
+
+// reach identifies the nodes on which a gang can start, in any of its pools.
+type reach struct {
+	nodes   admission.Class
 	flavors string
 }
 
@@ -68,7 +75,12 @@ func (r *backfillRound) competitorsOf(g *group) competitors {
 	if name := g.queueName(); g.checks.obstacle == admission.HeldQuota || r.m.queues.Exceeds(name, r.m.queues.Request(g.decl.ID)) {
 		return competitors{class: admission.Class{Queue: name}}
 	}
-	return competitors{r.m.classOf(g), g.kinds().flavors}
+	return competitors{r.m.classOf(g), reachOf(r.m, g)}
+}
+
+func reachOf(m *Machine, g *group) reach {
+	m.classOf(g) // updates g.checks
+	return g.checks.reach
 }
 
 // maxDepths limits the gangs with quota in one round, as a multiple of the depth.
@@ -93,7 +105,7 @@ func (p *pass) backfill(first *group) bool {
 	m.growWithinShares(true)
 	m.turn.Stop(first.queueName())
 	p.round = &backfillRound{
-		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: map[line]queue.Entry{},
+		m: m, rest: map[equals][]queue.Entry{}, failed: map[kind]bool{}, depth: map[competitors]int{}, seen: cutOff{},
 	}
 	if first.phase == Waiting {
 		p.searched[first.peersIn(first.kinds().request)] = true
@@ -145,7 +157,7 @@ func (p *pass) isBeyondDepth(g *group) bool {
 
 // endsLine reports whether the round has used up its depth for the line of a gang, and records that for explanations.
 func (r *backfillRound) endsLine(g *group, c competitors) bool {
-	own, depth := line{g.queueName(), c.class}, r.m.opts.Backfill
+	own, depth := backlog{g.queueName(), c.reach}, r.m.opts.Backfill
 	last, seen := r.seen[own]
 	ends := r.planned >= maxDepths*depth || r.depth[c] >= depth && seen
 	if ends && seen {
@@ -154,18 +166,24 @@ func (r *backfillRound) endsLine(g *group, c competitors) bool {
 	return ends
 }
 
-// cutOff holds the last gang that a backfill round considered, for each line in which it reached its depth.
-type cutOff map[line]queue.Entry
+// cutOff holds the last gang that a backfill round considered, for each backlog in which it reached its depth.
+type cutOff map[backlog]queue.Entry
+
+// backlog identifies the gangs of one queue that accept the same nodes. reach is zero for those that wait for quota.
+type backlog struct {
+	queue string
+	reach reach
+}
 
 // omits reports whether the round did not reach an entry.
-func (c cutOff) omits(e queue.Entry, class admission.Class) bool {
-	last, exists := c[line{e.Queue, class}]
+func (c cutOff) omits(e queue.Entry, nodes reach) bool {
+	last, exists := c[backlog{e.Queue, nodes}]
 	return exists && last.Before(e)
 }
 
 // describe returns a note if the round did not reach an entry.
-func (c cutOff) describe(e queue.Entry, class admission.Class) []string {
-	if c.omits(e, class) {
+func (c cutOff) describe(e queue.Entry, nodes reach) []string {
+	if c.omits(e, nodes) {
 		return []string{"It is not backfilled yet, because more different jobs are ahead of it than backfill.depth allows."}
 	}
 	return nil
@@ -178,8 +196,8 @@ func (r *backfillRound) tryStart(g *group) bool {
 		c := r.competitorsOf(g)
 		r.depth[c]++
 		e := g.queueEntry()
-		if last, seen := r.seen[line{e.Queue, c.class}]; !seen || last.Before(e) {
-			r.seen[line{e.Queue, c.class}] = e
+		if last, seen := r.seen[backlog{e.Queue, c.reach}]; !seen || last.Before(e) {
+			r.seen[backlog{e.Queue, c.reach}] = e
 		}
 		r.endsLine(g, c)
 	}

@@ -17,7 +17,7 @@ import (
 
 func (g *group) rank() admission.Rank {
 	return admission.Rank{
-		Entry: g.queueEntry(), Asks: g.queues.Request(g.decl.ID), Repairs: g.phase == Started && !g.isGrowing(),
+		Entry: g.queueEntry(), Asks: g.queues.Request(g.decl.ID), Repairs: g.phase == Started && !g.isGrowing(), Raises: g.isRaising(),
 		WaitsSince: g.waitsSince, FirstSince: g.firstSince, Entitled: g.entitled && g.phase == Waiting,
 	}
 }
@@ -27,6 +27,13 @@ func (m *Machine) classOf(g *group) admission.Class {
 	if now := m.book.Changes().Nodes; m.opts.Backfill > 0 && (g.checks.classIn != now || g.phase != Waiting) {
 		wants, keys := g.wants(g.need())
 		g.checks.class, g.checks.classIn = m.classes.Of(m.book, wants, keys), now
+		if g.checks.reach = (reach{g.checks.class, strings.Join(g.decl.Flavors, ",")}); g.usesPools() {
+			wants = slices.Clone(wants)
+			for i := range wants {
+				wants[i].Shape.Pool = nil
+			}
+			g.checks.reach.nodes = m.classes.Of(m.book, wants, keys)
+		}
 	}
 	return g.checks.class
 }
@@ -65,7 +72,6 @@ type kind = unique.Handle[string]
 type kinds struct {
 	// request is equal for gangs of a queue that need the same capacity and quota. run also requires the same expected runtime.
 	request, run kind
-	flavors      string
 }
 
 func (g *group) kinds() *kinds {
@@ -78,8 +84,8 @@ func (g *group) kinds() *kinds {
 			key = fmt.Appendln(key, keys[i], wants[i].Count, role.Topology, role.Expected)
 		}
 		g.checks.kinds = &kinds{
-			request: unique.Make(string(key)), flavors: strings.Join(d.Flavors, ","),
-			run: unique.Make(string(fmt.Appendln(key, d.Runtime, d.RunsForever, d.Owner.Namespace, d.Application))),
+			request: unique.Make(string(key)),
+			run:     unique.Make(string(fmt.Appendln(key, d.Runtime, d.RunsForever, d.Owner.Namespace, d.Application))),
 		}
 	}
 	return g.checks.kinds

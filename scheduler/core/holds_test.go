@@ -27,6 +27,19 @@ func TestDistinctRequestsForOnePoolDoNotUseUpTheDepthOfAnother(t *testing.T) {
 	}
 }
 
+func TestABacklogForOneFlavorDoesNotUseUpTheDepthOfJobsThatAcceptAnother(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	s.Options.Backfill = 2
+	s.Restart()
+	for i := range 6 {
+		w := onePod(fmt.Sprint("sweep", i), "", 4, time.Hour, "n0")
+		w.shape.Request.Memory += int64(i)
+		s.submit(w)
+	}
+	s.submit(onePod("any", "", 4, time.Hour))
+	s.want(1, 0, 0, 0, 0, 0, 1)
+}
+
 func TestTheOnlyQueueGetsAPromiseThatSurvivesARestart(t *testing.T) {
 	s := newSteady(t.Fatalf)
 	s.nodes(2, 4, 0)

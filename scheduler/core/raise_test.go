@@ -154,3 +154,27 @@ func TestCapacityIsNotHeldForEverForMembersThatWereAskedForLater(t *testing.T) {
 	wantDying(t, w)
 	wantBound(t, w, a, 3)
 }
+
+// raise adds required pods to a workload.
+func (s *steady) raise(w *workload, pods int) {
+	w.minimum, w.replicas = w.minimum+pods, w.replicas+pods
+	editMin(s.World, w.id(), w.minimum)
+}
+
+func TestARaisedMinimumGoesFirstButKeepsPromises(t *testing.T) {
+	for _, depth := range []int{0, 100} {
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.Backfill = depth })
+		s.nodes(1, 8, 0)
+		s.submit(timed("blocker", "", 4, time.Hour))
+		cluster := s.submit(timed("cluster", "", 1, 100*time.Hour))
+		s.submit(timed("promised", "", 7, time.Hour))
+		s.submit(timed("next", "", 7, time.Hour))
+		s.raise(cluster, 2)
+		s.run(time.Minute)
+		s.Restart()
+		s.run(time.Hour)
+		s.want(0, 1, 7, 0)
+		s.run(time.Hour)
+		s.want(0, 3, 0, 0)
+	}
+}

@@ -186,7 +186,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			f.Verdict = f.Verdict.Add("It must also wait for its turn behind an earlier job.")
 		}
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
-		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...).Add(m.cutOff.describe(e, m.classOf(g))...)
+		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...).Add(m.cutOff.describe(e, reachOf(m, g))...)
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}
@@ -277,7 +277,7 @@ func (g *group) lacksQuotaOfPart() bool {
 // isBlockedBefore reports whether a gang that waits ahead of e cannot be passed. e is the entry of the hypothetical gang.
 func (m *Machine) isBlockedBefore(hypothetical *group, e queue.Entry) bool {
 	backfills := m.opts.Backfill > 0 && m.holds.Preemptions().Exclusive() == nil
-	return m.unfinished || m.cutOff.omits(e, m.classOf(hypothetical)) || m.waitsBefore(hypothetical, e, func(g *group) bool {
+	return m.unfinished || m.cutOff.omits(e, reachOf(m, hypothetical)) || m.waitsBefore(hypothetical, e, func(g *group) bool {
 		if g.queueName() == e.Queue && !m.queues.Backfills(e.Queue) {
 			return m.deservesHold(g) || g.quota.lacks != nil && !g.quota.lacks.Never && !g.quota.lacks.OfPart() && !g.isUnplaceable()
 		}
