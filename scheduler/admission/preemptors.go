@@ -27,6 +27,26 @@ func (t *Table) Begin(pre *preemption.Preemption, c *Claim) {
 	t.cluster.Queues.Promise(pre.For, c.Queue, c.Demand)
 	if h := t.Of(pre.For); h != nil && !h.Promised {
 		t.Drop(pre.For)
+	} else if h != nil {
+		t.movePromise(h, pre)
+	}
+}
+
+// movePromise books the nodes of a gang's preemption if the promise can be kept there, so that the gang does not hold two places.
+func (t *Table) movePromise(h *Hold, pre *preemption.Preemption) {
+	elsewhere := func(node string) bool { return !pre.IsOn(node) }
+	if !slices.ContainsFunc(h.On, elsewhere) {
+		return
+	}
+	moved, ok := t.Future(h).Earliest(t.Others(h.Gang).Promised().Avoid(h.Request).Excluding(elsewhere))
+	if !ok || moved.At.After(h.At) {
+		return
+	}
+	moved.At = h.At
+	h.Booking = moved
+	t.version++
+	for _, other := range t.Others(h.Gang) {
+		other.disturbed = other.disturbed || other.Class.Overlaps(h.Class)
 	}
 }
 

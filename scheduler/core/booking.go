@@ -82,9 +82,11 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 		h.Pods.MinFree = resource.Vector{} // Otherwise the booking would cover all nodes.
 		return h
 	}
-	n := g.need()
+	n, isNew := g.need(), m.holds.Of(g.decl.ID) == nil
 	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
-	m.renew(h)
+	if m.renew(h); isNew && g.searchObstacle > admission.Capacity { // The hold that barred its victims has probably ended.
+		m.hastenSearches(func(other *admission.Hold) bool { return other == h })
+	}
 	return h
 }
 

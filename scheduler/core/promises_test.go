@@ -186,3 +186,23 @@ func TestANewLeaderBooksBeforeItsFirstPrediction(t *testing.T) {
 	wantPrediction(1, gang.Behind)
 	wantPrediction(0, gang.Reserved)
 }
+
+// The owner has a promise when it begins to reclaim. That promise needs the other node only if the victim would outlast it.
+func TestAPreemptorWithAPromiseHoldsOnlyTheNodesThatItNeeds(t *testing.T) {
+	for runtime, notices := range map[time.Duration]int{time.Hour: 2, 9 * time.Hour: 1} {
+		s := newSteady(t.Fatalf)
+		s.nodes(2, 32, 4)
+		s.queues(queue.Spec{Name: "x", Backfill: true, Notice: new(5 * time.Minute)}, queue.Spec{Name: "z", Backfill: true, Deserved: gpusOf(4)})
+		s.add(onePod("large", "x", 4, time.Hour, "n0"))
+		s.submit(onePod("small", "x", 1, runtime, "n1"))
+		s.submit(onePod("owner", "z", 4, 0))
+		urgent := onePod("urgent", "x", 4, 0)
+		urgent.priority = 1
+		if s.submit(urgent); s.notices != notices {
+			t.Errorf("with %s: got %d notices, want %d\n%s", runtime, s.notices, notices, s.describe())
+		}
+		if s.run(4*time.Minute + 10*time.Second); s.notices != 2 {
+			t.Errorf("with %s: the urgent job does not preempt after the owner has started\n%s", runtime, s.describe())
+		}
+	}
+}
