@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -181,12 +182,13 @@ func (c cutOff) omits(e queue.Entry, nodes reach) bool {
 	return exists && last.Before(e)
 }
 
-// describe returns a note if the round did not reach an entry.
-func (c cutOff) describe(e queue.Entry, nodes reach) []string {
-	if c.omits(e, nodes) {
-		return []string{"It is not backfilled yet, because more different jobs are ahead of it than backfill.depth allows."}
+// explain adds a note to a verdict if the round did not reach an entry.
+func (c cutOff) explain(v gang.Verdict, e queue.Entry, nodes reach) gang.Verdict {
+	if !c.omits(e, nodes) {
+		return v
 	}
-	return nil
+	v.InOrder = true
+	return v.Add("It is not backfilled yet, because more different jobs are ahead of it than backfill.depth allows.")
 }
 
 // tryStart starts a gang if it is admitted in any of its pools, and reports whether it did. It updates the gang's quota.

@@ -317,7 +317,7 @@ func TestVerdictsNameTheFlavorAsTheCause(t *testing.T) {
 	elastic.elasticFlavors, elastic.replicas = []string{"b"}, 2
 	for want, w := range map[string]workload{
 		"can't start: no node has the flavor typo":                                                        train("typo", "", 1, "typo"),
-		"can't start: no accepted flavor has enough suitable nodes":                                       train("wide", "", 5),
+		"can't start: too few suitable nodes in one flavor":                                               train("wide", "", 5),
 		"running, but its next pod can't start: no accepted flavor has the GPU model of the running pods": elastic,
 	} {
 		r, _ := s.Machine.Record(s.submit(w).id())

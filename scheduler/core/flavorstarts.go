@@ -100,7 +100,7 @@ func (x *poolIndex) whyNoPool(r planner.Request) gang.Words {
 	case len(x.rows[*pool]) == 0:
 		w.Summary = "can't start: no accepted flavor has the GPU model of the running pods"
 	default:
-		w.Summary = "can't start: no accepted flavor has enough suitable nodes"
+		w.Summary = "can't start: too few suitable nodes in one flavor"
 		w.Evidence = []string{"The required pods of a role start in one flavor, on one GPU model."}
 		w.Fix = "Ask for fewer pods or for other flavors, check the node selector and tolerations, or add nodes."
 	}

@@ -187,7 +187,7 @@ func (m *Machine) reason(g *group) gang.Verdict {
 	case code == gang.Behind:
 		v := g.behind(m.queues.Position(g.decl.ID))
 		if len(m.cutOff) > 0 {
-			v = v.Add(m.cutOff.describe(g.queueEntry(), reachOf(m, g))...)
+			v = m.cutOff.explain(v, g.queueEntry(), reachOf(m, g))
 		}
 		first := m.goesBefore(g)
 		if first == nil || first.isNonBlocking() {

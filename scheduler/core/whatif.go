@@ -186,7 +186,7 @@ func (m *Machine) predict(g *group, e queue.Entry) Prediction {
 			f.Verdict = f.Verdict.Add("It must also wait for its turn behind an earlier job.")
 		}
 	case d.Obstacle != admission.None || m.isBlockedBefore(g, e):
-		f.Verdict = g.behind(f.Ahead + 1).Add(heldReasons[d.Obstacle]...).Add(m.cutOff.describe(e, reachOf(m, g))...)
+		f.Verdict = m.cutOff.explain(g.behind(f.Ahead+1).Add(heldReasons[d.Obstacle]...), e, reachOf(m, g))
 	default:
 		f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, r, d.Shares)
 	}

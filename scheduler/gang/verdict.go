@@ -131,7 +131,7 @@ type Verdict struct {
 	WaitingFor Object `json:"waitingFor,omitzero"`
 	// HasRuntime is true if the gang declares its runtime. The field is set only for the code Behind.
 	HasRuntime bool `json:"hasRuntime,omitempty"`
-	// InOrder is true if no gang can be backfilled ahead of the earlier gangs of the queue.
+	// InOrder is true if the gang cannot be backfilled ahead of the earlier gangs of the queue.
 	InOrder bool `json:"inOrder,omitempty"`
 	// Detail describes an invalid setting: the problem, then a semicolon, then the fix.
 	Detail string `json:"detail,omitempty"`

@@ -157,7 +157,7 @@ func startOf(g *explainv1.Gang) string {
 	case !s.By.IsZero():
 		text = estimateText(s) + ", unless other jobs go first; sooner if jobs without a declared runtime end"
 	case g.Verdict.Code == "OverQuota" && s.Nodes == 0:
-		text = "unknown: the job must first get quota"
+		text = "unknown: other jobs must first release quota or capacity"
 	case s.Nodes > 0:
 		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job"
 	}

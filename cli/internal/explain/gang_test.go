@@ -44,7 +44,7 @@ Status      NoRoom for 41m
 			},
 		}, `Waiting for quota: 16 GPUs in queue vision.
 
-Start time  unknown: the job must first get quota
+Start time  unknown: other jobs must first release quota or capacity
 Fix         The job can start once 8 are released. To start sooner, ask for less, or raise capability.
 Details     40 of the queue's 48 are in use.
 Gang size   4 pods must start together
