@@ -24,7 +24,7 @@ func (b build) test(dir string, args ...string) *exec.Cmd {
 var compilerFlags = regexp.MustCompile(`'-gcflags=[^']*'`)
 
 // list returns a "go list" command without compiler flags. The go command compiles their patterns again for every
-// dependency of every test, which takes minutes.
+// dependency of every test, which is slow.
 func (b build) list(dir string, args ...string) *exec.Cmd {
 	cmd := b.command(dir, "list", args)
 	cmd.Env = append(cmd.Env, "GOFLAGS="+compilerFlags.ReplaceAllString(os.Getenv("GOFLAGS"), ""))

@@ -20,7 +20,11 @@ var flags string
 
 // Flags is the GOFLAGS setting for all of Muster's builds, so that they share the build cache. The flags omit
 // host-specific information and debug information. They also turn off inlining, which takes a fifth of the compile
-// time, in generated clients and in the parts of the local cluster that are not on a hot path.
+// time, in generated clients, in alpha and beta APIs, and in the parts of the local cluster that are not on a hot path.
+// The last matching pattern applies.
+//
+// The patterns are broad to keep them few. The go command compiles each one again for every dependency of every test,
+// which adds about five seconds to "go test ./...".
 var Flags = "GOFLAGS=" + strings.Join(strings.Fields(flags), " ")
 
 // WithC is the environment for a cgo build. It suppresses the deprecation warnings in NVIDIA's headers.
