@@ -1,7 +1,6 @@
 package core
 
 import (
-	"k8s.io/apimachinery/pkg/util/sets"
 	"slices"
 
 	"muster.sh/muster/scheduler/admission"
@@ -93,6 +92,9 @@ func onlyOn(r planner.Request, nodes []string) planner.Request {
 	if len(nodes) == 0 {
 		return r
 	}
-	allowed := sets.New(nodes...)
-	return r.Excluding(func(node string) bool { return !allowed.Has(node) })
+	allowed := make(map[string]bool, len(nodes))
+	for _, node := range nodes {
+		allowed[node] = true
+	}
+	return r.Excluding(func(node string) bool { return !allowed[node] })
 }
