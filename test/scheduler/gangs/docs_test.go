@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -36,6 +37,12 @@ func shown() []byte {
 	return bytes.Join(documents, []byte("\n---\n"))
 }
 
+// needsOwnGroups reports whether an example is a PodGroup of Kubernetes, or a workload that refers to one.
+func needsOwnGroups(u *unstructured.Unstructured) bool {
+	_, refers, _ := unstructured.NestedMap(u.Object, "spec", "template", "spec", "schedulingGroup")
+	return refers || u.GetAPIVersion() == kubernetes.GroupVersion().String()
+}
+
 // docs submits all manifests in the documentation to the API server, with strict field validation.
 func docs(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 	admin, err := client.New(c.RESTConfig(), client.Options{})
@@ -52,6 +59,9 @@ func docs(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 		for _, u := range testcluster.Examples(t, page) {
 			// Skip configuration files, chart values and fragments of objects.
 			if u.GetKind() == "" || strings.HasPrefix(u.GetAPIVersion(), "config.muster.sh/") || slices.Contains(elsewhere, u.GetKind()) {
+				continue
+			}
+			if needsOwnGroups(u) && !hasOwnGroups() {
 				continue
 			}
 			u.SetNamespace(testcluster.Namespace)
