@@ -70,13 +70,18 @@ func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceLis
 		}
 		// The kubelet would defer the resize, and then take freed capacity that is booked for other jobs.
 		reason, cause = jobview.WaitingForCapacity, "node "+node+" does not have enough free capacity; "+fullNodeFix
-	case "OverQuota", "NeverInQueue":
-		cause += `; free quota, choose a smaller size, or ask an administrator ` +
-			`("muster queues" shows the limits, the usage, and the guarantees that withhold capacity)`
+	case "OverQuota":
+		cause += "; free quota, " + quotaFix
+	case "NeverInQueue": // The scheduler's summary says that a job cannot start, but the VM is running.
+		cause = "waiting for quota, because the increase is more than queue " + forecast.Queue + " can get; " + quotaFix
 	case "Behind":
 		cause = "the free capacity or quota is reserved for jobs that have waited longer"
 	}
 	return &Wait{reason, fmt.Sprintf("cannot add %s yet: %s", strings.Join(amounts, " and "), cause)}
 }
 
-const fullNodeFix = "wait, choose a smaller size, or stop and start the VM to move it to another node"
+const (
+	fullNodeFix = "wait, choose a smaller size, or stop and start the VM to move it to another node"
+	quotaFix    = `choose a smaller size, or ask an administrator ` +
+		`("muster queues" shows the limits, the usage, and the guarantees that withhold capacity)`
+)
