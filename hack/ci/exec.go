@@ -49,16 +49,16 @@ func execTest(source, scratch, binary string, flags []string) error {
 	}
 	if inputs != nil {
 		log, _ := os.ReadFile(workspace + ".log") // A TestMain that runs no test writes no log.
-		inputs = slices.Concat(inputs, searchedDirs(string(log), workspace, cmd.Dir))
+		inputs = slices.Concat(inputs, lookups(string(log), workspace, cmd.Dir))
 		slices.Sort(inputs)
 	}
 	data, err := json.Marshal(observation{Inputs: slices.Compact(inputs), CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()})
 	return errors.Join(err, os.WriteFile(observationFile(scratch, dir), data, 0o644))
 }
 
-// searchedDirs returns the listings of the directories in which a test looked for a file, according to the log that it
+// lookups returns the directory listings and the modes of the files that a test looked for, according to the log that it
 // writes for Go's own cache. The kernel reports neither stat calls nor attempts to open a missing file.
-func searchedDirs(log, workspace, current string) []snapshot.Input {
+func lookups(log, workspace, current string) []snapshot.Input {
 	var inputs []snapshot.Input
 	for line := range strings.SplitSeq(log, "\n") {
 		operation, name, _ := strings.Cut(line, " ")
@@ -70,7 +70,7 @@ func searchedDirs(log, workspace, current string) []snapshot.Input {
 			current = name
 		case "open", "stat":
 			if relative, err := filepath.Rel(workspace, name); err == nil && filepath.IsLocal(relative) {
-				inputs = append(inputs, snapshot.Listing(filepath.Dir(relative)))
+				inputs = append(inputs, snapshot.Listing(filepath.Dir(relative)), snapshot.Mode(relative))
 			}
 		}
 	}

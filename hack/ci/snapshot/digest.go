@@ -20,6 +20,9 @@ type Input string
 // Listing returns the input that stands for the names in a directory.
 func Listing(dir string) Input { return Input(dir + "/") }
 
+// Mode returns the input that stands for whether a file is executable.
+func Mode(name string) Input { return Input(name + "/mode/*") }
+
 // goFiles returns the input that stands for the content of a directory's Go files. The go command answers from an index
 // of these files after it has only listed the directory.
 func goFiles(dir string) Input { return Input(dir + "/*.go") }
@@ -27,7 +30,10 @@ func goFiles(dir string) Input { return Input(dir + "/*.go") }
 // links stands for the targets of all symbolic links. The kernel reports only the file at the end of a link.
 const links Input = "/links"
 
-const linkPrefix = "link to "
+const (
+	linkPrefix       = "link to "
+	executableSuffix = " executable=true"
+)
 
 // Digest returns a hash of the inputs' current state.
 func (s *Snapshot) Digest(inputs ...Input) string {
@@ -93,6 +99,9 @@ func (f files) digests() map[Input]string {
 	add := func(input Input, part ...string) { parts[input] = append(parts[input], part...) }
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		add(Input(name), f[name])
+		if strings.HasSuffix(f[name], executableSuffix) {
+			add(Mode(name), executableSuffix)
+		}
 		if path.Ext(name) == ".go" {
 			add(goFiles(path.Dir(name)), name, f[name])
 		}
