@@ -99,7 +99,7 @@ suites: ## list the suites of slow tests
 suite: STRICT ?= 1
 suite: ## run suites of slow tests (NAME=spark, NAME="spark jobs" or NAME=all)
 	@$(RUNNER) suite --list $(NAME)
-	@[ "$(NAME)" ] || { echo "NAME is not set: use one of these commands" >&2; exit 2; }
+	@[ "$(NAME)" ] || { echo "NAME is not set: use one of the commands above" >&2; exit 2; }
 	@$(MAKE) --no-print-directory test-binaries
 	@$(RUNNER) suite $(NAME)
 
@@ -201,9 +201,9 @@ generate: ## regenerate the deep copy functions, CRDs and reference pages
 	go generate ./hack/manual
 
 # The tests of hack/manual check the reference pages.
-check-generated:
-	@$(RUNNER) run generated -- $(GENERATE)
-	@$(RUNNER) run console-types -- make -s console-types
+check-generated: ## check that the generated files are current
+	@$(RUNNER) run generated --fix "make generate" -- $(GENERATE)
+	@$(RUNNER) run console-types --fix "make console-types" -- make -s console-types
 
 console: lint-console ## build the console's web UI, whose output is committed; needs Node.js
 	@hack/console-modules

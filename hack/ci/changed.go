@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -29,6 +30,11 @@ func changedCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			readers, err := testsThatName(files)
+			if err != nil {
+				return err
+			}
+			files = append(files, readers...)
 			if wantSuites {
 				return printCovering(files)
 			}
@@ -53,15 +59,44 @@ func changedFiles(base string) ([]string, error) {
 		{"diff", "-z", "--name-only", "--no-renames", "--merge-base", "--end-of-options", base, "--"},
 		{"ls-files", "-z", "--others", "--exclude-standard"},
 	} {
-		git := exec.Command("git", args...)
-		git.Stderr = os.Stderr
-		out, err := git.Output()
+		listed, err := listFiles(args...)
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the changes since %q; set BASE to a commit of this repository: %w", base, err)
 		}
-		files = append(files, strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })...)
+		files = append(files, listed...)
 	}
 	return files, nil
+}
+
+// testsThatName returns the test files in which a string ends with the path of a changed page or example, or of an
+// example's directory. The documentation belongs to no package, but tests run its examples.
+func testsThatName(files []string) ([]string, error) {
+	var patterns []string
+	for _, file := range files {
+		if !strings.HasPrefix(file, "docs/") {
+			continue
+		}
+		patterns = append(patterns, "-e", file+`"`)
+		if path.Ext(file) != ".md" {
+			patterns = append(patterns, "-e", path.Dir(file)+`"`, "-e", path.Dir(file)+`/"`)
+		}
+	}
+	if len(patterns) == 0 {
+		return nil, nil
+	}
+	tests, err := listFiles(slices.Concat([]string{"grep", "-z", "-l", "-F", "--untracked"}, patterns, []string{"--", "*_test.go"})...)
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.ExitCode() == 1 { // no match
+		return nil, nil
+	}
+	return tests, err
+}
+
+// listFiles runs a git command that prints file names, each followed by a zero byte.
+func listFiles(args ...string) ([]string, error) {
+	git := exec.Command("git", args...)
+	git.Stderr = os.Stderr
+	out, err := git.Output()
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 }), err
 }
 
 // packagesOf returns the packages that contain the files, directly or in a directory such as testdata.

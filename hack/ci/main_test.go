@@ -47,6 +47,12 @@ func (c checkout) write(name, content string) {
 	c.must(os.WriteFile(file, []byte(content), 0o755))
 }
 
+func (c checkout) commit() {
+	commit := exec.Command("sh", "-c", "git init -b main && git add . && git -c user.name=test -c user.email=test@example.com commit -m first")
+	commit.Dir = c.dir
+	c.must(commit.Run())
+}
+
 // expect runs the command, and checks whether it succeeds and what it prints.
 func (c checkout) expect(succeeds bool, output string, args ...string) {
 	c.Helper()
@@ -68,9 +74,9 @@ var everyInput = map[string]string{
 	"a/a_test.go": `package a
 import ("os"; "os/exec"; "testing"; "example.com/m/lib")
 func TestInputs(t *testing.T) {
-	_, missing := os.Stat("../docs/page.md")
+	info, missing := os.Stat("../docs/page.md")
 	child := exec.Command("sh", "-ec", "if grep -r bad ../chart ../link; then exit 1; fi; $MUSTER_LOCAL; go list -f '{{.Name}}' ../listed | grep good")
-	if missing != nil || child.Run() != nil || lib.Constant + lib.Embedded != "goodgood" || os.Getenv("BREAK") != "" { t.Fail() }
+	if missing != nil || info.Mode()&0o100 == 0 || child.Run() != nil || lib.Constant + lib.Embedded != "goodgood" || os.Getenv("BREAK") != "" { t.Fail() }
 }`,
 	"lib/lib.go":                 "package lib\nimport _ \"embed\"\n//go:embed dist/page.html\nvar Embedded string\nconst Constant = \"good\"",
 	"lib/dist/page.html":         "good",
@@ -102,6 +108,7 @@ func TestACachedResultNeverHidesAFailure(t *testing.T) {
 		"the file behind a link":              edit("targets/first"),
 		"a new file in a listed directory":    func(c checkout) { c.write("chart/templates/new/second.yaml", "bad") },
 		"a file that only has to exist":       func(c checkout) { c.must(os.RemoveAll(c.dir + "/docs")) },
+		"a file that has to be executable":    func(c checkout) { c.must(os.Chmod(c.dir+"/docs/page.md", 0o644)) },
 		"a binary that is no longer runnable": func(c checkout) { c.must(os.Chmod(c.dir+"/bin/muster-local", 0o644)) },
 		"the target of a link": func(c checkout) {
 			c.must(os.Remove(c.dir + "/link"))
@@ -145,13 +152,13 @@ func TestTool(t *testing.T) { t.Skip("cannot install the tool") }`})
 
 func TestAStaleGeneratedFileFailsTheCheck(t *testing.T) {
 	c := newCheckout(t, t.TempDir(), map[string]string{"source": "1", "copy": "1"})
-	check := strings.Fields("run generated -- cp source copy")
+	check := strings.Fields("run generated --fix=update -- cp source copy")
 	c.expect(true, "generated\n", check...)
 	c.expect(true, "generated (cached)", check...)
 	for _, name := range []string{"source", "copy"} {
 		c.write(name, "2")
 		for range 2 { // The first run must not repair the checkout or the snapshot.
-			c.expect(false, "\n  copy", check...)
+			c.expect(false, "run \"update\":\n  copy", check...)
 		}
 		c.write(name, "1")
 	}
@@ -162,9 +169,7 @@ func TestAChangeSelectsPackagesAndSuites(t *testing.T) {
 		"a/a.go": "", "ab/ab.go": "", "b/b.go": "", "gone/gone.go": "",
 		"test/suites.yaml": "suites: [{name: first, covers: [a]}, {name: second, covers: [b]}]",
 	})
-	commit := exec.Command("sh", "-c", "git init -b main && git add . && git -c user.name=test -c user.email=test@example.com commit -m first")
-	commit.Dir = c.dir
-	c.must(commit.Run())
+	c.commit()
 	c.expect(true, "Nothing has changed", "changed", "--suites")
 	c.write("ab/ab.go", "edited")
 	c.write("b/testdata/program/main.go", "new")
@@ -172,4 +177,20 @@ func TestAChangeSelectsPackagesAndSuites(t *testing.T) {
 	c.expect(true, "./ab ./b\n", "changed")
 	c.expect(true, "change:\n  make suite NAME=second", "changed", "--suites")
 	c.expect(false, "set BASE", "changed", "--base=missing")
+	c.expect(false, "use second", "suite", "secnd")
+}
+
+func TestAChangedExampleSelectsTheTestsThatNameIt(t *testing.T) {
+	c := newCheckout(t, t.TempDir(), map[string]string{
+		"file/a_test.go": `"../docs/examples/job.json"`, "dir/a_test.go": `"../docs/examples/training"`,
+		"comment/a_test.go": "// See docs/examples/job.json.",
+		"test/suites.yaml":  "suites: [{name: training, tests: {dir: [TestSlow]}}]",
+	})
+	c.commit()
+	c.write("docs/unused.txt", "")
+	c.expect(true, "No suite covers", "changed", "--suites")
+	c.write("docs/examples/job.json", "")
+	c.write("docs/examples/training/main.py", "")
+	c.expect(true, "./dir ./file\n", "changed")
+	c.expect(true, "NAME=training", "changed", "--suites")
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -15,20 +16,23 @@ import (
 )
 
 func runCommand(o *options) *cobra.Command {
-	return &cobra.Command{
+	var fix string
+	cmd := &cobra.Command{
 		Use:   "run NAME -- COMMAND...",
 		Short: "Run a check in a copy of the checkout. It fails if the command fails or changes a file",
 		Args:  cobra.MinimumNArgs(2),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := o.run(args[0], args[1:]); err != nil {
+			if err := o.run(args[0], args[1:], cmp.Or(fix, strings.Join(args[1:], " "))); err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
 			return nil
 		},
 	}
+	cmd.Flags().StringVar(&fix, "fix", "", "the command that updates stale files; defaults to the check's command")
+	return cmd
 }
 
-func (o *options) run(name string, command []string) error {
+func (o *options) run(name string, command []string, fix string) error {
 	// Each check has its own pool, so its path stays the same. The caches of tools such as golangci-lint depend on that.
 	store, err := o.openStore(name, false)
 	if err != nil {
@@ -47,7 +51,7 @@ func (o *options) run(name string, command []string) error {
 	if err == nil {
 		var stale []string
 		if stale, err = store.Files.Differences(workspace); err == nil && len(stale) > 0 {
-			err = fmt.Errorf("these files are out of date; run %q:\n  %s", strings.Join(command, " "), strings.Join(stale, "\n  "))
+			err = fmt.Errorf("these files are out of date; run %q:\n  %s", fix, strings.Join(stale, "\n  "))
 		}
 	}
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/hack/ci/suites"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/input/spelling"
 )
 
 // allSuites is the name that selects every suite.
@@ -49,11 +50,22 @@ func selectSuites(names []string) ([]suites.Suite, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(list.Suites, func(s suites.Suite) bool { return s.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown suite %q: use one of these:\n%s", name, describe(list.Suites))
+			return nil, unknownSuite(name, list.Suites)
 		}
 		selected = append(selected, list.Suites[i])
 	}
 	return selected, nil
+}
+
+func unknownSuite(name string, list []suites.Suite) error {
+	var names []string
+	for _, s := range list {
+		names = append(names, s.Name)
+	}
+	if nearest := spelling.Nearest(names, name, 2); nearest != "" {
+		return fmt.Errorf(`unknown suite %q: use %s, or another name from "make suites"`, name, nearest)
+	}
+	return fmt.Errorf(`unknown suite %q: use a name from "make suites"`, name)
 }
 
 func describe(list []suites.Suite) string {
