@@ -178,3 +178,22 @@ func TestARaisedMinimumGoesFirstButKeepsPromises(t *testing.T) {
 		s.want(0, 3, 0, 0)
 	}
 }
+
+// The stored state is newer than the gang's first bind, and knows of no raise. The start might have been interrupted.
+func TestANewLeaderCompletesAPartlyBoundGangBeforeAPromise(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.submit(timed("blocker", "", 4, time.Hour))
+	partial := s.submit(timed("partial", "", 1, 100*time.Hour))
+	s.submit(timed("promised", "", 7, time.Hour))
+	s.run(time.Minute)
+	stored, _ := s.Machine.Learned(0)
+	s.raise(partial, 2)
+	s.Crash(func(string) bool { return false })
+	s.Learned = stored
+	for _, e := range append(s.Existing(), core.Synced{}) {
+		s.Step(e)
+	}
+	s.run(time.Minute)
+	s.want(4, 3, 0)
+}
