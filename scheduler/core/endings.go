@@ -113,11 +113,6 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 	if count = m.history.Count() + m.holds.Version() + m.unsaved; count > lastCount {
 		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
 		e.Holds = storedHolds(m.holds, m.groups)
-		for entry := range m.belowMinimum.All() {
-			if m.groups[entry.Gang].isRaising() {
-				e.Raising = append(e.Raising, entry.Gang)
-			}
-		}
 	}
 	return e, count
 }
@@ -125,7 +120,7 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 // relearn restores the state that a previous leader got from Learned.
 func (m *Machine) relearn(e RunsLearned) {
 	m.history.Relearn(e.Runs)
-	m.learnedBy, m.earlierHolds, m.earlierRaising = e.At, e.Holds, e.Raising
+	m.learnedBy, m.earlierHolds = e.At, e.Holds
 	for _, b := range e.Backfilled {
 		m.earlierBackfilled[b.Gang] = b
 	}

@@ -12,11 +12,6 @@ type raise struct {
 // was raised have not run yet and do not count as lost, so raising the minimum size never evicts running members.
 func (g *group) hasLost() bool { return !g.meetsMinimumBut(g.raised) }
 
-// isRaising reports whether a running gang lacks members only because it has raised its minimum size.
-func (g *group) isRaising() bool {
-	return g.phase == Started && !g.isGrowing() && (g.needsQuota || !g.interrupted) && !g.meetsMinimum() && !g.hasLost()
-}
-
 // noteRaise records how much a started gang has raised its minimum size.
 func (g *group) noteRaise(before raise) {
 	more := g.minimums()

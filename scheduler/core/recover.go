@@ -35,7 +35,6 @@ func (m *Machine) resume(g *group) {
 	m.admitBound(g)
 	m.endClaim(g)
 	g.launched, g.needsQuota = g.firstBoundAt(), !m.resuming
-	g.interrupted = m.resuming && !slices.Contains(m.earlierRaising, g.decl.ID)
 	m.openReserve(g, g.launched)
 	m.restoreBackfilled(g)
 	if g.found != nil {
