@@ -19,8 +19,9 @@ type Rank struct {
 	queue.Entry
 	// Asks is the quota that the gang needs to start.
 	Asks resource.Vector
-	// Repairs is true for a started gang that lacks required members.
-	Repairs bool
+	// Repairs is true for a started gang that lacks required members. Raises is true if it lacks them only because it has raised
+	// its minimum, which breaks no promise.
+	Repairs, Raises bool
 	// Entitled is true if the gang has been within its static share, apart from the gangs of its own queue that passed it.
 	Entitled bool
 	// WaitsSince is the time at which the gang began to wait. FirstSince is the time at which it became the first gang of its
@@ -73,6 +74,9 @@ func (h *Hold) Covers(node string) bool {
 	}
 	return !h.Request.MinFreeInPool || h.suits(node)
 }
+
+// Competes reports whether the gang waits for nodes of a class. Without backfill, all gangs have the zero class.
+func (c *Claim) Competes(other Class) bool { return c.Class == other || c.Class.Overlaps(other) }
 
 // suits reports whether a pod of the gang may run on a node.
 func (h *Hold) suits(node string) bool {

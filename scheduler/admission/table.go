@@ -89,7 +89,7 @@ func (t *Table) Version() uint64 { return t.version }
 func (t *Table) Outranks(r *Rank, h *Hold) bool {
 	switch {
 	case r.Repairs || h.Repairs:
-		return !h.Repairs
+		return !h.Repairs && (!r.Raises || !h.Promised)
 	case r.Queue == h.Queue:
 		return r.Priority > h.Priority || r.Before(h.Entry) && (!h.Promised || !t.cluster.Queues.Backfills(h.Queue))
 	}

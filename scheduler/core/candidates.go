@@ -17,7 +17,7 @@ import (
 
 func (g *group) rank() admission.Rank {
 	return admission.Rank{
-		Entry: g.queueEntry(), Asks: g.queues.Request(g.decl.ID), Repairs: g.phase == Started && !g.isGrowing(),
+		Entry: g.queueEntry(), Asks: g.queues.Request(g.decl.ID), Repairs: g.phase == Started && !g.isGrowing(), Raises: g.isRaising(),
 		WaitsSince: g.waitsSince, FirstSince: g.firstSince, Entitled: g.entitled && g.phase == Waiting,
 	}
 }

@@ -112,7 +112,7 @@ const maxLearned = 5000
 func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 	if count = m.history.Count() + m.holds.Version() + m.unsaved; count > lastCount {
 		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
-		e.Holds = storedHolds(m.holds, m.groups)
+		e.Holds, e.Raising = storedHolds(m.holds, m.groups), raisingGangs(m.belowMinimum, m.groups)
 	}
 	return e, count
 }
@@ -120,7 +120,7 @@ func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 // relearn restores the state that a previous leader got from Learned.
 func (m *Machine) relearn(e RunsLearned) {
 	m.history.Relearn(e.Runs)
-	m.learnedBy, m.earlierHolds = e.At, e.Holds
+	m.learnedBy, m.earlierHolds, m.earlierRaising = e.At, e.Holds, e.Raising
 	for _, b := range e.Backfilled {
 		m.earlierBackfilled[b.Gang] = b
 	}

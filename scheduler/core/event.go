@@ -130,10 +130,15 @@ type RunsLearned struct {
 	Backfilled []Backfilled `json:"backfilled,omitempty"`
 	// Holds lists the booked gangs and the preemptors, in the order in which they are served.
 	Holds []StoredHold `json:"holds,omitempty"`
+	// Raising lists the running gangs that lack members only because they have raised their minimum. In the cluster, they look like
+	// gangs whose start was interrupted.
+	Raising []gang.ID `json:"raising,omitempty"`
 }
 
 // IsEmpty reports whether there is nothing to restore.
-func (e RunsLearned) IsEmpty() bool { return len(e.Runs)+len(e.Backfilled)+len(e.Holds) == 0 }
+func (e RunsLearned) IsEmpty() bool {
+	return len(e.Runs)+len(e.Backfilled)+len(e.Holds)+len(e.Raising) == 0
+}
 
 // StoredHold records that a gang has won its turn. A new leader cannot derive that from the cluster, because it depends on the
 // order of past events.

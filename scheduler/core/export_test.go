@@ -126,10 +126,10 @@ func (m *Machine) UnderWay() string {
 func (m *Machine) Lacks(id gang.ID, role string) int { return m.groups[id].slotsLacking(role) }
 
 // MayWait reports whether members of a started gang's minimum may wait although capacity is free: for quota, for the
-// nodes of a checked plan, or for a gang that has evicted similar pods.
+// nodes of a checked plan, for a gang that has evicted similar pods, or for a promise after raising the minimum.
 func (m *Machine) MayWait(id gang.ID) bool {
 	g := m.groups[id]
-	return g.awaitsQuota() || g.pinned != nil || len(m.holds.Pins()) > 0
+	return g.awaitsQuota() || g.pinned != nil || len(m.holds.Pins()) > 0 || g.isRaising() && len(m.promisesAgainst(g)) > 0
 }
 
 // Futile returns a gang whose preemption failed, with the reason, or "".

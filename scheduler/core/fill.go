@@ -3,6 +3,7 @@ package core
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 
 	"muster.sh/muster/internal/resource"
@@ -40,6 +41,7 @@ type fillAttempt struct {
 
 // repairStarted gives capacity to started gangs that lack required members, oldest gang first. It returns the first
 // such gang that must wait for capacity to be freed. That gang takes precedence over all gangs that have not started.
+// A gang that has raised its minimum first lets the promised gangs start.
 func (m *Machine) repairStarted() (first *group) {
 	for e := range m.belowMinimum.All() {
 		g := m.groups[e.Gang]
@@ -53,6 +55,10 @@ func (m *Machine) repairStarted() (first *group) {
 			m.reset(g)
 			m.enqueue(g)
 			g.notePending()
+		}
+		competes := func(h *admission.Hold) bool { return h.Competes(m.classOf(g)) }
+		if g.isRaising() && slices.ContainsFunc(m.holds.All().Promised(), competes) {
+			continue
 		}
 		if first == nil && m.belowMinimum.Position(e.Gang) > 0 && g.preempts == nil && !g.awaitsQuota() && m.fitsOnceOthersEnd(g) {
 			first = g
@@ -155,6 +161,8 @@ func (m *Machine) fill(g *group, expected []expectation, goal fillGoal) (placed,
 		var holds admission.Holds
 		if elastic && want.Count > 0 {
 			holds = m.holdsAgainstGrowth(g, &want, goal)
+		} else if !elastic && g.isRaising() {
+			holds = m.promisesAgainst(g)
 		}
 		if goal == fillShare && len(holds) > 0 { // A guarantee goes before all holds.
 			if within := m.pools.countWhile(&want, func(sum resource.Vector) bool { return m.queues.IsGuaranteed(g.queueName(), sum) }); within > 0 {

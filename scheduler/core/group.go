@@ -135,6 +135,8 @@ type queueing struct {
 	inherited []string
 	// entitled is the value of admission.Rank.Entitled.
 	entitled bool
+	// interrupted is true if the previous leader might have stopped while it bound the gang.
+	interrupted bool
 	// addsNoDemand is the result of cannotStart when the gang's demand was last reported.
 	addsNoDemand bool
 	// attempts is the number of consecutive failed starts. retryAt is the earliest time of the next attempt.

@@ -193,7 +193,7 @@ func TestGuaranteeThatEvictionsEnd(t *testing.T) {
 	})
 }
 
-// Jobs of one priority keep arriving, and end within their declared runtimes.
+// Jobs of one priority keep arriving, can raise their minimum, and end within their declared runtimes.
 func TestGuaranteeOfPromises(t *testing.T) {
 	promises := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -224,6 +224,10 @@ func TestGuaranteeOfPromises(t *testing.T) {
 		for range c.number("jobs", 4, 12) {
 			c.create(c.anyJob(time.Duration(c.number("minutes", 2, 40))*time.Minute), c.number("copies", 1, 2))
 			watch(time.Duration(c.number("pause", 0, 5)) * time.Minute)
+			if w := rapid.SampledFrom(c.workloads).Draw(rt, "job"); !w.spark && c.running(w) > 0 && c.chance("raise", 3) {
+				rt.Logf("%s raises its minimum", w.name)
+				c.raise(w, 1)
+			}
 		}
 		for i := 0; i < 10 && slices.ContainsFunc(c.workloads, func(w *workload) bool { return !w.ends.IsZero() }); i++ {
 			watch(5 * time.Minute)

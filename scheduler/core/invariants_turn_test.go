@@ -278,6 +278,9 @@ func (s Seen) noGangCouldBeBackfilled(first *group, turn *queue.Turn) error {
 // members above the minimum, within their queue's quota.
 func (m *Machine) fitsOne(g *group, expected []expectation, turn *queue.Turn) bool {
 	r := m.request(g, need{members: g.heldWithoutSlot(), expected: expected, elastic: turn != nil})
+	if turn == nil && g.isRaising() { // A raised minimum keeps the promises.
+		r.Request = m.promisesAgainst(g).Avoid(r.Request)
+	}
 	for _, w := range r.Wants {
 		one := r.Request
 		one.Wants = []planner.Want{w}

@@ -70,6 +70,8 @@ type Machine struct {
 	classes admission.Classes
 	// earlierHolds lists the holds of a previous leader, until they are restored.
 	earlierHolds []StoredHold
+	// earlierRaising is the value of RunsLearned.Raising that a previous leader stored.
+	earlierRaising []gang.ID
 	// backfilledAt is the time of the last backfill round, and backfillPause is the delay before the next round.
 	backfilledAt  time.Time
 	backfillPause time.Duration

@@ -38,6 +38,9 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	if g.phase == Started {
 		g.noteRaise(before)
 		g.needsQuota = g.needsQuota || g.minimumInAll() > before.inAll
+		if g.isRaising() {
+			m.unsaved++
+		}
 		m.alarmAt(g, m.now) // the policy might have changed, so recheck its deadlines
 	}
 	g.attempts, g.retryAt = 0, time.Time{}

@@ -254,7 +254,7 @@ func (m *Machine) placeOnReserve(g *group) (placed bool) {
 		}
 		txn := m.book.Begin()
 		txn.Release(m.book.Placeholders(g.decl.ID)...)
-		slots := r.slots(g, n, m.fillWant(g, txn.View(), m.promisesAgainstReserve(g).Avoid(r.Request), w, want))
+		slots := r.slots(g, n, m.fillWant(g, txn.View(), m.promisesAgainst(g).Avoid(r.Request), w, want))
 		if len(slots) > 0 && m.placeMembers(g, txn, slots, true) {
 			m.holdPlaceholders(g, held.Short(each.Scale(int64(len(slots)))))
 			placed = true

@@ -16,7 +16,7 @@ func (m *Machine) offer() {
 		m.endObsoletePreemptions()
 		m.reviewNotices()
 		m.reviewReserves()
-		short := m.repairStarted()
+		holds, short := m.holds.Version(), m.repairStarted()
 		m.startPreemptors()
 		m.cancelFailedPreemptions() // before more pods are evicted for capacity that might be free now
 		m.reclaimForRunning(m.belowMinimum, false)
@@ -32,6 +32,9 @@ func (m *Machine) offer() {
 		m.reviewPending()
 		m.dropPinHolds()
 		m.reviewHolds(short)
+		if holds != m.holds.Version() && len(raisingGangs(m.belowMinimum, m.groups)) > 0 { // A promise might have ended.
+			m.nothingToOffer = false
+		}
 		if m.unfinished {
 			m.nothingToOffer = false
 			return

@@ -51,7 +51,7 @@ func (m *Machine) planPlaceholders(g *group, v cluster.View, amount resource.Vec
 	}
 	var options []option
 	pool := g.reservePool()
-	promised, passed := m.promisesAgainstReserve(g), admission.Holds(nil)
+	promised, passed := m.promisesAgainst(g), admission.Holds(nil)
 	if g.phase == Storing { // Admission has counted on the capacity beside these holds.
 		j := m.jobOf(g, need{}, &request{})
 		own := &admission.Hold{Claim: j.Claim}

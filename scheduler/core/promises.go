@@ -33,13 +33,18 @@ func (g *group) isPredictable() bool {
 	return !g.needsFilters() || g.isTypical() && !g.need().hasPodAffinity()
 }
 
-// isContested reports whether another gang might take the nodes of a booking: a started gang for its MinResources, a preemptor, or
-// an earlier gang that waits for another flavor.
+// isContested reports whether another gang might take the nodes of a booking: a started gang for its MinResources or a raised
+// minimum, a preemptor, or an earlier gang that waits for another flavor.
 func (p *pass) isContested(h *admission.Hold) bool {
 	m := p.m
 	for id := range m.reserving {
 		if m.groups[id].growthWithinReserve() > 0 ||
 			slices.ContainsFunc(m.book.Placeholders(id), func(s ledger.SlotID) bool { return h.IsOn(m.book.Slot(s).Node) }) {
+			return true
+		}
+	}
+	for _, id := range raisingGangs(m.belowMinimum, m.groups) {
+		if g := m.groups[id]; h.Competes(m.classOf(g)) && !g.awaitsQuota() && m.fitsOnceOthersEnd(g) {
 			return true
 		}
 	}
@@ -52,8 +57,8 @@ func (p *pass) isContested(h *admission.Hold) bool {
 		})
 }
 
-// promisesAgainstReserve returns the promises whose nodes a started gang must not use for its MinResources.
-func (m *Machine) promisesAgainstReserve(g *group) admission.Holds {
+// promisesAgainst returns the promises that a started gang must keep when it claims its MinResources or a raised minimum.
+func (m *Machine) promisesAgainst(g *group) admission.Holds {
 	if len(m.holds.All().Promised()) == 0 {
 		return nil
 	}

@@ -97,10 +97,12 @@ func quotaCode(r *queue.Refusal) gang.Code {
 // members must also leave the quota that waiting gangs need.
 func (m *Machine) countWithinQuota(g *group, w *planner.Want, elastic bool, holds admission.Holds) int {
 	name := g.queueName()
-	if !elastic {
-		return m.pools.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
+	within := planner.Want{Shape: w.Shape}
+	if elastic {
+		within.Count = m.turn.CountWithinQuota(name, m.pools.quotaOf(&w.Shape), w.Count)
+	} else {
+		within.Count = m.pools.countWhile(w, func(sum resource.Vector) bool { return m.queues.CheckLimits(name, queue.Demand{All: sum}) == nil })
 	}
-	within := planner.Want{Shape: w.Shape, Count: m.turn.CountWithinQuota(name, m.pools.quotaOf(&w.Shape), w.Count)}
 	return m.pools.countWhile(&within, func(sum resource.Vector) bool {
 		c := admission.Claim{Rank: admission.Rank{Entry: queue.Entry{Queue: name}}, Demand: queue.Demand{All: sum}}
 		return !slices.ContainsFunc(holds, func(h *admission.Hold) bool { return !m.holds.KeepsQuota(h, &c) })

@@ -1,6 +1,9 @@
 package core
 
-import "muster.sh/muster/scheduler/gang"
+import (
+	"muster.sh/muster/scheduler/gang"
+	"muster.sh/muster/scheduler/queue"
+)
 
 // raise is an increase in the number of members that a gang requires, per role and in total.
 type raise struct {
@@ -11,6 +14,21 @@ type raise struct {
 // hasLost reports whether a started gang has lost required members. Members that became required when the minimum size
 // was raised have not run yet and do not count as lost, so raising the minimum size never evicts running members.
 func (g *group) hasLost() bool { return !g.meetsMinimumBut(g.raised) }
+
+// isRaising reports whether a running gang lacks members only because it has raised its minimum size.
+func (g *group) isRaising() bool {
+	return g.phase == Started && !g.isGrowing() && (g.needsQuota || !g.interrupted) && !g.meetsMinimum() && !g.hasLost()
+}
+
+// raisingGangs returns the listed gangs for which isRaising is true.
+func raisingGangs(list *queue.FIFO, groups map[gang.ID]*group) (ids []gang.ID) {
+	for e := range list.All() {
+		if groups[e.Gang].isRaising() {
+			ids = append(ids, e.Gang)
+		}
+	}
+	return ids
+}
 
 // noteRaise records how much a started gang has raised its minimum size.
 func (g *group) noteRaise(before raise) {

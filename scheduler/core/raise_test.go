@@ -154,3 +154,63 @@ func TestCapacityIsNotHeldForEverForMembersThatWereAskedForLater(t *testing.T) {
 	wantDying(t, w)
 	wantBound(t, w, a, 3)
 }
+
+// raise adds required pods to a workload.
+func (s *steady) raise(w *workload, pods int) {
+	w.minimum, w.replicas = w.minimum+pods, w.replicas+pods
+	editMin(s.World, w.id(), w.minimum)
+}
+
+func TestARaisedMinimumGoesFirstButKeepsPromises(t *testing.T) {
+	for _, depth := range []int{0, 100} {
+		s := newSteady(t.Fatalf, func(o *core.Options) { o.Backfill = depth })
+		s.nodes(1, 8, 0)
+		s.submit(timed("blocker", "", 4, time.Hour))
+		cluster := s.submit(timed("cluster", "", 1, 100*time.Hour))
+		s.submit(timed("promised", "", 7, time.Hour))
+		s.submit(timed("next", "", 7, time.Hour))
+		s.raise(cluster, 2)
+		s.run(time.Minute)
+		s.Restart()
+		s.run(time.Hour)
+		s.want(0, 1, 7, 0)
+		s.run(time.Hour)
+		s.want(0, 3, 0, 0)
+	}
+}
+
+func TestARaisedMinimumIsServedWhenAPromiseLapses(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	blocker := timed("blocker", "", 4, time.Hour)
+	blocker.hangs = true
+	s.submit(blocker)
+	cluster := s.submit(timed("cluster", "", 1, 100*time.Hour))
+	promised := s.submit(timed("promised", "", 7, time.Hour))
+	s.raise(cluster, 2)
+	s.run(time.Minute)
+	s.want(4, 1, 0)
+	s.wantMessage(cluster, "promised start")
+	r, _ := s.Machine.Record(promised.id())
+	s.run(r.Start.At.Sub(s.Now) + time.Second)
+	s.want(4, 3, 0)
+}
+
+// The stored state is newer than the gang's first bind, and knows of no raise. The start might have been interrupted.
+func TestANewLeaderCompletesAPartlyBoundGangBeforeAPromise(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.submit(timed("blocker", "", 4, time.Hour))
+	partial := s.submit(timed("partial", "", 1, 100*time.Hour))
+	s.submit(timed("promised", "", 7, time.Hour))
+	s.run(time.Minute)
+	stored, _ := s.Machine.Learned(0)
+	s.raise(partial, 2)
+	s.Crash(func(string) bool { return false })
+	s.Learned = stored
+	for _, e := range append(s.Existing(), core.Synced{}) {
+		s.Step(e)
+	}
+	s.run(time.Minute)
+	s.want(4, 3, 0)
+}

@@ -35,6 +35,7 @@ func (m *Machine) resume(g *group) {
 	m.admitBound(g)
 	m.endClaim(g)
 	g.launched, g.needsQuota = g.firstBoundAt(), !m.resuming
+	g.interrupted = m.resuming && !slices.Contains(m.earlierRaising, g.decl.ID)
 	m.openReserve(g, g.launched)
 	m.restoreBackfilled(g)
 	if g.found != nil {

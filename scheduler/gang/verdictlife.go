@@ -144,7 +144,7 @@ func Lost(missing int, by time.Time, last Veto) Words {
 // MinimumRaised explains how many pods a gang is missing because its required number of pods was increased.
 func MinimumRaised(missing int, last Veto) Words {
 	w := Lost(missing, time.Time{}, last)
-	w.Fix = "They are next in line for capacity."
+	w.Fix = "They are next in line for capacity, after any job with a promised start."
 	return w
 }
 

@@ -43,6 +43,7 @@ func Store(into *v1.ConfigMap, e core.RunsLearned) error {
 		}
 		if len(e.Runs) == 0 {
 			e.Holds, e.Backfilled = e.Holds[:len(e.Holds)/2], e.Backfilled[:len(e.Backfilled)/2]
+			e.Raising = e.Raising[:len(e.Raising)/2]
 		}
 		e.Runs = e.Runs[(len(e.Runs)+1)/2:]
 	}
