@@ -72,7 +72,7 @@ func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceLis
 		reason, cause = jobview.WaitingForCapacity, "node "+node+" does not have enough free capacity; "+fullNodeFix
 	case "OverQuota":
 		cause += "; free quota, " + quotaFix
-	case "NeverInQueue": // The scheduler's summary says that a job cannot start, but the VM is running.
+	case "NeverInQueue": // The scheduler's summary reports that a job cannot start, but the VM is running.
 		cause = "waiting for quota, because the increase is more than queue " + forecast.Queue + " can get; " + quotaFix
 	case "Behind":
 		cause = "the free capacity or quota is reserved for jobs that have waited longer"
