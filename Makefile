@@ -33,7 +33,7 @@ export MUSTER_TEST_SEED ?= $(SEED)
 
 # hack/ci skips the checks that have passed on the same files, unless FRESH is set. With STRICT, an unexpected skip fails.
 enabled = $(filter-out 0 false,$(1))
-RUNNER  = go run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
+RUNNER  = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
 
 .PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
 
@@ -223,7 +223,7 @@ lint-go: $(LINT)
 	@$(LINT_GO) ./...
 
 lint-prose:
-	go run ./hack/prose
+	@hack/go-run ./hack/prose
 
 lint-console:
 	@$(RUNNER) run console -- sh -c 'hack/console-modules && cd notebooks-api/console/web && npm run --silent check'

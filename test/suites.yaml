@@ -70,7 +70,7 @@ suites:
 
   - name: training
     about: real TensorFlow and PyTorch jobs, and the checkpoint examples (6 GB of libraries)
-    covers: [operators/tensorflow, docs/guides/checkpoints.md]
+    covers: [operators/tensorflow]
     tools: [helm, job-operators]
     env: [MUSTER_TEST_TENSORFLOW=1, MUSTER_TEST_PYTORCH=1]
     tests:
@@ -150,7 +150,7 @@ suites:
 
   - name: logs
     about: stored logs in VictoriaLogs, through the API, the CLI and a browser
-    covers: [internal/job/joblog, notebooks-api/console, docs/guides/logs.md]
+    covers: [internal/job/joblog, notebooks-api/console]
     tools: [victoria-logs]
     prepare: hack/console-modules
     tests:
@@ -233,7 +233,7 @@ suites:
 
   - name: guides
     about: backup and restore, the CRD upgrade, and the guides' commands
-    covers: [charts/muster, notebooks-api/backup, cli, docs/admin/backup.md, docs/guides]
+    covers: [charts/muster, notebooks-api/backup, cli, docs/guides]
     tools: [helm]
     tests:
       test/release/install: [TestAnInstallationSurvivesTheLossOfItsCluster, TestAnUpgradeUpdatesTheCRDsOfTheLastRelease]

@@ -50,7 +50,8 @@ var codecs = []string{
 // raceFlags turns the race detector off in the codecs and in SQLite, whose memory it cannot see anyway. The codecs
 // reach their callers' objects through the package reflect. They inline nothing, so the detector still sees those accesses.
 func raceFlags() []string {
-	flags := []string{"-gcflags=std=-dwarf=false -d=checkptr=0"}
+	// Kustomize's plugins would require the slower external linker.
+	flags := []string{"-tags=kustomize_disable_go_plugin_support", "-gcflags=std=-dwarf=false -d=checkptr=0"}
 	for _, pattern := range []string{"modernc.org/sqlite/lib", "modernc.org/libc"} {
 		flags = append(flags, "-gcflags="+pattern+"=-dwarf=false -race=false")
 	}

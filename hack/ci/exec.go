@@ -44,7 +44,9 @@ func execTest(source, scratch, binary string, flags []string) error {
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, os.Stdout, os.Stderr
 	cmd.Env = append(os.Environ(), localVariable+"="+filepath.Join(workspace, "bin", "muster-local"))
 	inputs, err := snapshot.Observe(source, workspace, cmd)
-	if err != nil {
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.Exited() {
+		return errReported
+	} else if err != nil {
 		return err
 	}
 	if inputs != nil {

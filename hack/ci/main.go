@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 
@@ -17,6 +18,9 @@ type options struct {
 	strict    bool
 }
 
+// errReported is a failure whose cause a child process has already printed.
+var errReported = errors.New("failed")
+
 func main() {
 	var o options
 	root := &cobra.Command{Use: "ci", SilenceUsage: true, SilenceErrors: true}
@@ -27,7 +31,9 @@ func main() {
 	flags.BoolVar(&o.strict, "strict", false, "fail if a test is skipped unexpectedly")
 	root.AddCommand(testCommand(&o), runCommand(&o), suiteCommand(&o), changedCommand(), toolsCommand(), execCommand())
 	if err := root.Execute(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
+		if !errors.Is(err, errReported) {
+			fmt.Fprintln(os.Stderr, err)
+		}
 		os.Exit(1)
 	}
 }

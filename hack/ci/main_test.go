@@ -126,7 +126,7 @@ func TestACachedResultNeverHidesAFailure(t *testing.T) {
 	c := clone(t)
 	t.Setenv("BREAK", "1") // as if the test were flaky
 	c.expect(false, ran, "--fresh", "test", "./a")
-	c.expect(false, ran, "test", "./a")
+	c.expect(false, "these packages failed: ./a\n", "test", "./a")
 }
 
 func TestOnlyListedTestsMayBeSkipped(t *testing.T) {

@@ -48,7 +48,9 @@ func (o *options) run(name string, command []string, fix string) error {
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	inputs, err := snapshot.Observe(store.Files.Dir, workspace, cmd)
-	if err == nil {
+	if exit, is := errors.AsType[*exec.ExitError](err); is && exit.Exited() {
+		err = errors.New("the check failed; see its output above")
+	} else if err == nil {
 		var stale []string
 		if stale, err = store.Files.Differences(workspace); err == nil && len(stale) > 0 {
 			err = fmt.Errorf("these files are out of date; run %q:\n  %s", fix, strings.Join(stale, "\n  "))

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -132,9 +133,24 @@ func (r *testRun) test(b build, packages []testPackage) error {
 	}
 	err = follow(io.TeeReader(stream, r.events), running, r.save)
 	if exit := cmd.Wait(); exit != nil {
-		return errors.Join(err, fmt.Errorf("go test: %w", exit))
+		return errors.Join(err, describeFailure(running, exit))
 	}
 	return err
+}
+
+// describeFailure names the packages that have not passed in a run of "go test".
+func describeFailure(outcomes map[string]*outcome, exit error) error {
+	var failed []string
+	for _, o := range outcomes {
+		if !o.passed {
+			failed = append(failed, "./"+o.dir)
+		}
+	}
+	if len(failed) == 0 {
+		return fmt.Errorf("go test: %w", exit)
+	}
+	slices.Sort(failed)
+	return fmt.Errorf("these packages failed: %s", strings.Join(failed, " "))
 }
 
 // save stores a package's result as soon as it is known, so that an interrupted run can resume.

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"io/fs"
@@ -32,7 +33,7 @@ const links Input = "/links"
 
 const (
 	linkPrefix       = "link to "
-	executableSuffix = " executable=true"
+	executableSuffix = " executable"
 )
 
 // Digest returns a hash of the inputs' current state.
@@ -83,7 +84,11 @@ func digestFile(name string) (string, error) {
 	defer file.Close()
 	sum := sha256.New()
 	_, err = io.Copy(sum, file)
-	return fmt.Sprintf("%x executable=%t", sum.Sum(nil), info.Mode()&0o100 != 0), err
+	digest := hex.EncodeToString(sum.Sum(nil))
+	if info.Mode()&0o100 != 0 {
+		digest += executableSuffix
+	}
+	return digest, err
 }
 
 // differences returns the sorted paths that are missing from one of the trees, or differ between them.
