@@ -134,10 +134,11 @@ soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's wit
 	$(SOAK) ./scheduler/numa ./scheduler/cluster ./scheduler/ledger ./scheduler/planner ./scheduler/queue
 	@$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short
 
+# The kubelet's model uses only one core, so it runs first, while CI's other stages use the rest.
 histories: ## run the scheduler's property tests on 10,000 random histories with fixed seeds, as CI does
-	@$(RUNNER) run histories -- hack/histories $(HISTORIES)
 	@$(RUNNER) run kubelet-model -- go test -vet=off -ldflags='-s -w' -count 1 -timeout 3h -run TestModelPredictsKubelet \
 		./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
+	@$(RUNNER) run histories -- hack/histories $(HISTORIES)
 
 # The number of mutated manifests for each of four kinds, including the manifests that the CRDs reject.
 MUTATIONS ?= 250
