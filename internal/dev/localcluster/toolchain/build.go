@@ -31,14 +31,11 @@ func (r *recipe) ensure(ctx context.Context, dir string, progress Progress) erro
 		progress(Event{Tool: r.tool, Finished: true, Cached: true, Took: time.Since(start)})
 		return nil
 	}
-	temporary, err := os.MkdirTemp(filepath.Dir(dir), ".building-")
-	if err != nil {
+	temporary := filepath.Join(filepath.Dir(dir), ".building-"+filepath.Base(dir)) // A killed build leaves it behind.
+	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o755), os.Chmod(temporary, 0o755)); err != nil {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(temporary) }() // already renamed on success
-	if err := os.Chmod(temporary, 0o755); err != nil {
-		return err
-	}
 	total, err := r.build(ctx, temporary, progress)
 	if err != nil {
 		return err

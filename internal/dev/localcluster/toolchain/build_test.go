@@ -64,6 +64,20 @@ func TestManyBuildersBuildOnce(t *testing.T) {
 	assertNoRemains(t, filepath.Dir(out))
 }
 
+func TestABuildRemovesTheFilesOfAKilledBuild(t *testing.T) {
+	r, cache := program(t, hello), t.TempDir()
+	if err := os.MkdirAll(filepath.Join(cache, ".building-program", "partial"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.ensure(t.Context(), filepath.Join(cache, "program"), func(Event) {}); err != nil {
+		t.Fatal(err)
+	}
+	if present(filepath.Join(cache, "program", "partial")) {
+		t.Error("the tool contains a file of the killed build")
+	}
+	assertNoRemains(t, cache)
+}
+
 func TestFailedBuildLeavesNothingAndReportsCompilerError(t *testing.T) {
 	r := program(t, "package main\n\nfunc main() { undefinedName() }\n")
 	out := filepath.Join(t.TempDir(), "program-"+r.key)
