@@ -118,6 +118,7 @@ func (s step) problems(want map[string]result, got result) (problems []string) {
 			problems = append(problems, fmt.Sprintf("since %s: %s", release, strings.Join(found, "; ")))
 		}
 	}
+	slices.Sort(problems)
 	return problems
 }
 
@@ -145,13 +146,11 @@ func play(t *testing.T, u *user, s step, settled func(result) bool) (got result)
 			t.Fatalf("%s: %s", s.Given, r.output)
 		}
 	}
-	start := time.Now()
 	// The callers report a result that does not settle.
 	_ = wait.PollUntilContextTimeout(t.Context(), 200*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
 		got = u.do(s)
 		return s.Until == "" || strings.Contains(got.output, s.Until) && settled(got), nil
 	})
-	t.Logf("%5.1f s  %3d  %s", time.Since(start).Seconds(), got.Code, s.Do)
 	if !strings.Contains(got.output, s.Until) {
 		t.Errorf("%s: the output lacks %q:\n%s", s.Do, s.Until, got.output)
 	}
