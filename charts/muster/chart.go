@@ -3,9 +3,9 @@ package chart
 
 // Tests generate files/defaults.yaml, the schema of the values, the chart's version and the inventory.
 //
-//go:generate go test -run TheCopyOfTheDefaults -update
-//go:generate go test -run TheSchemaKnows -update
-//go:generate env MUSTER_UPDATE_DOCS=1 go test -run TheChartIsKept -update
+//go:generate go test -vet=off -ldflags=-s -run TheCopyOfTheDefaults -update
+//go:generate go test -vet=off -ldflags=-s -run TheSchemaKnows -update
+//go:generate env MUSTER_UPDATE_DOCS=1 go test -vet=off -ldflags=-s -run TheChartIsKept -update
 
 import (
 	"embed"

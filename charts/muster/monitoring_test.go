@@ -23,7 +23,7 @@ import (
 
 const dashboardFile = "files/monitoring/dashboard.json"
 
-//go:generate go test -run TheDashboardHasTheQueriesOfWorkloads -update
+//go:generate go test -vet=off -ldflags=-s -run TheDashboardHasTheQueriesOfWorkloads -update
 //go:generate sh -c "go -C ../../tools/build/monitoring run . > files/monitoring/dashboard.json"
 
 // monitoring runs the tool that generates the dashboard and checks alerts.
