@@ -60,7 +60,7 @@ suites:
 
   - name: jobs
     about: operators under outages and invalid manifests, and the status in every view
-    covers: [operators, internal/job, internal/spark, cli]
+    covers: [operators, internal/job, internal/spark, cli, cmd/muster, cmd/muster-operators]
     tests:
       charts/muster: [TestNothingIsRefusedThatWouldRun]
       test/jobs/kinds: [TestJobsWaitForAKindThatIsInstalledLater]
@@ -80,7 +80,7 @@ suites:
 
   - name: scheduler
     about: queues, notices, constraints and reboots, and the default scheduler for comparison
-    covers: [scheduler, internal/audit]
+    covers: [scheduler, internal/audit, cmd/muster-scheduler]
     tests:
       demo: [TestTheDemoOnSimulatedNodes/default_scheduler]
       scheduler/run: [TestARestartedSchedulerKnowsHowLongGangsRun]
@@ -224,7 +224,7 @@ suites:
 
   - name: nodes
     about: quarantine, workload classes and Multus on real nodes
-    covers: [node, gpu, netd, operators/quarantine, cmd/muster-cni]
+    covers: [node, gpu, netd, operators/quarantine, cmd/muster-cni, cmd/muster-node, cmd/muster-nvml]
     tools: [multus]
     tests:
       test/node/badnodes: [TestBadNodes]
@@ -250,7 +250,7 @@ suites:
 
   - name: release
     about: packaging, reproducible builds and go install
-    covers: [hack/release, go.mod]
+    covers: [hack/release, go.mod, cmd/muster-local]
     tools: [helm]
     args: [-timeout=2h]
     tests:

@@ -36,6 +36,20 @@ func TestTheListNamesOnlyTestsAndFilesThatExist(t *testing.T) {
 	}
 }
 
+func TestASuiteCoversEachProgram(t *testing.T) {
+	t.Chdir("../../..")
+	list, err := Read(File)
+	programs, _ := filepath.Glob("cmd/*/*.go")
+	if err != nil || len(programs) == 0 {
+		t.Fatalf("found %d programs: %v", len(programs), err)
+	}
+	for _, file := range programs {
+		if dir := filepath.Dir(file); !slices.ContainsFunc(list.Suites, func(s Suite) bool { return s.CoversFile(dir) }) {
+			t.Errorf("add %s to the covers of a suite in %s", dir, File)
+		}
+	}
+}
+
 func TestANameSelectsATestOrSomeOfItsSubtests(t *testing.T) {
 	tests := Tests{"a": {"TestAll", "TestSome/^one|^two"}}
 	for test, want := range map[string]bool{
