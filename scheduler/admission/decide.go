@@ -101,7 +101,7 @@ func (t *Table) hasQuota(j *Job) bool {
 	case j.Admitted:
 		return true
 	case j.Preempts:
-		return t.cluster.Queues.HasQuota(j.Queue, j.Demand)
+		return t.HasPromisedQuota(j.Gang, j.Queue, j.Demand)
 	}
 	return t.cluster.Queues.CheckLimits(j.Queue, j.Demand) == nil
 }

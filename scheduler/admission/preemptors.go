@@ -65,9 +65,23 @@ func (t *Table) End(pre *preemption.Preemption) {
 }
 
 // VictimsUsage returns, for each queue, the quota of the pods that the preemptions wait for.
-func (t *Table) VictimsUsage() (losses []queue.Loss) {
+func (t *Table) VictimsUsage() []queue.Loss { return t.victimsUsage(t.preemptions) }
+
+// HasPromisedQuota reports whether a preemptor's quota is available now. While its own victims remain, the gang must leave the
+// quota that is freed for other preemptors. Otherwise their victims would have been evicted in vain.
+func (t *Table) HasPromisedQuota(id gang.ID, name string, d queue.Demand) bool {
+	queues := t.cluster.Queues
+	i := slices.IndexFunc(t.preemptions, func(pre *preemption.Preemption) bool { return pre.For == id })
+	if i < 0 || len(t.preemptions) == 1 || len(t.preemptions[i].Departing) == 0 {
+		return queues.HasQuota(name, d)
+	}
+	others := slices.Concat(t.preemptions[:i], t.preemptions[i+1:])
+	return queues.HasQuota(name, d) && queues.LeavesPromises(id, name, d, t.victimsUsage(others))
+}
+
+func (t *Table) victimsUsage(of preemption.UnderWay) (losses []queue.Loss) {
 	usage := map[string]resource.Vector{}
-	for _, id := range t.preemptions.Departing(nil) {
+	for _, id := range of.Departing(nil) {
 		pod, _ := t.cluster.Book.Pod(id)
 		name := t.cluster.Queues.ChargedTo(pod.Gang)
 		usage[name] = usage[name].Add(t.cluster.Book.PodQuota(&pod))

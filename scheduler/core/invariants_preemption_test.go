@@ -330,7 +330,7 @@ func promisesAreKept(s Seen) error {
 		if len(pre.Departing) > 0 && len(m.holds.Others(pre.For)) > 0 && g.checks.obstacle == admission.HeldQuota {
 			continue // The victims still use the quota that the gang will get.
 		}
-		if r := m.request(g, g.claim()).Request; g.hasQuotaNow() && fits(g.beginFor().View(), r) {
+		if r := m.request(g, g.claim()).Request; g.hasQuotaNow(m.holds) && fits(g.beginFor().View(), r) {
 			return fmt.Errorf("%s waits although the capacity freed for it is available", g.decl.ID)
 		}
 	}

@@ -165,3 +165,28 @@ func TestAPreemptorThatLacksQuotaDoesNotAwaitAnUnrelatedNotice(t *testing.T) {
 		t.Errorf("the estimate was %s, and the job started at %s", r.Start.Estimate, last.started)
 	}
 }
+
+func TestAPreemptorLeavesTheQuotaThatIsFreedForAnother(t *testing.T) {
+	for _, notices := range [][2]time.Duration{{time.Hour, 5 * time.Minute}, {5 * time.Minute, time.Hour}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(4, 16, 4)
+		s.queues(queue.Spec{Name: "p", Backfill: true, Capability: gpusOf(8)},
+			queue.Spec{Name: "owner", Parent: "p", Backfill: true, Deserved: gpusOf(8)},
+			queue.Spec{Name: "a", Parent: "p", Notice: &notices[0]}, queue.Spec{Name: "b", Parent: "p", Notice: &notices[1]})
+		observe := s.Observe
+		s.Observe = func(e core.Stamped, out []core.Decision) {
+			observe(e, out)
+			if id := s.Machine.Futile(); id != "" {
+				t.Fatalf("with notices of %v, pods were evicted in vain for %s", notices, id)
+			}
+		}
+		for i, of := range []string{"a", "b", "owner", "owner"} {
+			w := onePod(fmt.Sprint(of, i), of, 4, 9*time.Hour)
+			w.shape = onNodes(w.shape, fmt.Sprint("n", i))
+			w.shape.NeedsFullCycle, w.shape.HasPodAffinity = i == 2, i == 2 // It waits for the filters after its victim has ended.
+			s.submit(w)
+		}
+		s.run(70 * time.Minute)
+		s.want(0, 0, 1, 1)
+	}
+}

@@ -54,7 +54,7 @@ func (m *Machine) startPinned(g *group) {
 		g.check, g.rechecks, pre.Obstacle = nil, g.rechecks+1, c.result.Rejection.Reason
 		m.alarmAt(g, m.now.Add(planInterval))
 	default:
-		if g.check = nil; !g.hasQuotaNow() || !m.placePinned(g) {
+		if g.check = nil; !g.hasQuotaNow(m.holds) || !m.placePinned(g) {
 			m.cancelPreemption(pre, tookCapacity)
 		}
 	}
@@ -103,7 +103,7 @@ func (m *Machine) usePlanElsewhere(g *group, c *planCheck) bool {
 	case c.smaller != nil:
 		m.spareVictims(g, m.noticedFor(pre), true)
 	default:
-		if g.pinned, g.assigned = c.members, c.assigned; m.isPlanOf(g, c.members) && g.hasQuotaNow() && m.placePinned(g) {
+		if g.pinned, g.assigned = c.members, c.assigned; m.isPlanOf(g, c.members) && g.hasQuotaNow(m.holds) && m.placePinned(g) {
 			return true
 		}
 		g.pinned, g.assigned = pinned, assigned

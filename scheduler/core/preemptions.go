@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
 	"muster.sh/muster/scheduler/preemption"
@@ -20,7 +21,7 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 		m.pin(g, c)
 	}
 	n := g.claim()
-	lacksQuota := g.quota.lacks != nil || g.phase == Started && !g.hasQuotaNow()
+	lacksQuota := g.quota.lacks != nil || g.phase == Started && !g.hasQuotaNow(m.holds)
 	pre := preemption.New(m.book, g.decl.ID, q, found, lacksQuota)
 	if g.forRunning = g.phase == Started; len(found.Units) > 0 && len(n.members) > 0 {
 		g.futile.evictedFor = n.members[0].ID
@@ -132,8 +133,8 @@ func (m *Machine) stillWaits(pre *preemption.Preemption) bool {
 }
 
 // hasQuotaNow reports whether the quota that was promised to a gang is available now.
-func (g *group) hasQuotaNow() bool {
-	return g.replacesAdmitted() || g.queues.HasQuota(g.queueName(), g.demand(g.claim()))
+func (g *group) hasQuotaNow(holds *admission.Table) bool {
+	return g.replacesAdmitted() || holds.HasPromisedQuota(g.decl.ID, g.queueName(), g.demand(g.claim()))
 }
 
 // cancelFailedPreemptions cancels the preemptions that can no longer start their gang.
@@ -165,7 +166,7 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 		return "it would not help any more"
 	case planned && ended && g.attempt.failed && g.attempt.changes.Freed == m.book.Changes().Freed:
 		return tookCapacity
-	case ended && !g.hasQuotaNow():
+	case ended && !g.hasQuotaNow(m.holds):
 		return "others took the quota"
 	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
 		return tookCapacity

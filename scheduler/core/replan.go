@@ -67,7 +67,7 @@ func (m *Machine) spareVictims(g *group, noticed []gang.PodID, due bool) {
 		return
 	}
 	m.holds.End(pre)
-	pre.Narrow(m.book, q, &d.Found, !g.hasQuotaNow())
+	pre.Narrow(m.book, q, &d.Found, !g.hasQuotaNow(m.holds))
 	m.holds.Begin(pre, m.claimOf(g, g.claim(), &request{}))
 	for _, node := range ordered.Keys(pre.Takes) {
 		m.keepForPreemptions(node, nil, m.holds.Preemptions())

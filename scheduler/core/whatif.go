@@ -111,7 +111,7 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
 		case len(q.Leaving) > 0:
 			// The verdict has counted the quota of both a preemptor and its victims.
-			if d := m.supposeDecision(g, g.demand(g.need()).All, g.hasQuotaNow()); d.Obstacle == admission.None {
+			if d := m.supposeDecision(g, g.demand(g.need()).All, g.hasQuotaNow(m.holds)); d.Obstacle == admission.None {
 				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, d.Shares)
 				break
 			}

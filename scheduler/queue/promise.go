@@ -39,6 +39,19 @@ func (t *Tree) HasQuota(queue string, more Demand) bool {
 	return t.ensureQueue(queue).refusal(more, t.total) == nil
 }
 
+// LeavesPromises reports whether a preemptor can take quota before its own victims have ended, and the other preemptors still get
+// theirs. victims is the usage of the pods that those other gangs wait for.
+func (t *Tree) LeavesPromises(preemptor gang.ID, queue string, more Demand, victims []Loss) bool {
+	t.update()
+	off := withoutLosses(victims)
+	if a, exists := t.accounts[promised+preemptor]; exists {
+		off = append(off, account{a.queue, a.charge.negative()})
+	}
+	n := t.ensureQueue(queue)
+	defer t.suppose(off)()
+	return n.refuses(more, t.total, (*node).now) == nil
+}
+
 // SetVictims sets the function that returns the usage of the pods that the preemptions wait for.
 func (t *Tree) SetVictims(victims func() []Loss) { t.victims = victims }
 
@@ -54,11 +67,15 @@ func (t *Tree) fitsBesidePreemptions(n *node, more Demand) bool {
 	if t.victims == nil || !t.countsTwice() || !fitsUntil(t.withoutPromises()) {
 		return false
 	}
-	var gone []account
-	for _, l := range t.victims() {
-		gone = append(gone, account{l.Queue, Demand{All: l.Of.Scale(-1)}})
+	return fitsUntil(t.suppose(withoutLosses(t.victims())))
+}
+
+// withoutLosses returns the charges that cancel the usage of victims.
+func withoutLosses(victims []Loss) (off []account) {
+	for _, l := range victims {
+		off = append(off, account{l.Queue, Demand{All: l.Of.Scale(-1)}})
 	}
-	return fitsUntil(t.suppose(gone))
+	return off
 }
 
 // withoutPromises temporarily removes all promises from the queues' charges: see suppose.
