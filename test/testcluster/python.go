@@ -4,21 +4,20 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
 	"testing"
 
+	"muster.sh/muster/internal/dev/buildonce"
 	"muster.sh/muster/internal/dev/testinstall"
 )
 
 // PythonLibraries returns a directory with the libraries that a requirements file lists, for the Python 3.11 in Spark's
-// image. It downloads the libraries once with pip, from the user's configured index. It skips the test if the download
-// fails.
+// image. It downloads the libraries once with pip, from the user's configured index. It skips the test if pip is
+// unavailable.
 func PythonLibraries(ctx context.Context, t *testing.T, name, requirements string) string {
 	t.Helper()
 	if runtime.GOARCH != "amd64" {
@@ -30,36 +29,31 @@ func PythonLibraries(ctx context.Context, t *testing.T, name, requirements strin
 	}
 	digest := sha256.Sum256(pinned)
 	dir := filepath.Join(testinstall.PythonFolder(t), name+"-"+hex.EncodeToString(digest[:8]))
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return dir
-	}
-	if err := exec.CommandContext(ctx, "python3", "-m", "pip", "--version").Run(); err != nil {
-		t.Skip("python3 -m pip is unavailable:", err)
-	}
-	// Download into a temporary directory, and rename it when it is complete.
-	part, err := os.MkdirTemp(filepath.Dir(dir), "part-")
+	err = buildonce.Ensure(ctx, dir, func(result string) error {
+		if err := exec.CommandContext(ctx, "python3", "-m", "pip", "--version").Run(); err != nil {
+			t.Skip("python3 -m pip is unavailable:", err)
+		}
+		return fetchWheels(ctx, requirements, result)
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.RemoveAll(part)
+	return dir
+}
+
+func fetchWheels(ctx context.Context, requirements, dir string) error {
 	fetch := exec.CommandContext(ctx, "python3", "-m", "pip", "install", "--no-deps", "--no-compile", "--no-cache-dir",
 		"--disable-pip-version-check", "--progress-bar", "off", "--root-user-action", "ignore",
 		"--only-binary", ":all:", "--python-version", "3.11",
 		"--platform", "manylinux2014_x86_64", "--platform", "manylinux2010_x86_64", "--platform", "any",
-		"--require-hashes", "--requirement", requirements, "--target", part)
+		"--require-hashes", "--requirement", requirements, "--target", dir)
 	for glibc := 12; glibc <= 28; glibc++ { // Older versions of pip accept only the tags that are listed.
 		fetch.Args = append(fetch.Args, "--platform", fmt.Sprintf("manylinux_2_%d_x86_64", glibc))
 	}
 	if text, err := fetch.CombinedOutput(); err != nil {
-		t.Fatalf("fetch the libraries of %s: %v\n%s", requirements, err, text)
+		return fmt.Errorf("fetch the libraries of %s: %w\n%s", requirements, err, text)
 	}
-	if err := os.Chmod(part, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(part, dir); err != nil && !errors.Is(err, fs.ErrExist) {
-		t.Fatal(err)
-	}
-	return dir
+	return os.Chmod(dir, 0o755)
 }
 
 // Jupyter returns the path of a Python on the host that has JupyterLab and its client libraries. It skips the test if

@@ -10,6 +10,7 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
+	"muster.sh/muster/internal/dev/buildonce"
 	"muster.sh/muster/internal/dev/layer"
 )
 
@@ -32,31 +33,20 @@ func ShellImage(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("find the cache directory: %w", err)
 	}
-	dir := filepath.Join(cache, "muster", "shell")
-	archive := filepath.Join(dir, "busybox-1.37.tar")
-	if present(archive) {
-		return archive, nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	work, err := os.MkdirTemp(dir, ".building-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(work)
-	files, image := filepath.Join(work, "files.tar"), filepath.Join(work, "image.tar")
+	archive := filepath.Join(cache, "muster", "shell", "busybox-1.37.tar")
+	return archive, buildonce.Ensure(ctx, archive, func(image string) error { return buildShellImage(ctx, image) })
+}
+
+func buildShellImage(ctx context.Context, image string) error {
+	files := filepath.Join(filepath.Dir(image), "files.tar")
 	build := exec.CommandContext(ctx, "mmdebstrap", shellRecipe...)
 	build.Args = append(build.Args, files)
 	build.WaitDelay = 10 * time.Second
 	build.Cancel = func() error { return build.Process.Signal(os.Interrupt) } // lets mmdebstrap clean up
 	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build %s (needs mmdebstrap, and Debian 13's keys from debian-archive-keyring): %w: %s",
+		return fmt.Errorf("build %s (needs mmdebstrap, and Debian 13's keys from debian-archive-keyring): %w: %s",
 			ShellImageName, err, output)
 	}
 	config := v1.Config{Cmd: []string{"sh"}, Env: []string{"PATH=/usr/bin:/bin"}}
-	if err := layer.WriteImage(image, ShellImageName, config, []string{files}, func(int64) {}); err != nil {
-		return "", err
-	}
-	return archive, os.Rename(image, archive)
+	return layer.WriteImage(image, ShellImageName, config, []string{files}, func(int64) {})
 }

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"muster.sh/muster/internal/dev/buildonce"
 )
 
 // mailpitPackage is the package on conda-forge. Debian 12 has no package for Mailpit.
@@ -33,24 +35,16 @@ var findMailpit = sync.OnceValues(func() (string, error) {
 		return "", err
 	}
 	path := filepath.Join(cache, "muster", strings.ReplaceAll(mailpitPackage, "=", "-"))
-	if _, err := os.Stat(path); err == nil {
-		return path, nil
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return "", err
-	}
-	work, err := os.MkdirTemp(filepath.Dir(path), ".fetching-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(work)
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	install := exec.CommandContext(ctx, "micromamba", "create", "-qy", "-p", work+"/env", "-c", "conda-forge", "--no-deps", mailpitPackage)
-	if output, err := install.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, output)
-	}
-	return path, os.Rename(work+"/env/bin/mailpit", path)
+	return path, buildonce.Ensure(ctx, path, func(result string) error {
+		env := result + "-env"
+		install := exec.CommandContext(ctx, "micromamba", "create", "-qy", "-p", env, "-c", "conda-forge", "--no-deps", mailpitPackage)
+		if output, err := install.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, output)
+		}
+		return os.Rename(filepath.Join(env, "bin", "mailpit"), result)
+	})
 })
 
 // SMTP is a mail server that stores all mail. By default, it has no TLS and no authentication. It rejects the addresses

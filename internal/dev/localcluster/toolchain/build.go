@@ -5,46 +5,27 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"muster.sh/muster/internal/dev/buildonce"
 )
 
-// ensure builds the tool's binaries into dir, unless dir exists. The directory is created by an atomic rename, so an
-// existing directory is always complete.
+// ensure builds the tool's binaries into dir, unless dir exists.
 func (r *recipe) ensure(ctx context.Context, dir string, progress Progress) error {
-	if present(dir) {
-		progress(Event{Tool: r.tool, Finished: true, Cached: true})
-		return nil
+	start, end := time.Now(), Event{Tool: r.tool, Finished: true, Cached: true}
+	err := buildonce.Ensure(ctx, dir, func(result string) (err error) {
+		if err := os.Mkdir(result, 0o755); err != nil {
+			return err
+		}
+		end.Total, err = r.build(ctx, result, progress)
+		end.Done, end.Cached = end.Total, false
+		return errors.Join(err, os.Chmod(result, 0o755))
+	})
+	if err == nil {
+		end.Took = time.Since(start)
+		progress(end)
 	}
-	start := time.Now()
-	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return err
-	}
-	unlock, err := lock(ctx, dir+".lock")
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	if present(dir) { // another process built it while we waited
-		progress(Event{Tool: r.tool, Finished: true, Cached: true, Took: time.Since(start)})
-		return nil
-	}
-	temporary := filepath.Join(filepath.Dir(dir), ".building-"+filepath.Base(dir)) // A killed build leaves it behind.
-	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o755), os.Chmod(temporary, 0o755)); err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(temporary) }() // already renamed on success
-	total, err := r.build(ctx, temporary, progress)
-	if err != nil {
-		return err
-	}
-	if err := os.Rename(temporary, dir); err != nil {
-		return err
-	}
-	progress(Event{Tool: r.tool, Done: total, Total: total, Finished: true, Took: time.Since(start)})
-	return nil
+	return err
 }
 
 func present(dir string) bool {
@@ -65,31 +46,4 @@ func (r *recipe) build(ctx context.Context, out string, progress Progress) (int,
 		return 0, fmt.Errorf("build in %s: %w", r.dir, err)
 	}
 	return event.Total, nil
-}
-
-// lock locks the file at path. If another process holds the lock, lock waits for its release or until ctx is done.
-func lock(ctx context.Context, path string) (unlock func(), err error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, err
-	}
-	// Poll, because a context cannot interrupt a blocking flock call.
-	ticker := time.NewTicker(100 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil {
-			return func() { _ = file.Close() }, nil // closing releases the lock
-		}
-		if !errors.Is(err, unix.EWOULDBLOCK) {
-			_ = file.Close()
-			return nil, fmt.Errorf("lock %s: %w", path, err)
-		}
-		select {
-		case <-ctx.Done():
-			_ = file.Close()
-			return nil, fmt.Errorf("wait for a build in another process (%s): %w", path, ctx.Err())
-		case <-ticker.C:
-		}
-	}
 }

@@ -1,8 +1,6 @@
 package toolchain
 
 import (
-	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -64,20 +62,6 @@ func TestManyBuildersBuildOnce(t *testing.T) {
 	assertNoRemains(t, filepath.Dir(out))
 }
 
-func TestABuildRemovesTheFilesOfAKilledBuild(t *testing.T) {
-	r, cache := program(t, hello), t.TempDir()
-	if err := os.MkdirAll(filepath.Join(cache, ".building-program", "partial"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.ensure(t.Context(), filepath.Join(cache, "program"), func(Event) {}); err != nil {
-		t.Fatal(err)
-	}
-	if present(filepath.Join(cache, "program", "partial")) {
-		t.Error("the tool contains a file of the killed build")
-	}
-	assertNoRemains(t, cache)
-}
-
 func TestFailedBuildLeavesNothingAndReportsCompilerError(t *testing.T) {
 	r := program(t, "package main\n\nfunc main() { undefinedName() }\n")
 	out := filepath.Join(t.TempDir(), "program-"+r.key)
@@ -100,25 +84,6 @@ func assertNoRemains(t *testing.T, cache string) {
 	if remains, err := filepath.Glob(filepath.Join(cache, ".building-*")); err != nil || len(remains) > 0 {
 		t.Errorf("left behind: %v, %v", remains, err)
 	}
-}
-
-func TestAWaitForTheLockEndsWithItsContext(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "lock")
-	unlock, err := lock(t.Context(), file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := lock(ctx, file); !errors.Is(err, context.Canceled) {
-		t.Errorf("a held lock was taken: %v", err)
-	}
-	unlock()
-	unlock, err = lock(t.Context(), file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	unlock()
 }
 
 func TestDifferentRecipesHaveDifferentKeys(t *testing.T) {

@@ -1,6 +1,7 @@
 package toolchain
 
 import (
+	"context"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -14,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/internal/dev/buildonce"
 	"muster.sh/muster/internal/dev/localcluster/node/programs"
 )
 
@@ -25,7 +27,7 @@ import (
 var modules embed.FS
 
 // unpack writes the embedded files to the cache, in the layout of a checkout, and returns the root directory.
-func unpack() (string, error) {
+func unpack(ctx context.Context) (string, error) {
 	files, err := embedded()
 	if err != nil {
 		return "", err
@@ -40,27 +42,15 @@ func unpack() (string, error) {
 		fmt.Fprintf(sum, "%q %q\n", name, files[name])
 	}
 	root := filepath.Join(cache, "source-"+hex.EncodeToString(sum.Sum(nil))[:16])
-	if present(root) {
-		return root, nil
-	}
-	if err := os.MkdirAll(cache, 0o755); err != nil {
-		return "", err
-	}
-	temporary, err := os.MkdirTemp(cache, ".unpacking-")
-	if err != nil {
-		return "", err
-	}
-	defer os.RemoveAll(temporary) // already renamed on success
-	for _, name := range names {
-		file := filepath.Join(temporary, filepath.FromSlash(name))
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, files[name], 0o644)); err != nil {
-			return "", err
+	return root, buildonce.Ensure(ctx, root, func(result string) error {
+		for _, name := range names {
+			file := filepath.Join(result, filepath.FromSlash(name))
+			if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, files[name], 0o644)); err != nil {
+				return err
+			}
 		}
-	}
-	if err := os.Rename(temporary, root); err != nil && !present(root) { // another process may have been faster
-		return "", err
-	}
-	return root, nil
+		return nil
+	})
 }
 
 // embedded returns the embedded files, keyed by their paths in a checkout.

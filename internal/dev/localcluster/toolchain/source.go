@@ -30,7 +30,7 @@ func findSource(ctx context.Context) (string, error) {
 	if isSource(dir) {
 		return dir, nil
 	}
-	return unpack()
+	return unpack(ctx)
 }
 
 func isSource(dir string) bool {

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
+
+	"muster.sh/muster/internal/dev/buildonce"
 )
 
 // TraefikVariable is the environment variable that holds the path of a Traefik binary to use instead of the download.
@@ -40,10 +42,7 @@ func Traefik(ctx context.Context) (string, error) {
 		return "", err
 	}
 	binary := filepath.Join(cache, traefikPackage)
-	if present(binary) {
-		return binary, nil
-	}
-	if err := downloadTraefik(ctx, binary); err != nil {
+	if err := buildonce.Ensure(ctx, binary, func(result string) error { return downloadTraefik(ctx, result) }); err != nil {
 		return "", fmt.Errorf("download Traefik: %w; alternatively, set %s to the path of a Traefik 3.7 binary", err, TraefikVariable)
 	}
 	return binary, nil
@@ -57,18 +56,11 @@ func downloadTraefik(ctx context.Context, binary string) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(binary), 0o755); err != nil {
-		return err
-	}
-	file, err := os.CreateTemp(filepath.Dir(binary), ".downloading-")
+	file, err := os.Create(binary)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(file.Name()) // already renamed on success
-	if err := errors.Join(extractConda(file, data, traefikPackage, "bin/traefik"), file.Chmod(0o755), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), binary)
+	return errors.Join(extractConda(file, data, traefikPackage, "bin/traefik"), file.Chmod(0o755), file.Close())
 }
 
 // download returns the content at a URL, if the content has the given checksum.
