@@ -35,7 +35,7 @@ export MUSTER_TEST_SEED ?= $(SEED)
 enabled = $(filter-out 0 false,$(1))
 RUNNER  = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
 
-.PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
+.PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories guarantees mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -126,19 +126,34 @@ $(CACHE)/guest-kernel-6.12:
 
 # The number of random cases that each property test runs in "make soak" and "make histories".
 HISTORIES ?= 10000
-SOAK := RAPID_CHECKS=$(HISTORIES) $(TESTS) --format standard-verbose -- -vet=off -count 1 -timeout 3h
+SOAK := $(TESTS) --format testname -- -vet=off -ldflags='-s -w' -count 1 -timeout 3h
+share = $$(($(HISTORIES) / $(1)))
 
+# A saved failure would make every later test run fail. Some tests need 100 cases to reach each of their outcomes.
 soak: export RAPID_SEED := 0
+soak: export RAPID_NOFAILFILE := true
 soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's with many cases (HISTORIES=10000)
-	$(SOAK) -run 'TestHistories|TestGuarantee|TestNoAlignedMember|TestModelPredictsKubelet' ./scheduler/core ./test/scheduler/kubeletoracle
-	$(SOAK) ./scheduler/numa ./scheduler/cluster ./scheduler/ledger ./scheduler/planner ./scheduler/queue
-	@$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short
+	@failed=; \
+	hack/histories '^TestHistories|^TestGuarantee|^TestNoAlignedMember' 0 $(HISTORIES) || failed+=" histories"; \
+	export RAPID_CHECKS=$$(($(HISTORIES) < 100 ? 100 : $(HISTORIES))); \
+	$(SOAK) -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle || failed+=" kubelet-model"; \
+	$(SOAK) $(addprefix ./scheduler/,numa cluster ledger planner queue) || failed+=" scheduler-packages"; \
+	unset RAPID_CHECKS; \
+	$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short \
+		|| failed+=" all-packages"; \
+	[ -z "$$failed" ] || { echo "soak: FAILED in$$failed"; exit 1; }; echo "soak: ok"
 
-# The kubelet's model uses only one core, so it runs first, while CI's other stages use the rest.
+# The kubelet's model uses only one core, so it runs first, while CI's other stages use the rest. A test also runs on one
+# core, so the longest test is split by seed.
 histories: ## run the scheduler's property tests on 10,000 random histories with fixed seeds, as CI does
 	@$(RUNNER) run kubelet-model -- go test -vet=off -ldflags='-s -w' -count 1 -timeout 3h -run TestModelPredictsKubelet \
 		./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
-	@$(RUNNER) run histories -- hack/histories $(HISTORIES)
+	@$(RUNNER) run histories -- hack/histories '^TestHistories$$' 1 $(call share,2) '^TestHistories$$' 2 $(call share,2) \
+		'^TestHistoriesOf' 1 $(call share,10)
+
+# The command of the suite with this name.
+guarantees:
+	@$(RUNNER) run guarantees -- hack/histories '^TestGuarantee' $(SEED) $(call share,10)
 
 # The number of mutated manifests for each of four kinds, including the manifests that the CRDs reject.
 MUTATIONS ?= 250

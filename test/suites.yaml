@@ -97,6 +97,11 @@ suites:
         - TestReclaimEvictsOnceDespiteSchedulerRestarts
       test/scheduler/restarts: [TestGPUJobsRunAgainAfterTheirNodeReboots]
 
+  - name: guarantees
+    about: 1,000 histories for each property of the scheduler's guarantees
+    covers: [scheduler]
+    command: make guarantees
+
   - name: seeded-bugs
     about: the property tests must catch known bugs of the scheduler
     covers: [scheduler/admission, scheduler/booking, scheduler/gang, scheduler/ledger, scheduler/planner, scheduler/preemption, scheduler/queue]
