@@ -54,7 +54,7 @@ demo-spark:
 	@[ "$$(id -u)" != 0 ] || go run ./demo/sparkimage internal/demo/app || true
 
 # The end-to-end tests, which run on clusters, and the tests of the benchmark harness. The slowest packages come first.
-E2E_PACKAGES := ./test/jobs/spark ./test/scheduler/restarts ./test/release/install ./test/jobs/tensorflow ./test/jobs/sparkoperator ./demo ./charts/... ./internal/dev/localcluster/... ./test/... ./benchmarks/...
+E2E_PACKAGES := ./test/release/install ./test/jobs/spark ./demo ./test/jobs/sparkoperator ./test/scheduler/restarts ./test/jobs/tensorflow ./test/scheduler/objects ./charts/... ./internal/dev/localcluster/... ./test/... ./benchmarks/...
 
 # The package tests that run with the race detector: none, concurrent or all. It needs a second build of Kubernetes, so
 # only CI uses it by default. It cannot see into the separate processes of end-to-end tests.
