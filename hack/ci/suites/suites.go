@@ -62,9 +62,10 @@ func (l List) Runs(dir, test string) bool {
 	return slices.ContainsFunc(l.Suites, func(s Suite) bool { return s.Tests.Has(dir, test) })
 }
 
-// CoversFile reports whether the suite should run after a change to a file.
+// CoversFile reports whether the suite should run after a change to a file. A test file matters only to the suites that run
+// its package, or might do so through their command.
 func (s Suite) CoversFile(file string) bool {
-	if strings.HasSuffix(file, "_test.go") {
+	if strings.HasSuffix(file, "_test.go") && len(s.Tests) > 0 {
 		return s.Tests[file[:max(strings.LastIndex(file, "/"), 0)]] != nil
 	}
 	return slices.ContainsFunc(slices.Concat(s.Covers, s.Tests.Dirs()), func(covered string) bool {

@@ -50,6 +50,21 @@ func TestASuiteCoversEachProgram(t *testing.T) {
 	}
 }
 
+func TestATestFileSelectsTheSuitesThatMayRunIt(t *testing.T) {
+	for name, c := range map[string]struct {
+		suite Suite
+		want  bool
+	}{
+		"a suite with tests of its package": {Suite{Tests: Tests{"a/b": {"TestOne"}}}, true},
+		"a suite with other tests":          {Suite{Covers: []string{"a"}, Tests: Tests{"c": {"TestOne"}}}, false},
+		"a command that covers it":          {Suite{Covers: []string{"a"}, Command: "make a"}, true},
+	} {
+		if got := c.suite.CoversFile("a/b/one_test.go"); got != c.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
 func TestANameSelectsATestOrSomeOfItsSubtests(t *testing.T) {
 	tests := Tests{"a": {"TestAll", "TestSome/^one|^two"}}
 	for test, want := range map[string]bool{
