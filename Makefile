@@ -60,8 +60,10 @@ E2E_PACKAGES := ./test/release/install ./test/jobs/spark ./demo ./test/jobs/spar
 # only CI uses it by default. It cannot see into the separate processes of end-to-end tests.
 RACE ?= none
 
-check: setup build $(LINT) $(TESTS) lint-prose ## lint and test the changed packages, and name their suites (BASE=origin/main)
+check: ## lint and test the changed packages, and name their suites (BASE=origin/main)
 	@packages=$$($(RUNNER) changed --base "$(BASE)"); \
+	echo "changed packages: $${packages:-none}"; \
+	$(MAKE) --no-print-directory --silent setup build $(LINT) $(TESTS) lint-prose; \
 	if [[ $$packages == *./notebooks-api/console* ]]; then $(MAKE) --no-print-directory lint-console; fi; \
 	if [ "$$packages" ]; then \
 		$(LINT_GO) $$packages; \

@@ -166,7 +166,7 @@ suites:
 
   - name: monitoring
     about: metrics, dashboards and alerts in real stores
-    covers: [internal/workloadmetrics, operators/alerts, notebooks-api/console, tools/build/monitoring]
+    covers: [internal/workloadmetrics, operators/alerts, notebooks-api/alerts, notebooks-api/console, tools/build/monitoring]
     tools: [helm, victoria-metrics, alertmanager]
     prepare: hack/console-modules
     tests:
@@ -186,14 +186,14 @@ suites:
 
   - name: alerts
     about: an alert on a real node, through outages of the monitoring components
-    covers: [internal/workloadmetrics, operators/alerts]
+    covers: [internal/workloadmetrics, operators/alerts, notebooks-api/alerts]
     tools: [victoria-metrics, alertmanager]
     tests:
       test/platform/api: [TestAnAlertFiresAndResolvesOnARealNode]
 
   - name: notebooks
     about: notebooks and kernels with a real JupyterLab
-    covers: [operators/notebook, notebooks-api/notebooks, cmd/muster-notebook]
+    covers: [api/v1alpha1, operators/notebook, notebooks-api/notebooks, cmd/muster-notebook]
     prepare: hack/console-modules
     tests:
       notebooks-api/kernels: [TestJupyterClientsRunRealKernels]
@@ -202,14 +202,14 @@ suites:
 
   - name: vms
     about: light VMs that boot, with disks, GPUs and fixed addresses
-    covers: [operators/lightvm, internal/vm, cmd/muster-vm, cmd/muster-cni]
+    covers: [api/v1alpha1, operators/lightvm, internal/vm, cmd/muster-vm, cmd/muster-cni]
     tests:
       internal/dev/localcluster: [TestOneClusterRunsTheExampleJobAndAVMWithDiskGPUAndFixedAddress]
       test/platform/lightvm: [TestPeopleWorkOnLightVMs]
 
   - name: services
     about: traffic during rollouts, behind Traefik and MetalLB
-    covers: [operators/microservice, charts/muster]
+    covers: [api/v1alpha1, operators/microservice, charts/muster]
     tools: [helm, metallb]
     tests:
       test/platform/gateway: [TestTrafficFromOutsideReachesServices]
@@ -217,7 +217,7 @@ suites:
 
   - name: images
     about: the registry, the mirror, pre-pull and S3 storage
-    covers: [registry, node, cmd/muster-registry]
+    covers: [registry, node, operators/prepull, cmd/muster-registry]
     tools: [oci-conformance, versitygw]
     prepare: hack/install-debian.sh images
     tests:

@@ -60,8 +60,8 @@ func changedFiles(base string) ([]string, error) {
 		{"ls-files", "-z", "--others", "--exclude-standard"},
 	} {
 		listed, err := listFiles(args...)
-		if err != nil {
-			return nil, fmt.Errorf("cannot list the changes since %q; set BASE to a commit of this repository: %w", base, err)
+		if err != nil { // git has printed the cause
+			return nil, fmt.Errorf("cannot list the changes since %q; set BASE to a commit of this repository", base)
 		}
 		files = append(files, listed...)
 	}
@@ -121,21 +121,4 @@ func packagesOf(files []string) []string {
 	}
 	slices.Sort(packages)
 	return slices.Compact(packages)
-}
-
-func printCovering(files []string) error {
-	list, err := suites.Read(suites.File)
-	if err != nil {
-		return err
-	}
-	covering := slices.DeleteFunc(list.Suites, func(s suites.Suite) bool { return !slices.ContainsFunc(files, s.CoversFile) })
-	switch {
-	case len(files) == 0:
-		fmt.Println("Nothing has changed. To compare with an earlier commit, set BASE.")
-	case len(covering) == 0:
-		fmt.Println("Next, run .ci/run. No suite covers this change.")
-	default:
-		fmt.Printf("Next, run .ci/run and the suites that cover this change:\n%s", describe(covering))
-	}
-	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 
 	"muster.sh/muster/hack/ci/results"
 	"muster.sh/muster/internal/dev/slowtest"
@@ -35,9 +36,13 @@ type outcome struct {
 // messagePattern matches the first line of a message that a test logs.
 var messagePattern = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
 
-// follow adds the events to the outcomes of their packages, and calls done when a package ends.
+// follow adds the events to the outcomes of their packages, and calls done when a package ends. It prints the running tests
+// while no package ends.
 func follow(stream io.Reader, outcomes map[string]*outcome, done func(*outcome) error) (err error) {
 	running := map[[2]string]results.Test{}
+	active, silence, stop := &progress{tests: map[string]bool{}}, time.NewTicker(progressInterval), make(chan struct{})
+	defer close(stop)
+	go active.report(os.Stdout, silence.C, stop)
 	lines := bufio.NewScanner(stream)
 	lines.Buffer(nil, 1<<30)
 	for lines.Scan() {
@@ -45,11 +50,13 @@ func follow(stream io.Reader, outcomes map[string]*outcome, done func(*outcome) 
 		if json.Unmarshal(lines.Bytes(), &e) != nil || outcomes[e.Package] == nil {
 			continue
 		}
+		active.note(&e)
 		o, id := outcomes[e.Package], [2]string{e.Package, e.Test}
 		test := running[id]
 		switch ended := e.Action == "pass" || e.Action == "fail" || e.Action == "skip"; {
 		case ended && e.Test == "":
 			o.passed, o.seconds = e.Action != "fail", e.Elapsed
+			silence.Reset(progressInterval)
 			err = errors.Join(err, done(o))
 		case ended:
 			if test.Name, test.Action, test.Seconds = e.Test, e.Action, e.Elapsed; e.Action != "skip" {

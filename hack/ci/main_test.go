@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster.sh/muster/hack/ci/suites"
 )
 
 // TestMain lets the test binary act as the command, which also starts itself through "go test -exec".
@@ -177,7 +179,20 @@ func TestAChangeSelectsPackagesAndSuites(t *testing.T) {
 	c.expect(true, "./ab ./b\n", "changed")
 	c.expect(true, "change:\n  make suite NAME=second", "changed", "--suites")
 	c.expect(false, "set BASE", "changed", "--base=missing")
+	c.expect(true, "NAME=second", "suite", "--list", "all", "first")
 	c.expect(false, "use second", "suite", "secnd")
+}
+
+func TestALibrarySelectsTheSuitesOfItsNearestImporters(t *testing.T) {
+	imports := func(dir string) string { return `package p; import _ "example.com/m/` + dir + `"` }
+	c := newCheckout(t, t.TempDir(), map[string]string{
+		"low/a.go": "package p", "middle/a.go": imports("low"), "feature/a.go": imports("middle"), "program/a.go": imports("feature"),
+		"e2e/a_test.go":    imports("low"),
+		"test/suites.yaml": "suites: [{name: far, covers: [program]}, {name: near, covers: [feature]}, {name: e2e, tests: {e2e: [TestA]}}]",
+	})
+	c.commit()
+	c.write("low/a.go", "package p // edited")
+	c.expect(true, "change:\n"+describe([]suites.Suite{{Name: "near"}, {Name: "e2e"}}), "changed", "--suites")
 }
 
 func TestAChangedExampleSelectsTheTestsThatNameIt(t *testing.T) {

@@ -43,7 +43,7 @@ func suiteCommand(o *options) *cobra.Command {
 
 func selectSuites(names []string) ([]suites.Suite, error) {
 	list, err := suites.Read(suites.File)
-	if err != nil || len(names) == 0 || slices.Equal(names, []string{allSuites}) {
+	if err != nil || len(names) == 0 || slices.Contains(names, allSuites) {
 		return list.Suites, err
 	}
 	var selected []suites.Suite
@@ -113,7 +113,7 @@ func (o *options) runSuite(ctx context.Context, s suites.Suite) error {
 	for _, dir := range s.Tests.Dirs() {
 		r.patterns = append(r.patterns, "./"+dir)
 	}
-	return r.run("testname")
+	return r.run()
 }
 
 func (o *options) shell(script string) error {

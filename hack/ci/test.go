@@ -51,7 +51,7 @@ func testCommand(o *options) *cobra.Command {
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 				r.patterns, r.args = args[:dash], args[dash:]
 			}
-			return r.run("pkgname")
+			return r.run()
 		},
 	}
 	cmd.Flags().StringArrayVar(&r.exceptions, "except", nil, "a pattern of packages to leave out")
@@ -59,8 +59,8 @@ func testCommand(o *options) *cobra.Command {
 	return cmd
 }
 
-// run runs the tests, and prints their results in one of gotestsum's formats.
-func (r *testRun) run(format string) (err error) {
+// run runs the tests, and prints their results.
+func (r *testRun) run() (err error) {
 	if r.list, err = suites.Read(suites.File); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (r *testRun) run(format string) (err error) {
 	if err != nil {
 		return err
 	}
-	formatter := exec.Command(r.gotestsum, "--format", format, "--hide-summary=skipped",
+	formatter := exec.Command(r.gotestsum, "--format", "pkgname", "--hide-summary=skipped",
 		"--jsonfile", filepath.Join(r.store.Files.Dir, "..", "events.json"), "--raw-command", "--", "cat")
 	formatter.Stdout, formatter.Stderr = os.Stdout, os.Stderr
 	events, err := formatter.StdinPipe()
@@ -162,6 +162,7 @@ func (r *testRun) save(o *outcome) error {
 		return err
 	}
 	if len(r.unexpectedSkips(o)) > 0 { // The cause may be gone by the next run.
+		fmt.Printf("!  %s has unexpected skips, which are listed at the end\n", o.dir)
 		return r.store.Forget(o.key)
 	}
 	return r.store.Put(o.key, results.Result{Inputs: o.Inputs, Tests: o.tests})
