@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -187,14 +186,7 @@ func TestHistoriesOfConvergence(t *testing.T) {
 		c.Conflict = func(a, b *core.Member, nodeOfA, nodeOfB string) bool {
 			return nodeOfA == nodeOfB && alone[c.of[a.ID].name] && alone[c.of[b.ID].name]
 		}
-		observe := c.Observe
-		c.Observe = func(e core.Stamped, out []core.Decision) {
-			observe(e, out)
-			if id := c.Machine.Futile(); id != "" {
-				rt.Log(strings.Join(c.Log[max(len(c.Log)-60, 0):], "\n"))
-				rt.Fatalf("pods were evicted in vain for %s\n%s", id, c.describe())
-			}
-		}
+		c.forbidFutileEvictions()
 		c.play(func(name, queue string) workload {
 			w := workload{name: name, queue: queue, minimum: c.number("minimum", 0, 3), priority: int64(c.number("priority", 0, 1))}
 			w.replicas = max(w.minimum, 1) + c.number("more", 0, 6)

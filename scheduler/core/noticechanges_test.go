@@ -8,6 +8,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
 
@@ -59,7 +60,7 @@ func TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst(t *testing.T) {
 	for i := range 3 {
 		owners = append(owners, s.submit(onePod(fmt.Sprint("owner", i), "x", 4, 0)))
 	}
-	s.Restart()
+	s.restartWith(core.RunsLearned{}) // The previous leader has not stored its preemptions.
 	s.run(3*time.Minute + 10*time.Second)
 	for _, w := range owners {
 		if s.run(30 * time.Second); s.running(w) == 0 {
@@ -136,4 +137,23 @@ func TestAPreemptorTakesTheCapacityThatIsReservedForALowerPriority(t *testing.T)
 	s.wantMessage(s.submit(onePod("later", "q", 4, 0, "n1", "n2")), "pods that are")
 	s.wantEvictions(0)
 	s.want(0, 3, 1, 0)
+}
+
+// The victim's gang loses another member, and keeps the victim's node for a replacement.
+func TestAPreemptorThatFitsOnlyOnBookedNodesGivesUp(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(12)},
+		queue.Spec{Name: "y", Notice: new(time.Minute)}, queue.Spec{Name: "fixed", NotReclaimable: true})
+	s.submit(timed("blocker", "fixed", 16, time.Hour, "n2"))
+	borrower := s.submit(workload{name: "borrower", queue: "y", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+	s.submit(workload{name: "booked", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n2")})
+	owner := s.submit(onePod("owner", "x", 4, 0, "n0", "n1"))
+	borrower.replicas, s.stuck = 0, map[gang.PodID]bool{"borrower-002": true}
+	s.run(time.Minute)
+	s.Restart()
+	s.end("borrower-001", core.Deleted)
+	s.end("borrower-002", core.Failed)
+	s.DeliverAll()
+	s.wantMessage(owner, "reserved for a job that goes first")
 }

@@ -173,13 +173,7 @@ func TestAPreemptorLeavesTheQuotaThatIsFreedForAnother(t *testing.T) {
 		s.queues(queue.Spec{Name: "p", Backfill: true, Capability: gpusOf(8)},
 			queue.Spec{Name: "owner", Parent: "p", Backfill: true, Deserved: gpusOf(8)},
 			queue.Spec{Name: "a", Parent: "p", Notice: &notices[0]}, queue.Spec{Name: "b", Parent: "p", Notice: &notices[1]})
-		observe := s.Observe
-		s.Observe = func(e core.Stamped, out []core.Decision) {
-			observe(e, out)
-			if id := s.Machine.Futile(); id != "" {
-				t.Fatalf("with notices of %v, pods were evicted in vain for %s", notices, id)
-			}
-		}
+		s.forbidFutileEvictions()
 		for i, of := range []string{"a", "b", "owner", "owner"} {
 			w := onePod(fmt.Sprint(of, i), of, 4, 9*time.Hour)
 			w.shape = onNodes(w.shape, fmt.Sprint("n", i))

@@ -168,7 +168,8 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 		return tookCapacity
 	case ended && !g.hasQuotaNow(m.holds):
 		return "others took the quota"
-	case ended && g.forRunning && g.pinned == nil: // startPreemptors has just tried to place the gang
+	case ended && g.forRunning && g.pinned == nil, // startPreemptors has just tried to place the gang
+		planned && ended && g.heldBack > admission.Quota && pre.TriedAt.Equal(m.now): // It fits only where it would delay a hold.
 		return tookCapacity
 	case !pre.Until.After(m.now):
 		return pre.WhyTimedOut(m.opts.limitsOf(pre.Kind)) + g.noteStuckVictims(m.members)

@@ -192,7 +192,7 @@ func TestARaisedMinimumIsServedWhenAPromiseLapses(t *testing.T) {
 	s.want(4, 1, 0)
 	s.wantMessage(cluster, "promised start")
 	r, _ := s.Machine.Record(promised.id())
-	s.run(r.Start.At.Sub(s.Now) + time.Second)
+	s.Pass(r.Start.At.Sub(s.Now)) // A single step, so that no other alarm can wake the gang.
 	s.want(4, 3, 0)
 }
 
@@ -206,11 +206,7 @@ func TestANewLeaderCompletesAPartlyBoundGangBeforeAPromise(t *testing.T) {
 	s.run(time.Minute)
 	stored, _ := s.Machine.Learned(0)
 	s.raise(partial, 2)
-	s.Crash(func(string) bool { return false })
-	s.Learned = stored
-	for _, e := range append(s.Existing(), core.Synced{}) {
-		s.Step(e)
-	}
+	s.restartWith(stored)
 	s.run(time.Minute)
 	s.want(4, 3, 0)
 }

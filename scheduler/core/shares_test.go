@@ -482,13 +482,7 @@ func TestPromisedQuotaIsKeptWhileVictimsStillUseTheirGuarantee(t *testing.T) {
 	s.nodes(2, 12, 4)
 	s.queues(queue.Spec{Name: "a", Weight: 1, Backfill: true, Guarantee: resource.Of(map[string]int64{gpu: 1})}, named("b")[0])
 	s.submit(workload{name: "gang", queue: "a", minimum: 3, replicas: 6, shape: withGPUs(2, 2)})
-	observe := s.Observe
-	s.Observe = func(e core.Stamped, out []core.Decision) {
-		observe(e, out)
-		if id := s.Machine.Futile(); id != "" {
-			t.Fatalf("pods were evicted in vain for %s", id)
-		}
-	}
+	s.forbidFutileEvictions()
 	s.submit(workload{name: "pods", queue: "b", replicas: 6, shape: withGPUs(3, 2)})
 	s.want(0, 3)
 }

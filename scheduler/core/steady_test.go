@@ -154,6 +154,26 @@ func (s *steady) run(d time.Duration) {
 	}
 }
 
+// restartWith restarts the scheduler, which finds the given state instead of its latest one.
+func (s *steady) restartWith(stored core.RunsLearned) {
+	s.Crash(func(string) bool { return false })
+	s.Learned = stored
+	for _, e := range append(s.Existing(), core.Synced{}) {
+		s.Step(e)
+	}
+}
+
+// forbidFutileEvictions fails as soon as a preemption ends without a start.
+func (s *steady) forbidFutileEvictions() {
+	observe := s.Observe
+	s.Observe = func(e core.Stamped, out []core.Decision) {
+		observe(e, out)
+		if id := s.Machine.Futile(); id != "" {
+			s.fail("%s\npods were evicted in vain for %s\n%s", strings.Join(s.Log[max(len(s.Log)-60, 0):], "\n"), id, s.describe())
+		}
+	}
+}
+
 func (s *steady) lacksExecutors(w *workload) bool {
 	return w.spark && s.Bound[w.driver] != "" && !s.Dying[w.driver] && strings.HasSuffix(string(w.driver), fmt.Sprintf("-%03d", w.created))
 }
