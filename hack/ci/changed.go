@@ -34,11 +34,10 @@ func changedCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			files = append(files, readers...)
 			if wantSuites {
-				return printCovering(files)
+				return printCovering(files, readers)
 			}
-			fmt.Println(strings.Join(packagesOf(files), " "))
+			fmt.Println(strings.Join(packagesOf(append(files, readers...)), " "))
 			return nil
 		},
 	}

@@ -2,14 +2,17 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
 	"muster.sh/muster/hack/ci/suites"
 )
 
-func printCovering(files []string) error {
+// printCovering prints the suites that cover changed files. readers are the test files that name a changed page or example.
+func printCovering(files, readers []string) error {
 	list, err := suites.Read(suites.File)
 	if err != nil {
 		return err
@@ -27,7 +30,9 @@ func printCovering(files []string) error {
 		files = append(files, importers[path.Dir(file)]...)
 		delete(importers, path.Dir(file))
 	}
-	covering := slices.DeleteFunc(list.Suites, func(s suites.Suite) bool { return !slices.ContainsFunc(files, s.CoversFile) })
+	covering := slices.DeleteFunc(list.Suites, func(s suites.Suite) bool {
+		return !slices.ContainsFunc(files, s.CoversFile) && !slices.ContainsFunc(readers, func(file string) bool { return runsTestOf(s, file) })
+	})
 	switch {
 	case len(files) == 0:
 		fmt.Println("Nothing has changed. To compare with an earlier commit, set BASE.")
@@ -37,6 +42,21 @@ func printCovering(files []string) error {
 		fmt.Printf("Next, run .ci/run and the suites that cover this change:\n%s", describe(covering))
 	}
 	return nil
+}
+
+var testDeclaration = regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
+
+// runsTestOf reports whether a suite runs a test that a file declares. A file without tests can serve its whole package.
+func runsTestOf(s suites.Suite, file string) bool {
+	source, _ := os.ReadFile(file)
+	declared := testDeclaration.FindAllStringSubmatch(string(source), -1)
+	if len(declared) == 0 || len(s.Tests) == 0 {
+		return s.CoversFile(file)
+	}
+	return slices.ContainsFunc(s.Tests[path.Dir(file)], func(name string) bool {
+		test, _, _ := strings.Cut(name, "/")
+		return slices.ContainsFunc(declared, func(match []string) bool { return match[1] == test })
+	})
 }
 
 // listImporters maps the directory of each package to file names that represent its importers: a source file or a test

@@ -55,13 +55,17 @@ func (c checkout) commit() {
 	c.must(commit.Run())
 }
 
-// expect runs the command, and checks whether it succeeds and what it prints.
-func (c checkout) expect(succeeds bool, output string, args ...string) {
-	c.Helper()
+func (c checkout) command(args ...string) *exec.Cmd {
 	cmd := exec.Command(os.Args[0], append([]string{"--cache", c.cache, "--gotestsum=./format"}, args...)...)
 	cmd.Dir = c.dir
 	cmd.Env = append(cmd.Environ(), "ACT_AS_RUNNER=1", "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); (err == nil) != succeeds || !strings.Contains(string(out), output) {
+	return cmd
+}
+
+// expect runs the command, and checks whether it succeeds and what it prints.
+func (c checkout) expect(succeeds bool, output string, args ...string) {
+	c.Helper()
+	if out, err := c.command(args...).CombinedOutput(); (err == nil) != succeeds || !strings.Contains(string(out), output) {
 		c.Fatalf("%v: got the error %v, want success %t and %q in:\n%s", args, err, succeeds, output, out)
 	}
 }
@@ -197,9 +201,9 @@ func TestALibrarySelectsTheSuitesOfItsNearestImporters(t *testing.T) {
 
 func TestAChangedExampleSelectsTheTestsThatNameIt(t *testing.T) {
 	c := newCheckout(t, t.TempDir(), map[string]string{
-		"file/a_test.go": `"../docs/examples/job.json"`, "dir/a_test.go": `"../docs/examples/training"`,
+		"file/a_test.go": `func TestJob(t *testing.T) { read("../docs/examples/job.json") }`, "dir/a_test.go": `"../docs/examples/training"`,
 		"comment/a_test.go": "// See docs/examples/job.json.",
-		"test/suites.yaml":  "suites: [{name: training, tests: {dir: [TestSlow]}}]",
+		"test/suites.yaml":  "suites: [{name: other, tests: {file: [TestOther]}}, {name: job, tests: {file: [TestJob/a]}}, {name: training, tests: {dir: [TestSlow]}}]",
 	})
 	c.commit()
 	c.write("docs/unused.txt", "")
@@ -207,5 +211,5 @@ func TestAChangedExampleSelectsTheTestsThatNameIt(t *testing.T) {
 	c.write("docs/examples/job.json", "")
 	c.write("docs/examples/training/main.py", "")
 	c.expect(true, "./dir ./file\n", "changed")
-	c.expect(true, "NAME=training", "changed", "--suites")
+	c.expect(true, "change:\n"+describe([]suites.Suite{{Name: "job"}, {Name: "training"}}), "changed", "--suites")
 }

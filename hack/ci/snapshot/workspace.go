@@ -6,9 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
-	"syscall"
 )
 
 // Observe creates a workspace with hard links to the files under source, and runs a command in it. cmd.Dir is relative
@@ -45,21 +43,4 @@ func Observe(source, workspace string, cmd *exec.Cmd) ([]Input, error) {
 	}
 	err = run(cmd)
 	return stop(), err
-}
-
-// run runs a command, and forwards the signals that end a test.
-func run(cmd *exec.Cmd) error {
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
-	defer close(signals)
-	defer signal.Stop(signals)
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	go func() {
-		for s := range signals {
-			_ = cmd.Process.Signal(s) // it may have exited already
-		}
-	}()
-	return cmd.Wait()
 }
