@@ -22,16 +22,13 @@ func Ensure(ctx context.Context, path string, build func(result string) error) e
 		return nil
 	}
 	dir, name := filepath.Split(path)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	file, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_RDWR, 0o644)
+	unlock, err := Lock(ctx, path+".lock")
 	if err != nil {
 		return err
 	}
-	defer file.Close() // releases the lock
-	if err := lock(ctx, file); err != nil || exists(path) {
-		return err
+	defer unlock()
+	if exists(path) {
+		return nil
 	}
 	work := filepath.Join(dir, ".building-"+name)
 	if err := errors.Join(os.RemoveAll(work), os.Mkdir(work, 0o755)); err != nil {
@@ -50,20 +47,28 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// lock polls for the lock on a file, because a context cannot interrupt a blocking flock call.
-func lock(ctx context.Context, file *os.File) error {
-	ticker := time.NewTicker(100 * time.Millisecond)
+// Lock creates a file and its directory if necessary, and waits for an exclusive lock on the file. It tries once even if ctx is done.
+// The kernel releases the lock if the process dies.
+func Lock(ctx context.Context, path string) (unlock func(), err error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, err
+	}
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	ticker := time.NewTicker(100 * time.Millisecond) // A context cannot interrupt a blocking flock call.
 	defer ticker.Stop()
 	for {
 		switch err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB); {
 		case err == nil:
-			return nil
+			return func() { _ = file.Close() }, nil
 		case !errors.Is(err, unix.EWOULDBLOCK):
-			return fmt.Errorf("lock %s: %w", file.Name(), err)
+			return nil, errors.Join(fmt.Errorf("lock %s: %w", path, err), file.Close())
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("wait for a build in another process (%s): %w", file.Name(), ctx.Err())
+			return nil, errors.Join(fmt.Errorf("wait for a build in another process (%s): %w", path, ctx.Err()), file.Close())
 		case <-ticker.C:
 		}
 	}

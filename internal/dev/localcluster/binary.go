@@ -2,14 +2,12 @@ package localcluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
+	"muster.sh/muster/internal/dev/buildonce"
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 )
@@ -51,10 +49,7 @@ func buildBinary(ctx context.Context, g *gauge) (string, error) {
 		return "", fmt.Errorf("find the cache directory: %w", err)
 	}
 	dir := filepath.Join(cache, "muster", "bin")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", fmt.Errorf("create the cache directory: %w", err)
-	}
-	unlock, err := lockBuild(filepath.Join(dir, "."+binaryName+".lock"))
+	unlock, err := buildonce.Lock(ctx, filepath.Join(dir, "."+binaryName+".lock"))
 	if err != nil {
 		return "", err
 	}
@@ -72,16 +67,4 @@ func buildBinary(ctx context.Context, g *gauge) (string, error) {
 		return "", fmt.Errorf("build %s (outside a checkout of Muster, set $MUSTER_LOCAL to a prebuilt binary): %w", binaryName, err)
 	}
 	return path, nil
-}
-
-// lockBuild takes a file lock that prevents two processes from writing the same binary.
-func lockBuild(path string) (unlock func(), err error) {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("lock the build: %w", err)
-	}
-	if err := unix.Flock(int(file.Fd()), unix.LOCK_EX); err != nil {
-		return nil, errors.Join(fmt.Errorf("lock the build: %w", err), file.Close())
-	}
-	return func() { _ = file.Close() }, nil
 }

@@ -9,8 +9,9 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
+
+	"muster.sh/muster/internal/dev/buildonce"
 )
 
 // cache is the directory that stores build results. A result is written under a temporary name, which contains
@@ -32,48 +33,17 @@ func (c cache) path(elem ...string) string {
 	return filepath.Join(append([]string{c.dir}, elem...)...)
 }
 
-// lock waits for exclusive access to the cache, and returns a function that releases it. The kernel releases the lock
-// if the process dies.
+// lock waits for exclusive access to the cache, and returns a function that releases it.
 func (c cache) lock(ctx context.Context, progress Progress) (unlock func(), err error) {
-	if err := os.MkdirAll(c.dir, 0o755); err != nil {
-		return nil, fmt.Errorf("create the cache directory: %w", err)
-	}
-	f, err := os.OpenFile(c.path("lock"), os.O_CREATE|os.O_RDWR, 0o644)
-	if err != nil {
-		return nil, fmt.Errorf("open the cache's lock: %w", err)
-	}
-	locked, err := tryLock(f)
-	if err == nil && !locked {
-		err = progress.step("wait for another build of Spark", 0, func(func(int64)) error { return awaitLock(ctx, f) })
-	}
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", f.Name(), err), f.Close())
-	}
-	return func() { _ = f.Close() }, nil // closing releases the lock
-}
-
-func tryLock(f *os.File) (bool, error) {
-	err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-	if errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR) {
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// awaitLock polls for the lock, because a context cannot interrupt a blocking flock call.
-func awaitLock(ctx context.Context, f *os.File) error {
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
-		if locked, err := tryLock(f); locked || err != nil {
+	withoutWaiting, cancel := context.WithCancel(ctx)
+	cancel()
+	if unlock, err = buildonce.Lock(withoutWaiting, c.path("lock")); errors.Is(err, context.Canceled) {
+		err = progress.step("wait for another build of Spark", 0, func(func(int64)) error {
+			unlock, err = buildonce.Lock(ctx, c.path("lock"))
 			return err
-		}
+		})
 	}
+	return unlock, err
 }
 
 // sweep removes temporary files that interrupted builds have left in dirs. The caller must hold the cache's lock.

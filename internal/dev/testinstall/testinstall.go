@@ -6,9 +6,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
+
+	"muster.sh/muster/internal/dev/buildonce"
 )
 
 // timeout limits one installation.
@@ -33,17 +34,11 @@ func PythonFolder(t *testing.T) string {
 // command fails, which fails CI.
 func Once(t *testing.T, directory string, steps [][]string) {
 	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(directory), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	lock, err := os.Create(directory + ".lock") // Tests of other packages may need the same directory.
+	unlock, err := buildonce.Lock(t.Context(), directory+".lock") // Tests of other packages may need the same directory.
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		t.Fatal(err)
-	}
+	defer unlock()
 	marker := filepath.Join(directory, "whole")
 	if _, err := os.Stat(marker); err == nil {
 		return
