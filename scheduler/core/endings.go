@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
@@ -112,7 +113,13 @@ const maxLearned = 5000
 func (m *Machine) Learned(lastCount uint64) (e RunsLearned, count uint64) {
 	if count = m.history.Count() + m.holds.Version() + m.unsaved; count > lastCount {
 		e = RunsLearned{At: m.now, Runs: m.history.Learned(maxLearned), Backfilled: m.backfilledGangs()}
-		e.Holds, e.Raising = storedHolds(m.holds, m.groups), raisingGangs(m.belowMinimum, m.groups)
+		e.Holds = storedHolds(m.holds, m.groups)
+		for id, g := range m.groups {
+			if g.hasRaised() {
+				e.Raising = append(e.Raising, id)
+			}
+		}
+		slices.Sort(e.Raising)
 	}
 	return e, count
 }

@@ -227,6 +227,7 @@ func TestGuaranteeOfPromises(t *testing.T) {
 			if w := rapid.SampledFrom(c.workloads).Draw(rt, "job"); !w.spark && c.running(w) > 0 && c.chance("raise", 3) {
 				rt.Logf("%s raises its minimum", w.name)
 				c.raise(w, 1)
+				c.DeliverAll() // A new leader needs the stored raise to keep the promises.
 			}
 		}
 		for i := 0; i < 10 && slices.ContainsFunc(c.workloads, func(w *workload) bool { return !w.ends.IsZero() }); i++ {

@@ -232,9 +232,9 @@ func (s Seen) isFeasible(b bookedStart) error {
 	return nil
 }
 
-// gives reports whether any gang got capacity in this step.
+// gives reports whether any gang got capacity in this step, or the capacity of its victims.
 func (s Seen) gives() bool {
-	return slices.ContainsFunc(s.Machine.allSlots(), func(slot *ledger.Slot) bool { return s.Before.slots[slot.ID] == nil })
+	return s.begun() != nil || slices.ContainsFunc(s.Machine.allSlots(), func(slot *ledger.Slot) bool { return s.Before.slots[slot.ID] == nil })
 }
 
 func (m *Machine) endsInTime(id gang.ID, b bookedStart) bool {

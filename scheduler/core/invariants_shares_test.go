@@ -42,7 +42,11 @@ func evictionsAreChecked(s Seen) error {
 		stays := g != nil && slices.ContainsFunc(g.order, func(mem *member) bool {
 			return (v.Pod == "" || v.Pod == mem.ID) && mem.runs() && !mem.evicting && !mem.isOnNotice() && g.phase != Leaving
 		})
-		if stays {
+		isSpared := slices.ContainsFunc(s.Out, func(d Decision) bool { // It got its notice, and a smaller plan has replaced the checked one.
+			set, is := d.(SetNotice)
+			return is && set.Gang == v.Gang && !set.Notice.IsZero() && m.groups[pre.For].pinned == nil
+		})
+		if stays && !isSpared {
 			return fmt.Errorf("the plan of %s was checked without %v, which stays", pre.For, v)
 		}
 	}

@@ -38,7 +38,7 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	if g.phase == Started {
 		g.noteRaise(before)
 		g.needsQuota = g.needsQuota || g.minimumInAll() > before.inAll
-		if g.isRaising() {
+		if g.hasRaised() {
 			m.unsaved++
 		}
 		m.alarmAt(g, m.now) // the policy might have changed, so recheck its deadlines

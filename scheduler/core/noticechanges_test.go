@@ -157,3 +157,17 @@ func TestAPreemptorThatFitsOnlyOnBookedNodesGivesUp(t *testing.T) {
 	s.DeliverAll()
 	s.wantMessage(owner, "reserved for a job that goes first")
 }
+
+// The urgent job preempts in flavor a. It also needs the quota of the job in flavor b, for whose node the later job waits.
+func TestAPreemptorTakesTheReservedCapacityOfAnotherFlavor(t *testing.T) {
+	s := newFleet(t, "a", "b")
+	s.queues(queue.Spec{Name: "q", Backfill: true, Capability: gpusOf(7), Notice: new(5 * time.Minute)})
+	ends, urgent := onePod("ends", "q", 4, 3*time.Minute, "n1"), onePod("urgent", "q", 4, 0)
+	ends.undeclared, urgent.priority = true, 1
+	s.submit(ends)
+	s.submit(onePod("victim", "q", 2, 0, "n0"))
+	s.submit(urgent)
+	s.wantMessage(s.submit(onePod("later", "q", 3, 0, "n1")), "pods that are")
+	s.wantEvictions(0)
+	s.want(0, 1, 1, 0)
+}

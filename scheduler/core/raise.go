@@ -15,10 +15,13 @@ type raise struct {
 // was raised have not run yet and do not count as lost, so raising the minimum size never evicts running members.
 func (g *group) hasLost() bool { return !g.meetsMinimumBut(g.raised) }
 
-// isRaising reports whether a running gang lacks members only because it has raised its minimum size.
-func (g *group) isRaising() bool {
-	return g.phase == Started && !g.isGrowing() && (g.needsQuota || !g.interrupted) && !g.meetsMinimum() && !g.hasLost()
+// hasRaised reports whether a running gang lacks members only because it has raised its minimum size. Their pods need not exist.
+func (g *group) hasRaised() bool {
+	return g.phase == Started && (g.needsQuota || !g.interrupted) && !g.meetsMinimum() && !g.hasLost()
 }
+
+// isRaising reports whether a gang waits for the capacity of a raised minimum.
+func (g *group) isRaising() bool { return !g.isGrowing() && g.hasRaised() }
 
 // raisingGangs returns the listed gangs for which isRaising is true.
 func raisingGangs(list *queue.FIFO, groups map[gang.ID]*group) (ids []gang.ID) {

@@ -196,6 +196,19 @@ func TestARaisedMinimumIsServedWhenAPromiseLapses(t *testing.T) {
 	s.want(4, 3, 0)
 }
 
+func TestARaiseKeepsPromisesIfItsPodsAppearAfterARestart(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 8, 0)
+	s.submit(timed("blocker", "", 4, time.Hour))
+	cluster := s.submit(timed("cluster", "", 1, 100*time.Hour))
+	s.submit(timed("promised", "", 7, time.Hour))
+	s.raise(cluster, 2)
+	s.DeliverAll()
+	s.Restart()
+	s.run(time.Minute)
+	s.want(4, 1, 0)
+}
+
 // The stored state is newer than the gang's first bind, and knows of no raise. The start might have been interrupted.
 func TestANewLeaderCompletesAPartlyBoundGangBeforeAPromise(t *testing.T) {
 	s := newSteady(t.Fatalf)

@@ -82,12 +82,22 @@ func (m *Machine) displaceLowerPriorities(g *group) {
 	if len(kept) == 0 {
 		return
 	}
-	j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
-	if m.holds.Decide(j).Obstacle != admission.Capacity {
+	placeOn := func(reserved []ledger.SlotID) (shares []planner.Share) {
+		assigned, fits := g.assigned, func() bool {
+			j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
+			j.Kept = slices.Concat(j.Kept, reserved)
+			shares = m.holds.Decide(j).Shares
+			return len(shares) > 0
+		}
+		if !fits() && g.firstAssignment(g.pools.mightFitLater, fits) {
+			g.assigned = assigned
+		}
+		return shares
+	}
+	if len(placeOn(nil)) > 0 {
 		return
 	}
-	j.Kept = slices.Concat(j.Kept, kept)
-	shares := m.holds.Decide(j).Shares
+	shares := placeOn(kept)
 	for _, other := range lower {
 		if slices.ContainsFunc(shares, func(s planner.Share) bool { return other.IsOn(s.Node) }) {
 			m.searchAgain(other, g.describeTakeover(m.groups[other.For]))
