@@ -117,12 +117,14 @@ func movesAreNeeded(s Seen) error {
 	switch {
 	case pods > m.opts.limitsOf(pre.Kind).MaxPods:
 		return fmt.Errorf("%d pods are moved", pods)
-	case s.Before.gangs[pre.For].pace[pre.Kind].Next.After(m.now) && s.Before.gangs[pre.For].check.epoch == 0:
+	case len(units) > 0 && s.Before.gangs[pre.For].pace[pre.Kind].Next.After(m.now) && s.Before.gangs[pre.For].check.epoch == 0:
 		return fmt.Errorf("%v are moved although a recent preemption failed", units)
 	case s.Before.gangs[pre.For].check.epoch != 0:
 		return nil // the plan is of an earlier step: see evictionsAreChecked
 	case !s.fitsWithout(units):
 		return fmt.Errorf("without %v the gang has no capacity, or they have none", units)
+	case slices.ContainsFunc(units, func(u preemption.Unit) bool { return s.Before.preempts(u.Gang) }):
+		return nil // the search could not count the capacity that the victim was reclaiming
 	}
 	for k := range units {
 		if fewer := slices.Delete(slices.Clone(units), k, k+1); s.fitsWithout(fewer) {

@@ -26,6 +26,13 @@ func evictionsAreChecked(s Seen) error {
 	if c.result == nil || c.result.Rejection != nil {
 		return fmt.Errorf("%v are evicted for %s after the check %+v", s.moved(), pre.For, c.result)
 	}
+	isSpared := func(d Decision) bool {
+		set, is := d.(SetNotice)
+		return is && !set.Notice.IsZero() && m.members[set.Pod].notice.IsZero()
+	}
+	if m.groups[pre.For].pinned == nil && slices.ContainsFunc(s.Out, isSpared) {
+		return nil // The gang does not depend on the filters, and a smaller plan has replaced the checked one.
+	}
 	for i, mem := range c.members {
 		if c.alternatives {
 			mem.Node = c.result.Nodes[i]
@@ -42,11 +49,7 @@ func evictionsAreChecked(s Seen) error {
 		stays := g != nil && slices.ContainsFunc(g.order, func(mem *member) bool {
 			return (v.Pod == "" || v.Pod == mem.ID) && mem.runs() && !mem.evicting && !mem.isOnNotice() && g.phase != Leaving
 		})
-		isSpared := slices.ContainsFunc(s.Out, func(d Decision) bool { // It got its notice, and a smaller plan has replaced the checked one.
-			set, is := d.(SetNotice)
-			return is && set.Gang == v.Gang && !set.Notice.IsZero() && m.groups[pre.For].pinned == nil
-		})
-		if stays && !isSpared {
+		if stays {
 			return fmt.Errorf("the plan of %s was checked without %v, which stays", pre.For, v)
 		}
 	}

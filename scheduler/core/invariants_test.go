@@ -37,6 +37,8 @@ type Snapshot struct {
 	gangs       map[gang.ID]gangBefore
 	slots       map[ledger.SlotID]*ledger.Slot
 	preemptions preemption.UnderWay
+	// stored holds the table of the previous leader, until it is restored.
+	stored []StoredHold
 	// evicting holds the members whose eviction is in progress.
 	evicting map[gang.PodID]bool
 	booked   bookedBefore
@@ -65,7 +67,7 @@ type gangBefore struct {
 // Snap takes a Snapshot.
 func (m *Machine) Snap() Snapshot {
 	s := Snapshot{now: m.now, preemptions: slices.Clone(m.holds.Preemptions()), booked: m.snapBooking(), backfilledAt: m.backfilledAt, synced: m.synced, gangs: map[gang.ID]gangBefore{}, slots: map[ledger.SlotID]*ledger.Slot{}, evicting: map[gang.PodID]bool{}}
-	s.promised = map[gang.ID]bool{}
+	s.promised, s.stored = map[gang.ID]bool{}, m.earlierHolds
 	for _, h := range m.holds.All() {
 		s.promised[h.Gang] = h.Promised
 	}
@@ -87,6 +89,12 @@ func (m *Machine) Snap() Snapshot {
 		}
 	}
 	return s
+}
+
+// preempts reports whether a gang was a preemptor, possibly under the previous leader.
+func (s Snapshot) preempts(id gang.ID) bool {
+	return slices.ContainsFunc(s.preemptions, func(pre *preemption.Preemption) bool { return pre.For == id }) ||
+		slices.ContainsFunc(s.stored, func(h StoredHold) bool { return h.Preempts && h.Gang == id })
 }
 
 func (g *group) doneInAll() int { return sum(g.ended) + sum(g.lost) }

@@ -68,9 +68,7 @@ func (m *Machine) shortOfCapacity() *group {
 
 // served returns the started gangs that were not preemptors. A preemptor had its turn when capacity was promised to it.
 func (s Seen) served() []*group {
-	return slices.DeleteFunc(s.started(), func(g *group) bool {
-		return slices.ContainsFunc(s.Before.preemptions, func(pre *preemption.Preemption) bool { return pre.For == g.decl.ID })
-	})
+	return slices.DeleteFunc(s.started(), func(g *group) bool { return s.Before.preempts(g.decl.ID) })
 }
 
 func firstComeFirstServed(s Seen) error {

@@ -230,13 +230,11 @@ func (m *Machine) reviewMemberNotice(g *group, mem *member, saved time.Time) {
 		pre = m.holds.Preemptions().CountsOn(mem.ID, nil)
 	}
 	switch n := mem.notice; {
-	case slot != nil && !slot.Elastic && pre != nil && m.stillWaits(pre): // The member has joined the minimum of its gang.
-		m.holds.Preemptions().Drop(mem.ID)
-		m.setNotice(mem, Notice{})
-		m.searchAgain(pre, "a pod with a notice became part of its job's minimum")
 	case slot == nil || !slot.Elastic, pre == nil && !m.notices.keptUntil().After(m.now):
 		m.holds.Preemptions().Drop(mem.ID)
-		m.setNotice(mem, Notice{})
+		if m.setNotice(mem, Notice{}); pre != nil && m.stillWaits(pre) { // The member has joined the minimum, or has lost its gang.
+			m.searchAgain(pre, "a pod with a notice is no longer above its job's minimum")
+		}
 	case pre == nil:
 		m.alarmAt(g, m.notices.keptUntil())
 	case !mem.noticeHasEnded(m.now, saved):

@@ -171,3 +171,26 @@ func TestAPreemptorTakesTheReservedCapacityOfAnotherFlavor(t *testing.T) {
 	s.wantEvictions(0)
 	s.want(0, 1, 1, 0)
 }
+
+func TestANewLeaderResumesOnlyPreemptionsThatCanSucceed(t *testing.T) {
+	for name, change := range map[string]func(s *steady, borrower *workload){
+		"the victim's gang is deleted": func(s *steady, borrower *workload) { delete(s.Gangs, borrower.id()) },
+		"the preemptor runs, and may not reclaim": func(s *steady, _ *workload) {
+			s.Options.RunningGangsReclaim, s.Bound["owner-001"] = false, "n2"
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSteady(t.Fatalf)
+			s.nodes(3, 16, 4)
+			s.queues(queue.Spec{Name: "x", Deserved: gpusOf(8)}, queue.Spec{Name: "y", Notice: new(time.Hour)})
+			borrower := s.submit(workload{name: "borrower", queue: "y", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+			s.submit(workload{name: "owner", queue: "x", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+			before := len(s.Machine.Preemptions())
+			change(s, borrower)
+			s.forbidFutileEvictions()
+			if s.Restart(); before != 1 || len(s.Machine.Preemptions()) > 0 {
+				t.Errorf("%d preemptions before the restart, and %d after it\n%s", before, len(s.Machine.Preemptions()), s.describe())
+			}
+		})
+	}
+}

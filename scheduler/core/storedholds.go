@@ -56,7 +56,7 @@ func (m *Machine) restoreHolds() {
 	}
 	for _, e := range m.earlierHolds {
 		g := m.groups[e.Gang]
-		if g == nil || !m.deservesHold(g) && (!e.Preempts || g.phase != Started) {
+		if g == nil || !m.deservesHold(g) && (!e.Preempts || g.phase != Started || !m.opts.RunningGangsReclaim) {
 			continue
 		}
 		if g.entitled = e.Entitled; e.Preempts && g.isGrowing() {
