@@ -63,22 +63,27 @@ RACE ?= none
 check: ## lint and test the changed packages, and name their suites (BASE=origin/main)
 	@packages=$$($(RUNNER) changed --base "$(BASE)"); \
 	echo "changed packages: $${packages:-none}"; \
+	echo "building the programs"; \
 	$(MAKE) --no-print-directory --silent setup build $(LINT) $(TESTS) lint-prose; \
 	if [[ $$packages == *./notebooks-api/console* ]]; then $(MAKE) --no-print-directory lint-console; fi; \
 	if [ "$$packages" ]; then \
+		echo "linting and testing the changed packages"; \
 		$(LINT_GO) $$packages; \
 		$(RUNNER) test $(addprefix --except ,$(filter-out ./charts/... ./benchmarks/...,$(E2E_PACKAGES))) $$packages; \
 	fi
 	@$(RUNNER) changed --base "$(BASE)" --suites
 
 test: ## run the unit, property, cluster and end-to-end tests (FRESH=1 ignores cached results)
-	@$(MAKE) --no-print-directory -k -j 1 test-packages test-e2e
+	@# The errors of the first half come last, where the second half cannot hide them.
+	@errors=$$(mktemp); trap 'cat $$errors >&2; rm $$errors' EXIT; \
+	$(MAKE) --no-print-directory -k -j 1 test-packages test-e2e PACKAGE_ERRORS=$$errors
 
 test-packages: test-binaries ## run the tests of each package
-	@$(RUNNER) test --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./...
+	@$(RUNNER) test --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./... $(addprefix 2>,$(PACKAGE_ERRORS))
 
-test-e2e: test-binaries ## run the end-to-end tests on local clusters
-	@$(RUNNER) test $(E2E_PACKAGES)
+test-e2e: PACKAGES = $(E2E_PACKAGES)
+test-e2e: test-binaries ## run the end-to-end tests on local clusters (PACKAGES=./test/jobs/spark selects packages)
+	@$(RUNNER) test $(PACKAGES)
 
 race: build $(TESTS) ## run the tests of each package with the race detector
 	@$(RUNNER) test --race all $(addprefix --except ,$(E2E_PACKAGES)) ./...

@@ -4,7 +4,7 @@
 suites:
   - name: spark
     about: SparkApplications, Connect, client mode and the history server on real Spark
-    covers: [operators/spark, internal/spark, internal/dev/sparkdist, scheduler/source]
+    covers: [operators/spark, internal/spark, internal/dev/sparkdist, internal/demo/app, scheduler/source]
     tools: [helm, skipper, versitygw]
     tests:
       test/jobs/spark:
@@ -30,7 +30,7 @@ suites:
 
   - name: spark-clients
     about: Livy and Airflow clients, and conformance with Spark's own classes
-    covers: [internal/spark, notebooks-api/spark]
+    covers: [internal/spark, internal/demo/app, notebooks-api/spark]
     env: [SPARK_HOME=$CACHE/spark/4.3.0]
     tests:
       internal/spark/sparkconf: [TestExecutorsMatchSparkAtHand]

@@ -132,7 +132,7 @@ func TestACachedResultNeverHidesAFailure(t *testing.T) {
 	c := clone(t)
 	t.Setenv("BREAK", "1") // as if the test were flaky
 	c.expect(false, ran, "--fresh", "test", "./a")
-	c.expect(false, "these packages failed: ./a\n", "test", "./a")
+	c.expect(false, "these packages failed:\n  ./a TestInputs\n", "test", "./a")
 }
 
 func TestOnlyListedTestsMayBeSkipped(t *testing.T) {
@@ -149,7 +149,7 @@ func TestTool(t *testing.T) { t.Skip("cannot install the tool") }`})
 	c.expect(false, "a TestRenamed: no test with this name ran", "--strict", "suite", "one")
 
 	c.write("test/suites.yaml", "suites: [{name: one, tests: {a: [TestSlow]}}]\nskips: {a: [TestTool]}")
-	c.expect(true, ran, "--strict", "test", "./a")
+	c.expect(true, "All skips are expected", "--strict", "test", "./a")
 	c.expect(true, "--- PASS: TestSlow", "--strict", "suite", "one")
 
 	c.write("test/suites.yaml", "")

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// endless is a shell command that does not forward signals to its child.
-const endless = `sh -c "echo started; exec tail -f /dev/null"; true`
+// endless is a shell command that does not forward SIGTERM to its child, and succeeds when that child ends.
+const endless = `trap : TERM; sh -c "echo started; exec tail -f /dev/null"; true`
 
 // interrupt signals a command after it has printed "started", and returns the rest of its output. The output ends only when
 // all descendants have exited, so a process that survives fails the test by its timeout.
@@ -34,22 +34,34 @@ func (c checkout) interrupt(cmd *exec.Cmd, signal syscall.Signal) string {
 	return string(rest)
 }
 
-func TestATerminatedCheckLeavesNoProcess(t *testing.T) {
+func TestATerminatedCheckFailsAndLeavesNoProcess(t *testing.T) {
 	c := newCheckout(t, t.TempDir(), nil)
 	c.interrupt(c.command("run", "endless", "--", "sh", "-c", endless), syscall.SIGTERM)
 }
 
-func TestAnInterruptedScriptLeavesNoProcess(t *testing.T) {
-	script, err := os.ReadFile("../../.ci/run")
-	if err != nil {
-		t.Fatal(err)
+// script returns CI's script in a checkout whose build never ends.
+func script(t *testing.T, uid string) (checkout, *exec.Cmd) {
+	source, err := os.ReadFile("../../.ci/run")
+	c := newCheckout(t, t.TempDir(), map[string]string{
+		".ci/run": string(source), "bin/id": "#!/bin/sh\necho " + uid,
+		"Makefile": "lint-prose setup lint-console histories:\nbuild:\n\t@" + endless,
+	})
+	c.must(err)
+	cmd := exec.Command(c.dir + "/.ci/run")
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+t.TempDir(), "PATH="+c.dir+"/bin:"+os.Getenv("PATH"))
+	return c, cmd
+}
+
+func TestTheScriptNeedsRoot(t *testing.T) {
+	_, cmd := script(t, "1000")
+	if out, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(out), "need root") {
+		t.Errorf("got the error %v and:\n%s", err, out)
 	}
+}
+
+func TestAnInterruptedScriptLeavesNoProcess(t *testing.T) {
 	for signal, want := range map[syscall.Signal]string{syscall.SIGTERM: "ci: interrupted in build\n", syscall.SIGKILL: ""} {
-		c := newCheckout(t, t.TempDir(), map[string]string{
-			".ci/run": string(script), "Makefile": "lint-prose setup lint-console histories:\nbuild:\n\t@" + endless,
-		})
-		cmd := exec.Command(c.dir + "/.ci/run")
-		cmd.Env = append(cmd.Environ(), "TMPDIR="+t.TempDir())
+		c, cmd := script(t, "0")
 		if got := c.interrupt(cmd, signal); !strings.HasSuffix(got, want) {
 			t.Errorf("after the signal %q, the output does not end with %q:\n%s", signal, want, got)
 		}

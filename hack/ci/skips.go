@@ -35,6 +35,10 @@ func (r *testRun) unexpectedSkips(o *outcome) []string {
 	return skips
 }
 
+func (o *outcome) hasSkips() bool {
+	return slices.ContainsFunc(o.tests, func(test results.Test) bool { return test.Action == "skip" })
+}
+
 // checkSkips reports unexpected skips: as an error in a strict run, and as a warning otherwise.
 func (r *testRun) checkSkips() error {
 	var skips []string
@@ -42,6 +46,9 @@ func (r *testRun) checkSkips() error {
 		skips = append(skips, r.unexpectedSkips(o)...)
 	}
 	if len(skips) == 0 {
+		if !slices.Contains(r.args, "-short") && slices.ContainsFunc(r.outcomes, (*outcome).hasSkips) {
+			fmt.Printf("All skips are expected: %s lists them, most as slow tests that a suite runs.\n", suites.File)
+		}
 		return nil
 	}
 	message := fmt.Sprintf("these tests did not run; fix the cause, or list them in %s:\n  %s", suites.File, strings.Join(skips, "\n  "))

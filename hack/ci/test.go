@@ -138,19 +138,32 @@ func (r *testRun) test(b build, packages []testPackage) error {
 	return err
 }
 
-// describeFailure names the packages that have not passed in a run of "go test".
+// shownFailures limits the tests of one package that describeFailure names.
+const shownFailures = 5
+
+// describeFailure names the packages and tests that have not passed in a run of "go test".
 func describeFailure(outcomes map[string]*outcome, exit error) error {
 	var failed []string
 	for _, o := range outcomes {
-		if !o.passed {
-			failed = append(failed, "./"+o.dir)
+		if o.passed {
+			continue
 		}
+		names := []string{"./" + o.dir}
+		for _, test := range o.tests {
+			if test.Action == "fail" && !strings.Contains(test.Name, "/") {
+				names = append(names, test.Name)
+			}
+		}
+		if more := len(names) - 1 - shownFailures; more > 0 {
+			names = append(names[:1+shownFailures], fmt.Sprintf("and %d more", more))
+		}
+		failed = append(failed, strings.Join(names, " "))
 	}
 	if len(failed) == 0 {
 		return fmt.Errorf("go test: %w", exit)
 	}
 	slices.Sort(failed)
-	return fmt.Errorf("these packages failed: %s", strings.Join(failed, " "))
+	return fmt.Errorf("these packages failed:\n  %s", strings.Join(failed, "\n  "))
 }
 
 // save stores a package's result as soon as it is known, so that an interrupted run can resume.

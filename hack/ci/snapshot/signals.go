@@ -1,6 +1,8 @@
 package snapshot
 
 import (
+	"cmp"
+	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -9,8 +11,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// run runs a command, and forwards the signals that end a test. SIGTERM also goes to the command's descendants, because shells
-// and "go generate" do not forward it.
+// run runs a command, and forwards the signals that end a test. A command that got such a signal has failed, whatever its
+// exit code is.
 func run(cmd *exec.Cmd) error {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
@@ -18,21 +20,26 @@ func run(cmd *exec.Cmd) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	ended := make(chan error)
-	go func() { ended <- cmd.Wait() }()
-	for {
-		select {
-		case err := <-ended:
-			return err
-		case s := <-signals:
-			if s == syscall.SIGTERM {
-				for _, pid := range descendants(cmd.Process.Pid) {
-					_ = syscall.Kill(pid, syscall.SIGTERM)
-				}
+	interrupted := make(chan error)
+	go func() { interrupted <- forward(signals, cmd.Process) }()
+	err := cmd.Wait()
+	signal.Stop(signals) // waits for a signal that is being delivered
+	close(signals)
+	return cmp.Or(<-interrupted, err)
+}
+
+// forward sends the signals to a process, and returns an error if there were any. SIGTERM also goes to the descendants, because
+// shells and "go generate" do not forward it.
+func forward(signals <-chan os.Signal, to *os.Process) (err error) {
+	for s := range signals {
+		if err = fmt.Errorf("stopped by the signal %q", s); s == syscall.SIGTERM {
+			for _, pid := range descendants(to.Pid) {
+				_ = syscall.Kill(pid, syscall.SIGTERM)
 			}
-			_ = cmd.Process.Signal(s) // it may have exited already
 		}
+		_ = to.Signal(s) // it may have exited already
 	}
+	return err
 }
 
 // descendants returns the descendants of a process in the caller's process group. A program that starts another group,
