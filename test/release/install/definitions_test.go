@@ -108,7 +108,7 @@ func TestDefinitionsFollowTheChart(t *testing.T) {
 	u.kubectl("get", "sparkapplication", "pi")
 
 	t.Log("install with Volcano's CRDs present and Muster's CRDs missing")
-	u.kubectl("delete", "-f", filepath.Join(today, "crds"))
+	u.deleteDefinitions()
 	u.kubectl("apply", "--server-side", "-f", write("queues.yaml", volcanosQueues(t)))
 	u.must(slices.Concat([]string{"install", "muster", older}, values)...)
 	if columns := u.columns(); columns != 0 {
@@ -127,7 +127,7 @@ func TestDefinitionsFollowTheChart(t *testing.T) {
 	}
 
 	t.Log("install Muster as a subchart, next to queues")
-	u.kubectl("delete", "-f", filepath.Join(today, "crds"))
+	u.deleteDefinitions()
 	platform := platformChart(t, filepath.Join(dir, "platform"))
 	u.must("dependency", "build", platform)
 	u.must("install", "platform", platform, "--set", "muster.image.repository=muster,muster.visibility.enabled=false")
@@ -280,4 +280,14 @@ func platformChart(t *testing.T, dir string) string {
 		}
 	}
 	return dir
+}
+
+// deleteDefinitions deletes the chart's CRDs. It lists their objects first, which makes the API server initialize its caches. If
+// Kubernetes' finalizer finds a cache that is not ready, it can lose its retry, and the CRD stays until the next resync.
+func (u *user) deleteDefinitions() {
+	u.t.Helper()
+	crds := filepath.Join(today, "crds")
+	names := strings.Fields(u.kubectl("get", "-f", crds, "--output=jsonpath={.items[*].metadata.name}"))
+	u.kubectl("get", strings.Join(names, ","), "--all-namespaces", "--chunk-size=0") // A list in chunks would bypass the cache.
+	u.kubectl("delete", "-f", crds)
 }
