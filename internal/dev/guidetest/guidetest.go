@@ -3,11 +3,13 @@ package guidetest
 
 import (
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -37,15 +39,39 @@ func Steps(t *testing.T, page string, minOutputs int) (steps []Step) {
 }
 
 // Environment returns an environment with Muster's binaries, but without a cluster or a configuration. It
-// skips the test if the binaries are missing.
+// skips the test if the binaries are missing. A cluster that is started in this environment ends with the test.
 func Environment(t *testing.T) []string {
 	t.Helper()
 	local := os.Getenv("MUSTER_LOCAL")
 	if local == "" {
 		t.Skip("needs the binaries of make build: run make test-e2e")
 	}
-	return append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
+	env := append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
 		"MUSTER_LOCAL_DIR="+filepath.Join(t.TempDir(), "cluster"), "XDG_CONFIG_HOME="+t.TempDir())
+	stopClusterAtEnd(t, local, env)
+	return env
+}
+
+// stopClusterAtEnd runs "muster-local down" when the test ends, even if its process is killed. The binary is passed as an open
+// file, because the test runner deletes its copy of the checkout right after such an end.
+func stopClusterAtEnd(t *testing.T, local string, env []string) {
+	t.Helper()
+	binary, err := os.Open(local)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer binary.Close()
+	janitor := exec.Command("bash", "-c", "read; muster-local down || exec -a muster-local /dev/fd/3 down")
+	janitor.Env, janitor.Dir, janitor.ExtraFiles, janitor.SysProcAttr = env, "/", []*os.File{binary}, &syscall.SysProcAttr{Setsid: true}
+	alive, err := janitor.StdinPipe()
+	if err := errors.Join(err, janitor.Start()); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := errors.Join(alive.Close(), janitor.Wait()); err != nil {
+			t.Errorf("muster-local down: %v", err)
+		}
+	})
 }
 
 // Run runs each step of a page once, in an empty directory and with additional environment variables. The standard
@@ -58,12 +84,11 @@ func Run(t *testing.T, page string, minOutputs int, variables ...string) {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)
 		defer cancel()
 		shell := exec.CommandContext(ctx, "bash", "-euc", "touch .exports; . ./.exports\n"+commands+"\nexport -p > .exports")
-		var errors strings.Builder
-		shell.Dir, shell.Env, shell.Stderr, shell.WaitDelay = dir, env, &errors, time.Second
+		var messages strings.Builder
+		shell.Dir, shell.Env, shell.Stderr, shell.WaitDelay = dir, env, &messages, time.Second
 		output, err := shell.Output()
-		return string(output), errors.String(), err
+		return string(output), messages.String(), err
 	}
-	t.Cleanup(func() { _, _, _ = run(context.Background(), "muster-local down") })
 	for _, step := range Steps(t, page, minOutputs) {
 		got, stderr, err := run(t.Context(), step.Commands)
 		t.Logf("commands:\n%s\noutput:\n%s%s", step.Commands, got, stderr)

@@ -36,7 +36,6 @@ func newUser(t *testing.T) *user {
 		}
 		return strings.TrimSpace(r.output)
 	}
-	t.Cleanup(func() { output("muster-local down") })
 	ready := output("muster-local up --sim-nodes 1 --sim-node-shape cpu=16,memory=64Gi")
 	u.variables["URL"] = regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(ready)
 	u.variables["TOKEN"], u.variables["KUBECONFIG"] = output("muster-local token"), output("muster-local kubeconfig")

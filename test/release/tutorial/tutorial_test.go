@@ -34,10 +34,6 @@ func TestTutorial(t *testing.T) {
 		output, err := shell.CombinedOutput()
 		return string(output), err
 	}
-	t.Cleanup(func() {
-		setup = ""
-		_, _ = run(context.Background(), "muster-local down") // The last step has stopped the cluster, unless the test failed.
-	})
 	for _, step := range guidetest.Steps(t, page, 5) {
 		commands, want := step.Commands, step.Want
 		var got string
