@@ -63,7 +63,6 @@ RACE ?= none
 check: ## lint and test the changed packages, and name their suites (BASE=origin/main)
 	@packages=$$($(RUNNER) changed --base "$(BASE)"); \
 	echo "changed packages: $${packages:-none}"; \
-	echo "building the programs"; \
 	$(MAKE) --no-print-directory --silent setup build $(LINT) $(TESTS) lint-prose; \
 	if [[ $$packages == *./notebooks-api/console* ]]; then $(MAKE) --no-print-directory lint-console; fi; \
 	if [ "$$packages" ]; then \
@@ -146,7 +145,7 @@ soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's wit
 	$(SOAK) -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle || failed+=" kubelet-model"; \
 	$(SOAK) $(addprefix ./scheduler/,numa cluster ledger planner queue) || failed+=" scheduler-packages"; \
 	unset RAPID_CHECKS; \
-	$(RUNNER) test --fresh $$(grep -rl --include '*_test.go' '"pgregory.net/rapid"' . | xargs -n 1 dirname | sort -u) -- -short \
+	$(RUNNER) test --fresh $$(git grep -l --untracked '"pgregory.net/rapid"' -- '*_test.go' | sed 's|^|./|' | xargs -n 1 dirname | sort -u) -- -short \
 		|| failed+=" all-packages"; \
 	[ -z "$$failed" ] || { echo "soak: FAILED in$$failed"; exit 1; }; echo "soak: ok"
 
@@ -188,6 +187,7 @@ BENCH_OUT := bench-results
 COMMANDS ?= ./cmd/...
 
 build: ## build the binaries into bin/
+	@echo "building the programs"
 	@mkdir -p bin/.built
 	@# go build skips linking if the binary in bin/.built is current.
 	@hack/go-build -ldflags "$(LDFLAGS)" -o bin/.built/ $(COMMANDS)

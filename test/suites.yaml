@@ -4,7 +4,7 @@
 suites:
   - name: spark
     about: SparkApplications, Connect, client mode and the history server on real Spark
-    covers: [operators/spark, internal/spark, internal/dev/sparkdist, internal/demo/app, scheduler/source]
+    covers: [operators/spark, internal/spark, internal/dev/sparkdist, internal/demo/app, scheduler/source, charts/muster/templates/spark-history.yaml]
     tools: [helm, skipper, versitygw]
     tests:
       test/jobs/spark:
@@ -155,7 +155,7 @@ suites:
 
   - name: logs
     about: stored logs in VictoriaLogs, through the API, the CLI and a browser
-    covers: [internal/job/joblog, notebooks-api/console]
+    covers: [internal/job/joblog, notebooks-api/console, charts/muster/templates/logs.yaml]
     tools: [victoria-logs]
     prepare: hack/console-modules
     tests:

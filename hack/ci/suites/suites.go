@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -67,6 +68,9 @@ func (l List) Runs(dir, test string) bool {
 func (s Suite) CoversFile(file string) bool {
 	if strings.HasSuffix(file, "_test.go") && len(s.Tests) > 0 {
 		return s.Tests[file[:max(strings.LastIndex(file, "/"), 0)]] != nil
+	}
+	if rest, isTool := strings.CutPrefix(file, "tools/build/"); isTool && slices.Contains(s.Tools, path.Dir(rest)) {
+		return true
 	}
 	return slices.ContainsFunc(slices.Concat(s.Covers, s.Tests.Dirs()), func(covered string) bool {
 		return strings.HasPrefix(file+"/", covered+"/")

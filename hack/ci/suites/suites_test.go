@@ -65,6 +65,12 @@ func TestATestFileSelectsTheSuitesThatMayRunIt(t *testing.T) {
 	}
 }
 
+func TestAToolSelectsTheSuitesThatUseIt(t *testing.T) {
+	if s := (Suite{Tools: []string{"helm"}}); !s.CoversFile("tools/build/helm/go.mod") || s.CoversFile("tools/build/runc/go.mod") {
+		t.Error("the suite must cover Helm's module, and no other")
+	}
+}
+
 func TestANameSelectsATestOrSomeOfItsSubtests(t *testing.T) {
 	tests := Tests{"a": {"TestAll", "TestSome/^one|^two"}}
 	for test, want := range map[string]bool{
