@@ -67,11 +67,7 @@ func stopClusterAtEnd(t *testing.T, local string, env []string) {
 	if err := errors.Join(err, janitor.Start()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := errors.Join(alive.Close(), janitor.Wait()); err != nil {
-			t.Errorf("muster-local down: %v", err)
-		}
-	})
+	t.Cleanup(func() { _, _ = alive.Close(), janitor.Wait() }) // The command fails if no cluster runs.
 }
 
 // Run runs each step of a page once, in an empty directory and with additional environment variables. The standard
