@@ -108,8 +108,8 @@ func (g *group) mayGrow() bool {
 	if !g.queues.IsShared() {
 		return false
 	}
-	n, assigned := g.nextMembers(), g.assigned
-	defer func() { g.assigned = assigned }()
+	defer g.keepAssignment()()
+	n := g.nextMembers()
 	isWithin := func() bool { return g.queues.IsWithinShare(g.queueName(), g.quotaFor(n)) }
 	return !n.empty() && (isWithin() || g.firstAssignment(g.pools.mightFitLater, isWithin)) && g.deniedReason() == ""
 }

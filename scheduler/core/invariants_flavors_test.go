@@ -113,7 +113,6 @@ func (m *Machine) PoolAllows(id gang.PodID, n *cluster.Node) bool {
 
 // inSomePool reports whether a condition holds for the gang's assignment, or for any other assignment.
 func (m *Machine) inSomePool(g *group, holds func() bool) bool {
-	assigned := g.assigned
-	defer func() { g.assigned = assigned }()
+	defer g.keepAssignment()()
 	return holds() || g.firstAssignment(func(*choice, gang.Pool) bool { return true }, holds)
 }

@@ -342,8 +342,8 @@ func (m *Machine) vacateSlot(g *group, mem *member, end End) {
 	case end == Succeeded, end == Deleted && role.ScalesDown:
 		g.ended[s.Role]++
 		g.freeSlots(s.ID)
-	case g.phase == Leaving, end == Deleted && m.book.Holding(g.decl.ID).Roles[s.Role].Elastic > 0:
-		g.freeSlots(s.ID) // an optional member replaces the member that is gone
+	case g.phase == Leaving, end == Deleted && g.hasSubstitute(s.Role):
+		g.freeSlots(s.ID)
 	default:
 		m.book.Unclaim(s.ID)
 		m.setDeadline(g, s.ID, g.decl.BelowMinimum.Timeout)

@@ -210,6 +210,8 @@ var mutantsOfConvergence = []mutant{
 
 // mutantsOfScenarios are caught by the named tests.
 var mutantsOfScenarios = map[string]mutant{
+	"TestATerminatingVictimDoesNotReplaceADeletedMember": {"a terminating member joins the minimum", "serve.go",
+		"case s.Elastic != g.isDeparting(s):", "case s.Elastic:"},
 	"TestAGangStopsBlockingOthersWhenItsEmptyNodeIsLost": {"a gang that waits for a lost node keeps waiting", "../ledger/book.go",
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++\n\tb.changes.Freed++",
 		"b.table.RemoveNode(name) })\n\tb.changed(name)\n\tb.changes.Nodes++"},
@@ -405,9 +407,9 @@ var (
 	mutantOfEnds = mutant{"a member that ended unseen is waited for", "members.go",
 		"if end == Succeeded {", "if false {"}
 	mutantOfShrinking = mutant{"one above the minimum does not make up for one that was deleted", "members.go",
-		", end == Deleted && m.book.Holding(g.decl.ID).Roles[s.Role].Elastic > 0:", ":"}
+		", end == Deleted && g.hasSubstitute(s.Role):", ":"}
 	mutantOfLeftovers = mutant{"a gang that shrinks keeps unclaimed slots", "serve.go",
-		"min(len(a.Claimant), 1), min(len(b.Claimant), 1)", "0, 0"}
+		"case s.Claimant == \"\":\n\t\t\treturn 0", "case false:\n\t\t\treturn 0"}
 	mutantOfHeirs = mutant{"a gang that raised its minimum is evicted by the next leader", "recover.go",
 		"if m.resuming {", "if false {"}
 	mutantOfPromises = mutant{"quota is promised to two gangs", "../queue/promise.go",

@@ -60,7 +60,7 @@ func TestANewLeaderGivesTheFirstGangTheNoticesThatEndFirst(t *testing.T) {
 	for i := range 3 {
 		owners = append(owners, s.submit(onePod(fmt.Sprint("owner", i), "x", 4, 0)))
 	}
-	s.restartWith(core.RunsLearned{}) // The previous leader has not stored its preemptions.
+	s.RestartWith(core.RunsLearned{}) // The previous leader has not stored its preemptions.
 	s.run(3*time.Minute + 10*time.Second)
 	for _, w := range owners {
 		if s.run(30 * time.Second); s.running(w) == 0 {
@@ -139,20 +139,25 @@ func TestAPreemptorTakesTheCapacityThatIsReservedForALowerPriority(t *testing.T)
 	s.want(0, 3, 1, 0)
 }
 
-// The victim's gang loses another member, and keeps the victim's node for a replacement.
+// The victim's gang loses another node, and keeps the victim's node for a replacement.
 func TestAPreemptorThatFitsOnlyOnBookedNodesGivesUp(t *testing.T) {
 	s := newSteady(t.Fatalf)
-	s.nodes(3, 16, 4)
+	s.nodes(4, 16, 4)
 	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(12)},
 		queue.Spec{Name: "y", Notice: new(time.Minute)}, queue.Spec{Name: "fixed", NotReclaimable: true})
 	s.submit(timed("blocker", "fixed", 16, time.Hour, "n2"))
-	borrower := s.submit(workload{name: "borrower", queue: "y", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
+	early := s.submit(onePod("early", "fixed", 4, time.Hour, "n0"))
+	borrower := s.submit(workload{name: "borrower", queue: "y", minimum: 1, replicas: 2, shape: onNodes(withGPUs(1, 4), "n1", "n3")})
 	s.submit(workload{name: "booked", queue: "x", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n2")})
-	owner := s.submit(onePod("owner", "x", 4, 0, "n0", "n1"))
-	borrower.replicas, s.stuck = 0, map[gang.PodID]bool{"borrower-002": true}
+	owner := s.submit(onePod("owner", "x", 4, 0, "n0", s.Bound["borrower-002"]))
+	early.replicas, borrower.replicas, s.stuck = 0, 0, map[gang.PodID]bool{"borrower-002": true}
 	s.run(time.Minute)
 	s.Restart()
-	s.end("borrower-001", core.Deleted)
+	lost := s.Bound["borrower-001"]
+	s.end("borrower-001", core.Failed)
+	delete(s.Nodes, lost)
+	s.Send(core.NodeGone{Name: lost})
+	s.end("early-001", core.Succeeded)
 	s.end("borrower-002", core.Failed)
 	s.DeliverAll()
 	s.wantMessage(owner, "reserved for a job that goes first")
@@ -192,5 +197,23 @@ func TestANewLeaderResumesOnlyPreemptionsThatCanSucceed(t *testing.T) {
 				t.Errorf("%d preemptions before the restart, and %d after it\n%s", before, len(s.Machine.Preemptions()), s.describe())
 			}
 		})
+	}
+}
+
+func TestATerminatingVictimDoesNotReplaceADeletedMember(t *testing.T) {
+	for _, replicas := range []int{2, 3} { // With three, a newer member can join the minimum.
+		s := newSteady(t.Fatalf)
+		s.nodes(replicas, 16, 4)
+		s.queues(queue.Spec{Name: "x", Deserved: gpusOf(4)}, queue.Spec{Name: "y"})
+		s.submit(workload{name: "borrower", queue: "y", minimum: 1, replicas: replicas, shape: withGPUs(1, 4)})
+		s.stuck = map[gang.PodID]bool{"borrower-002": true}
+		s.submit(onePod("owner", "x", 4, 0, s.Bound["borrower-002"]))
+		s.forbidFutileEvictions()
+		s.end("borrower-001", core.Deleted)
+		s.run(10 * time.Second)
+		s.stuck = nil
+		s.run(10 * time.Second)
+		s.wantEvictions(1)
+		s.want(replicas-1, 1)
 	}
 }

@@ -44,8 +44,7 @@ func (p *pass) preemptOutOfTurn(g *group, isFirst bool) bool {
 
 // hasTurnInAnyPool reports whether a gang with a choice of pools could preempt out of turn in one of them.
 func (m *Machine) hasTurnInAnyPool(g *group, isFirst bool) bool {
-	assigned := g.assigned
-	defer func() { g.assigned = assigned }()
+	defer g.keepAssignment()()
 	return m.queues.IsShared() && g.firstAssignment(m.pools.mightFitLater, func() bool {
 		return m.mayClaimShare(g) || isFirst && m.mightPreempt(g)
 	})

@@ -82,9 +82,9 @@ func (m *Machine) startElsewhere(g *group) {
 		return
 	}
 	pre.TriedIn = freed
-	if assigned := g.assigned; !m.checkFreeNodes(g) && g.phase == Waiting {
+	if restore := g.keepAssignment(); !m.checkFreeNodes(g) && g.phase == Waiting {
 		m.inAnyPoolOfPreemptor(g, func() bool { return m.checkFreeNodes(g) })
-		g.assigned = assigned // The preemption continues until the check has passed.
+		restore() // The preemption continues until the check has passed.
 	}
 	if g.check == nil {
 		m.spareVictims(g, m.noticedFor(pre), due)

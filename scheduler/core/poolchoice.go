@@ -83,6 +83,12 @@ func (g *group) firstAssignment(suitable func(*choice, gang.Pool) bool, try func
 	return false
 }
 
+// keepAssignment returns a function that restores the gang's current assignment.
+func (g *group) keepAssignment() (restore func()) {
+	assigned := g.assigned
+	return func() { g.assigned = assigned }
+}
+
 // firstFreeAssignment is like firstAssignment, for the pools that might fit now. Pools in which the gang needs a suspected node
 // come last, because the quarantine can identify a bad node only if the retries of failed jobs run elsewhere.
 func (g *group) firstFreeAssignment(try func() bool) bool {

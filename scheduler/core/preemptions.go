@@ -155,26 +155,29 @@ func (m *Machine) whyPreemptionFailed(pre *preemption.Preemption) string {
 		return "the job or its queue changed"
 	}
 	g := m.groups[pre.For]
-	planned, ended := g.phase == Waiting && g.pinned == nil, len(pre.Departing) == 0
-	switch {
+	switch ended := len(pre.Departing) == 0; {
 	case pre.AwaitsDeletionUntil.After(m.now) && pre.Until.After(m.now):
 		m.alarmAt(g, pre.AwaitsDeletionUntil)
 	case g.pinned != nil && g.rechecks >= maxRechecks:
 		g.futile.rejected = g.futile.evictedFor != ""
 		return pre.Obstacle
-	case planned && g.attempt.failed && !g.attempt.blocksOthers:
+	case g.phase == Waiting && g.pinned == nil && g.attempt.failed && !g.attempt.blocksOthers:
 		return "it would not help any more"
-	case planned && ended && g.attempt.failed && g.attempt.changes.Freed == m.book.Changes().Freed:
-		return tookCapacity
 	case ended && !g.hasQuotaNow(m.holds):
 		return "others took the quota"
-	case ended && g.forRunning && g.pinned == nil, // startPreemptors has just tried to place the gang
-		planned && ended && g.heldBack > admission.Quota && pre.TriedAt.Equal(m.now): // It fits only where it would delay a hold.
+	case ended && g.pinned == nil && g.hasTriedInVain(pre):
 		return tookCapacity
 	case !pre.Until.After(m.now):
 		return pre.WhyTimedOut(m.opts.limitsOf(pre.Kind)) + g.noteStuckVictims(m.members)
 	}
 	return ""
+}
+
+// hasTriedInVain reports whether a preemptor has found no place on the capacity that is free now, or only a place where it would
+// delay a hold. startPreemptors tries to place a running gang in every step.
+func (g *group) hasTriedInVain(pre *preemption.Preemption) bool {
+	return g.forRunning || g.attempt.failed && g.attempt.changes.Freed == g.book.Changes().Freed ||
+		g.heldBack > admission.Quota && pre.TriedAt.Equal(g.now)
 }
 
 // cancelPreemption ends a preemption without a start. Victims that have not been evicted yet keep running.

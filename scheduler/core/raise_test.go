@@ -219,7 +219,7 @@ func TestANewLeaderCompletesAPartlyBoundGangBeforeAPromise(t *testing.T) {
 	s.run(time.Minute)
 	stored, _ := s.Machine.Learned(0)
 	s.raise(partial, 2)
-	s.restartWith(stored)
+	s.RestartWith(stored)
 	s.run(time.Minute)
 	s.want(4, 3, 0)
 }

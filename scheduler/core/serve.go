@@ -191,13 +191,22 @@ func aligns(n *cluster.Node, s, held *gang.Shape) bool {
 
 // rebalance reclassifies a gang's slots as required or optional (elastic). An optional member takes the place of a lost
 // required member. If the gang has more required slots than its minimum size, the slots without a pod are freed first,
-// and the remaining surplus slots become optional.
+// and the remaining surplus slots become optional. Departing members are the last to join the minimum, and the first to leave it.
 func (g *group) rebalance() {
 	if g.isBalanced() {
 		return
 	}
 	slots := g.book.OfGang(g.decl.ID)
-	slices.SortStableFunc(slots, func(a, b *ledger.Slot) int { return cmp.Compare(min(len(a.Claimant), 1), min(len(b.Claimant), 1)) })
+	rank := func(s *ledger.Slot) int {
+		switch {
+		case s.Claimant == "":
+			return 0
+		case s.Elastic != g.isDeparting(s):
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(slots, func(a, b *ledger.Slot) int { return cmp.Compare(rank(a), rank(b)) })
 	for _, s := range slots {
 		lack := g.slotsLacking(s.Role)
 		switch {
@@ -209,6 +218,19 @@ func (g *group) rebalance() {
 			g.book.SetElastic(s.ID, true)
 		}
 	}
+}
+
+// hasSubstitute reports whether an optional member can take the place of a required member of a role.
+func (g *group) hasSubstitute(role string) bool {
+	h := g.book.Holding(g.decl.ID)
+	return h.Roles[role].Elastic > 0 &&
+		slices.ContainsFunc(h.Slots, func(s *ledger.Slot) bool { return s.Elastic && s.Role == role && !g.isDeparting(s) })
+}
+
+// isDeparting reports whether the member in a slot is terminating or being evicted.
+func (g *group) isDeparting(s *ledger.Slot) bool {
+	mem := g.members[s.Claimant]
+	return mem != nil && (mem.terminating || mem.evicting)
 }
 
 // refillMinimum turns running optional members into required members, in place of required members that have succeeded.

@@ -154,15 +154,6 @@ func (s *steady) run(d time.Duration) {
 	}
 }
 
-// restartWith restarts the scheduler, which finds the given state instead of its latest one.
-func (s *steady) restartWith(stored core.RunsLearned) {
-	s.Crash(func(string) bool { return false })
-	s.Learned = stored
-	for _, e := range append(s.Existing(), core.Synced{}) {
-		s.Step(e)
-	}
-}
-
 // forbidFutileEvictions fails as soon as a preemption ends without a start.
 func (s *steady) forbidFutileEvictions() {
 	observe := s.Observe

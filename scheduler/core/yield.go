@@ -83,14 +83,15 @@ func (m *Machine) displaceLowerPriorities(g *group) {
 		return
 	}
 	placeOn := func(reserved []ledger.SlotID) (shares []planner.Share) {
-		assigned, fits := g.assigned, func() bool {
+		defer g.keepAssignment()()
+		fits := func() bool {
 			j := m.jobOf(g, g.need(), new(m.request(g, g.need())))
 			j.Kept = slices.Concat(j.Kept, reserved)
 			shares = m.holds.Decide(j).Shares
 			return len(shares) > 0
 		}
-		if !fits() && g.firstAssignment(g.pools.mightFitLater, fits) {
-			g.assigned = assigned
+		if !fits() {
+			g.firstAssignment(g.pools.mightFitLater, fits)
 		}
 		return shares
 	}

@@ -191,12 +191,19 @@ func (w *World) Crash(keep func(line string) bool) {
 // Restart crashes the scheduler, drops all messages in transit, and sends the existing objects to the new Machine,
 // ordered by kind and name.
 func (w *World) Restart() {
+	learned, _ := w.Machine.Learned(0)
+	w.RestartWith(learned)
+	w.DeliverAll()
+}
+
+// RestartWith is like Restart, but the new Machine finds the given state instead of the latest one, and its first messages
+// stay in transit.
+func (w *World) RestartWith(stored core.RunsLearned) {
 	w.Crash(func(string) bool { return false })
-	for _, e := range w.Existing() {
+	w.Learned = stored
+	for _, e := range append(w.Existing(), core.Synced{}) {
 		w.Step(e)
 	}
-	w.Step(core.Synced{})
-	w.DeliverAll()
 }
 
 // Existing returns the events that the sources send at startup.
