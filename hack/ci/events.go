@@ -29,6 +29,7 @@ type outcome struct {
 	observation
 	key            string
 	tests          []results.Test
+	output         transcript
 	seconds        float64
 	cached, passed bool
 }
@@ -52,6 +53,7 @@ func follow(stream io.Reader, outcomes map[string]*outcome, done func(*outcome) 
 		}
 		active.note(&e)
 		o, id := outcomes[e.Package], [2]string{e.Package, e.Test}
+		o.output.note(&e)
 		test := running[id]
 		switch ended := e.Action == "pass" || e.Action == "fail" || e.Action == "skip"; {
 		case ended && e.Test == "":

@@ -62,7 +62,7 @@ func (c checkout) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// expect runs the command, and checks whether it succeeds and what it prints.
+// expect runs the command, and checks its result and that its output contains a text.
 func (c checkout) expect(succeeds bool, output string, args ...string) {
 	c.Helper()
 	if out, err := c.command(args...).CombinedOutput(); (err == nil) != succeeds || !strings.Contains(string(out), output) {
@@ -133,6 +133,31 @@ func TestACachedResultNeverHidesAFailure(t *testing.T) {
 	t.Setenv("BREAK", "1") // as if the test were flaky
 	c.expect(false, ran, "--fresh", "test", "./a")
 	c.expect(false, "these packages failed:\n  ./a TestInputs\n", "test", "./a")
+}
+
+func TestARepeatedErrorIsPrintedOnce(t *testing.T) {
+	test := func(body string) string { return "package p\nimport (\"os\"; \"testing\")\nvar _ = os.Exit\n" + body }
+	c := newCheckout(t, t.TempDir(), map[string]string{
+		"format": "#!/bin/sh\ncat > /dev/null",
+		"a/a_test.go": test(`func TestA(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }
+func TestB(t *testing.T) { t.Run("row", func(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }) }
+func TestPasses(t *testing.T) { t.Log("chatter") }`),
+		"b/b_test.go": test(`func TestC(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }
+func TestD(t *testing.T) { for i := range 9 { t.Run("", func(t *testing.T) { t.Error("wrong row", i) }) } }`),
+		"crash/a_test.go": test(`func TestCrash(t *testing.T) { done := make(chan int); go panic("crashed"); <-done }`),
+		"exit/a_test.go":  test(`func TestMain(*testing.M) { println("no cluster"); os.Exit(3) }`),
+	})
+	t.Setenv("TMPDIR", t.TempDir())
+	out, _ := c.command("test", "./...").Output()
+	_, file, _ := strings.Cut(string(out), "not shown: 6. The complete output is in ")
+	log, _ := os.ReadFile(strings.TrimSpace(file))
+	for text, want := range map[string][2]int{
+		"one typo": {1, 3}, "wrong row": {5, 9}, "panic: crashed": {1, 1}, "no cluster": {1, 1}, "chatter": {0, 0},
+	} {
+		if got := [2]int{strings.Count(string(out), text), strings.Count(string(log), text)}; got != want {
+			t.Errorf("%q: got %v in the output and the log, want %v:\n%s", text, got, want, out)
+		}
+	}
 }
 
 func TestOnlyListedTestsMayBeSkipped(t *testing.T) {

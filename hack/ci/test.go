@@ -8,7 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -72,7 +71,7 @@ func (r *testRun) run() (err error) {
 	if err != nil {
 		return err
 	}
-	formatter := exec.Command(r.gotestsum, "--format", "pkgname", "--hide-summary=skipped",
+	formatter := exec.Command(r.gotestsum, "--format", "pkgname", "--hide-summary=skipped,failed",
 		"--jsonfile", filepath.Join(r.store.Files.Dir, "..", "events.json"), "--raw-command", "--", "cat")
 	formatter.Stdout, formatter.Stderr = os.Stdout, os.Stderr
 	events, err := formatter.StdinPipe()
@@ -82,7 +81,7 @@ func (r *testRun) run() (err error) {
 	r.events = events
 	err = errors.Join(r.test(build{env: r.env}, plain), r.test(build{race: true, env: r.env}, raced), events.Close(), formatter.Wait())
 	printTimes(os.Stdout, r.outcomes)
-	return errors.Join(err, r.checkSkips())
+	return errors.Join(err, printFailures(os.Stdout, r.outcomes), r.checkSkips())
 }
 
 // packages returns the packages that run without and with the race detector.
@@ -113,7 +112,8 @@ func (r *testRun) test(b build, packages []testPackage) error {
 		fmt.Sprintf("-exec='%s' exec '%s' '%s'", self, files.Dir, files.Scratch))
 	running := map[string]*outcome{}
 	for _, p := range packages {
-		o := &outcome{testPackage: p, key: resultKey(cmd.Environ(), append([]string{p.dir, p.digest, fmt.Sprint(b.race)}, r.args...)...)}
+		key := resultKey(cmd.Environ(), append([]string{p.dir, p.digest, fmt.Sprint(b.race)}, r.args...)...)
+		o := &outcome{testPackage: p, key: key, output: transcript{}}
 		r.outcomes = append(r.outcomes, o)
 		if result, found := r.store.Get(o.key); found && !r.fresh {
 			o.tests, o.cached, o.passed = result.Tests, true, true
@@ -136,34 +136,6 @@ func (r *testRun) test(b build, packages []testPackage) error {
 		return errors.Join(err, describeFailure(running, exit))
 	}
 	return err
-}
-
-// shownFailures limits the tests of one package that describeFailure names.
-const shownFailures = 5
-
-// describeFailure names the packages and tests that have not passed in a run of "go test".
-func describeFailure(outcomes map[string]*outcome, exit error) error {
-	var failed []string
-	for _, o := range outcomes {
-		if o.passed {
-			continue
-		}
-		names := []string{"./" + o.dir}
-		for _, test := range o.tests {
-			if test.Action == "fail" && !strings.Contains(test.Name, "/") {
-				names = append(names, test.Name)
-			}
-		}
-		if more := len(names) - 1 - shownFailures; more > 0 {
-			names = append(names[:1+shownFailures], fmt.Sprintf("and %d more", more))
-		}
-		failed = append(failed, strings.Join(names, " "))
-	}
-	if len(failed) == 0 {
-		return fmt.Errorf("go test: %w", exit)
-	}
-	slices.Sort(failed)
-	return fmt.Errorf("these packages failed:\n  %s", strings.Join(failed, "\n  "))
 }
 
 // save stores a package's result as soon as it is known, so that an interrupted run can resume.
