@@ -111,7 +111,7 @@ suites:
 
   - name: controllers
     about: the real JobSet, LeaderWorkerSet, KubeRay and Kubeflow controllers
-    covers: [scheduler/source, tools/peers]
+    covers: [scheduler/source]
     tools: [helm, gang-controllers, job-operators, mpi-operator, trainer]
     tests:
       test/scheduler/controllers: [TestGangsOfOtherControllersStartWhole]
@@ -119,7 +119,7 @@ suites:
 
   - name: karpenter
     about: Karpenter adds nodes for gangs
-    covers: [scheduler/effects, tools/peers/karpenter]
+    covers: [scheduler/effects]
     tools: [karpenter]
     env: [MUSTER_TEST_KARPENTER=1]
     tests:

@@ -30,8 +30,12 @@ func printCovering(files, readers []string) error {
 		files = append(files, importers[path.Dir(file)]...)
 		delete(importers, path.Dir(file))
 	}
+	var tests []testFile
+	for _, name := range readers {
+		tests = append(tests, readTestFile(name))
+	}
 	covering := slices.DeleteFunc(list.Suites, func(s suites.Suite) bool {
-		return !slices.ContainsFunc(files, s.CoversFile) && !slices.ContainsFunc(readers, func(file string) bool { return runsTestOf(s, file) })
+		return !slices.ContainsFunc(files, s.CoversFile) && !slices.ContainsFunc(tests, func(f testFile) bool { return f.runsIn(s) })
 	})
 	switch {
 	case len(files) == 0:
@@ -46,16 +50,29 @@ func printCovering(files, readers []string) error {
 
 var testDeclaration = regexp.MustCompile(`(?m)^func (Test\w+)\(\w+ \*testing\.T\)`)
 
-// runsTestOf reports whether a suite runs a test that a file declares. A file without tests can serve its whole package.
-func runsTestOf(s suites.Suite, file string) bool {
-	source, _ := os.ReadFile(file)
-	declared := testDeclaration.FindAllStringSubmatch(string(source), -1)
-	if len(declared) == 0 || len(s.Tests) == 0 {
-		return s.CoversFile(file)
+// testFile is a file and the names of the tests that it declares.
+type testFile struct {
+	name  string
+	tests []string
+}
+
+func readTestFile(name string) testFile {
+	f := testFile{name: name}
+	source, _ := os.ReadFile(name)
+	for _, match := range testDeclaration.FindAllStringSubmatch(string(source), -1) {
+		f.tests = append(f.tests, match[1])
 	}
-	return slices.ContainsFunc(s.Tests[path.Dir(file)], func(name string) bool {
+	return f
+}
+
+// runsIn reports whether a suite runs one of the file's tests. A file without tests can serve its whole package.
+func (f testFile) runsIn(s suites.Suite) bool {
+	if len(f.tests) == 0 || len(s.Tests) == 0 {
+		return s.CoversFile(f.name)
+	}
+	return slices.ContainsFunc(s.Tests[path.Dir(f.name)], func(name string) bool {
 		test, _, _ := strings.Cut(name, "/")
-		return slices.ContainsFunc(declared, func(match []string) bool { return match[1] == test })
+		return slices.Contains(f.tests, test)
 	})
 }
 

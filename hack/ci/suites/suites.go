@@ -67,9 +67,10 @@ func (l List) Runs(dir, test string) bool {
 // its package, or might do so through their command.
 func (s Suite) CoversFile(file string) bool {
 	if strings.HasSuffix(file, "_test.go") && len(s.Tests) > 0 {
-		return s.Tests[file[:max(strings.LastIndex(file, "/"), 0)]] != nil
+		return s.Tests[path.Dir(file)] != nil
 	}
-	if rest, isTool := strings.CutPrefix(file, "tools/build/"); isTool && slices.Contains(s.Tools, path.Dir(rest)) {
+	// A tool's module is tools/GROUP/NAME.
+	if parts := strings.Split(file, "/"); len(parts) > 3 && parts[0] == "tools" && slices.Contains(s.Tools, parts[2]) {
 		return true
 	}
 	return slices.ContainsFunc(slices.Concat(s.Covers, s.Tests.Dirs()), func(covered string) bool {

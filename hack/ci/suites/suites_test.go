@@ -66,8 +66,14 @@ func TestATestFileSelectsTheSuitesThatMayRunIt(t *testing.T) {
 }
 
 func TestAToolSelectsTheSuitesThatUseIt(t *testing.T) {
-	if s := (Suite{Tools: []string{"helm"}}); !s.CoversFile("tools/build/helm/go.mod") || s.CoversFile("tools/build/runc/go.mod") {
-		t.Error("the suite must cover Helm's module, and no other")
+	s := Suite{Tools: []string{"helm", "karpenter", "multus"}}
+	for file, want := range map[string]bool{
+		"tools/build/helm/go.mod": true, "tools/peers/karpenter/cmd/main.go": true, "tools/cluster/multus/go.sum": true,
+		"tools/cluster/runc/go.mod": false, "docs/admin/helm/page.md": false,
+	} {
+		if got := s.CoversFile(file); got != want {
+			t.Errorf("%s: got %t", file, got)
+		}
 	}
 }
 
