@@ -39,24 +39,24 @@ func Steps(t *testing.T, page string, minOutputs int) (steps []Step) {
 }
 
 // Environment returns an environment with Muster's binaries, but without a cluster or a configuration. It
-// skips the test if the binaries are missing. A cluster that is started in this environment ends with the test.
+// skips the test if the binaries are missing.
 func Environment(t *testing.T) []string {
 	t.Helper()
 	local := os.Getenv("MUSTER_LOCAL")
 	if local == "" {
 		t.Skip("needs the binaries of make build: run make test-e2e")
 	}
-	env := append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
+	return append(os.Environ(), "PATH="+filepath.Dir(local)+":"+os.Getenv("PATH"),
 		"MUSTER_LOCAL_DIR="+filepath.Join(t.TempDir(), "cluster"), "XDG_CONFIG_HOME="+t.TempDir())
-	stopClusterAtEnd(t, local, env)
-	return env
 }
 
-// stopClusterAtEnd runs "muster-local down" when the test ends, even if its process is killed. The binary is passed as an open
-// file, because the test runner deletes its copy of the checkout right after such an end.
-func stopClusterAtEnd(t *testing.T, local string, env []string) {
+// ClusterEnvironment returns an [Environment] for commands that start a cluster. It runs "muster-local down" when the test
+// ends, even if its process is killed.
+func ClusterEnvironment(t *testing.T) []string {
 	t.Helper()
-	binary, err := os.Open(local)
+	env := Environment(t)
+	// The binary is passed as an open file, because a killed test runner's copy of the checkout is deleted.
+	binary, err := os.Open(os.Getenv("MUSTER_LOCAL"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,13 +68,14 @@ func stopClusterAtEnd(t *testing.T, local string, env []string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _ = alive.Close(), janitor.Wait() }) // The command fails if no cluster runs.
+	return env
 }
 
 // Run runs each step of a page once, in an empty directory and with additional environment variables. The standard
 // output must match the page exactly. See Steps for minOutputs.
 func Run(t *testing.T, page string, minOutputs int, variables ...string) {
 	t.Helper()
-	env, dir := append(Environment(t), variables...), t.TempDir()
+	env, dir := append(ClusterEnvironment(t), variables...), t.TempDir()
 	// Each block inherits the exported variables of the previous block, as in the reader's shell.
 	run := func(ctx context.Context, commands string) (stdout, stderr string, err error) {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Minute)

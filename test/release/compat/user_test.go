@@ -28,7 +28,7 @@ func newUser(t *testing.T) *user {
 	if testing.Short() {
 		t.Skip("starts a whole cluster: not with -short")
 	}
-	u := &user{t: t, dir: t.TempDir(), env: guidetest.Environment(t), variables: map[string]string{}}
+	u := &user{t: t, dir: t.TempDir(), env: guidetest.ClusterEnvironment(t), variables: map[string]string{}}
 	output := func(command string) string {
 		r := u.do(step{Do: command})
 		if r.Code != 0 {
@@ -36,6 +36,7 @@ func newUser(t *testing.T) *user {
 		}
 		return strings.TrimSpace(r.output)
 	}
+	t.Cleanup(func() { output("muster-local down") })
 	ready := output("muster-local up --sim-nodes 1 --sim-node-shape cpu=16,memory=64Gi")
 	u.variables["URL"] = regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(ready)
 	u.variables["TOKEN"], u.variables["KUBECONFIG"] = output("muster-local token"), output("muster-local kubeconfig")

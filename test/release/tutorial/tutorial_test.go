@@ -25,7 +25,7 @@ func TestTutorial(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a cluster: run make test-e2e")
 	}
-	env := guidetest.Environment(t)
+	env := guidetest.ClusterEnvironment(t)
 	// setup holds the blocks that change the state of the reader's shell.
 	setup := ""
 	run := func(ctx context.Context, commands string) (string, error) {
