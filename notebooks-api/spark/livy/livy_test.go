@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -248,7 +249,9 @@ func TestBusySessionIsNotIdle(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, programFile), []byte(program), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	look := exec.CommandContext(t.Context(), "python3", filepath.Join("testdata", "idle.py"))
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute) // A broken session might never end.
+	defer cancel()
+	look := exec.CommandContext(ctx, "python3", filepath.Join("testdata", "idle.py"))
 	look.Env = append(os.Environ(), "PYTHONPATH="+dir, "PYTHONDONTWRITEBYTECODE=1")
 	text, err := look.CombinedOutput()
 	if want := "'' '' 'it was idle for 60 s'\n"; err != nil || string(text) != want {

@@ -2,8 +2,11 @@
 seconds after the statement ends."""
 
 import json
+import os
+import sys
 import threading
 import time
+import traceback
 
 import session
 
@@ -22,5 +25,12 @@ def probe():
         running.changed.notify_all()
 
 
-threading.Thread(target=probe).start()
+def crash(failure):
+    """Ends the process after an error in any thread, because the other threads would wait forever."""
+    traceback.print_exception(failure.exc_type, failure.exc_value, failure.exc_traceback, file=sys.__stderr__)
+    os._exit(1)
+
+
+threading.excepthook = crash
+threading.Thread(target=probe, daemon=True).start()
 running.run(session.Spark)
