@@ -61,8 +61,10 @@ func TestTheDashboardHasTheQueriesOfWorkloads(t *testing.T) {
 	if err == nil && *update {
 		err = os.WriteFile(file, want, 0o600)
 	}
-	if err != nil || !bytes.Equal(readFile(t, file), want) {
-		t.Errorf("%s is out of date: run make generate (error %v)", file, err)
+	if err != nil {
+		t.Error(err)
+	} else if !bytes.Equal(readFile(t, file), want) {
+		t.Errorf("%s is out of date: run make generate", file)
 	}
 }
 

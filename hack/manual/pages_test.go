@@ -212,8 +212,10 @@ func TestGeneratedReferenceIsCurrent(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, err := os.ReadFile(filepath.Join(root, g.path)); err != nil || string(got) != want {
-				t.Errorf("%s is out of date: run make generate (%v)", g.path, err)
+			if got, err := os.ReadFile(filepath.Join(root, g.path)); err != nil {
+				t.Errorf("%v: run make generate", err)
+			} else if string(got) != want {
+				t.Errorf("%s is out of date: run make generate", g.path)
 			}
 		})
 	}

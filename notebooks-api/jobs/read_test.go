@@ -43,8 +43,10 @@ func TestAManifestIsTheSameHoweverItWasSaved(t *testing.T) {
 			t.Errorf("%s: the parsed job differs", name)
 		}
 	}
-	if shown, err := json.Marshal(example()); err != nil || mustDigest(t, shown) != want {
-		t.Errorf("the OpenAPI example differs from docs/examples/job.json (%v)", err)
+	if shown, err := json.Marshal(example()); err != nil {
+		t.Error(err)
+	} else if mustDigest(t, shown) != want {
+		t.Errorf("docs/examples/job.json differs from the OpenAPI example; change the file, or the function example, which returns:\n%s", shown)
 	}
 }
 
