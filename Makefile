@@ -31,9 +31,14 @@ SEED ?= 1
 export RAPID_SEED       := $(SEED)
 export MUSTER_TEST_SEED ?= $(SEED)
 
+# The tests stop when the outermost make ends.
+ifndef OUTER_MAKE
+export OUTER_MAKE := $(shell echo $$PPID)
+endif
+
 # hack/ci skips the checks that have passed on the same files, unless FRESH is set. With STRICT, an unexpected skip fails.
 enabled = $(filter-out 0 false,$(1))
-RUNNER  = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
+RUNNER  = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" --owner $(OUTER_MAKE) $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
 
 .PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories guarantees mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
 
@@ -139,15 +144,15 @@ share = $$(($(HISTORIES) / $(1)))
 soak: export RAPID_SEED := 0
 soak: export RAPID_NOFAILFILE := true
 soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's with many cases (HISTORIES=10000)
-	@failed=; \
-	hack/histories '^TestHistories|^TestGuarantee|^TestNoAlignedMember' 0 $(HISTORIES) || failed+=" histories"; \
+	@failed=; log=$$(mktemp); trap 'rm $$log' EXIT; logged() { "$$@" | tee -a $$log; }; \
+	logged hack/histories '^TestHistories|^TestGuarantee|^TestNoAlignedMember' 0 $(HISTORIES) || failed+=" histories"; \
 	export RAPID_CHECKS=$$(($(HISTORIES) < 100 ? 100 : $(HISTORIES))); \
-	$(SOAK) -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle || failed+=" kubelet-model"; \
-	$(SOAK) $(addprefix ./scheduler/,numa cluster ledger planner queue) || failed+=" scheduler-packages"; \
+	logged $(SOAK) -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle || failed+=" kubelet-model"; \
+	logged $(SOAK) $(addprefix ./scheduler/,numa cluster ledger planner queue) || failed+=" scheduler-packages"; \
 	unset RAPID_CHECKS; \
-	$(RUNNER) test --fresh $$(git grep -l --untracked '"pgregory.net/rapid"' -- '*_test.go' | sed 's|^|./|' | xargs -n 1 dirname | sort -u) -- -short \
+	logged $(RUNNER) test --fresh $$(git grep -l --untracked '"pgregory.net/rapid"' -- '*_test.go' | sed 's|^|./|' | xargs -n 1 dirname | sort -u) -- -short \
 		|| failed+=" all-packages"; \
-	[ -z "$$failed" ] || { echo "soak: FAILED in$$failed"; exit 1; }; echo "soak: ok"
+	[ -z "$$failed" ] || { echo "soak: FAILED in$$failed"; grep 'To reproduce' $$log | sort -u; exit 1; }; echo "soak: ok"
 
 # The kubelet's model uses only one core, so it runs first, while CI's other stages use the rest. A test also runs on one
 # core, so the longest test is split by seed.
@@ -223,8 +228,7 @@ generate: ## regenerate the deep copy functions, CRDs and reference pages
 	@$(MAKE) --no-print-directory build
 	go generate ./hack/manual
 
-# The tests of hack/manual check the reference pages.
-check-generated: ## check that the generated files are current
+check-generated: ## check that the generated code is current; the tests of hack/manual check the reference pages
 	@$(RUNNER) run generated --fix "make generate" -- $(GENERATE)
 	@$(RUNNER) run console-types --fix "make console-types" -- make -s console-types
 

@@ -34,22 +34,29 @@ func (t transcript) note(e *event) {
 // temporary files.
 var incidentalPattern = regexp.MustCompile(`(?m)^\s+\S+\.go:\d+: |` + regexp.QuoteMeta(os.TempDir()) + `/\S+`)
 
+// repeats reports whether an error equals an earlier error, or quotes an earlier error of several lines.
+func repeats(cause, earlier string) bool {
+	return cause == earlier || strings.Contains(earlier, "\n") && strings.Contains(cause, earlier)
+}
+
 // printFailures prints the output of the failed tests. It prints a repeated error once, and limits the errors of each package. If it
 // leaves anything out, it writes the complete output to a temporary file.
 func printFailures(w io.Writer, outcomes []*outcome) error {
 	var complete strings.Builder
-	seen, omitted := map[string]bool{}, 0
+	var seen []string
+	omitted := 0
 	for _, o := range outcomes {
 		shown := 0
 		for _, test := range slices.Sorted(maps.Keys(o.output)) {
 			output := strings.Join(o.output[test], "")
-			report, cause := fmt.Sprintf("\n=== FAIL: ./%s %s\n%s", o.dir, test, output), incidentalPattern.ReplaceAllString(output, "")
+			report := fmt.Sprintf("\n=== FAIL: ./%s %s\n%s", o.dir, test, output)
+			cause := strings.TrimSpace(incidentalPattern.ReplaceAllString(output, ""))
 			complete.WriteString(report)
-			if seen[cause] || shown == shownFailures {
+			if shown == shownFailures || slices.ContainsFunc(seen, func(earlier string) bool { return repeats(cause, earlier) }) {
 				omitted++
 				continue
 			}
-			seen[cause] = true
+			seen = append(seen, cause)
 			shown++
 			fmt.Fprint(w, report)
 		}

@@ -16,6 +16,7 @@ type options struct {
 	gotestsum string
 	fresh     bool
 	strict    bool
+	owner     int
 }
 
 // errReported is a failure whose cause a child process has already printed.
@@ -29,7 +30,17 @@ func main() {
 	flags.StringVar(&o.gotestsum, "gotestsum", "gotestsum", "the binary that formats the tests' output")
 	flags.BoolVar(&o.fresh, "fresh", false, "ignore cached results")
 	flags.BoolVar(&o.strict, "strict", false, "fail if a test is skipped unexpectedly")
-	root.AddCommand(testCommand(&o), runCommand(&o), suiteCommand(&o), changedCommand(), toolsCommand(), execCommand())
+	flags.IntVar(&o.owner, "owner", 0, "the ID of a process whose end stops the command")
+	run, execute := runCommand(&o), execCommand()
+	root.AddCommand(testCommand(&o), run, suiteCommand(&o), changedCommand(), toolsCommand(), execute)
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		if cmd != run && cmd != execute { // These commands forward signals to their one child, and wait for it.
+			stopOnSignals()
+		}
+		if o.owner > 0 {
+			go stopWithOwner(o.owner)
+		}
+	}
 	if err := root.Execute(); err != nil {
 		if !errors.Is(err, errReported) {
 			fmt.Fprintln(os.Stderr, err)

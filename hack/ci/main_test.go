@@ -139,10 +139,10 @@ func TestARepeatedErrorIsPrintedOnce(t *testing.T) {
 	test := func(body string) string { return "package p\nimport (\"os\"; \"testing\")\nvar _ = os.Exit\n" + body }
 	c := newCheckout(t, t.TempDir(), map[string]string{
 		"format": "#!/bin/sh\ncat > /dev/null",
-		"a/a_test.go": test(`func TestA(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }
-func TestB(t *testing.T) { t.Run("row", func(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }) }
+		"a/a_test.go": test(`func TestA(t *testing.T) { t.Fatal("one typo\nin", t.TempDir()) }
+func TestB(t *testing.T) { t.Run("row", func(t *testing.T) { t.Fatal("one typo\nin", t.TempDir()) }) }
 func TestPasses(t *testing.T) { t.Log("chatter") }`),
-		"b/b_test.go": test(`func TestC(t *testing.T) { t.Fatal("one typo in", t.TempDir()) }
+		"b/b_test.go": test(`func TestC(t *testing.T) { t.Fatal("got one typo\nin", t.TempDir()) }
 func TestD(t *testing.T) { for i := range 9 { t.Run("", func(t *testing.T) { t.Error("wrong row", i) }) } }`),
 		"crash/a_test.go": test(`func TestCrash(t *testing.T) { done := make(chan int); go panic("crashed"); <-done }`),
 		"exit/a_test.go":  test(`func TestMain(*testing.M) { println("no cluster"); os.Exit(3) }`),
@@ -226,15 +226,15 @@ func TestALibrarySelectsTheSuitesOfItsNearestImporters(t *testing.T) {
 
 func TestAChangedExampleSelectsTheTestsThatNameIt(t *testing.T) {
 	c := newCheckout(t, t.TempDir(), map[string]string{
-		"file/a_test.go": `func TestJob(t *testing.T) { read("../docs/examples/job.json") }`, "dir/a_test.go": `"../docs/examples/training"`,
-		"comment/a_test.go": "// See docs/examples/job.json.",
+		"file/a_test.go": `func TestJob(t *testing.T) { read("../docs/samples/job.json") }`, "dir/a_test.go": `"../docs/samples/training"`,
+		"comment/a_test.go": "// See docs/samples/job.json.",
 		"test/suites.yaml":  "suites: [{name: other, tests: {file: [TestOther]}}, {name: job, tests: {file: [TestJob/a]}}, {name: training, tests: {dir: [TestSlow]}}]",
 	})
 	c.commit()
 	c.write("docs/unused.txt", "")
 	c.expect(true, "No suite covers", "changed", "--suites")
-	c.write("docs/examples/job.json", "")
-	c.write("docs/examples/training/main.py", "")
+	c.write("docs/samples/job.json", "")
+	c.write("docs/samples/training/main.py", "")
 	c.expect(true, "./dir ./file\n", "changed")
 	c.expect(true, "change:\n"+describe([]suites.Suite{{Name: "job"}, {Name: "training"}}), "changed", "--suites")
 }

@@ -2,9 +2,11 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -37,6 +39,31 @@ func (c checkout) interrupt(cmd *exec.Cmd, signal syscall.Signal) string {
 func TestATerminatedCheckFailsAndLeavesNoProcess(t *testing.T) {
 	c := newCheckout(t, t.TempDir(), nil)
 	c.interrupt(c.command("run", "endless", "--", "sh", "-c", endless), syscall.SIGTERM)
+}
+
+func TestTestsStopWithTheRunnerAndWithItsOwner(t *testing.T) {
+	c := newCheckout(t, t.TempDir(), map[string]string{"a/a_test.go": `package a
+import ("os/exec"; "testing")
+func TestEndless(*testing.T) { exec.Command("sh", "-c", "exec > $ALIVE; echo started; exec tail -f /dev/null").Run() }`})
+	fifo := t.TempDir() + "/alive"
+	c.must(syscall.Mkfifo(fifo, 0o600))
+	t.Setenv("ALIVE", fifo)
+	for _, target := range []string{"runner", "owner"} {
+		owner := exec.CommandContext(t.Context(), "tail", "-f", "/dev/null")
+		c.must(owner.Start())
+		runner := c.command("--owner", strconv.Itoa(owner.Process.Pid), "test", "./a")
+		c.must(runner.Start())
+		alive, err := os.Open(fifo) // returns when the test's child runs
+		c.must(err)
+		stopped := map[string]*exec.Cmd{"runner": runner, "owner": owner}[target]
+		c.must(stopped.Process.Signal(syscall.SIGTERM))
+		_ = stopped.Wait()
+		_, err = io.ReadAll(alive) // returns when that child has ended
+		c.must(errors.Join(err, alive.Close()))
+		if _ = runner.Wait(); runner.ProcessState.Success() {
+			t.Errorf("the runner succeeded after the %s was terminated", target)
+		}
+	}
 }
 
 // script returns CI's script in a checkout whose build never ends.

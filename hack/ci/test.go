@@ -80,7 +80,7 @@ func (r *testRun) run() (err error) {
 	}
 	r.events = events
 	err = errors.Join(r.test(build{env: r.env}, plain), r.test(build{race: true, env: r.env}, raced), events.Close(), formatter.Wait())
-	printTimes(os.Stdout, r.outcomes)
+	printTimes(os.Stdout, r.outcomes, err == nil)
 	return errors.Join(err, printFailures(os.Stdout, r.outcomes), r.checkSkips())
 }
 

@@ -16,26 +16,24 @@ type timing struct {
 	text    string
 }
 
-// printTimes prints the slowest of the packages and tests that ran.
-func printTimes(w io.Writer, outcomes []*outcome) {
+// printTimes counts the packages that ran. After a success, it first prints the slowest packages and tests.
+func printTimes(w io.Writer, outcomes []*outcome, succeeded bool) {
 	var packages, tests []timing
 	for _, o := range outcomes {
 		if o.cached {
 			continue
 		}
-		text := o.dir + " (failed)"
-		if o.passed {
-			text = fmt.Sprintf("%s (CPU: %.0f s)", o.dir, o.CPU.Seconds())
-		}
-		packages = append(packages, timing{o.seconds, text})
+		packages = append(packages, timing{o.seconds, fmt.Sprintf("%s (CPU: %.0f s)", o.dir, o.CPU.Seconds())})
 		for _, test := range o.tests {
 			if !strings.Contains(test.Name, "/") {
 				tests = append(tests, timing{test.Seconds, o.dir + " " + test.Name})
 			}
 		}
 	}
-	printSlowest(w, "Slowest packages:", packages)
-	printSlowest(w, "Slowest tests:", tests)
+	if succeeded {
+		printSlowest(w, "Slowest packages:", packages)
+		printSlowest(w, "Slowest tests:", tests)
+	}
 	fmt.Fprintf(w, "Packages: %d run, %d cached\n", len(packages), len(outcomes)-len(packages))
 }
 

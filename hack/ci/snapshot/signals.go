@@ -33,18 +33,16 @@ func run(cmd *exec.Cmd) error {
 func forward(signals <-chan os.Signal, to *os.Process) (err error) {
 	for s := range signals {
 		if err = fmt.Errorf("stopped by the signal %q", s); s == syscall.SIGTERM {
-			for _, pid := range descendants(to.Pid) {
-				_ = syscall.Kill(pid, syscall.SIGTERM)
-			}
+			SignalDescendants(to.Pid, syscall.SIGTERM)
 		}
 		_ = to.Signal(s) // it may have exited already
 	}
 	return err
 }
 
-// descendants returns the descendants of a process in the caller's process group. A program that starts another group,
-// such as a local cluster, stops that group in its own order.
-func descendants(pid int) []int {
+// SignalDescendants signals the descendants of a process in the caller's process group, parents first. A program that starts
+// another group, such as a local cluster, stops that group in its own order.
+func SignalDescendants(pid int, s syscall.Signal) {
 	processes, _ := procfs.AllProcs() // Only Linux has /proc.
 	children := map[int][]int{}
 	for _, p := range processes {
@@ -55,6 +53,6 @@ func descendants(pid int) []int {
 	found := children[pid]
 	for i := 0; i < len(found); i++ {
 		found = append(found, children[found[i]]...)
+		_ = syscall.Kill(found[i], s)
 	}
-	return found
 }
