@@ -40,7 +40,7 @@ type GuestSpec struct {
 const guestReadyTimeout = 10 * time.Minute
 
 // MissingForGuests returns the requirements for running nodes in virtual machines that this host does not meet.
-func MissingForGuests(ctx context.Context) []node.Requirement { return guest.Missing(ctx) }
+func MissingForGuests(ctx context.Context) node.Requirements { return guest.Missing(ctx) }
 
 // StartGuest starts a node in a virtual machine (a guest) and waits until the node is ready. The guest stops when the
 // cluster stops. The cluster must not have real nodes, because the control plane would then listen in a network

@@ -28,7 +28,7 @@ import (
 const nodeReadyTimeout = 3 * time.Minute
 
 // MissingForNodes returns the requirements that the host does not meet for real nodes in the cluster directory dir.
-func MissingForNodes(ctx context.Context, dir string) []node.Requirement {
+func MissingForNodes(ctx context.Context, dir string) node.Requirements {
 	return node.Missing(ctx, dir)
 }
 
@@ -40,11 +40,7 @@ func (l layout) nodeDir(name string) string { return filepath.Join(l.nodes(), na
 // buildNetwork builds the binaries for real nodes, and creates the network that the nodes share with the control plane.
 func (c *Cluster) buildNetwork(ctx context.Context) (addresses, error) {
 	if missing := node.Missing(ctx, c.paths.dir); len(missing) > 0 {
-		var lines []string
-		for _, requirement := range missing {
-			lines = append(lines, requirement.String())
-		}
-		return addresses{}, fmt.Errorf("this machine cannot run real nodes: %s", strings.Join(lines, "; "))
+		return addresses{}, fmt.Errorf("this machine cannot run real nodes: %s", missing)
 	}
 	capabilities, err := node.FindCapabilities(ctx)
 	if err != nil {

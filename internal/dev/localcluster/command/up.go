@@ -233,11 +233,7 @@ func simulateInstead(ctx context.Context, out io.Writer, spec *localcluster.Spec
 	if len(missing) == 0 {
 		return
 	}
-	var lines []string
-	for _, requirement := range missing {
-		lines = append(lines, requirement.String())
-	}
-	fmt.Fprintf(out, "this host cannot run real nodes; using simulated nodes instead: %s\n", strings.Join(lines, "; "))
+	fmt.Fprintf(out, "this host cannot run real nodes; using simulated nodes instead: %s\n", missing)
 	spec.SimNodes = max(spec.SimNodes, spec.Nodes)
 	spec.Nodes, spec.Logs = 0, false
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // Missing returns the requirements for running guests that this host does not meet.
-func Missing(ctx context.Context) []node.Requirement {
+func Missing(ctx context.Context) node.Requirements {
 	var missing []node.Requirement
 	need := func(name, fix string) {
 		missing = append(missing, node.Requirement{Name: name, Fix: fix, Brings: "enables nodes in virtual machines"})

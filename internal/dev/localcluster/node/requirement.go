@@ -29,10 +29,21 @@ func (r Requirement) String() string {
 	return fmt.Sprintf("%s is missing; %s: %s", r.Name, r.Fix, r.Brings)
 }
 
+// Requirements is a list of requirements that prints as one line.
+type Requirements []Requirement
+
+func (list Requirements) String() string {
+	var parts []string
+	for _, r := range list {
+		parts = append(parts, r.String())
+	}
+	return strings.Join(parts, "; ")
+}
+
 const bringsNodes = "enables real nodes"
 
 // Missing returns the requirements that the host does not meet for real nodes with their state in dir.
-func Missing(ctx context.Context, dir string) []Requirement {
+func Missing(ctx context.Context, dir string) Requirements {
 	var missing []Requirement
 	need := func(name, fix string) { missing = append(missing, Requirement{name, fix, bringsNodes}) }
 	if runtime.GOOS != "linux" {
