@@ -31,14 +31,13 @@ SEED ?= 1
 export RAPID_SEED       := $(SEED)
 export MUSTER_TEST_SEED ?= $(SEED)
 
-# The tests stop when the outermost make ends.
-ifndef OUTER_MAKE
-export OUTER_MAKE := $(shell echo $$PPID)
-endif
+# When make ends, the supervisor stops the processes of a command and deletes its temporary files. One supervisor is enough.
+SUPERVISE = $(if $(SUPERVISED),,hack/go-run ./hack/supervise $$PPID)
 
 # hack/ci skips the checks that have passed on the same files, unless FRESH is set. With STRICT, an unexpected skip fails.
 enabled = $(filter-out 0 false,$(1))
-RUNNER  = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" --owner $(OUTER_MAKE) $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
+CI_TOOL = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
+RUNNER  = $(SUPERVISE) $(CI_TOOL)
 
 .PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories guarantees mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
 
@@ -65,25 +64,28 @@ E2E_PACKAGES := ./test/release/install ./test/jobs/spark ./demo ./test/jobs/spar
 # only CI uses it by default. It cannot see into the separate processes of end-to-end tests.
 RACE ?= none
 
+# The slowest package tests take three minutes, so a test that hangs fails long before the limit of the end-to-end tests.
+PACKAGE_TEST = $(RUNNER) test --timeout 15m
+
 check: ## lint and test the changed packages, and name their suites (BASE=origin/main)
 	@packages=$$($(RUNNER) changed --base "$(BASE)"); \
 	echo "changed packages: $${packages:-none}"; \
-	$(MAKE) --no-print-directory --silent setup build $(LINT) $(TESTS) lint-prose; \
-	if [[ $$packages == *./notebooks-api/console* ]]; then $(MAKE) --no-print-directory lint-console; fi; \
+	$(SUPERVISE) $(MAKE) --no-print-directory --silent setup build $(LINT) $(TESTS) lint-prose; \
+	if [[ $$packages == *./notebooks-api/console* ]]; then $(SUPERVISE) $(MAKE) --no-print-directory lint-console; fi; \
 	if [ "$$packages" ]; then \
 		echo "linting and testing the changed packages"; \
 		$(LINT_GO) $$packages; \
-		$(RUNNER) test $(addprefix --except ,$(filter-out ./charts/... ./benchmarks/...,$(E2E_PACKAGES))) $$packages; \
+		$(PACKAGE_TEST) $(addprefix --except ,$(filter-out ./charts/... ./benchmarks/...,$(E2E_PACKAGES))) $$packages; \
 	fi
 	@$(RUNNER) changed --base "$(BASE)" --suites
 
 test: ## run the unit, property, cluster and end-to-end tests (FRESH=1 ignores cached results)
 	@# The errors of the first half come last, where the second half cannot hide them.
 	@errors=$$(mktemp); trap 'cat $$errors >&2; rm $$errors' EXIT; \
-	$(MAKE) --no-print-directory -k -j 1 test-packages test-e2e PACKAGE_ERRORS=$$errors
+	$(SUPERVISE) $(MAKE) --no-print-directory -k -j 1 test-packages test-e2e PACKAGE_ERRORS=$$errors
 
 test-packages: test-binaries ## run the tests of each package
-	@$(RUNNER) test --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./... $(addprefix 2>,$(PACKAGE_ERRORS))
+	@$(PACKAGE_TEST) --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./... $(addprefix 2>,$(PACKAGE_ERRORS))
 
 test-e2e: PACKAGES = $(E2E_PACKAGES)
 test-e2e: test-binaries ## run the end-to-end tests on local clusters (PACKAGES=./test/jobs/spark selects packages)
@@ -111,11 +113,11 @@ suite: STRICT ?= 1
 suite: ## run suites of slow tests (NAME=spark, NAME="spark jobs" or NAME=all)
 	@$(RUNNER) suite --list $(NAME)
 	@[ "$(NAME)" ] || { echo "NAME is not set: use one of the commands above" >&2; exit 2; }
-	@$(MAKE) --no-print-directory test-binaries
+	@$(SUPERVISE) $(MAKE) --no-print-directory test-binaries
 	@$(RUNNER) suite $(NAME)
 
 test-all: ## run "make test" and every suite, which takes hours
-	@$(MAKE) --no-print-directory -k -j 1 test suite NAME=all STRICT=$(STRICT)
+	@$(SUPERVISE) $(MAKE) --no-print-directory -k -j 1 test suite NAME=all STRICT=$(STRICT)
 
 # Aliases for suites and for former names.
 test-oldest-node test-upgrade test-numa test-colocation test-sriov: test-binaries
@@ -126,7 +128,7 @@ rooms: test-packages
 stories: test-e2e
 
 test-versions: build $(TESTS) ## run the core gang tests on older Kubernetes (VERSIONS="1.34 1.35 1.36"), and the suite oldest-node with 1.34
-	GOTESTSUM=$(TESTS) hack/test-versions $(or $(VERSIONS),1.34 1.35 1.36)
+	@GOTESTSUM=$(TESTS) $(SUPERVISE) hack/test-versions $(or $(VERSIONS),1.34 1.35 1.36)
 
 # The guest kernel is unpacked from a Debian package. It is not installed.
 guest-kernel: $(CACHE)/guest-kernel-6.12
@@ -137,22 +139,10 @@ $(CACHE)/guest-kernel-6.12:
 
 # The number of random cases that each property test runs in "make soak" and "make histories".
 HISTORIES ?= 10000
-SOAK := $(TESTS) --format testname -- -vet=off -ldflags='-s -w' -count 1 -timeout 3h
 share = $$(($(HISTORIES) / $(1)))
 
-# A saved failure would make every later test run fail. Some tests need 100 cases to reach each of their outcomes.
-soak: export RAPID_SEED := 0
-soak: export RAPID_NOFAILFILE := true
 soak: $(TESTS) ## run the property tests with new seeds, and the scheduler's with many cases (HISTORIES=10000)
-	@failed=; log=$$(mktemp); trap 'rm $$log' EXIT; logged() { "$$@" | tee -a $$log; }; \
-	logged hack/histories '^TestHistories|^TestGuarantee|^TestNoAlignedMember' 0 $(HISTORIES) || failed+=" histories"; \
-	export RAPID_CHECKS=$$(($(HISTORIES) < 100 ? 100 : $(HISTORIES))); \
-	logged $(SOAK) -run TestModelPredictsKubelet ./test/scheduler/kubeletoracle || failed+=" kubelet-model"; \
-	logged $(SOAK) $(addprefix ./scheduler/,numa cluster ledger planner queue) || failed+=" scheduler-packages"; \
-	unset RAPID_CHECKS; \
-	logged $(RUNNER) test --fresh $$(git grep -l --untracked '"pgregory.net/rapid"' -- '*_test.go' | sed 's|^|./|' | xargs -n 1 dirname | sort -u) -- -short \
-		|| failed+=" all-packages"; \
-	[ -z "$$failed" ] || { echo "soak: FAILED in$$failed"; grep 'To reproduce' $$log | sort -u; exit 1; }; echo "soak: ok"
+	@$(SUPERVISE) hack/soak $(HISTORIES) $(TESTS) $(CI_TOOL)
 
 # The kubelet's model uses only one core, so it runs first, while CI's other stages use the rest. A test also runs on one
 # core, so the longest test is split by seed.
@@ -171,7 +161,7 @@ MUTATIONS ?= 250
 
 mutations: export MUSTER_TEST_ALL = 1
 mutations: build ## test the operators with 1,000 invalid manifests on a cluster (MUTATIONS=250 for each kind)
-	go test -vet=off -count 1 -timeout 30m -run 'TestSparkApplicationsRun/mutated' ./test/jobs/sparkoperator -mutations $(MUTATIONS) -v
+	@$(SUPERVISE) go test -vet=off -count 1 -timeout 30m -run 'TestSparkApplicationsRun/mutated' ./test/jobs/sparkoperator -mutations $(MUTATIONS) -v
 
 # SPARK_HOME can list several directories, as PATH does. UPDATE=-update stores Spark's output as the expected results.
 conformance: export SPARK_HOME ?= $(CACHE)/spark/4.3.0
@@ -241,7 +231,7 @@ console-types: ## regenerate the console's types from the OpenAPI description; n
 	cd notebooks-api/console/web && npm run --silent types
 
 lint: lint-prose lint-go ## run vet, and check formatting, style, import rules and prose
-	@if command -v npm > /dev/null; then $(MAKE) --no-print-directory lint-console; else echo "without npm, the console's TypeScript is not checked"; fi
+	@if command -v npm > /dev/null; then $(SUPERVISE) $(MAKE) --no-print-directory lint-console; else echo "without npm, the console's TypeScript is not checked"; fi
 
 # The linter's live heap can exceed the common memory limit, at which it would do little but collect garbage.
 LINT_GO = GOGC=150 GOMEMLIMIT=off $(RUNNER) run lint -- $(LINT) run --allow-parallel-runners

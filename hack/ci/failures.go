@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"muster.sh/muster/hack/ci/results"
 )
 
 // shownFailures limits the errors that are printed for one package, and the tests that are named in one line.
@@ -40,8 +42,8 @@ func repeats(cause, earlier string) bool {
 }
 
 // printFailures prints the output of the failed tests. It prints a repeated error once, and limits the errors of each package. If it
-// leaves anything out, it writes the complete output to a temporary file.
-func printFailures(w io.Writer, outcomes []*outcome) error {
+// leaves anything out, it writes the complete output to a file in the store.
+func printFailures(w io.Writer, outcomes []*outcome, store results.Store) error {
 	var complete strings.Builder
 	var seen []string
 	omitted := 0
@@ -64,7 +66,7 @@ func printFailures(w io.Writer, outcomes []*outcome) error {
 	if omitted == 0 {
 		return nil
 	}
-	log, err := os.CreateTemp("", "muster-failures-*.txt")
+	log, err := store.CreateReport()
 	if err != nil {
 		return err
 	}

@@ -147,7 +147,6 @@ func TestD(t *testing.T) { for i := range 9 { t.Run("", func(t *testing.T) { t.E
 		"crash/a_test.go": test(`func TestCrash(t *testing.T) { done := make(chan int); go panic("crashed"); <-done }`),
 		"exit/a_test.go":  test(`func TestMain(*testing.M) { println("no cluster"); os.Exit(3) }`),
 	})
-	t.Setenv("TMPDIR", t.TempDir())
 	out, _ := c.command("test", "./...").Output()
 	_, file, _ := strings.Cut(string(out), "not shown: 6. The complete output is in ")
 	log, _ := os.ReadFile(strings.TrimSpace(file))

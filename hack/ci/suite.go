@@ -105,7 +105,7 @@ func (o *options) runSuite(ctx context.Context, s suites.Suite) error {
 	if err := o.shell(s.Prepare); err != nil {
 		return err
 	}
-	r := testRun{options: o, race: raceNone, suite: &s, env: []string{slowtest.Variable + "=1"}}
+	r := testRun{options: o, race: raceNone, timeout: longTimeout, suite: &s, env: []string{slowtest.Variable + "=1"}}
 	r.args = append([]string{"-run=" + s.Tests.Pattern()}, s.Args...)
 	for _, variable := range s.Env {
 		r.env = append(r.env, strings.ReplaceAll(variable, "$CACHE", o.cache))

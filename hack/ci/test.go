@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -22,11 +23,15 @@ const (
 	raceAll        = "all"
 )
 
+// longTimeout is the default time limit for the tests of one package.
+const longTimeout = 40 * time.Minute
+
 // testRun is one run of a set of tests.
 type testRun struct {
 	*options
 	patterns, exceptions []string
 	race                 string
+	timeout              time.Duration // for each package
 	args, env            []string      // for "go test"
 	suite                *suites.Suite // nil outside a suite
 
@@ -55,6 +60,7 @@ func testCommand(o *options) *cobra.Command {
 	}
 	cmd.Flags().StringArrayVar(&r.exceptions, "except", nil, "a pattern of packages to leave out")
 	cmd.Flags().StringVar(&r.race, "race", raceNone, "the packages that run with the race detector: none, concurrent or all")
+	cmd.Flags().DurationVar(&r.timeout, "timeout", longTimeout, "the time limit for the tests of one package")
 	return cmd
 }
 
@@ -81,7 +87,7 @@ func (r *testRun) run() (err error) {
 	r.events = events
 	err = errors.Join(r.test(build{env: r.env}, plain), r.test(build{race: true, env: r.env}, raced), events.Close(), formatter.Wait())
 	printTimes(os.Stdout, r.outcomes, err == nil)
-	return errors.Join(err, printFailures(os.Stdout, r.outcomes), r.checkSkips())
+	return errors.Join(err, printFailures(os.Stdout, r.outcomes, r.store), r.checkSkips())
 }
 
 // packages returns the packages that run without and with the race detector.
@@ -108,7 +114,7 @@ func (r *testRun) test(b build, packages []testPackage) error {
 	}
 	files := r.store.Files
 	// Vet runs as part of lint.
-	cmd := b.test(files.Dir, "-json", "-vet=off", "-ldflags=-s -w", "-count=1", "-timeout=40m",
+	cmd := b.test(files.Dir, "-json", "-vet=off", "-ldflags=-s -w", "-count=1", "-timeout="+r.timeout.String(),
 		fmt.Sprintf("-exec='%s' exec '%s' '%s'", self, files.Dir, files.Scratch))
 	running := map[string]*outcome{}
 	for _, p := range packages {

@@ -79,6 +79,15 @@ func (s Store) current(key string) map[string]Result {
 	return found
 }
 
+// CreateReport creates a file for the output of a failed run. It expires like a result.
+func (s Store) CreateReport() (*os.File, error) {
+	dir := filepath.Join(s.Dir, "failures")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	return os.CreateTemp(dir, "*.txt")
+}
+
 // Trim deletes expired results. It ignores errors, because other processes may trim the store at the same time.
 func (s Store) Trim() {
 	files, _ := filepath.Glob(filepath.Join(s.Dir, "*", "*"))

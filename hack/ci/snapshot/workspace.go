@@ -39,8 +39,8 @@ func Observe(source, workspace string, cmd *exec.Cmd) ([]Input, error) {
 		if !errors.Is(err, errors.ErrUnsupported) {
 			fmt.Fprintln(os.Stderr, "the result will not be cached:", err)
 		}
-		return nil, run(cmd)
+		return nil, cmd.Run()
 	}
-	err = run(cmd)
+	err = cmd.Run()
 	return stop(), err
 }
