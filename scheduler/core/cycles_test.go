@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
@@ -200,4 +201,21 @@ func TestLaterJobsUndoANoticeOnlyOnce(t *testing.T) {
 	if s.notices != 2 || w.started.IsZero() {
 		t.Errorf("%d notices\n%s", s.notices, s.describe())
 	}
+}
+
+func TestAPodThatDoesNotTerminateFreesNoQuotaWithItsGang(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(4, 4, 0)
+	s.queues(queue.Spec{Name: "q", Capability: queue.LimitsOf(map[string]int64{resource.CPU: 8000})})
+	low := s.submit(workload{name: "low", queue: "q", minimum: 1, replicas: 2, shape: cores(4)})
+	low.replicas, s.stuck, s.Dying["low-002"] = 0, map[gang.PodID]bool{"low-002": true}, true
+	s.Send(s.PodEvent("low-002"))
+	s.Members["low-002"].Deleted = s.Now
+	s.run(s.Options.Reclaim.Timeout + time.Second)
+	s.Restart()
+	s.submit(workload{name: "urgent", queue: "q", minimum: 2, replicas: 2, shape: cores(4), priority: 10})
+	s.wantEvictions(0)
+	clear(s.stuck)
+	s.run(time.Minute)
+	s.want(0, 2)
 }

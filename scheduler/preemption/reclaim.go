@@ -16,9 +16,8 @@ import (
 type ReclaimRights struct {
 	rights *queue.ReclaimRights
 	book   *ledger.Book
-	// leaving holds, for each gang, the capacity of the pods that will end regardless of which victims the search
-	// chooses.
-	leaving map[gang.ID]resource.Vector
+	// leaving holds the pods that will end regardless of which victims the search chooses.
+	leaving map[gang.PodID]bool
 	// losses lists the distinct queue.Loss values of the possible victims, and kinds maps each victim (Unit) to its
 	// index in losses.
 	losses []queue.Loss
@@ -50,11 +49,11 @@ type Claim struct {
 // NewReclaimRights returns the eviction rights of the waiting gang that c describes. leaving lists the pods that are
 // already terminating.
 func NewReclaimRights(book *ledger.Book, queues *queue.Tree, c *Claim, leaving []gang.PodID) *ReclaimRights {
-	r := &ReclaimRights{book: book, leaving: map[gang.ID]resource.Vector{}, kinds: map[*Unit]int{}, claim: c}
+	r := &ReclaimRights{book: book, leaving: map[gang.PodID]bool{}, kinds: map[*Unit]int{}, claim: c}
 	ofQueue := map[string]queue.Loss{}
 	for _, id := range leaving {
 		p, _ := book.Pod(id)
-		r.leaving[p.Gang] = r.leaving[p.Gang].Add(book.PodQuota(&p))
+		r.leaving[id] = true
 		name := queues.ChargedTo(p.Gang)
 		l := ofQueue[name]
 		ofQueue[name] = queue.Loss{Queue: name, Of: l.Of.Add(book.PodQuota(&p)), Unusable: l.Unusable.Add(r.unusable(id))}
@@ -134,28 +133,37 @@ func (r *ReclaimRights) isReversible(u *Unit) bool {
 // Grievance returns the strength of the gang's claim.
 func (r *ReclaimRights) Grievance() queue.Grievance { return r.rights.Grievance() }
 
-// loss returns the capacity that g's queue loses if u is evicted, excluding the pods that are already terminating.
+// loss returns the capacity that g's queue loses if u is evicted. It excludes the pods that end anyway, and those that an
+// earlier eviction did not end.
 func (r *ReclaimRights) loss(g *Gang, u *Unit) queue.Loss {
 	l := g.Loss
 	for _, p := range u.Pods {
 		l.Unusable = l.Unusable.Add(r.unusable(p.ID))
 	}
 	if u.Whole {
-		l.Of = r.book.Charge(u.Gang).Sub(r.leaving[u.Gang])
+		l.Of = r.book.Charge(u.Gang)
+		for i := range g.Members {
+			if m := &g.Members[i]; m.Bound && m.Evicting || r.leaving[m.ID] {
+				l.Of = l.Of.Sub(r.quota(m.ID))
+			}
+		}
 		for i := range g.Elastic {
 			if m := &g.Elastic[i]; m.Bound && !m.Terminating && !m.Evicting {
-				pod, _ := r.book.Pod(m.ID)
-				l.AboveMinimum = l.AboveMinimum.Add(r.book.PodQuota(&pod))
+				l.AboveMinimum = l.AboveMinimum.Add(r.quota(m.ID))
 			}
 		}
 		return l
 	}
 	l.Elastic = true
 	for _, p := range u.Pods {
-		pod, _ := r.book.Pod(p.ID)
-		l.Of = l.Of.Add(r.book.PodQuota(&pod))
+		l.Of = l.Of.Add(r.quota(p.ID))
 	}
 	return l
+}
+
+func (r *ReclaimRights) quota(id gang.PodID) resource.Vector {
+	pod, _ := r.book.Pod(id)
+	return r.book.PodQuota(&pod)
 }
 
 // unusable returns the request of a pod if the pod's node is unavailable to all gangs.
