@@ -127,6 +127,9 @@ func movesAreNeeded(s Seen) error {
 		return nil // the search could not count the capacity that the victim was reclaiming
 	}
 	for k := range units {
+		if slices.ContainsFunc(units[k].Pods, func(p preemption.Pod) bool { return m.holds.Preemptions().CountsOn(p.ID, pre) != nil }) {
+			continue // An earlier preemptor has since moved to the victim's surplus, and has spared its own victim.
+		}
 		if fewer := slices.Delete(slices.Clone(units), k, k+1); s.fitsWithout(fewer) {
 			return fmt.Errorf("%v is moved and need not be", units[k])
 		}

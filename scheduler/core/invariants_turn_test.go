@@ -81,6 +81,10 @@ func firstComeFirstServed(s Seen) error {
 				slices.ContainsFunc(s.Before.preemptions, func(pre *preemption.Preemption) bool { return pre.For == e.Gang && !pre.Exclusive }) {
 				continue
 			}
+			// A new leader resumes the stored preemptions first, and can end them later in the same step.
+			if slices.ContainsFunc(s.Before.stored, func(h StoredHold) bool { return h.Preempts && h.Gang == e.Gang }) {
+				continue
+			}
 			// In a backfill queue, a gang that had no quota on its turn might have quota now.
 			if e.Queue == own.Queue && byTurn(e, own) < 0 && !s.Machine.backfills(e.Queue) && s.Machine.waitsForCapacityUncached(early) {
 				return fmt.Errorf("%s starts, and %s waits for capacity", late.decl.ID, early.decl.ID)
