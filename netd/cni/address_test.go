@@ -12,6 +12,7 @@ import (
 	result "github.com/containernetworking/cni/pkg/types/100"
 	"github.com/vishvananda/netlink"
 
+	"muster.sh/muster/internal/dev/socketdir"
 	"muster.sh/muster/netd/driver/fakenic"
 	"muster.sh/muster/netd/networks"
 )
@@ -32,7 +33,7 @@ func TestOnlyLightVMsGetReservedAddresses(t *testing.T) {
 	address, err := netlink.ParseAddr("10.20.0.250/16")
 	must(t, err, netlink.AddrAdd(out, address), netlink.RouteAdd(&netlink.Route{LinkIndex: out.Attrs().Index, Gw: address.IP}))
 
-	a := &addresses{networks: filepath.Join(t.TempDir(), "run/networks.sock")}
+	a := &addresses{networks: filepath.Join(socketdir.New(t), "run/networks.sock")}
 	ask := func(pod, config string) (string, error) {
 		given, _, err := a.give(t.Context(), &skel.CmdArgs{ContainerID: "c", Netns: "/pod", IfName: "eth0", Args: "K8S_POD_NAMESPACE=team-a;K8S_POD_NAME=" + pod, StdinData: []byte(config)})
 		if err != nil {

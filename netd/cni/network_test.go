@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"muster.sh/muster/internal/dev/socketdir"
 )
 
 func TestInvalidNetworksAreRejectedWithReason(t *testing.T) {
@@ -114,7 +116,7 @@ func balancer(t *testing.T, root string, list []string) func() []string {
 }
 
 func TestIrqbalanceLeavesInterruptsOfPodsAlone(t *testing.T) {
-	root := t.TempDir()
+	root := socketdir.New(t)
 	knows := balancer(t, root, []string{"9", "45"})
 	added := updateBans(root, []string{"45", "46"}, nil)
 	if got := knows(); !slices.Equal(got, []string{"9", "45", "46"}) || !slices.Equal(added, []string{"46"}) {

@@ -23,6 +23,7 @@ import (
 	podresources "k8s.io/kubelet/pkg/apis/podresources/v1"
 	"k8s.io/utils/cpuset"
 
+	"muster.sh/muster/internal/dev/socketdir"
 	"muster.sh/muster/internal/host/osthread"
 	"muster.sh/muster/netd/driver/fakenic"
 	"muster.sh/muster/netd/networks"
@@ -82,7 +83,7 @@ type node struct {
 func newNode(t *testing.T) *node {
 	t.Helper()
 	must(t, unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""), unix.Mount("sysfs", "/sys", "sysfs", 0, ""))
-	n, root := &node{port: &port{functions: make([]Settings, functions)}, own: cpuset.New(0, 1)}, t.TempDir()
+	n, root := &node{port: &port{functions: make([]Settings, functions)}, own: cpuset.New(0, 1)}, socketdir.New(t)
 	const bus = "sys/bus/pci/devices/"
 	fakenic.Files(t, root, map[string]string{bus + "0000:41:00.0/net/ens1/mtu": "1500"})
 	for i := range functions {
@@ -414,9 +415,7 @@ func TestWithoutMultusAPodHasItsNetworksInTheirOrder(t *testing.T) {
 	}
 	n := newNode(t)
 	before := n.state(t)
-	kubeletDir, err := os.MkdirTemp("", "kubelet") // t.TempDir is too long for the path of a socket.
-	must(t, err)
-	defer os.RemoveAll(kubeletDir)
+	kubeletDir := socketdir.New(t)
 	must(t, os.Mkdir(filepath.Join(kubeletDir, "pod-resources"), 0o700))
 	chained := fmt.Sprintf(chainedFormat, kubeletDir)
 	on, err := net.Listen("unix", filepath.Join(kubeletDir, "pod-resources/kubelet.sock"))
@@ -427,7 +426,7 @@ func TestWithoutMultusAPodHasItsNetworksInTheirOrder(t *testing.T) {
 	go func() { _ = server.Serve(on) }()
 	defer server.Stop()
 	n.pods = &pods{kubeletDir: t.TempDir(), root: n.host.Root}
-	n.host.CPUs, n.networks = n.pods.cpus, filepath.Join(t.TempDir(), "run/networks.sock")
+	n.host.CPUs, n.networks = n.pods.cpus, filepath.Join(socketdir.New(t), "run/networks.sock")
 	ctx, stop := context.WithCancel(t.Context())
 	served := make(chan error)
 	go func() { served <- networks.Serve(ctx, n.networks, cluster{"blue, red@storage"}) }()

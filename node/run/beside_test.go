@@ -16,6 +16,7 @@ import (
 	api "k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1"
 
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
+	"muster.sh/muster/internal/dev/socketdir"
 )
 
 // registry is a fake of the kubelet's Registration service, which other vendors' plugins call.
@@ -60,7 +61,7 @@ func BenchmarkBesideNVIDIA(b *testing.B) {
 	})
 	b.Run("nvidia", func(b *testing.B) {
 		// The plugin's socket path is fixed, so mount a temporary directory there.
-		root := b.TempDir()
+		root := socketdir.New(b)
 		folder, program, faults := filepath.Join(root, "kubelet/device-plugins"), filepath.Join(root, "nvidia-device-plugin"), filepath.Join(root, "faults")
 		build := gobuild.Build{Dir: "../../tools/cluster/nvidia-device-plugin", Env: gobuild.WithC, Args: []string{"-ldflags", "-s -w", "-o", program}, Packages: []string{"."}}
 		if err := errors.Join(build.Run(b.Context()), os.MkdirAll(folder, 0o755), syscall.Mkfifo(faults, 0o600)); err != nil {

@@ -26,6 +26,7 @@ import (
 
 	"muster.sh/muster/gpu"
 	"muster.sh/muster/internal/atomicfile"
+	"muster.sh/muster/internal/dev/socketdir"
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpuhealth"
 	"muster.sh/muster/internal/host/gpureport"
@@ -46,7 +47,7 @@ type surroundings struct {
 
 func surround(t testing.TB) *surroundings {
 	t.Helper()
-	dir := t.TempDir()
+	dir := socketdir.New(t)
 	s := &surroundings{written: make(chan string, 100)}
 	for name, content := range map[string]string{"sys/devices/system/cpu/online": "0-3\n", "proc/meminfo": "MemTotal: 1024 kB\n", "plugins/.keep": ""} {
 		file := filepath.Join(dir, name)

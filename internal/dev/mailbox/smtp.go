@@ -20,6 +20,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"muster.sh/muster/internal/dev/buildonce"
+	"muster.sh/muster/internal/dev/socketdir"
 )
 
 // mailpitPackage is the package on conda-forge. Debian 12 has no package for Mailpit.
@@ -69,10 +70,7 @@ func StartSMTP(t testing.TB, o Options, flags ...string) *SMTP {
 	if err != nil {
 		t.Skipf("Mailpit is unavailable; install it or micromamba: %v", err)
 	}
-	dir, err := os.MkdirTemp("", "mailpit") // The path of t.TempDir can be too long for a socket.
-	check(t, err)
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	socket := filepath.Join(dir, "api") // A Unix socket is reachable from every network namespace.
+	socket := filepath.Join(socketdir.New(t), "api") // A Unix socket is reachable from every network namespace.
 	free, thread := o.listen(t)
 	check(t, free.Close())
 	s := &SMTP{Address: free.Addr().String(), api: http.Client{Transport: &http.Transport{
@@ -84,7 +82,7 @@ func StartSMTP(t testing.TB, o Options, flags ...string) *SMTP {
 	// Go's regular expressions cannot exclude a word, so the pattern lists the ways to differ from it.
 	const allowed = "^([^u]|u[^n]|un[^k]|unk[^n]|unkn[^o]|unkno[^w]|unknow[^n])"
 	cmd := exec.CommandContext(t.Context(), program, append([]string{
-		"--smtp=" + s.Address, "--listen=unix:" + socket + ":600", "--database=" + filepath.Join(dir, "db"), "--max=0", "--quiet",
+		"--smtp=" + s.Address, "--listen=unix:" + socket + ":600", "--database=" + filepath.Join(t.TempDir(), "db"), "--max=0", "--quiet",
 		"--disable-version-check", "--smtp-disable-rdns", "--smtp-allowed-recipients=" + allowed,
 	}, flags...)...)
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = t.Output(), t.Output(), &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

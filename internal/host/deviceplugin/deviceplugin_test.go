@@ -16,6 +16,8 @@ import (
 
 	api "k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1"
 	registration "k8s.io/kubelet/pkg/apis/pluginregistration/v1"
+
+	"muster.sh/muster/internal/dev/socketdir"
 )
 
 // newest waits for a new socket in the directory, and marks it as seen.
@@ -80,7 +82,7 @@ func connect(t *testing.T, dir string) *grpc.ClientConn {
 func TestTheKubeletLearnsOfEachChange(t *testing.T) {
 	p := New(Kind{Resource: "nvidia.com/gpu", Give: ByCDI(func(id string) string { return "muster.sh/gpu=" + id })}, slog.New(slog.DiscardHandler))
 	p.Offer([]Device{{ID: "a", Healthy: true, Zone: ptr.To(1)}, {ID: "b", Healthy: true}})
-	connection := serve(t, p, t.TempDir())
+	connection := serve(t, p, socketdir.New(t))
 	info, err := registration.NewRegistrationClient(connection).GetInfo(t.Context(), &registration.InfoRequest{})
 	if err != nil || info.Type != registration.DevicePlugin || info.Name != "nvidia.com/gpu" {
 		t.Fatalf("it registers as %v (%v)", info, err)
@@ -111,7 +113,7 @@ func TestTheKubeletLearnsOfEachChange(t *testing.T) {
 }
 
 func TestANewVersionServesBesideTheOld(t *testing.T) {
-	dir := t.TempDir()
+	dir := socketdir.New(t)
 	dead, err := net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(dir, "muster-gpu-dead.sock")})
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +140,7 @@ func TestANewVersionServesBesideTheOld(t *testing.T) {
 
 // Before 1.37, the kubelet disconnects the new version of a plugin when the old version exits, and only dials new sockets.
 func TestPluginRegistersAgainAfterADisconnect(t *testing.T) {
-	dir := t.TempDir()
+	dir := socketdir.New(t)
 	p := New(Kind{Resource: "nvidia.com/gpu"}, slog.New(slog.DiscardHandler))
 	p.watchTimeout = 0
 	p.Offer([]Device{{ID: "a", Healthy: true}})
