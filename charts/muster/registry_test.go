@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 )
 
 const withRegistry = `registry={"enabled":true,"host":"images.example.com:8443"}`
@@ -29,6 +30,17 @@ func TestTheRegistryKeepsItsVolume(t *testing.T) {
 	r := renderPart(t, "registry", withRegistry)
 	if r.claim.Annotations["helm.sh/resource-policy"] != "keep" || r.deployment.Spec.Strategy.Type != appsv1.RecreateDeploymentStrategyType {
 		t.Errorf("the claim has the annotations %v, and the strategy is %v", r.claim.Annotations, r.deployment.Spec.Strategy)
+	}
+}
+
+func TestTheChartAddsImagesToKubernetesRoles(t *testing.T) {
+	roles := renderPart(t, "registry", withRegistry).roles
+	for _, name := range []string{"edit", "view"} {
+		if !slices.ContainsFunc(roles, func(r rbacv1.ClusterRole) bool {
+			return strings.HasSuffix(r.Name, "-"+name) && r.Labels["rbac.authorization.k8s.io/aggregate-to-"+name] == "true"
+		}) {
+			t.Errorf("no role is aggregated into %s: %+v", name, roles)
+		}
 	}
 }
 

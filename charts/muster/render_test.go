@@ -345,7 +345,7 @@ func TestTheChartAddsJobsToKubernetesRoles(t *testing.T) {
 	for set, adds := range map[string]bool{`operators.aggregateRoles=true`: true, `operators.aggregateRoles=false`: false} {
 		roles := renderPart(t, "jobs", set).roles
 		for i, name := range []string{"edit", "view"} {
-			_, labelled := roles[i].Labels["rbac.authorization.k8s.io/aggregate-to-"+name]
+			labelled := roles[i].Labels["rbac.authorization.k8s.io/aggregate-to-"+name] == "true"
 			if labelled != adds || !reflect.DeepEqual(roles[i].Rules, chart.Rules("jobs-"+name)) {
 				t.Errorf("%s: there is %+v", set, roles[i])
 			}
