@@ -51,7 +51,7 @@ func TestTheDemoOnSimulatedNodes(t *testing.T) {
 
 func TestTheDemoOnRealNodes(t *testing.T) {
 	if missing := localcluster.MissingForNodes(t.Context(), t.TempDir()); len(missing) > 0 {
-		t.Skip("no real nodes on this machine:", missing)
+		t.Skip(missing)
 	}
 	printed, status := playIn(t, options{scheduler: musterScheduler})
 	expectEnd(t, printed, status, "demo: ok")

@@ -13,7 +13,7 @@ import (
 func Missing(ctx context.Context) node.Requirements {
 	var missing []node.Requirement
 	need := func(name, fix string) {
-		missing = append(missing, node.Requirement{Name: name, Fix: fix, Brings: "enables nodes in virtual machines"})
+		missing = append(missing, node.Requirement{Name: name, Fix: fix, NeededBy: "nodes in virtual machines"})
 	}
 	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
 		need("Linux on amd64", "run on it")

@@ -44,7 +44,7 @@ func needNodes(t *testing.T) {
 		t.Skip("starts a whole cluster; run without -short")
 	}
 	if missing := node.Missing(t.Context(), t.TempDir()); len(missing) > 0 {
-		t.Skip("real nodes are not possible here:", missing)
+		t.Skip(missing)
 	}
 }
 

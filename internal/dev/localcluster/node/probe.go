@@ -26,12 +26,12 @@ type probe struct {
 func missingInKernel(ctx context.Context, dir string) []Requirement {
 	release, err := kernelRelease()
 	if err != nil || kernelIsOld(release, oldestKernel) {
-		return []Requirement{{"Linux " + oldestKernel, "update the kernel " + release, bringsNodes}}
+		return []Requirement{{"Linux " + oldestKernel, "update the kernel " + release, realNodes}}
 	}
 	thread, err := osthread.New(enterProbe)
 	if err != nil {
 		return []Requirement{
-			{"permission to create namespaces", fmt.Sprintf("run on the machine itself or in a privileged container (%v)", err), bringsNodes},
+			{"permission to create namespaces", fmt.Sprintf("run on the machine itself or in a privileged container (%v)", err), realNodes},
 		}
 	}
 	defer thread.End()
@@ -42,7 +42,7 @@ func missingInKernel(ctx context.Context, dir string) []Requirement {
 		{"nftables", "modprobe nf_tables, and nft 1.0.1 or later", func() error { return tryTables(ctx) }},
 	} {
 		if err := thread.Do(p.try); err != nil {
-			missing = append(missing, Requirement{p.requirement, fmt.Sprintf("%s (%v)", p.fix, err), bringsNodes})
+			missing = append(missing, Requirement{p.requirement, fmt.Sprintf("%s (%v)", p.fix, err), realNodes})
 		}
 	}
 	return missing

@@ -21,12 +21,12 @@ type Requirement struct {
 	Name string
 	// Fix describes how to provide the prerequisite.
 	Fix string
-	// Brings describes the feature that the prerequisite enables.
-	Brings string
+	// NeededBy names, in the plural, what needs the prerequisite.
+	NeededBy string
 }
 
 func (r Requirement) String() string {
-	return fmt.Sprintf("%s is missing; %s: %s", r.Name, r.Fix, r.Brings)
+	return fmt.Sprintf("%s need %s: %s", r.NeededBy, r.Name, r.Fix)
 }
 
 // Requirements is a list of requirements that prints as one line.
@@ -40,12 +40,12 @@ func (list Requirements) String() string {
 	return strings.Join(parts, "; ")
 }
 
-const bringsNodes = "enables real nodes"
+const realNodes = "real nodes"
 
 // Missing returns the requirements that the host does not meet for real nodes with their state in dir.
 func Missing(ctx context.Context, dir string) Requirements {
 	var missing []Requirement
-	need := func(name, fix string) { missing = append(missing, Requirement{name, fix, bringsNodes}) }
+	need := func(name, fix string) { missing = append(missing, Requirement{name, fix, realNodes}) }
 	if runtime.GOOS != "linux" {
 		need("Linux", "run on Linux")
 		return missing
@@ -65,7 +65,7 @@ func Missing(ctx context.Context, dir string) Requirements {
 		need("cgroup support", err.Error())
 	}
 	if os.Geteuid() != 0 {
-		need("root", "run as root (sudo)")
+		need("root", "run the command with sudo")
 		return missing // the remaining checks need root
 	}
 	return append(missing, missingInKernel(ctx, dir)...)
@@ -95,16 +95,16 @@ func FindCapabilities(ctx context.Context) (Capabilities, error) {
 	c := Capabilities{Cgroups: host.Mode, Limits: host.Mode.EnforcesLimits()}
 	if !c.Limits {
 		c.Lacking = append(c.Lacking, Requirement{
-			Name:   "cgroup v2 controllers " + strings.Join(host.Lacking, ", "),
-			Fix:    controllersFix,
-			Brings: "enforces the CPU and memory limits of pods",
+			Name:     "cgroup v2 controllers " + strings.Join(host.Lacking, ", "),
+			Fix:      controllersFix,
+			NeededBy: "enforced CPU and memory limits",
 		})
 	}
 	if !toolchain.HasSeccomp(ctx) {
 		c.Lacking = append(c.Lacking, Requirement{
-			Name:   "libseccomp's development files",
-			Fix:    "apt-get install libseccomp-dev pkg-config",
-			Brings: "lets pods with a seccomp profile start",
+			Name:     "libseccomp's development files",
+			Fix:      "apt-get install libseccomp-dev pkg-config",
+			NeededBy: "pods with a seccomp profile",
 		})
 	}
 	return c, nil

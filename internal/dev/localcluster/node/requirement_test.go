@@ -31,7 +31,7 @@ func TestMissingReportsRootForOtherUsers(t *testing.T) {
 	var names []string
 	for _, m := range missing {
 		names = append(names, m.Name)
-		if m.Fix == "" || m.Brings == "" {
+		if m.Fix == "" || m.NeededBy == "" {
 			t.Errorf("%q names no fix or no feature", m)
 		}
 	}
