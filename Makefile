@@ -81,8 +81,8 @@ check: ## lint and test the changed packages, and name their suites (BASE=origin
 
 test: ## run the unit, property, cluster and end-to-end tests (FRESH=1 ignores cached results)
 	@# The errors of the first half come last, where the second half cannot hide them.
-	@errors=$$(mktemp); trap 'cat $$errors >&2; rm $$errors' EXIT; \
-	$(SUPERVISE) $(MAKE) --no-print-directory -k -j 1 test-packages test-e2e PACKAGE_ERRORS=$$errors
+	@$(SUPERVISE) bash -c 'trap : INT TERM; errors=$$(mktemp); "$$@" PACKAGE_ERRORS=$$errors; code=$$?; cat $$errors >&2; exit $$code' \
+		test $(MAKE) --no-print-directory -k -j 1 test-packages test-e2e
 
 test-packages: test-binaries ## run the tests of each package
 	@$(PACKAGE_TEST) --race $(RACE) $(addprefix --except ,$(E2E_PACKAGES)) ./... $(addprefix 2>,$(PACKAGE_ERRORS))

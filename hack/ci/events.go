@@ -68,7 +68,7 @@ func follow(stream io.Reader, outcomes map[string]*outcome, done func(*outcome) 
 		case e.Action == "attr" && e.Key == slowtest.Attribute:
 			test.Slow = true
 		case messagePattern.MatchString(e.Output):
-			test.Reason = strings.TrimSpace(e.Output)
+			test.Reason = strings.TrimSpace(messagePattern.ReplaceAllString(e.Output, ""))
 		}
 		running[id] = test
 	}

@@ -169,7 +169,7 @@ func TestTool(t *testing.T) { t.Skip("cannot install the tool") }`})
 	c.expect(false, "a TestSlow: it is slow, and no suite runs it", "--strict", "test", "./a")
 
 	c.write("test/suites.yaml", "suites: [{name: one, tests: {a: [TestSlow, TestTool, TestRenamed]}}]")
-	c.expect(false, "a TestTool: a_test.go:4: cannot install the tool", "--strict", "test", "./a")
+	c.expect(false, "a TestTool: cannot install the tool", "--strict", "test", "./a")
 	c.expect(false, "a TestRenamed: no test with this name ran", "--strict", "suite", "one")
 
 	c.write("test/suites.yaml", "suites: [{name: one, tests: {a: [TestSlow]}}]\nskips: {a: [TestTool]}")

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,10 +50,10 @@ func (r *testRun) checkSkips() error {
 		}
 		return nil
 	}
-	message := fmt.Sprintf("these tests did not run; fix the cause, or list them in %s:\n  %s", suites.File, strings.Join(skips, "\n  "))
+	list := strings.Join(skips, "\n  ")
 	if r.strict {
-		return errors.New(message)
+		return fmt.Errorf("these tests did not run; fix the cause, or list them in %s:\n  %s", suites.File, list)
 	}
-	fmt.Println("warning:", message)
+	fmt.Printf("warning: these tests did not run, which would fail CI:\n  %s\n", list)
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/term"
 
 	"muster.sh/muster/hack/ci/results"
 	"muster.sh/muster/hack/ci/suites"
@@ -78,8 +79,10 @@ func (r *testRun) run() (err error) {
 		return err
 	}
 	formatter := exec.Command(r.gotestsum, "--format", "pkgname", "--hide-summary=skipped,failed",
+		fmt.Sprint("--no-color=", os.Getenv("NO_COLOR") != "" || !term.IsTerminal(int(os.Stdout.Fd()))),
 		"--jsonfile", filepath.Join(r.store.Files.Dir, "..", "events.json"), "--raw-command", "--", "cat")
-	formatter.Stdout, formatter.Stderr = os.Stdout, os.Stderr
+	// The output passes through this process, so that it ends with an interrupted run. Its summary would count failures.
+	formatter.Stdout, formatter.Stderr = struct{ io.Writer }{os.Stdout}, os.Stderr
 	events, err := formatter.StdinPipe()
 	if err := errors.Join(err, formatter.Start()); err != nil {
 		return err
