@@ -126,10 +126,13 @@ func (s *steady) add(w workload) *workload {
 	return &w
 }
 
+// maxShortSteps limits consecutive steps of a millisecond. Each waiting gang can need one for its search.
+const maxShortSteps = 5000
+
 // run advances the clock, one second at a time while pods are evicted. An evicted pod is replaced immediately, and ends
 // a second later.
 func (s *steady) run(d time.Duration) {
-	for end := s.Now.Add(d); s.Now.Before(end); {
+	for end, shortSteps := s.Now.Add(d), 0; s.Now.Before(end); {
 		dying := slices.Sorted(maps.Keys(s.Dying))
 		s.replace()
 		step := s.finishJobs(end).Sub(s.Now)
@@ -141,6 +144,11 @@ func (s *steady) run(d time.Duration) {
 		}
 		if len(s.Dying) > len(s.stuck) {
 			step = min(step, time.Second)
+		}
+		if shortSteps++; step > time.Millisecond {
+			shortSteps = 0
+		} else if shortSteps == maxShortSteps {
+			s.fail("the scheduler wakes every millisecond\n%s", s.describe())
 		}
 		s.Pass(max(step, time.Millisecond))
 		for _, id := range dying {

@@ -9,6 +9,8 @@ type Pace struct {
 	Next time.Time
 	// pause is the delay that followed the last failed search.
 	pause time.Duration
+	// restarted is the time of the last call of Restart.
+	restarted time.Time
 }
 
 // maxPause is the longest interval between failed searches, unless Limits.After is longer.
@@ -46,5 +48,13 @@ func (p *Pace) NoteVain(now, keptUntil time.Time, l *Limits) {
 func (p *Pace) Hasten(now time.Time, left time.Duration) {
 	if soon := now.Add(left); p.WasInVain() && soon.Before(p.Next) {
 		p.Next = soon
+	}
+}
+
+// Restart forgets the failed searches. If it has already done so within an interval, the next search waits for that interval.
+func (p *Pace) Restart(now time.Time, interval time.Duration) {
+	again := now.Sub(p.restarted) < interval
+	if *p = (Pace{restarted: now}); again {
+		p.Next = now.Add(interval)
 	}
 }
