@@ -139,16 +139,17 @@ func (s *steady) run(d time.Duration) {
 		if slices.ContainsFunc(s.workloads, s.lacksExecutors) {
 			step = 0
 		}
-		if at, due := s.Machine.NextDeadline(); due {
+		at, due := s.Machine.NextDeadline()
+		if due {
 			step = min(step, at.Sub(s.Now))
 		}
-		if len(s.Dying) > len(s.stuck) {
-			step = min(step, time.Second)
-		}
-		if shortSteps++; step > time.Millisecond {
+		if shortSteps++; !due || at.Sub(s.Now) > time.Millisecond {
 			shortSteps = 0
 		} else if shortSteps == maxShortSteps {
 			s.fail("the scheduler wakes every millisecond\n%s", s.describe())
+		}
+		if len(s.Dying) > len(s.stuck) {
+			step = min(step, time.Second)
 		}
 		s.Pass(max(step, time.Millisecond))
 		for _, id := range dying {
