@@ -100,3 +100,21 @@ func TestAJobThatFitsNoNodeAddsNoDemandWhileItLacksQuota(t *testing.T) {
 		}
 	}
 }
+
+// The demand of such a job must not return until its next turn, because other jobs search for victims before that.
+func TestAJobThatFitsNoNodeAddsNoDemandAfterAnUpdate(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Capability: gpusOf(8)})
+	s.submit(workload{name: "running", queue: "x", minimum: 1, replicas: 1, shape: withGPUs(1, 4), priority: 10})
+	impossible := s.submit(workload{name: "impossible", queue: "x", minimum: 1, replicas: 1, shape: withGPUs(10, 6)})
+	s.submit(workload{name: "first", queue: "x", minimum: 2, replicas: 2, shape: withGPUs(1, 4), priority: 10})
+	updated := s.Gangs[impossible.id()]
+	updated.Runtime = time.Hour
+	s.Declare(updated)
+	for _, q := range s.Machine.QueueRecords() {
+		if q.Name == "x" && q.FairShare.MilliCPU != 3000 {
+			t.Errorf("got the fair share %s, want the 3 CPUs of the other jobs", q.FairShare)
+		}
+	}
+}

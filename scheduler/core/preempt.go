@@ -241,7 +241,7 @@ func (m *Machine) isSearchDue(g *group, kind preemption.Kind) bool {
 	case kind != preemption.Reclaim:
 	case g.beyondShare && !g.isBeyondShare():
 		g.beyondShare, m.reviewed[g.decl.ID] = false, true
-		g.pace[kind].Restart(m.now, planInterval) // A share can change in every pass, when other gangs change their pools.
+		g.pace[kind].Restart(m.now, planInterval)
 	case !g.usedInVain.Fits(m.queues.Used(g.queueName())): // Only a search computes the share of a pool.
 		g.usedInVain = resource.Vector{}
 		g.pace[kind].Hasten(m.now, max(limits.After, busyPause))

@@ -103,11 +103,14 @@ func (m *Machine) enqueue(g *group) {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
 		g.bookedFor, g.delayedByOverrun = time.Time{}, false
 	}
+	wasTooBig := g.checks.tooBig
 	g.checks = checks{}
 	g.classes = nil // the gang might have changed
 	m.queues.Add(g.queueEntry())
 	m.queues.SetRequest(g.decl.ID, g.quotaWithReserve(g.need()))
-	m.recheckInadmissible(g)
+	if !m.recheckInadmissible(g) && wasTooBig { // Its demand must not lower the shares of other queues until its turn.
+		m.checkFitsCluster(g)
+	}
 	g.skipInTurns()
 	if until := g.backedOffUntil(); !until.IsZero() {
 		m.alarmAt(g, until)
