@@ -1,9 +1,14 @@
 package core_test
 
 import (
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -117,4 +122,42 @@ func TestAJobThatFitsNoNodeAddsNoDemandAfterAnUpdate(t *testing.T) {
 			t.Errorf("got the fair share %s, want the 3 CPUs of the other jobs", q.FairShare)
 		}
 	}
+}
+
+// The parent's share includes the unused guarantee, which only one of its children can use.
+func TestGuaranteeOfADeservedAmountBesideAnUnusedGuarantee(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		c.NoLog = true
+		c.nodes(6, 32, gpusPerNode)
+		in, flavors, all := gpusOf, []string(nil), 24
+		if c.chance("flavors", 1) {
+			in, flavors, all = func(n int64) queue.Limits { return gpusIn("a", n) }, []string{"a"}, 12
+			for i, name := range slices.Sorted(maps.Keys(c.Nodes)) {
+				n := c.Nodes[name]
+				n.Flavor = []string{"a", "b"}[i%2]
+				c.SetNode(n)
+			}
+		}
+		guaranteed := c.number("guaranteed", 2, 8)
+		deserved, guarantee := c.number("deserved", 1, all-guaranteed), in(int64(guaranteed))[0]
+		parent := queue.Spec{Name: "parent", Backfill: true}
+		idle := queue.Spec{Name: "idle", Parent: "parent", Guarantee: resource.Vector{}.With(guarantee.Name, guarantee.Value)}
+		if c.chance("the parent has the guarantee too", 1) {
+			parent.Guarantee = idle.Guarantee
+		}
+		c.queues(parent, idle, queue.Spec{Name: "sibling", Parent: "parent", Backfill: true},
+			queue.Spec{Name: "owner", Backfill: true, Deserved: in(int64(deserved))})
+		jobs := []workload{{queue: "owner", replicas: deserved}, {queue: "sibling", replicas: c.number("pods", 1, all)}}
+		var owner *workload
+		for _, w := range rapid.Permutation(jobs).Draw(rt, "order") {
+			w.shape, w.flavors = withGPUs(1, 1), flavors
+			if added := c.create(w, 1); w.queue == "owner" {
+				owner = added
+			}
+		}
+		if c.settle(); c.running(owner) != deserved || owner.created != deserved {
+			c.fail("the owner of a deserved amount waits, or was evicted\n%s", c.describe())
+		}
+	})
 }

@@ -26,11 +26,11 @@ func (l *Loss) isExposed() bool { return l.Confined && (l.Elastic || !l.WentFirs
 
 // confinedGrounds returns the additional reclaim rights of a gang that can use only some nodes, for one part of its
 // request: see decisive.
-func (r *ReclaimRights) confinedGrounds(own *node, part resource.Vector) (grounds []ground) {
+func (r *ReclaimRights) confinedGrounds(own branch, part resource.Vector) (grounds []ground) {
 	if r.confined == nil {
 		return nil
 	}
-	if part.Fits(r.confined[own].Sub(own.used.All)) {
+	if part.Fits(r.confined[own.node].Sub(own.taken)) {
 		part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, confinedShare}) })
 	}
 	if own.isEntitledTo(part) { // The queue keeps this right even if demand in other node pools makes the resource scarce.
@@ -43,7 +43,7 @@ func (r *ReclaimRights) confinedGrounds(own *node, part resource.Vector) (ground
 		}
 	})
 	if slices.ContainsFunc(guaranteed, func(g ground) bool {
-		return own.used.All.Get(g.resource)+part.Get(g.resource) > own.guarantee().Get(g.resource)
+		return own.taken.Get(g.resource)+part.Get(g.resource) > own.guarantee().Get(g.resource)
 	}) {
 		return grounds
 	}

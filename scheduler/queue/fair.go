@@ -66,7 +66,11 @@ func (t *Tree) IsWithinShare(queue string, more resource.Vector) bool {
 	t.update()
 	t.divide()
 	n := t.nodes[queue]
-	return n != nil && (n.isWithinFair(t.root.forShares(more)) || slices.ContainsFunc(t.decisive(n, n, more, nil), n.isWithinFair))
+	return n != nil && t.isWithinShare(n.branchOf(n), more)
+}
+
+func (t *Tree) isWithinShare(b branch, more resource.Vector) bool {
+	return b.isWithinFair(t.root.forShares(more)) || slices.ContainsFunc(t.decisive(b.node, b.node, more, nil), b.isWithinFair)
 }
 
 // WouldBorrow reports whether the start of a waiting gang would take its queue beyond its fair share.
@@ -78,8 +82,9 @@ func (t *Tree) IsBorrowedBySiblings(e Entry) bool {
 	if t.WouldBorrow(e) {
 		return false
 	}
-	for n := t.nodes[e.Queue].parent; n != nil && n != t.root; n = n.parent {
-		if !t.IsWithinShare(n.Name, t.requests[e.Gang]) {
+	leaf := t.nodes[e.Queue]
+	for n := leaf.parent; n != nil && n != t.root; n = n.parent {
+		if !t.isWithinShare(n.branchOf(leaf), t.requests[e.Gang]) {
 			return true
 		}
 	}
@@ -145,9 +150,6 @@ func (t *Tree) limitOf(n *node, name string) (int64, bool) {
 	}
 	return limit, limited
 }
-
-// isWithinFair reports whether a queue stays within its fair share if it gets the additional resources in more.
-func (n *node) isWithinFair(more resource.Vector) bool { return more.Fits(n.fair.Sub(n.used.All)) }
 
 // divide brings the fair shares up to date.
 func (t *Tree) divide() {

@@ -33,7 +33,7 @@ func (n *node) forShares(more resource.Vector) resource.Vector {
 
 // groundsInOtherFlavors returns the rights of a gang within its deserved amount of a flavor, if the plain resource has guarantees.
 // These withhold capacity in no particular flavor, and must not do so at the expense of a deserved amount.
-func (r *ReclaimRights) groundsInOtherFlavors(own *node) (grounds []ground) {
+func (r *ReclaimRights) groundsInOtherFlavors(own branch) (grounds []ground) {
 	own.sumFlavors(r.more).Each(func(plain string, _ int64) {
 		if own.parent.idle.promised.Get(plain) > 0 && own.staysWithin(r.more, own.namedAmount) {
 			grounds = append(grounds, ground{plain, otherFlavors})

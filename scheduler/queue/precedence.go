@@ -66,8 +66,8 @@ func (t *Tree) Precedence(s, booked Standing) Precedence {
 
 func (c *candidate) isGuaranteed(more resource.Vector) bool {
 	for at := c.leaf; at != c.child.parent; at = at.parent {
-		if g := at.guarantee(); !g.IsZero() && at.staysWithin(more, g.Get) {
-			return c.fair || at.isEntitledTo(at.forShares(more))
+		if g := at.guarantee(); !g.IsZero() && at.branchOf(c.leaf).staysWithin(more, g.Get) {
+			return c.fair || at.branchOf(c.leaf).isEntitledTo(at.forShares(more))
 		}
 	}
 	return false
@@ -77,7 +77,7 @@ func (c *candidate) isGuaranteed(more resource.Vector) bool {
 func (t *Tree) IsGuaranteed(queue string, more resource.Vector) bool {
 	t.update()
 	n := t.nodes[queue]
-	return n != nil && n.staysWithin(more, n.guarantee().Get)
+	return n != nil && n.branchOf(n).staysWithin(more, n.guarantee().Get)
 }
 
 // HasGuarantees reports whether any queue has a guarantee.
@@ -91,7 +91,7 @@ func (t *Tree) IsEntitled(queue string, more, ignored resource.Vector) bool {
 		defer t.suppose([]account{{queue, Demand{All: ignored.Scale(-1)}}})()
 	}
 	for at := t.nodes[queue]; at != nil && at != t.root; at = at.parent {
-		if !at.isEntitledTo(at.forShares(more)) {
+		if !at.branchOf(t.nodes[queue]).isEntitledTo(at.forShares(more)) {
 			return false
 		}
 	}
@@ -110,7 +110,7 @@ func (t *Tree) IsUnrivaled(s Standing, ahead []Standing) bool {
 				asks, entitled = asks.Add(other.Asks), false
 			}
 		}
-		borrows := !entitled && !at.isEntitledTo(at.forShares(asks))
+		borrows := !entitled && !at.branchOf(t.nodes[s.Queue]).isEntitledTo(at.forShares(asks))
 		if slices.ContainsFunc(at.parent.children, func(n *node) bool {
 			unused := n.Name == Default && len(n.Deserved)+len(n.children)+n.waiting.Len() == 0 && n.used.All.IsZero()
 			return n != at && (!n.idle.committed.IsZero() || at.mayBorrowFrom(n, s.Asks) || borrows && n.weight() > 0 && !unused)

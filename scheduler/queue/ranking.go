@@ -29,10 +29,11 @@ func (t *Turn) candidate(child, leaf *node, next Entry) *candidate {
 }
 
 func (t *Tree) candidate(child, leaf *node, s Standing) candidate {
-	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || child.isEntitledTo(child.forShares(s.Asks))}
+	b := child.branchOf(leaf)
+	c := candidate{child: child, leaf: leaf, entitled: s.Entitled || b.isEntitledTo(child.forShares(s.Asks))}
 	if c.fair = c.entitled; !c.fair && child.parent != nil && len(child.parent.children) > 1 {
 		t.divide()
-		c.fair = slices.ContainsFunc(t.namedParts(s.Asks), child.isWithinFair)
+		c.fair = slices.ContainsFunc(t.namedParts(s.Asks), b.isWithinFair)
 	}
 	return c
 }
@@ -44,18 +45,18 @@ func (t *Turn) GoesBefore(e Entry, more resource.Vector, waiting Entry) bool {
 	if mine == nil || theirs == nil || mine.isAbove(theirs) || theirs.isAbove(mine) {
 		return false
 	}
-	branch, other := mine.below(theirs), t.candidate(theirs.below(mine), theirs, waiting)
+	own, other := mine.below(theirs), t.candidate(theirs.below(mine), theirs, waiting)
 	goesFirst := func(c *candidate) bool { return before(c, other) < 0 }
 	for ahead := range mine.admissible.All() {
 		if !ahead.Before(e) {
 			break
 		}
-		if ahead.Gang != e.Gang && !goesFirst(t.candidate(branch, mine, ahead)) {
+		if ahead.Gang != e.Gang && !goesFirst(t.candidate(own, mine, ahead)) {
 			return false
 		}
 	}
-	entitled := branch.isEntitledTo(branch.forShares(more)) // The fair share would change with the new demand.
-	return goesFirst(&candidate{child: branch, leaf: mine, next: e, entitled: entitled, fair: entitled})
+	entitled := own.branchOf(mine).isEntitledTo(own.forShares(more)) // The fair share would change with the new demand.
+	return goesFirst(&candidate{child: own, leaf: mine, next: e, entitled: entitled, fair: entitled})
 }
 
 // ranking returns a heap with the candidate of each child of a queue. The candidate that goes next is at the top.

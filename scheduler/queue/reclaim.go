@@ -219,7 +219,7 @@ func (r *ReclaimRights) comesWithDevices(name string, path []*node, l Loss, gone
 	part := func(of string) float64 { return float64(l.Of.Get(of)) / float64(max(r.tree.total.Get(of), 1)) }
 	return !resource.IsDevice(name) && slices.ContainsFunc(l.Of.Extra, func(device resource.Amount) bool {
 		return resource.IsDevice(device.Name) && part(name) <= part(device.Name) && slices.ContainsFunc(path, func(n *node) bool {
-			return n.used.All.Get(device.Name)-gone[n].Get(device.Name) < min(n.namedAmount(device.Name), n.fair.Get(device.Name))
+			return n.branchOf(path[0]).taken.Get(device.Name)-gone[n].Get(device.Name) < min(n.namedAmount(device.Name), n.fair.Get(device.Name))
 		})
 	})
 }
@@ -280,24 +280,25 @@ func (r *ReclaimRights) groundsAt(own *node, back returned) []ground {
 		parts = append(parts, r.tree.decisive(r.claimant, own, r.more, r.sum(ended))...)
 	}
 	defer r.supposeReturned(back)()
-	grounds = r.groundsOf(own, own.parent, parts)
+	b := own.branchOf(r.claimant)
+	grounds = r.groundsOf(b, own.parent, parts)
 	for _, part := range parts {
-		if r.busy != nil && own.isWithinFair(part) {
+		if r.busy != nil && b.isWithinFair(part) {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, busyShare}) })
 		}
 	}
 	if r.busy != nil && own != r.claimant && !own.keepsBorrowed(r.claimant) {
-		grounds = append(grounds, r.groundsOf(r.claimant, own.parent, parts)...)
+		grounds = append(grounds, r.groundsOf(r.claimant.branchOf(r.claimant), own.parent, parts)...)
 	}
 	if r.busy != nil {
-		grounds = append(grounds, r.groundsInOtherFlavors(own)...)
+		grounds = append(grounds, r.groundsInOtherFlavors(b)...)
 	}
 	r.grounds[level{own, back.key}] = grounds
 	return grounds
 }
 
 // groundsOf returns the rights that the usage of the queue own gives the gang against the children of parent.
-func (r *ReclaimRights) groundsOf(own, parent *node, parts []resource.Vector) (grounds []ground) {
+func (r *ReclaimRights) groundsOf(own branch, parent *node, parts []resource.Vector) (grounds []ground) {
 	for _, part := range parts {
 		if own.isWithinFair(part) {
 			part.Each(func(name string, _ int64) { grounds = append(grounds, ground{name, fairShare}) })
@@ -327,7 +328,7 @@ func (n *node) keepsBorrowed(leaf *node) bool {
 func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*node]resource.Vector) bool {
 	name := g.resource
 	return l.Of.Get(name) > 0 && (g.share != confinedShare || l.isExposed()) && !slices.ContainsFunc(path, func(n *node) bool {
-		share := n.fair.Get(name)
+		share, taken := n.fair.Get(name), n.branchOf(path[0]).taken
 		switch g.share {
 		case staticShare:
 			share = n.entitled.Get(name)
@@ -341,11 +342,11 @@ func (r *ReclaimRights) isExceeded(g ground, path []*node, l Loss, gone map[*nod
 			}
 		case busyShare:
 			fallsBelow := func(name string) bool {
-				return l.Of.Get(name) > 0 && n.used.All.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
+				return l.Of.Get(name) > 0 && taken.Get(name)-gone[n].Get(name) < max(r.busy[n].Get(name), n.entitled.Get(name))
 			}
 			return fallsBelow(name) || slices.ContainsFunc(n.parent.contended, fallsBelow)
 		}
-		left := n.used.All.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
+		left := taken.Get(name) - gone[n].Get(name) + l.Of.Get(name) - l.AboveMinimum.Get(name)
 		return left <= share || (g.share == staticShare || g.share == confinedShare) && r.borrowsOnlyElsewhere(n, name, left, l)
 	})
 }
@@ -375,16 +376,6 @@ func (n *node) isAbove(other *node) bool {
 		}
 	}
 	return false
-}
-
-// isEntitledTo reports whether a queue stays within its static share if it is charged for the additional resources in
-// more.
-func (n *node) isEntitledTo(more resource.Vector) bool {
-	ok := true
-	more.Each(func(name string, asked int64) {
-		ok = ok && (asked <= 0 || n.used.All.Get(name)+asked <= n.entitled.Get(name))
-	})
-	return ok
 }
 
 // MissingQuota returns how much quota the gang's queue and its ancestors still lack after the losses. The result is the

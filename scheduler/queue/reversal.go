@@ -13,7 +13,7 @@ type Grievance struct {
 // Grievance returns the strength of the gang's claim.
 func (r *ReclaimRights) Grievance() Grievance {
 	n := r.claimant
-	g := Grievance{Owed: n.staysWithin(r.more, n.namedAmount)}
+	g := Grievance{Owed: n.branchOf(n).staysWithin(r.more, n.namedAmount)}
 	r.more.Each(func(name string, _ int64) {
 		g.Shortfall = g.Shortfall.With(name, max(n.fair.Get(name)-n.used.All.Get(name), 0))
 	})
@@ -24,22 +24,11 @@ func (r *ReclaimRights) Grievance() Grievance {
 func (t *Tree) IsOwed(queue string, more resource.Vector) bool {
 	t.update()
 	for n := t.nodes[queue]; n != nil && n != t.root; n = n.parent {
-		if n.staysWithin(more, n.namedAmount) {
+		if n.branchOf(t.nodes[queue]).staysWithin(more, n.namedAmount) {
 			return true
 		}
 	}
 	return false
-}
-
-// staysWithin reports whether a queue has a positive amount for some resources of a request, and exceeds none of them.
-func (n *node) staysWithin(more resource.Vector, amountOf func(name string) int64) bool {
-	named, within := false, true
-	more.Each(func(name string, asked int64) {
-		if amount := amountOf(name); amount > 0 {
-			named, within = true, within && n.used.All.Get(name)+asked <= amount
-		}
-	})
-	return named && within
 }
 
 // IsReversible reports whether a victim could reclaim its capacity as soon as the gang has started. That happens if each queue
@@ -50,7 +39,7 @@ func (r *ReclaimRights) IsReversible(l Loss) bool {
 		return false
 	}
 	defer r.supposeReturned(r.replaceable)()
-	if !r.tipsBalance(n.below(from), from.below(n)) || n.staysWithin(r.more, n.namedAmount) {
+	if !r.tipsBalance(n.below(from).branchOf(n), from.below(n).branchOf(from)) || n.branchOf(n).staysWithin(r.more, n.namedAmount) {
 		return false
 	}
 	defer r.tree.suppose([]account{{n.Name, Demand{All: r.more}}, {l.Queue, Demand{All: l.Of.Scale(-1)}}})()
@@ -69,9 +58,9 @@ func (r *ReclaimRights) IsReversible(l Loss) bool {
 
 // tipsBalance reports whether the gang takes the queue own above a share of some resource, while the sibling other is within
 // that share.
-func (r *ReclaimRights) tipsBalance(own, other *node) (tips bool) {
+func (r *ReclaimRights) tipsBalance(own, other branch) (tips bool) {
 	r.more.Each(func(name string, asked int64) {
-		after, used := own.used.All.Get(name)+asked, other.used.All.Get(name)
+		after, used := own.taken.Get(name)+asked, other.taken.Get(name)
 		tips = tips || after > own.fair.Get(name) && used <= other.fair.Get(name) ||
 			after > own.entitled.Get(name) && used <= other.entitled.Get(name)
 	})

@@ -138,7 +138,7 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 		if !slices.ContainsFunc(at.parent.children, func(n *node) bool { return n != at && !n.used.All.IsZero() }) {
 			continue
 		}
-		at.forShares(more).Short(at.entitled.Sub(at.used.All)).Each(func(name string, _ int64) {
+		at.forShares(more).Short(at.entitled.Sub(at.branchOf(t.nodes[queue]).taken)).Each(func(name string, _ int64) {
 			limit, limited := at.Capability.Get(name)
 			if share := at.entitled.Get(name); sentences == nil && (!limited || limit > share) {
 				sentences = []string{fmt.Sprintf(
