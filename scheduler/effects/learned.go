@@ -13,9 +13,14 @@ import (
 	"muster.sh/muster/scheduler/learned"
 )
 
-// learnedWriteInterval is the minimum time between writes of the ConfigMap that stores the run times of past gangs. If
-// a gang ends after the last write, the next leader computes its run time from the pods that still exist.
-const learnedWriteInterval = time.Minute
+// A new leader keeps only the promises and backfills that were stored, so changes are written as soon as the load on etcd allows.
+// If a gang ends after the last write, the next leader computes its run time from the pods that still exist.
+const (
+	minLearnedPause = time.Second
+	maxLearnedPause = time.Minute
+	// learnedPausePerByte limits the writes to 12.5 kB per second.
+	learnedPausePerByte = 80 * time.Microsecond
+)
 
 // learnedWriter keeps the ConfigMap of learned run times up to date.
 type learnedWriter struct {
@@ -28,50 +33,52 @@ type learnedWriter struct {
 
 // run periodically writes the learned run times until ctx is canceled.
 func (l *learnedWriter) run(ctx context.Context) {
-	for {
+	for pause := minLearnedPause; ; pause = l.round(ctx) {
 		select {
-		case <-l.Clock.After(learnedWriteInterval):
+		case <-l.Clock.After(pause):
 		case <-ctx.Done():
 			return
 		}
-		l.round(ctx)
 	}
 }
 
-// round writes the ConfigMap if runs were recorded since the last write. It logs a repeated error only once.
-func (l *learnedWriter) round(ctx context.Context) {
+// round writes the ConfigMap if its content has changed, and returns the pause before the next round. It logs a repeated error
+// only once.
+func (l *learnedWriter) round(ctx context.Context) time.Duration {
 	e, runs, err := l.Learned(ctx, l.runs)
 	if err != nil || runs == l.runs {
-		return
+		return minLearnedPause
 	}
-	problem := ""
-	if err := l.store(ctx, e); err != nil {
-		problem = err.Error()
-	} else {
-		l.runs = runs
+	size, err := l.store(ctx, e)
+	if err == nil {
+		l.runs, l.problem = runs, ""
+		return min(max(time.Duration(size)*learnedPausePerByte, minLearnedPause), maxLearnedPause)
 	}
-	if problem != l.problem && problem != "" {
-		klog.FromContext(ctx).Info("Cannot store learned run times; they will be lost on restart", "configMap", l.LearnedIn, "err", problem)
+	if err.Error() == l.problem {
+		return maxLearnedPause
 	}
-	l.problem = problem
+	l.problem = err.Error()
+	klog.FromContext(ctx).Info("Cannot store learned run times; they will be lost on restart", "configMap", l.LearnedIn, "err", err)
+	return minLearnedPause
 }
 
-func (l *learnedWriter) store(ctx context.Context, e core.RunsLearned) error {
+// store returns the size of the stored data.
+func (l *learnedWriter) store(ctx context.Context, e core.RunsLearned) (int, error) {
 	client := l.Client.CoreV1().ConfigMaps(l.LearnedIn.Namespace)
 	stored, err := client.Get(ctx, l.LearnedIn.Name, metav1.GetOptions{})
 	isNew := apierrors.IsNotFound(err)
 	if isNew {
 		stored = &v1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: l.LearnedIn.Namespace, Name: l.LearnedIn.Name}}
 	} else if err != nil {
-		return err
+		return 0, err
 	}
 	if err := learned.Store(stored, e); err != nil {
-		return err
+		return 0, err
 	}
 	if isNew {
 		_, err = client.Create(ctx, stored, metav1.CreateOptions{})
 	} else {
 		_, err = client.Update(ctx, stored, metav1.UpdateOptions{})
 	}
-	return err
+	return len(stored.BinaryData[learned.Key]), err
 }

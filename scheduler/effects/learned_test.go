@@ -2,8 +2,10 @@ package effects
 
 import (
 	"context"
+	"math/rand/v2"
 	"reflect"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -46,5 +48,25 @@ func TestLearnedRunTimesAreStoredAfterNewRuns(t *testing.T) {
 	}
 	if got, err := learned.Read(stored); err != nil || !reflect.DeepEqual(got, now()) {
 		t.Errorf("stored is %+v (%v), want %+v", got, err, now())
+	}
+}
+
+func TestThePauseAfterAWriteGrowsWithItsSize(t *testing.T) {
+	b, random := newBench(t), rand.New(rand.NewPCG(1, 1))
+	b.cfg.LearnedIn = types.NamespacedName{Namespace: "muster", Name: "muster-scheduler-runtimes"}
+	for _, c := range []struct {
+		runs        int
+		least, most time.Duration
+	}{{100, time.Second, time.Second}, {100_000, 20 * time.Second, time.Minute}} {
+		seconds := make([]int64, c.runs)
+		for i := range seconds {
+			seconds[i] = random.Int64N(1e9)
+		}
+		b.cfg.Learned = func(context.Context, uint64) (core.RunsLearned, uint64, error) {
+			return core.RunsLearned{Runs: []booking.Runs{{Seconds: seconds}}}, 1, nil
+		}
+		if pause := (&learnedWriter{Config: &b.cfg}).round(t.Context()); pause < c.least || pause > c.most {
+			t.Errorf("got a pause of %s after %d runs, want %s to %s", pause, c.runs, c.least, c.most)
+		}
 	}
 }
