@@ -153,7 +153,8 @@ func (m *Machine) reviewReserve(g *group) {
 	if g.preempts != nil { // The preemption keeps the capacity and the quota of the waiting members.
 		return
 	}
-	if m.placeOnReserve(g) {
+	// Required members can get other capacity, and the surplus placeholders must not exempt further members from the quota.
+	if g.heldInReserve().Fits(g.unusedMinResources()) && m.placeOnReserve(g) {
 		m.openReserve(g, m.now)
 		m.settleGroup(g)
 	}
@@ -165,6 +166,7 @@ func (m *Machine) reviewReserve(g *group) {
 	case !held.Short(needed).IsZero():
 		m.book.Release(m.book.Placeholders(id)...)
 		m.holdPlaceholders(g, needed.Sub(more))
+		return
 	case more.IsZero() || g.reserve.lent:
 	case m.queues.CheckLimits(g.queueName(), queue.Demand{All: g.reserveQuota(more), Expected: more}) == nil:
 		if m.holdPlaceholders(g, more); !g.heldInReserve().Equal(held) {

@@ -357,3 +357,17 @@ func TestPlaceholdersMoveWithoutReclaim(t *testing.T) {
 	s.submit(workload{name: "confined", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1")})
 	s.want(1, 2)
 }
+
+// A new leader holds placeholders for the unused minResources before it places the required members, which need no quota.
+func TestARestartDoesNotGrantTheMinResourcesTwice(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 8, 0)
+	s.queues(queue.Spec{Name: "x", Capability: coresOf(4)})
+	w := s.submit(workload{name: "partly", queue: "x", minimum: 4, replicas: 8, shape: one, minResources: resource.Vector{MilliCPU: 4000}})
+	for _, id := range s.pods(w, true)[1:] {
+		delete(s.Bound, id) // The leader stopped before it bound these pods.
+	}
+	s.Restart()
+	s.run(time.Second)
+	s.want(4)
+}
