@@ -119,6 +119,10 @@ func TestANewLeaderDoesNotWaitAgainForAVictimThatDoesNotTerminate(t *testing.T) 
 	s.Restart()
 	s.run(10 * time.Second)
 	s.want(0, 1)
+	later := s.submit(workload{name: "later", minimum: 1, replicas: 1, shape: cores(4), priority: 10})
+	if r, _ := s.Machine.Record(later.id()); !strings.Contains(r.Verdict.String(), "stuck terminating") {
+		t.Errorf("the status names no stuck pod: %s", r.Verdict)
+	}
 }
 
 func TestBorrowedCapacityGoesFirstWhateverItsPriority(t *testing.T) {

@@ -366,3 +366,27 @@ func TestTheMinimumReturnsToItsFlavorAfterADrain(t *testing.T) {
 		s.Restart()
 	}
 }
+
+func TestTheStartInAFlavorAgreesWithThePromise(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	for _, name := range []string{"n0", "n1"} {
+		n := s.Nodes[name]
+		n.Flavor = "a"
+		s.SetNode(n)
+	}
+	job := func(name string, pods int, runtime time.Duration) workload {
+		return workload{name: name, minimum: pods, replicas: pods, shape: withGPUs(1, 4), runtime: runtime, flavors: []string{"a"}}
+	}
+	older := job("older", 1, 20*time.Hour)
+	older.replicas = 0
+	suspended := s.submit(older)
+	s.submit(job("running", 1, time.Hour))
+	promised := s.submit(job("promised", 2, time.Hour))
+	suspended.replicas = 1
+	s.run(time.Minute)
+	r, _ := s.Machine.Record(promised.id())
+	if inA := s.Machine.FlavorStarts(promised.id())[0].Start.At; r.Start.At.IsZero() || !inA.Equal(r.Start.At) {
+		t.Errorf("the promise is %s, and the start in the only flavor is %s", r.Start.At, inA)
+	}
+}

@@ -26,9 +26,21 @@ func (m *Machine) FlavorStarts(id gang.ID) []FlavorStart {
 	}
 	var starts []FlavorStart
 	for _, flavor := range g.usableFlavors() {
-		starts = append(starts, FlavorStart{flavor, m.predictVariant(g, g.inFlavor(flavor), maxLine)})
+		p := m.predictVariant(g, g.inFlavor(flavor), maxLine)
+		if b := m.holds.Booking(id); b != nil && b.Promised && g.waitsIn(flavor) { // The earlier gangs of its queue must keep the promise.
+			p.Start = Estimate{At: b.At}
+		}
+		starts = append(starts, FlavorStart{flavor, p})
 	}
 	return starts
+}
+
+// waitsIn reports whether a waiting gang is assigned to a flavor. Only the pods with GPUs count, if it has any.
+func (g *group) waitsIn(flavor string) bool {
+	wants, _ := g.wants(g.need())
+	return slices.ContainsFunc(wants, func(w planner.Want) bool {
+		return w.Shape.Pool != nil && w.Shape.Pool.Flavor == flavor && partOf(w.Role, &w.Shape, false).gpus == g.hasGPUs()
+	})
 }
 
 // inFlavor returns a hypothetical copy of a waiting gang that accepts only one flavor.

@@ -93,7 +93,7 @@ func TestGuaranteeOfPriority(t *testing.T) {
 			return booked && other.queue != job.queue &&
 				slices.ContainsFunc(slices.Collect(maps.Keys(c.Nodes)), func(n string) bool { return c.accepts(other, n) && c.accepts(&job, n) })
 		}
-		submitted, borrowed := c.Now, c.used(job.queue, func(*workload) bool { return true }) > c.staticShare(job.queue)
+		submitted, used := c.Now, c.used(job.queue, func(*workload) bool { return true })
 		reasons := c.recordEvictionReasons()
 		w := c.create(job, 1)
 		c.run(20 * time.Minute)
@@ -107,6 +107,8 @@ func TestGuaranteeOfPriority(t *testing.T) {
 		runsElsewhere := func(own *workload) bool { return own.created > own.replicas && c.runsOutside(own, w) }
 		moved, all := c.used(job.queue, runsElsewhere), c.staticShare("")
 		exceedsPool := moved > 0 && (moved+job.minimumGPUs())*all > c.staticShare(job.queue)*(all-c.freeOutside(w))
+		startedElsewhere := func(own *workload) bool { return !own.started.Before(submitted) && c.runsOutside(own, w) }
+		borrowed := used+c.used(job.queue, startedElsewhere) > c.staticShare(job.queue)
 		wasReclaimed := borrowed && reasons.Len() > 0 && !strings.Contains(reasons.String(), w.name) &&
 			!c.fits(w, func(other *workload) bool { return other.queue != job.queue })
 		if (exceedsPool || wasReclaimed) && slices.ContainsFunc(c.workloads, tookPool) {

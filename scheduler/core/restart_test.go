@@ -50,14 +50,17 @@ func TestGuaranteeAcrossARestart(t *testing.T) {
 	})
 }
 
-// bookedStarts returns the promised start times. It includes an estimate if no other gang is booked or preempts, because
-// estimates that depend on other holds can change whenever they are computed again.
+// bookedStarts returns the promised start times. It includes an estimate if no other gang is booked, waits for quota or
+// preempts, because estimates that depend on other holds can change whenever they are computed again.
 func (s *steady) bookedStarts() map[gang.ID]time.Time {
 	starts := map[gang.ID]time.Time{}
 	booked := slices.DeleteFunc(s.Machine.Records(), func(r core.Record) bool { return r.Start == nil || r.Start.Nodes == 0 })
 	noticed := slices.ContainsFunc(slices.Collect(maps.Values(s.Members)), func(m *core.Member) bool { return !m.Notice.IsZero() })
+	quota := slices.ContainsFunc(s.Machine.Records(), func(r core.Record) bool {
+		return r.Verdict.Code == gang.OverQuota && (r.Start == nil || r.Start.Nodes == 0)
+	})
 	for _, r := range booked {
-		if !r.Start.At.IsZero() || len(booked) == 1 && !noticed && !r.Start.Estimate.IsZero() {
+		if !r.Start.At.IsZero() || len(booked) == 1 && !noticed && !quota && !r.Start.Estimate.IsZero() {
 			starts[r.Gang] = cmp.Or(r.Start.At, r.Start.Estimate)
 		}
 	}

@@ -2,14 +2,17 @@ package core
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -111,7 +114,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
 	}
 	if v.Code == gang.NoRoom {
-		v = v.Add(g.describeResize(m.resizing)...)
+		v = v.Add(g.describeResize(m.resizing)...).Add(g.describeStuckPod(m.gangsIn(func(c cohort) bool { return c.terminating }))...)
 		if h := m.holds.Of(g.decl.ID); !g.entitled && h != nil && !h.Promised {
 			v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
 		}
@@ -160,6 +163,31 @@ func (g *group) describeResize(resizing map[gang.PodID]*member) []string {
 	return nil
 }
 
+// describeStuckPod names a pod of the given gangs that does not terminate, on a node that a gang can use.
+func (g *group) describeStuckPod(terminating iter.Seq[*group]) []string {
+	if g.preemptionFailure != "" { // That note names the pod.
+		return nil
+	}
+	var first *member
+	for other := range terminating {
+		for _, mem := range other.order {
+			node := g.book.Node(mem.node)
+			if mem.stuck && node != nil && (first == nil || mem.ID < first.ID) && g.canUse(node) {
+				first = mem
+			}
+		}
+	}
+	if first == nil {
+		return nil
+	}
+	return []string{"It cannot rely on the end of " + g.describePod(first) + ", which is stuck terminating."}
+}
+
+func (g *group) canUse(node *cluster.Node) bool {
+	wants, _ := g.wants(g.need())
+	return slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(node, &w.Shape) })
+}
+
 // describePod identifies a bound pod, without revealing the names of other tenants.
 func (g *group) describePod(mem *member) string {
 	if mem.Namespace != g.decl.Owner.Namespace {
@@ -200,6 +228,8 @@ func (m *Machine) reason(g *group) gang.Verdict {
 			v = v.Add("That job is in queue " + first.queueName() + ", and is first only for the capacity that this job can use.")
 		} else if isOther {
 			v = v.Add("A job of another queue is first for the capacity that this job can use.")
+		} else if v.Position > 1 && v.WaitingFor.Name != "" && m.queues.Position(first.decl.ID) > 1 {
+			v = v.Add("That job is booked, and is first only for the capacity that this job can use.")
 		}
 		return v.Add(heldReasons[g.heldBack]...)
 	case code == gang.Barred:
