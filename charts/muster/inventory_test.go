@@ -76,7 +76,7 @@ func TestTheChartIsKeptAtTheNextVersion(t *testing.T) {
 func TestTheChartIsKeptInTheInventory(t *testing.T) {
 	workloads, others := renderWorkloads(t, slices.Concat(allComponents, []string{
 		`prePull.enabled=true`, `quarantine.enabled=true`, `node.dra="all"`, `node.gpuShares=true`, `node.network="enforce"`,
-		`api.oidc.impersonateGroups=["GROUP"]`, `teams=[{"name":"team"}]`, `api.kernels=null`,
+		`api.oidc.impersonateGroups=["GROUP"]`, `teams=[{"name":"team","resourceQuota":{"count/jobs.batch":1}}]`, `api.kernels=null`,
 	})...)
 	slices.SortStableFunc(workloads, func(a, b workload) int { return strings.Compare(a.component(), b.component()) })
 	ports := "| Component | Workload | Network | Ports |\n|---|---|---|---|\n"

@@ -30,6 +30,8 @@ type set struct {
 	// Owner is the name of a ClusterRole of the release. It owns the objects, so that they are deleted with the release.
 	Owner     string     `json:"owner"`
 	Resources []resource `json:"resources"`
+	// Quotas limit the numbers of objects, possibly of the release's CRDs.
+	Quotas []quota `json:"quotas"`
 }
 
 // resource lists all of the owner's objects of one resource.
@@ -89,7 +91,7 @@ func (s *set) applyWithRetries(ctx context.Context, client dynamic.Interface, lo
 	}
 }
 
-// apply applies the objects, and then deletes the owner's other objects.
+// apply applies the objects, deletes the owner's other objects, and initializes the quotas.
 func (s *set) apply(ctx context.Context, client dynamic.Interface) error {
 	role, err := client.Resource(rbacv1.SchemeGroupVersion.WithResource("clusterroles")).Get(ctx, s.Owner, metav1.GetOptions{})
 	if err != nil {
@@ -113,6 +115,11 @@ func (s *set) apply(ctx context.Context, client dynamic.Interface) error {
 		}
 		if err := r.prune(ctx, client.Resource(r.GroupVersionResource).Namespace(r.Namespace), owner); err != nil {
 			return fmt.Errorf("delete unused %s: %w", r.Resource, err)
+		}
+	}
+	for _, q := range s.Quotas {
+		if err := q.startCounts(ctx, client); err != nil {
+			return fmt.Errorf("initialize ResourceQuota %s/%s: %w", q.Namespace, q.Name, err)
 		}
 	}
 	return nil

@@ -2,9 +2,12 @@ package apply
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/dynamic/fake"
@@ -48,5 +51,25 @@ func TestOnlyTheOwnersUnlistedObjectsAreDeleted(t *testing.T) {
 	}
 	if want := []string{"apply listed for ours", "delete removed"}; !slices.Equal(changes, want) {
 		t.Errorf("changes = %q, want %q", changes, want)
+	}
+}
+
+func TestOnlyUnknownObjectCountsStartAtZero(t *testing.T) {
+	object := &unstructured.Unstructured{}
+	if err := yaml.Unmarshal([]byte(`{apiVersion: v1, kind: ResourceQuota, metadata: {namespace: nlp, name: team},
+  spec: {hard: {pods: "9", count/jobs.batch: "9", count/tfjobs.kubeflow.org: "9"}}, status: {used: {count/jobs.batch: "3"}}}`), object); err != nil {
+		t.Fatal(err)
+	}
+	client := fake.NewSimpleDynamicClient(runtime.NewScheme(), object)
+	if err := (quota{"nlp", "team"}).startCounts(t.Context(), client); err != nil {
+		t.Fatal(err)
+	}
+	object, err := client.Resource(corev1.SchemeGroupVersion.WithResource("resourcequotas")).Namespace("nlp").Get(t.Context(), "team", metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	used, _, _ := unstructured.NestedStringMap(object.Object, "status", "used")
+	if want := map[string]string{"count/jobs.batch": "3", "count/tfjobs.kubeflow.org": "0"}; !maps.Equal(used, want) {
+		t.Errorf("used = %v, want %v", used, want)
 	}
 }

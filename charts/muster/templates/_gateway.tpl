@@ -102,15 +102,16 @@ as in Argo CD, the list of served kinds shows whether a CRD exists.
 muster.applyJob renders a Job that applies objects, because Helm cannot create an object in the release that creates
 the object's CRD. Hooks cannot do it either: Helm recreates them in each upgrade, and leaves them at uninstallation.
 
-Its argument is (list $ NAME NAMESPACE RESOURCES). Each resource has the keys group, version, resource and objects,
+Its argument is (list $ NAME NAMESPACE RESOURCES [QUOTAS]). Each resource has the keys group, version, resource and objects,
 and namespace unless it is cluster-scoped. The Job's ClusterRole owns the objects, so they are deleted with it, unless
-their resource has keep: true.
+their resource has keep: true. QUOTAS has the namespace and common name of the ResourceQuotas whose counts the Job initializes.
 */ -}}
 {{- define "muster.applyJob" -}}
 {{- $root := index . 0 -}}
 {{- $name := printf "%s-setup" (index . 1) -}}
 {{- $namespace := index . 2 -}}
 {{- $resources := index . 3 -}}
+{{- $quotas := index (append . list) 4 -}}
 {{- $labels := include "muster.componentLabels" (list $root "setup") -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -133,6 +134,9 @@ rules:
   {{- end }}
   {{- end }}
   {{- end }}
+  {{- with $quotas }}
+  - {apiGroups: [""], resources: [resourcequotas/status], resourceNames: [{{ (first .).name }}], verbs: [get, update]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -148,7 +152,7 @@ rules:
   {{- end }}
 {{ include "muster.bindRoles" (list $name $labels $root.Release.Namespace $namespace) }}
 ---
-{{- $pod := include "muster.applyPod" (list $root $name $resources) }}
+{{- $pod := include "muster.applyPod" (list $root $name $resources $quotas) }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -166,6 +170,7 @@ spec:
 {{- define "muster.applyPod" -}}
 {{- $name := index . 1 -}}
 {{- $resources := index . 2 -}}
+{{- $quotas := index . 3 -}}
 {{- with first . -}}
 serviceAccountName: {{ $name }}
 restartPolicy: OnFailure
@@ -181,7 +186,7 @@ containers:
     imagePullPolicy: {{ .Values.image.pullPolicy }}
     command: [muster-operators, apply]
     args:
-      - {{ dict "owner" $name "resources" $resources | toJson | toJson }}
+      - {{ dict "owner" $name "resources" $resources "quotas" $quotas | toJson | toJson }}
     securityContext:
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true

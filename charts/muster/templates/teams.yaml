@@ -5,6 +5,7 @@
 {{- range $part, $teams := .Values.teams | default list | chunk 50 }}
 {{- $queues := list }}
 {{- $adopted := list }}
+{{- $quotas := list }}
 {{- range $team := $teams }}
 {{- if or (eq .name $.Release.Namespace "root") (hasPrefix "kube-" .name) (hasKey $seen .name) }}
 {{- fail (printf "invalid team name %q: it is reserved, or occurs twice in teams: use another name" .name) }}
@@ -22,6 +23,9 @@
 {{ toYaml $namespace }}
 {{- end }}
 {{- with .resourceQuota }}
+{{- if contains "count/" (keys . | join " ") }}
+{{- $quotas = append $quotas (dict "namespace" $team.name "name" "muster-team") }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ResourceQuota
@@ -73,5 +77,5 @@ subjects: {{ toJson $members }}
 ---
 {{ include "muster.applyJob" (list $ (printf "%s-teams-%d" (trunc 36 $.Release.Name | trimSuffix "-") $part) $.Release.Namespace (list
       (dict "group" "scheduling.volcano.sh" "version" "v1beta1" "resource" "queues" "keep" true "objects" $queues)
-      (dict "group" "" "version" "v1" "resource" "namespaces" "keep" true "objects" $adopted))) }}
+      (dict "group" "" "version" "v1" "resource" "namespaces" "keep" true "objects" $adopted)) $quotas) }}
 {{- end }}
