@@ -162,7 +162,7 @@ suites:
       benchmarks/longlog: [TestEveryRequestReturnsItsLines]
       notebooks-api/logs: [TestQueriesOfVictoriaLogs]
       test/platform/api: [TestFiguresOfLogs, TestLogsOutliveTheirPods, TestPeopleReadLogsInABrowser]
-      test/release/pipeline: [TestLogsGuide]
+      test/release/pipeline: [TestLogsGuide/local]
 
   - name: monitoring
     about: metrics, dashboards and alerts in real stores
@@ -242,8 +242,16 @@ suites:
     tools: [helm]
     tests:
       test/release/install: [TestAnInstallationSurvivesTheLossOfItsCluster, TestAnUpgradeUpdatesTheCRDsOfTheLastRelease]
-      test/release/pipeline: [TestGuide]
-      test/release/pythondeps: [TestGuide]
+      test/release/pipeline: [TestGuide/local]
+      test/release/pythondeps: [TestGuide/local]
+
+  - name: platform-guides
+    about: the guides' commands on the reference installation, as a team's member
+    covers: [charts/muster, cli, docs/guides]
+    tools: [helm, metallb, victoria-logs, victoria-metrics, alertmanager]
+    tests:
+      test/release/pipeline: [TestGuide/platform, TestLogsGuide/platform]
+      test/release/pythondeps: [TestGuide/platform]
 
   - name: endurance
     about: the reference installation on a full cluster, through faults, an upgrade and a restore (50 minutes)

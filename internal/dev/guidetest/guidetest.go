@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"muster.sh/muster/internal/dev/slowtest"
 )
 
 // Step is a block of commands, and the expected output if the page shows it.
@@ -71,10 +73,39 @@ func ClusterEnvironment(t *testing.T) []string {
 	return env
 }
 
-// Run runs each step of a page once, in an empty directory and with additional environment variables. The standard
-// output must match the page exactly. See Steps for minOutputs.
+// Run follows a page twice: on the local cluster that its first step starts, and as a team's member on the reference
+// installation. The standard output must match the page exactly. See Steps for minOutputs.
 func Run(t *testing.T, page string, minOutputs int, variables ...string) {
 	t.Helper()
+	steps := Steps(t, page, minOutputs)
+	t.Run("local", func(t *testing.T) { follow(t, steps, variables) })
+	t.Run("platform", func(t *testing.T) {
+		start := upCommand.ReplaceAllLiteralString(steps[0].Commands, "muster-local up --platform > instructions")
+		if start == steps[0].Commands {
+			t.Fatalf("the first step of %s starts no cluster", page)
+		}
+		start = credentials.ReplaceAllLiteralString(start, "") + joinTeam
+		follow(t, append([]Step{{Commands: start}}, steps[1:]...), variables)
+	})
+}
+
+var (
+	upCommand   = regexp.MustCompile(`muster-local up .*`)
+	credentials = regexp.MustCompile(`\w+=\$\(muster-local [^)]*\)`)
+)
+
+// joinTeam follows the instructions of "muster-local up --platform". The clients also keep their public CAs, for pip.
+const joinTeam = `
+public=${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}
+eval "$(sed -nE 's/^(console, [^:]*|as a member of nlp): //p' instructions)"
+cat "$public" "$SSL_CERT_FILE" > ca.crt
+export {SSL_CERT_FILE,CURL_CA_BUNDLE,REQUESTS_CA_BUNDLE,GRPC_DEFAULT_SSL_ROOTS_FILE_PATH}=$PWD/ca.crt
+`
+
+// follow runs each step once, in an empty directory and with additional environment variables.
+func follow(t *testing.T, steps []Step, variables []string) {
+	t.Helper()
+	slowtest.Skip(t)
 	env, dir := append(ClusterEnvironment(t), variables...), t.TempDir()
 	// Each block inherits the exported variables of the previous block, as in the reader's shell.
 	run := func(ctx context.Context, commands string) (stdout, stderr string, err error) {
@@ -86,7 +117,7 @@ func Run(t *testing.T, page string, minOutputs int, variables ...string) {
 		output, err := shell.Output()
 		return string(output), messages.String(), err
 	}
-	for _, step := range Steps(t, page, minOutputs) {
+	for _, step := range steps {
 		got, stderr, err := run(t.Context(), step.Commands)
 		t.Logf("commands:\n%s\noutput:\n%s%s", step.Commands, got, stderr)
 		if err != nil || step.Want != "" && got != step.Want {

@@ -6,15 +6,12 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/guidetest"
-	"muster.sh/muster/internal/dev/slowtest"
 )
 
 func TestGuide(t *testing.T) {
-	slowtest.Skip(t)
 	guidetest.Run(t, "../../../docs/guides/nightly-pipeline.md", 7)
 }
 
 func TestLogsGuide(t *testing.T) {
-	slowtest.Skip(t)
 	guidetest.Run(t, "../../../docs/guides/logs.md", 1)
 }

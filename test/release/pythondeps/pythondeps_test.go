@@ -6,10 +6,8 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/dev/guidetest"
-	"muster.sh/muster/internal/dev/slowtest"
 )
 
 func TestGuide(t *testing.T) {
-	slowtest.Skip(t)
 	guidetest.Run(t, "../../../docs/guides/python-dependencies.md", 4, "PYTHONWARNINGS=ignore")
 }
