@@ -14,6 +14,13 @@ func TestTeamsCanSignInOnlyIfImpersonationIsEnabled(t *testing.T) {
 	}
 }
 
+func TestMembersDefaultToTheTeamThatTheyMayEdit(t *testing.T) {
+	out, err := helm(t, image, `api.enabled=true`, `teams=[{"name":"x","viewerGroups":["a"]},{"name":"y","groups":["a"]}]`)
+	if edit := strings.Index(string(out), "--default-namespace=y=a"); err != nil || edit < 0 || edit > strings.Index(string(out), "--default-namespace=x=a") {
+		t.Errorf("the namespace y is not the first default (%v)", err)
+	}
+}
+
 func TestInvalidTeamsAreRefused(t *testing.T) {
 	for teams, want := range map[string]string{
 		`{"name":"a"},{"name":"a"}`: "occurs twice", `{"name":"kube-system"}`: "reserved", `{"name":"Team A"}`: "Team A",

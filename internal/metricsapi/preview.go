@@ -14,7 +14,7 @@ const PreviewPath = "/v1/alerts:preview"
 
 // AlertPreviewRequest is the target and the condition of an AlertRule that does not have to exist.
 type AlertPreviewRequest struct {
-	Namespace   string             `json:"namespace,omitempty" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace   string             `json:"namespace,omitempty" maxLength:"63" doc:"Defaults to your default namespace."`
 	Target      AlertPreviewTarget `json:"target,omitzero" required:"false" doc:"Defaults to all workloads in the namespace."`
 	Metric      string             `json:"metric" maxLength:"32" example:"memory" doc:"The metric or the event."`
 	Aggregation string             `json:"aggregation,omitempty" enum:"avg,max,min,sum" doc:"Combines the values of a workload's pods. Defaults to avg."`

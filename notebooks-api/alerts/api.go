@@ -77,7 +77,7 @@ type RuleRequest struct {
 
 // NewAlertRule is the body of a request that creates a rule.
 type NewAlertRule struct {
-	Namespace string `json:"namespace,omitempty" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `json:"namespace,omitempty" maxLength:"63" doc:"Defaults to your default namespace."`
 	Name      string `json:"name" minLength:"1" maxLength:"63" doc:"The rule's name. Use lowercase letters, digits and dashes."`
 	alertspec.Options
 }
@@ -93,7 +93,7 @@ type AlertSilence struct {
 type createRequest struct{ Body NewAlertRule }
 
 type listRequest struct {
-	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to your default namespace."`
 	Workload  string `query:"workload" maxLength:"320" doc:"List only the rules that watch this workload, given as KIND/NAME, such as service/shop."`
 }
 

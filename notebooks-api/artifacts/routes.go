@@ -71,7 +71,7 @@ func (a *API) Register(api huma.API) {
 
 // In holds the namespace parameter of a request.
 type In struct {
-	Namespace string `query:"namespace" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"The namespace. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" maxLength:"63" pattern:"^[a-z0-9-]*$" doc:"The namespace. Defaults to your default namespace."`
 }
 
 // authorize returns the request's namespace if the caller may perform verb on ConfigMaps there. Files use the
@@ -86,7 +86,7 @@ func (a *API) authorize(ctx context.Context, verb string, in In) (string, error)
 	allowed, err := a.access.May(ctx, verb, schema.GroupResource{Resource: "configmaps"}, namespace)
 	if err == nil && !allowed {
 		err = problem.New(http.StatusForbidden, fmt.Sprintf("%s may not %s files in namespace %s", caller.Name, verb, namespace),
-			"Select another namespace with ?namespace=, or ask an administrator of the namespace for permission to "+verb+
+			"Select another namespace, or ask an administrator of the namespace for permission to "+verb+
 				" ConfigMaps, which also applies to files.")
 	}
 	return namespace, err

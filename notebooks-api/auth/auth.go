@@ -7,6 +7,7 @@
 package auth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -26,6 +27,8 @@ type Caller struct {
 	Name string
 	// Groups are the groups whose permissions the caller has.
 	Groups []string
+	// home is the default namespace of one of the groups, if any has one.
+	home string
 	// id identifies the caller in caches. It is not secret.
 	id string
 	// authorize adds the caller's credentials to a request to the API server.
@@ -52,13 +55,13 @@ func (c *Caller) ID() string { return c.id }
 
 const serviceAccountPrefix = "system:serviceaccount:"
 
-// Home returns the caller's default namespace: a service account's own namespace, or "default" for other callers.
+// Home returns the caller's default namespace: a service account's own namespace, the namespace of a user's team, or "default".
 func (c *Caller) Home() string {
 	if account, found := strings.CutPrefix(c.Name, serviceAccountPrefix); found {
 		namespace, _, _ := strings.Cut(account, ":")
 		return namespace
 	}
-	return metav1.NamespaceDefault
+	return cmp.Or(c.home, metav1.NamespaceDefault)
 }
 
 // Quota returns the key under which the caller is rate limited. All service accounts of a namespace share one key,

@@ -36,6 +36,7 @@ const (
 type Tokens struct {
 	cluster  kubernetes.Interface
 	issuer   *Issuer
+	homes    Homes
 	known    *cache.LRUExpireCache
 	reviews  singleflight.Group
 	failures failures
@@ -61,9 +62,9 @@ func NewReviewer(config *rest.Config) (kubernetes.Interface, error) {
 }
 
 // NewTokens returns a Tokens that sends a SelfSubjectReview as each caller, so the server needs no permission to review
-// tokens. cluster must be built from Client. issuer may be nil.
-func NewTokens(cluster kubernetes.Interface, issuer *Issuer) *Tokens {
-	return &Tokens{cluster: cluster, issuer: issuer, known: cache.NewLRUExpireCache(maxCallers), failures: newFailures()}
+// tokens. cluster must be built from Client. issuer may be nil. homes are the entries of [Homes].
+func NewTokens(cluster kubernetes.Interface, issuer *Issuer, homes ...string) *Tokens {
+	return &Tokens{cluster: cluster, issuer: issuer, homes: homes, known: cache.NewLRUExpireCache(maxCallers), failures: newFailures()}
 }
 
 // crossOrigin rejects cross-origin writes.
@@ -160,6 +161,7 @@ func (t *Tokens) review(ctx context.Context, id, token string) (*Caller, error) 
 		}
 		caller.id, ttl = id, min(ttl, time.Until(until))
 	}
+	caller.home = t.homes.of(caller.Groups)
 	t.known.Add(id, reviewed{caller, time.Now().Add(ttl)}, trustedTTL)
 	return caller, nil
 }

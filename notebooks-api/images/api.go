@@ -54,11 +54,11 @@ func (a *API) Register(api huma.API) {
 }
 
 type listRequest struct {
-	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to your default namespace."`
 }
 
 type deleteRequest struct {
-	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to your default namespace."`
 	Image     string `query:"image" required:"true" maxLength:"1024" example:"trainer:v2" doc:"REPOSITORY:TAG deletes a tag, and also the image if no other tag remains. REPOSITORY@DIGEST deletes an image with all of its tags."`
 	Force     bool   `query:"force" doc:"Delete the image even if pods use it."`
 }

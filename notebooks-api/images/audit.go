@@ -22,7 +22,7 @@ const maxBatchBytes = 2 << 20
 type recordRequest struct{ Body registryapi.ImageAuditLog }
 
 type eventsRequest struct {
-	Namespace string    `query:"namespace" maxLength:"253" doc:"A namespace, or a pull-through cache such as docker.io. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string    `query:"namespace" maxLength:"253" doc:"A namespace, or a pull-through cache such as docker.io. Defaults to your default namespace."`
 	User      string    `query:"user" maxLength:"1024" doc:"List only the events of this user."`
 	Image     string    `query:"image" maxLength:"512" doc:"List only the events whose image contains this text."`
 	Before    time.Time `query:"before" doc:"List only the events before this time. For the next page, use the time of the last event."`

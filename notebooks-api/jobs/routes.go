@@ -122,7 +122,7 @@ func describeBody(api huma.API, path string) {
 // SubmitRequest is a request to submit a job.
 type SubmitRequest struct {
 	Key       string `header:"Idempotency-Key" maxLength:"255" pattern:"^[!-~]*$" doc:"A unique value for each job, such as a UUID. Repeating a request with the same key does not create another job."`
-	Namespace string `query:"namespace" doc:"The job's namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" doc:"The job's namespace, if the manifest does not specify one. Defaults to your default namespace."`
 	DryRun    string `query:"dryRun" enum:"All" doc:"Validate the job and forecast its start without creating it."`
 	InPlaceOf string `query:"inPlaceOf" maxLength:"64" doc:"The ID of a waiting job. The forecast assumes that the submitted job replaces that job. Requires dryRun."`
 	SubmitOptions

@@ -17,7 +17,7 @@ import (
 
 // ManifestRequest is the manifest of a workload that is not a job.
 type ManifestRequest struct {
-	Namespace string `query:"namespace" doc:"The namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" doc:"The namespace, if the manifest does not specify one. Defaults to your default namespace."`
 	DryRun    string `query:"dryRun" enum:"All" doc:"Validate the manifest without creating anything."`
 	RawBody   []byte
 }

@@ -219,7 +219,7 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 		return nil, false, nameTaken(taken)
 	case apierrors.IsNotFound(err) && strings.Contains(err.Error(), "namespaces"):
 		return nil, false, problem.New(http.StatusNotFound, "there is no namespace "+s.object.GetNamespace(),
-			"Specify another namespace in the manifest or with ?namespace=.")
+			"Specify another namespace in the manifest or the request.")
 	case apierrors.IsNotFound(err) && s.kind.External:
 		return nil, false, problem.New(http.StatusBadRequest, "the cluster has no CRD for "+s.kind.API,
 			"Ask an administrator to install its operator.")

@@ -167,7 +167,7 @@ type CreateRequest struct {
 	Address
 	DryRun string `query:"dryRun" enum:"All" doc:"Validate the request and forecast the notebook's start without creating it."`
 	Body   struct {
-		Namespace string `json:"namespace,omitempty" doc:"The notebook's namespace. Defaults to the namespace of the calling service account, or to default for other callers."`
+		Namespace string `json:"namespace,omitempty" doc:"The notebook's namespace. Defaults to your default namespace."`
 		Name      string `json:"name" minLength:"1" maxLength:"52" doc:"The notebook's name. Use lowercase letters, digits and dashes."`
 		notebookspec.Options
 	} `nameHint:"CreateNotebookRequest"`
@@ -228,7 +228,7 @@ func (a *API) get(ctx context.Context, r *One) (*NotebookResponse, error) {
 // ListRequest selects the namespace to list.
 type ListRequest struct {
 	Address
-	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to your default namespace."`
 }
 
 func (a *API) list(ctx context.Context, r *ListRequest) (*List, error) {

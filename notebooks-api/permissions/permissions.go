@@ -69,7 +69,7 @@ type NamespaceList struct {
 }
 
 type permissionsRequest struct {
-	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" maxLength:"63" doc:"Defaults to your default namespace."`
 }
 
 type response[T any] struct{ Body T }

@@ -104,6 +104,7 @@ queues, unless --impersonate-groups is set. The API is documented at /docs.`,
 		"https://*.notebooks.example.com (default: http://*.localhost, for browsers on the server's machine)")
 	fs.StringVar(&f.Notebooks.Profiles, "notebook-profiles", "",
 		"a file with the notebook profiles, the same as in the configuration of muster-operators")
+	fs.Var(&f.Homes, "default-namespace", "the default namespace of a group's members; repeat for each group, and the first match applies")
 	f.addOIDC(fs)
 	fs.StringVar(&f.Database, "database", "", "where to store job history and usage: the path of an SQLite file, or the URL of a "+
 		"PostgreSQL database (default: no history is stored)")

@@ -97,7 +97,7 @@ func (p *platform) setupAuth(config *rest.Config) error {
 	if err != nil {
 		return err
 	}
-	p.sessions, err = auth.NewSessions(auth.NewTokens(reviewer, issuer), p.Sessions)
+	p.sessions, err = auth.NewSessions(auth.NewTokens(reviewer, issuer, p.Homes...), p.Sessions)
 	return err
 }
 

@@ -26,6 +26,8 @@ import (
 type Options struct {
 	// SchedulerName is the scheduler for pods that do not specify one.
 	SchedulerName string
+	// Homes lists the default namespaces of groups.
+	Homes auth.Homes
 	// OIDC configures an issuer whose users the cluster may not know.
 	OIDC auth.OIDC
 	// Sessions configures browser sign-in.

@@ -84,12 +84,12 @@ type ObjectRequest struct {
 
 // ListRequest selects a namespace.
 type ListRequest struct {
-	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to your default namespace."`
 }
 
 // Identity names a new workload.
 type Identity struct {
-	Namespace string `json:"namespace,omitempty" maxLength:"63" doc:"The workload's namespace. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `json:"namespace,omitempty" maxLength:"63" doc:"The workload's namespace. Defaults to your default namespace."`
 	Name      string `json:"name" minLength:"1" maxLength:"253" doc:"The workload's name. Use lowercase letters, digits and dashes."`
 }
 

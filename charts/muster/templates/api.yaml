@@ -237,6 +237,13 @@ spec:
             {{- range $groups }}
             - {{ printf "--impersonate-groups=%s" . | quote }}
             {{- end }}
+            {{- range $field := list "groups" "viewerGroups" }}
+            {{- range $team := $.Values.teams }}
+            {{- range index $team $field }}
+            - {{ printf "--default-namespace=%s=%s" $team.name . | quote }}
+            {{- end }}
+            {{- end }}
+            {{- end }}
             {{- range $api.corsOrigins }}
             - {{ printf "--cors-origins=%s" . | quote }}
             {{- end }}

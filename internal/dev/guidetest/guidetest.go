@@ -80,18 +80,22 @@ func Run(t *testing.T, page string, minOutputs int, variables ...string) {
 	steps := Steps(t, page, minOutputs)
 	t.Run("local", func(t *testing.T) { follow(t, steps, variables) })
 	t.Run("platform", func(t *testing.T) {
-		start := upCommand.ReplaceAllLiteralString(steps[0].Commands, "muster-local up --platform > instructions")
+		checkout, err := os.Getwd()
+		if err != nil {
+			t.Fatal(err)
+		}
+		start := upCommand.ReplaceAllLiteralString(steps[0].Commands, `env -C "$CHECKOUT" muster-local up --platform > instructions`)
 		if start == steps[0].Commands {
 			t.Fatalf("the first step of %s starts no cluster", page)
 		}
-		start = credentials.ReplaceAllLiteralString(start, "") + joinTeam
-		follow(t, append([]Step{{Commands: start}}, steps[1:]...), variables)
+		start = credentials.ReplaceAllString(start, "$1=") + joinTeam
+		follow(t, append([]Step{{Commands: start}}, steps[1:]...), append(variables, "CHECKOUT="+checkout))
 	})
 }
 
 var (
 	upCommand   = regexp.MustCompile(`muster-local up .*`)
-	credentials = regexp.MustCompile(`\w+=\$\(muster-local [^)]*\)`)
+	credentials = regexp.MustCompile(`(\w+)=\$\(muster-local [^)]*\)`)
 )
 
 // joinTeam follows the instructions of "muster-local up --platform". The clients also keep their public CAs, for pip.

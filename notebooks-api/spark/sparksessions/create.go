@@ -35,7 +35,7 @@ type CreateRequest struct {
 	Address
 	Key  string `header:"Idempotency-Key" maxLength:"255" pattern:"^[!-~]*$" doc:"A unique value for each session. Repeating a request with the same key does not start another session."`
 	Body struct {
-		Namespace      string            `json:"namespace,omitempty" doc:"The session's namespace. Defaults to the namespace of the calling service account, or to default for other callers."`
+		Namespace      string            `json:"namespace,omitempty" doc:"The session's namespace. Defaults to your default namespace."`
 		Queue          string            `json:"queue,omitempty" doc:"The queue to charge the session to."`
 		Executors      int32             `json:"executors,omitempty" minimum:"1" default:"1" doc:"The minimum number of executors. The session starts once there is capacity for all of them, and keeps them."`
 		MaxExecutors   int32             `json:"maxExecutors,omitempty" minimum:"0" doc:"The maximum number of executors. Additional executors start when queries need them."`

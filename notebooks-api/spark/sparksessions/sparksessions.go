@@ -198,7 +198,7 @@ type SparkSessions struct {
 
 // ListRequest selects the namespace to list.
 type ListRequest struct {
-	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers."`
+	Namespace string `query:"namespace" doc:"The namespace to list. Defaults to your default namespace."`
 }
 
 func (a *API) list(ctx context.Context, r *ListRequest) (*SparkSessions, error) {

@@ -2071,7 +2071,7 @@ export interface components {
              * @example memory
              */
             metric: string;
-            /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description Defaults to your default namespace. */
             namespace?: string;
             /** @description Defaults to all workloads in the namespace. */
             target?: components["schemas"]["AlertPreviewTarget"];
@@ -2315,7 +2315,7 @@ export interface components {
             memory?: string;
             /** @description The notebook's name. Use lowercase letters, digits and dashes. */
             name: string;
-            /** @description The notebook's namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description The notebook's namespace. Defaults to your default namespace. */
             namespace?: string;
             /** @description The name of a profile with default settings that an administrator has prepared. */
             profile?: string;
@@ -2362,7 +2362,7 @@ export interface components {
              * @description The maximum number of executors. Additional executors start when queries need them.
              */
             maxExecutors?: number;
-            /** @description The session's namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description The session's namespace. Defaults to your default namespace. */
             namespace?: string;
             /** @description The queue to charge the session to. */
             queue?: string;
@@ -2385,7 +2385,7 @@ export interface components {
             more?: boolean;
             /** @description Your user name, as recorded on the jobs that you submit. */
             name: string;
-            /** @description The default namespace of your jobs. */
+            /** @description Your default namespace: that of your service account or your team, or else default. */
             namespace: string;
             /** @description The namespaces in which you may submit jobs. */
             namespaces: string[] | null;
@@ -3069,7 +3069,7 @@ export interface components {
             metric?: string;
             /** @description The rule's name. Use lowercase letters, digits and dashes. */
             name: string;
-            /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description Defaults to your default namespace. */
             namespace?: string;
             /** @description Mail addresses, and the user IDs to mention in WeCom. */
             recipients?: string[] | null;
@@ -3119,7 +3119,7 @@ export interface components {
             memory?: string;
             /** @description The workload's name. Use lowercase letters, digits and dashes. */
             name: string;
-            /** @description The workload's namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description The workload's namespace. Defaults to your default namespace. */
             namespace?: string;
             /** @description The action at the end of a step if the check has no data: pause or continue. */
             onMissingData?: string;
@@ -3178,7 +3178,7 @@ export interface components {
             memory?: string;
             /** @description The workload's name. Use lowercase letters, digits and dashes. */
             name: string;
-            /** @description The workload's namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+            /** @description The workload's namespace. Defaults to your default namespace. */
             namespace?: string;
             /** @description The IPPool that gives the VM a fixed IP address. */
             pool?: string;
@@ -5988,7 +5988,7 @@ export interface operations {
     "list-alerts": {
         parameters: {
             query?: {
-                /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description Defaults to your default namespace. */
                 namespace?: string;
                 /** @description List only the rules that watch this workload, given as KIND/NAME, such as service/shop. */
                 workload?: string;
@@ -6980,7 +6980,7 @@ export interface operations {
     "list-artifacts": {
         parameters: {
             query?: {
-                /** @description The namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace. Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -7084,7 +7084,7 @@ export interface operations {
     "upload-artifact": {
         parameters: {
             query?: {
-                /** @description The namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description The expected SHA-256 digest of the file, in hexadecimal. */
                 sha256?: string;
@@ -7215,7 +7215,7 @@ export interface operations {
     "delete-artifact": {
         parameters: {
             query?: {
-                /** @description The namespace. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description If several files were uploaded under this name, delete only the file with this digest. */
                 sha256?: string;
@@ -7342,7 +7342,7 @@ export interface operations {
     "list-images": {
         parameters: {
             query?: {
-                /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -7446,7 +7446,7 @@ export interface operations {
     "delete-image": {
         parameters: {
             query: {
-                /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description Defaults to your default namespace. */
                 namespace?: string;
                 /** @description REPOSITORY:TAG deletes a tag, and also the image if no other tag remains. REPOSITORY@DIGEST deletes an image with all of its tags. */
                 image: string;
@@ -7563,7 +7563,7 @@ export interface operations {
     "list-image-audit": {
         parameters: {
             query?: {
-                /** @description A namespace, or a pull-through cache such as docker.io. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description A namespace, or a pull-through cache such as docker.io. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description List only the events of this user. */
                 user?: string;
@@ -8116,7 +8116,7 @@ export interface operations {
     "submit-job": {
         parameters: {
             query?: {
-                /** @description The job's namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The job's namespace, if the manifest does not specify one. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description Validate the job and forecast its start without creating it. */
                 dryRun?: "All";
@@ -11397,7 +11397,7 @@ export interface operations {
     "list-notebooks": {
         parameters: {
             query?: {
-                /** @description The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace to list. Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -12974,7 +12974,7 @@ export interface operations {
     "submit-notebook": {
         parameters: {
             query?: {
-                /** @description The namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace, if the manifest does not specify one. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description Validate the manifest without creating anything. */
                 dryRun?: "All";
@@ -13126,7 +13126,7 @@ export interface operations {
     "get-permissions": {
         parameters: {
             query?: {
-                /** @description Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -13313,7 +13313,7 @@ export interface operations {
     "list-services": {
         parameters: {
             query?: {
-                /** @description The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace to list. Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -15377,7 +15377,7 @@ export interface operations {
     "submit-service": {
         parameters: {
             query?: {
-                /** @description The namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace, if the manifest does not specify one. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description Validate the manifest without creating anything. */
                 dryRun?: "All";
@@ -15529,7 +15529,7 @@ export interface operations {
     "list-spark-sessions": {
         parameters: {
             query?: {
-                /** @description The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace to list. Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -16177,7 +16177,7 @@ export interface operations {
     "submit-sparkconnect": {
         parameters: {
             query?: {
-                /** @description The namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace, if the manifest does not specify one. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description Validate the manifest without creating anything. */
                 dryRun?: "All";
@@ -16525,7 +16525,7 @@ export interface operations {
     "list-vms": {
         parameters: {
             query?: {
-                /** @description The namespace to list. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace to list. Defaults to your default namespace. */
                 namespace?: string;
             };
             header?: never;
@@ -18220,7 +18220,7 @@ export interface operations {
     "submit-vm": {
         parameters: {
             query?: {
-                /** @description The namespace, if the manifest does not specify one. Defaults to the namespace of the calling service account, or to default for other callers. */
+                /** @description The namespace, if the manifest does not specify one. Defaults to your default namespace. */
                 namespace?: string;
                 /** @description Validate the manifest without creating anything. */
                 dryRun?: "All";
