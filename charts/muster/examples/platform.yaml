@@ -72,6 +72,8 @@ api:
   notebookOrigins: https://*.example-notebooks.com
   httpRoute:
     enabled: true
+  # The default image of Spark Connect sessions and Livy clients.
+  sparkConf: {spark.kubernetes.container.image: "docker.io/library/spark:4.0.4"}
   oidc:
     issuerURL: https://login.example.com
     clientID: muster

@@ -35,6 +35,8 @@ api:
   publicURL: https://localhost:%[2]d
   notebookOrigins: https://*.notebooks.localhost:%[2]d
   oidc: {issuerURL: "", impersonateGroups: []}
+  sparkConf: {spark.kubernetes.container.image: %[3]q}
+  kernels: {python3: {image: ` + sparkdist.NotebookImage + `}}
 registry: {host: "localhost:%[2]d"}
 mirror: {` + mirrorDisk + `}
 node: {mockGPUs: 4, nodeSelector: {nvidia.com/gpu.present: "true"}}
@@ -99,7 +101,7 @@ func (c *Cluster) installPlatform(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	values := fmt.Appendf(nil, referenceValues, tag, c.plan.ports[portGatewayHTTPS])
+	values := fmt.Appendf(nil, referenceValues, tag, c.plan.ports[portGatewayHTTPS], sparkdist.Spark430.ImageName())
 	if err := errors.Join(os.WriteFile(c.paths.configFile("values"), values, 0o600), c.providePrerequisites(ctx)); err != nil {
 		return err
 	}
