@@ -107,7 +107,7 @@ func positiveTime(annotations map[string]string, key string) (time.Duration, err
 // readPod sets a gang's run time limit and application name from the pod that declares it.
 func readPod(p *v1.Pod, g *gang.Gang) {
 	if seconds := p.Spec.ActiveDeadlineSeconds; seconds != nil {
-		if d := time.Duration(min(*seconds, maxSeconds)) * time.Second; g.Runtime == 0 || d < g.Runtime {
+		if d := time.Duration(min(*seconds, int64(timespan.Forever/time.Second))) * time.Second; g.Runtime == 0 || d < g.Runtime {
 			g.Runtime = d
 		}
 	}
@@ -120,9 +120,6 @@ func SettingsOf(p *v1.Pod) (g gang.Gang, err error) {
 	readPod(p, &g)
 	return g, err
 }
-
-// maxSeconds is the longest duration that time.Duration can represent, in seconds.
-const maxSeconds = math.MaxInt64 / int64(time.Second)
 
 // belowMinimum reads the policy that applies when a running gang has fewer pods than its required minimum.
 func belowMinimum(annotations map[string]string) (gang.BelowMinimum, error) {

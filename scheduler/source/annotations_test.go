@@ -9,6 +9,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -27,7 +28,8 @@ func TestHowLongAGangRunsIsReadFromAnnotations(t *testing.T) {
 		"a deadline":          {deadline: 60, want: time.Minute},
 		"the shorter of both": {annotations: map[string]string{runtime: "90m"}, deadline: 60, want: time.Minute},
 		"a deadline later":    {annotations: map[string]string{runtime: "30s"}, deadline: 60, want: 30 * time.Second},
-		"one for ever":        {deadline: math.MaxInt64, want: time.Duration(maxSeconds) * time.Second},
+		"one for ever":        {deadline: math.MaxInt64, want: timespan.Forever},
+		"the longest time":    {annotations: map[string]string{runtime: time.Duration(math.MaxInt64).String()}, want: timespan.Forever},
 		"an application":      {annotations: map[string]string{application: "nightly"}, labels: map[string]string{"spark-app-name": "other"}, of: "nightly"},
 		"Spark's name":        {labels: map[string]string{"spark-app-name": "etl"}, of: "etl"},
 		"too long a name":     {annotations: map[string]string{application: strings.Repeat("x", 254)}, err: "is longer than 253 characters; choose a shorter name"},

@@ -33,6 +33,9 @@ var (
 // maxDuration is far longer than any job runs, and far below the value at which arithmetic overflows.
 const maxDuration = 10 * 365 * day
 
+// Forever replaces all longer durations, such as the largest [time.Duration], so that adding to them cannot overflow.
+const Forever = 100 * 365 * day
+
 // Hint is the advice in errors about durations.
 const Hint = "use a value such as 90s, 30m, 2h or 1d"
 
@@ -63,12 +66,12 @@ func CheckNew(text string) error {
 	return err
 }
 
-// ParseOrZero is like [Parse], but also accepts zero and every other non-negative result of [time.ParseDuration]. Use
-// ParseOrZero for settings in which zero turns a timeout off.
+// ParseOrZero is like [Parse], but also accepts zero and every other non-negative result of [time.ParseDuration], up to
+// [Forever]. Use ParseOrZero for settings in which zero turns a timeout off.
 func ParseOrZero(text string) (time.Duration, error) {
 	rest := strings.ToLower(strings.TrimSpace(text))
 	if span, err := time.ParseDuration(rest); err == nil && span >= 0 {
-		return span, nil
+		return min(span, Forever), nil
 	}
 	if plain.MatchString(rest) {
 		rest += "s"

@@ -72,7 +72,7 @@ func FuzzParse(f *testing.F) {
 		if (err == nil) != (flagErr == nil) || err == nil && got != want {
 			t.Fatalf("%q: the flag is %s (%v), and the stored value is %s (%v)", text, got, flagErr, want, err)
 		}
-		if span, parseErr := ParseOrZero(text); (parseErr == nil) != (err == nil && want >= 0) || parseErr == nil && span != want {
+		if span, parseErr := ParseOrZero(text); (parseErr == nil) != (err == nil && want >= 0) || parseErr == nil && span != min(want, Forever) {
 			t.Errorf("%q: got %s (%v), want %s", text, span, parseErr, want)
 		}
 	})
