@@ -169,6 +169,7 @@ func TestAJobThatWaitsAgainNamesItsPreemption(t *testing.T) {
 		"waiting to retry: " + preempted + ". Kubernetes": nil,
 		preempted + "; waiting for capacity":              {waiting},
 		"waiting for capacity":                            {waiting, ranSince},
+		"waiting for the evicted pod x-0 to terminate":    {*evicted, {Status: corev1.PodStatus{Phase: corev1.PodPending}}},
 	} {
 		if got := messageOf(job, pods...); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want %q", got, want)

@@ -29,13 +29,18 @@ func (m *Machine) describeBorrower(g *group, strict *preemption.Query) gang.Word
 	if guarded := q.LiftBudgets(); len(q.Units) == len(strict.Units) && !guarded {
 		return gang.Words{} // neither a budget nor a queue is the obstacle
 	}
+	isFixed := func(u preemption.Unit) bool { return u.Whole && m.groups[u.Gang].isNonPreemptible() }
 	found, ok := q.Find(m.book)
 	if !ok {
 		return gang.Words{}
 	}
+	if slices.ContainsFunc(found.Units, isFixed) { // Prefer an obstacle that someone can lift.
+		q.Units = slices.DeleteFunc(q.Units, isFixed)
+		if found, ok = q.Find(m.book); !ok {
+			return gang.Words{Summary: "waiting for capacity that a non-preemptible job uses", Fix: "Wait, or ask for fewer or smaller pods."}
+		}
+	}
 	switch kept, budget := strict.Rights.(*preemption.ReclaimRights).FirstKept(found.Units, m.budgets); {
-	case slices.ContainsFunc(found.Units, func(u preemption.Unit) bool { return u.Whole && m.groups[u.Gang].isNonPreemptible() }):
-		return gang.Words{Summary: "waiting for capacity that a non-preemptible job uses", Fix: "Wait, or ask for fewer or smaller pods."}
 	case kept == nil && strict.AfterPromise:
 		return gang.Words{
 			Summary:  "waiting for capacity that was promised to another job",

@@ -113,3 +113,54 @@ func TestTheFirstJobOfAQueueNamesTheJobThatGoesFirst(t *testing.T) {
 	s.submit(onePod("booked", "x", 8, time.Hour))
 	s.wantMessage(s.submit(onePod("other", "y", 2, 0)), "First in line, but booked goes first")
 }
+
+func TestABudgetIsNamedBeforeANonPreemptibleJob(t *testing.T) {
+	for _, names := range [][]string{{"fixed", "guarded"}, {"guarded", "fixed"}} {
+		s := newSteady(t.Fatalf)
+		s.nodes(2, 16, 4)
+		s.queues(queue.Spec{Name: "owner", Deserved: gpusOf(4)}, queue.Spec{Name: "borrower", Deserved: gpusOf(4), MaxNonPreemptible: gpusOf(4)})
+		s.SetBudget("default/all", 0)
+		for _, name := range names {
+			w := s.add(onePod(name, "borrower", 4, 0))
+			decl := s.Gangs[w.id()]
+			decl.NonPreemptible = name == "fixed"
+			s.Declare(decl)
+			s.run(time.Second)
+			if pod := s.pods(w, true)[0]; !decl.NonPreemptible {
+				s.Members[pod].Budgets = []string{"default/all"}
+				s.SendPod(pod)
+			}
+		}
+		s.wantMessage(s.submit(onePod("owed", "owner", 4, 0)), "Disruption budget all")
+	}
+}
+
+func TestAFIFOQueueIsNamed(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x"})
+	s.submit(onePod("running", "x", 4, time.Hour, "n0"))
+	s.submit(onePod("head", "x", 4, time.Hour, "n0"))
+	s.wantMessage(s.submit(onePod("next", "x", 4, time.Hour, "n1")), "fifo")
+}
+
+func TestWhatIfIgnoresTerminatingPodsThatAJobDoesNotNeed(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(2, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true}, queue.Spec{Name: "y", Backfill: true})
+	s.submit(onePod("running", "y", 1, 2*time.Hour, "n0"))
+	s.submit(onePod("borrower", "y", 3, 2*time.Hour, "n0"))
+	elastic := onePod("elastic", "y", 1, 2*time.Hour, "n1")
+	elastic.replicas = 2
+	shrinks := s.submit(elastic)
+	leaving := s.pods(shrinks, true)[1]
+	s.submit(workload{name: "large", queue: "x", minimum: 2, replicas: 2, shape: withGPUs(1, 4)})
+	s.stuck, shrinks.replicas = map[gang.PodID]bool{leaving: true}, 1
+	s.Terminate(string(leaving))
+	s.run(time.Second)
+	small := onePod("small", "x", 1, 0)
+	predicted := s.predict(&small).Verdict
+	if starts := s.running(s.submit(small)) > 0; starts != (predicted.Code == gang.Reserved) || strings.Contains(predicted.String(), "would replace") {
+		t.Errorf("the job starts: %t, and the prediction was: %s", starts, predicted)
+	}
+}

@@ -60,7 +60,7 @@ func TestGangBackfilledOnWrongForecastIsEvicted(t *testing.T) {
 			var evicted []string
 			onEvict(w, func(e core.Evict) { evicted = append(evicted, e.Reason) })
 			r, _ := w.Machine.Record(quick)
-			explained := strings.Contains(r.Verdict.String(), "Expected to end by 00:10 UTC, from 2 earlier runs. Backfilled before first, and preemptible for it from 00:15 UTC on.")
+			explained := strings.Contains(r.Verdict.String(), "At its start, it was expected to end by 00:10 UTC, from 2 earlier runs. Backfilled before first, and preemptible for it from 00:15 UTC on.")
 			if r.Bound != 1 || explained != c.evicts || r.Forecast == nil || r.Forecast.Runs != 2 || r.Forecast.PreemptibleFrom.IsZero() == c.evicts {
 				t.Fatalf("%d pods run, with verdict %q and forecast %+v", r.Bound, r.Verdict, r.Forecast)
 			}

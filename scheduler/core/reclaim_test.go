@@ -190,7 +190,7 @@ func TestNoPodIsPreemptedNeedlessly(t *testing.T) {
 			s.SetQueue(queue.Spec{Name: "theirs", Weight: 1, Deserved: coresOf(12)})
 		}},
 		"the gang asks for more than its share": {asks: 7},
-		"a budget protects them":                {before: func(s *shared) { s.budgets("default/one"); s.SetBudget("default/one", 2) }, reason: "budget one lets 2 pods go"},
+		"a budget protects them":                {before: func(s *shared) { s.budgets("default/one"); s.SetBudget("default/one", 2) }, reason: "budget one allows evicting 2 pods"},
 		"their budget is not known":             {before: func(s *shared) { s.budgets("another/one") }, reason: "A disruption budget keeps"},
 		"several budgets count them":            {before: func(s *shared) { s.budgets("one", "two"); s.SetBudget("one", 9); s.SetBudget("two", 9) }, reason: "A disruption budget keeps"},
 		"pods of no gang are in the way":        {before: func(s *shared) { s.others() }},

@@ -228,7 +228,9 @@ func (m *Machine) reason(g *group) gang.Verdict {
 			v = v.Add("That job is in queue " + first.queueName() + ", and is first only for the capacity that this job can use.")
 		} else if isOther {
 			v = v.Add("A job of another queue is first for the capacity that this job can use.")
-		} else if v.Position > 1 && v.WaitingFor.Name != "" && m.queues.Position(first.decl.ID) > 1 {
+		} else if v.Position > 1 && !m.queues.Backfills(v.Queue) {
+			v = v.Add("The queue has dequeueStrategy: fifo, so its jobs start in order.")
+		} else if v.Position > 1 && !v.InOrder && v.WaitingFor.Name != "" && m.queues.Position(first.decl.ID) > 1 {
 			v = v.Add("That job is booked, and is first only for the capacity that this job can use.")
 		}
 		return v.Add(heldReasons[g.heldBack]...)

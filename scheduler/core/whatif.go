@@ -110,6 +110,10 @@ func (m *Machine) predictWithout(g *group, line int) Prediction {
 		case f.Verdict.Code == gang.Behind && len(q.Leaving) == 0: // The gang takes booked capacity instead of reclaiming.
 			f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, found.Shares)
 		case len(q.Leaving) > 0:
+			if shares, lacks := m.plan(g, q.Request); f.Verdict.Code == gang.Behind && lacks.Code == "" { // It needs no departing pod.
+				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, shares)
+				break
+			}
 			// The verdict has counted the quota of both a preemptor and its victims.
 			if d := m.supposeDecision(g, g.demand(g.need()).All, g.hasQuotaNow(m.holds)); d.Obstacle == admission.None {
 				f.Verdict, f.Placings = gang.Verdict{Code: gang.Reserved}, placings(m.book, q.Request, d.Shares)

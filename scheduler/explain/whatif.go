@@ -134,7 +134,7 @@ func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 	for i := range q.Members {
 		m := &q.Members[i]
 		if total += m.Count; m.Count < 1 || m.Count > maxMembers || total > maxMembers {
-			return g, invalid("members[%d].count=%d: each count must be at least 1, and the total must be at most %d", i, m.Count, maxMembers)
+			return g, invalid("invalid count %d: each role needs at least 1 pod, and the job can have at most %d", m.Count, maxMembers)
 		}
 		if len(m.Template.Spec.Containers) == 0 {
 			return g, invalid("members[%d].template.spec.containers is empty; add a container with resource requests", i)

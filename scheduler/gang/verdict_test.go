@@ -112,7 +112,7 @@ func TestVerdictsOfOlderVersionsCanBeRead(t *testing.T) {
 
 func TestBorrowingQueueIsNamedInSummary(t *testing.T) {
 	v := gang.Verdict{Code: gang.NoRoom, Wanted: 2, Nodes: 1, RuledOut: map[gang.Constraint]int{gang.Lacks("cpu"): 1}}
-	want := "waiting for its share, which queue night is using. Disruption budget b lets 1 pod go now. None of them fits now. " +
+	want := "waiting for its share, which queue night is using. Disruption budget b allows evicting 1 pod now. None of them fits now. " +
 		"Checked 1 node: 1 not enough CPU. The job can start once pods of queue night have ended. To start sooner, ask their owner to relax the budget."
 	if got := v.OrBetter(gang.KeptByBudget("night", "b", 1, time.Time{})).String(); got != want {
 		t.Errorf("it reads\n%s, want\n%s", got, want)

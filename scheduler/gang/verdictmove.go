@@ -56,7 +56,7 @@ func KeptByBudget(queue, budget string, allowed int, until time.Time) Words {
 			"To start sooner, ask their owner to relax the budget.",
 	}
 	if budget != "" {
-		w.Evidence = []string{fmt.Sprintf("Disruption budget %s lets %s go now.", budget, Count(allowed, ""))}
+		w.Evidence = []string{fmt.Sprintf("Disruption budget %s allows evicting %s now.", budget, Count(allowed, ""))}
 	}
 	if !until.IsZero() {
 		w.Evidence = append(w.Evidence, fmt.Sprintf("That counts until %s.", Clock(until)))
@@ -101,7 +101,7 @@ func WaitingForVictims(victims []Victims, moved bool) Words {
 // or empty if that gang belongs to another tenant. The argument until is the expected end time, and runs is the number
 // of past runs behind that estimate.
 func Backfilled(before string, started, until, preemptible time.Time, runs int) []string {
-	expected := "Expected to end by " + clockAfter(started, until)
+	expected := "At its start, it was expected to end by " + clockAfter(started, until)
 	if runs > 0 {
 		expected += ", from " + Plural(runs, "earlier run", "earlier runs")
 	}

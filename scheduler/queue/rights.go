@@ -137,7 +137,7 @@ func (t *Tree) lastingDenial(name, namespace string) string {
 	case n == nil || !t.Exists(name) && n != t.root:
 		return fmt.Sprintf("queue %s doesn't exist; create it, or use another queue", name)
 	case n == t.root || len(n.children) > 0:
-		return fmt.Sprintf("queue %s has queues below it; name one of those", name)
+		return fmt.Sprintf("queue %s has child queues; use one of them, which muster queues lists", name)
 	case !t.admits(n, namespace, t.binds):
 		return fmt.Sprintf("namespace %s may not use queue %s; %s, or ask for access", namespace, name, t.instead(namespace))
 	case n.problem != "":

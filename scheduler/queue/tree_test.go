@@ -360,8 +360,8 @@ func TestNamespaceAccessToQueues(t *testing.T) {
 		{"narrow", "a", "namespace a may not use queue narrow; use another queue, or ask for access"},
 		{"narrow", "b", ""},
 		{"narrow", "c", ""},
-		{"listed", "a", "queue listed has queues below it; name one of those"},
-		{"root", "a", "queue root has queues below it; name one of those"},
+		{"listed", "a", "queue listed has child queues; use one of them, which muster queues lists"},
+		{"root", "a", "queue root has child queues; use one of them, which muster queues lists"},
 		{"in-shut", "a", "queue shut is closed; use another queue, or wait"},
 		{"nowhere", "a", "queue nowhere doesn't exist; create it, or use another queue"},
 	} {

@@ -192,6 +192,9 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	if idle.Cause != "" {
 		return idle
 	}
+	if pod := first(seen.Pods, func(p *PodStatus) bool { return p.Phase == Terminating && p.Cause.IsEviction() }); pod != nil {
+		return Finding{pod.Cause, "waiting for the evicted pod " + pod.Name + " to terminate"}
+	}
 	return Finding{cause.Starting, cmp.Or(j.Message, j.slowStart(seen))}
 }
 

@@ -70,7 +70,7 @@ func (s *fixture) keptShare() {
 	s.run("lent-", 8)
 	s.create(testcluster.PodGroup{Name: "due", Members: 2, CPUs: 1, Queue: "day"})
 	s.awaitEvent("due", "GangNoRoom", "which queue night is using")
-	s.awaitEvent("due", "GangNoRoom", "Disruption budget lent lets 0 pods go now")
+	s.awaitEvent("due", "GangNoRoom", "Disruption budget lent allows evicting 0 pods now")
 	s.run("due-", 2)
 	s.awaitEvent("lent-", "Evicted", "disruption budgets can delay the eviction for at most 6s")
 	s.must(budgets.Delete(s.ctx, "lent", metav1.DeleteOptions{}))
