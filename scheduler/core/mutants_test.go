@@ -328,7 +328,7 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
 	"TestGuaranteeOfAStartBesideAnotherPool": {"a borrower in another pool gives a right to booked nodes", "../admission/victims.go",
-		"(!takesNodes || t.runsOn(&u, h))", "(!takesNodes || true)"},
+		"return !takesNodes || t.runsOn(&u, h)", "return !takesNodes || true"},
 	"TestGuaranteeThatAPreemptorGetsFreedCapacityFirst": {"a preemptor checks for capacity only once a second", "preemptions.go",
 		"len(m.noticedFor(pre)) == 0):", "true):"},
 	"TestGuaranteeThatAnUrgentJobGetsTheShareOfItsQueue": {"a victim in the own queue returns no share", "../queue/replace.go",

@@ -184,3 +184,19 @@ func TestAPreemptorLeavesTheQuotaThatIsFreedForAnother(t *testing.T) {
 		s.want(0, 0, 1, 1)
 	}
 }
+
+// The borrower starts after the booking was computed. The small job fits only on capacity that is booked.
+func TestAJobWithinItsShareStartsBesideABackfilledBorrower(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(3, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(4)}, queue.Spec{Name: "y", Backfill: true, Deserved: gpusOf(4)},
+		queue.Spec{Name: "z", Backfill: true, Deserved: gpusOf(4)})
+	s.submit(onePod("running", "z", 2, 72*time.Hour, "n0"))
+	s.submit(workload{name: "large", queue: "x", minimum: 3, replicas: 3, shape: withGPUs(1, 3), runtime: 24 * time.Hour})
+	s.run(time.Minute)
+	s.submit(onePod("small", "x", 2, 96*time.Hour))
+	s.submit(onePod("owed", "y", 4, 24*time.Hour))
+	s.submit(onePod("borrower", "y", 4, 24*time.Hour))
+	s.run(2 * time.Minute)
+	s.want(1, 0, 1, 1, 1)
+}
