@@ -351,6 +351,10 @@ func (c *collector) update(p *pod) {
 // emitPod emits an event for a pod that uses capacity or is a waiting gang member, if the event differs from the pod's
 // previous event. Most pod updates do not change the event.
 func (c *collector) emitPod(p *pod) {
+	if !p.isBound() && !c.ours(p.obj) {
+		c.emitNominee(p)
+		return
+	}
 	if !p.isBound() && (p.gang == "" || gated(p.obj) || c.awaitsClaims(p.obj)) {
 		return
 	}
@@ -367,6 +371,21 @@ func (c *collector) emitPod(p *pod) {
 	}
 	p.emitted = &e
 	c.emit(e)
+}
+
+// emitNominee counts an unbound pod of another scheduler on its nominated node. Otherwise waiting gangs would take the
+// capacity of its victims, and that scheduler would preempt forever.
+func (c *collector) emitNominee(p *pod) {
+	if node := p.obj.Status.NominatedNodeName; node != "" && !p.deletion {
+		e := podSet(p.obj, ShapeOf(p.obj), "", "")
+		if e.Pod.Node, e.Pod.Aligned = node, nil; p.emitted == nil || !reflect.DeepEqual(*p.emitted, e) {
+			p.emitted = &e
+			c.emit(e)
+		}
+	} else if p.emitted != nil {
+		p.emitted = nil
+		c.emit(core.PodGone{ID: podID(p.obj), End: core.Deleted})
+	}
 }
 
 // endPod handles a pod that no longer uses capacity. Later changes to the object are ignored.

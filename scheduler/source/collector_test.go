@@ -426,3 +426,22 @@ func TestEarlierRunsAreEmitted(t *testing.T) {
 		ended("wordy", time.Minute, 2*time.Hour, spark("spark-4", strings.Repeat("long", 1000))),
 	).expect("nightly ran for 2m0s", "train ran for 4m0s", "nightly ran for 59m0s", " ran for 1h59m0s", "synced")
 }
+
+func TestAPodOfAnotherSchedulerCountsOnItsNominatedNode(t *testing.T) {
+	s := newScenario(t)
+	s.expect("synced")
+	nominate := func(node string, more ...podOption) {
+		p := newPod("foreign", append(more, scheduledBy("default-scheduler"))...)
+		p.Status.NominatedNodeName = node
+		s.setPod(p)
+	}
+	nominate("n1")
+	nominate("n1")
+	nominate("n2")
+	s.expect("foreign on n1", "foreign on n2")
+	nominate("")
+	s.expect("foreign Deleted")
+	nominate("n1")
+	nominate("n1", on("n2"))
+	s.expect("foreign on n1", "foreign on n2")
+}
