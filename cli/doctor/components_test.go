@@ -125,7 +125,7 @@ func TestNodeDaemons(t *testing.T) {
 				ObjectMeta: chartMeta("node"), Spec: corev1.PodSpec{NodeName: "n1"},
 				Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{creating}},
 			})
-		}, []string{"Warning NodeDaemons: DaemonSet muster/r-node is ready on 2 of 2 nodes. Its update has not finished. " +
+		}, []string{"Warning NodeDaemons: DaemonSet muster/r-node is ready on 1 of 2 nodes. Its update has not finished. " +
 			"It is not ready on n1: ContainerCreating. Fix: kubectl -n muster describe pod r-node. If the host path"}},
 		"a tainted GPU node": {func(w *world) {
 			w.addDaemon()

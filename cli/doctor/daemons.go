@@ -38,8 +38,12 @@ func (e *examination) daemons(ctx context.Context) ([]Finding, error) {
 func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []Finding {
 	wanted, ready := d.Status.DesiredNumberScheduled, d.Status.NumberReady
 	if wanted == 0 {
+		level := Warning
+		if isSpeaker(*d) { // No node announces the addresses of load balancers.
+			level = Fault
+		}
 		return []Finding{{
-			Level: Warning, Problem: fmt.Sprintf("DaemonSet %s matches no node.", klog.KObj(d)),
+			Level: level, Problem: fmt.Sprintf("DaemonSet %s matches no node.", klog.KObj(d)),
 			Fix: "Check its nodeSelector and tolerations in the chart's values.",
 		}}
 	}
@@ -47,9 +51,6 @@ func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []
 		return nil
 	}
 	f := Finding{Level: Warning, Fix: fmt.Sprintf("kubectl -n %s describe daemonset %s", d.Namespace, d.Name)}
-	if ready == 0 {
-		f.Level = Fault
-	}
 	details := ""
 	if d.Status.CurrentNumberScheduled < wanted {
 		details = " Some of its pods were not created."
@@ -62,6 +63,7 @@ func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []
 			nodes = append(nodes, unready[i].Spec.NodeName)
 		}
 		if len(nodes) > 0 {
+			ready = max(min(ready, wanted-int32(len(nodes))), 0) //nolint:gosec // The status lags behind a pod that crashes.
 			details += fmt.Sprintf(" It is not ready on %s%s.", list(nodes), whyNotReady(unready))
 			f.Fix = fmt.Sprintf("kubectl -n %s describe pod %s", d.Namespace, unready[0].Name)
 			if isCreating(&unready[0]) && slices.ContainsFunc(d.Spec.Template.Spec.Volumes, isPodResources) {
@@ -69,10 +71,13 @@ func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []
 			}
 		}
 	}
-	if ready >= wanted {
-		if details == "" {
-			return nil
-		}
+	switch {
+	case ready == 0:
+		f.Level = Fault
+	case details == "" && ready >= wanted:
+		return nil
+	}
+	if d.Status.NumberReady >= wanted {
 		details = " Its update has not finished." + details
 	}
 	f.Problem = fmt.Sprintf("DaemonSet %s is ready on %d of %d nodes.%s", klog.KObj(d), ready, wanted, details)

@@ -206,7 +206,7 @@ func (e *examination) refusedConfiguration(ctx context.Context) ([]Finding, erro
 	}}, nil
 }
 
-// setupJobs checks the Jobs with which the chart creates its Gateway and its address pool.
+// setupJobs checks the Jobs with which the chart creates its Gateway and its address pool, and tests a new image.
 func (e *examination) setupJobs(ctx context.Context) ([]Finding, error) {
 	jobs, err := e.Kube.BatchV1().Jobs(metav1.NamespaceAll).List(ctx,
 		metav1.ListOptions{LabelSelector: chartlabels.Select("setup")})
@@ -222,6 +222,15 @@ func (e *examination) setupJobs(ctx context.Context) ([]Finding, error) {
 				Fix:     fmt.Sprintf("kubectl -n %s logs job/%s, then correct the values and run helm upgrade again.", job.Namespace, job.Name),
 			})
 		}
+	}
+	checks, err := e.Kube.CoreV1().Pods(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Select("image-check")})
+	if err != nil {
+		return found, err
+	}
+	if why := whyNotReady(checks.Items); why != "" {
+		found = append(found, Finding{
+			Level: Warning, Problem: "The last upgrade has not passed its image check" + why + ".", Fix: "Run helm upgrade again with correct values.",
+		})
 	}
 	return found, nil
 }

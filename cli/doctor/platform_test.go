@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -13,6 +14,10 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"muster.sh/muster/internal/dev/chartrender"
 )
 
 // The chart's tests generate the inventory from a render with all components. One check covers all DaemonSets.
@@ -35,6 +40,37 @@ func TestEveryDeploymentOfTheChartIsChecked(t *testing.T) {
 			return strings.HasPrefix(f, "Fault") && strings.Contains(f, "/stopped-"+row[1]+" ")
 		}) {
 			t.Errorf("no check reports that %s is down", row[1])
+		}
+	}
+}
+
+func TestEveryDeletedWorkloadOfTheChartIsReported(t *testing.T) {
+	example, err := os.ReadFile("../../charts/muster/examples/platform.yaml")
+	rendered, renderErr := chartrender.Objects("muster", string(example), "*")
+	if err = errors.Join(err, renderErr); err != nil {
+		t.Fatal(err)
+	}
+	var all []runtime.Object
+	workloads := map[int]string{-1: "nothing"}
+	for _, o := range rendered {
+		if kind := o.GetKind(); slices.Contains([]string{"Deployment", "DaemonSet", "Service", "ServiceAccount"}, kind) {
+			typed, _ := scheme.Scheme.New(o.GroupVersionKind())
+			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed); err != nil {
+				t.Fatal(err)
+			}
+			if kind[0] == 'D' && o.GetName() != "muster-scheduler" { // The check Scheduler reports that.
+				workloads[len(all)] = o.GetName()
+			}
+			all = append(all, typed)
+		}
+	}
+	if len(workloads) < 15 {
+		t.Fatalf("the example has only %v", workloads)
+	}
+	for i, name := range workloads {
+		w := &world{kube: slices.Concat(all[:max(i, 0)], all[i+1:])}
+		if got := fmt.Sprint(w.examine(t, "Workloads")); i < 0 && got != "[]" || i >= 0 && !strings.Contains(got, "/"+name+" is installed") {
+			t.Errorf("%s is deleted: got %s", name, got)
 		}
 	}
 }

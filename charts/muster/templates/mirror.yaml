@@ -118,6 +118,13 @@ spec:
         - name: secret
           secret: {secretName: {{ $secret | quote }}}
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace }}
+  labels: {{- $mirrorLabels | nindent 4 }}
+---
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -134,6 +141,7 @@ spec:
     metadata:
       labels: {{- $mirrorLabels | nindent 8 }}
     spec:
+      serviceAccountName: {{ $name }}
       automountServiceAccountToken: false
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet

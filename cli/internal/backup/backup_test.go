@@ -13,9 +13,15 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	kubefake "k8s.io/client-go/kubernetes/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/yaml"
+
+	"muster.sh/muster/cli/internal/apiclient"
 )
 
 // test/platform/endurance and test/release/install restore real backups.
@@ -37,6 +43,20 @@ func TestEveryKindIsSavedOrDeclaredDisposable(t *testing.T) {
 		saved := slices.ContainsFunc(savedKinds, func(k savedKind) bool { return k.kind == crd.Spec.Names.Kind })
 		if saved == regexp.MustCompile(`(?mi)^\|[^|]*\b`+crd.Spec.Names.Plural).MatchString(disposable) {
 			t.Errorf("%s: saved is %t, and the reference disagrees", crd.Spec.Names.Kind, saved)
+		}
+	}
+}
+
+func TestABackupNeedsEveryInstalledStore(t *testing.T) {
+	service := &corev1.Service{Spec: corev1.ServiceSpec{Selector: map[string]string{"a": "b"}}}
+	service.Labels, _ = labels.ConvertSelectorToLabelsMap(selecting(api).LabelSelector)
+	in := &installation{
+		Cluster:     &apiclient.Cluster{Kube: kubefake.NewClientset(service)},
+		deployments: map[string]*appsv1.Deployment{registry: {Spec: appsv1.DeploymentSpec{Replicas: new(int32)}}},
+	}
+	for component, want := range map[string]string{api: "is missing", registry: "scaled to 0", "disabled": "<nil>"} {
+		if got := fmt.Sprint(in.requireRunning(t.Context(), component)); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s", component, got)
 		}
 	}
 }

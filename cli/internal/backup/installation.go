@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/kubectl/pkg/util/podutils"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/kube/chartlabels"
@@ -87,6 +88,21 @@ func (in *installation) storesData(component string) bool {
 	return d != nil && (component == registry || slices.ContainsFunc(d.Spec.Template.Spec.Containers[0].Env, func(v corev1.EnvVar) bool {
 		return slices.Contains([]string{"MUSTER_API_DATABASE", "MUSTER_API_DATABASE_FILE", "MUSTER_API_ARTIFACTS"}, v.Name)
 	}))
+}
+
+// requireRunning returns an error if a component is installed, but cannot get a pod that provides its data.
+func (in *installation) requireRunning(ctx context.Context, component string) error {
+	if d := in.deployments[component]; d != nil {
+		if in.storesData(component) && ptr.Deref(d.Spec.Replicas, 1) == 0 {
+			return fmt.Errorf("muster-%s is scaled to 0: scale it up", component)
+		}
+		return nil
+	}
+	services, err := in.Kube.CoreV1().Services(in.namespace).List(ctx, selecting(component))
+	if err == nil && slices.ContainsFunc(services.Items, func(s corev1.Service) bool { return s.Spec.Selector != nil }) {
+		err = fmt.Errorf("the Deployment of muster-%s is missing: run helm upgrade", component)
+	}
+	return err
 }
 
 // storageFlags returns the flags that locate the registry's data. muster-api reads its variables instead, because the URL of a

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,6 +30,7 @@ Muster keeps running. The file contains keys and the data of all tenants, and is
 An existing file is replaced only by a complete backup.`,
 		Example: "  muster backup muster.zip",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			signal.Ignore(syscall.SIGPIPE) // A closed output must not leave a partial file.
 			in, err := findInstallation(cmd.Context(), c, cmd.OutOrStdout())
 			if err != nil {
 				return err
@@ -51,6 +54,12 @@ func replaceFile(path string, write func(io.Writer) error) error {
 
 // save reads the objects first, so that the backup has every upload and image that they name.
 func (in *installation) save(ctx context.Context, archive *zip.Writer, images bool) error {
+	if err := in.requireRunning(ctx, api); err != nil {
+		return err
+	}
+	if err := in.requireRunning(ctx, registry); err != nil && images {
+		return fmt.Errorf("%w, or pass --images=false", err)
+	}
 	saved := map[string]bool{api: in.storesData(api), registry: images && in.storesData(registry)}
 	x, err := in.readCluster(ctx, saved)
 	if err != nil {
