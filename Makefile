@@ -150,7 +150,10 @@ histories: ## run the scheduler's property tests on 10,000 random histories with
 	@$(RUNNER) run kubelet-model -- go test -vet=off -ldflags='-s -w' -count 1 -timeout 3h -run TestModelPredictsKubelet \
 		./test/scheduler/kubeletoracle -rapid.seed 1 -rapid.checks $(HISTORIES)
 	@$(RUNNER) run histories -- hack/histories '^TestHistories$$' 1 $(call share,2) '^TestHistories$$' 2 $(call share,2) \
-		'^TestHistoriesOf' 1 $(call share,10)
+		'^TestHistoriesOf' 1 $(call share,10) $(RARE_HISTORIES)
+
+# A promise that is made during the check of a preemptor's plan, and a victim that has victims of its own.
+RARE_HISTORIES := '^TestGuaranteeOfPromises$$' 13406700993065 1 '^TestGuaranteeThatEvictionsEnd$$' 10740585957278 1
 
 # The command of the suite with this name.
 guarantees:

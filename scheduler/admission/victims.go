@@ -20,7 +20,7 @@ func (t *Table) victims(j *Job, q *preemption.Query) Decision {
 			return Decision{Obstacle: Capacity}
 		case !ok:
 			return Decision{Obstacle: HeldNodes}
-		case !t.keepsHeldQuota(j, found.Units):
+		case !t.KeepsHeldQuota(j, found.Units):
 			return Decision{Obstacle: HeldQuota}
 		case j.Grows || j.resumesReclaim(found.Shares):
 			return Decision{Found: found}
@@ -111,9 +111,9 @@ func (t *Table) PromisesAgainst(j *Job) Holds {
 	return t.Outlasted(j).Promised()
 }
 
-// keepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the earlier
+// KeepsHeldQuota reports whether a job that replaces its victims leaves their quota to all promised gangs, and to the earlier
 // gangs of its queue that own it.
-func (t *Table) keepsHeldQuota(j *Job, victims []preemption.Unit) bool {
+func (t *Table) KeepsHeldQuota(j *Job, victims []preemption.Unit) bool {
 	evicts := map[gang.ID]resource.Vector{}
 	for i := range victims {
 		evicts[victims[i].Gang] = evicts[victims[i].Gang].Add(victims[i].Loss.Of)

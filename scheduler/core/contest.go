@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
@@ -65,6 +66,18 @@ func (m *Machine) searchInsteadOfGang(g *group, found *preemption.Found) (*preem
 		}
 	}
 	return nil, nil
+}
+
+// undoesNotices reports whether a plan evicts a gang, and also needs the victims of that gang's own preemption. Their notices would be
+// withdrawn, so the eviction would be in vain.
+func (g *group) undoesNotices(found *preemption.Found, noticedFor func(*preemption.Preemption) []gang.PodID, groups map[gang.ID]*group) bool {
+	return slices.ContainsFunc(found.Units, func(u preemption.Unit) bool {
+		pre := groups[u.Gang].preempts
+		return u.Whole && pre != nil && slices.ContainsFunc(noticedFor(pre), func(id gang.PodID) bool {
+			pod, _ := g.book.Pod(id)
+			return slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return s.Node == pod.Node })
+		})
+	})
 }
 
 // contestTime is how long displaced preemptors have to find their victims again, before the remaining notices are withdrawn.

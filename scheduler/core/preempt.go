@@ -98,7 +98,8 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		}
 		m.noteVainSearch(g, q)
 	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q, found.Units):
-	case g.interferes(m.holds, &q.Request, found.Shares), kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
+	case g.interferes(m.holds, &q.Request, found.Shares), g.undoesNotices(&found, m.noticedFor, m.groups),
+		kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
 	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
 		m.requestCheck(g, q, &found, c)
@@ -118,6 +119,7 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 	found, ok := m.checkedPlan(g, q, c)
 	switch {
 	case !ok:
+	case len(m.holds.All().Promised()) > 0 && !m.holds.KeepsHeldQuota(m.preemptorOf(g, q), found.Units): // The promise is newer than the plan.
 	case len(found.Units)+len(q.Leaving) == 0 && g.isVetoed(), g.interferes(m.holds, &q.Request, found.Shares):
 		c.round = maxCheckRounds // no eviction removes the obstacle now
 	default:
