@@ -309,8 +309,8 @@ var mutantsOfTurns = map[string]mutant{
 }
 
 var mutantsOfGuarantees = map[string]mutant{
-	"TestRecreatedGangsDoNotKeepEvictingEachOther": {"a queue takes back capacity that was reclaimed from it", "../queue/fair.go",
-		"return more.Fits(n.fair.Sub(n.used.All))", "return true"},
+	"TestRecreatedGangsDoNotKeepEvictingEachOther": {"a queue takes back capacity that was reclaimed from it", "../queue/branch.go",
+		"return more.Fits(b.fair.Sub(b.taken))", "return true"},
 	"TestWhatIfAgreesWithASubmission": {"a prediction ignores the rights that follow a failed search", "whatif.go",
 		"g.foundNoVictims = search.afterFailure", "g.foundNoVictims = false"},
 	"TestGuaranteeOfBackfill": {"copies of a request use up the backfill depth", "backfill.go",
@@ -373,7 +373,7 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestGuaranteeThatANoticeBlocksNoFreeCapacity": {"a preemptor reserves more capacity than it needs", "departing.go",
 		"sum = sum.Add(mem.Shape.Request)", "continue"},
 	"TestGuaranteeOfPriority": {"free capacity on booked nodes prevents a preemption", "../admission/victims.go",
-		" || h.Queue != j.Queue && u.Loss.Priority < j.Priority", ""},
+		" && (h.Queue == j.Queue || u.Loss.Priority >= j.Priority)", ""},
 	"TestGuaranteeOfReclaimInATree": {"a sibling's borrowing prevents a reclaim", "../queue/reclaim.go",
 		"r.busy != nil && own != r.claimant", "false"},
 	"TestShortJobsInAnotherPoolDoNotMakeAGangABorrower": {"a stream in another pool ends an entitlement", "entitlement.go",
