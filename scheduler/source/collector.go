@@ -316,6 +316,7 @@ func (c *collector) reconsider(p *pod, before *v1.Pod) {
 		}
 	case p.isBound():
 		c.keepCharge(p, before)
+		c.updateRuntime(p, before)
 	case kindOf(p.gang) != kindPod:
 		if was == is && declaredByMembers(is.kind) {
 			c.redeclare(p, before)

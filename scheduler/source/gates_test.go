@@ -3,6 +3,7 @@ package source
 import (
 	"slices"
 	"testing"
+	"time"
 
 	v1 "k8s.io/api/core/v1"
 
@@ -48,6 +49,19 @@ func TestGangNamesAMissingClaimTemplate(t *testing.T) {
 		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu", ResourceClaimTemplateName: &template}}
 	}))
 	v.expectGang("job/team/j/1", "default 0..-1; min 1; gates ResourceClaimTemplate typo")
+}
+
+func TestTheRuntimeOfARunningJobCanBeRaised(t *testing.T) {
+	s := newScenario(t)
+	for _, runtime := range []time.Duration{time.Second, time.Hour} {
+		s.setPod(newPod("a", ofJob("1"), on("n1"), annotation("muster.sh/runtime", runtime.String())))
+		if events, _ := s.take(); !slices.ContainsFunc(events, func(e core.Event) bool {
+			set, is := e.(core.GangSet)
+			return is && set.Gang.Runtime == runtime
+		}) {
+			t.Errorf("got %v, want a gang with the runtime %s", events, runtime)
+		}
+	}
 }
 
 func TestAnEditOfAWaitingPodChangesItsGang(t *testing.T) {

@@ -188,6 +188,15 @@ func (c *collector) redeclare(p *pod, before *v1.Pod) {
 	}
 }
 
+// updateRuntime applies an edit of the runtime on a bound pod to a gang that its members declare.
+func (c *collector) updateRuntime(p *pod, before *v1.Pod) {
+	g, d := c.groups[p.gang], memberDeclaration(p.obj)
+	if g != nil && g.declared != nil && d.gang.ID == p.gang && d.broken == nil && d.gang.Runtime != memberDeclaration(before).gang.Runtime {
+		g.declared.gang.Runtime = d.gang.Runtime
+		c.declareGroup(p.gang, g)
+	}
+}
+
 // leaveGroup removes a member that has ended. A gang that is defined only by its pods ends when its last pod ends, so
 // later pods must again start together.
 func (c *collector) leaveGroup(p *pod, g *group) {
