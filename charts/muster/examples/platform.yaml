@@ -33,6 +33,8 @@ teams:
   - name: nlp
     groups: ["oidc:nlp"]
     queue: {deserved: {cpu: 8, nvidia.com/gpu: 2}}
+    # Terminating pods cannot delay another team's reclaim for longer.
+    namespaceLabels: {muster.sh/max-grace-period-seconds: "300"}
     # Each pod and workload adds series to the shared metrics store.
     resourceQuota: &objects
       pods: 2000
@@ -45,8 +47,10 @@ teams:
     groups: ["oidc:vision"]
     queue: {deserved: {cpu: 8, nvidia.com/gpu: 2}}
     resourceQuota: *objects
-    # VMs need this Pod Security level, which also lets the team control nodes. See docs/admin/vms.md.
-    # namespaceLabels: {pod-security.kubernetes.io/enforce: privileged}
+    namespaceLabels:
+      muster.sh/max-grace-period-seconds: "300"
+      # VMs need this Pod Security level, which also lets the team control nodes. See docs/admin/vms.md.
+      # pod-security.kubernetes.io/enforce: privileged
 
 # Traefik routes requests to services, the console and the registry. Needs a TLS Secret with a certificate for all hosts.
 # If the cluster has a Gateway, delete this section, and set microservices.gateway and the parentRefs of both httpRoutes.
