@@ -68,7 +68,7 @@ func (q *Quota) check(ctx context.Context, pod *corev1.Pod, growth corev1.Resour
 	ctx, cancel := context.WithTimeout(ctx, schedulerTimeout)
 	defer cancel()
 	request := explainv1.WhatIf{
-		Queue: pod.Labels[v1alpha1.QueueLabel], Priority: ptr.Deref(pod.Spec.Priority, 0),
+		Queue: pod.Labels[v1alpha1.QueueLabel], Priority: ptr.Deref(pod.Spec.Priority, 0), RunsForever: true,
 		Members: []explainv1.Members{{Count: 1, Template: corev1.PodTemplateSpec{Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "growth", Resources: corev1.ResourceRequirements{Requests: growth}}},
 			// The node determines the flavor that is charged.

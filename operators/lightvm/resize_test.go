@@ -66,7 +66,10 @@ func (fullQueue) Gang(context.Context, string, string, string) (*explainv1.Gang,
 	return &explainv1.Gang{Queue: "games"}, nil
 }
 
-func (fullQueue) WhatIf(context.Context, string, explainv1.WhatIf) (*explainv1.Foretold, error) {
+func (fullQueue) WhatIf(_ context.Context, _ string, q explainv1.WhatIf) (*explainv1.Foretold, error) {
+	if !q.RunsForever {
+		return &explainv1.Foretold{Queue: "games", Starts: true}, nil // The scheduler would backfill a short job.
+	}
 	return &explainv1.Foretold{Queue: "games", Verdict: &explainv1.Verdict{Code: "OverQuota", Summary: "waiting for quota"}}, nil
 }
 

@@ -36,6 +36,28 @@ func passing(o core.Options, early bool) (w *coretest.World, long, first, quick 
 	return w, long, first, quick
 }
 
+func TestWhatIfDoesNotBackfillAWorkloadThatNeverEnds(t *testing.T) {
+	o := core.DefaultOptions()
+	o.Reclaim = reclaims
+	w, _, _, quick := passing(o, false)
+	for id, mem := range w.Members {
+		if mem.Gang == quick {
+			w.End(string(id), core.Succeeded)
+		}
+	}
+	w.Remove(quick)
+	w.Pass(time.Second)
+	for _, endless := range []bool{false, true} {
+		p := w.Machine.WhatIf(gang.Gang{
+			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Created: w.Now, Application: "quick", RunsForever: endless,
+			Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: one}},
+		}, 0)
+		if (p.Verdict.Code == gang.Reserved) == endless {
+			t.Errorf("runs forever: %t, got %s", endless, p.Verdict)
+		}
+	}
+}
+
 func TestGangBackfilledOnWrongForecastIsEvicted(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*core.Options)

@@ -125,7 +125,7 @@ func Decode(r *http.Request, q any) error {
 func (a *API) hypotheticalGang(q *v1.WhatIf) (gang.Gang, error) {
 	g := gang.Gang{
 		ID: gang.NewID(hypotheticalKind, q.Namespace, ""), Owner: gang.Object{Namespace: q.Namespace},
-		Queue: q.Queue, Created: a.Now(),
+		Queue: q.Queue, Created: a.Now(), RunsForever: q.RunsForever,
 	}
 	if len(q.Members) == 0 || len(q.Members) > maxKinds {
 		return g, invalid("members has %d entries; it must have between 1 and %d", len(q.Members), maxKinds)

@@ -479,6 +479,8 @@ type WhatIf struct {
 	Queue string `json:"queue,omitempty"`
 	// Priority is the value of the gang's PriorityClass. Defaults to the highest priority of the templates.
 	Priority int32 `json:"priority,omitempty"`
+	// RunsForever is true for a workload that does not end by itself, such as a service or a VM. It is not backfilled on booked nodes.
+	RunsForever bool `json:"runsForever,omitempty"`
 	// InPlaceOf refers to a waiting gang in the namespace whose members this request replaces. The prediction keeps
 	// that gang's position and priority, and also its queue unless Queue is set.
 	InPlaceOf *Named `json:"inPlaceOf,omitempty"`
