@@ -63,7 +63,7 @@ func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []
 			nodes = append(nodes, unready[i].Spec.NodeName)
 		}
 		if len(nodes) > 0 {
-			ready = max(min(ready, wanted-int32(len(nodes))), 0) //nolint:gosec // The status lags behind a pod that crashes.
+			ready = max(min(ready, wanted-int32(len(nodes))), 0) // The status lags behind a pod that crashes.
 			details += fmt.Sprintf(" It is not ready on %s%s.", list(nodes), whyNotReady(unready))
 			f.Fix = fmt.Sprintf("kubectl -n %s describe pod %s", d.Namespace, unready[0].Name)
 			if isCreating(&unready[0]) && slices.ContainsFunc(d.Spec.Template.Spec.Volumes, isPodResources) {

@@ -229,7 +229,8 @@ func (e *examination) setupJobs(ctx context.Context) ([]Finding, error) {
 	}
 	if why := whyNotReady(checks.Items); why != "" {
 		found = append(found, Finding{
-			Level: Warning, Problem: "The last upgrade has not passed its image check" + why + ".", Fix: "Run helm upgrade again with correct values.",
+			Level: Warning, Problem: "The last upgrade has not passed its image check" + why + ".",
+			Fix: "Run helm upgrade again with correct values.",
 		})
 	}
 	return found, nil

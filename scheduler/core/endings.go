@@ -13,7 +13,7 @@ import (
 // If earlier runs of the same application took longer than the declared runtime, it returns the longest run.
 func (g *group) expectedRuntime() time.Duration {
 	class, named := g.application()
-	if !named {
+	if !named || g.decl.RunsForever {
 		return g.maxRuntime()
 	}
 	return max(g.maxRuntime(), g.history.Longest(class))

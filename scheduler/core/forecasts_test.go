@@ -36,20 +36,17 @@ func passing(o core.Options, early bool) (w *coretest.World, long, first, quick 
 	return w, long, first, quick
 }
 
+// The increase of a VM has the shape of a small job.
 func TestWhatIfDoesNotBackfillAWorkloadThatNeverEnds(t *testing.T) {
-	o := core.DefaultOptions()
-	o.Reclaim = reclaims
-	w, _, _, quick := passing(o, false)
-	for id, mem := range w.Members {
-		if mem.Gang == quick {
-			w.End(string(id), core.Succeeded)
-		}
-	}
-	w.Remove(quick)
-	w.Pass(time.Second)
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 4, 0)
+	s.Send(core.PastRun{Took: time.Minute})
+	s.submit(workload{name: "long", minimum: 1, replicas: 1, shape: cores(3)})
+	s.run(time.Hour)
+	s.submit(workload{name: "booked", minimum: 1, replicas: 1, shape: cores(4)})
 	for _, endless := range []bool{false, true} {
-		p := w.Machine.WhatIf(gang.Gang{
-			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Created: w.Now, Application: "quick", RunsForever: endless,
+		p := s.Machine.WhatIf(gang.Gang{
+			ID: "supposed/default/", Owner: gang.Object{Namespace: "default"}, Created: s.Now, RunsForever: endless,
 			Roles: []gang.Role{{Min: 1, Max: 1, Expected: true, Shape: one}},
 		}, 0)
 		if (p.Verdict.Code == gang.Reserved) == endless {

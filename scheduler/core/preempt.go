@@ -119,7 +119,8 @@ func (m *Machine) preemptAsChecked(g *group, q *preemption.Query, c *planCheck) 
 	found, ok := m.checkedPlan(g, q, c)
 	switch {
 	case !ok:
-	case len(m.holds.All().Promised()) > 0 && !m.holds.KeepsHeldQuota(m.preemptorOf(g, q), found.Units): // The promise is newer than the plan.
+	case len(m.holds.All().Promised()) > 0 && !m.holds.KeepsHeldQuota(m.preemptorOf(g, q), found.Units):
+		// The promise is newer than the plan.
 	case len(found.Units)+len(q.Leaving) == 0 && g.isVetoed(), g.interferes(m.holds, &q.Request, found.Shares):
 		c.round = maxCheckRounds // no eviction removes the obstacle now
 	default:

@@ -224,13 +224,15 @@ func (m *Machine) reason(g *group) gang.Verdict {
 		if first.decl.Owner.Namespace == g.decl.Owner.Namespace {
 			v.WaitingFor = first.decl.Owner
 		}
-		if isOther := v.Position > 1 && first.queueName() != v.Queue; isOther && v.WaitingFor.Name != "" {
+		switch isOther := first.queueName() != v.Queue; {
+		case v.Position <= 1:
+		case isOther && v.WaitingFor.Name != "":
 			v = v.Add("That job is in queue " + first.queueName() + ", and is first only for the capacity that this job can use.")
-		} else if isOther {
+		case isOther:
 			v = v.Add("A job of another queue is first for the capacity that this job can use.")
-		} else if v.Position > 1 && !m.queues.Backfills(v.Queue) {
+		case !m.queues.Backfills(v.Queue):
 			v = v.Add("The queue has dequeueStrategy: fifo, so its jobs start in order.")
-		} else if v.Position > 1 && !v.InOrder && v.WaitingFor.Name != "" && m.queues.Position(first.decl.ID) > 1 {
+		case !v.InOrder && v.WaitingFor.Name != "" && m.queues.Position(first.decl.ID) > 1:
 			v = v.Add("That job is booked, and is first only for the capacity that this job can use.")
 		}
 		return v.Add(heldReasons[g.heldBack]...)
