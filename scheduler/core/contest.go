@@ -70,12 +70,11 @@ func (m *Machine) searchInsteadOfGang(g *group, found *preemption.Found) (*preem
 
 // undoesNotices reports whether a plan evicts a gang, and also needs the victims of that gang's own preemption. Their notices would be
 // withdrawn, so the eviction would be in vain.
-func (g *group) undoesNotices(found *preemption.Found, noticedFor func(*preemption.Preemption) []gang.PodID, groups map[gang.ID]*group) bool {
+func undoesNotices(m *Machine, found *preemption.Found) bool {
 	return slices.ContainsFunc(found.Units, func(u preemption.Unit) bool {
-		pre := groups[u.Gang].preempts
-		return u.Whole && pre != nil && slices.ContainsFunc(noticedFor(pre), func(id gang.PodID) bool {
-			pod, _ := g.book.Pod(id)
-			return slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return s.Node == pod.Node })
+		pre := m.groups[u.Gang].preempts
+		return u.Whole && pre != nil && slices.ContainsFunc(m.noticedFor(pre), func(id gang.PodID) bool {
+			return slices.ContainsFunc(found.Shares, func(s planner.Share) bool { return s.Node == m.members[id].node })
 		})
 	})
 }

@@ -98,7 +98,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		}
 		m.noteVainSearch(g, q)
 	case kind == preemption.Reclaim && len(found.Units) > 0 && m.startsAnyway(g, q, found.Units):
-	case g.interferes(m.holds, &q.Request, found.Shares), g.undoesNotices(&found, m.noticedFor, m.groups),
+	case g.interferes(m.holds, &q.Request, found.Shares), undoesNotices(m, &found),
 		kind == preemption.Reclaim && m.awaitsNewerVictim(g, found.Units):
 		m.searchLater(g, kind, planInterval)
 	case m.opts.CheckPlans && len(g.claim().members) > 0 && (len(found.Units) > 0 || c.alternatives || g.claim().hasPodAffinity()):
