@@ -90,14 +90,6 @@ func TestASummaryIsShortAndWhole(t *testing.T) {
 	})
 }
 
-func TestASummaryOmitsADetailThatDoesNotFit(t *testing.T) {
-	detail := "spec.deserved[nvidia.com/gpu]=8 brings the total of the child queues of research to 16, above the limit of 8"
-	w := gang.Verdict{Code: gang.Barred, Detail: "queue nlp is invalid: " + detail + "; lower the value"}.Describe()
-	if w.Summary != "can't start: queue nlp is invalid" || !strings.Contains(w.String(), detail) {
-		t.Errorf("got %+v", w)
-	}
-}
-
 // Journals of older versions have verdicts with these fields.
 func TestVerdictsOfOlderVersionsCanBeRead(t *testing.T) {
 	var v gang.Verdict

@@ -54,10 +54,6 @@ func (w Words) fit() Words {
 	}
 	if runes := []rune(w.Summary); len(runes) > maxSummaryLength {
 		w.Summary = string(runes[:maxSummaryLength-1]) + "…"
-		// In "state: problem: detail", the detail is omitted as a whole.
-		if clauses := strings.SplitN(string([]rune(whole)[:maxSummaryLength]), ": ", 3); len(clauses) == 3 {
-			w.Summary = clauses[0] + ": " + clauses[1]
-		}
 	}
 	return w
 }
