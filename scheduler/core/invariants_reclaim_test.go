@@ -45,7 +45,17 @@ func takesByRight(s Seen) error {
 				if c := confinementOf(m.book, &m.tolerances, m.request(g, g.claim()).Wants); c != nil && (top.Guaranteed.Get(name)+own[0].Guaranteed.Get(name) > 0 || c.isSharedBy(v) || len(fresh) > 0) {
 					share = min(share, q.Guaranteed.Get(name))
 				}
-				return s.without(k, q.Name, used).Get(name) <= min(share, q.Entitled.Get(name))
+				// The unused guarantees of the victim's siblings count as usage of the parent.
+				index := func(queueName string) int {
+					return slices.IndexFunc(theirs, func(r queue.Record) bool { return r.Name == queueName })
+				}
+				taken := s.without(k, q.Name, used).Get(name)
+				for _, r := range m.QueueRecords() {
+					if parent := index(r.Parent); parent >= 0 && parent <= index(q.Name) && index(r.Name) < 0 {
+						taken += max(r.Guaranteed.Get(name)-used[r.Name].Get(name), 0)
+					}
+				}
+				return taken <= min(share, q.Entitled.Get(name))
 			})
 		}) {
 			return fmt.Errorf("%v is preempted by %s, and no resource is borrowed there and within the share of %s", *u, g.decl.ID, top.Name)
