@@ -57,7 +57,7 @@ type Hold struct {
 	onNodes *Hold
 	// precedes lists the earlier holds that begin only after this gang has ended.
 	precedes Holds
-	// passedBy lists the preemptions that were admitted on the nodes of the hold, or on the quota of a promise.
+	// passedBy lists the preemptions that were admitted on the nodes of the hold, or on quota to which it has a right.
 	passedBy preemption.UnderWay
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
 	disturbed bool

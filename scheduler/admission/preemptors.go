@@ -17,7 +17,7 @@ func (t *Table) Preemptions() preemption.UnderWay { return t.preemptions }
 // because the preemption can fail. An exclusive preemption needs no quota, because no other gang starts meanwhile.
 func (t *Table) Begin(pre *preemption.Preemption, c *Claim) {
 	for _, h := range t.Against(&c.Rank) {
-		if slices.ContainsFunc(h.On, pre.IsOn) || h.Promised && t.shareLimit(&h.Claim, c) {
+		if slices.ContainsFunc(h.On, pre.IsOn) || (h.Promised || h.Entitled && h.Queue != c.Queue) && t.shareLimit(&h.Claim, c) {
 			h.passedBy = append(h.passedBy, pre)
 		}
 	}

@@ -2,6 +2,7 @@ package admission
 
 import (
 	"slices"
+	"sort"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/booking"
@@ -9,6 +10,7 @@ import (
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
+	"muster.sh/muster/scheduler/queue"
 )
 
 // victims avoids the nodes of the holds that a job may not delay, by adding barriers to its query.
@@ -35,8 +37,30 @@ func (t *Table) victims(j *Job, q *preemption.Query) Decision {
 		if slices.Contains(barred, delayed[0]) {
 			return Decision{Obstacle: HeldQuota}
 		}
+		if barred == nil && len(found.Units) == 0 {
+			defer t.requireReplacement(j, q, delayed)()
+		}
 		barred, q.Promised = append(barred, delayed...), append(q.Promised, delayed.Barriers()...)
 	}
+}
+
+// requireReplacement makes a query count held quota as missing, until undo is called. A job can then take the place of the
+// lower priorities in its queue, although it would fit without evictions.
+func (t *Table) requireReplacement(j *Job, q *preemption.Query, holds Holds) (undo func()) {
+	rights, held := q.Rights, resource.Vector{}
+	if rights != nil && slices.ContainsFunc(q.Units, func(u preemption.Unit) bool { return u.Loss.Queue == j.Queue }) {
+		j.Asks.Each(func(name string, asked int64) {
+			spare := sort.Search(int(asked), func(n int) bool {
+				part := &Claim{Rank: j.Rank, Demand: queue.Demand{All: resource.Vector{}.With(name, int64(n)+1)}}
+				return slices.ContainsFunc(holds, func(h *Hold) bool { return !t.KeepsQuota(h, part) })
+			})
+			held = held.With(name, asked-int64(spare))
+		})
+	}
+	if !held.IsZero() {
+		q.Rights = preemption.Replacing{Rights: rights, Queue: j.Queue, Quota: held}
+	}
+	return func() { q.Rights = rights }
 }
 
 // BarsVictims reports whether a failed query would find victims without the barriers of the holds.

@@ -189,8 +189,13 @@ func TestGuaranteeThatNoEvictionIsInVain(t *testing.T) {
 			return
 		}
 		w, reasons, before := c.addCopy(job), c.recordEvictionReasons(), c.describe()
+		c.settle()
+		// After the job has started, its queue can borrow the rest of the victims' capacity, which makes the job a possible victim.
+		if w.created > w.replicas && c.used(job.queue, counts)+job.minimumGPUs() > c.staticShare(job.queue) {
+			return
+		}
 		// The evictions can free nodes outside the pool of the job, which lowers the shares of that pool.
-		if c.settle(); strings.Contains(reasons.String(), w.name) && c.running(w) == 0 && isWithinShareOf(all-c.freeOutside(w)) {
+		if strings.Contains(reasons.String(), w.name) && c.running(w) == 0 && isWithinShareOf(all-c.freeOutside(w)) {
 			c.fail("pods were evicted in vain for %+v\nbefore:\n%safter:\n%s", *w, before, c.describe())
 		}
 	})
@@ -342,6 +347,29 @@ func TestAnUrgentJobPassesABookingForMinResources(t *testing.T) {
 	s.submit(booked)
 	s.submit(urgent)
 	s.want(4, 0, 4)
+}
+
+// The free quota of the department is booked for a sibling queue.
+func TestAnUrgentJobReplacesOwnJobsBesideHeldQuota(t *testing.T) {
+	for _, notice := range []time.Duration{0, 5 * time.Minute} {
+		s := newSteady(t.Fatalf)
+		s.nodes(3, 16, 4)
+		s.queues(queue.Spec{Name: "department", Capability: gpusOf(8), Deserved: gpusOf(8)}, queue.Spec{Name: "other", Deserved: gpusOf(4)},
+			queue.Spec{Name: "team", Parent: "department", Backfill: true, Notice: &notice},
+			queue.Spec{Name: "sibling", Parent: "department", Backfill: true, Deserved: gpusOf(4)})
+		s.submit(onePod("blocker", "other", 2, 0, "n2"))
+		for i := range 3 {
+			s.submit(onePod(fmt.Sprint("own", i), "team", 1, 0, "n0"))
+		}
+		s.submit(onePod("booked", "sibling", 4, 0, "n2"))
+		urgent := onePod("urgent", "team", 3, 0)
+		urgent.priority = 1
+		w := s.submit(urgent)
+		if s.run(10 * time.Minute); s.running(w) == 0 {
+			t.Errorf("the urgent job waits\n%s", s.describe())
+		}
+		s.wantEvictions(2)
+	}
 }
 
 func TestAnOvertakenGangLearnsThatTheFreeCapacityIsReserved(t *testing.T) {

@@ -33,10 +33,10 @@ func (m *Machine) spareVictims(g *group, noticed []gang.PodID, due bool) {
 		return // The last of these preemptions can still spare its victims.
 	}
 	units := g.revocable(slices.DeleteFunc(noticed, func(id gang.PodID) bool { return all.CountsOn(id, pre) != nil }), m.members)
-	units = slices.DeleteFunc(units, func(u preemption.Unit) bool { // The gang would keep the place of a pod that is already ending.
+	units = slices.DeleteFunc(units, func(u preemption.Unit) bool { // A spared gang would keep the place of a pod that ends anyway.
 		return u.Whole && slices.ContainsFunc(m.groups[u.Gang].order, func(mem *member) bool {
 			alone, departs := pre.Departing[mem.ID]
-			return departs && !alone && !mem.isOnNotice()
+			return departs && !alone && !mem.isOnNotice() || all.CountsOn(mem.ID, pre) != nil
 		})
 	})
 	if len(units) == 0 {

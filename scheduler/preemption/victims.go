@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
@@ -112,6 +113,24 @@ type OnlyQuota struct{ Rights }
 
 // Allow implements Rights.
 func (OnlyQuota) Allow([]*Unit) bool { return true }
+
+// Replacing is the Rights of a gang whose victims in Queue must also free the given Quota.
+type Replacing struct {
+	Rights
+	Queue string
+	Quota resource.Vector
+}
+
+// MissingQuota implements Rights.
+func (r Replacing) MissingQuota(units []*Unit) float64 {
+	missing := r.Quota
+	for _, u := range units {
+		if u.Loss.Queue == r.Queue {
+			missing = missing.Short(u.Loss.Of)
+		}
+	}
+	return r.Rights.MissingQuota(units) + missing.Share(r.Quota)
+}
 
 // Found is the result of a search: the victims whose eviction lets the gang start.
 type Found struct {
