@@ -46,6 +46,12 @@ func (s Seen) isNotDelayed(b bookedStart) error {
 	if pre := b.group.preempts; pre != nil && !pre.Exclusive || s.begun() != nil {
 		return nil // other capacity is promised to the gang, or to a gang that reclaims its share
 	}
+	// The step has already renewed a booking that it delayed, so the earlier forecast counts.
+	if before := s.Before.booked[b.Hold]; before.Known && before.At.After(m.now) && before.FoundIn.Nodes == b.FoundIn.Nodes &&
+		(!b.Known || b.At.After(before.At)) {
+		b.Hold = new(*b.Hold)
+		b.Forecast = before
+	}
 	n := b.group.need()
 	r, passed := m.request(b.group, n).Request, s.passed(b.group)
 	var stay []*group
