@@ -18,9 +18,6 @@ var alertRules = v1alpha1.GroupVersion.WithResource("alertrules")
 
 // alertChecks use the metrics of the chart's vmalert and Alertmanager.
 var alertChecks = []storeCheck{
-	{`up{job="muster-vmalert"} == 0 and max_over_time(up{job="muster-vmalert"}[30s]) == 0`, "", Finding{
-		Level: Fault, Problem: "vmalert is not running, so no AlertRule fires.", Fix: "Read the log of vmalert. " + metricsGuide,
-	}},
 	{`max_over_time(vmalert_config_last_reload_successful{job="muster-vmalert"}[30s]) == 0`, "", Finding{
 		Level: Fault, Problem: "vmalert cannot fetch the rules from the operators, so new AlertRules may not fire.",
 		Fix: "Check that the operators are running, and that NetworkPolicies let vmalert reach their port 10266.",

@@ -77,10 +77,10 @@ func TestMetricsAndAlerts(t *testing.T) {
 		"a typo in the Prometheus for rollouts": {func(w *world) { w.useServers("microservices: {prometheus: {url: 'http://prom.muster:9090'}}") },
 			[]string{`Fault Metrics: The Prometheus for rollout checks at http://prom.muster:9090 is unreachable: services "prom" not found`}},
 		"a ConfigMap that a tenant could have created": {func(w *world) { w.configure("operators", store) }, nil},
-		"renamed labels, and no vmalert": {func(w *world) { w.useServers(store + alerts); w.addServer(t, true, storeChecks[2], alertChecks[0]) },
+		"renamed labels, and stale rules": {func(w *world) { w.useServers(store + alerts); w.addServer(t, true, storeChecks[2], alertChecks[0]) },
 			[]string{
 				"Fault Metrics: These scrape jobs rename the labels namespace and pod, so queries do not find their series: own.",
-				"Fault Alerts: vmalert is not running",
+				"Fault Alerts: vmalert cannot fetch the rules",
 			}},
 		"no channel": {func(w *world) {
 			w.useServers(store + "alerts: {alertmanagerURL: 'http://store'}")
