@@ -21,7 +21,7 @@ type Me struct {
 	Name      string   `json:"name" doc:"Your user name, as recorded on the jobs that you submit."`
 	Groups    []string `json:"groups" doc:"The groups whose permissions you have."`
 	KnownBy   string   `json:"knownBy" enum:"cluster,issuer" doc:"How you are authenticated. With cluster, Kubernetes accepts your token and you have your own permissions. With issuer, only the token's issuer is trusted and you have the permissions of your groups."`
-	Namespace string   `json:"namespace" doc:"Your default namespace: that of your service account or your team, or else default."`
+	Namespace string   `json:"namespace" doc:"Your default namespace. It is your service account's or your team's namespace, or else default."`
 
 	Everywhere bool     `json:"everywhere,omitempty" doc:"True if you may submit jobs in all namespaces."`
 	Namespaces []string `json:"namespaces" doc:"The namespaces in which you may submit jobs."`

@@ -2385,7 +2385,7 @@ export interface components {
             more?: boolean;
             /** @description Your user name, as recorded on the jobs that you submit. */
             name: string;
-            /** @description Your default namespace: that of your service account or your team, or else default. */
+            /** @description Your default namespace. It is your service account's or your team's namespace, or else default. */
             namespace: string;
             /** @description The namespaces in which you may submit jobs. */
             namespaces: string[] | null;
