@@ -54,12 +54,15 @@ func (l *learnedWriter) round(ctx context.Context) time.Duration {
 		l.runs, l.problem = runs, ""
 		return min(max(time.Duration(size)*learnedPausePerByte, minLearnedPause), maxLearnedPause)
 	}
-	if err.Error() == l.problem {
-		return maxLearnedPause
+	pause := maxLearnedPause
+	if l.problem == "" {
+		pause = minLearnedPause
 	}
-	l.problem = err.Error()
-	klog.FromContext(ctx).Info("Cannot store learned run times; they will be lost on restart", "configMap", l.LearnedIn, "err", err)
-	return minLearnedPause
+	if err.Error() != l.problem {
+		l.problem = err.Error()
+		klog.FromContext(ctx).Info("Cannot store learned run times; they will be lost on restart", "configMap", l.LearnedIn, "err", err)
+	}
+	return pause
 }
 
 // store returns the size of the stored data.
