@@ -226,7 +226,7 @@ func TestAGangThatNeedsTheQuotaOfItsSiblingIsToldItsShare(t *testing.T) {
 	s.queues(queue.Spec{Name: "lab", Backfill: true, Capability: gpusOf(8)},
 		queue.Spec{Name: "left", Parent: "lab", Backfill: true}, queue.Spec{Name: "right", Parent: "lab", Backfill: true})
 	s.submit(train("sibling", "right", 2))
-	s.wantMessage(s.submit(train("whole", "left", 8)), "Queue left would exceed its share of 4 GPUs")
+	s.wantMessage(s.submit(train("whole", "left", 8)), "Queue left would exceed its static share of 4 GPUs")
 }
 
 func TestATerminatingPodIsChargedToTheQueueOfALateDeclaration(t *testing.T) {

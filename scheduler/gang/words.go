@@ -27,7 +27,7 @@ func (w Words) String() string {
 		if more == "" {
 			continue
 		}
-		if !strings.HasSuffix(b.String(), ".") {
+		if !strings.HasSuffix(b.String(), ".") && !strings.HasSuffix(b.String(), "…") {
 			b.WriteByte('.')
 		}
 		b.WriteString(" " + more)
@@ -53,7 +53,8 @@ func (w Words) fit() Words {
 		w.Summary = strings.Replace(w.Summary, name, shorten(name, utf8.RuneCountInString(w.Summary)-maxSummaryLength), 1)
 	}
 	if runes := []rune(w.Summary); len(runes) > maxSummaryLength {
-		w.Summary = string(runes[:maxSummaryLength-1]) + "…"
+		cut := string(runes[:maxSummaryLength])
+		w.Summary = strings.TrimRight(cut[:max(strings.LastIndexByte(cut, ' '), 0)], ",;:") + "…"
 	}
 	return w
 }
