@@ -61,6 +61,8 @@ type Hold struct {
 	passedBy preemption.UnderWay
 	// disturbed is true if other gangs have taken nodes or quota of the hold since the forecast was made.
 	disturbed bool
+	// extended is true if a running gang has raised its runtime since the forecast was made.
+	extended bool
 	book      *ledger.Book
 	// future caches Table.Future for the state in futureIn.
 	future   *booking.Future
@@ -90,6 +92,9 @@ func (h *Hold) IsPassed() bool { return (h.Promised || h.Entitled && h.Found) &&
 
 // WhyStale returns the reason why the forecast must be renewed, or "" if it is still valid.
 func (h *Hold) WhyStale(now time.Time) string {
+	if h.extended {
+		return "a running job has raised its runtime"
+	}
 	if h.IsPassed() && !h.IsDue(now) && h.FoundIn.Nodes == h.book.Changes().Nodes {
 		return ""
 	}

@@ -27,7 +27,7 @@ func (t *Table) Renew(h *Hold, why string) {
 	earlier, before := t.Against(&h.Rank), h.Booking
 	binding := t.forecast(h, earlier, why)
 	h.Promised = h.Promised && h.Known && !h.At.After(before.At)
-	h.Drains, h.disturbed = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false
+	h.Drains, h.disturbed, h.extended = h.Drains || !h.Known && len(h.On) > 1 && len(h.After) > 1, false, false
 	if h.onNodes = nil; h.Found && len(h.Pods.Wants) > 0 {
 		h.onNodes = &Hold{Claim: h.Claim, Forecast: booking.NewForecast(h.Since), book: h.book, precedes: h.precedes}
 		h.onNodes.Request = h.Pods

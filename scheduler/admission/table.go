@@ -204,6 +204,13 @@ func (t *Table) NoteStart(name string, slots []ledger.Slot) {
 	}
 }
 
+// NoteLongerRuntime records that a running gang has raised or removed its runtime.
+func (t *Table) NoteLongerRuntime(id gang.ID) {
+	for _, h := range t.holds {
+		h.extended = h.extended || h.Known && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == id })
+	}
+}
+
 // NoteQueueChange makes all holds earn their rights again.
 func (t *Table) NoteQueueChange() {
 	for _, h := range t.holds {

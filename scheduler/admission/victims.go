@@ -94,14 +94,9 @@ func (t *Table) mayDelay(h *Hold, j *Job, found *preemption.Found, candidates []
 	}
 	takesNodes := isPlacedOn(found, h) && h.Request.MinFree.IsZero() // MinFree counts on other nodes too.
 	return slices.ContainsFunc(candidates, func(u preemption.Unit) bool {
-		isCandidate := func(e booking.Ending) bool { return e.Gang == u.Gang }
-		switch {
-		case u.Loss.Queue == j.Queue && (h.Queue == j.Queue || u.Loss.Priority >= j.Priority):
-			return false
-		case slices.ContainsFunc(h.After, isCandidate):
-			return !takesNodes || t.runsOn(&u, h)
-		}
-		return t.runsOn(&u, h) && slices.ContainsFunc(t.Future(h).EndedBy(h.At), isCandidate) // It was backfilled since the booking.
+		mayEvict := u.Loss.Queue != j.Queue || h.Queue != j.Queue && u.Loss.Priority < j.Priority
+		return mayEvict && slices.ContainsFunc(h.After, func(e booking.Ending) bool { return e.Gang == u.Gang }) &&
+			(!takesNodes || t.runsOn(&u, h))
 	})
 }
 

@@ -108,7 +108,14 @@ func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Boo
 	}
 	slices.Sort(b.On)
 	b.On = slices.Compact(b.On)
+	f.listEnds(&b, r)
+	return b
+}
+
+// listEnds sets the After and Frees of a booking.
+func (f *Future) listEnds(b *Booking, r *planner.Request) {
 	onNodes := f.Book.GangsOn(b.On)
+	b.After, b.Frees = nil, nil
 	for _, e := range f.EndedBy(b.At) {
 		if !r.MinFree.IsZero() || onNodes[e.Gang] {
 			b.After = append(b.After, e)
@@ -120,7 +127,6 @@ func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Boo
 	if r.MinFree.IsZero() && !f.HasQuota(b.After) {
 		b.After = slices.DeleteFunc(slices.Clone(f.EndedBy(b.At)), func(e Ending) bool { return !onNodes[e.Gang] && !f.Quota.Counts(e.Gang) })
 	}
-	return b
 }
 
 // least returns how many gangs, at least one, must end before the total free capacity of the cluster covers a request,

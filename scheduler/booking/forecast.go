@@ -134,6 +134,9 @@ func (f *Forecast) findEarlier(r planner.Request, o *Outlook) bool {
 	case ok && found.At.Before(f.At):
 		f.Booking = found
 	case future.HasQuota(future.EndedBy(f.At)) && (len(r.Wants) == 0 || future.Keeps(&f.Booking, r, nil)):
+		if f.Known { // Other gangs might have been backfilled.
+			future.listEnds(&f.Booking, &r)
+		}
 	case ok && !f.Known:
 		f.Booking = found // on other nodes, but without waiting for additional gangs
 	default:

@@ -32,6 +32,10 @@ func (m *Machine) gangSet(decl gang.Gang) {
 	}
 	m.tolerances.countRoles(&decl, 1)
 	m.tolerances.countRoles(&g.decl, -1)
+	if old := g.decl.Runtime; old > 0 && (decl.Runtime > old || decl.Runtime == 0) {
+		m.holds.NoteLongerRuntime(decl.ID)
+		m.nothingToOffer = false
+	}
 	g.decl, g.declared, g.refused = decl, true, gang.Verdict{}
 	g.revision++
 	m.charge(decl.ID)

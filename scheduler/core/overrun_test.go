@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -111,5 +112,19 @@ func TestTheRuntimeOfAQueueIsNoForecast(t *testing.T) {
 	w := s.submit(onePod("passes", "short", 1, 0))
 	if r, _ := s.Machine.Record(w.id()); r.Verdict.Code != gang.Running || len(r.Verdict.Describe().Evidence) > 0 {
 		t.Errorf("got %s", r.Verdict)
+	}
+}
+
+func TestARaisedRuntimeMovesAPromiseAtOnce(t *testing.T) {
+	s := newSteady(t.Fatalf)
+	s.nodes(1, 16, 4)
+	running := s.submit(onePod("running", "", 4, time.Hour))
+	booked := s.submit(onePod("booked", "", 4, time.Hour))
+	decl := s.Gangs[running.id()]
+	decl.Runtime = 3 * time.Hour
+	s.Declare(decl)
+	s.run(2 * time.Second)
+	if start := s.Machine.Booked()[booked.id()]; start.At.Before(s.Now.Add(2*time.Hour)) || !strings.Contains(start.Moved, "raised its runtime") {
+		t.Errorf("got %+v at %s", start, s.Now)
 	}
 }
