@@ -64,6 +64,15 @@ func TestLoadBalancers(t *testing.T) {
 		}, []string{"Fault LoadBalancers: MetalLB refuses its configuration: duplicate peers."}},
 		"a failed setup": {func(w *world) { w.kube = append(w.kube, &batchv1.Job{ObjectMeta: chartMeta("setup")}) },
 			[]string{"Fault SetupJobs: Job muster/r-setup"}},
+		"a failed image check": {func(w *world) {
+			pulling := corev1.ContainerStatus{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull"}}}
+			w.kube = append(w.kube,
+				&corev1.Pod{ObjectMeta: chartMeta("image-check"), Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{pulling}}})
+		}, []string{"Warning SetupJobs: The last upgrade has not passed its image check: ErrImagePull"}},
+		"a speaker on no node": {func(w *world) {
+			w.addExcludedSpeaker("--ignore-exclude-lb=true")
+			w.kube[len(w.kube)-1].(*appsv1.DaemonSet).Status = appsv1.DaemonSetStatus{}
+		}, []string{"Fault NodeDaemons: DaemonSet muster/r-load-balancer-speaker matches no node."}},
 	}.run(t)
 }
 
