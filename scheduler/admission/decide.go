@@ -169,7 +169,7 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 	}
 	if slices.ContainsFunc(shares, func(s planner.Share) bool { return avoided.Covers(s.Node) }) {
 		if others, v := j.Plan(t.cluster.Book, avoided.Avoid(r)); v.Code == "" {
-			return placedOn(others)
+			shares = others
 		}
 	}
 	for {
@@ -178,7 +178,7 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 			return placedOn(shares)
 		}
 		var v gang.Verdict
-		r = delayed.Avoid(r)
+		r = t.avoid(delayed, r)
 		if shares, v = j.Plan(t.cluster.Book, r); v.Code != "" {
 			return Decision{Obstacle: HeldNodes}
 		}
@@ -196,6 +196,9 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 
 // KeepsNodes reports whether the gang of a hold fits at its start, even if other pods still run then.
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
+	if slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return t.Repels(&l.Wants[s.Want].Shape, s.Node, h) }) {
+		return false
+	}
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||
 		t.Future(h).Keeps(&h.Booking, h.Request, slotsOf(l))
 }

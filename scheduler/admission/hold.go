@@ -63,7 +63,7 @@ type Hold struct {
 	disturbed bool
 	// extended is true if a running gang has raised its runtime since the forecast was made.
 	extended bool
-	book      *ledger.Book
+	book     *ledger.Book
 	// future caches Table.Future for the state in futureIn.
 	future   *booking.Future
 	futureIn state

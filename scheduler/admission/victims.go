@@ -15,6 +15,9 @@ import (
 
 // victims avoids the nodes of the holds that a job may not delay, by adding barriers to its query.
 func (t *Table) victims(j *Job, q *preemption.Query) Decision {
+	if repels(&q.Request) {
+		q.Request = t.avoid(t.PromisesAgainst(j), q.Request)
+	}
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)
 		switch {

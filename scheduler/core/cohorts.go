@@ -13,7 +13,7 @@ type cohort struct {
 	charged, queue string
 	priority       int64
 	// Each flag may stay set after the gang has lost the property.
-	elastic, backfilled, overruns, terminating, leaving, ends bool
+	elastic, backfilled, overruns, terminating, leaving, ends, repels bool
 }
 
 // cohorts indexes the gangs by cohort. Changed gangs are indexed again at the next search.
@@ -44,7 +44,7 @@ func (g *group) cohort() cohort {
 	return cohort{
 		charged: g.queues.ChargedTo(g.decl.ID), queue: g.queueName(), priority: priority,
 		elastic: g.hasElastic(), backfilled: g.backfilled().before != "", terminating: g.present[bound] != g.all[bound],
-		ends: g.endsByItself(), overruns: g.overruns, leaving: g.phase == Leaving,
+		ends: g.endsByItself(), overruns: g.overruns, leaving: g.phase == Leaving, repels: g.repelling > 0,
 	}
 }
 

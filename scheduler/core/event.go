@@ -34,6 +34,8 @@ type Member struct {
 	Role      string     `json:"role"`
 	Shape     gang.Shape `json:"shape"`
 	Created   time.Time  `json:"created"`
+	// Labels holds the labels of an unbound pod, which the anti-affinity of other pods can select.
+	Labels map[string]string `json:"labels,omitempty"`
 	// Bound is the time at which the pod was bound. It is zero if the pod is unbound or the time is unknown.
 	Bound time.Time `json:"bound,omitzero"`
 	// Deleted is the time at which the pod began to terminate, or zero.

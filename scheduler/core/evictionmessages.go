@@ -63,6 +63,8 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 		return fmt.Sprintf("it ran longer than the %s, and %s is due to start", g.describeMaxRuntime(), name)
 	case preemptor.preempts.Kind == preemption.Consolidate:
 		return "moved to other nodes to free capacity for " + name
+	case own == other && preemptor.queueEntry().Priority > g.queueEntry().Priority:
+		return fmt.Sprintf("preempted by %s, which has a higher priority in queue %s", name, own)
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
 	case u.Loss.Confined && m.queues.UnusedShare(other).Scale(-1).Positive().IsZero():

@@ -151,6 +151,7 @@ func NewMachine(opts Options) *Machine {
 			}
 			return time.Time{}, false
 		},
+		Selects: func(r *gang.Repulsion, id gang.ID) bool { return m.groups[id] != nil && m.groups[id].isSelectedBy(r) },
 	})
 	queues.SetVictims(m.holds.VictimsUsage)
 	return m

@@ -176,7 +176,7 @@ func (m *Machine) upsertMember(t Member) *member {
 		}
 		m.touch(g)
 	}
-	mem.Budgets, mem.Bound, mem.Saved = t.Budgets, t.Bound, t.Saved
+	mem.Budgets, mem.Bound, mem.Saved, mem.Labels = t.Budgets, t.Bound, t.Saved, t.Labels
 	if mem.FormerHome = t.FormerHome; t.FormerHome != "" && g.admission != nil && g.admission.formerHome != t.FormerHome {
 		g.admission.formerHome = t.FormerHome
 		m.charge(t.Gang)

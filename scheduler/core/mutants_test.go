@@ -325,6 +325,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"!elastic && g.isRaising()", "false"},
 	"TestARaisedMinimumIsServedWhenAPromiseLapses": {"the end of a promise wakes no gang", "offer.go",
 		"holds != m.holds.Version()", "holds > m.holds.Version()"},
+	"TestAPromiseHoldsBesideAntiAffinity": {"bookings ignore the anti-affinity of other pods", "../gang/repulsion.go",
+		"return (len(r.Namespaces)", "return false && (len(r.Namespaces)"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
 	"TestGuaranteeOfAStartBesideAnotherPool": {"a borrower in another pool gives a right to booked nodes", "../admission/victims.go",

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"slices"
 
 	"muster.sh/muster/scheduler/admission"
@@ -16,7 +17,7 @@ func (p *pass) confirmHolds() {
 		if m.holds.Of(h.Gang) != h || m.groups[h.Gang].preempts != nil {
 			continue
 		}
-		if m.renew(h); m.holds.CanPromise(h) && m.groups[h.Gang].isPredictable() && !p.isContested(h) {
+		if m.renew(h); m.holds.CanPromise(h) && m.groups[h.Gang].isPredictable() && !p.isContested(h) && !p.isRepelled(h) {
 			h.Promised = true
 			m.unsaved++
 		}
@@ -26,6 +27,19 @@ func (p *pass) confirmHolds() {
 			m.alarmAt(m.groups[h.Gang], at)
 		}
 	}
+}
+
+// isRepelled reports whether the anti-affinity of a pod might keep a gang off its booked nodes at the booked time.
+func (p *pass) isRepelled(h *admission.Hold) bool {
+	for g := range p.m.gangsIn(func(c cohort) bool { return c.repels }) {
+		if end := g.knownEnd(); !end.IsZero() && !end.After(h.At) {
+			continue
+		}
+		if slices.ContainsFunc(g.order, func(mem *member) bool { return p.m.holds.Repels(&mem.Shape, cmp.Or(mem.node, mem.sentTo), h) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // isPredictable reports whether kube-scheduler can be expected to accept the nodes that the planner chooses for a gang.

@@ -89,9 +89,9 @@ type roster struct {
 	waiting map[string]int
 	// running counts the bound members by role.
 	running map[string]int
-	// withGPUs counts the members that request GPUs.
-	withGPUs int
-	arrivals int
+	// withGPUs counts the members that request GPUs, and repelling the members with required anti-affinity.
+	withGPUs, repelling int
+	arrivals            int
 	// newVolumes holds the values for Shape.Volumes that arrived while members were starting.
 	newVolumes map[gang.PodID][][]gang.Term
 }
@@ -157,6 +157,9 @@ func (r *roster) count(mem *member, by int) {
 	if mem.Shape.Request.HasGPUs() {
 		r.withGPUs += by
 	}
+	if len(mem.Shape.Repels) > 0 {
+		r.repelling += by
+	}
 	if mem.state == bound {
 		add(r.running, mem.Role, by)
 	}
@@ -187,6 +190,11 @@ func (r *roster) inFlight() bool {
 // needsFilters reports whether any member has constraints that the planner does not model.
 func (r *roster) needsFilters() bool {
 	return slices.ContainsFunc(r.order, func(mem *member) bool { return mem.Shape.NeedsFullCycle })
+}
+
+// isSelectedBy reports whether an anti-affinity term selects an unbound member.
+func (r *roster) isSelectedBy(term *gang.Repulsion) bool {
+	return slices.ContainsFunc(r.order, func(mem *member) bool { return mem.state != bound && term.Selects(mem.Namespace, mem.Labels) })
 }
 
 func byAge(a, b *member) int {

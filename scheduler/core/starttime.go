@@ -32,6 +32,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Estimate: gone, Nodes: len(g.preempts.Takes), Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.preempts != nil:
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
+	case b == nil && g.isNonBlocking():
+		return &Start{Unknown: "it waits for workloads that do not end by themselves"}
 	case b == nil:
 		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
 	case !b.Known:

@@ -24,6 +24,7 @@ type workload struct {
 	minimum, replicas int
 	shape             gang.Shape
 	priority          int64
+	labels            map[string]string
 	// template is set for the pods of a Deployment.
 	template string
 	created  int
@@ -242,7 +243,7 @@ func (s *steady) replace() {
 			s.Members[pod] = &core.Member{
 				ID: pod, Namespace: "default", Name: name, Gang: id, Shape: w.shape, Created: s.Now, Priority: w.priority, Controller: controller, Role: role,
 			}
-			if w.template != "" {
+			if s.Members[pod].Labels = w.labels; w.template != "" {
 				s.Members[pod].Deployment, s.Members[pod].Template = w.name, w.template
 			}
 			s.SendPod(pod)

@@ -127,6 +127,9 @@ func (v Verdict) vetoed() Words {
 	if v.Veto.Pod != "" {
 		w.Fix = "Check the volumes, pod affinity and claims of pod " + v.Veto.Pod + "."
 	}
+	if v.Veto.Check == "InterPodAffinity" {
+		w.Fix += " The anti-affinity of a running pod can also exclude a node."
+	}
 	reason := strings.TrimSuffix(v.Veto.Reason, ".")
 	w.Summary = "can't start yet: " + cmp.Or(reason, "kube-scheduler's own checks refuse the nodes")
 	if len(w.Summary) > maxSummaryLength {

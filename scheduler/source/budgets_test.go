@@ -55,7 +55,7 @@ func TestMembersIncludeTheirBudgets(t *testing.T) {
 
 	s.setPod(newPod("p", ofJob("1"), label("app", "web")))
 	s.expectBudgets(nil, []string{"team/b"})
-	s.setPod(newPod("p", ofJob("1"), label("app", "web"), label("more", "of it")))
+	s.setPod(newPod("p", ofJob("1"), label("app", "web"), annotation("more", "of it")))
 	s.expectBudgets(nil)
 
 	s.setBudget(newBudget("team", "all", 3, nil))

@@ -50,6 +50,8 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {
 			e.Member.Bound = changedAt(p, v1.PodScheduled, v1.ConditionTrue)
+		} else {
+			e.Member.Labels = p.Labels
 		}
 	}
 	return e

@@ -23,6 +23,7 @@ func ShapeOf(p *v1.Pod) gang.Shape {
 		HasSoftPodAffinity: hasSoftPodAffinity(&p.Spec),
 		NeedsFullCycle:     needsFullCycle(&p.Spec),
 		HasPodAffinity:     hasPodAffinity(&p.Spec),
+		Repels:             repulsions(p),
 	}
 }
 
@@ -141,6 +142,32 @@ func hasPodAffinity(spec *v1.PodSpec) bool {
 	return slices.ContainsFunc(spec.TopologySpreadConstraints, func(c v1.TopologySpreadConstraint) bool {
 		return c.WhenUnsatisfiable == v1.DoNotSchedule
 	})
+}
+
+// repulsions converts the required anti-affinity of a pod. A namespace selector counts as matching all namespaces.
+func repulsions(p *v1.Pod) (all []gang.Repulsion) {
+	if p.Spec.Affinity == nil || p.Spec.Affinity.PodAntiAffinity == nil {
+		return nil
+	}
+	for _, term := range p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
+		if term.LabelSelector == nil { // It selects no pod.
+			continue
+		}
+		r := gang.Repulsion{TopologyKey: term.TopologyKey}
+		if term.NamespaceSelector == nil {
+			if r.Namespaces = term.Namespaces; len(r.Namespaces) == 0 {
+				r.Namespaces = []string{p.Namespace}
+			}
+		}
+		for _, key := range ordered.Keys(term.LabelSelector.MatchLabels) {
+			r.Selector = append(r.Selector, gang.Requirement{Key: key, Operator: gang.In, Values: []string{term.LabelSelector.MatchLabels[key]}})
+		}
+		for _, e := range term.LabelSelector.MatchExpressions {
+			r.Selector = append(r.Selector, gang.Requirement{Key: e.Key, Operator: gang.Operator(e.Operator), Values: e.Values})
+		}
+		all = append(all, r)
+	}
+	return all
 }
 
 // bindsToNodes reports whether a volume may restrict the choice of nodes, because the volume is available only on some

@@ -69,7 +69,7 @@ func TestAPodMayNameItsQueueLate(t *testing.T) {
 	s.setPod(newPod("p", queued("a")))
 	s.expect("gang pod/team/p; default 0..-1; min 1; queue a", "p is default of pod/team/p")
 	s.setPod(newPod("p", queued("b")))
-	s.expect("gang pod/team/p; default 0..-1; min 1; queue b")
+	s.expect("p is default of pod/team/p", "gang pod/team/p; default 0..-1; min 1; queue b")
 	s.setPod(newPod("p", annotation("color", "red"), queued("b")))
 	s.expect()
 	s.setPod(newPod("p"))
