@@ -52,14 +52,13 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 	if spec.Binary == "" {
 		c.binary, c.args = b.binary, []string{OperatorsComponent}
 	}
-	config := spec.Config
-	if config == "" {
-		config = localNotebooks
-		if b.spec.simulates() {
-			config = simulatedDrivers
-		}
-	}
 	overrides := []string{b.spec.prePullConfig(), b.spec.quarantineConfig()}
+	if spec.Config == "" && b.spec.Nodes > 0 {
+		overrides = append(overrides, localNotebooks)
+	}
+	if spec.Config == "" && b.spec.simulates() {
+		overrides = append(overrides, simulatedDrivers)
+	}
 	if b.spec.Gateway {
 		overrides = append(overrides, gatewayConfig)
 	}
@@ -70,7 +69,7 @@ func (b *blueprint) operators(spec *OperatorsSpec) (component, error) {
 		}
 		overrides = append(overrides, metrics)
 	}
-	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, append(overrides, config)...)
+	args, err := b.chartArgs(OperatorsComponent, OperatorsComponent, append(overrides, spec.Config)...)
 	c.args = slices.Concat(c.args, args, []string{
 		"--leader-elect=false",
 		"--bind-address=" + b.net.bind,
