@@ -34,6 +34,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
 	case b == nil && g.isNonBlocking():
 		return &Start{Unknown: "it waits for workloads that do not end by themselves"}
+	case b == nil && g.isVetoed():
+		return &Start{Unknown: "kube-scheduler has rejected the nodes that have capacity"}
 	case b == nil:
 		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
 	case !b.Known:
