@@ -52,6 +52,13 @@ func (p *Project) backup(ctx context.Context, archive *tar.Writer) error {
 		}
 		return err
 	}
+	owner, err := p.files.GetContent(ctx, ownerFile)
+	if err == nil {
+		err = add(ownerFile, int64(len(owner)), bytes.NewReader(owner))
+	}
+	if ignoreMissing(err) != nil {
+		return err
+	}
 	var links []string
 	targets := map[string][]byte{}
 	for _, pattern := range linkFiles {
@@ -64,7 +71,7 @@ func (p *Project) backup(ctx context.Context, archive *tar.Writer) error {
 			return err
 		}
 	}
-	err := p.eachFile(ctx, blobsDir, blobFile, func(f driver.FileInfo, content io.Reader) error { return add(f.Path(), f.Size(), content) })
+	err = p.eachFile(ctx, blobsDir, blobFile, func(f driver.FileInfo, content io.Reader) error { return add(f.Path(), f.Size(), content) })
 	for i := len(links) - 1; i >= 0 && err == nil; i-- {
 		err = add(links[i], int64(len(targets[links[i]])), bytes.NewReader(targets[links[i]]))
 	}
@@ -120,13 +127,15 @@ func (s *Store) restoreFile(ctx context.Context, header *tar.Header, content io.
 	name, _, _ := strings.Cut(header.Name, "/")
 	file := strings.TrimPrefix(header.Name, name)
 	blob := blobFile.FindStringSubmatch(file)
-	if validation.IsDNS1123Label(name) != nil || path.Clean(file) != file ||
-		blob == nil && !slices.ContainsFunc(linkFiles, func(r *regexp.Regexp) bool { return r.MatchString(file) }) {
+	isKnown := blob != nil || file == ownerFile || slices.ContainsFunc(linkFiles, func(r *regexp.Regexp) bool { return r.MatchString(file) })
+	if validation.IsDNS1123Label(name) != nil || path.Clean(file) != file || !isKnown {
 		return false, errors.New("a backup of images has no such file")
 	}
 	p, err := s.Project(ctx, name)
 	if err != nil {
 		return false, err
+	} else if file == ownerFile {
+		return false, p.restoreOwner(ctx, content)
 	}
 	if _, err := p.files.Stat(ctx, file); err == nil || ignoreMissing(err) != nil {
 		return false, err

@@ -52,8 +52,22 @@ func TestANewNamespaceDoesNotGetTheImagesOfADeletedOne(t *testing.T) {
 	f.must(f.Claim(f.ctx, Owner{"cluster", "first", ""}))
 	f.refused(f.Claim(f.ctx, Owner{"cluster", "second", ""}), http.StatusConflict)
 	f.must(f.Claim(f.ctx, Owner{"cluster", "second", "first"}))
+	f.refused(f.Claim(f.ctx, Owner{"restored", "third", "another"}), http.StatusConflict)
 	f.must(f.Claim(f.ctx, Owner{"restored", "third", ""}))
 	f.must(f.Claim(f.ctx, Owner{"restored", "third", "first"}))
 	f.restart()
 	f.refused(f.Claim(f.ctx, Owner{"restored", "fourth", ""}), http.StatusConflict)
+}
+
+func TestARestoreToANewClusterKeepsTheOwner(t *testing.T) {
+	source, f := onVolume(t), onVolume(t)
+	source.must(errors.Join(source.Claim(source.ctx, Owner{"old", "deleted", ""}), source.push("app:1", "a")))
+	var backup bytes.Buffer
+	_, err := source.store.Backup(source.ctx, &backup)
+	source.must(err)
+	_, err = f.store.Restore(f.ctx, &backup)
+	f.must(err)
+	f.refused(f.Claim(f.ctx, Owner{"new", "other", ""}), http.StatusConflict)
+	f.refused(f.Claim(f.ctx, Owner{"new", "other", "recreated"}), http.StatusConflict)
+	f.must(f.Claim(f.ctx, Owner{"new", "heir", "deleted"}))
 }

@@ -3,13 +3,18 @@ package store
 import (
 	"cmp"
 	"context"
+	"io"
 	"strings"
 
 	"muster.sh/muster/internal/registryapi"
 )
 
-// ownerFile holds "CLUSTER/NAMESPACE", the UIDs of a project's owner. Backups omit it.
-const ownerFile = "/owner"
+const (
+	// ownerFile holds "CLUSTER/NAMESPACE", the UIDs of a project's owner.
+	ownerFile = "/owner"
+	// anyCluster is the cluster of an owner that comes from a backup.
+	anyCluster = "*"
+)
 
 // Owner distinguishes a namespace from an earlier namespace with the same name.
 type Owner struct {
@@ -19,8 +24,9 @@ type Owner struct {
 	Namespace, Predecessor string
 }
 
-// Claim records the owner of a project, unless another namespace of the same cluster owns it. A project without an owner, or
-// from another cluster, is the result of an upgrade or a restore. Any process may call Claim.
+// Claim records the owner of a project, unless another namespace owns it. A project without an owner is the result of an upgrade.
+// An owner in another cluster means that the volume or bucket has moved, and counts only against a namespace from a backup. Any
+// process may call Claim.
 func (p *Project) Claim(ctx context.Context, o Owner) error {
 	if p.owner.Load() == o {
 		return nil
@@ -29,7 +35,9 @@ func (p *Project) Claim(ctx context.Context, o Owner) error {
 	if ignoreMissing(err) != nil {
 		return err
 	}
-	if uid, found := strings.CutPrefix(string(stored), o.Cluster+"/"); found && uid != o.Namespace && uid != o.Predecessor {
+	cluster, uid, isOwned := strings.Cut(string(stored), "/")
+	isComparable := cluster == o.Cluster || cluster == anyCluster || o.Predecessor != ""
+	if isOwned && isComparable && uid != o.Namespace && uid != o.Predecessor {
 		return conflict("the images of %s belong to a deleted namespace with the same name: to take them over, ask an administrator "+
 			"to run kubectl annotate namespace %[1]s --overwrite %s=%s", p.name, registryapi.ImagesOfAnnotation, uid)
 	}
@@ -39,4 +47,17 @@ func (p *Project) Claim(ctx context.Context, o Owner) error {
 		p.owner.Store(o)
 	}
 	return nil
+}
+
+// restoreOwner gives a project to the namespace in the owner file of a backup. That file is the first of its project.
+func (p *Project) restoreOwner(ctx context.Context, saved io.Reader) error {
+	text, err := io.ReadAll(io.LimitReader(saved, 1<<10))
+	if err != nil {
+		return err
+	}
+	_, uid, _ := strings.Cut(string(text), "/")
+	if stored, err := p.files.GetContent(ctx, ownerFile); ignoreMissing(err) != nil || strings.HasSuffix(string(stored), "/"+uid) {
+		return err
+	}
+	return p.files.PutContent(ctx, ownerFile, []byte(anyCluster+"/"+uid))
 }
