@@ -16,6 +16,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
 	kubefake "k8s.io/client-go/kubernetes/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -123,5 +124,43 @@ func TestARepeatedRestoreLeavesAReopenedQueueOpen(t *testing.T) {
 		if got := stored.Object["status"].(map[string]any)["state"]; err != nil || got != want {
 			t.Fatalf("the queue is %s, want %s: %v", got, want, err)
 		}
+	}
+}
+
+func parse(t *testing.T, text string) *object {
+	o := &object{}
+	if err := yaml.Unmarshal([]byte(text), &o.Object); err != nil {
+		t.Fatal(err)
+	}
+	return o
+}
+
+func TestTheClaimsOfSavedWorkloadsAreListed(t *testing.T) {
+	data := &corev1.PersistentVolumeClaim{}
+	data.Namespace, data.Name = "a", "data"
+	got, err := listVolumes(t.Context(), &apiclient.Cluster{Kube: kubefake.NewClientset(data)}, nil, []*object{
+		parse(t, `{kind: Microservice, metadata: {namespace: a, name: web}, spec: {volumes: [{claimName: data}, {claimName: typo}]}}`),
+		parse(t, `{kind: ScheduledSparkApplication, metadata: {namespace: a, name: etl}, spec: {sparkConf: {x.options.claimName: data}}}`),
+	})
+	if want := []volume{{"a", "data", "Microservice", "web"}, {"a", "data", "ScheduledSparkApplication", "etl"}}; !slices.Equal(got, want) {
+		t.Errorf("got %v (%v)", got, err)
+	}
+}
+
+func TestARestoreCompletesAQueueAndReportsWhatItCannotKeep(t *testing.T) {
+	const queue = `{apiVersion: scheduling.volcano.sh/v1beta1, kind: Queue, metadata: {name: a, uid: %s, annotations: {%s}}}`
+	stored, out := parse(t, fmt.Sprintf(queue, "new", "muster.sh/a: new")), &strings.Builder{}
+	c := fake.NewClientBuilder().WithObjects(stored).Build()
+	r := &restoration{installation: &installation{Cluster: &apiclient.Cluster{WithWatch: c}, out: out}, index: &index{}, current: map[types.UID]*object{}}
+	err := errors.Join(
+		r.restoreObject(t.Context(), parse(t, fmt.Sprintf(queue, "old", "muster.sh/a: old, muster.sh/b: old"))),
+		r.restoreObject(t.Context(), parse(t, `{apiVersion: muster.sh/v1alpha1, kind: Microservice, metadata: {namespace: a, name: db},
+			status: {addresses: ["192.0.2.4:5432/TCP"]}}`)),
+		c.Get(t.Context(), client.ObjectKeyFromObject(stored), stored))
+	if got := fmt.Sprint(stored.GetAnnotations()); err != nil || got != "map[muster.sh/a:new muster.sh/b:old]" {
+		t.Errorf("got %s (%v)", got, err)
+	}
+	if !strings.Contains(out.String(), "Kept Queue a") || !strings.Contains(out.String(), "a/db had the address 192.0.2.4") {
+		t.Errorf("got the output %q", out)
 	}
 }

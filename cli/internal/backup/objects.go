@@ -37,6 +37,8 @@ const (
 	musterVersion = "muster.sh/v1alpha1"
 	kindNamespace = "Namespace"
 	kindQueue     = "Queue"
+	kindNotebook  = "Notebook"
+	kindVM        = "LightVM"
 )
 
 // savedKinds lists an object before the objects that need it. The HTTPRoutes record which service has each host.
@@ -56,8 +58,8 @@ var savedKinds = []savedKind{
 	{apiVersion: "resource.k8s.io/v1", kind: "ResourceClaimTemplate", matches: func(o *object) bool {
 		return gpushare.IsTemplateName(o.GetName())
 	}},
-	{apiVersion: musterVersion, kind: "Notebook"},
-	{apiVersion: musterVersion, kind: "LightVM"},
+	{apiVersion: musterVersion, kind: kindNotebook},
+	{apiVersion: musterVersion, kind: kindVM},
 	{apiVersion: musterVersion, kind: "Microservice"},
 	{apiVersion: "sparkoperator.k8s.io/v1beta2", kind: "ScheduledSparkApplication"},
 	{apiVersion: "batch/v1", kind: "CronJob", matches: func(o *object) bool {

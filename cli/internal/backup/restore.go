@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -127,7 +129,7 @@ func (r *restoration) restoreRuntimes(ctx context.Context) error {
 }
 
 func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
-	want, o := portable(saved), portable(saved)
+	o := portable(saved)
 	err := r.Get(ctx, client.ObjectKeyFromObject(o), o)
 	switch {
 	case apierrors.IsNotFound(err):
@@ -136,17 +138,13 @@ func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
 		}
 		if err == nil {
 			r.created++
+			printOldAddresses(r.out, saved)
 		}
 	case err != nil:
 	case o.GetDeletionTimestamp() != nil:
 		err = errors.New("it is being deleted")
-	case o.GetKind() == kindNamespace && o.GetUID() != saved.GetUID():
-		patch := client.MergeFrom(o.DeepCopy())
-		o.SetLabels(labels.Merge(want.GetLabels(), o.GetLabels()))
-		o.SetAnnotations(labels.Merge(want.GetAnnotations(), o.GetAnnotations()))
-		err = r.Patch(ctx, o, patch)
-	case !equality.Semantic.DeepEqual(portable(o).Object["spec"], want.Object["spec"]):
-		fmt.Fprintf(r.out, "Kept %s %s, which differs from the backup\n", o.GetKind(), klog.KObj(o))
+	default:
+		err = r.complete(ctx, o, saved)
 	}
 	if err != nil {
 		return err
@@ -155,6 +153,38 @@ func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
 		return closeOnce(ctx, r, o, saved)
 	}
 	return nil
+}
+
+// complete adds the saved labels and annotations to a namespace or Queue that the chart or a user has created again. It reports
+// the differences that remain in any object.
+func (r *restoration) complete(ctx context.Context, o, saved *object) error {
+	want := portable(saved)
+	if kind := o.GetKind(); o.GetUID() != saved.GetUID() && (kind == kindNamespace || kind == kindQueue) {
+		patch := client.MergeFrom(o.DeepCopy())
+		o.SetLabels(labels.Merge(want.GetLabels(), o.GetLabels()))
+		o.SetAnnotations(labels.Merge(want.GetAnnotations(), o.GetAnnotations()))
+		if err := r.Patch(ctx, o, patch); err != nil {
+			return err
+		}
+	}
+	differs := !equality.Semantic.DeepEqual(portable(o).Object["spec"], want.Object["spec"])
+	if o.GetKind() == kindQueue { // Its annotations are settings.
+		for key, value := range want.GetAnnotations() {
+			differs = differs || strings.HasPrefix(key, "muster.sh/") && o.GetAnnotations()[key] != value
+		}
+	}
+	if differs {
+		fmt.Fprintf(r.out, "Kept %s %s, which differs from the backup\n", o.GetKind(), klog.KObj(o))
+	}
+	return nil
+}
+
+// printOldAddresses warns that a restored service gets any free address from the load balancer.
+func printOldAddresses(out io.Writer, saved *object) {
+	if old, _, _ := unstructured.NestedStringSlice(saved.Object, "status", "addresses"); saved.GetKind() == "Microservice" && len(old) > 0 {
+		fmt.Fprintf(out, "Microservice %s had the address %s. That can change, unless its spec.loadBalancer.annotations name the address.\n",
+			klog.KObj(saved), strings.Join(old, ", "))
+	}
 }
 
 // closedLike is an annotation on a restored Queue. It holds the UID of the closed Queue in the backup.
@@ -176,8 +206,11 @@ func closeOnce(ctx context.Context, c client.Client, queue, saved *object) error
 }
 
 func (r *restoration) checkVolumes(ctx context.Context, saved *object) error {
+	if kind := saved.GetKind(); r.emptyVolumes || kind != kindNotebook && kind != kindVM { // Other workloads wait for their claims.
+		return nil
+	}
 	for _, v := range r.Volumes {
-		if r.emptyVolumes || v.Kind != saved.GetKind() || v.Namespace != saved.GetNamespace() || v.Name != saved.GetName() {
+		if v.Kind != saved.GetKind() || v.Namespace != saved.GetNamespace() || v.Name != saved.GetName() {
 			continue
 		}
 		if _, err := r.Kube.CoreV1().PersistentVolumeClaims(v.Namespace).Get(ctx, v.Claim, metav1.GetOptions{}); apierrors.IsNotFound(err) {

@@ -101,7 +101,7 @@ func (in *installation) readCluster(ctx context.Context, saved map[string]bool) 
 	} else if len(found) > 0 {
 		x.Runtimes = found[0]
 	}
-	x.Volumes, err = listVolumes(ctx, in.Cluster, saved)
+	x.Volumes, err = listVolumes(ctx, in.Cluster, saved, x.Objects)
 	return x, err
 }
 
