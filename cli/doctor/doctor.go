@@ -102,7 +102,7 @@ var checks = []struct {
 	{"Definitions", (*examination).definitions},
 	{"Scheduler", (*examination).scheduler},
 	{"Operators", (*examination).operator},
-	{"Workloads", (*examination).missingWorkloads},
+	{"Workloads", (*examination).missingObjects},
 	{"Objects", (*examination).objects},
 	{"JobAPI", deploymentsOf("api")},
 	{"LogStore", deploymentsOf("logs")},

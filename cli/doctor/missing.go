@@ -5,71 +5,72 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/klog/v2"
+	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/kube/chartlabels"
 )
 
-// missingWorkloads reports the components whose Deployment or DaemonSet was deleted. Other checks take them for disabled. Each
-// workload of the chart has a Service or a service account, which then remains without pods.
-func (e *examination) missingWorkloads(ctx context.Context) ([]Finding, error) {
-	if schedulers, err := e.schedulers(); len(schedulers) == 0 { // In a local cluster, components can run outside pods.
-		return nil, err
-	}
-	ours := metav1.ListOptions{LabelSelector: chartlabels.Selector}
-	templates, err := e.podTemplates(ctx)
-	if err != nil {
-		return nil, err
-	}
-	services, err := e.Kube.CoreV1().Services(metav1.NamespaceAll).List(ctx, ours)
-	if err != nil {
-		return nil, err
-	}
-	ours.LabelSelector += "," + chartlabels.Component + " notin (setup, teams)"
-	accounts, err := e.Kube.CoreV1().ServiceAccounts(metav1.NamespaceAll).List(ctx, ours)
-	if err != nil {
-		return nil, err
-	}
-	var missing []string
-	require := func(o *metav1.ObjectMeta, uses func(corev1.PodTemplateSpec) bool) {
-		if !slices.ContainsFunc(templates[o.Namespace], uses) {
-			missing = append(missing, o.Namespace+"/"+o.Name)
-		}
-	}
-	for _, s := range services.Items {
-		require(&s.ObjectMeta, func(t corev1.PodTemplateSpec) bool {
-			return labels.SelectorFromSet(s.Spec.Selector).Matches(labels.Set(t.Labels))
-		})
-	}
-	for _, a := range accounts.Items {
-		require(&a.ObjectMeta, func(t corev1.PodTemplateSpec) bool { return t.Spec.ServiceAccountName == a.Name })
-	}
-	slices.Sort(missing)
-	var found []Finding
-	for _, name := range slices.Compact(missing) {
-		found = append(found, Finding{
-			Level: Fault, Problem: fmt.Sprintf("%s is installed, but its Deployment or DaemonSet is missing.", name),
-			Fix: "Run helm upgrade, or sync the release, to create it again.",
-		})
-	}
-	return found, nil
+// inventoryKinds holds the kinds that the chart's inventory lists.
+var inventoryKinds = map[string]schema.GroupVersionResource{
+	"APIService": apiServices,
+	"DaemonSet":  {Group: "apps", Version: "v1", Resource: "daemonsets"},
+	"Deployment": {Group: "apps", Version: "v1", Resource: "deployments"},
+	"HTTPRoute":  {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
+	"Ingress":    {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
+	"Service":    {Version: "v1", Resource: "services"},
 }
 
-// podTemplates returns the pod templates of the chart's Deployments and DaemonSets, by namespace.
-func (e *examination) podTemplates(ctx context.Context) (map[string][]corev1.PodTemplateSpec, error) {
-	deployments, err := e.Kube.AppsV1().Deployments(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Selector})
+// inventoryEntry identifies an object that the chart has installed.
+type inventoryEntry struct {
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace"`
+	Name      string `json:"name"`
+}
+
+// missingObjects reports the deleted workloads of the chart, and the deleted objects that route requests to them. Other checks
+// take such a component for disabled, or for healthy.
+func (e *examination) missingObjects(ctx context.Context) (found []Finding, err error) {
+	entries, err := e.inventory(ctx)
+	for _, o := range entries {
+		resource, known := inventoryKinds[o.Kind]
+		if !known { // The chart is newer than this program.
+			continue
+		}
+		if _, err := e.Objects.Resource(resource).Namespace(o.Namespace).Get(ctx, o.Name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+			found = append(found, Finding{
+				Level: Fault, Problem: fmt.Sprintf("The chart's %s %s is missing.", o.Kind, klog.KRef(o.Namespace, o.Name)),
+				Fix: "Run helm upgrade, or sync the release, to create it again.",
+			})
+		} else if err != nil {
+			return found, err
+		}
+	}
+	return found, err
+}
+
+// inventory returns the entries of the inventories that are in a scheduler's namespace.
+func (e *examination) inventory(ctx context.Context) (all []inventoryEntry, err error) {
+	schedulers, err := e.schedulers()
+	if len(schedulers) == 0 { // In a local cluster, components can run outside pods.
+		return nil, err
+	}
+	files, err := e.Kube.CoreV1().ConfigMaps(metav1.NamespaceAll).List(ctx, metav1.ListOptions{LabelSelector: chartlabels.Select("inventory")})
 	if err != nil {
 		return nil, err
 	}
-	templates := map[string][]corev1.PodTemplateSpec{}
-	for _, d := range deployments.Items {
-		templates[d.Namespace] = append(templates[d.Namespace], d.Spec.Template)
+	for _, file := range files.Items {
+		if !slices.ContainsFunc(schedulers, func(s component) bool { return s.Namespace == file.Namespace }) {
+			continue
+		}
+		var entries []inventoryEntry
+		if err := yaml.Unmarshal([]byte(file.Data["objects"]), &entries); err != nil {
+			return all, fmt.Errorf("ConfigMap %s: %w", klog.KObj(&file), err)
+		}
+		all = append(all, entries...)
 	}
-	daemons, err := e.daemonSets()
-	for _, d := range daemons {
-		templates[d.Namespace] = append(templates[d.Namespace], d.Spec.Template)
-	}
-	return templates, err
+	return all, nil
 }

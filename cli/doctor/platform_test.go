@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/klog/v2"
 
 	"muster.sh/muster/internal/dev/chartrender"
 )
@@ -44,34 +45,34 @@ func TestEveryDeploymentOfTheChartIsChecked(t *testing.T) {
 	}
 }
 
-func TestEveryDeletedWorkloadOfTheChartIsReported(t *testing.T) {
+func TestEveryDeletedWorkloadAndRouteOfTheChartIsReported(t *testing.T) {
 	example, err := os.ReadFile("../../charts/muster/examples/platform.yaml")
 	rendered, renderErr := chartrender.Objects("muster", string(example), "*")
 	if err = errors.Join(err, renderErr); err != nil {
 		t.Fatal(err)
 	}
-	var all []runtime.Object
-	workloads := map[int]string{-1: "nothing"}
+	// A setup Job applies the routes.
+	w, want := &world{}, []string{"HTTPRoute muster/muster-api", "HTTPRoute muster/muster-gateway", "HTTPRoute muster/muster-gateway-registry"}
 	for _, o := range rendered {
-		if kind := o.GetKind(); slices.Contains([]string{"Deployment", "DaemonSet", "Service", "ServiceAccount"}, kind) {
+		if _, listed := inventoryKinds[o.GetKind()]; listed && o.GetKind()+o.GetName() != "Deploymentmuster-scheduler" {
+			want = append(want, fmt.Sprint(o.GetKind(), " ", klog.KObj(o)))
+		} else if listed || o.GetKind() == "ConfigMap" {
 			typed, _ := scheme.Scheme.New(o.GroupVersionKind())
 			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed); err != nil {
 				t.Fatal(err)
 			}
-			if kind[0] == 'D' && o.GetName() != "muster-scheduler" { // The check Scheduler reports that.
-				workloads[len(all)] = o.GetName()
-			}
-			all = append(all, typed)
+			w.kube = append(w.kube, typed)
 		}
 	}
-	if len(workloads) < 15 {
-		t.Fatalf("the example has only %v", workloads)
-	}
-	for i, name := range workloads {
-		w := &world{kube: slices.Concat(all[:max(i, 0)], all[i+1:])}
-		if got := fmt.Sprint(w.examine(t, "Workloads")); i < 0 && got != "[]" || i >= 0 && !strings.Contains(got, "/"+name+" is installed") {
-			t.Errorf("%s is deleted: got %s", name, got)
+	w.objects = append(w.objects, parse(`{apiVersion: v1, kind: Service, metadata: {namespace: muster, name: muster-logs}}`))
+	got := w.examine(t, "Workloads")
+	for _, name := range want {
+		if strings.Contains(fmt.Sprint(got), name+" is missing") == (name == "Service muster/muster-logs") {
+			t.Errorf("wrong result for %s", name)
 		}
+	}
+	if len(want) < 25 || len(got) != len(want)-1 {
+		t.Errorf("got %q for %q", got, want)
 	}
 }
 

@@ -52,6 +52,6 @@ func (e *examination) zones(ctx context.Context) ([]Finding, error) {
 	return []Finding{{
 		Level:   Warning,
 		Problem: fmt.Sprintf("NUMA zones are not reported for %s. The kubelet there may reject pods with TopologyAffinityError.", list(without)),
-		Fix:     "Run muster-node on every node: set the chart value node.enabled=true, and check node.nodeSelector.",
+		Fix:     "Check that muster-node runs on these nodes (chart values node.enabled and node.nodeSelector), and read its log.",
 	}}, nil
 }
