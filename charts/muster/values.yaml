@@ -127,6 +127,7 @@ constrainAllPods: false
 # The PriorityClass for the chart's pods. The node daemons and the colocation agent use system-node-critical.
 priorityClassName: system-cluster-critical
 # A ConfigMap with additional CA certificates in PEM format, which the components trust for outgoing connections.
+# Like the proxy, it does not apply to MetalLB and the setup Jobs, which connect only within the cluster.
 caConfigMapName: ""
 proxy:
   # The proxy for the components' HTTPS requests, such as http://proxy.example.com:3128.

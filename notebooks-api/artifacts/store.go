@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -163,6 +164,9 @@ func storeError(err error) error {
 	var own *problem.Problem
 	if err == nil || errors.As(err, &own) {
 		return err
+	}
+	if errors.Is(err, syscall.ENOSPC) {
+		return problem.Broken("the volume for uploads is full", err)
 	}
 	return problem.Broken("the artifact store is unavailable", err)
 }

@@ -169,7 +169,7 @@ func (p *plan) noDomain(ws []int, near Near, tried gang.Verdict) gang.Verdict {
 	if len(near.On) > 0 {
 		v = v.Add(fmt.Sprintf("Its other pods are in %s.", best.name))
 	} else {
-		v = v.Add(fmt.Sprintf("Of %d, %s has the most capacity.", len(all), best.name))
+		v = v.Add(fmt.Sprintf("Of %d candidates, %q has the most capacity.", len(all), best.name))
 	}
 	if near.Excluded != nil {
 		v.RuledOut = p.countExcluded(&near, v.RuledOut)

@@ -64,7 +64,7 @@ func TestPlanNear(t *testing.T) {
 			plan: map[string]int{"worker@n0": 2, "worker@n1": 1}},
 		"not in two racks if one is required": {
 			view: racks(4, 2, 2, 2), r: planner.Request{Wants: workers(4), Near: required("rack")},
-			why: "4 workers in one rack. 3 fit now. Of 2, r0 has the most capacity."},
+			why: `4 workers in one rack. 3 fit now. Of 2 candidates, "r0" has the most capacity.`},
 		"in two racks if one is only preferred": {
 			view: racks(4, 2, 2, 0), r: planner.Request{Wants: workers(4), Near: preferred("rack")},
 			plan: map[string]int{"worker@n0": 2, "worker@n1": 1, "worker@n2": 1}},

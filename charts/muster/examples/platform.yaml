@@ -10,7 +10,7 @@ image:
 # For a private registry, name a Secret in the namespace of the release:
 # imagePullSecrets: [{name: registry}]
 
-# If you set nodeSelector or affinity, they apply to all components.
+# If you set nodeSelector or affinity, they apply to all components except the Gateway, which has its own values.
 constrainAllPods: true
 
 # Secure settings. They are off by default, so that an upgrade does not stop running workloads.

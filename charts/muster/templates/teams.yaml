@@ -7,7 +7,7 @@
 {{- $adopted := list }}
 {{- $quotas := list }}
 {{- range $team := $teams }}
-{{- if or (eq .name $.Release.Namespace "root") (hasPrefix "kube-" .name) (hasKey $seen .name) }}
+{{- if or (eq .name $.Release.Namespace "root") (and ($.Values.loadBalancer).addresses (eq .name (include "muster.metalLB" $))) (hasPrefix "kube-" .name) (hasKey $seen .name) }}
 {{- fail (printf "invalid team name %q: it is reserved, or occurs twice in teams: use another name" .name) }}
 {{- end }}
 {{- $_ := set $seen .name true }}
