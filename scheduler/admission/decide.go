@@ -196,7 +196,7 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 
 // KeepsNodes reports whether the gang of a hold fits at its start, even if other pods still run then.
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
-	if slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return t.Repels(&l.Wants[s.Want].Shape, s.Node, h) }) {
+	if t.repels(l, h) {
 		return false
 	}
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||

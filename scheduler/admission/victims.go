@@ -15,7 +15,7 @@ import (
 
 // victims avoids the nodes of the holds that a job may not delay, by adding barriers to its query.
 func (t *Table) victims(j *Job, q *preemption.Query) Decision {
-	if repels(&q.Request) {
+	if hasAntiAffinity(&q.Request) {
 		q.Request = t.avoid(t.PromisesAgainst(j), q.Request)
 	}
 	for barred := Holds(nil); ; {

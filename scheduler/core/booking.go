@@ -224,9 +224,9 @@ func (m *Machine) bookedNodesFor(g *group, s *gang.Shape) (nodes []string) {
 		switch {
 		case m.holds.EndsBefore(j, h):
 		case g.veto == gang.Veto{}:
-			nodes = slices.Concat(nodes, h.On, m.holds.RepellingNodes(s, h))
+			nodes = slices.Concat(nodes, h.On, m.holds.Repelling(s, h).Nodes())
 		case h.Promised && !m.holds.Outranks(&j.Rank, h) && (g.phase != Started || g.meetsMinimum()):
-			nodes = append(nodes, slices.DeleteFunc(slices.Concat(h.On, m.holds.RepellingNodes(s, h)), func(node string) bool {
+			nodes = append(nodes, slices.DeleteFunc(slices.Concat(h.On, m.holds.Repelling(s, h).Nodes()), func(node string) bool {
 				return m.holds.KeepsNodes(h, planner.Layout{Wants: []planner.Want{{Shape: *s}}, Shares: []planner.Share{{Node: node, Count: 1}}})
 			})...)
 		}

@@ -35,8 +35,10 @@ func (p *pass) isRepelled(h *admission.Hold) bool {
 		if end := g.knownEnd(); !end.IsZero() && !end.After(h.At) {
 			continue
 		}
-		if slices.ContainsFunc(g.order, func(mem *member) bool { return p.m.holds.Repels(&mem.Shape, cmp.Or(mem.node, mem.sentTo), h) }) {
-			return true
+		for _, mem := range g.order {
+			if node := cmp.Or(mem.node, mem.sentTo); node != "" && p.m.holds.Repelling(&mem.Shape, h).Contains(node) {
+				return true
+			}
 		}
 	}
 	return false
