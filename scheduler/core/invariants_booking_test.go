@@ -46,9 +46,10 @@ func (s Seen) isNotDelayed(b bookedStart) error {
 	if pre := b.group.preempts; pre != nil && !pre.Exclusive || s.begun() != nil {
 		return nil // other capacity is promised to the gang, or to a gang that reclaims its share
 	}
-	// The step has already renewed a booking that it delayed, so the earlier forecast counts.
-	if before := s.Before.booked[b.Hold]; before.Known && before.At.After(m.now) && before.FoundIn.Nodes == b.FoundIn.Nodes &&
-		(!b.Known || b.At.After(before.At)) {
+	// The step has already renewed a booking that it delayed. The earlier forecast counts, unless a hold goes before the booking.
+	before := s.Before.booked[b.Hold]
+	wasValid := before.Known && before.At.After(m.now) && before.FoundIn.Nodes == b.FoundIn.Nodes
+	if isLater := !b.Known || b.At.After(before.At); wasValid && isLater && len(m.holds.Against(&b.Rank)) == 0 {
 		b.Hold = new(*b.Hold)
 		b.Forecast = before
 	}
