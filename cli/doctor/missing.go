@@ -19,7 +19,7 @@ var inventoryKinds = map[string]schema.GroupVersionResource{
 	"APIService": apiServices,
 	"DaemonSet":  {Group: "apps", Version: "v1", Resource: "daemonsets"},
 	"Deployment": {Group: "apps", Version: "v1", Resource: "deployments"},
-	"HTTPRoute":  {Group: "gateway.networking.k8s.io", Version: "v1", Resource: "httproutes"},
+	"HTTPRoute":  routeResource,
 	"Ingress":    {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
 	"Service":    {Version: "v1", Resource: "services"},
 }

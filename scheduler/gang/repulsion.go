@@ -13,6 +13,5 @@ type Repulsion struct {
 
 // Selects reports whether the term applies to a pod.
 func (r *Repulsion) Selects(namespace string, labels map[string]string) bool {
-	return (len(r.Namespaces) == 0 || slices.Contains(r.Namespaces, namespace)) &&
-		!slices.ContainsFunc(r.Selector, func(req Requirement) bool { return !req.Meets("", labels) })
+	return (len(r.Namespaces) == 0 || slices.Contains(r.Namespaces, namespace)) && r.Selector.Admits("", labels)
 }
