@@ -36,10 +36,11 @@ var rules = map[string]rule{
 	"ledger":     {pure: true, knows: "resource numa gang cluster ordered"},
 	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare", library: "github.com/google/btree"},
 	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpushare"},
+	"affinity":   {pure: true, knows: "gang cluster planner"},
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission queue internal/gpushare"},
+	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpushare"},
 	"journal":    {pure: true, knows: "resource core"},
 
 	"learned": {knows: "core api/v1alpha1", objects: true},

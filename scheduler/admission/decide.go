@@ -178,7 +178,7 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 			return placedOn(shares)
 		}
 		var v gang.Verdict
-		r = t.avoid(delayed, r)
+		r = delayed.Avoid(r)
 		if shares, v = j.Plan(t.cluster.Book, r); v.Code != "" {
 			return Decision{Obstacle: HeldNodes}
 		}
@@ -196,7 +196,7 @@ func (t *Table) lacksMinFree(r *planner.Request, held Holds) bool {
 
 // KeepsNodes reports whether the gang of a hold fits at its start, even if other pods still run then.
 func (t *Table) KeepsNodes(h *Hold, l planner.Layout) bool {
-	if t.repels(l, h) {
+	if h.isRepelledBy(l) {
 		return false
 	}
 	return !slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return h.Covers(s.Node) }) ||

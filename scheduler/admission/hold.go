@@ -146,10 +146,10 @@ func (all Holds) withNodes() (out Holds) {
 // Promised returns the holds with a guaranteed start time.
 func (all Holds) Promised() Holds { return all.Where(func(h *Hold) bool { return h.Promised }) }
 
-// Avoid returns a request that excludes the nodes of the holds.
+// Avoid returns a request that excludes the nodes of the holds, and the nodes from which its pods would repel their gangs.
 func (all Holds) Avoid(r planner.Request) planner.Request {
 	if all = all.Where(hasNodes); len(all) > 0 {
-		return r.Excluding(all.Covers)
+		return all.avoidDomains(r).Excluding(all.Covers)
 	}
 	return r
 }

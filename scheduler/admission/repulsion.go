@@ -9,36 +9,42 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
-// Domains holds the topology domains in which the anti-affinity of a pod would keep gangs off their booked nodes.
+// Domains holds the topology domains in which a pod would keep gangs off their booked nodes, through its anti-affinity or theirs.
 type Domains struct {
 	book *ledger.Book
 	// values holds the values of each node label that defines a domain.
 	values map[string]map[string]bool
 }
 
-// Repelling returns the domains in which a pod must not run while the gangs of the holds start.
-func (t *Table) Repelling(s *gang.Shape, holds ...*Hold) Domains {
-	d := Domains{book: t.cluster.Book}
-	for i := range s.Repels {
-		for _, h := range holds {
-			if term := &s.Repels[i]; t.cluster.Selects(term, h.Gang) {
-				d.add(term.TopologyKey, h.On)
-			}
+// Repelling returns the domains in which pods with the given anti-affinity must not run while the gangs of the holds start.
+func (all Holds) Repelling(repels []gang.PodTerm, pods gang.Labeled) (d Domains) {
+	for _, h := range all {
+		for i := range h.Request.Wants {
+			w := &h.Request.Wants[i]
+			d.add(h, repels, w.Pods)
+			d.add(h, w.Shape.Repels, pods)
 		}
 	}
 	return d
 }
 
-func (d *Domains) add(key string, nodes []string) {
-	if d.values == nil {
-		d.values = map[string]map[string]bool{}
-	}
-	if d.values[key] == nil {
-		d.values[key] = map[string]bool{}
-	}
-	for _, node := range nodes {
-		if value, exists := labelOf(d.book.Node(node), key); exists {
-			d.values[key][value] = true
+// add adds the domains of a hold for each term that selects one of the pods.
+func (d *Domains) add(h *Hold, terms []gang.PodTerm, pods gang.Labeled) {
+	for i := range terms {
+		if !terms[i].SelectsAny(pods) {
+			continue
+		}
+		key := terms[i].TopologyKey
+		if d.values == nil {
+			d.book, d.values = h.book, map[string]map[string]bool{}
+		}
+		if d.values[key] == nil {
+			d.values[key] = map[string]bool{}
+		}
+		for _, node := range h.On {
+			if value, exists := labelOf(d.book.Node(node), key); exists {
+				d.values[key][value] = true
+			}
 		}
 	}
 }
@@ -49,6 +55,9 @@ func labelOf(n *cluster.Node, key string) (value string, exists bool) {
 	}
 	return value, exists
 }
+
+// IsEmpty reports whether no anti-affinity applies.
+func (d Domains) IsEmpty() bool { return d.values == nil }
 
 // Contains reports whether a node is in one of the domains.
 func (d Domains) Contains(node string) bool {
@@ -62,10 +71,10 @@ func (d Domains) Contains(node string) bool {
 
 // Nodes returns the nodes in the domains.
 func (d Domains) Nodes() (nodes []string) {
-	if len(d.values) == 0 {
+	if d.IsEmpty() {
 		return nil
 	}
-	for _, row := range d.book.View().Rows {
+	for _, row := range d.book.Empty().Rows {
 		if d.Contains(row.Node.Name) {
 			nodes = append(nodes, row.Node.Name)
 		}
@@ -73,32 +82,33 @@ func (d Domains) Nodes() (nodes []string) {
 	return nodes
 }
 
-// repels reports whether the anti-affinity of the pods in a layout would keep a gang off its booked nodes.
-func (t *Table) repels(l planner.Layout, h *Hold) bool {
-	for i := range l.Wants {
-		d := t.Repelling(&l.Wants[i].Shape, h)
-		if len(d.values) > 0 && slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return s.Want == i && d.Contains(s.Node) }) {
+// Repels reports whether the gang has anti-affinity.
+func (h *Hold) Repels() bool {
+	for i := range h.Request.Wants {
+		if len(h.Request.Wants[i].Shape.Repels) > 0 {
 			return true
 		}
 	}
 	return false
 }
 
-func hasAntiAffinity(r *planner.Request) bool {
-	return slices.ContainsFunc(r.Wants, func(w planner.Want) bool { return len(w.Shape.Repels) > 0 })
+// isRepelledBy reports whether anti-affinity would keep the gang off its booked nodes, beside the pods of a layout.
+func (h *Hold) isRepelledBy(l planner.Layout) bool {
+	for i := range l.Wants {
+		d := Holds{h}.Repelling(l.Wants[i].Shape.Repels, l.Wants[i].Pods)
+		if !d.IsEmpty() && slices.ContainsFunc(l.Shares, func(s planner.Share) bool { return s.Want == i && d.Contains(s.Node) }) {
+			return true
+		}
+	}
+	return false
 }
 
-// avoid returns a request that excludes the nodes of the holds, and the nodes from which its pods would repel their gangs.
-func (t *Table) avoid(holds Holds, r planner.Request) planner.Request {
-	if r = holds.Avoid(r); !hasAntiAffinity(&r) {
-		return r
-	}
-	excluded, known := r.Excluded, map[*gang.Shape]Domains{}
-	r.Excluded = func(s *gang.Shape, node string) bool {
-		if _, exists := known[s]; !exists {
-			known[s] = t.Repelling(s, holds...)
+// avoidDomains returns a request that excludes the nodes from which any of its pods would repel the gangs of the holds.
+func (all Holds) avoidDomains(r planner.Request) planner.Request {
+	for i := range r.Wants {
+		if d := all.Repelling(r.Wants[i].Shape.Repels, r.Wants[i].Pods); !d.IsEmpty() {
+			r = r.Excluding(d.Contains)
 		}
-		return known[s].Contains(node) || excluded != nil && excluded(s, node)
 	}
 	return r
 }

@@ -20,8 +20,6 @@ type Cluster struct {
 	Outlook func(owner gang.ID, queue string) *booking.Outlook
 	// Launched returns the start time of a gang, and whether the gang exists.
 	Launched func(gang.ID) (time.Time, bool)
-	// Selects reports whether an anti-affinity term selects a waiting pod of a gang.
-	Selects func(*gang.Repulsion, gang.ID) bool
 }
 
 // Table holds all holds, in the order in which they are served. A hold keeps its position until a gang outranks it.

@@ -15,8 +15,8 @@ import (
 
 // victims avoids the nodes of the holds that a job may not delay, by adding barriers to its query.
 func (t *Table) victims(j *Job, q *preemption.Query) Decision {
-	if hasAntiAffinity(&q.Request) {
-		q.Request = t.avoid(t.PromisesAgainst(j), q.Request)
+	if len(t.holds.Promised()) > 0 {
+		q.Request = t.PromisesAgainst(j).avoidDomains(q.Request)
 	}
 	for barred := Holds(nil); ; {
 		found, ok := q.Find(t.cluster.Book)

@@ -115,6 +115,13 @@ func (f *Future) book(r *planner.Request, ended int, shares []planner.Share) Boo
 // listEnds sets the After and Frees of a booking.
 func (f *Future) listEnds(b *Booking, r *planner.Request) {
 	onNodes := f.Book.GangsOn(b.On)
+	for _, name := range b.On {
+		if n := f.Book.Node(name); n != nil {
+			for _, id := range r.Blockers(n) {
+				onNodes[id] = true
+			}
+		}
+	}
 	b.After, b.Frees = nil, nil
 	for _, e := range f.EndedBy(b.At) {
 		if !r.MinFree.IsZero() || onNodes[e.Gang] {
@@ -177,7 +184,7 @@ func (f *Future) Keeps(b *Booking, r planner.Request, held []ledger.Slot) bool {
 			rows = append(rows, row)
 		}
 	}
-	_, v := planner.Plan(cluster.View{Rows: rows}, r)
+	_, v := planner.Plan(cluster.View{Rows: rows, Gone: txn.IsOver}, r)
 	return v.Code == ""
 }
 

@@ -19,6 +19,8 @@ type View struct {
 	Soft bool
 	// Images holds the image counts of all nodes, or nil if images have not been counted.
 	Images *Images
+	// Gone reports whether a gang is assumed to have ended. It is nil if all gangs run.
+	Gone func(gang.ID) bool
 	// Index, if set, is up to date with Rows. A caller that changes rows must create a new View.
 	Index Index
 	// total caches the result of Total. If it is nil, Total recomputes the sum on each call.

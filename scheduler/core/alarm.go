@@ -86,6 +86,10 @@ func (m *Machine) onAlarm(g *group) {
 	if g.dropVetoes(m.now) {
 		g.attempt.invalidate()
 	}
+	if !g.recheckAt.After(m.now) && !g.recheckAt.IsZero() {
+		g.recheckAt = time.Time{}
+		g.attempt.invalidate()
+	}
 	if g.decl.BelowMinimum.Policy != gang.Continue && g.hasLost() {
 		return // the gang is evicted as a whole or not at all
 	}
@@ -108,6 +112,7 @@ func (g *group) nextDeadline(now time.Time) time.Time {
 		}
 	}
 	consider(g.retryAt)
+	consider(g.recheckAt)
 	consider(g.returnBy)
 	consider(g.collectingUntil)
 	consider(g.explainsAt)

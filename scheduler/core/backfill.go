@@ -2,6 +2,7 @@ package core
 
 import (
 	"time"
+	"unique"
 
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
@@ -150,7 +151,7 @@ func (p *pass) isBeyondDepth(g *group) bool {
 	if r.considered < m.opts.Backfill || m.holds.Of(g.decl.ID) != nil {
 		return false
 	}
-	if k := g.kinds(); r.failed[k.request] || r.failed[k.run] || g.mayNotStart() {
+	if k := r.kindsOf(g); r.failed[k.request] || r.failed[k.run] || g.mayNotStart() {
 		return true
 	}
 	return r.endsLine(g, r.competitorsOf(g))
@@ -193,7 +194,7 @@ func (c cutOff) explain(v gang.Verdict, e queue.Entry, nodes reach) gang.Verdict
 
 // tryStart starts a gang if it is admitted in any of its pools, and reports whether it did. It updates the gang's quota.
 func (r *backfillRound) tryStart(g *group) bool {
-	m, k := r.m, g.kinds()
+	m, k := r.m, r.kindsOf(g)
 	if !r.failed[k.request] && !r.failed[k.run] {
 		c := r.competitorsOf(g)
 		r.depth[c]++
@@ -225,6 +226,17 @@ func (r *backfillRound) tryStart(g *group) bool {
 		r.failed[k.request] = r.failed[k.request] || g.checks.obstacle == admission.Capacity
 	}
 	return false
+}
+
+// kindsOf returns the kinds of a gang. Labels count only if the anti-affinity of a booked gang selects them.
+func (r *backfillRound) kindsOf(g *group) kinds {
+	k := *g.kinds()
+	for _, h := range r.m.holds.All() {
+		if len(g.order) > 0 && h.Repels() && !(admission.Holds{h}).Repelling(nil, g.order[0].labeled()).IsEmpty() {
+			k.run = unique.Make(k.run.Value() + string(h.Gang))
+		}
+	}
+	return k
 }
 
 // stateOf returns the state that must change before a gang's last obstacle can disappear.

@@ -217,19 +217,25 @@ func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
 }
 
 // bookedNodesFor returns the nodes that a member must not choose instead of its planned node. After kube-scheduler has rejected
-// a node, a booked node might be the only choice left, so the member must only keep promises.
-func (m *Machine) bookedNodesFor(g *group, s *gang.Shape) (nodes []string) {
-	j := m.jobOf(g, need{}, &request{})
+// a node, a booked node might be the only choice left, so the member must only keep promises, unless rules explain the rejection.
+func (m *Machine) bookedNodesFor(g *group, mem *member, s *gang.Shape) (nodes []string) {
+	j, w := m.jobOf(g, need{}, &request{}), []planner.Want{{Shape: *s, Pods: mem.labeled()}}
 	for _, h := range m.holds.Others(g.decl.ID) {
-		switch {
-		case m.holds.EndsBefore(j, h):
+		if m.holds.EndsBefore(j, h) {
+			continue
+		}
+		switch booked := slices.Concat(h.On, admission.Holds{h}.Repelling(s.Repels, w[0].Pods).Nodes()); {
 		case g.veto == gang.Veto{}:
-			nodes = slices.Concat(nodes, h.On, m.holds.Repelling(s, h).Nodes())
-		case h.Promised && !m.holds.Outranks(&j.Rank, h) && (g.phase != Started || g.meetsMinimum()):
-			nodes = append(nodes, slices.DeleteFunc(slices.Concat(h.On, m.holds.Repelling(s, h).Nodes()), func(node string) bool {
-				return m.holds.KeepsNodes(h, planner.Layout{Wants: []planner.Want{{Shape: *s}}, Shares: []planner.Share{{Node: node, Count: 1}}})
+			nodes = append(nodes, booked...)
+		case (h.Promised || g.obeysRules) && !m.holds.Outranks(&j.Rank, h) && (g.phase != Started || g.meetsMinimum()):
+			nodes = append(nodes, slices.DeleteFunc(booked, func(node string) bool {
+				return m.holds.KeepsNodes(h, planner.Layout{Wants: w, Shares: []planner.Share{{Node: node, Count: 1}}})
 			})...)
 		}
 	}
 	return nodes
+}
+
+func (mem *member) labeled() gang.Labeled {
+	return gang.Labeled{Namespace: mem.Namespace, Labels: []map[string]string{mem.Labels}}
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"muster.sh/muster/scheduler/affinity"
 	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -34,7 +35,7 @@ type Member struct {
 	Role      string     `json:"role"`
 	Shape     gang.Shape `json:"shape"`
 	Created   time.Time  `json:"created"`
-	// Labels holds the labels of an unbound pod, which the anti-affinity of other pods can select.
+	// Labels is what the affinity and topology spread of pods select.
 	Labels map[string]string `json:"labels,omitempty"`
 	// Bound is the time at which the pod was bound. It is zero if the pod is unbound or the time is unknown.
 	Bound time.Time `json:"bound,omitzero"`
@@ -82,9 +83,22 @@ type PodSet struct {
 	Pod cluster.Pod
 	// Member is nil for pods that belong to no gang.
 	Member *Member
+	// Labels and Repels are set instead of Member for such pods.
+	Labels map[string]string `json:",omitempty"`
+	Repels []gang.PodTerm    `json:",omitempty"`
 	// Terminating is true for a pod that is being deleted. The pod uses capacity until it is gone, but no longer counts
 	// as a member.
 	Terminating bool
+}
+
+func (e *PodSet) neighbor() affinity.Pod {
+	p := affinity.Pod{
+		Gang: e.Pod.Gang, Namespace: e.Pod.Namespace, Node: e.Pod.Node, Labels: e.Labels, Repels: e.Repels, Terminating: e.Terminating,
+	}
+	if e.Member != nil {
+		p.Namespace, p.Labels, p.Repels = e.Member.Namespace, e.Member.Labels, e.Member.Shape.Repels
+	}
+	return p
 }
 
 // End is how a pod ended.

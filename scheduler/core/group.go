@@ -212,6 +212,10 @@ type choosing struct {
 	roaming   map[string]bool
 	allRoam   bool
 	roamPause time.Duration
+	// obeysRules is true if other pods limited the gang's last plan. If that plan failed, it is made again at recheckAt, because
+	// a new pod or label can allow it although no capacity is freed.
+	obeysRules bool
+	recheckAt  time.Time
 	// ignorePreferences is true if preferred pod affinity no longer lets a member choose its own node.
 	ignorePreferences bool
 	// excludedDomains holds the domains in which members found no node.

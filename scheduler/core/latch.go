@@ -27,7 +27,7 @@ func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) 
 	if mem.roams {
 		g := m.groups[s.Gang]
 		p.Roams, p.Except, p.Within = true, g.vetoedNodes(mem), withLentCapacity(m.book, s, g.withinPool(mem, s, g.nodesWithin(s)))
-		avoided := append(m.holds.PinsAgainst(g.decl.ID).Nodes(), m.bookedNodesFor(g, &s.Shape)...)
+		avoided := append(m.holds.PinsAgainst(g.decl.ID).Nodes(), m.bookedNodesFor(g, mem, &s.Shape)...)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left
 			avoided = append(avoided, m.failures.nodesToAvoid(g)...)
 		}
@@ -80,6 +80,7 @@ func (m *Machine) openIfReady(g *group) {
 func (m *Machine) openLatch(g *group) {
 	g.phase, g.attempts, g.blockedSince = Started, 0, time.Time{}
 	g.roamPause, g.allRoam, g.ignorePreferences, g.veto = 0, false, false, gang.Veto{}
+	g.obeysRules, g.recheckAt = false, time.Time{}
 	clear(g.excludedDomains)
 	m.decide(OpenLatch{Gang: g.decl.ID, Epoch: g.epoch})
 	for _, s := range m.book.OfGang(g.decl.ID) {

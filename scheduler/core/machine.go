@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/affinity"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/ordered"
@@ -28,6 +29,8 @@ type Machine struct {
 	groups  map[gang.ID]*group
 	cohorts cohorts
 	members map[gang.PodID]*member
+	// neighbors holds the bound pods, for constraints that depend on other pods.
+	neighbors *affinity.Index
 	// totalAt is the version of the ledger at which the total capacity was last reported to the queues.
 	totalAt   ledger.Changes
 	usualWork workload
@@ -130,7 +133,7 @@ func NewMachine(opts Options) *Machine {
 		environment: newEnvironment(opts, queues), turn: queues.Turn(), inadmissible: map[gang.ID]*group{}, blocking: map[gang.ID]bool{},
 		resizing: map[gang.PodID]*member{},
 		cohorts:  newCohorts(),
-		groups:   map[gang.ID]*group{}, members: map[gang.PodID]*member{},
+		groups:   map[gang.ID]*group{}, members: map[gang.PodID]*member{}, neighbors: affinity.NewIndex(),
 		changedNodes: map[string]bool{}, assumed: map[gang.PodID]bool{},
 		budgets:        map[string]int{},
 		unsettled:      map[gang.ID]bool{},
@@ -151,7 +154,6 @@ func NewMachine(opts Options) *Machine {
 			}
 			return time.Time{}, false
 		},
-		Selects: func(r *gang.Repulsion, id gang.ID) bool { return m.groups[id] != nil && m.groups[id].isSelectedBy(r) },
 	})
 	queues.SetVictims(m.holds.VictimsUsage)
 	return m

@@ -120,6 +120,7 @@ func (m *Machine) podSet(e PodSet) {
 	if e.Pod.Node != "" {
 		delete(m.assumed, e.Pod.ID)
 		m.recordPod(e.Pod)
+		m.neighbors.Set(e.Pod.ID, e.neighbor())
 	}
 	if e.Member == nil {
 		return
@@ -292,6 +293,7 @@ func (m *Machine) memberBound(g *group, mem *member, node string) {
 func (m *Machine) podGone(e PodGone) {
 	delete(m.assumed, e.ID)
 	m.book.RemovePod(e.ID)
+	m.neighbors.Remove(e.ID)
 	mem, ok := m.members[e.ID]
 	if !ok {
 		return

@@ -325,8 +325,10 @@ var mutantsOfGuarantees = map[string]mutant{
 		"!elastic && g.isRaising()", "false"},
 	"TestARaisedMinimumIsServedWhenAPromiseLapses": {"the end of a promise wakes no gang", "offer.go",
 		"holds != m.holds.Version()", "holds > m.holds.Version()"},
-	"TestAPromiseHoldsBesideAntiAffinity": {"bookings ignore the anti-affinity of other pods", "../gang/repulsion.go",
-		"return (len(r.Namespaces)", "return false && (len(r.Namespaces)"},
+	"TestAPromiseHoldsBesideAntiAffinity": {"bookings ignore the anti-affinity of other pods", "../gang/podterm.go",
+		"return (len(t.Namespaces)", "return false && (len(t.Namespaces)"},
+	"TestGuaranteeAGangThatDependsOnOtherPodsStarts": {"a gang that other pods exclude is not booked", "need.go",
+		"g.phase == Waiting && g.veto != (gang.Veto{})", "false"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
 	"TestGuaranteeOfAStartBesideAnotherPool": {"a borrower in another pool gives a right to booked nodes", "../admission/victims.go",
@@ -397,7 +399,7 @@ var (
 	mutantOfQuota = mutant{"a backfilled gang leaves the first no quota", "../admission/decide.go",
 		"return !t.KeepsQuota(h, &j.Claim)", "return false"}
 	mutantOfDetours = mutant{"no gang is backfilled on other nodes", "../admission/hold.go",
-		"r.Excluding(all.Covers)", "r.Excluding(func(string) bool { return true })"}
+		"(r).Excluding(all.Covers)", "(r).Excluding(func(string) bool { return true })"}
 	mutantOfDomains = mutant{"a member that must be near others chooses anywhere", "domain.go",
 		"	if len(rules) == 0 {\n", "	if len(rules) >= 0 {\n"}
 	mutantOfWaysBack = mutant{"a gang goes back to where it has found no nodes", "../planner/near.go",

@@ -176,7 +176,10 @@ func (m *Machine) request(g *group, n need) request {
 		r.MinFree = g.minResources()
 	}
 	g.addTopology(&r.Request)
-	r.Wants, r.keys = g.wants(n)
+	// Rules are expensive, and most gangs start without them.
+	if r.Wants, r.keys = g.wants(n); g.phase == Waiting && g.veto != (gang.Veto{}) {
+		m.neighbors.AddRules(&r.Request, m.book.Empty())
+	}
 	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.
 		r.MinFreeInPool = true
 		r.MinFreeInPool = r.MissingFree(m.book.Empty()).IsZero()
@@ -187,7 +190,7 @@ func (m *Machine) request(g *group, n need) request {
 // wants groups the needed members by role and shape, and returns the key of each group.
 func (g *group) wants(n need) (wants []planner.Want, keys []string) {
 	index := map[string]int{}
-	add := func(key, role string, s *gang.Shape, count int) {
+	add := func(key, role string, s *gang.Shape, count int) *planner.Want {
 		i, known := index[key]
 		if !known {
 			i = len(wants)
@@ -196,9 +199,11 @@ func (g *group) wants(n need) (wants []planner.Want, keys []string) {
 			wants[i].Shape.Pool = g.poolOf(role, s, n.elastic)
 		}
 		wants[i].Count += count
+		return &wants[i]
 	}
 	for _, mem := range n.members {
-		add(mem.want(), mem.Role, &mem.Shape, 1)
+		w := add(mem.want(), mem.Role, &mem.Shape, 1)
+		w.Pods = gang.Labeled{Namespace: mem.Namespace, Labels: append(w.Pods.Labels, mem.Labels)}
 	}
 	for _, e := range n.expected {
 		add(wantKey(e.role.Name, &e.role.Shape), e.role.Name, &e.role.Shape, e.count)

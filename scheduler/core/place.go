@@ -32,6 +32,9 @@ func (m *Machine) tryStart(g *group) {
 		return
 	}
 	g.attempt.failed, g.attempt.changes, g.checks.fitsLaterIn = true, m.book.Changes(), 0
+	if d.Verdict.RuledOut[gang.OtherPods] > 0 {
+		d.Verdict.Code, d.Verdict.Veto = gang.Vetoed, g.veto
+	}
 	g.attempt.verdict = m.whyNotPlaced(g, r.Request, d.Verdict)
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
@@ -60,6 +63,10 @@ func (m *Machine) startIfFits(g *group, n need, r *request) admission.Decision {
 	if d.Obstacle > admission.Quota && g.attempt.failed && g.preempts == nil { // A lack of capacity no longer explains the wait.
 		g.attempt.invalidate()
 		m.reviewed[g.decl.ID] = true
+	}
+	if g.obeysRules = r.HasRules(); g.obeysRules && d.Obstacle != admission.None && g.recheckAt.IsZero() {
+		g.recheckAt = m.now.Add(g.nextPause())
+		m.alarmAt(g, g.recheckAt)
 	}
 	g.heldBack = d.Obstacle
 	if g.checks.obstacle = max(g.checks.obstacle, d.Obstacle); d.Obstacle != admission.None {

@@ -290,7 +290,7 @@ func (m *Machine) queryWithoutVictims(g *group) (q *preemption.Query, confined *
 func (m *Machine) query(g *group, kind preemption.Kind, add func(*preemption.Query)) *preemption.Query {
 	limits := m.opts.limitsOf(kind)
 	q := &preemption.Query{
-		Kind: kind, Request: m.request(g, g.claim()).Request, Leaving: m.departingPods(),
+		Kind: kind, Request: m.request(g, g.claim()).WithoutRules(), Leaving: m.departingPods(),
 		Promised: m.holds.Preemptions().Promised(m.book, g.preempts),
 		Budgets:  m.budgetsAfterNotices(), MaxPods: limits.MaxPods, MaxTries: limits.MaxTries,
 	}

@@ -31,12 +31,15 @@ func (p *pass) confirmHolds() {
 
 // isRepelled reports whether the anti-affinity of a pod might keep a gang off its booked nodes at the booked time.
 func (p *pass) isRepelled(h *admission.Hold) bool {
+	repels := func(terms []gang.PodTerm, node string) bool {
+		return node != "" && admission.Holds{h}.Repelling(terms, gang.Labeled{}).Contains(node)
+	}
 	for g := range p.m.gangsIn(func(c cohort) bool { return c.repels }) {
 		if end := g.knownEnd(); !end.IsZero() && !end.After(h.At) {
 			continue
 		}
 		for _, mem := range g.order {
-			if node := cmp.Or(mem.node, mem.sentTo); node != "" && p.m.holds.Repelling(&mem.Shape, h).Contains(node) {
+			if repels(mem.Shape.Repels, cmp.Or(mem.node, mem.sentTo)) {
 				return true
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/scheduler/core"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -15,19 +16,13 @@ import (
 func TestAPromiseHoldsBesideAntiAffinity(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := &site{steady: newSteady(rt.Fatalf), t: rt}
-		c.nodes(4, 32, 8)
 		key := rapid.SampledFrom([]string{"host", "zone"}).Draw(rt, "topology")
-		domain := func(node string) string { return c.Nodes[node].Labels[key] }
-		for i := range 4 {
-			n := c.Nodes[fmt.Sprint("n", i)]
-			n.Labels = map[string]string{"host": n.Name, "zone": fmt.Sprint(i / 3)}
-			c.SetNode(n)
-		}
+		domain := c.zones(key, 3)
 		selects, isFirst := rapid.Bool().Draw(rt, "selects the gang"), rapid.Bool().Draw(rt, "arrives first")
 		nodes := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"n1", "n2", "n3"}), 1, 3, rapid.ID).Draw(rt, "nodes")
 		repeller := onePod("repeller", "", 1, 72*time.Hour, nodes...)
 		repeller.shape.NeedsFullCycle, repeller.shape.HasPodAffinity = true, true
-		repeller.shape.Repels = []gang.Repulsion{{TopologyKey: key, Selector: gang.Term{{Key: fmt.Sprint(selects), Operator: gang.Exists}}}}
+		repeller.shape.Repels = []gang.PodTerm{{TopologyKey: key, Selector: gang.Term{{Key: fmt.Sprint(selects), Operator: gang.Exists}}}}
 		if selects {
 			c.keepApart("repeller", "gang", domain)
 		}
@@ -55,4 +50,87 @@ func TestAPromiseHoldsBesideAntiAffinity(t *testing.T) {
 			c.fail("the promise of %s is broken\n%s", promise.At, c.describe())
 		}
 	})
+}
+
+// Enough GPUs are always free, but not on the nodes that the gang's relation to other pods allows.
+func TestGuaranteeAGangThatDependsOnOtherPodsStarts(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		c.NoLog = true
+		key := rapid.SampledFrom([]string{"host", "zone"}).Draw(rt, "topology")
+		domain := c.zones(key, 2)
+		term := func(label string) gang.PodTerm {
+			return gang.PodTerm{TopologyKey: key, Selector: gang.Term{{Key: label, Operator: gang.Exists}}}
+		}
+		big := workload{name: "gang", minimum: 2, replicas: 2, shape: onNodes(withGPUs(1, 4), "n0", "n1", "n2"), runtime: time.Hour}
+		if key == "host" {
+			big.shape = onNodes(big.shape, "n0", "n2")
+		}
+		small := onePod("", "", 1, 10*time.Minute, "n2")
+		big.labels, small.labels = map[string]string{"big": ""}, map[string]string{"small": ""}
+		isBig := func(m *core.Member) bool { return c.of[m.ID].name == "gang" }
+		conflict, perMinute := func(a, b *core.Member) bool { return isBig(a) && isBig(b) }, 2
+		relation := rapid.SampledFrom([]string{"apart", "spread", "beside", "repels", "is repelled"}).Draw(rt, "relation")
+		switch relation {
+		case "apart":
+			big.shape.Repels = []gang.PodTerm{term("big")}
+		case "spread":
+			big.shape.Spreads = []gang.Spread{{PodTerm: term("big"), MaxSkew: 1}}
+		case "beside":
+			c.submit(workload{name: "cache", replicas: 1, shape: onNodes(withGPUs(1, 0), "n2"), labels: map[string]string{"cache": ""}})
+			big.shape.Attracts, conflict = []gang.PodTerm{term("cache")}, func(_, _ *core.Member) bool { return false }
+			c.onlyOn("gang", "n2")
+		default:
+			conflict, perMinute = func(a, b *core.Member) bool { return isBig(a) != isBig(b) }, 1
+			big.shape = onNodes(withGPUs(1, 2), "n2")
+			if small.runtime = 3 * time.Minute; key == "zone" {
+				small.shape = onNodes(small.shape, "n3")
+			}
+			if big.shape.Repels = []gang.PodTerm{term("small")}; relation == "is repelled" {
+				big.shape.Repels, small.shape.Repels = nil, []gang.PodTerm{term("big")}
+			}
+		}
+		for _, s := range []*gang.Shape{&big.shape, &small.shape} {
+			s.HasPodAffinity = len(s.Repels)+len(s.Spreads)+len(s.Attracts) > 0
+			s.NeedsFullCycle = s.HasPodAffinity
+		}
+		c.Conflict = func(a, b *core.Member, x, y string) bool { return domain(x) == domain(y) && conflict(a, b) }
+		small.undeclared = c.chance("undeclared", 2)
+		arrive := func(minutes int) {
+			for range minutes * perMinute {
+				c.addCopy(small)
+				c.run(time.Minute / time.Duration(perMinute))
+			}
+		}
+		arrive(c.number("minutes before", 4, 12))
+		w := c.submit(big)
+		if c.chance("restart", 3) {
+			c.Restart()
+		}
+		other := small
+		other.labels, other.shape.Repels = nil, nil
+		if arrive(1); relation == "repels" {
+			late := c.addCopy(other)
+			c.Conflict = func(a, b *core.Member, x, y string) bool {
+				return domain(x) == domain(y) && conflict(a, b) && c.of[a.ID] != late && c.of[b.ID] != late
+			}
+			if c.run(5 * time.Second); c.running(late) == 0 {
+				c.fail("a job without the label waits needlessly\n%s", c.describe())
+			}
+		}
+		if arrive(40); w.started.IsZero() {
+			c.fail("the gang starves\n%s", c.describe())
+		}
+	})
+}
+
+// zones creates four nodes with the labels host and zone, and returns the function that reads one of these labels.
+func (c *site) zones(key string, size int) (domain func(node string) string) {
+	c.nodes(4, 32, 8)
+	for i := range 4 {
+		n := c.Nodes[fmt.Sprint("n", i)]
+		n.Labels = map[string]string{"host": n.Name, "zone": fmt.Sprint(i / size)}
+		c.SetNode(n)
+	}
+	return func(node string) string { return c.Nodes[node].Labels[key] }
 }

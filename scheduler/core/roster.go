@@ -192,11 +192,6 @@ func (r *roster) needsFilters() bool {
 	return slices.ContainsFunc(r.order, func(mem *member) bool { return mem.Shape.NeedsFullCycle })
 }
 
-// isSelectedBy reports whether an anti-affinity term selects an unbound member.
-func (r *roster) isSelectedBy(term *gang.Repulsion) bool {
-	return slices.ContainsFunc(r.order, func(mem *member) bool { return mem.state != bound && term.Selects(mem.Namespace, mem.Labels) })
-}
-
 func byAge(a, b *member) int {
 	return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID))
 }

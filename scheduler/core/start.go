@@ -13,6 +13,9 @@ func (m *Machine) start(g *group) {
 	m.updateBatch(g)
 	g.wasBooked, g.turn = m.holds.Of(g.decl.ID) != nil, m.holds.TurnOf(g.decl.ID)
 	m.holds.Drop(g.decl.ID)
+	if g.wasBooked && g.obeysRules { // Members that choose one by one might miss the placement that the gang has waited for.
+		g.stopRoaming()
+	}
 	g.epoch, g.phase = m.nextEpoch(), Storing
 	g.complete, g.launched, g.startedAhead = false, m.now, backfilled{}
 	g.runtimeClasses() // cache the classes while all members exist

@@ -32,7 +32,9 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Estimate: gone, Nodes: len(g.preempts.Takes), Unknown: "it starts as soon as the preempted pods have ended"}
 	case g.preempts != nil:
 		return &Start{Unknown: "it starts as soon as the preempted pods have ended"}
-	case b == nil && g.isNonBlocking():
+	case b == nil && g.attempt.usesLent:
+		return &Start{Unknown: "lent capacity is not reserved"}
+	case b == nil && g.attempt.heldByServices:
 		return &Start{Unknown: "it waits for workloads that do not end by themselves"}
 	case b == nil && g.isVetoed():
 		return &Start{Unknown: "kube-scheduler has rejected the nodes that have capacity"}

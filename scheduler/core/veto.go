@@ -79,7 +79,8 @@ func (g *group) shapeTest(vetoesOf func(signature string) map[string]veto) func(
 
 // isVetoed reports whether kube-scheduler's plugins have rejected nodes for a gang recently.
 func (g *group) isVetoed() bool {
-	return len(g.vetoes)+len(g.excludedDomains) > 0 || g.phase == Waiting && g.attempts > 0 && g.attempt.verdict.Code == gang.Vetoed
+	return len(g.vetoes)+len(g.excludedDomains) > 0 ||
+		g.phase == Waiting && (g.obeysRules || g.attempts > 0 && g.attempt.verdict.Code == gang.Vetoed)
 }
 
 func vetoOf(e Parked, node string, mem *member) gang.Veto {
@@ -114,15 +115,19 @@ func (g *group) vetoedNodes(mem *member) []string {
 // allNodes is the node name of a veto that applies to all nodes.
 const allNodes = ""
 
-// vetoAllNodes delays the next release of members with this shape. The delay doubles each time, because every attempt
-// evaluates all nodes.
+// vetoAllNodes delays the next release of members with this shape. Every attempt evaluates all nodes.
 func (m *Machine) vetoAllNodes(g *group, mem *member) {
-	g.roamPause = min(max(2*g.roamPause, m.opts.RetryAfter), m.opts.VetoTimeout)
 	if g.phase == Starting {
 		g.stopRoaming()
 	}
-	m.veto(g, &mem.Shape, allNodes, max(g.roamPause, time.Millisecond))
+	m.veto(g, &mem.Shape, allNodes, g.nextPause())
 	mem.retries = 0
+}
+
+// nextPause doubles the pause between two attempts that find no node.
+func (g *group) nextPause() time.Duration {
+	g.roamPause = min(max(2*g.roamPause, g.opts.RetryAfter), g.opts.VetoTimeout)
+	return max(g.roamPause, time.Millisecond)
 }
 
 // excludes reports whether a valid veto applies to a node.

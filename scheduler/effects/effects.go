@@ -163,7 +163,8 @@ func (e *Effects) Do(d core.Decision) {
 			return
 		}
 		write := &explainWrite{Explain: d, decided: e.cfg.Clock.Now()}
-		e.work(d.Gang).explain = write
+		w := e.work(d.Gang)
+		w.explain = write.after(w.explain)
 		e.queue.AddAfter(d.Gang, write.due().Sub(write.decided))
 	case core.ExplainExtra:
 		// Use a separate key, so that this write does not replace the gang's own verdict.
@@ -281,9 +282,7 @@ func (e *Effects) putBack(id gang.ID, failed work) {
 	if failed.reservation != nil {
 		w.reservation = w.reservation.after(failed.reservation)
 	}
-	if w.explain == nil {
-		w.explain = failed.explain
-	}
+	w.explain = w.explain.after(failed.explain)
 	if w.status == nil {
 		w.status = failed.status
 	}

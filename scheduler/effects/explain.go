@@ -28,6 +28,22 @@ type explainWrite struct {
 	decided time.Time
 	// These flags record that the event or the condition was already written, so that a retry does not write it again.
 	evented, conditioned bool
+	// evictions is an earlier verdict whose event is still sent, because it tells the gang's owner which pods were evicted.
+	evictions *explainWrite
+}
+
+// after returns the write that replaces an earlier one. Both can be nil.
+func (w *explainWrite) after(earlier *explainWrite) *explainWrite {
+	switch {
+	case w == nil:
+		return earlier
+	case earlier == nil || w.Verdict.Code == gang.MakingRoom:
+	case earlier.Verdict.Code == gang.MakingRoom && !earlier.evented:
+		w.evictions, earlier.evictions = earlier, nil
+	case w.evictions == nil:
+		w.evictions = earlier.evictions
+	}
+	return w
 }
 
 // due returns the time at which to publish the gang's verdict (the explanation of its state), unless a newer verdict
@@ -45,6 +61,12 @@ func (w *explainWrite) due() time.Time {
 // publishVerdict explains a gang's state in an event and in a pod condition.
 func (e *Effects) publishVerdict(ctx context.Context, w *explainWrite) error {
 	waiting := e.representative(w)
+	if w.evictions != nil {
+		if err := e.sendVerdict(ctx, w.evictions, waiting); err != nil {
+			return fmt.Errorf("send event: %w", err)
+		}
+		w.evictions = nil
+	}
 	if !w.evented {
 		if err := e.sendVerdict(ctx, w, waiting); err != nil {
 			return fmt.Errorf("send event: %w", err)

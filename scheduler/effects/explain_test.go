@@ -62,6 +62,20 @@ func TestVerdictIsShownByOneEventAndOneCondition(t *testing.T) {
 	}
 }
 
+func TestEvictionsAreReportedEvenIfTheGangStartsAtOnce(t *testing.T) {
+	b := newBench(t)
+	d := b.addPod("d")
+	for _, code := range []gang.Code{gang.NoRoom, gang.MakingRoom, gang.Reserved, gang.Running} {
+		b.Do(explain(driver, app, code, d))
+		b.clock.Step(time.Millisecond)
+	}
+	b.flush(app)
+	got := b.events()
+	if slices.Sort(got); len(got) != 2 || !strings.Contains(got[0], "GangMakingRoom") || !strings.Contains(got[1], "GangRunning") {
+		t.Errorf("events %q", got)
+	}
+}
+
 func TestOnlyLackOfCapacityCallsTheAutoscaler(t *testing.T) {
 	for code, reason := range map[gang.Code]string{
 		gang.NoRoom: v1.PodReasonUnschedulable, gang.TooBig: v1.PodReasonUnschedulable, gang.Behind: v1.PodReasonUnschedulable,

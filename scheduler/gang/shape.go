@@ -40,8 +40,10 @@ type Shape struct {
 	// HasPodAffinity is true if the pod has a constraint that depends on other pods: required pod affinity,
 	// anti-affinity or topology spread.
 	HasPodAffinity bool `json:"podAffinity,omitempty"`
-	// Repels lists the terms of the pod's required anti-affinity.
-	Repels []Repulsion `json:"repels,omitempty"`
+	// Attracts, Repels and Spreads list those constraints. Anti-affinity also keeps the selected pods away from this pod.
+	Attracts []PodTerm `json:"attracts,omitempty"`
+	Repels   []PodTerm `json:"repels,omitempty"`
+	Spreads  []Spread  `json:"spreads,omitempty"`
 	// Pool restricts a plan to the nodes whose quota the scheduler has checked. It is not a property of the pod, so it is not
 	// part of the Signature.
 	Pool *Pool `json:"pool,omitempty"`

@@ -68,6 +68,7 @@ const (
 	HostPort      Constraint = "host port in use"
 	Unaligned     Constraint = "no NUMA zone with enough of all"
 	ZonesUnknown  Constraint = "NUMA zones not reported yet"
+	OtherPods     Constraint = "pod affinity or topology spread"
 	Excluded      Constraint = "vetoed by the member's own cycle"
 
 	NoSharedGPUs       Constraint = "no shared GPUs"

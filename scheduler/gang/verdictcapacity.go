@@ -127,8 +127,11 @@ func (v Verdict) vetoed() Words {
 	if v.Veto.Pod != "" {
 		w.Fix = "Check the volumes, pod affinity and claims of pod " + v.Veto.Pod + "."
 	}
-	if v.Veto.Check == "InterPodAffinity" {
+	switch v.Veto.Check {
+	case "InterPodAffinity":
 		w.Fix += " The anti-affinity of a running pod can also exclude a node."
+	case "PodTopologySpread":
+		w.Fix = "Check the topologySpreadConstraints of " + cmp.Or(v.Veto.Pod, "the pods") + ". Full and tainted nodes also count as domains."
 	}
 	reason := strings.TrimSuffix(v.Veto.Reason, ".")
 	w.Summary = "can't start yet: " + cmp.Or(reason, "kube-scheduler's own checks refuse the nodes")

@@ -45,6 +45,7 @@ func (c *change) View() cluster.View {
 	if len(touched) > 0 {
 		v = cluster.View{Rows: slices.Clone(v.Rows), Soft: v.Soft, Images: v.Images}
 	}
+	v.Gone = c.IsOver
 	for node := range touched {
 		if i, ok := find(v.Rows, node); ok {
 			v.Rows[i], _ = c.Row(node)
@@ -52,6 +53,9 @@ func (c *change) View() cluster.View {
 	}
 	return v
 }
+
+// IsOver reports whether a gang is assumed to have ended.
+func (c *change) IsOver(id gang.ID) bool { return c.over[id] }
 
 // touched returns the nodes that the change affects.
 func (c *change) touched() map[string]bool {

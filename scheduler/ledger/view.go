@@ -132,6 +132,7 @@ func minusSlot(row cluster.Row, s *Slot) cluster.Row {
 // nodes in the set on, or all nodes if that set is nil.
 func (b *Book) Without(gone func(gang.ID) bool, on map[string]bool) cluster.View {
 	v := b.table.Without(gone, on)
+	v.Gone = gone
 	for i := range v.Rows {
 		for _, s := range b.mayCount(v.Rows[i].Node.Name) {
 			if s.KeptFor == "" && !gone(s.Gang) && b.Counts(s) {

@@ -65,7 +65,8 @@ func rankingFor(v cluster.View, r *Request) *ranking {
 
 func (r *Request) isIndexable() bool {
 	_, packs := r.Strategy.(Pack)
-	return (packs || r.Strategy == nil) && len(r.Wants) == 1 && r.Wants[0].Shape.GPUs == nil && len(r.Near.Levels)+len(r.NearByRole) == 0
+	return (packs || r.Strategy == nil) && len(r.Wants) == 1 && r.Wants[0].Shape.GPUs == nil &&
+		len(r.Near.Levels)+len(r.NearByRole) == 0 && !r.HasRules()
 }
 
 // track returns the entry of a shape, and marks it as the most recently planned.

@@ -129,6 +129,8 @@ func missing(w *Want, members int, short lacks) resource.Vector {
 func (p *plan) otherLack(w, i int) gang.Constraint {
 	s, zones := &p.wants[w].Shape, p.view.Rows[i].Zones
 	switch {
+	case p.allowed(w, i, 1) == 0:
+		return gang.OtherPods
 	case p.gpusOn(i).Times(s.GPUDemand(), 1) == 0 && s.GPUs == nil:
 		return gang.PartlyUsedGPUs
 	case p.gpusOn(i).Times(s.GPUDemand(), 1) == 0, !s.Request.Fits(*p.free(i)):

@@ -72,6 +72,7 @@ type plan struct {
 	ports    map[int]map[string]bool   // by row: host ports that this plan takes
 	aligned  map[int][]*numa.Demand    // by row: NUMA demands that this plan adds
 	gpus     map[int][]*gpushare.State // by row: the state of shared GPUs after each placement
+	censuses map[*Rule]*census
 	shares   []Share
 	rows     []int // for each entry of shares, the index of its node in the view
 
@@ -101,6 +102,7 @@ func (p *plan) reset() {
 	clear(p.ports)
 	clear(p.aligned)
 	clear(p.gpus)
+	clear(p.censuses)
 	p.shares, p.rows = nil, nil
 }
 
@@ -191,14 +193,16 @@ func (p *plan) place(order []int) (want, placed int, ok bool) {
 
 // times returns how many pods of Want w currently fit on node i, up to limit.
 func (p *plan) times(w, i, limit int) int {
-	limit = p.fits(w, i, limit)
+	if limit = p.fits(w, i, limit); limit > 0 && len(p.wants[w].Obeys) > 0 {
+		limit = p.allowed(w, i, limit)
+	}
 	if s := &p.wants[w].Shape; s.Aligned != nil && limit > 0 {
 		return p.view.Rows[i].Zones.Times(s.Aligned, p.aligned[i], limit)
 	}
 	return limit
 }
 
-// fits returns how many pods of Want w fit on node i, up to limit. Unlike the times method, it ignores NUMA zones.
+// fits returns how many pods of Want w fit on node i, up to limit. Unlike the times method, it ignores NUMA zones and rules.
 func (p *plan) fits(w, i, limit int) int {
 	s := &p.wants[w].Shape
 	if len(s.HostPorts) > 0 {
@@ -226,6 +230,7 @@ func (p *plan) take(w, i, count int) {
 		p.ports[i][port] = true
 	}
 	p.align(s, i, count)
+	p.countInRules(w, i, count)
 	p.shares = append(p.shares, Share{Want: w, Node: p.view.Rows[i].Node.Name, Count: count})
 	p.rows = append(p.rows, i)
 }
@@ -259,6 +264,7 @@ func (p *plan) undo(mark int) {
 			delete(p.ports[i], port)
 		}
 		p.align(s, i, -share.Count)
+		p.countInRules(share.Want, i, -share.Count)
 	}
 	p.shares, p.rows = p.shares[:mark], p.rows[:mark]
 }

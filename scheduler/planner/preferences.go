@@ -76,8 +76,18 @@ func (p *plan) points(w, i int) int {
 	return int(sum)
 }
 
-// fill uses the placement strategy to place up to count pods of Want w, starting with the most preferred nodes.
-func (p *plan) fill(w, count int) int {
+// fill places up to count pods of Want w. Under an Even rule, each pod can make room in the other domains.
+func (p *plan) fill(w, count int) (placed int) {
+	for {
+		more := p.fillOnce(w, count-placed)
+		if placed += more; placed == count || more == 0 || len(p.wants[w].Obeys) == 0 {
+			return placed
+		}
+	}
+}
+
+// fillOnce uses the placement strategy to place up to count pods of Want w, starting with the most preferred nodes.
+func (p *plan) fillOnce(w, count int) int {
 	if len(p.preferences[w].rows) == 0 {
 		return p.strategy.fill(p, w, count)
 	}

@@ -15,6 +15,10 @@ type Want struct {
 	Role  string
 	Shape gang.Shape
 	Count int
+	// Pods describes the pods that exist already.
+	Pods gang.Labeled
+	// Obeys lists the rules that limit these pods, and CountsIn lists the rules that count them.
+	Obeys, CountsIn []*Rule
 }
 
 // Request is a set of members to place together.
@@ -68,11 +72,12 @@ func (r *Request) Exact() bool {
 			return false
 		}
 	}
-	return len(r.Wants) < 2 || (len(r.Wants) == 2 && min(r.Wants[0].Count, r.Wants[1].Count) == 1)
+	return len(r.Wants) < 2 || (len(r.Wants) == 2 && !r.HasRules() && min(r.Wants[0].Count, r.Wants[1].Count) == 1)
 }
 
 // Unvetoed returns a copy of the request without the exclusions that result from failed scheduling cycles.
 func (r Request) Unvetoed() Request {
+	r = r.WithoutRules()
 	r.Excluded, r.Near.Excluded = nil, nil
 	if len(r.NearByRole) > 0 {
 		r.NearByRole = maps.Clone(r.NearByRole)
@@ -87,7 +92,7 @@ func (r Request) Unvetoed() Request {
 // Anywhere reports whether the choice of nodes is restricted only by the pods' own requests and constraints (their
 // shapes).
 func (r *Request) Anywhere() bool {
-	return r.Excluded == nil && len(r.Near.Levels)+len(r.NearByRole) == 0
+	return r.Excluded == nil && len(r.Near.Levels)+len(r.NearByRole) == 0 && !r.HasRules()
 }
 
 // dropPreferences removes the optional topology constraints of the roles, because optional constraints must not prevent

@@ -30,9 +30,12 @@ func (p *plan) placeByCost(w, count int) int {
 	p.offers = q
 	best := ordered.NewHeap(cheaper, q...)
 	placed := 0
-	for ; placed < count && best.Len() > 0; placed++ {
+	for placed < count && best.Len() > 0 {
 		row := best.Items()[0].row
-		p.take(w, row, 1)
+		if p.allowed(w, row, 1) > 0 { // A pod on another node might have filled the domain.
+			p.take(w, row, 1)
+			placed++
+		}
 		if p.times(w, row, 1) == 0 {
 			best.Pop()
 			continue

@@ -31,7 +31,7 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 	if id != "" {
 		e.Member = &core.Member{
 			ID: podID(p), Namespace: p.Namespace, Name: p.Name, Gang: id, Role: role,
-			Shape: s, Created: p.CreationTimestamp.Time, Priority: int64(ptr.Deref(p.Spec.Priority, 0)),
+			Shape: s, Labels: p.Labels, Created: p.CreationTimestamp.Time, Priority: int64(ptr.Deref(p.Spec.Priority, 0)),
 			NeverPreempts: ptr.Deref(p.Spec.PreemptionPolicy, v1.PreemptLowerPriority) == v1.PreemptNever,
 			Starting:      role == RoleDriver && !ready(p),
 			ReplicaType:   p.Labels[replicaTypeLabel],
@@ -50,9 +50,9 @@ func podSet(p *v1.Pod, s gang.Shape, id gang.ID, role string) core.PodSet {
 		e.Member.Saved, _ = lastCheckpoint(p.Annotations)
 		if p.Spec.NodeName != "" {
 			e.Member.Bound = changedAt(p, v1.PodScheduled, v1.ConditionTrue)
-		} else {
-			e.Member.Labels = p.Labels
 		}
+	} else {
+		e.Labels, e.Repels = p.Labels, s.Repels
 	}
 	return e
 }

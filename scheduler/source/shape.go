@@ -7,14 +7,13 @@ import (
 	v1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/scheduler/gang"
-	"muster.sh/muster/scheduler/ordered"
 )
 
 // ShapeOf returns the properties of a pod that affect placement.
 func ShapeOf(p *v1.Pod) gang.Shape {
 	return gang.Shape{
 		Request:            podRequest(p),
-		Affinity:           affinity(&p.Spec),
+		Affinity:           nodeAffinity(&p.Spec),
 		Tolerations:        tolerations(p.Spec.Tolerations),
 		HostPorts:          hostPorts(&p.Spec),
 		Aligned:            Demand(p),
@@ -23,21 +22,19 @@ func ShapeOf(p *v1.Pod) gang.Shape {
 		HasSoftPodAffinity: hasSoftPodAffinity(&p.Spec),
 		NeedsFullCycle:     needsFullCycle(&p.Spec),
 		HasPodAffinity:     hasPodAffinity(&p.Spec),
+		Attracts:           attractions(p),
 		Repels:             repulsions(p),
+		Spreads:            spreads(p),
 	}
 }
 
 // nowhere is a requirement that no node meets.
 var nowhere = gang.Requirement{Key: "metadata.name", Operator: gang.In, Field: true}
 
-// affinity combines the node selector and the required node affinity into alternative terms. As in Kubernetes, an
+// nodeAffinity combines the node selector and the required node affinity into alternative terms. As in Kubernetes, an
 // affinity whose terms are all empty matches no node.
-func affinity(spec *v1.PodSpec) []gang.Term {
-	var selector gang.Term
-	for _, key := range ordered.Keys(spec.NodeSelector) {
-		selector = append(selector, gang.Requirement{Key: key, Operator: gang.In, Values: []string{spec.NodeSelector[key]}})
-	}
-	required := requiredNodeAffinity(spec)
+func nodeAffinity(spec *v1.PodSpec) []gang.Term {
+	selector, required := equalities(spec.NodeSelector), requiredNodeAffinity(spec)
 	if required == nil {
 		if selector == nil {
 			return nil
@@ -142,32 +139,6 @@ func hasPodAffinity(spec *v1.PodSpec) bool {
 	return slices.ContainsFunc(spec.TopologySpreadConstraints, func(c v1.TopologySpreadConstraint) bool {
 		return c.WhenUnsatisfiable == v1.DoNotSchedule
 	})
-}
-
-// repulsions converts the required anti-affinity of a pod. A namespace selector counts as matching all namespaces.
-func repulsions(p *v1.Pod) (all []gang.Repulsion) {
-	if p.Spec.Affinity == nil || p.Spec.Affinity.PodAntiAffinity == nil {
-		return nil
-	}
-	for _, term := range p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution {
-		if term.LabelSelector == nil { // It selects no pod.
-			continue
-		}
-		r := gang.Repulsion{TopologyKey: term.TopologyKey}
-		if term.NamespaceSelector == nil {
-			if r.Namespaces = term.Namespaces; len(r.Namespaces) == 0 {
-				r.Namespaces = []string{p.Namespace}
-			}
-		}
-		for _, key := range ordered.Keys(term.LabelSelector.MatchLabels) {
-			r.Selector = append(r.Selector, gang.Requirement{Key: key, Operator: gang.In, Values: []string{term.LabelSelector.MatchLabels[key]}})
-		}
-		for _, e := range term.LabelSelector.MatchExpressions {
-			r.Selector = append(r.Selector, gang.Requirement{Key: e.Key, Operator: gang.Operator(e.Operator), Values: e.Values})
-		}
-		all = append(all, r)
-	}
-	return all
 }
 
 // bindsToNodes reports whether a volume may restrict the choice of nodes, because the volume is available only on some

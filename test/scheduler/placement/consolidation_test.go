@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/internal/audit"
 	"muster.sh/muster/test/testcluster"
@@ -45,7 +45,7 @@ func TestTheGuidesExampleConsolidatesPods(t *testing.T) {
 	if moved != webs-1 {
 		t.Errorf("%d pods of the Deployment are new, want %d", moved, webs-1)
 	}
-	checkEvents(ctx, t, c)
+	awaitEvents(ctx, t, c)
 	c.Gangs = func(tl *audit.Timeline) []audit.Gang {
 		return []audit.Gang{gangOf(tl, "web-", 1), gangOf(tl, "train-", trains)}
 	}
@@ -93,23 +93,24 @@ func gangOf(tl *audit.Timeline, prefix string, minimum int) audit.Gang {
 	})
 }
 
-// checkEvents checks for the events that the guide describes.
-func checkEvents(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
+// awaitEvents waits for the events that the guide describes.
+func awaitEvents(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 	t.Helper()
-	list, err := c.Client().EventsV1().Events(testcluster.Namespace).List(ctx, metav1.ListOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
 	waits, moved := 0, 0
-	for _, e := range list.Items {
-		switch {
-		case e.Reason == "GangMakingRoom" && e.Regarding.Name == "train" && strings.Contains(e.Note, "2 pods of web-"):
-			waits++
-		case e.Reason == "Evicted" && strings.HasPrefix(e.Regarding.Name, "web-") && strings.Contains(e.Note, "to free capacity for train"):
-			moved++
+	err := c.AwaitAll(ctx, corev1.SchemeGroupVersion.WithResource("events"), "they report the moves", func(all []unstructured.Unstructured) bool {
+		waits, moved = 0, 0
+		for _, e := range all {
+			about, _, _ := unstructured.NestedString(e.Object, "involvedObject", "name")
+			switch note, _ := e.Object["message"].(string); {
+			case e.Object["reason"] == "GangMakingRoom" && about == "train" && strings.Contains(note, "2 pods of web-"):
+				waits++
+			case e.Object["reason"] == "Evicted" && strings.HasPrefix(about, "web-") && strings.Contains(note, "to free capacity for train"):
+				moved++
+			}
 		}
-	}
-	if waits != 1 || moved != webs-1 {
-		t.Errorf("got %d events for the Job and %d for moved pods", waits, moved)
+		return waits >= 1 && moved >= webs-1
+	})
+	if err != nil || waits != 1 || moved != webs-1 {
+		t.Errorf("got %d events for the Job and %d for moved pods: %v", waits, moved, err)
 	}
 }
