@@ -84,7 +84,7 @@ var storeChecks = []storeCheck{
 		Level: Warning, Problem: "The metrics store has too few samples per minute, so charts have gaps and alerts may not fire.",
 		Fix: "Scrape the kubelets and Muster every 15 seconds. " + metricsGuide,
 	}},
-	{`count by (job) (up{job=~"kubelet|kubelet-cadvisor|muster-.+"} == 0 and max_over_time(up[30s]) == 0)`, "job", Finding{
+	{`count by (job) (up{job=~"kubelet|kubelet-cadvisor|muster-.+"} == 0 and max_over_time(up[30s]) == 0 and up offset 30s)`, "job", Finding{
 		Level: Warning, Problem: "The metrics store cannot scrape some targets of these jobs: %s.",
 		Fix: "Check that these components are running. The store's page /targets shows each error. " + metricsGuide,
 	}},

@@ -28,7 +28,10 @@ func (c *Caller) RestConfig() (string, *rest.Config, error) {
 		if err != nil {
 			return "", nil, err
 		}
-		return cmp.Or(*c.Flags.Namespace, current.Namespace, current.defaultNamespace()), current.kubernetes(), nil
+		if *c.Flags.Namespace == "" && current.Namespace == "" {
+			current.Namespace = current.defaultNamespace()
+		}
+		return cmp.Or(*c.Flags.Namespace, current.Namespace), current.kubernetes(), nil
 	}
 	namespace, _, err := c.Flags.ToRawKubeConfigLoader().Namespace()
 	if err != nil {

@@ -3,6 +3,7 @@ package apiclient
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -149,8 +150,8 @@ func ServerURL(text string) (string, error) {
 	return strings.TrimRight(address.String(), "/"), nil
 }
 
-// defaultNamespace returns the namespace of the token's service account, as the server does, or "default" for other
-// tokens.
+// defaultNamespace returns the namespace of the token's service account, or else asks the server, which knows the user's team.
+// If that fails, the command's own request reports the error.
 func (l *Login) defaultNamespace() string {
 	token := l.Token
 	if text, err := userfile.ReadContent(l.TokenFile); err == nil {
@@ -164,7 +165,13 @@ func (l *Login) defaultNamespace() string {
 		namespace, _, _ := strings.Cut(account, ":")
 		return namespace
 	}
-	return metav1.NamespaceDefault
+	var me Identity
+	if s, err := l.Connect(); err == nil {
+		ctx, cancel := context.WithTimeout(context.Background(), identityTimeout)
+		defer cancel()
+		me, _ = s.Me(ctx)
+	}
+	return cmp.Or(me.Namespace, metav1.NamespaceDefault)
 }
 
 // IsLocal reports whether a server URL has a loopback host, as it does with port forwarding.

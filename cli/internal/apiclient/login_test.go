@@ -64,3 +64,20 @@ func TestLoginPrecedence(t *testing.T) {
 
 // newTestCaller returns a Caller that has not loaded its login yet.
 func newTestCaller() *Caller { return &Caller{Flags: genericclioptions.NewConfigFlags(false)} }
+
+func TestATokenFromTheEnvironmentUsesTheNamespaceOfItsTeam(t *testing.T) {
+	clitest.Isolate(t)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/me" && r.Header.Get("Authorization") == "Bearer of-ann" {
+			_, _ = w.Write([]byte(`{"name": "ann", "namespace": "nlp"}`))
+		}
+	}))
+	defer server.Close()
+	t.Setenv(ServerVariable, server.URL)
+	for token, want := range map[string]string{"of-ann": "nlp", "expired": "default"} {
+		t.Setenv(TokenVariable, token)
+		if got, _, err := newTestCaller().RestConfig(); got != want || err != nil {
+			t.Errorf("token %s: got namespace %q, want %q: %v", token, got, want, err)
+		}
+	}
+}

@@ -155,6 +155,21 @@ func (s *Server) Open(ctx context.Context, q Request) (io.ReadCloser, error) {
 // maxAttempts limits how often a request is sent if the server responds with Retry-After.
 const maxAttempts = 5
 
+// Identity is the user of a token, and that user's default namespace.
+type Identity struct {
+	Name      string `json:"name"`
+	Namespace string `json:"namespace"`
+}
+
+// identityTimeout limits the wait for a default namespace.
+const identityTimeout = 10 * time.Second
+
+// Me returns the identity of the login's token.
+func (s *Server) Me(ctx context.Context) (me Identity, err error) {
+	err = s.Get(ctx, "/v1/me", &me)
+	return me, err
+}
+
 // JobsPath is the path of the job collection in the HTTP API.
 const JobsPath = "/v1/jobs"
 

@@ -103,20 +103,14 @@ func readToken(l *apiclient.Login, c *apiclient.Caller, in io.Reader, fromStdin 
 // maxTokenBytes limits how much of standard input is read as a token.
 const maxTokenBytes = 64 << 10
 
-// identity is the response of /v1/me.
-type identity struct {
-	Name      string `json:"name"`
-	Namespace string `json:"namespace"`
-}
-
 // signIn verifies the token with the server, and saves the login.
 func signIn(cmd *cobra.Command, l *apiclient.Login) error {
 	s, err := l.Connect()
 	if err != nil {
 		return err
 	}
-	var me identity
-	if err := s.Get(cmd.Context(), "/v1/me", &me); err != nil {
+	me, err := s.Me(cmd.Context())
+	if err != nil {
 		return err
 	}
 	l.Namespace = cmp.Or(l.Namespace, me.Namespace)
