@@ -3,6 +3,7 @@ package core
 import (
 	"time"
 
+	"muster.sh/muster/scheduler/booking"
 	"muster.sh/muster/scheduler/gang"
 )
 
@@ -38,6 +39,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Unknown: "it waits for workloads that do not end by themselves"}
 	case b == nil && g.isVetoed():
 		return &Start{Unknown: "kube-scheduler has rejected the nodes that have capacity"}
+	case b == nil && !g.bookedFor.IsZero():
+		return &Start{Unknown: "its reserved time was given up", Moved: booking.TookCapacity}
 	case b == nil:
 		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
 	case !b.Known:
