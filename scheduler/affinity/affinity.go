@@ -82,9 +82,20 @@ type translation struct {
 	wants []planner.Want
 }
 
+// maxTerms limits the number of shapes and terms in a request, which tenants choose. Each of them costs a scan of other pods.
+const maxTerms = 64
+
 // AddRules adds the rules for the constraints of a request's pods, and for the anti-affinity of other pods to them. nodes lists
 // all nodes.
 func (x *Index) AddRules(r *planner.Request, nodes cluster.View) {
+	terms := len(r.Wants)
+	for i := range r.Wants {
+		s := &r.Wants[i].Shape
+		terms += len(s.Repels) + len(s.Attracts) + len(s.Spreads)
+	}
+	if terms > maxTerms {
+		return
+	}
 	t := translation{x, nodes, r.Wants}
 	for i := range r.Wants {
 		w := &r.Wants[i]
