@@ -103,6 +103,11 @@ func (h *Hold) isRepelledBy(l planner.Layout) bool {
 	return false
 }
 
+// conflictsWith reports whether anti-affinity keeps pods of two gangs apart.
+func (h *Hold) conflictsWith(other *Hold) bool {
+	return slices.ContainsFunc(other.Request.Wants, func(w planner.Want) bool { return !Holds{h}.Repelling(w.Shape.Repels, w.Pods).IsEmpty() })
+}
+
 // avoidDomains returns a request that excludes the nodes from which any of its pods would repel the gangs of the holds.
 func (all Holds) avoidDomains(r planner.Request) planner.Request {
 	for i := range r.Wants {

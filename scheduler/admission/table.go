@@ -233,7 +233,7 @@ func (t *Table) CanPromise(h *Hold) bool {
 		ahead[i] = earlier.standing()
 	}
 	return t.cluster.Queues.IsUnrivaled(h.standing(), ahead) && !slices.ContainsFunc(against, func(earlier *Hold) bool {
-		return t.shareLimit(&h.Claim, &earlier.Claim) || slices.ContainsFunc(h.On, earlier.Covers) ||
+		return t.shareLimit(&h.Claim, &earlier.Claim) || slices.ContainsFunc(h.On, earlier.Covers) || h.conflictsWith(earlier) ||
 			!earlier.Promised && slices.ContainsFunc(h.On, earlier.suits)
 	})
 }

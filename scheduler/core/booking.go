@@ -76,13 +76,13 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 		if h != nil && h.Class == class && h.Entry == rank.Entry && h.Entitled == rank.Entitled && h.Asks.Equal(rank.Asks) {
 			return h
 		}
-		n := g.need()
+		n := g.needToBook()
 		h = m.holds.Hold(&admission.Claim{Rank: rank, Class: class, Demand: g.demand(n), Runtime: g.expectedRuntime()})
 		h.Pods = m.request(g, n).Request
 		h.Pods.MinFree = resource.Vector{} // Otherwise the booking would cover all nodes.
 		return h
 	}
-	n, isNew := g.need(), m.holds.Of(g.decl.ID) == nil
+	n, isNew := g.needToBook(), m.holds.Of(g.decl.ID) == nil
 	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
 	if m.renew(h); isNew && g.searchObstacle > admission.Capacity { // The hold that barred its victims has probably ended.
 		m.hastenSearches(func(other *admission.Hold) bool { return other == h })

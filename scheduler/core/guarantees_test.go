@@ -173,10 +173,12 @@ func TestGuaranteeOfAStart(t *testing.T) {
 	})
 }
 
+func TestGuaranteeThatEvictionsEnd(t *testing.T) { checkThatEvictionsEnd(t, newSite) }
+
 // CPUs, memory and GPUs can all be scarce, and no workload ends.
-func TestGuaranteeThatEvictionsEnd(t *testing.T) {
+func checkThatEvictionsEnd(t *testing.T, draw func(*rapid.T) *site) {
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt).withFlavorShares()
+		c := draw(rt).withFlavorShares()
 		for i := range c.number("workloads", 4, 6) {
 			w := c.anyJob(0)
 			if i%2 == 0 { // Cycles need two queues that compete.
@@ -193,11 +195,13 @@ func TestGuaranteeThatEvictionsEnd(t *testing.T) {
 	})
 }
 
+func TestGuaranteeOfPromises(t *testing.T) { checkPromises(t, newSite) }
+
 // Jobs of one priority keep arriving, can raise their minimum, and end within their declared runtimes.
-func TestGuaranteeOfPromises(t *testing.T) {
+func checkPromises(t *testing.T, draw func(*rapid.T) *site) {
 	promises := 0
 	rapid.Check(t, func(rt *rapid.T) {
-		c := newSite(rt).withFlavorShares()
+		c := draw(rt).withFlavorShares()
 		promised, observe := map[gang.ID]time.Time{}, c.Observe
 		c.Observe = func(e core.Stamped, out []core.Decision) {
 			observe(e, out)

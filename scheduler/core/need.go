@@ -26,6 +26,8 @@ type need struct {
 	absent int
 	// elastic is true if the members are optional.
 	elastic bool
+	// books is true if the request is for a hold.
+	books bool
 }
 
 type expectation struct {
@@ -88,6 +90,12 @@ func (g *group) need() need {
 		}
 	}
 	n.fromAnyRole(free, g.slotsLackingOfAnyRole(have))
+	return n
+}
+
+func (g *group) needToBook() need {
+	n := g.need()
+	n.books = true
 	return n
 }
 
@@ -176,8 +184,7 @@ func (m *Machine) request(g *group, n need) request {
 		r.MinFree = g.minResources()
 	}
 	g.addTopology(&r.Request)
-	// Rules are expensive, and most gangs start without them.
-	if r.Wants, r.keys = g.wants(n); g.phase == Waiting && g.veto != (gang.Veto{}) {
+	if r.Wants, r.keys = g.wants(n); g.needsRules(n.books || m.holds.Of(g.decl.ID) != nil) {
 		m.neighbors.AddRules(&r.Request, m.book.Empty())
 	}
 	if !r.MinFree.IsZero() { // Pods that are created later are assumed to use the same node pool, unless that pool is too small for them.

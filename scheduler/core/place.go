@@ -1,6 +1,8 @@
 package core
 
 import (
+	"cmp"
+
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -33,7 +35,7 @@ func (m *Machine) tryStart(g *group) {
 	}
 	g.attempt.failed, g.attempt.changes, g.checks.fitsLaterIn = true, m.book.Changes(), 0
 	if d.Verdict.RuledOut[gang.OtherPods] > 0 {
-		d.Verdict.Code, d.Verdict.Veto = gang.Vetoed, g.veto
+		d.Verdict.Code, d.Verdict.Veto = gang.Vetoed, cmp.Or(g.veto, gang.ByOtherPods)
 	}
 	g.attempt.verdict = m.whyNotPlaced(g, r.Request, d.Verdict)
 	if g.attempt.blocksOthers {

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -133,4 +134,37 @@ func (c *site) zones(key string, size int) (domain func(node string) string) {
 		c.SetNode(n)
 	}
 	return func(node string) string { return c.Nodes[node].Labels[key] }
+}
+
+// newRepellingSite returns a site whose workloads have one of three labels, and often anti-affinity to one of them.
+func newRepellingSite(t *rapid.T) *site {
+	c := newSite(t)
+	for i, name := range slices.Sorted(maps.Keys(c.Nodes)) {
+		n := c.Nodes[name]
+		n.Labels = map[string]string{"host": name, "zone": fmt.Sprint(i / 2)}
+		c.SetNode(n)
+	}
+	repels := func(a, b *core.Member, x, y string) bool {
+		return slices.ContainsFunc(a.Shape.Repels, func(term gang.PodTerm) bool {
+			_, has := b.Labels[term.Selector[0].Key]
+			return has && c.Nodes[x].Labels[term.TopologyKey] == c.Nodes[y].Labels[term.TopologyKey]
+		})
+	}
+	c.Conflict = func(a, b *core.Member, x, y string) bool { return repels(a, b, x, y) || repels(b, a, y, x) }
+	c.constrain = func(w *workload) {
+		color := rapid.SampledFrom([]string{"red", "green", "blue"})
+		if w.labels, w.spark = map[string]string{color.Draw(t, "label"): ""}, false; c.chance("repels", 1) {
+			key := rapid.SampledFrom([]string{"host", "zone"}).Draw(t, "topology")
+			w.shape.Repels = []gang.PodTerm{{TopologyKey: key, Selector: gang.Term{{Key: color.Draw(t, "repelled"), Operator: gang.Exists}}}}
+			w.shape.NeedsFullCycle, w.shape.HasPodAffinity = true, true
+		}
+		t.Logf("the next workload has %v and repels %v", w.labels, w.shape.Repels)
+	}
+	return c
+}
+
+func TestGuaranteeOfPromisesBesideAntiAffinity(t *testing.T) { checkPromises(t, newRepellingSite) }
+
+func TestGuaranteeThatEvictionsEndBesideAntiAffinity(t *testing.T) {
+	checkThatEvictionsEnd(t, newRepellingSite)
 }

@@ -25,6 +25,8 @@ type site struct {
 	leaves  []string
 	pools   [][]string
 	flavors [][]string
+	// constrain, if set, changes each workload that create submits.
+	constrain func(*workload)
 }
 
 const gpusPerNode = 4
@@ -157,6 +159,9 @@ func (c *site) create(w workload, copies int) (last *workload) {
 	if c.chance("restart", 7) {
 		c.t.Log("restart")
 		c.Restart()
+	}
+	if c.constrain != nil {
+		c.constrain(&w)
 	}
 	for range copies {
 		last = c.addCopy(w)

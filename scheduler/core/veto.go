@@ -83,6 +83,12 @@ func (g *group) isVetoed() bool {
 		g.phase == Waiting && (g.obeysRules || g.attempts > 0 && g.attempt.verdict.Code == gang.Vetoed)
 }
 
+// needsRules reports whether a gang's plans must follow its relations to other pods. Rules are expensive, and most gangs start
+// without them. A booked gang needs them, because a rejected start would cost its booking.
+func (g *group) needsRules(isBooked bool) bool {
+	return g.phase == Waiting && (isBooked || g.obeysRules || g.veto != gang.Veto{})
+}
+
 func vetoOf(e Parked, node string, mem *member) gang.Veto {
 	if mem.roams && e.Node == "" {
 		node = ""

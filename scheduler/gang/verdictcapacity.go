@@ -120,6 +120,9 @@ func (v Verdict) noRoom() Words {
 	return w
 }
 
+// ByOtherPods is the veto that the planner predicts from a gang's relations to other pods.
+var ByOtherPods = Veto{Reason: "pod affinity or topology spread excludes the free nodes"}
+
 // vetoed explains a rejection by a kube-scheduler plugin whose rules the gang planner does not model. The plugin's own
 // message comes first, because that message names the missing volume or claim.
 func (v Verdict) vetoed() Words {
@@ -127,10 +130,10 @@ func (v Verdict) vetoed() Words {
 	if v.Veto.Pod != "" {
 		w.Fix = "Check the volumes, pod affinity and claims of pod " + v.Veto.Pod + "."
 	}
-	switch v.Veto.Check {
-	case "InterPodAffinity":
+	switch {
+	case v.Veto.Check == "InterPodAffinity", v.Veto == ByOtherPods:
 		w.Fix += " The anti-affinity of a running pod can also exclude a node."
-	case "PodTopologySpread":
+	case v.Veto.Check == "PodTopologySpread":
 		w.Fix = "Check the topologySpreadConstraints of " + cmp.Or(v.Veto.Pod, "the pods") + ". Full and tainted nodes also count as domains."
 	}
 	reason := strings.TrimSuffix(v.Veto.Reason, ".")

@@ -147,6 +147,7 @@ func (b *Book) Without(gone func(gang.ID) bool, on map[string]bool) cluster.View
 func (b *Book) Empty() cluster.View {
 	if b.emptyAt != b.changes.Nodes {
 		b.empty, b.emptyAt = b.table.Empty().Summed(), b.changes.Nodes
+		b.empty.Gone = func(gang.ID) bool { return true }
 	}
 	return b.empty
 }
