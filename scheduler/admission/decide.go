@@ -157,7 +157,7 @@ func (t *Table) awaitsEnd(j *Job, shares []planner.Share) gang.ID {
 func (j *Job) mayRisk(h *Hold) bool { return j.Evictable && !h.Repairs && !h.Class.IsQuota() }
 
 // placeBeside returns a placement that leaves the binding holds their quota and capacity. If possible, it uses no nodes of the
-// avoided holds. shares is the placement that ignores all holds.
+// avoided holds, which include the binding ones, or else only their spare capacity. shares is the placement that ignores all holds.
 func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Holds) Decision {
 	needsQuota := func(h *Hold) bool { return !t.KeepsQuota(h, &j.Claim) && !t.lendsQuotaTo(h, j) }
 	if (!j.Preempts || j.AwaitsVictims) && slices.ContainsFunc(binding, needsQuota) {
@@ -170,16 +170,24 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 	if slices.ContainsFunc(shares, func(s planner.Share) bool { return avoided.Covers(s.Node) }) {
 		if others, v := j.Plan(t.cluster.Book, avoided.Avoid(r)); v.Code == "" {
 			shares = others
+		} else if others = t.planOnSpare(j, r, avoided); others != nil {
+			return placedOn(others)
 		}
 	}
-	for {
+	for narrowed := r; ; {
 		delayed := binding.Where(func(h *Hold) bool { return !t.KeepsNodes(h, planner.Layout{Wants: r.Wants, Shares: shares}) })
 		if len(delayed) == 0 {
 			return placedOn(shares)
 		}
 		var v gang.Verdict
-		r = delayed.Avoid(r)
-		if shares, v = j.Plan(t.cluster.Book, r); v.Code != "" {
+		narrowed = delayed.Avoid(narrowed)
+		if shares, v = j.Plan(t.cluster.Book, narrowed); v.Code == "" {
+			continue
+		}
+		if len(avoided) > len(binding) || avoided == nil { // Otherwise this was tried above.
+			shares = t.planOnSpare(j, r, binding)
+		}
+		if shares == nil {
 			return Decision{Obstacle: HeldNodes}
 		}
 	}

@@ -64,8 +64,9 @@ type Hold struct {
 	// extended is true if a running gang has raised its runtime since the forecast was made.
 	extended bool
 	book     *ledger.Book
-	// future caches Table.Future for the state in futureIn.
+	// future and spare cache Table.Future and Table.spare for the state in futureIn.
 	future   *booking.Future
+	spare    map[string]resource.Vector
 	futureIn state
 }
 

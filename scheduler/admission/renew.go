@@ -112,7 +112,7 @@ func (t *Table) BeginStep() { t.step++ }
 // Future returns the capacity that a hold expects to become free.
 func (t *Table) Future(h *Hold) *booking.Future {
 	if now := t.state(); h.future == nil || h.futureIn != now {
-		h.future, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank).without(h.precedes))), now
+		h.future, h.spare, h.futureIn = h.Future(t.outlook(h, t.Against(&h.Rank).without(h.precedes))), nil, now
 	}
 	return h.future
 }

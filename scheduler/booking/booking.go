@@ -188,6 +188,19 @@ func (f *Future) Keeps(b *Booking, r planner.Request, held []ledger.Slot) bool {
 	return v.Code == ""
 }
 
+// Spare returns the capacity that the gang leaves free on each booked node at the booked time.
+func (f *Future) Spare(b *Booking) map[string]resource.Vector {
+	txn, spare := f.after(f.endedBy(b.At)), map[string]resource.Vector{}
+	for _, node := range b.On {
+		row, _ := txn.Row(node)
+		spare[node] = row.Free
+	}
+	for _, s := range b.Layout.Shares {
+		spare[s.Node] = spare[s.Node].Sub(b.Layout.Wants[s.Want].Shape.Request.Scale(int64(s.Count)))
+	}
+	return spare
+}
+
 // isNearOthers reports whether members must be placed near members that already have capacity.
 func isNearOthers(r *planner.Request) bool {
 	for _, near := range r.NearByRole {

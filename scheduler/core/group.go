@@ -216,6 +216,8 @@ type choosing struct {
 	// a new pod or label can allow it although no capacity is freed.
 	obeysRules bool
 	recheckAt  time.Time
+	// labels holds the labels of each role, if the gang is a hypothetical variant of a waiting gang.
+	labels map[string]gang.Labeled
 	// ignorePreferences is true if preferred pod affinity no longer lets a member choose its own node.
 	ignorePreferences bool
 	// excludedDomains holds the domains in which members found no node.

@@ -36,6 +36,52 @@ func TestGuaranteeOfBackfill(t *testing.T) {
 	})
 }
 
+// A gang is booked on all nodes, and leaves CPUs on each of them. Long jobs of any queue arrive one by one.
+func TestGuaranteeThatSpareCapacityIsUsed(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf), t: rt}
+		nodes, cores, size := c.number("nodes", 2, 5), c.number("CPUs of the gang", 4, 24), c.number("CPUs of a job", 1, 8)
+		c.nodes(nodes, 32, 8)
+		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(int64(8 * nodes))}, queue.Spec{Name: "other", Backfill: true})
+		c.submit(onePod("blocker", "team", 8, 10*time.Minute, "n0"))
+		w := c.submit(workload{name: "gang", queue: "team", minimum: nodes, replicas: nodes, shape: withGPUs(int64(cores), 8), runtime: time.Hour})
+		job := workload{queue: rapid.SampledFrom([]string{"team", "other"}).Draw(rt, "queue"), shape: withGPUs(int64(size), 0), runtime: 72 * time.Hour}
+		for left := nodes * ((32 - cores) / size); left > 0; left -= job.replicas {
+			job.replicas = c.number("pods", 1, min(left, 6))
+			job.minimum = job.replicas * c.number("is a gang", 0, 1)
+			last := c.addCopy(job)
+			if c.run(2 * time.Second); c.running(last) < job.replicas {
+				c.fail("%s fits beside the booking, and waits\n%s", last.name, c.describe())
+			}
+		}
+		if c.run(11 * time.Minute); w.started.IsZero() {
+			c.fail("the gang is delayed needlessly\n%s", c.describe())
+		}
+	})
+}
+
+// More pods than reclaim.atOnce wait for notices in one pool. Then an urgent job needs the other pool, whose pods have no notice.
+func TestGuaranteeThatNoticesBlockNoOtherPreemption(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newSteady(rt.Fatalf, func(o *core.Options) { o.Reclaim.AtOnce = 3 }), t: rt}
+		c.nodes(2, 32, 8)
+		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(16)}, queue.Spec{Name: "other", Backfill: true, Deserved: gpusOf(0)},
+			queue.Spec{Name: "borrower", Backfill: true, Deserved: gpusOf(0), Notice: new(5 * time.Minute)})
+		c.submit(workload{name: "lent", queue: "borrower", replicas: 8, shape: onNodes(withGPUs(1, 1), "n0")})
+		urgent := onePod("urgent", rapid.SampledFrom([]string{"team", "other"}).Draw(rt, "queue"), 8, time.Hour, "n1")
+		c.submit(onePod("low", urgent.queue, 8, 0, "n1"))
+		sweep := c.submit(workload{name: "sweep", queue: "team", replicas: c.number("pods", 3, 6), shape: onNodes(withGPUs(1, 1), "n0")})
+		c.run(10 * time.Second)
+		if urgent.priority = 1; c.notices != 3 {
+			c.fail("%d pods have a notice, although atOnce is 3\n%s", c.notices, c.describe())
+		}
+		w := c.submit(urgent)
+		if c.run(time.Minute); w.started.IsZero() || c.running(sweep) > 0 {
+			c.fail("the urgent job waits for unrelated notices\n%s", c.describe())
+		}
+	})
+}
+
 // A queue that deserves no GPUs has borrowed the cluster. A team's first jobs exceed the team's share.
 func TestGuaranteeOfReclaim(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {

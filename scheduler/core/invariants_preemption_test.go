@@ -273,8 +273,9 @@ func (s Seen) endsForAReason(pre *preemption.Preemption) error {
 
 func capacityIsKeptForWaitingPreemptor(s Seen) error {
 	m, kept, alone := s.Machine, 0, map[gang.PodID]gang.ID{}
-	if most := max(m.opts.Reclaim.AtOnce, 1); len(m.holds.Preemptions()) > most {
-		return fmt.Errorf("others are evicted for %d gangs at once, and may be for %d", len(m.holds.Preemptions()), most)
+	evicting := slices.DeleteFunc(slices.Clone(m.holds.Preemptions()), func(pre *preemption.Preemption) bool { return pre.AwaitsNotice })
+	if most := max(m.opts.Reclaim.AtOnce, 1); len(evicting) > most {
+		return fmt.Errorf("others are evicted for %d gangs at once, and may be for %d", len(evicting), most)
 	}
 	for _, pre := range m.holds.Preemptions() {
 		id := pre.For

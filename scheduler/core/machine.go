@@ -22,7 +22,7 @@ type Machine struct {
 	synced bool
 	// resuming is true in the step that takes over the state of a previous leader.
 	resuming bool
-	// resumesLeft is the number of gangs that may still try to resume a preemption in that step.
+	// resumesLeft is the number of gangs that may still try to resume a preemption that was not stored, in that step.
 	resumesLeft int
 	epoch       Epoch
 

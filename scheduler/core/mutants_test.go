@@ -183,7 +183,7 @@ var mutantsOfReclaim = []mutant{
 	{"capacity is promised to two gangs", "preempt.go",
 		"Promised: m.holds.Preemptions().Promised(m.book, g.preempts),", ""},
 	{"more preemptions are under way than allowed", "preempt.go",
-		"len(m.holds.Preemptions()) >= max(limits.AtOnce, 1)", "false"},
+		"hasReachedAtOnce(m, g, kind)", "false"},
 }
 
 // mutantsOfShares are bugs in fair shares and growth. The reference shares expose them.
@@ -249,7 +249,7 @@ var mutantsOfScenarios = map[string]mutant{
 	"TestGuaranteeAcrossARestart": {"a new leader restores only promises", "storedholds.go",
 		"if g == nil || !m.deservesHold(g)", "if g == nil || e.Promised.IsZero() || !m.deservesHold(g)"},
 	"TestARestartDuringReclaimEvictsNoFurtherPods": {"a new leader resumes no preemption", "recover.go",
-		"!m.resuming || m.resumesLeft == 0", "true"},
+		"!m.resuming || m.resumesLeft <= 0 && nodes == nil", "true"},
 	"TestAReservationMovesForAGangThatNeedsItsNode": {"placeholders never move", "preempt.go",
 		"c == nil && m.movePlaceholdersFor(g)", "false"},
 	"TestManagersWithEqualDemandDoNotEvictEachOther": {"a gang reclaims for a part of its minResources", "evictable.go",
@@ -328,9 +328,13 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestAPromiseHoldsBesideAntiAffinity": {"bookings ignore the anti-affinity of other pods", "../gang/podterm.go",
 		"return (len(t.Namespaces)", "return false && (len(t.Namespaces)"},
 	"TestGuaranteeAGangThatDependsOnOtherPodsStarts": {"a gang that other pods exclude is not booked", "veto.go",
-		"(isBooked || g.obeysRules || g.veto != gang.Veto{})", "false"},
+		"(isBooked || g.obeysRules || g.veto != gang.Veto{} || g.labels != nil)", "false"},
 	"TestGuaranteeOfPromisesBesideAntiAffinity": {"a booked gang tries to start beside pods that repel it", "veto.go",
 		"(isBooked || ", "("},
+	"TestGuaranteeThatSpareCapacityIsUsed": {"jobs are only packed onto booked nodes", "../admission/spare.go",
+		"if !helps {", "if helps || !helps {"},
+	"TestGuaranteeThatNoticesBlockNoOtherPreemption": {"every notice counts toward atOnce", "preemptions.go",
+		"pre.AwaitsNotice = !m.noticesEnd(pre).IsZero()", "pre.AwaitsNotice = false"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
 	"TestGuaranteeOfAStartBesideAnotherPool": {"a borrower in another pool gives a right to booked nodes", "../admission/victims.go",

@@ -213,7 +213,9 @@ func (g *group) wants(n need) (wants []planner.Want, keys []string) {
 		w.Pods = gang.Labeled{Namespace: mem.Namespace, Labels: append(w.Pods.Labels, mem.Labels)}
 	}
 	for _, e := range n.expected {
-		add(wantKey(e.role.Name, &e.role.Shape), e.role.Name, &e.role.Shape, e.count)
+		if w := add(wantKey(e.role.Name, &e.role.Shape), e.role.Name, &e.role.Shape, e.count); g.labels != nil {
+			w.Pods = g.labels[w.Role]
+		}
 	}
 	return wants, keys
 }

@@ -34,9 +34,6 @@ func (m *Machine) tryStart(g *group) {
 		return
 	}
 	g.attempt.failed, g.attempt.changes, g.checks.fitsLaterIn = true, m.book.Changes(), 0
-	if d.Verdict.RuledOut[gang.OtherPods] > 0 {
-		d.Verdict.Code, d.Verdict.Veto = gang.Vetoed, cmp.Or(g.veto, gang.ByOtherPods)
-	}
 	g.attempt.verdict = m.whyNotPlaced(g, r.Request, d.Verdict)
 	if g.attempt.blocksOthers {
 		m.blocking[g.decl.ID] = true
@@ -112,7 +109,9 @@ func (g *group) beginFor() *ledger.Txn {
 // marks the gang as blocking, which keeps later gangs from taking that capacity. The exception is capacity that only
 // services (gangs that never end) use. If the gang will not fit, whyNotPlaced returns a more specific reason.
 func (m *Machine) whyNotPlaced(g *group, r planner.Request, v gang.Verdict) gang.Verdict {
-	g.attempt.usesLent = usesLent(r)
+	if g.attempt.usesLent = usesLent(r); v.RuledOut[gang.OtherPods] > 0 {
+		v.Code, v.Veto = gang.Vetoed, cmp.Or(g.veto, gang.ByOtherPods)
+	}
 	if g.attempt.blocksOthers && !g.attempt.heldByServices && g.stillFitsWithout(r, m.endsByItself) {
 		return v
 	}

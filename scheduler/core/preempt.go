@@ -64,7 +64,7 @@ func (m *Machine) tryPreempt(g *group, kind preemption.Kind) bool {
 		return true
 	}
 	limits, c := m.opts.limitsOf(kind), g.activeCheck()
-	if limits.MaxPods == 0 || len(m.holds.Preemptions()) >= max(limits.AtOnce, 1) || c != nil && (c.result == nil || c.kind != kind) ||
+	if limits.MaxPods == 0 || hasReachedAtOnce(m, g, kind) || c != nil && (c.result == nil || c.kind != kind) ||
 		!m.mayEvictAgain(g, kind) || !m.isSearchDue(g, kind) {
 		return false
 	}

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"muster.sh/muster/scheduler/admission"
+	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ordered"
+	"muster.sh/muster/scheduler/planner"
 	"muster.sh/muster/scheduler/preemption"
 )
 
@@ -55,8 +57,31 @@ func (m *Machine) startPreemption(g *group, q *preemption.Query, found *preempti
 	}
 	// The gang must justify the notices of a previous leader that it waits for.
 	m.notices.checkRights = m.notices.checkRights || m.notices.keptUntil().After(m.now)
+	pre.AwaitsNotice = !m.noticesEnd(pre).IsZero()
 	m.awaitNotices()
 	m.reviewed[g.decl.ID] = true
+}
+
+// hasReachedAtOnce reports whether a gang must let other preemptions end before it begins its own. A notice takes minutes, so
+// it delays only the gangs of the preemptor's queue that have no higher priority and could use the same nodes.
+func hasReachedAtOnce(m *Machine, g *group, kind preemption.Kind) bool {
+	count, limit := len(m.holds.Preemptions()), max(m.opts.limitsOf(kind).AtOnce, 1)
+	if count < limit || kind != preemption.Reclaim {
+		return count >= limit
+	}
+	e := g.queueEntry()
+	wants, _ := g.wants(g.nextMembers())
+	suits := func(node string) bool {
+		n := m.book.Node(node)
+		return n != nil && slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
+	}
+	for _, pre := range m.holds.Preemptions() {
+		if other := m.groups[pre.For]; pre.AwaitsNotice && other != nil &&
+			(other.queueName() != e.Queue || other.queueEntry().Priority < e.Priority || !slices.ContainsFunc(ordered.Keys(pre.Takes), suits)) {
+			count--
+		}
+	}
+	return count >= limit
 }
 
 // skipInTurns excludes a preempting gang from the passes over the waiting gangs, because capacity is already promised

@@ -62,7 +62,7 @@ func (m *Machine) resume(g *group) {
 // evictions, and reports whether it did. Without this step, the victims' replacements would take the freed capacity before the new
 // leader's first search for victims is due. nodes is nil unless the previous leader has stored the preemption.
 func (m *Machine) resumePreemption(g *group, nodes []string) bool {
-	if !m.resuming || m.resumesLeft == 0 {
+	if !m.resuming || m.resumesLeft <= 0 && nodes == nil {
 		return false
 	}
 	m.resumesLeft--

@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -47,7 +48,7 @@ func TestAPromiseHoldsBesideAntiAffinity(t *testing.T) {
 		if promise.At.IsZero() && (!selects || !isFirst) {
 			c.fail("the gang got no promise: %+v", promise)
 		}
-		if c.run(20 * time.Minute); !promise.At.IsZero() && (w.started.IsZero() || w.started.After(promise.At)) {
+		if c.run(20 * time.Minute); !promise.At.IsZero() && cmp.Or(w.started, c.Now).After(promise.At) {
 			c.fail("the promise of %s is broken\n%s", promise.At, c.describe())
 		}
 	})
@@ -123,6 +124,22 @@ func TestGuaranteeAGangThatDependsOnOtherPodsStarts(t *testing.T) {
 			c.fail("the gang starves\n%s", c.describe())
 		}
 	})
+}
+
+func TestAVariantOfAGangKeepsItsAntiAffinity(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.zones("host", 1)
+	c.submit(onePod("blocker", "", 8, time.Hour, "n0"))
+	shape := withGPUs(1, 8)
+	shape.Repels = []gang.PodTerm{{TopologyKey: "host", Selector: gang.Term{{Key: "big", Operator: gang.Exists}}}}
+	w := c.submit(workload{name: "gang", minimum: 4, replicas: 4, shape: shape, labels: map[string]string{"big": ""}})
+	shape.Request = withGPUs(1, 2).Request
+	for pods, want := range map[int]gang.Code{3: gang.Reserved, 4: gang.Vetoed} {
+		p, _ := c.Machine.WhatIfInstead(w.id(), "", []gang.Role{{Min: pods, Max: pods, Expected: true, Shape: shape}})
+		if p.Verdict.Code != want {
+			t.Errorf("%d smaller pods: got %q, want %s", pods, p.Verdict, want)
+		}
+	}
 }
 
 // zones creates four nodes with the labels host and zone, and returns the function that reads one of these labels.

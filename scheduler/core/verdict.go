@@ -110,6 +110,9 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	}) {
 		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim them once its victims have ended.")
 	}
+	if v.Code != gang.NeverInQueue && hasReachedAtOnce(m, g, preemption.Reclaim) && m.mightPreempt(g) {
+		v = v.Add("No pods are evicted for this job yet, because as many jobs are preempting as reclaim.atOnce allows.")
+	}
 	if lacks := g.quota.lacks; v.Code == gang.OverQuota && lacks != nil && !g.isOwnLimit(lacks) && !g.entitled {
 		v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
 	}

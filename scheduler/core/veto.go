@@ -86,7 +86,7 @@ func (g *group) isVetoed() bool {
 // needsRules reports whether a gang's plans must follow its relations to other pods. Rules are expensive, and most gangs start
 // without them. A booked gang needs them, because a rejected start would cost its booking.
 func (g *group) needsRules(isBooked bool) bool {
-	return g.phase == Waiting && (isBooked || g.obeysRules || g.veto != gang.Veto{})
+	return g.phase == Waiting && (isBooked || g.obeysRules || g.veto != gang.Veto{} || g.labels != nil)
 }
 
 func vetoOf(e Parked, node string, mem *member) gang.Veto {

@@ -138,6 +138,10 @@ func (g *group) withRoles(roles []gang.Role) *group {
 	variant := newGroup(g.decl.ID, g.environment)
 	variant.decl, variant.declared, variant.phase, variant.preempts = g.decl, true, Waiting, g.preempts
 	variant.decl.Roles, variant.decl.MinMember, variant.decl.MinResources, variant.decl.MaxNeeded = roles, 0, resource.Vector{}, nil
+	variant.labels = map[string]gang.Labeled{}
+	for _, mem := range g.order {
+		variant.labels[mem.Role] = mem.labeled()
+	}
 	if first := g.topPriority(); variant.decl.Priority == nil && first != nil {
 		variant.decl.Priority = &first.Priority
 	}

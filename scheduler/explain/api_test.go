@@ -112,7 +112,7 @@ func TestGangIncludesPositionReasonAndSince(t *testing.T) {
 	if got.Start != nil {
 		got.Start.Steps, got.Start.Placings, got.Start.Members = nil, nil, nil // These fields have their own tests.
 	}
-	const borrows = "Queue default would exceed its static share of 1.333 CPUs if this job started now, so other queues can go first within theirs."
+	const borrows = "Queue default would exceed its static share of 1.333 CPUs if this job started now, so other queues can go first within their fair shares."
 	want := v1.Gang{
 		Kind: "podgroup", Namespace: "red", Name: "fourth",
 		Owner: v1.Object{APIVersion: "scheduling.volcano.sh/v1beta1", Kind: "PodGroup", Name: "fourth"},

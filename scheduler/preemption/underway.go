@@ -24,6 +24,8 @@ type Preemption struct {
 	// MayRelocate is true if the plan may exceed the gang's rights with victims that fit on other nodes. That includes a plan
 	// without victims, which can adopt the notices of such a plan.
 	MayRelocate bool
+	// AwaitsNotice is true if a victim had a notice when the preemption began.
+	AwaitsNotice bool
 	// Until is the deadline of the preemption.
 	Until time.Time
 	// TriedAt is the last time that the scheduler tried to place the gang while some of the promised capacity was still

@@ -142,7 +142,7 @@ func (t *Tree) DescribeBorrowing(queue string, more resource.Vector) (sentences 
 			limit, limited := at.Capability.Get(name)
 			if share := at.entitled.Get(name); sentences == nil && (!limited || limit > share) {
 				sentences = []string{fmt.Sprintf(
-					"Queue %s would exceed its static share of %s if this job started now, so other queues can go first within theirs.",
+					"Queue %s would exceed its static share of %s if this job started now, so other queues can go first within their fair shares.",
 					at.Name, resource.Describe(name, share))}
 			}
 		})

@@ -221,7 +221,8 @@ type Reclaim struct {
 	ForRunningGangs *bool `json:"forRunningGangs,omitempty"`
 	// MaxEvictions is the maximum number of pods that are evicted for one gang. Defaults to 5000.
 	MaxEvictions int32 `json:"maxEvictions,omitempty"`
-	// AtOnce is the maximum number of gangs that can preempt pods concurrently. Defaults to 16.
+	// AtOnce is the maximum number of gangs that can preempt pods concurrently. A gang whose victims have a notice counts only
+	// for the gangs of its queue that have no higher priority and can use the same nodes. Defaults to 16.
 	AtOnce int32 `json:"atOnce,omitempty"`
 	// MaxTries is the maximum number of victim sets that the scheduler compares to find a cheaper set than its first
 	// solution. Defaults to 2000.
