@@ -2,6 +2,7 @@ package chart_test
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -53,6 +54,14 @@ func TestTheOperatorsRulesCoverEveryManagedKind(t *testing.T) {
 		if covered, missing := validation.Covers(rules, []rbacv1.PolicyRule{needed}); !covered {
 			t.Errorf("the operators' rules lack %v", missing)
 		}
+	}
+}
+
+func TestTheRegistryKeepsTheImagesInValues(t *testing.T) {
+	image := "images.example.com/nlp/lab:1@sha256:" + strings.Repeat("a", 64)
+	values := "{registry: {enabled: true, host: images.example.com, plainHTTP: true, storage: {size: 1Gi}}, lightVMs: {machineImage: " + image + "}}"
+	if text, _ := yaml.Marshal(embedded(t, values, "registry")); !strings.Contains(string(text), "--keep-image="+image+"\n") {
+		t.Errorf("the registry's arguments lack the image: %s", text)
 	}
 }
 

@@ -71,6 +71,7 @@ func NewCommand() *cobra.Command {
 	fs.Var(timespan.NewFlag(&f.retention.KeepUntagged, 7*24*time.Hour), "keep-untagged",
 		"how long to keep an image that has no tag and that no workload uses; 0 keeps it forever")
 	fs.BoolVar(&f.LockOrphans, "lock-orphaned-images", false, "keep the images of a deleted namespace from a new namespace with its name")
+	fs.StringArrayVar(&f.KeepImages, "keep-image", nil, "an image with a digest that garbage collection keeps (repeatable)")
 	fs.BoolVar(&f.retention.DryRun, "gc-dry-run", false, "log the images that garbage collection would delete, and keep them")
 	fs.Var(timespan.NewFlag(&f.gcInterval, time.Hour), "gc-interval", "the time between garbage collections")
 	fs.Var(timespan.NewFlag(&f.TokenLifetime, 15*time.Minute), "token-lifetime", "the lifetime of bearer tokens, which clients renew")

@@ -81,7 +81,7 @@ func (s *Server) pinnedImages(ctx context.Context, projects []string) (map[strin
 	for _, name := range projects {
 		pinned[name] = sets.New[registryapi.Reference]()
 	}
-	return pinned, s.Cluster.EachPin(ctx, func(pin cluster.Pin) error {
+	return pinned, s.Cluster.EachPin(ctx, s.KeepImages, func(pin cluster.Pin) error {
 		if images := pinned[pin.Project]; images == nil || images.Has(pin.Image) {
 			return nil
 		}
@@ -92,7 +92,10 @@ func (s *Server) pinnedImages(ctx context.Context, projects []string) (map[strin
 		if exists, err := project.Has(ctx, pin.Image); !exists {
 			return err
 		}
-		allowed, err := s.Access.Allows(ctx, access.PodsOf(pin.Namespace), permission(registryapi.Pull, pin.Project, pin.Image.Repository))
+		allowed := pin.Namespace == ""
+		if !allowed {
+			allowed, err = s.Access.Allows(ctx, access.PodsOf(pin.Namespace), permission(registryapi.Pull, pin.Project, pin.Image.Repository))
+		}
 		if allowed {
 			pinned[pin.Project].Insert(pin.Image)
 		}

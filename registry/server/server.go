@@ -34,6 +34,8 @@ type Options struct {
 	Secret string
 	// LockOrphans keeps the images of a deleted namespace from a new namespace with the same name.
 	LockOrphans bool
+	// KeepImages lists images by digest that garbage collection keeps, although no workload names them.
+	KeepImages []string
 
 	Store   *store.Store
 	Caches  map[string]*store.Cache

@@ -23,6 +23,8 @@ rules:
   - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
   - {apiGroups: [""], resources: [namespaces, pods], verbs: [list, watch]}
   # Garbage collection keeps the images of workloads that have no pods now.
+  - {apiGroups: [""], resources: [podtemplates, replicationcontrollers], verbs: [list]}
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [muster-spark-defaults], verbs: [list]}
   - {apiGroups: [apps], resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
   - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
   - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list]}

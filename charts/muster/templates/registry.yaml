@@ -103,6 +103,11 @@ spec:
             - {{ printf "--storage=%s" ($storage.bucket | default "/var/lib/muster-registry") | quote }}
             - --quota={{ $registry.quota | default 0 }}
             - --keep-untagged={{ $registry.keepUntagged | default 0 }}
+            {{- /* Stopped workloads get images from values, such as the profiles of notebooks. */}}
+            {{- $pinned := printf `%s/[a-z0-9._/-]+(:[\w.-]+)?@sha256:[0-9a-f]{64}` (regexQuoteMeta $registry.host) }}
+            {{- range regexFindAll $pinned (toJson .Values) -1 | uniq }}
+            - --keep-image={{ . }}
+            {{- end }}
             {{- if $registry.lockOrphanedImages }}
             - --lock-orphaned-images
             {{- end }}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"strings"
@@ -30,7 +31,7 @@ func (r *replica) create(namespace, manifest, image string) {
 	o := &unstructured.Unstructured{}
 	r.must(yaml.Unmarshal(fmt.Appendf(nil, manifest, host+"/"+image), o))
 	o.SetNamespace(namespace)
-	o.SetName("pinned")
+	o.SetName(cmp.Or(o.GetName(), "pinned"))
 	r.must(objects.Create(r.ctx, o))
 }
 
@@ -47,13 +48,17 @@ func (r *replica) keepsTheImagesOfWorkloadsWithoutPods() {
 	for repository, manifest := range map[string]string{
 		"nightly":      schedule,
 		"shop/earlier": `{apiVersion: apps/v1, kind: ControllerRevision, revision: 1, data: {image: %q}}`,
+		"legacy": `{apiVersion: v1, kind: ReplicationController, spec: {replicas: 0,
+  template: {metadata: {labels: {a: b}}, spec: {containers: [{name: main, image: %q}]}}}}`,
+		"spark": `{apiVersion: v1, kind: ConfigMap, metadata: {name: muster-spark-defaults}, data: {image: %q}}`,
 	} {
 		kept = append(kept, r.pushUntagged(repository))
 		r.create("ann", manifest, kept[len(kept)-1])
 	}
 	ann, forbidden, unused := r.robot("ann"), r.pushUntagged("private"), r.pushUntagged("unused")
 	r.create("bob", schedule, forbidden)
-	r.restart("--keep-untagged=1ms")
+	kept = append(kept, r.pushUntagged("profile"))
+	r.restart("--keep-untagged=1ms", "--keep-image="+host+"/"+kept[len(kept)-1])
 	r.await("the unused images are deleted", func() bool { return r.pull(unused, ann) != nil && r.pull(forbidden, ann) != nil })
 	r.restart("--keep-untagged=7d") // The collection ends first.
 	for _, name := range kept {
