@@ -73,6 +73,19 @@ func (c Client) history(ctx context.Context, ms *v1alpha1.Microservice) ([]Versi
 	return History(slices.DeleteFunc(list.Items, func(r appsv1.ControllerRevision) bool { return !metav1.IsControlledBy(&r, ms) }))
 }
 
+// Superseded returns the version that serves although the spec asks for another one, or nil. The other version can be a canary,
+// or can have failed.
+func (c Client) Superseded(ctx context.Context, ms *v1alpha1.Microservice) (*Version, error) {
+	if ms.Status.Version == 0 || ms.Spec.RolledBackFrom == ms.Status.Version {
+		return nil, nil
+	}
+	history, err := c.history(ctx, ms)
+	if v := Find(history, ms.Status.Version); v != nil && !v.has(&ms.Spec.MicroserviceVersion) {
+		return v, nil
+	}
+	return nil, err
+}
+
 // Rollback writes a stored version to the spec, and returns that version. The number 0 selects the last
 // version that served successfully.
 func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number int64) (summary VersionSummary, err error) {

@@ -28,6 +28,8 @@ type index struct {
 	Objects []*unstructured.Unstructured `json:"objects"`
 	// Runtimes is the ConfigMap with the learned runtimes, if it exists.
 	Runtimes *unstructured.Unstructured `json:"runtimes,omitempty"`
+	// Serving is absent in backups of earlier releases.
+	Serving servingVersions `json:"serving,omitempty"`
 	// Volumes are not in the backup.
 	Volumes []volume `json:"volumes"`
 }

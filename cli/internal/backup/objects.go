@@ -39,6 +39,7 @@ const (
 	kindQueue     = "Queue"
 	kindNotebook  = "Notebook"
 	kindVM        = "LightVM"
+	kindService   = "Microservice"
 )
 
 // savedKinds lists an object before the objects that need it. The HTTPRoutes record which service has each host.
@@ -60,7 +61,7 @@ var savedKinds = []savedKind{
 	}},
 	{apiVersion: musterVersion, kind: kindNotebook},
 	{apiVersion: musterVersion, kind: kindVM},
-	{apiVersion: musterVersion, kind: "Microservice"},
+	{apiVersion: musterVersion, kind: kindService},
 	{apiVersion: "sparkoperator.k8s.io/v1beta2", kind: "ScheduledSparkApplication"},
 	{apiVersion: "batch/v1", kind: "CronJob", matches: func(o *object) bool {
 		name, _, _ := unstructured.NestedString(o.Object, "spec", "jobTemplate", "spec", "template", "spec", "schedulerName")
@@ -102,6 +103,9 @@ func portable(saved *object) *object {
 	switch o.GetKind() {
 	case "AlertRule": // Without the status, the rule would repeat its test message.
 		unstructured.RemoveNestedField(o.Object, "spec", "test")
+	case kindService: // The versions are numbered again.
+		unstructured.RemoveNestedField(o.Object, "spec", "rolledBackFrom")
+		unstructured.RemoveNestedField(o.Object, "spec", "rollout", "promote")
 	case kindNamespace:
 		owner := cmp.Or(saved.GetAnnotations()[registryapi.ImagesOfAnnotation], string(saved.GetUID()))
 		o.SetAnnotations(labels.Merge(saved.GetAnnotations(), map[string]string{registryapi.ImagesOfAnnotation: owner}))

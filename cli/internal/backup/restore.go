@@ -3,10 +3,11 @@ package backup
 import (
 	"archive/zip"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -129,28 +130,36 @@ func (r *restoration) restoreRuntimes(ctx context.Context) error {
 }
 
 func (r *restoration) restoreObject(ctx context.Context, saved *object) error {
-	o := portable(saved)
-	err := r.Get(ctx, client.ObjectKeyFromObject(o), o)
-	switch {
+	serving, err := r.Serving.apply(saved)
+	if err != nil {
+		return err
+	}
+	o := portable(serving)
+	switch err = r.Get(ctx, client.ObjectKeyFromObject(o), o); {
 	case apierrors.IsNotFound(err):
 		if err = r.checkVolumes(ctx, saved); err == nil {
 			err = r.Create(ctx, o)
 		}
 		if err == nil {
 			r.created++
-			printOldAddresses(r.out, saved)
+			r.Serving.describe(r.out, saved)
 		}
 	case err != nil:
 	case o.GetDeletionTimestamp() != nil:
 		err = errors.New("it is being deleted")
-	default:
+	case o.GetUID() == saved.GetUID():
 		err = r.complete(ctx, o, saved)
+	default:
+		err = r.complete(ctx, o, serving)
 	}
 	if err != nil {
 		return err
 	}
-	if r.current[saved.GetUID()] = o; o.GetKind() == kindQueue {
+	switch r.current[saved.GetUID()] = o; o.GetKind() {
+	case kindQueue:
 		return closeOnce(ctx, r, o, saved)
+	case kindVM:
+		return restoreLastStart(ctx, r, o, saved)
 	}
 	return nil
 }
@@ -179,12 +188,20 @@ func (r *restoration) complete(ctx context.Context, o, saved *object) error {
 	return nil
 }
 
-// printOldAddresses warns that a restored service gets any free address from the load balancer.
-func printOldAddresses(out io.Writer, saved *object) {
-	if old, _, _ := unstructured.NestedStringSlice(saved.Object, "status", "addresses"); saved.GetKind() == "Microservice" && len(old) > 0 {
-		fmt.Fprintf(out, "Microservice %s had the address %s. That can change, unless its spec.loadBalancer.annotations name the address.\n",
-			klog.KObj(saved), strings.Join(old, ", "))
+// restoreLastStart gives a VM the record of its last start. That record keeps the image under its disk from garbage collection.
+func restoreLastStart(ctx context.Context, c client.Client, vm, saved *object) error {
+	status, _, _ := unstructured.NestedMap(saved.Object, "status")
+	maps.DeleteFunc(status, func(field string, _ any) bool {
+		return field != "image" && field != "pinnedImage" && field != "claimName"
+	})
+	if image, _, _ := unstructured.NestedString(vm.Object, "status", "image"); image != "" || len(status) == 0 {
+		return nil
 	}
+	patch, err := json.Marshal(map[string]any{"status": status})
+	if err != nil {
+		return err
+	}
+	return c.Status().Patch(ctx, vm, client.RawPatch(types.MergePatchType, patch))
 }
 
 // closedLike is an annotation on a restored Queue. It holds the UID of the closed Queue in the backup.
