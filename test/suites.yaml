@@ -172,7 +172,7 @@ suites:
     tests:
       charts/muster: [TestAVMCannotForgeSeries]
       notebooks-api/run: [TestWorkloadMetricsInVictoriaMetrics]
-      operators/alerts/export: [TestTheNewestCheckpointIsRead]
+      operators/alerts/export: [TestTheNewestCheckpointIsRead, TestVictoriaMetricsDropsTheYoungPodsOfANamespaceAtItsLimit]
       test/platform/alerts:
         - TestAJobThatFailsAndIsDeletedDuringAnOutageIsReported
         - TestChartsAndAlertRulesInABrowser

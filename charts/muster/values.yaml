@@ -349,6 +349,9 @@ metrics:
     retention: 30d
     # The size of the metrics store's volume. The store accepts no new samples while the volume is full.
     size: 50Gi
+    # The number of series that a namespace may have in a day. A pod has about 20. Beyond the limit, only the namespace's pods
+    # that have run for an hour are measured, until 00:00 UTC. 0 means no limit.
+    dailySeriesLimit: 0
     # The StorageClass of the metrics store's volume. Defaults to the cluster's default class.
     storageClassName: ""
     # Verify the certificates of the kubelets. The cluster's CA must have signed them, as with serverTLSBootstrap.
@@ -907,4 +910,4 @@ historyServer:
 
 # Identifies the set of values in this file, so that "helm upgrade --reuse-values" can add newer defaults. It is
 # generated. Do not set it, and do not copy it into your own values file.
-valuesDigest: sha256-61bc83b7f3d7
+valuesDigest: sha256-461359f0980a

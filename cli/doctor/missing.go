@@ -21,6 +21,7 @@ var inventoryKinds = map[string]schema.GroupVersionResource{
 	"Deployment": {Group: "apps", Version: "v1", Resource: "deployments"},
 	"HTTPRoute":  routeResource,
 	"Ingress":    {Group: "networking.k8s.io", Version: "v1", Resource: "ingresses"},
+	"Secret":     {Version: "v1", Resource: "secrets"},
 	"Service":    {Version: "v1", Resource: "services"},
 }
 
@@ -40,12 +41,19 @@ func (e *examination) missingObjects(ctx context.Context) (found []Finding, err 
 		if !known { // The chart is newer than this program.
 			continue
 		}
-		if _, err := e.Objects.Resource(resource).Namespace(o.Namespace).Get(ctx, o.Name, metav1.GetOptions{}); apierrors.IsNotFound(err) {
+		switch _, err := e.Objects.Resource(resource).Namespace(o.Namespace).Get(ctx, o.Name, metav1.GetOptions{}); {
+		case o.Kind == "Secret" && apierrors.IsForbidden(err): // The doctor needs no access to Secrets.
+		case o.Kind == "Secret" && apierrors.IsNotFound(err):
+			found = append(found, Finding{
+				Level: Fault, Problem: fmt.Sprintf("Secret %s is missing, so a channel cannot send alerts.", klog.KRef(o.Namespace, o.Name)),
+				Fix: "Create the Secret that the chart value alerts.channels names.",
+			})
+		case apierrors.IsNotFound(err):
 			found = append(found, Finding{
 				Level: Fault, Problem: fmt.Sprintf("The chart's %s %s is missing.", o.Kind, klog.KRef(o.Namespace, o.Name)),
 				Fix: "Run helm upgrade, or sync the release, to create it again.",
 			})
-		} else if err != nil {
+		case err != nil:
 			return found, err
 		}
 	}

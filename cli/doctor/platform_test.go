@@ -47,13 +47,18 @@ func TestEveryDeploymentOfTheChartIsChecked(t *testing.T) {
 
 func TestEveryDeletedWorkloadAndRouteOfTheChartIsReported(t *testing.T) {
 	example, err := os.ReadFile("../../charts/muster/examples/platform.yaml")
-	rendered, renderErr := chartrender.Objects("muster", string(example), "*")
+	values := strings.Replace(string(example), "  channels:\n", "  channels:\n    - {name: chat, slack: {urlSecret: {name: hook, key: url}}}\n", 1)
+	rendered, renderErr := chartrender.Objects("muster", values, "*")
 	if err = errors.Join(err, renderErr); err != nil {
 		t.Fatal(err)
 	}
 	// A setup Job applies the routes.
 	w, want := &world{}, []string{"HTTPRoute muster/muster-api", "HTTPRoute muster/muster-gateway", "HTTPRoute muster/muster-gateway-registry"}
+	want = append(want, "Secret muster/hook")
 	for _, o := range rendered {
+		if o.GetKind() == "Secret" { // The pods do not start without the chart's own Secrets.
+			continue
+		}
 		if _, listed := inventoryKinds[o.GetKind()]; listed && o.GetKind()+o.GetName() != "Deploymentmuster-scheduler" {
 			want = append(want, fmt.Sprint(o.GetKind(), " ", klog.KObj(o)))
 		} else if listed || o.GetKind() == "ConfigMap" {

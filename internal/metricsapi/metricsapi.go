@@ -21,12 +21,13 @@ const (
 	NoCPULimit       = "NoCPULimit"
 	NotBehindGateway = "NotBehindGateway"
 	NoRequests       = "NoRequests"
+	SeriesLimit      = "SeriesLimit"
 	NotCollected     = "NotCollected"
 )
 
 // MissingData explains why a metric has no values.
 type MissingData struct {
-	Code    string `json:"code" example:"NoGPUs" doc:"NoPods, JustStarted, TooShort, NoGPUs, NoCPULimit, NotBehindGateway, NoRequests or NotCollected. Later releases can add codes."`
+	Code    string `json:"code" example:"NoGPUs" doc:"NoPods, JustStarted, TooShort, NoGPUs, NoCPULimit, NotBehindGateway, NoRequests, SeriesLimit or NotCollected. Later releases can add codes."`
 	Message string `json:"message"`
 }
 

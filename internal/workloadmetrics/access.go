@@ -25,12 +25,19 @@ type Access struct {
 
 // Client returns a client for the server.
 func (a Access) Client() (prometheus.API, error) {
+	client, err := a.connect()
+	if err != nil {
+		return nil, err
+	}
+	return prometheus.NewAPI(client), nil
+}
+
+func (a Access) connect() (api.Client, error) {
 	server, err := url.Parse(a.URL)
 	if err != nil || server.Host == "" || server.Scheme != "http" && server.Scheme != "https" {
 		return nil, errors.New("invalid URL of the metrics store: use a URL such as http://prometheus.monitoring:9090")
 	}
-	client, err := api.NewClient(api.Config{Address: a.URL, RoundTripper: credentials{a, server}})
-	return prometheus.NewAPI(client), err
+	return api.NewClient(api.Config{Address: a.URL, RoundTripper: credentials{a, server}})
 }
 
 // credentials adds the token and the tenant to requests, except after a redirect to another server.

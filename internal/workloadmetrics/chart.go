@@ -26,6 +26,8 @@ const (
 	HasCPULimit Figure = "hasCPULimit"
 	// Exported exists if the store has scraped the operators.
 	Exported Figure = "exported"
+	// Limited exists if the namespace has reached its daily limit of series.
+	Limited Figure = "limited"
 )
 
 // The figures of the queries of a Selection.
@@ -82,6 +84,7 @@ func (s *Scope) PodsQuery(span time.Duration) string {
 	}
 	all.add(HasGPUs, nil, has(RequestSeries, "gpu"))
 	all.add(HasCPULimit, nil, has(LimitSeries, "cpu"))
+	all.add(Limited, nil, fmt.Sprintf("count(last_over_time(%s{%s}[%s]))", LimitedSeries, s.inNamespace(), over))
 	all.add(Exported, nil, fmt.Sprintf("count(last_over_time(%s[%s]))", ExporterSeries, over))
 	return all.String()
 }

@@ -34,6 +34,8 @@ const (
 	// EventSeries is the Unix time since which an event applies to a workload. It has the workload labels, and the label
 	// event, which is the name of a Metric.
 	EventSeries = "muster_workload_event_time_seconds"
+	// LimitedSeries is 1 for each namespace that has reached its daily limit of series.
+	LimitedSeries = "muster_workload_series_limit_reached"
 	// ThresholdSeries is the threshold of an AlertRule, for each workload that the rule selects. Its labels are uid, rule,
 	// recipients, channels and condition, which is the value of Condition.Key.
 	ThresholdSeries = "muster_alert_threshold"

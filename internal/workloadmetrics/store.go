@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/prometheus/client_golang/api"
 	prometheus "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 )
@@ -15,18 +16,21 @@ import (
 const queryTimeout = 20 * time.Second
 
 // Store is a client for a server with Prometheus's query API.
-type Store struct{ api prometheus.API }
+type Store struct {
+	client api.Client
+	api    prometheus.API
+}
 
 // NewStore returns a client for a server that needs no credentials.
 func NewStore(address string) (*Store, error) { return Access{URL: address}.Store() }
 
 // Store returns a client for the server.
 func (a Access) Store() (*Store, error) {
-	client, err := a.Client()
+	client, err := a.connect()
 	if err != nil {
 		return nil, err
 	}
-	return &Store{client}, nil
+	return &Store{client, prometheus.NewAPI(client)}, nil
 }
 
 // Instant evaluates a query at one time.

@@ -109,6 +109,8 @@ func (in *inventory) whyMissing(w *workload, m *wm.Metric, step time.Duration) *
 			"store's retention, or the store did not scrape muster-operators")
 	case !m.IsPerPod():
 		return missing(metricsapi.NoRequests, "the gateway has reported no requests for this time")
+	case samples < startSamples && in.facts[wm.Limited]:
+		return missing(metricsapi.SeriesLimit, wm.SeriesLimitMessage)
 	case samples == 0 && w.isFinished() && w.end().Sub(cmp.Or(w.started, w.created)) < wm.MinWindow:
 		return missing(metricsapi.TooShort, "the job ended before it was measured")
 	case samples == 0 && isNew:

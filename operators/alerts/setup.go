@@ -43,6 +43,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	var metrics interface {
 		store
 		export.Store
+		export.LimitedStore
 	}
 	if c.Metrics.URL != "" {
 		if metrics, err = workloadmetrics.Access(c.Metrics).Store(); err != nil {
@@ -62,7 +63,14 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	if metrics == nil {
 		return nil
 	}
-	return export.AddToManager(mgr, c.Namespaces, rules, metrics)
+	var limit *export.Limit
+	if c.DailySeriesLimit > 0 {
+		limit = &export.Limit{
+			Daily: c.DailySeriesLimit, Namespace: c.LeaderElection.ResourceNamespace, Store: metrics,
+			Events: mgr.GetEventRecorder(jobview.Operator),
+		}
+	}
+	return export.AddToManager(mgr, c.Namespaces, rules, metrics, limit)
 }
 
 func addController(mgr ctrl.Manager, c *config.OperatorsConfiguration, metrics store) (*reconciler, error) {

@@ -45,6 +45,9 @@ type OperatorsConfiguration struct {
 	Notifications Notifications `json:"notifications,omitzero"`
 	// Metrics names the metrics store for AlertRules and canary checks.
 	Metrics Metrics `json:"metrics,omitzero"`
+	// DailySeriesLimit is the number of series that a namespace may have in a day, before the store drops the series of its young
+	// pods. It needs the chart's metrics store. Defaults to 0, which means no limit.
+	DailySeriesLimit int64 `json:"dailySeriesLimit,omitempty"`
 	// Alerts configures the AlertRule controller.
 	Alerts Alerts `json:"alerts,omitzero"`
 	// PrePull configures the ImagePull controller.

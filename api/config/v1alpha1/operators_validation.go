@@ -43,6 +43,9 @@ func (c *OperatorsConfiguration) Validate() field.ErrorList {
 	errs = append(errs, c.Microservices.validate(field.NewPath("microservices"))...)
 	errs = append(errs, c.LightVMs.validate(field.NewPath("lightVMs"))...)
 	errs = append(errs, c.Notifications.validate(field.NewPath("notifications"))...)
+	if c.DailySeriesLimit < 0 {
+		errs = append(errs, field.Invalid(field.NewPath("dailySeriesLimit"), c.DailySeriesLimit, "must not be negative"))
+	}
 	errs = append(errs, c.validateAlerts()...)
 	errs = append(errs, c.PrePull.validate(field.NewPath("prePull"))...)
 	errs = append(errs, c.Quarantine.validate(field.NewPath("quarantine"))...)

@@ -145,7 +145,7 @@ microservices:
 
 # Needs a default StorageClass. To use your own Prometheus, see docs/admin/metrics.md.
 metrics:
-  store: {enabled: true}
+  store: {enabled: true, dailySeriesLimit: 1000000}
 
 # Needs a mail server, or another channel from docs/admin/alerts.md.
 alerts:
@@ -153,6 +153,10 @@ alerts:
   channels:
     - {name: mail, default: true, smtp: {server: "smtp.example.com:587", from: muster@example.com}}
   mailDomains: [example.com]
+  # Muster's own alerts, such as MusterSchedulerDown, reach nobody without a receiver:
+  # alertmanager:
+  #   platformReceiver:
+  #     email_configs: [{to: admins@example.com, from: muster@example.com, smarthost: "smtp.example.com:587"}]
 
 # Spark's history server needs a volume with the drivers' event logs. It has no login, so admit only muster-api:
 # historyServer:

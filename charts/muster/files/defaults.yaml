@@ -234,6 +234,7 @@ metrics:
     tlsConfig: {}
   store:
     allowedFrom: []
+    dailySeriesLimit: 0
     enabled: false
     extraArgs: []
     extraScrapeConfigs: []
@@ -420,7 +421,7 @@ serviceAccount:
   name: ""
 teams: []
 tolerations: []
-valuesDigest: sha256-61bc83b7f3d7
+valuesDigest: sha256-461359f0980a
 visibility:
   annotations: {}
   certificate:

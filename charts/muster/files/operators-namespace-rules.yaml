@@ -9,11 +9,11 @@
 - apiGroups: ["", events.k8s.io]
   resources: [events]
   verbs: [create, patch]
-# The alerts controller records whether it has notified the administrators of an outage.
+# The alerts controller records whether it has notified the administrators of an outage, and which series the store must drop.
 - apiGroups: [""]
   resources: [configmaps]
   verbs: [create]
 - apiGroups: [""]
   resources: [configmaps]
-  resourceNames: [muster-operators-alerts]
+  resourceNames: [muster-operators-alerts, muster-operators-series]
   verbs: [get, update]

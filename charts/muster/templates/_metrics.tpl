@@ -55,6 +55,7 @@ muster.monitoringServer renders VictoriaMetrics, vmalert or Alertmanager. Its ar
   port, args The server's port and arguments.
   kind       ConfigMap or Secret: the object that holds the files.
   files      The files in /etc/muster, by name.
+  overrides  A ConfigMap whose files replace those files once it exists, or an empty string.
   clients    The components that may connect, in addition to values.allowedFrom. It must not be empty.
   queries    True if the server queries the metrics store.
   rules      The ClusterRole rules. Without rules, the pod has no token.
@@ -187,7 +188,12 @@ spec:
       volumes: {{- include "muster.volumes" $root }}
         {{- if .queries }}{{ include "muster.metricsTokenVolume" $root }}{{ end }}
         - name: config
+          {{- with .overrides }}
+          projected:
+            sources: [{configMap: {name: {{ $name }}}}, {configMap: {name: {{ . }}, optional: true}}]
+          {{- else }}
           {{ eq .kind "Secret" | ternary "secret: {secretName" "configMap: {name" }}: {{ $name }}}
+          {{- end }}
         {{- if .values.size }}
         - name: data
           persistentVolumeClaim: {claimName: {{ $name }}}

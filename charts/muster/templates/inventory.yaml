@@ -15,6 +15,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if and .Values.operators.enabled (.Values.alerts).enabled }}
+{{- range (include "muster.alertChannels" . | fromJson).sources }}
+{{- $objects = append $objects (dict "kind" "Secret" "metadata" (dict "namespace" $.Release.Namespace "name" .secret.name)) }}
+{{- end }}
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap
@@ -24,7 +29,7 @@ metadata:
   labels: {{- include "muster.componentLabels" (list . "inventory") | nindent 4 }}
 data:
   objects: |
-    {{- range $objects }}
+    {{- range uniq $objects }}
     {{- if ne .kind "Job" }}
     - {{ dict "kind" .kind "namespace" (.metadata.namespace | default "") "name" .metadata.name | toJson }}
     {{- end }}

@@ -20,8 +20,16 @@ a sample, and the descriptions of its metrics are not needed.
   "-storageDataPath=/data" (printf "-retentionPeriod=%s" $metrics.store.retention) "-promscrape.config=/etc/muster/scrape.yaml"
   "-search.latencyOffset=3s" "-promscrape.kubernetesSDCheckInterval=5s" "-dedup.minScrapeInterval=1ms" "-enableMetadata=false"
   "-promscrape.suppressScrapeErrorsDelay=10m" "-promscrape.suppressDuplicateScrapeTargetErrors" "-http.disableCORS" "-enableTCP6" }}
+{{- $files := dict "scrape.yaml" (include "muster.scrapeConfig" .) }}
+{{- if $metrics.store.dailySeriesLimit }}
+{{- if not .Values.operators.enabled }}
+{{- fail "metrics.store.dailySeriesLimit needs the operators: set operators.enabled=true, or remove the limit" }}
+{{- end }}
+{{- $_ := set $files "limits.yaml" "[]" }}
+{{- $args = append $args "-relabelConfig=/etc/muster/limits.yaml" }}
+{{- end }}
 {{- include "muster.monitoringServer" (dict
   "root" . "component" "metrics-store" "values" $metrics.store "port" 8428 "args" $args
-  "kind" "ConfigMap" "files" (dict "scrape.yaml" (include "muster.scrapeConfig" .))
+  "kind" "ConfigMap" "files" $files "overrides" (empty $metrics.store.dailySeriesLimit | ternary "" "muster-operators-series")
   "clients" (list "api" "operators" "vmalert") "rules" (.Files.Get "files/metrics-store-rules.yaml")) }}
 {{- end }}

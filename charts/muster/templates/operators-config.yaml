@@ -38,6 +38,9 @@
 {{- $prometheus := $fixed.microservices.prometheus | default dict }}
 {{- $_ := set $fixed.microservices "prometheus" (merge (dict "url" ($prometheus.url | default .)) $prometheus) }}
 {{- end -}}
+{{- with and ((.Values.metrics).store).enabled .Values.metrics.store.dailySeriesLimit }}
+{{- $_ := set $fixed "dailySeriesLimit" (int64 .) }}
+{{- end -}}
 {{- if (.Values.alerts).enabled }}
 {{- $_ := set $fixed "alerts" (include "muster.alertsConfig" . | fromJson) }}
 {{- end -}}

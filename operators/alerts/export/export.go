@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -28,8 +29,8 @@ type Rule struct {
 }
 
 // AddToManager makes the leader export the series for the given namespaces, or for all namespaces if the list is empty.
-// The function rules is called for each scrape.
-func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule, store Store) error {
+// The function rules is called for each scrape. limit can be nil.
+func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule, store Store, limit *Limit) error {
 	objects, err := dynamic.NewForConfig(mgr.GetConfig())
 	if err != nil {
 		return err
@@ -39,13 +40,20 @@ func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule, st
 		return err
 	}
 	return mgr.Add(manager.RunnableFunc(func(ctx context.Context) error {
-		c := &collector{rules: rules}
+		c := &collector{rules: rules, limit: limit}
 		w := &watcher{log: mgr.GetLogger().WithName("export"), deleted: c.noteDeleted}
 		if !w.start(ctx, core, objects, namespaces) {
 			return nil
 		}
 		c.list = w.list
 		go w.replay(ctx, store)
+		if limit != nil {
+			go wait.UntilWithContext(ctx, func(ctx context.Context) {
+				if err := limit.enforce(ctx, core, w.list().pods, time.Now()); err != nil && ctx.Err() == nil {
+					w.log.Error(err, "cannot limit the series of namespaces")
+				}
+			}, limitInterval)
+		}
 		// The registry cannot unregister a collector that describes no series, so the collector ends with the context.
 		c.done = ctx.Done()
 		return metrics.Registry.Register(c)
@@ -56,6 +64,7 @@ func AddToManager(mgr ctrl.Manager, namespaces []string, rules func() []Rule, st
 type collector struct {
 	list  func() view
 	rules func() []Rule
+	limit *Limit
 	done  <-chan struct{}
 
 	mu     sync.Mutex
@@ -80,6 +89,7 @@ var (
 	earlyDesc   = describe(workloadmetrics.EarlyRestartSeries, "Restarts of a pod that started at most 10 minutes ago.", "namespace", "pod")
 	volumeDesc  = describe(workloadmetrics.VolumeSeries, "1 for each volume claim of a pod.", "namespace", "pod", "persistentvolumeclaim")
 	backendDesc = describe(workloadmetrics.BackendSeries, "1 for each name of a service in the gateway's series.", withWorkload("backend")...)
+	limitedDesc = describe(workloadmetrics.LimitedSeries, "1 for each namespace that has reached its daily limit of series.", "namespace")
 	eventDesc   = describe(workloadmetrics.EventSeries, "Unix time since which an event applies to a workload.", withWorkload("event")...)
 )
 
@@ -139,6 +149,9 @@ func (c *collector) collect(out sink, now time.Time) {
 	out.thresholds(c.rules(), measured, current)
 	for kind, version := range cached.checkpoints {
 		out.gauge(versionDesc, float64(version), kind.Name)
+	}
+	for _, namespace := range c.limit.namespaces() {
+		out.gauge(limitedDesc, 1, namespace)
 	}
 	out.gauge(readyDesc, 1)
 }

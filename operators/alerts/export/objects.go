@@ -108,6 +108,9 @@ type pod struct {
 
 func newPod(full *corev1.Pod) *pod {
 	p := &pod{ObjectMeta: metaOf(full), groups: jobview.GroupsOf(full, jobview.All), changed: full.CreationTimestamp.Time}
+	if full.Status.StartTime != nil {
+		p.started = full.Status.StartTime.Time
+	}
 	if len(p.groups) == 0 {
 		return p
 	}
@@ -116,9 +119,6 @@ func newPod(full *corev1.Pod) *pod {
 		p.roles[g.Kind] = g.Kind.RoleName(full)
 	}
 	p.onNode, p.running = full.Spec.NodeName != "", full.Status.Phase == corev1.PodRunning
-	if full.Status.StartTime != nil {
-		p.started = full.Status.StartTime.Time
-	}
 	for _, c := range full.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			p.ready, p.changed = p.running && c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time

@@ -1,0 +1,127 @@
+package export
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	recorders "k8s.io/client-go/tools/events"
+
+	"muster.sh/muster/internal/workloadmetrics"
+)
+
+// The store mounts this key of this ConfigMap as its relabeling rules.
+const limitsConfigMap, limitsKey = "muster-operators-series", "limits.yaml"
+
+const (
+	// limitInterval is the time between two counts of the series.
+	limitInterval = 30 * time.Second
+	// mountDelay is the longest time that a kubelet takes to update a mounted ConfigMap.
+	mountDelay = 3 * time.Minute
+	// maxNameBytes keeps the names of the exempt pods within the size of a ConfigMap.
+	maxNameBytes = 512 << 10
+)
+
+// LimitedStore is the part of the chart's metrics store that limits series.
+type LimitedStore interface {
+	SeriesToday(ctx context.Context) (map[string]int64, error)
+	Reload(ctx context.Context) error
+}
+
+// Limit bounds the number of series that each namespace adds to the store in a day. Beyond the limit, the store drops the series
+// of young pods, which are the source of unbounded growth. Services keep their charts and alerts.
+type Limit struct {
+	Daily int64
+	// Namespace is the namespace of the store and the operators.
+	Namespace string
+	Store     LimitedStore
+	Events    recorders.EventRecorder
+
+	// exceeded lists the namespaces that have reached the limit.
+	exceeded    atomic.Pointer[[]string]
+	reloadUntil time.Time
+}
+
+// namespaces returns the namespaces that have reached the limit. l can be nil.
+func (l *Limit) namespaces() []string {
+	if l == nil || l.exceeded.Load() == nil {
+		return nil
+	}
+	return *l.exceeded.Load()
+}
+
+// enforce counts the series, and updates the store's rules.
+func (l *Limit) enforce(ctx context.Context, client kubernetes.Interface, pods []*pod, now time.Time) error {
+	counts, err := l.Store.SeriesToday(ctx)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(counts, func(_ string, count int64) bool { return count < l.Daily })
+	exceeded := slices.Sorted(maps.Keys(counts))
+	changed, err := storeRules(ctx, client, l.Namespace, dropRules(exceeded, pods, now))
+	if err != nil {
+		return fmt.Errorf("store the rules in ConfigMap %s: %w", limitsConfigMap, err)
+	}
+	for _, name := range exceeded {
+		if !slices.Contains(l.namespaces(), name) {
+			about := &corev1.ObjectReference{APIVersion: "v1", Kind: "Namespace", Namespace: name, Name: name}
+			l.Events.Eventf(about, nil, corev1.EventTypeWarning, "SeriesLimitReached", "Limit", "%s", workloadmetrics.SeriesLimitMessage)
+		}
+	}
+	if isFirst := l.exceeded.Swap(&exceeded) == nil; changed || isFirst {
+		l.reloadUntil = now.Add(mountDelay)
+	}
+	if l.reloadUntil.After(now) {
+		return l.Store.Reload(ctx)
+	}
+	return nil
+}
+
+// dropRules returns the relabeling rules that drop the series of all pods in the namespaces, except for their oldest pods.
+func dropRules(namespaces []string, pods []*pod, now time.Time) string {
+	old := slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool {
+		return !slices.Contains(namespaces, p.Namespace) || p.started.IsZero() || now.Sub(p.started) < workloadmetrics.ExemptAge
+	})
+	slices.SortFunc(old, func(a, b *pod) int { return cmp.Or(a.started.Compare(b.started), strings.Compare(a.Name, b.Name)) })
+	exempt := map[string]*strings.Builder{}
+	for _, name := range namespaces {
+		exempt[name] = &strings.Builder{}
+	}
+	for _, p := range old {
+		if names := exempt[p.Namespace]; names.Len() < maxNameBytes/len(namespaces) {
+			names.WriteString("|" + regexp.QuoteMeta(p.Name))
+		}
+	}
+	rules := []map[string]string{}
+	for _, name := range namespaces { // The empty alternative exempts the series without a pod.
+		rules = append(rules, map[string]string{"action": "drop", "if": fmt.Sprintf("{namespace=%q,pod!~%q}", name, exempt[name])})
+	}
+	text, _ := json.Marshal(rules) // Maps of strings always marshal.
+	return string(text)
+}
+
+func storeRules(ctx context.Context, client kubernetes.Interface, namespace, rules string) (changed bool, err error) {
+	files, data := client.CoreV1().ConfigMaps(namespace), map[string]string{limitsKey: rules}
+	stored, err := files.Get(ctx, limitsConfigMap, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		_, err = files.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: limitsConfigMap}, Data: data}, metav1.CreateOptions{})
+	case err != nil || maps.Equal(stored.Data, data):
+		return false, err
+	default:
+		stored.Data = data
+		_, err = files.Update(ctx, stored, metav1.UpdateOptions{})
+	}
+	return true, err
+}
