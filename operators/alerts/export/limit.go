@@ -43,7 +43,7 @@ type LimitedStore interface {
 // of young pods, which are the source of unbounded growth. Services keep their charts and alerts.
 type Limit struct {
 	Daily int64
-	// Namespace is the namespace of the store and the operators.
+	// Namespace is the namespace of the store and the operators. It has no limit.
 	Namespace string
 	Store     LimitedStore
 	Events    recorders.EventRecorder
@@ -67,7 +67,7 @@ func (l *Limit) enforce(ctx context.Context, client kubernetes.Interface, pods [
 	if err != nil {
 		return err
 	}
-	maps.DeleteFunc(counts, func(_ string, count int64) bool { return count < l.Daily })
+	maps.DeleteFunc(counts, func(name string, count int64) bool { return count < l.Daily || name == l.Namespace })
 	exceeded := slices.Sorted(maps.Keys(counts))
 	changed, err := storeRules(ctx, client, l.Namespace, dropRules(exceeded, pods, now))
 	if err != nil {
