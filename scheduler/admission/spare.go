@@ -45,7 +45,8 @@ func (t *Table) planOnSpare(j *Job, r planner.Request, holds Holds) []planner.Sh
 		simulation.Hold(ledger.Slot{Node: node, Shape: gang.Shape{Request: row.Free.Short(left)}})
 	}
 	shares, v := planner.Plan(simulation.View(), holds.avoidDomains(r))
-	if v.Code != "" || slices.ContainsFunc(holds, func(h *Hold) bool { return !t.KeepsNodes(h, planner.Layout{Wants: r.Wants, Shares: shares}) }) {
+	delays := func(h *Hold) bool { return !t.KeepsNodes(h, planner.Layout{Wants: r.Wants, Shares: shares}) }
+	if v.Code != "" || slices.ContainsFunc(holds, delays) {
 		return nil
 	}
 	return shares

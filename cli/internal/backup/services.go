@@ -54,7 +54,7 @@ func (versions servingVersions) apply(saved *object) (*object, error) {
 // describe tells how a restored service differs from the saved one.
 func (versions servingVersions) describe(out io.Writer, saved *object) {
 	if version, exists := versions[saved.GetUID()]; exists {
-		fmt.Fprintf(out, "Microservice %s has the version that was serving, with the image %s. Its last change was not rolled out: deploy it again.\n",
+		fmt.Fprintf(out, "Microservice %s has the version that was serving, with the image %s. Its last change is lost: deploy it again.\n",
 			klog.KObj(saved), version.Image)
 	}
 	if old, _, _ := unstructured.NestedStringSlice(saved.Object, "status", "addresses"); saved.GetKind() == kindService && len(old) > 0 {
