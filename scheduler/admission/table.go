@@ -55,6 +55,15 @@ func (t *Table) Clone() *Table {
 	return c
 }
 
+// Suppose returns the booking that a claim would get in place of its gang's hold, and whether it could be promised.
+func (t *Table) Suppose(c *Claim) (h *Hold, canPromise bool) {
+	t = t.Clone()
+	t.Drop(c.Gang)
+	h = t.Hold(c)
+	t.Renew(h, "")
+	return h, t.CanPromise(h)
+}
+
 // All returns all holds. The list is valid until the table changes.
 func (t *Table) All() Holds { return t.holds }
 

@@ -16,6 +16,9 @@ import (
 // await gives a gang that cannot start a hold, if it is the first of its class. It reports whether no earlier gang of its queue
 // waits in that class.
 func (p *pass) await(g *group) (isFirst bool) {
+	if g.phase == Waiting {
+		p.bookInEarliestPools(g)
+	}
 	m, id, lacks := p.m, g.decl.ID, g.quota.lacks
 	rank, key := g.rank(), line{queue: g.queueName()}
 	g.leads = line{}

@@ -126,6 +126,7 @@ type queueing struct {
 	leads line
 	// heldBack is the obstacle of the last admission decision.
 	heldBack admission.Obstacle
+	compared poolComparison
 	// bookedFor is the last booked start time. delayedByOverrun is true if that time last moved because other gangs ran late.
 	bookedFor        time.Time
 	delayedByOverrun bool

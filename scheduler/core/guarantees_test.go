@@ -145,6 +145,55 @@ func TestGuaranteeOfReclaimInAnyFlavor(t *testing.T) {
 	})
 }
 
+// One flavor is busy for days, and small jobs keep arriving in the other one.
+func TestGuaranteeOfAStartInAnyFlavor(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		c := &site{steady: newFleet(t, "a", "a", "b", "b"), t: rt}
+		c.fail, c.NoLog = rt.Fatalf, true
+		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(12)})
+		owner := "team"
+		if c.chance("two queues", 1) {
+			owner = "other"
+			c.queues(queue.Spec{Name: owner, Backfill: true, Deserved: gpusOf(4)})
+		}
+		job := func(queue string, gpus int, runtime time.Duration, flavors ...string) workload {
+			w := train("", queue, gpus, flavors...)
+			w.runtime = runtime
+			return w
+		}
+		c.create(job(owner, 1, 48*time.Hour, "a"), 1)
+		var earlier, longer *workload
+		if c.chance("an earlier gang waits", 1) {
+			earlier = c.create(job(owner, 8, time.Hour, "a"), 1)
+		}
+		if c.chance("the other flavor is busy at first", 2) {
+			longer = c.create(job("team", 1, 96*time.Hour, "b"), 1)
+		}
+		small := job("team", 1, 5*time.Minute, "b")
+		small.undeclared = c.chance("undeclared", 3)
+		arrive := func(minutes int) {
+			for range minutes {
+				c.addCopy(small)
+				c.run(time.Minute)
+			}
+		}
+		arrive(6)
+		w := c.create(job("team", 8, time.Hour, rapid.SampledFrom([][]string{nil, {"a", "b"}, {"b", "a"}}).Draw(rt, "flavors")...), 1)
+		if arrive(2); earlier != nil && c.chance("the earlier gang is deleted", 1) {
+			earlier.ends = c.Now
+		}
+		if arrive(2); longer != nil {
+			longer.ends = c.Now
+		}
+		if isPromised := !c.Machine.Booked()[w.id()].At.IsZero(); isPromised && small.undeclared {
+			return // Only a promise can replace a promise.
+		}
+		if arrive(30); w.started.IsZero() {
+			c.fail("the gang starves\n%s", c.describe())
+		}
+	})
+}
+
 // Streams of small jobs never end, and jobs for other nodes wait for days.
 func TestGuaranteeOfAStart(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {

@@ -335,6 +335,8 @@ var mutantsOfGuarantees = map[string]mutant{
 		"if !helps {", "if helps || !helps {"},
 	"TestGuaranteeThatNoticesBlockNoOtherPreemption": {"every notice counts toward atOnce", "preemptions.go",
 		"pre.AwaitsNotice = !m.noticesEnd(pre).IsZero()", "pre.AwaitsNotice = false"},
+	"TestGuaranteeOfAStartInAnyFlavor": {"a gang is booked only in its first flavor", "booking.go",
+		"p.bookInEarliestPools(g)", "_ = p"},
 	"TestGuaranteeOfPromises": {"every booked time is shown as a promise", "starttime.go",
 		"case !b.Promised:", "case false:"},
 	"TestGuaranteeOfAStartBesideAnotherPool": {"a borrower in another pool gives a right to booked nodes", "../admission/victims.go",

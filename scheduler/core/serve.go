@@ -101,7 +101,7 @@ func (m *Machine) enqueue(g *group) {
 	}
 	if g.phase != Waiting {
 		g.phase, g.waitsSince, g.firstSince, g.entitled = Waiting, m.now, time.Time{}, false
-		g.bookedFor, g.delayedByOverrun = time.Time{}, false
+		g.bookedFor, g.delayedByOverrun, g.compared = time.Time{}, false, poolComparison{}
 	}
 	wasTooBig := g.checks.tooBig
 	g.checks = checks{}

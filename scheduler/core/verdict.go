@@ -109,6 +109,10 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 			slices.ContainsFunc(m.classOf(g).Nodes(m.book), pre.IsOn)
 	}) {
 		v = v.Add("Another queue's job is preempting on these nodes. If it borrows, this job can reclaim them once its victims have ended.")
+	} else if v.Code == gang.NoRoom && slices.ContainsFunc(m.holds.Preemptions(), func(pre *preemption.Preemption) bool {
+		return len(keptSlots(m.book, pre)) > 0 && slices.ContainsFunc(m.classOf(g).Nodes(m.book), pre.IsOn)
+	}) {
+		v = v.Add("The free capacity on some of these nodes is reserved for a job that waits for preempted pods to end.")
 	}
 	if v.Code != gang.NeverInQueue && hasReachedAtOnce(m, g, preemption.Reclaim) && m.mightPreempt(g) {
 		v = v.Add("No pods are evicted for this job yet, because as many jobs are preempting as reclaim.atOnce allows.")
