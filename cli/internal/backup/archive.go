@@ -29,7 +29,7 @@ type index struct {
 	// Runtimes is the ConfigMap with the learned runtimes, if it exists.
 	Runtimes *unstructured.Unstructured `json:"runtimes,omitempty"`
 	// Serving is absent in backups of earlier releases.
-	Serving servingVersions `json:"serving,omitempty"`
+	Serving servingSpecs `json:"serving,omitempty"`
 	// Volumes are not in the backup.
 	Volumes []volume `json:"volumes"`
 }

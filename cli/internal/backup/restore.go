@@ -34,6 +34,8 @@ type restoration struct {
 	// current maps the UID of each saved object to the object in this cluster.
 	current map[types.UID]*object
 	created int
+	// acceptBy ends the wait for the restored services.
+	acceptBy time.Time
 }
 
 // NewRestoreCommand returns the command "muster restore".
@@ -80,7 +82,7 @@ func (r *restoration) restore(ctx context.Context, archive fs.FS) error {
 		}
 	}
 	failures := []error{r.restoreRuntimes(ctx)}
-	for _, step := range []func(context.Context, *object) error{r.restoreObject, r.restoreOwners} {
+	for _, step := range []func(context.Context, *object) error{r.restoreObject, r.restoreOwners, r.checkService} {
 		for _, saved := range r.Objects {
 			if err := step(ctx, saved); ctx.Err() != nil {
 				return ctx.Err()

@@ -101,7 +101,7 @@ func (in *installation) readCluster(ctx context.Context, saved map[string]bool) 
 	} else if len(found) > 0 {
 		x.Runtimes = found[0]
 	}
-	if x.Serving, err = readServingVersions(ctx, in, x.Objects); err != nil {
+	if x.Serving, err = readServingSpecs(ctx, in, x.Objects); err != nil {
 		return nil, err
 	}
 	x.Volumes, err = listVolumes(ctx, in.Cluster, saved, x.Objects)

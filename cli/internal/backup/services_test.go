@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -29,9 +30,10 @@ func decode(t *testing.T, format string, args ...any) *object {
 // roundTrip saves an object beside others, and restores it to an empty cluster. It returns the result and the output.
 func roundTrip(t *testing.T, saved *object, others ...client.Object) (restored *object, output string) {
 	t.Helper()
+	route := decode(t, `{kind: HTTPRoute, metadata: {name: web}, spec: {hostnames: [routed.example.com]}}`)
 	scheme := runtime.NewScheme()
 	_ = appsv1.AddToScheme(scheme)
-	serving, readErr := readServingVersions(t.Context(), fake.NewClientBuilder().WithScheme(scheme).WithObjects(others...).Build(), []*object{saved})
+	serving, readErr := readServingSpecs(t.Context(), fake.NewClientBuilder().WithScheme(scheme).WithObjects(others...).Build(), []*object{route, saved})
 	text, writeErr := json.Marshal(index{Serving: serving})
 	var out strings.Builder
 	empty := fake.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(saved).Build()
@@ -58,6 +60,23 @@ func TestAServiceIsRestoredWithTheVersionThatWasServing(t *testing.T) {
 			strings.Contains(got, "rolledBackFrom") || strings.Contains(out, "deploy it again") == strings.Contains(spec, want) {
 			t.Errorf("%s: got %s, and the output %q", spec, got, out)
 		}
+	}
+}
+
+func TestARefusedServiceGetsItsRoutedHostsOrFailsTheRestore(t *testing.T) {
+	const refused = `{apiVersion: muster.sh/v1alpha1, kind: Microservice, metadata: {name: web, uid: %s}, spec: {hosts: [taken.example.com]},
+  status: {version: %d, conditions: [{type: Accepted, status: "False", message: the host is taken}]}}`
+	saved := decode(t, refused, "old", 1)
+	if restored, out := roundTrip(t, saved); fmt.Sprint(serviceOf(restored).Spec.Hosts) != "[routed.example.com]" || out == "" {
+		t.Errorf("got %v, and the output %q", restored.Object["spec"], out)
+	}
+	stored := decode(t, refused, "new", 0)
+	r := &restoration{
+		installation: &installation{Cluster: &apiclient.Cluster{WithWatch: fake.NewClientBuilder().WithObjects(stored).Build()}},
+		current:      map[types.UID]*object{"old": stored}, acceptBy: time.Unix(1, 0),
+	}
+	if err := r.checkService(t.Context(), saved); !strings.Contains(fmt.Sprint(err), "the host is taken") {
+		t.Errorf("got %v", err)
 	}
 }
 

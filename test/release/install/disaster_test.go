@@ -118,6 +118,9 @@ func TestAnInstallationSurvivesTheLossOfItsCluster(t *testing.T) {
 		s.must(append(this(s.image, "install", "muster", "--create-namespace"), "--set", "api.enabled=true,replicas=1")...)
 		s.populate()
 		before, probe = s.observe(), *s
+		// The restore brings back the hosts that are serving.
+		s.apply(fmt.Sprintf(webService, "team", "shop", "shop.example.com, blog.example.com"))
+		s.kubectl("wait", "-n", "team", "--for=condition=Accepted=False", "microservice/shop", "--timeout=2m")
 		s.follow("Back up")
 	})
 	if !survived || before == nil {
@@ -192,15 +195,13 @@ func (s *site) populate() {
 	}
 }
 
-// contestHosts creates two services that own a host, and refused rivals that a restore creates first. The last change of
-// one owner is refused too.
+// contestHosts creates two services that own a host, and refused rivals that a restore creates first.
 func (s *site) contestHosts() {
 	for _, name := range []string{"blog", "shop"} {
 		s.apply(fmt.Sprintf(webService, "team", name, name+".example.com"))
 		s.kubectl("wait", "-n", "team", "--for=condition=Accepted", "microservice/"+name, "--timeout=2m")
 		s.apply(fmt.Sprintf(webService, "default", name, name+".example.com"))
 	}
-	s.apply(fmt.Sprintf(webService, "team", "shop", "shop.example.com, blog.example.com"))
 }
 
 // observe returns everything that must be the same after a restore.
@@ -208,8 +209,7 @@ func (s *site) observe() map[string]string {
 	s.kubectl("wait", "-n", "team", "--for=condition=UpToDate", "microservice/orders", "--timeout=2m")
 	s.kubectl("wait", "-n", "team", "--for=jsonpath={.status.phase}=Stopped", "notebook/lab", "lightvm/z", "--timeout=2m")
 	s.kubectl("wait", "-n", "team", "--for=jsonpath={.status.reservedAddress}", "lightvm/a", "lightvm/z", "--timeout=2m")
-	s.kubectl("wait", "-n", "team", "--for=condition=Accepted", "microservice/blog", "--timeout=2m")
-	s.kubectl("wait", "-n", "team", "--for=condition=Accepted=False", "microservice/shop", "--timeout=2m")
+	s.kubectl("wait", "-n", "team", "--for=condition=UpToDate", "microservice/blog", "microservice/shop", "--timeout=2m")
 	s.kubectl("wait", "-n", "default", "--for=condition=Accepted=False", "microservice/blog", "microservice/shop", "--timeout=2m")
 	list := func(kinds, fields string) string {
 		return s.kubectl("get", kinds, "--all-namespaces", `--output=jsonpath={range .items[*]}{.metadata.name} `+fields+`{"\n"}{end}`)
