@@ -349,8 +349,8 @@ metrics:
     retention: 30d
     # The size of the metrics store's volume. The store accepts no new samples while the volume is full.
     size: 50Gi
-    # The number of series that a namespace may have in a day. A pod has about 20. Beyond the limit, only the namespace's pods
-    # that have run for an hour are measured, until 00:00 UTC. 0 means no limit.
+    # The number of series that a namespace may have in a day. A pod has about 20. Beyond the limit, the namespace's new pods
+    # are measured only after an hour, until 00:00 UTC. 0 means no limit.
     dailySeriesLimit: 0
     # The StorageClass of the metrics store's volume. Defaults to the cluster's default class.
     storageClassName: ""

@@ -12,8 +12,8 @@ import (
 const ExemptAge = time.Hour
 
 // SeriesLimitMessage explains that limit to a team.
-const SeriesLimitMessage = "the namespace has reached its daily limit of metric series, so until 00:00 UTC only pods that have run for " +
-	"an hour are measured; use fewer, longer pods, or ask an administrator to raise metrics.store.dailySeriesLimit"
+const SeriesLimitMessage = "the namespace has reached its daily limit of metric series, so until 00:00 UTC new pods are measured only " +
+	"after an hour; use fewer, longer pods, or ask an administrator to raise metrics.store.dailySeriesLimit"
 
 // SeriesToday returns the number of series with samples since 00:00 UTC, for the 1,000 namespaces with the most series. It
 // needs VictoriaMetrics.

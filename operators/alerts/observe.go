@@ -40,10 +40,14 @@ const (
 )
 
 // selectionQuery returns ExporterSeries, and a sample for each pair of a rule and a workload. The sample is 1 if the
-// workload has pods, and 0 otherwise.
-var selectionQuery = fmt.Sprintf("(%[1]s and on (namespace, uid) %[2]s) or 0 * %[1]s or group(%[3]s)",
+// workload has pods, unknownPods if the store might drop their series, and 0 otherwise.
+var selectionQuery = fmt.Sprintf(
+	"(%[1]s and on (namespace, uid) %[2]s) or %[5]d * (%[1]s and on (namespace) %[4]s) or 0 * %[1]s or group(%[3]s)",
 	"group by (namespace, rule, uid, condition) "+workloadmetrics.Current(workloadmetrics.ThresholdSeries),
-	workloadmetrics.Current(workloadmetrics.PodSeries), workloadmetrics.Current(workloadmetrics.ExporterSeries))
+	workloadmetrics.Current(workloadmetrics.PodSeries), workloadmetrics.Current(workloadmetrics.ExporterSeries),
+	workloadmetrics.Current(workloadmetrics.LimitedSeries), unknownPods)
+
+const unknownPods = 2
 
 // survey holds the workloads of all accepted rules at one time.
 type survey struct {
@@ -126,6 +130,7 @@ func (s *survey) addSelection(selected model.Vector, idle map[types.UID]bool) {
 	for _, sample := range selected {
 		if r := s.rules[ruleOf(sample)]; r != nil {
 			w := plan.Workload{Outdated: string(sample.Metric["condition"]) != r.condition}
+			w.Limited = r.Metric.IsPerPod() && sample.Value == unknownPods
 			w.Idle = r.Metric.IsPerPod() && sample.Value == 0 || needsRequests(r.entry) && idle[uidOf(sample)]
 			r.workloads[uidOf(sample)] = w
 		}

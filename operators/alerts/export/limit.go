@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -40,7 +40,7 @@ type LimitedStore interface {
 }
 
 // Limit bounds the number of series that each namespace adds to the store in a day. Beyond the limit, the store drops the series
-// of young pods, which are the source of unbounded growth. Services keep their charts and alerts.
+// of new pods, which are the source of unbounded growth.
 type Limit struct {
 	Daily int64
 	// Namespace is the namespace of the store and the operators. It has no limit.
@@ -48,38 +48,37 @@ type Limit struct {
 	Store     LimitedStore
 	Events    recorders.EventRecorder
 
-	// exceeded lists the namespaces that have reached the limit.
-	exceeded    atomic.Pointer[[]string]
+	mu sync.Mutex
+	// limited holds the namespaces whose series the store might drop.
+	limited     map[string]period
 	reloadUntil time.Time
 }
 
-// namespaces returns the namespaces that have reached the limit. l can be nil.
+// period holds the first and the last time at which a namespace was at the limit.
+type period struct{ first, last time.Time }
+
+// namespaces returns the namespaces whose series the store might drop. l can be nil.
 func (l *Limit) namespaces() []string {
-	if l == nil || l.exceeded.Load() == nil {
+	if l == nil {
 		return nil
 	}
-	return *l.exceeded.Load()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Sorted(maps.Keys(l.limited))
 }
 
-// enforce counts the series, and updates the store's rules.
+// enforce counts the series, and updates the store's rules. Calls must not overlap.
 func (l *Limit) enforce(ctx context.Context, client kubernetes.Interface, pods []*pod, now time.Time) error {
 	counts, err := l.Store.SeriesToday(ctx)
 	if err != nil {
 		return err
 	}
 	maps.DeleteFunc(counts, func(name string, count int64) bool { return count < l.Daily || name == l.Namespace })
-	exceeded := slices.Sorted(maps.Keys(counts))
-	changed, err := storeRules(ctx, client, l.Namespace, dropRules(exceeded, pods, now))
+	changed, err := storeRules(ctx, client, l.Namespace, dropRules(l.note(counts, now), pods, now))
 	if err != nil {
 		return fmt.Errorf("store the rules in ConfigMap %s: %w", limitsConfigMap, err)
 	}
-	for _, name := range exceeded {
-		if !slices.Contains(l.namespaces(), name) {
-			about := &corev1.ObjectReference{APIVersion: "v1", Kind: "Namespace", Namespace: name, Name: name}
-			l.Events.Eventf(about, nil, corev1.EventTypeWarning, "SeriesLimitReached", "Limit", "%s", workloadmetrics.SeriesLimitMessage)
-		}
-	}
-	if isFirst := l.exceeded.Swap(&exceeded) == nil; changed || isFirst {
+	if changed || l.reloadUntil.IsZero() {
 		l.reloadUntil = now.Add(mountDelay)
 	}
 	if l.reloadUntil.After(now) {
@@ -88,23 +87,46 @@ func (l *Limit) enforce(ctx context.Context, client kubernetes.Interface, pods [
 	return nil
 }
 
-// dropRules returns the relabeling rules that drop the series of all pods in the namespaces, except for their oldest pods.
-func dropRules(namespaces []string, pods []*pod, now time.Time) string {
-	old := slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool {
-		return !slices.Contains(namespaces, p.Namespace) || p.started.IsZero() || now.Sub(p.started) < workloadmetrics.ExemptAge
+// note records the namespaces that are at the limit now, and returns the time since which each of them has been.
+func (l *Limit) note(counts map[string]int64, now time.Time) (since map[string]time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.limited == nil {
+		l.limited = map[string]period{}
+	}
+	maps.DeleteFunc(l.limited, func(name string, p period) bool { return counts[name] == 0 && now.Sub(p.last) > mountDelay })
+	since = map[string]time.Time{}
+	for name := range counts {
+		p, known := l.limited[name]
+		if !known {
+			about := &corev1.ObjectReference{APIVersion: "v1", Kind: "Namespace", Namespace: name, Name: name}
+			l.Events.Eventf(about, nil, corev1.EventTypeWarning, "SeriesLimitReached", "Limit", "%s", workloadmetrics.SeriesLimitMessage)
+			p.first = now
+		}
+		l.limited[name], since[name] = period{p.first, now}, p.first
+	}
+	return since
+}
+
+// dropRules returns the relabeling rules that drop the series of the young pods that have started since their namespace reached the
+// limit. The rules must list the other pods, because the names of future pods are unknown.
+func dropRules(since map[string]time.Time, pods []*pod, now time.Time) string {
+	kept := slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool {
+		first, isLimited := since[p.Namespace]
+		return !isLimited || p.started.IsZero() || p.started.After(first) && now.Sub(p.started) < workloadmetrics.ExemptAge
 	})
-	slices.SortFunc(old, func(a, b *pod) int { return cmp.Or(a.started.Compare(b.started), strings.Compare(a.Name, b.Name)) })
+	slices.SortFunc(kept, func(a, b *pod) int { return cmp.Or(a.started.Compare(b.started), strings.Compare(a.Name, b.Name)) })
 	exempt := map[string]*strings.Builder{}
-	for _, name := range namespaces {
+	for name := range since {
 		exempt[name] = &strings.Builder{}
 	}
-	for _, p := range old {
-		if names := exempt[p.Namespace]; names.Len() < maxNameBytes/len(namespaces) {
+	for _, p := range kept {
+		if names := exempt[p.Namespace]; names.Len() < maxNameBytes/len(since) {
 			names.WriteString("|" + regexp.QuoteMeta(p.Name))
 		}
 	}
 	rules := []map[string]string{}
-	for _, name := range namespaces { // The empty alternative exempts the series without a pod.
+	for _, name := range slices.Sorted(maps.Keys(since)) { // The empty alternative exempts the series without a pod.
 		rules = append(rules, map[string]string{"action": "drop", "if": fmt.Sprintf("{namespace=%q,pod!~%q}", name, exempt[name])})
 	}
 	text, _ := json.Marshal(rules) // Maps of strings always marshal.

@@ -39,8 +39,8 @@ func TestVictoriaMetricsDropsTheYoungPodsOfANamespaceAtItsLimit(t *testing.T) {
 	recorder, client := recorders.NewFakeRecorder(10), fake.NewClientset()
 	limit := &Limit{Daily: 4, Namespace: "muster", Store: store, Events: recorder}
 	pods := []*pod{
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "busy", Name: "old.1"}, started: time.Now().Add(-workloadmetrics.ExemptAge)},
-		{ObjectMeta: metav1.ObjectMeta{Namespace: "busy", Name: "young"}, started: time.Now()},
+		{ObjectMeta: metav1.ObjectMeta{Namespace: "busy", Name: "old.1"}, started: time.Now()},
+		{ObjectMeta: metav1.ObjectMeta{Namespace: "busy", Name: "young"}, started: time.Now().Add(time.Hour)},
 	}
 	const series = `m{namespace="busy",pod="old.1"} V` + "\n" + `m{namespace="busy",pod="oldx1"} V` + "\n" + `m{namespace="busy",pod="young"} V` + "\n" +
 		`m{namespace="busy"} V` + "\n" + `m{namespace="calm",pod="young"} V` + "\n"
@@ -73,4 +73,25 @@ func TestVictoriaMetricsDropsTheYoungPodsOfANamespaceAtItsLimit(t *testing.T) {
 	}
 	limit.Daily = 5
 	await("busy/", "busy/old.1", "busy/oldx1", "busy/young", "calm/young")
+}
+
+func TestANamespaceIsReportedUntilTheStoreAcceptsItsSeriesAgain(t *testing.T) {
+	limit := &Limit{Events: recorders.NewFakeRecorder(10)}
+	young := []*pod{{ObjectMeta: metav1.ObjectMeta{Namespace: "busy", Name: "young"}, started: noon.Add(time.Minute)}}
+	for _, step := range []struct {
+		after                     time.Duration
+		counts                    map[string]int64
+		isReported, measuresYoung bool
+	}{
+		{0, map[string]int64{"busy": 1}, true, false},
+		{time.Hour, map[string]int64{"busy": 1}, true, false},
+		{time.Hour + time.Minute, map[string]int64{"busy": 1}, true, true},
+		{time.Hour + time.Minute + mountDelay, nil, true, true},
+		{2 * time.Hour, nil, false, true},
+	} {
+		rules := dropRules(limit.note(step.counts, noon.Add(step.after)), young, noon.Add(step.after))
+		if (len(limit.namespaces()) > 0) != step.isReported || (rules == "[]" || strings.Contains(rules, "young")) != step.measuresYoung {
+			t.Errorf("after %s: got %q and the rules %s", step.after, limit.namespaces(), rules)
+		}
+	}
 }

@@ -37,6 +37,8 @@ type Workload struct {
 	HasValue bool
 	// Idle reports whether a missing value is expected, because the workload has no pods or receives no requests.
 	Idle bool
+	// Limited reports whether the store might drop the series of its pods, because the namespace is at its limit.
+	Limited bool
 	// Outdated reports whether the store still has an earlier condition of the rule.
 	Outdated bool
 	// Firing reports whether Alertmanager has an alert, and Suppressed whether a silence or an inhibition mutes the alert.

@@ -375,6 +375,7 @@ func TestNoDataNamesTheReason(t *testing.T) {
 		{"memory", Observation{Workloads: one(Workload{})}, "no container is running, or the containers have no memory limit or request"},
 		{"memory", Observation{Workloads: one(Workload{Outdated: true})}, startupMessage},
 		{"requestRate", Observation{Workloads: one(Workload{})}, "after the service's first request"},
+		{"memory", Observation{Workloads: one(Workload{Limited: true})}, "daily limit of metric series"},
 		{"errorRate", Observation{Workloads: one(Workload{Idle: true})}, "no requests"},
 	} {
 		w := newWorld(t, c.metric)

@@ -89,13 +89,15 @@ func (s *Step) firingMessage(o *Observation) string {
 }
 
 func (s *Step) noDataReason(o *Observation) string {
-	idle, outdated := true, false
+	idle, outdated, limited := true, false, false
 	for _, w := range o.Workloads {
-		idle, outdated = idle && w.Idle, outdated || w.Outdated
+		idle, outdated, limited = idle && w.Idle, outdated || w.Outdated, limited || w.Limited
 	}
 	switch m := s.Rule.Metric; {
 	case outdated || s.Now.Sub(s.Object.CreationTimestamp.Time) < startup:
 		return startupMessage
+	case limited:
+		return workloadmetrics.SeriesLimitMessage
 	case idle && m.IsPerPod() && s.Object.Spec.Target.Name != "":
 		return s.target() + " has no running pods"
 	case idle && m.IsPerPod():
