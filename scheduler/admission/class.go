@@ -1,6 +1,9 @@
 package admission
 
 import (
+	"slices"
+	"strings"
+
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -63,6 +66,9 @@ type shapeKey struct {
 	shape  string
 	pool   gang.Pool
 	pooled bool
+	// levels and count are set if that many pods need one topology domain.
+	levels string
+	count  int
 }
 
 type sizedClass struct {
@@ -74,7 +80,7 @@ type sizedClass struct {
 const maxShapes = 4096
 
 // Of returns the nodes that suit the most confined pods of a request. keys identifies the shape of each want.
-func (c *Classes) Of(book *ledger.Book, wants []planner.Want, keys []string) Class {
+func (c *Classes) Of(book *ledger.Book, wants []planner.Want, keys []string, topology gang.Topology) Class {
 	if now := book.Changes().Nodes; c.known == nil || c.knownIn != now || len(c.known) > maxShapes {
 		c.known, c.knownIn = map[shapeKey]sizedClass{}, now
 	}
@@ -84,9 +90,13 @@ func (c *Classes) Of(book *ledger.Book, wants []planner.Want, keys []string) Cla
 		if s.Pool != nil {
 			key.pool, key.pooled = *s.Pool, true
 		}
+		var levels []string
+		if topology.Required {
+			levels, key.levels, key.count = topology.Levels, strings.Join(topology.Levels, " "), wants[i].Count
+		}
 		class, known := c.known[key]
 		if !known {
-			class = classify(book.Empty().Rows, s)
+			class = classify(book.Empty().Rows, &wants[i], levels)
 			c.known[key] = class
 		}
 		if i == 0 || class.size < narrowest.size || class.size == narrowest.size && class.devices {
@@ -96,10 +106,21 @@ func (c *Classes) Of(book *ledger.Book, wants []planner.Want, keys []string) Cla
 	return narrowest.Class
 }
 
-func classify(empty []cluster.Row, s *gang.Shape) sizedClass {
+// classify returns the nodes that suit a want. With levels, it omits the domains that are too small for all of its pods.
+func classify(empty []cluster.Row, w *planner.Want, levels []string) sizedClass {
+	type domain struct{ level, name string }
+	s, capacity := &w.Shape, map[domain]int{}
+	for _, level := range levels {
+		for i := range empty {
+			if name := empty[i].Node.Domain(level); name != "" && empty[i].Takes(s) {
+				capacity[domain{level, name}] += int(s.Request.Times(&empty[i].Free, int64(w.Count)))
+			}
+		}
+	}
 	nodes, size := make([]byte, len(empty)/8+1), 0
 	for i := range empty {
-		if s.Request.Times(&empty[i].Free, 1) > 0 && empty[i].Takes(s) {
+		isLargeEnough := func(level string) bool { return capacity[domain{level, empty[i].Node.Domain(level)}] >= w.Count }
+		if s.Request.Times(&empty[i].Free, 1) > 0 && empty[i].Takes(s) && (len(levels) == 0 || slices.ContainsFunc(levels, isLargeEnough)) {
 			nodes[i/8] |= 1 << (i % 8)
 			size++
 		}

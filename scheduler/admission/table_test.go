@@ -57,7 +57,7 @@ func (f *fixture) job(in, node string, cores int64, runtime time.Duration) *admi
 	j := &admission.Job{End: booking.Ending{At: now.Add(runtime), Known: true}}
 	j.Entry = queue.Entry{Gang: gang.ID(fmt.Sprint("job", f.jobs)), Queue: in, Created: now.Add(time.Duration(f.jobs))}
 	j.WaitsSince, j.Asks, j.Demand.All, j.Request.Wants = j.Created, shape.Request, shape.Request, []planner.Want{{Shape: shape, Count: 1}}
-	j.Class = new(admission.Classes).Of(f.book, j.Request.Wants, []string{""})
+	j.Class = new(admission.Classes).Of(f.book, j.Request.Wants, []string{""}, gang.Topology{})
 	return j
 }
 

@@ -26,13 +26,13 @@ func (g *group) rank() admission.Rank {
 func (m *Machine) classOf(g *group) admission.Class {
 	if now := m.book.Changes().Nodes; m.opts.Backfill > 0 && (g.checks.classIn != now || g.phase != Waiting) {
 		wants, keys := g.wants(g.need())
-		g.checks.class, g.checks.classIn = m.classes.Of(m.book, wants, keys), now
+		g.checks.class, g.checks.classIn = m.classes.Of(m.book, wants, keys, g.decl.Topology), now
 		if g.checks.reach = (reach{g.checks.class, strings.Join(g.decl.Flavors, ",")}); g.usesPools() {
 			wants = slices.Clone(wants)
 			for i := range wants {
 				wants[i].Shape.Pool = nil
 			}
-			g.checks.reach.nodes = m.classes.Of(m.book, wants, keys)
+			g.checks.reach.nodes = m.classes.Of(m.book, wants, keys, g.decl.Topology)
 		}
 	}
 	return g.checks.class
@@ -60,7 +60,7 @@ func (m *Machine) jobOf(g *group, n need, r *request) *admission.Job {
 func (m *Machine) claimOf(g *group, n need, r *request) *admission.Claim {
 	c := &admission.Claim{Rank: g.rank(), Request: r.Request, Demand: g.demand(n), Runtime: g.expectedRuntime()}
 	if c.Asks = c.Demand.All; m.opts.Backfill > 0 {
-		c.Class = m.classes.Of(m.book, r.Wants, r.keys)
+		c.Class = m.classes.Of(m.book, r.Wants, r.keys, g.decl.Topology)
 	}
 	return c
 }

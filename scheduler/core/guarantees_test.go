@@ -150,7 +150,11 @@ func TestGuaranteeOfAStartInAnyFlavor(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := &site{steady: newFleet(t, "a", "a", "b", "b"), t: rt}
 		c.fail, c.NoLog = rt.Fatalf, true
-		c.queues(queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(12)})
+		team := queue.Spec{Name: "team", Backfill: true, Deserved: gpusOf(10)}
+		if c.chance("limited", 1) {
+			team.Capability = gpusOf(10)
+		}
+		c.queues(team)
 		owner := "team"
 		if c.chance("two queues", 1) {
 			owner = "other"
@@ -192,6 +196,30 @@ func TestGuaranteeOfAStartInAnyFlavor(t *testing.T) {
 			c.fail("the gang starves\n%s", c.describe())
 		}
 	})
+}
+
+// The first gang fits only the large rack, which is busy for days. Small jobs keep arriving in the other rack.
+func TestAGangIsBookedInARackThatAnEarlierGangCannotUse(t *testing.T) {
+	c := &site{steady: newSteady(t.Fatalf)}
+	c.zones("zone", 3)
+	inOneRack := func(name string, pods int, gpus int64) *workload {
+		w := workload{name: name, minimum: pods, replicas: pods, shape: withGPUs(1, gpus), runtime: time.Hour}
+		w.topology = gang.Topology{Levels: []string{"zone"}, Required: true}
+		return c.submit(w)
+	}
+	arrive := func(minutes int) {
+		for range minutes {
+			c.addCopy(onePod("", "", 1, 5*time.Minute, "n3"))
+			c.run(time.Minute)
+		}
+	}
+	c.submit(workload{name: "long", minimum: 3, replicas: 3, shape: onNodes(withGPUs(1, 8), "n0", "n1", "n2"), runtime: 48 * time.Hour})
+	inOneRack("first", 3, 8)
+	arrive(5)
+	w := inOneRack("second", 2, 4)
+	if arrive(10); w.started.IsZero() {
+		t.Errorf("the gang starves\n%s", c.describe())
+	}
 }
 
 // Streams of small jobs never end, and jobs for other nodes wait for days.

@@ -142,7 +142,7 @@ func (m *Machine) awaitsUnknownRuntimes(line []*group) bool {
 func (m *Machine) reachOf(g *group) (reach admission.Class) {
 	g.inEachAssignment(func() {
 		wants, keys := g.wants(g.need())
-		reach = reach.Union(m.classes.Of(m.book, wants, keys))
+		reach = reach.Union(m.classes.Of(m.book, wants, keys, gang.Topology{}))
 	})
 	return reach
 }

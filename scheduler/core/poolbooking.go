@@ -23,17 +23,21 @@ type poolComparison struct {
 // comparePoolsAfter is the least time between two forecasts for the same pools.
 const comparePoolsAfter = 5 * time.Second
 
-// bookInEarliestPools moves a gang that waits for capacity to the pools with the earliest start, and keeps its promise.
+// bookInEarliestPools moves a waiting gang to the pools with the earliest start, and keeps its promise.
 func (p *pass) bookInEarliestPools(g *group) {
 	m, c := p.m, &g.compared
-	if !g.usesPools() || m.opts.Backfill == 0 || g.quota.lacks != nil || g.preempts != nil || g.activeCheck() != nil || !m.deservesHold(g) {
+	if !g.usesPools() || m.opts.Backfill == 0 || g.preempts != nil || g.activeCheck() != nil || !m.deservesHold(g) {
+		return
+	}
+	if lacks := g.quota.lacks; lacks != nil && m.holds.Of(g.decl.ID) == nil &&
+		!p.canBook(g, admission.Class{Queue: lacks.Queue, Resource: lacks.Resource}) {
 		return
 	}
 	own, open := m.classOf(g), []admission.Class(nil)
 	var options []assignment
 	g.firstAssignment(m.pools.mightFitLater, func() bool {
 		wants, keys := g.wants(g.need())
-		if class := m.classes.Of(m.book, wants, keys); class != own && p.canBook(g, class) {
+		if class := m.classes.Of(m.book, wants, keys, g.decl.Topology); class != own && p.canBook(g, class) {
 			open, options = append(open, class), append(options, g.assigned)
 		}
 		return false
@@ -52,8 +56,10 @@ func (p *pass) bookInEarliestPools(g *group) {
 		return
 	}
 	chosen, promised := assignment(nil), old != nil && old.Promised
+	_, lacks := m.prospectOf(g)
 	for _, g.assigned = range options {
-		if rank, _ := m.prospectOf(g); rank != awaitsCapacity {
+		// For another limit, assignBestPools would undo the move.
+		if rank, other := m.prospectOf(g); rank != awaitsCapacity && (rank != awaitsQuota || lacks == nil || other.Queue != lacks.Queue) {
 			continue
 		}
 		h, canPromise := m.holds.Suppose(p.claimToBook(g))
@@ -69,10 +75,11 @@ func (p *pass) bookInEarliestPools(g *group) {
 		c.patience = cmp.Or(2*c.patience, comparePoolsAfter)
 		c.next = m.now.Add(c.patience)
 	}
-	m.poolsChanged(g)
-	h := m.hold(g, m.classOf(g))
-	h.Promised = promised && h.Known
-	m.unsaved++
+	if m.poolsChanged(g); promised {
+		h := m.hold(g, m.classOf(g))
+		h.Promised = h.Known
+		m.unsaved++
+	}
 }
 
 // canBook reports whether a gang would be the first to wait for a class of nodes.

@@ -25,6 +25,7 @@ type workload struct {
 	shape             gang.Shape
 	priority          int64
 	labels            map[string]string
+	topology          gang.Topology
 	// template is set for the pods of a Deployment.
 	template string
 	created  int
@@ -115,6 +116,7 @@ func (s *steady) add(w workload) *workload {
 	if w.minimum > 0 {
 		g := gangtest.Group(w.name, w.minimum)
 		g.Queue, g.Created, g.Flavors, g.ElasticFlavors = w.queue, s.Now, w.flavors, w.elasticFlavors
+		g.Topology = w.topology
 		if g.MinResources = w.minResources; !w.undeclared {
 			g.Runtime = w.runtime
 		}
