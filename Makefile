@@ -152,8 +152,10 @@ histories: ## run the scheduler's property tests on 10,000 random histories with
 	@$(RUNNER) run histories -- hack/histories '^TestHistories$$' 1 $(call share,2) '^TestHistories$$' 2 $(call share,2) \
 		'^TestHistoriesOf' 1 $(call share,10) $(RARE_HISTORIES)
 
-# A promise during the check of a preemptor's plan, a victim with victims of its own, and a victim that two preemptions share.
-RARE_HISTORIES := '^TestGuaranteeOfPromises$$' 13406700993065 1 '^TestGuaranteeThatEvictionsEnd$$' 10740585957278 1 \
+# A conflicting victim that seems to fit beside its preemptor, a promise during the check of a preemptor's plan,
+# a victim with victims of its own, and a victim that two preemptions share.
+RARE_HISTORIES := '^TestGuaranteeThatEvictionsEndBesideAntiAffinity$$' 38782 1 \
+	'^TestGuaranteeOfPromises$$' 13406700993065 1 '^TestGuaranteeThatEvictionsEnd$$' 10740585957278 1 \
 	'^TestHistoriesOfNotices$$' 26949054770546 1
 
 # The command of the suite with this name.

@@ -166,6 +166,13 @@ func (m *Machine) checkedPlan(g *group, q *preemption.Query, c *planCheck) (pree
 			c.members[i].Node = node
 		}
 	}
+	if relocate := q.Relocate; relocate != nil && len(c.result.Blockers) > 0 { // Pods that conflict with the gang cannot stay beside it.
+		q.Relocate = func(u *preemption.Unit) planner.Request {
+			return relocate(u).Excluding(func(node string) bool {
+				return slices.ContainsFunc(c.members, func(p preemption.PlannedMember) bool { return p.Node == node })
+			})
+		}
+	}
 	found, ok := q.Verify(m.book, c.members, c.victims)
 	if !ok && c.alternatives {
 		for _, mem := range c.members {
