@@ -2999,7 +2999,7 @@ export interface components {
         };
         MissingData: {
             /**
-             * @description NoPods, JustStarted, TooShort, NoGPUs, NoCPULimit, NotBehindGateway, NoRequests or NotCollected. Later releases can add codes.
+             * @description NoPods, JustStarted, TooShort, NoGPUs, NoCPULimit, NotBehindGateway, NoRequests, SeriesLimit or NotCollected. Later releases can add codes.
              * @example NoGPUs
              */
             code: string;
