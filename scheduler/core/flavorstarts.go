@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/planner"
@@ -74,8 +75,14 @@ func (g *group) usableFlavors() []string {
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
 	pending := g.demand(g.need()).All // A gang counts as demand only in the pools that it waits for.
-	if !g.firstFreeAssignment(func() bool { return m.supposeDecision(g, pending, false).Obstacle == admission.None }) {
-		m.assignBestPools(g)
+	starts := func(pending resource.Vector) bool { return m.supposeDecision(g, pending, false).Obstacle == admission.None }
+	if g.firstFreeAssignment(func() bool { return starts(pending) }) {
+		return
+	}
+	m.assignBestPools(g)
+	// A gang that gets no booking in these pools waits for others: see bookInEarliestPools.
+	if c := m.claimOf(g, g.need(), new(m.request(g, g.need()))); g.usesPools() && !m.holds.CanHold(&c.Rank, c.Class) {
+		g.firstFreeAssignment(func() bool { return starts(g.demand(g.need()).All) })
 	}
 }
 
