@@ -75,7 +75,9 @@ func (g *group) usableFlavors() []string {
 // supposePools assigns a hypothetical gang to the pools in which it would start or wait.
 func (m *Machine) supposePools(g *group) {
 	pending := g.demand(g.need()).All // A gang counts as demand only in the pools that it waits for.
-	starts := func(pending resource.Vector) bool { return m.supposeDecision(g, pending, false).Obstacle == admission.None }
+	starts := func(pending resource.Vector) bool {
+		return m.supposeDecision(g, pending, false).Obstacle == admission.None
+	}
 	if g.firstFreeAssignment(func() bool { return starts(pending) }) {
 		return
 	}
