@@ -35,7 +35,7 @@ type Member struct {
 	Role      string     `json:"role"`
 	Shape     gang.Shape `json:"shape"`
 	Created   time.Time  `json:"created"`
-	// Labels is what the affinity and topology spread of pods select.
+	// Labels holds the pod's labels, which pod affinity and topology spread can select.
 	Labels map[string]string `json:"labels,omitempty"`
 	// Bound is the time at which the pod was bound. It is zero if the pod is unbound or the time is unknown.
 	Bound time.Time `json:"bound,omitzero"`

@@ -28,7 +28,7 @@ type explainWrite struct {
 	decided time.Time
 	// These flags record that the event or the condition was already written, so that a retry does not write it again.
 	evented, conditioned bool
-	// evictions is an earlier verdict whose event is still sent, because it tells the gang's owner which pods were evicted.
+	// evictions is an earlier verdict whose event is still sent, because that event lists the evicted pods.
 	evictions *explainWrite
 }
 

@@ -73,7 +73,7 @@ func (specs servingSpecs) apply(saved *object) (o *object, err error) {
 	return o, err
 }
 
-// describe tells how a restored service differs from the saved one.
+// describe prints the differences between a restored service and the saved one.
 func (specs servingSpecs) describe(out io.Writer, saved *object) {
 	if _, exists := specs[saved.GetUID()]; exists {
 		fmt.Fprintf(out, "Microservice %s has the image and settings that were serving. Its last change had not taken effect: deploy it again.\n",
