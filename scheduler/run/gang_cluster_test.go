@@ -115,6 +115,14 @@ func TestOnlyCriticalPodsEvictMembers(t *testing.T) {
 		if _, err := s.client.SchedulingV1().PriorityClasses().Create(s.ctx, class, metav1.CreateOptions{}); err != nil {
 			t.Fatal(err)
 		}
+		s.await("the API server's admission cache has the class "+name, func() bool {
+			pod := &v1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Name: name},
+				Spec:       v1.PodSpec{PriorityClassName: name, Containers: []v1.Container{{Name: "c", Image: "registry.invalid/none"}}},
+			}
+			_, err := s.client.CoreV1().Pods("default").Create(s.ctx, pod, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+			return err == nil
+		})
 	}
 	priority := func(class string) func(*v1.Pod) { return func(p *v1.Pod) { p.Spec.PriorityClassName = class } }
 	s.podGroup("gang", 2)
