@@ -48,7 +48,8 @@ var constraints = []string{`nodeSelector={"pool":"system"}`, `tolerations=[{"key
 func TestEveryWorkloadHasTheSharedSettings(t *testing.T) {
 	workloads, _ := renderWorkloads(t, slices.Concat(allComponents, constraints, []string{
 		`constrainAllPods=true`, `imagePullSecrets=[{"name":"registry"}]`, `global={"imageRegistry":"site.test/copies","replaceRegistries":true}`,
-		`caConfigMapName="roots"`, `registry.caConfigMapName="more"`, `proxy.url="http://proxy.test"`, `extraEnv=[{"name":"SITE","value":"all"}]`,
+		`caConfigMapName="roots"`, `registry.caConfigMapName="more"`, `proxy.url="http://proxy.test"`,
+		`extraEnv=[{"name":"SITE","value":"all"},{"name":"TOKEN","valueFrom":{"secretKeyRef":{"name":"site","key":"token"}}}]`,
 		`mirror.env=[{"name":"SITE","value":"own"}]`, `extraVolumes=[{"name":"site","emptyDir":{}}]`, `extraVolumeMounts=[{"name":"site","mountPath":"/site"}]`,
 	})...)
 	if len(workloads) < 21 {
@@ -69,16 +70,19 @@ func TestEveryWorkloadHasTheSharedSettings(t *testing.T) {
 			require(strings.HasPrefix(c.Image, "site.test/copies/"), "the site's registry in "+c.Image)
 			require(!c.Resources.Requests.Cpu().IsZero() && !c.Resources.Requests.Memory().IsZero(), "requests")
 			require(w.GetKind() != "Deployment" || c.ReadinessProbe != nil, "a readiness probe")
-			if w.GetNamespace() != "muster" || w.GetKind() == "Job" { // These talk only to the API server.
-				continue
-			}
 			env := map[string]string{}
 			for _, v := range c.Env {
 				env[v.Name] = v.Value
 			}
 			require(len(env) == len(c.Env), "unique variables")
-			require(env["HTTPS_PROXY"] != "" && env["NO_PROXY"] != "" && strings.Contains(env["SSL_CERT_DIR"], "/etc/muster-ca"), "the proxy or the CA")
+			require(env["HTTPS_PROXY"] != "" && env["NO_PROXY"] != "", "the proxy")
 			require(env["SITE"] != "" && (env["SITE"] == "own") == (name == "muster-mirror"), "the extra variable")
+			_, readsSecret := env["TOKEN"]
+			require(readsSecret == (w.GetNamespace() == "muster"), "the right variables from Secrets")
+			if w.GetNamespace() != "muster" { // Volumes cannot refer to another namespace.
+				continue
+			}
+			require(strings.Contains(env["SSL_CERT_DIR"], "/etc/muster-ca"), "the CA")
 			for _, volume := range []string{"site", "muster-ca"} {
 				require(slices.ContainsFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == volume }) &&
 					slices.ContainsFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == volume }), "the volume "+volume)

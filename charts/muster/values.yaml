@@ -127,7 +127,6 @@ constrainAllPods: false
 # The PriorityClass for the chart's pods. The node daemons and the colocation agent use system-node-critical.
 priorityClassName: system-cluster-critical
 # A ConfigMap with additional CA certificates in PEM format, which the components trust for outgoing connections.
-# Like the proxy, it does not apply to MetalLB and the setup Jobs, which connect only within the cluster.
 caConfigMapName: ""
 proxy:
   # The proxy for the components' HTTPS requests, such as http://proxy.example.com:3128.
@@ -135,12 +134,12 @@ proxy:
   # The domains and address ranges that the components reach directly. The list must cover the addresses of pods and
   # nodes. The API server and names that end in .svc are always reached directly.
   exclude: [.cluster.local, 10.0.0.0/8, 100.64.0.0/10, 169.254.0.0/16, 172.16.0.0/12, 192.168.0.0/16, "fc00::/7"]
-# Environment variables for all containers of the Deployments and DaemonSets in the release's namespace. A component's
-# own value env takes precedence.
+# Environment variables for all of the chart's containers. A component's own value env takes precedence. MetalLB has
+# its own namespace, so it gets no variables with valueFrom, no volumes and no caConfigMapName.
 extraEnv: []
-# Additional volumes for the same pods as extraEnv.
+# Additional volumes for all pods in the release's namespace.
 extraVolumes: []
-# Additional volume mounts for the same containers as extraEnv.
+# Additional volume mounts for all containers in the release's namespace.
 extraVolumeMounts: []
 
 # muster-operators runs SparkApplications, TFJobs, Notebooks, Microservices and LightVMs.

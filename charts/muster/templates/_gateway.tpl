@@ -187,6 +187,8 @@ containers:
     command: [muster-operators, apply]
     args:
       - {{ dict "owner" $name "resources" $resources "quotas" $quotas | toJson | toJson }}
+    env: {{- include "muster.env" (list .) }}
+    volumeMounts: {{- include "muster.volumeMounts" . }}
     securityContext:
       allowPrivilegeEscalation: false
       readOnlyRootFilesystem: true
@@ -194,6 +196,7 @@ containers:
         drop: [ALL]
     resources:
       requests: {cpu: 10m, memory: 32Mi}
+volumes: {{- include "muster.volumes" . }}
 {{- end -}}
 {{- end -}}
 

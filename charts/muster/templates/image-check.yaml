@@ -33,6 +33,8 @@ spec:
           image: {{ include "muster.ownImage" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [muster-operators, --help]
+          env: {{- include "muster.env" (list .) }}
+          volumeMounts: {{- include "muster.volumeMounts" . }}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -40,4 +42,5 @@ spec:
               drop: [ALL]
           resources:
             requests: {cpu: 10m, memory: 32Mi}
+      volumes: {{- include "muster.volumes" . }}
 {{- end }}

@@ -8,6 +8,10 @@
 {{- $name := include "muster.metalLB" . }}
 {{- $labels := include "muster.componentLabels" (list . "load-balancer") }}
 {{- $speakerLabels := include "muster.componentLabels" (list . "load-balancer-speaker") }}
+{{- /* Its pods cannot read the ConfigMaps and Secrets of the release's namespace. */}}
+{{- $literals := list }}
+{{- range .Values.extraEnv }}{{ if not .valueFrom }}{{ $literals = append $literals . }}{{ end }}{{ end }}
+{{- $shared := dict "Values" (dict "proxy" .Values.proxy "extraEnv" $literals) }}
 
 {{- $addresses := list }}
 {{- $ranges := dict }}
@@ -173,7 +177,7 @@ spec:
             - --port=0
             - --deployment={{ $name }}-controller
             - --ml-secret-name=memberlist
-          env:
+          env: {{- include "muster.env" (list $shared) }}
             - {name: METALLB_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           readinessProbe:
             httpGet: {port: 17472, path: /readyz}
@@ -227,7 +231,7 @@ spec:
             - --ml-labels=app.kubernetes.io/component=load-balancer-speaker
             - --ml-secret-key-path=/etc/memberlist
             - --ignore-exclude-lb={{ $balancer.ignoreExcludeLabel | default false }}
-          env:
+          env: {{- include "muster.env" (list $shared) }}
             - {name: METALLB_POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: METALLB_NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
             - {name: METALLB_ML_BIND_ADDR, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
