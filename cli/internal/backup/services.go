@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -75,9 +77,14 @@ func (specs servingSpecs) apply(saved *object) (o *object, err error) {
 
 // describe prints the differences between a restored service and the saved one.
 func (specs servingSpecs) describe(out io.Writer, saved *object) {
-	if _, exists := specs[saved.GetUID()]; exists {
+	if spec, exists := specs[saved.GetUID()]; exists {
 		fmt.Fprintf(out, "Microservice %s has the image and settings that were serving. Its last change had not taken effect: deploy it again.\n",
 			klog.KObj(saved))
+		for _, host := range serviceOf(saved).Spec.Hosts {
+			if !slices.Contains(spec.Hosts, host) {
+				fmt.Fprintf(out, "Microservice %s lacks the host %s, which had no route.\n", klog.KObj(saved), host)
+			}
+		}
 	}
 	if old, _, _ := unstructured.NestedStringSlice(saved.Object, "status", "addresses"); saved.GetKind() == kindService && len(old) > 0 {
 		fmt.Fprintf(out, "Microservice %s had the address %s. That can change, unless its spec.loadBalancer.annotations name the address.\n",
@@ -95,24 +102,20 @@ func (r *restoration) checkService(ctx context.Context, saved *object) error {
 		return nil
 	}
 	r.acceptBy = cmp.Or(r.acceptBy, time.Now().Add(acceptTimeout))
-	for {
+	return wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
 		if err := r.Get(ctx, client.ObjectKeyFromObject(o), o); err != nil {
-			return err
+			return false, err
 		}
 		status := serviceOf(o).Status
 		accepted, isLate := meta.FindStatusCondition(status.Conditions, v1alpha1.MicroserviceAccepted), time.Now().After(r.acceptBy)
 		switch {
 		case status.Version > 0, accepted != nil && accepted.Status == metav1.ConditionTrue:
-			return nil
+			return true, nil
 		case isLate && accepted != nil: // A refusal can be temporary.
-			return fmt.Errorf("it was serving, and is refused now: %s", accepted.Message)
+			return false, fmt.Errorf("it was serving, and is refused now: %s", accepted.Message)
 		case isLate:
-			return errors.New(`the operators have not started it; run "muster doctor"`)
+			return false, errors.New(`the operators have not started it; run "muster doctor"`)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Second):
-		}
-	}
+		return false, nil
+	})
 }

@@ -67,7 +67,8 @@ func TestARefusedServiceGetsItsRoutedHostsOrFailsTheRestore(t *testing.T) {
 	const refused = `{apiVersion: muster.sh/v1alpha1, kind: Microservice, metadata: {name: web, uid: %s}, spec: {hosts: [taken.example.com]},
   status: {version: %d, conditions: [{type: Accepted, status: "False", message: the host is taken}]}}`
 	saved := decode(t, refused, "old", 1)
-	if restored, out := roundTrip(t, saved); fmt.Sprint(serviceOf(restored).Spec.Hosts) != "[routed.example.com]" || out == "" {
+	if restored, out := roundTrip(t, saved); fmt.Sprint(serviceOf(restored).Spec.Hosts) != "[routed.example.com]" ||
+		!strings.Contains(out, "lacks the host taken.example.com") {
 		t.Errorf("got %v, and the output %q", restored.Object["spec"], out)
 	}
 	stored := decode(t, refused, "new", 0)
