@@ -104,6 +104,8 @@ func (f *Forecast) Renew(r planner.Request, o *Outlook, why string) {
 	}
 	if wasKnown && (!f.Known || f.At.After(wasAt)) {
 		f.WhyLater = why
+	} else if wasKnown && f.At.Before(wasAt) {
+		f.WhyLater = ""
 	}
 	f.FoundIn, f.FoundAt = o.Book.Changes(), o.Now
 }

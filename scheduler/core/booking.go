@@ -85,12 +85,18 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 		h.Pods.MinFree = resource.Vector{} // Otherwise the booking would cover all nodes.
 		return h
 	}
-	n, isNew := g.needToBook(), m.holds.Of(g.decl.ID) == nil
-	h := m.holds.Hold(m.claimOf(g, n, new(m.request(g, n))))
+	isNew := m.holds.Of(g.decl.ID) == nil
+	h := m.holds.Hold(g.claimToBook(m))
 	if m.renew(h); isNew && g.searchObstacle > admission.Capacity { // The hold that barred its victims has probably ended.
 		m.hastenSearches(func(other *admission.Hold) bool { return other == h })
 	}
 	return h
+}
+
+// claimToBook returns the claim for a gang's booking of nodes.
+func (g *group) claimToBook(m *Machine) *admission.Claim {
+	n := g.needToBook()
+	return m.claimOf(g, n, new(m.request(g, n)))
 }
 
 // dropHold removes the hold of a gang, and offers its capacity to other gangs.

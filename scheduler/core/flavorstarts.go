@@ -83,7 +83,7 @@ func (m *Machine) supposePools(g *group) {
 	}
 	m.assignBestPools(g)
 	// A gang that gets no booking in these pools waits for others: see bookInEarliestPools.
-	if c := m.claimOf(g, g.need(), new(m.request(g, g.need()))); g.usesPools() && !m.holds.CanHold(&c.Rank, c.Class) {
+	if g.usesPools() && !m.holds.CanHold(new(g.rank()), m.classOf(g)) {
 		g.firstFreeAssignment(func() bool { return starts(g.demand(g.need()).All) })
 	}
 }

@@ -50,7 +50,7 @@ func (p *pass) bookInEarliestPools(g *group) {
 	old, current := m.holds.Booking(g.decl.ID), g.assigned
 	best := old
 	if old == nil && p.canBook(g, own) {
-		best, _ = m.holds.Suppose(p.claimToBook(g))
+		best, _ = m.holds.Suppose(g.claimToBook(m))
 	}
 	if old != nil && old.IsPassed() {
 		return
@@ -62,7 +62,7 @@ func (p *pass) bookInEarliestPools(g *group) {
 		if rank, other := m.prospectOf(g); rank != awaitsCapacity && (rank != awaitsQuota || lacks == nil || other.Queue != lacks.Queue) {
 			continue
 		}
-		h, canPromise := m.holds.Suppose(p.claimToBook(g))
+		h, canPromise := m.holds.Suppose(g.claimToBook(m))
 		isSooner := best == nil || !best.Found || 2*h.At.Sub(m.now) < best.At.Sub(m.now)
 		if h.Found && isSooner && (!promised || canPromise && !p.isContested(h) && !p.isRepelled(h)) {
 			best, chosen = h, g.assigned
@@ -87,9 +87,4 @@ func (p *pass) canBook(g *group, class admission.Class) bool {
 	rank := g.rank()
 	first, exists := p.first[line{rank.Queue, class}]
 	return (!exists || !first.Before(rank.Entry)) && p.m.holds.CanHold(&rank, class)
-}
-
-func (p *pass) claimToBook(g *group) *admission.Claim {
-	n := g.needToBook()
-	return p.m.claimOf(g, n, new(p.m.request(g, n)))
 }

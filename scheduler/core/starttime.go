@@ -42,7 +42,7 @@ func (m *Machine) startOf(g *group) *Start {
 	case b == nil && !g.bookedFor.IsZero():
 		return &Start{Unknown: "its reserved time was given up", Moved: booking.TookCapacity}
 	case b == nil:
-		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time"}
+		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time; until then, smaller jobs can go first"}
 	case !b.Known:
 		return &Start{Nodes: len(b.On), Unknown: b.WhyUnknown, Moved: b.WhyLater, Overrun: g.delayedByOverrun}
 	case !b.Promised:
