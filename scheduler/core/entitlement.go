@@ -2,7 +2,6 @@ package core
 
 import (
 	"slices"
-	"time"
 
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
@@ -24,25 +23,33 @@ func (m *Machine) isEntitled(g *group) bool {
 	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
 }
 
-// isShort returns a test for the end of a later gang. That gang is short if it ends before the booked start, or runs for less time
-// than g has waited. Every stream of gangs with a known runtime thus becomes short eventually. booked can be nil.
-func (g *group) isShort(booked *admission.Hold) func(end time.Time) bool {
-	return func(end time.Time) bool { return booked.MayFollow(end) || end.Sub(g.now) <= g.now.Sub(g.waitsSince) }
+// isShort returns a test for a later gang. That gang is short if it ends before the booked start, or runs for less time than g has
+// waited, by its runtime or by the runs of similar gangs. Every stream of gangs thus becomes short eventually. booked can be nil.
+func (g *group) isShort(booked *admission.Hold) func(later *group) bool {
+	return func(later *group) bool {
+		run := later.run()
+		end, known := run.End()
+		if known && booked.MayFollow(end) {
+			return true
+		}
+		if !known && !run.RunsForever {
+			guess := g.history.Ending(&run, g.now)
+			end, known = guess.At, guess.Runs > 0
+		}
+		return known && end.Sub(g.now) <= g.now.Sub(g.waitsSince)
+	}
 }
 
 // hasOvertaken reports whether a younger gang of the same queue has taken quota that a waiting gang lacks, or a node that its pods
 // can use, or has a runtime with which it can return the share in time.
-func (g *group) hasOvertaken(waiting *group, wants []planner.Want, inTime func(end time.Time) bool) bool {
+func (g *group) hasOvertaken(waiting *group, wants []planner.Want, inTime func(*group) bool) bool {
 	if g.launched.Before(waiting.waitsSince) || !g.decl.Created.After(waiting.queueEntry().Created) {
 		return false
 	}
 	if lacks := waiting.quota.lacks; lacks != nil && !lacks.OfCluster() {
 		return true
 	}
-	if end, known := g.expectedEnd(); known && inTime(end) {
-		return true
-	}
-	return slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
+	return inTime(g) || slices.ContainsFunc(g.book.Holding(g.decl.ID).Slots, func(s *ledger.Slot) bool {
 		n := g.book.Node(s.Node)
 		return n != nil && slices.ContainsFunc(wants, func(w planner.Want) bool { return cluster.Takes(n, &w.Shape) })
 	})

@@ -81,9 +81,11 @@ func (m *Machine) supposePools(g *group) {
 	if g.firstFreeAssignment(func() bool { return starts(pending) }) {
 		return
 	}
-	m.assignBestPools(g)
+	if m.assignBestPools(g); !g.usesPools() {
+		return
+	}
 	// A gang that gets no booking in these pools waits for others: see bookInEarliestPools.
-	if g.usesPools() && !m.holds.CanHold(new(g.rank()), m.classOf(g)) {
+	if c := g.claimToBook(m); !m.holds.CanHold(&c.Rank, c.Class) {
 		g.firstFreeAssignment(func() bool { return starts(g.demand(g.need()).All) })
 	}
 }

@@ -247,15 +247,14 @@ func TestGuaranteeOfAStart(t *testing.T) {
 			}
 		}
 		// Other queues may keep claiming their guarantees from any queue, and their shares from a borrower. A queue can also borrow
-		// on nodes that the large job does not wait for, with jobs that declare no runtime.
+		// in a flavor that the large job does not wait for.
 		var jobs []workload
 		for range c.number("streams", 1, 3) {
 			small := c.job(1, 1, time.Duration(c.number("minutes", 5, 11))*time.Minute)
 			if small.undeclared = c.chance("undeclared", 2); isRelated(&small) || c.committed(small.queue[:2], nil) > 0 {
 				small.queue = large.queue
 				for node := range c.Nodes {
-					isBorrower = isBorrower || c.accepts(&small, node) &&
-						(small.undeclared && !c.accepts(&large, node) || len(c.flavors) > 1 && len(large.flavors) != 1)
+					isBorrower = isBorrower || c.accepts(&small, node) && len(c.flavors) > 1 && len(large.flavors) != 1
 				}
 			}
 			jobs = append(jobs, small)

@@ -2,7 +2,6 @@ package core
 
 import (
 	"slices"
-	"time"
 
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -98,10 +97,13 @@ func (m *Machine) queuesStillAllow(g *group) bool {
 	// As in isEntitled, the gangs that have passed the preemptor cannot make it a borrower. Other later gangs can do so only once
 	// in each wait, because a stream of them would undo every notice.
 	start, again := m.victimsGoneBy(g), g.phase == Waiting && g.withdrew.After(g.waitsSince)
+	endsFirst := func(other *group) bool {
+		end, known := other.expectedEnd()
+		return known && !end.After(start)
+	}
 	for other := range m.gangsIn(func(c cohort) bool { return c.charged == g.queueName() }) {
 		follows := again && other.launched.After(g.withdrew) && e.Before(other.queueEntry())
-		if (other.phase == Started || other.starting()) &&
-			(follows || other.hasOvertaken(g, pre.Layout.Wants, func(end time.Time) bool { return !end.After(start) })) {
+		if (other.phase == Started || other.starting()) && (follows || other.hasOvertaken(g, pre.Layout.Wants, endsFirst)) {
 			defer m.queues.SupposeEnded(other.decl.ID)()
 		}
 	}

@@ -391,7 +391,7 @@ var mutantsOfGuarantees = map[string]mutant{
 	"TestGuaranteeOfReclaimInATree": {"a sibling's borrowing prevents a reclaim", "../queue/reclaim.go",
 		"r.busy != nil && own != r.claimant", "false"},
 	"TestShortJobsInAnotherPoolDoNotMakeAGangABorrower": {"a stream in another pool ends an entitlement", "entitlement.go",
-		" || end.Sub(g.now) <= g.now.Sub(g.waitsSince)", ""},
+		"known && end.Sub(g.now) <= g.now.Sub(g.waitsSince)", "false"},
 	"TestAPreemptorThatLacksQuotaDoesNotAwaitAnUnrelatedNotice": {"a preemptor awaits every notice", "preemptions.go",
 		"m.releaseIfUnneeded(pre, pods)", "_ = pods"},
 	"TestALaterGangDoesNotReclaimTheShareOfAPromisedGang": {"a queue gets its share twice", "../admission/victims.go",

@@ -126,12 +126,18 @@ func TestALaterGangDoesNotReclaimTheShareOfAPromisedGang(t *testing.T) {
 }
 
 func TestShortJobsInAnotherPoolDoNotMakeAGangABorrower(t *testing.T) {
+	t.Run("declared", func(t *testing.T) { streamInAnotherPool(t, false) })
+	t.Run("undeclared", func(t *testing.T) { streamInAnotherPool(t, true) })
+}
+
+func streamInAnotherPool(t *testing.T, undeclared bool) {
 	s := newSteady(t.Fatalf)
 	s.nodes(4, 16, 4)
 	s.queues(queue.Spec{Name: "x", Backfill: true, Deserved: gpusOf(8)}, queue.Spec{Name: "y", Backfill: true, Deserved: gpusOf(8)})
 	add := func(of string, pods int, gpus int64, runtime time.Duration, nodes ...string) *workload {
 		name := fmt.Sprint("w", len(s.workloads))
-		return s.add(workload{name: name, queue: of, minimum: pods, replicas: pods, shape: onNodes(withGPUs(1, gpus), nodes...), runtime: runtime})
+		shape := onNodes(withGPUs(1, gpus), nodes...)
+		return s.add(workload{name: name, queue: of, minimum: pods, replicas: pods, shape: shape, runtime: runtime, undeclared: undeclared})
 	}
 	add("y", 1, 3, 5*time.Minute, "n0", "n1")
 	add("y", 1, 3, 10*time.Minute, "n0", "n1")

@@ -155,7 +155,7 @@ func withMissingNodes(v, nodes gang.Verdict, lacks *queue.Refusal) gang.Verdict 
 		v.Words.Fix = full.Fix
 		v.Words.Evidence = slices.Concat([]string{"The job would not fit even without the guarantees."}, full.Evidence, v.Words.Evidence)
 	default:
-		v.Words.Fix = "With quota, the job must still reclaim nodes or wait for them. " + nodes.Describe().Fix
+		v.Words.Fix = "The nodes are also full, so the job must still reclaim nodes or wait for them. " + nodes.Describe().Fix
 	}
 	return v
 }

@@ -41,13 +41,13 @@ func TestVerdictsReadLikeSentences(t *testing.T) {
 			Code: gang.TooBig, Placed: 4, Wanted: 5, Together: "HyperNode of tier 1"},
 		"waiting for capacity: 8 workers with 4 GPUs each. 5 fit now. Checked 1 node: 1 not enough GPU. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Role: "worker", Placed: 5, Wanted: 8, Nodes: 1, Missing: gpus, RuledOut: map[gang.Constraint]int{gang.Lacks(gpu): 1}},
-		"waiting for capacity: 6 CPUs free on suitable nodes. 4 CPUs more must be free. Wait, or ask for fewer or smaller pods.": {
+		"waiting for capacity: 6 CPUs free on suitable nodes. Another 4 CPUs must be free. Wait, or ask for fewer or smaller pods.": {
 			Code: gang.NoRoom, Missing: cores, MinFree: resource.Vector{MilliCPU: 6000}},
 		"can't start yet: services hold the capacity. None of them fits now. Scale one down, or add nodes.": {
 			Code: gang.NoRoom, Wanted: 2, HeldBy: gang.Services},
 		`can't start yet: persistentvolumeclaim "missing" not found. Check the volumes, pod affinity and claims of pod train-0.`: {
 			Code: gang.Vetoed, Wanted: 1, Veto: gang.Veto{Check: "VolumeBinding", Pod: "train-0", Reason: `persistentvolumeclaim "missing" not found`}},
-		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m.": {
+		"waiting for its turn in queue nlp. 2nd in line; moe-12 is first. While reserved nodes are idle, a short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m.": {
 			Code: gang.Behind, Queue: "nlp", Position: 2, WaitingFor: gang.Object{Kind: "PodGroup", Name: "moe-12"}},
 		"waiting for its turn in queue nlp. 2nd in line.": {Code: gang.Behind, Queue: "nlp", Position: 2, HasRuntime: true},
 		"waiting for preempted pods to end. 4 pods of first, 2 pods of other tenants.": {

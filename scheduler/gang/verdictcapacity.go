@@ -106,10 +106,12 @@ func (v Verdict) noRoom() Words {
 	switch {
 	case v.HeldBy != "":
 		w.Summary = fmt.Sprintf("can't start yet: %s hold the capacity", v.HeldBy)
-		w.Fix = "Scale one down, or add nodes."
+		if w.Fix = "Scale one down, or add nodes."; v.HeldBy == Others {
+			w.Fix = "Stop some of these pods, put them in a queue, or add nodes."
+		}
 	case !v.MinFree.IsZero():
 		w.Summary = fmt.Sprintf("waiting for capacity: %s free on suitable nodes", v.MinFree.Describe())
-		w.Evidence = append(w.Evidence, v.Missing.Describe()+" more must be free.")
+		w.Evidence = append(w.Evidence, "Another "+v.Missing.Describe()+" must be free.")
 	case v.Wanted == 0:
 		w.Summary = "waiting for capacity"
 	case v.Together != "":

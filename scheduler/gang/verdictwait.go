@@ -29,7 +29,7 @@ func (v Verdict) notStored() Words {
 func (v Verdict) behind() Words {
 	w := Words{Summary: "waiting for its turn in queue " + v.Queue}
 	if !v.HasRuntime && !v.InOrder {
-		w.Fix = "A short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m."
+		w.Fix = "While reserved nodes are idle, a short job can be backfilled if it declares its runtime (muster.sh/runtime), such as 20m."
 	}
 	switch {
 	case v.Position == 1 && v.WaitingFor.Name != "":
