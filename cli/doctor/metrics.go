@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -88,6 +89,10 @@ var storeChecks = []storeCheck{
 		Level: Warning, Problem: "The metrics store cannot scrape some targets of these jobs: %s.",
 		Fix: "Check that these components are running. The store's page /targets shows each error. " + metricsGuide,
 	}},
+	{workloadmetrics.Current(workloadmetrics.LimitedSeries), "namespace", Finding{
+		Level: Warning, Problem: "These namespaces have reached their daily limit of metric series, so their new pods are not measured: %s.",
+		Fix: "Contact the teams, or raise the chart value metrics.store.dailySeriesLimit.",
+	}},
 }
 
 // metrics checks that the metrics store responds, and that it has the series that Muster's queries need.
@@ -97,6 +102,7 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 	for _, in := range all {
 		if in.Metrics.URL != "" {
 			found = append(found, e.checkStore(ctx, in)...)
+			found = append(found, e.otherStoreOfAPI(in)...)
 		}
 		if address := in.Microservices.Prometheus.URL; address != "" && address != in.Metrics.URL {
 			if _, err := e.query(ctx, in.namespace, config.Metrics{URL: address}, "vector(1)", ""); err != nil {
@@ -106,6 +112,26 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 		}
 	}
 	return found, err
+}
+
+// otherStoreOfAPI reports a muster-api whose last --prometheus flag overrides the store of the operators.
+func (e *examination) otherStoreOfAPI(in installation) (found []Finding) {
+	apis, _ := e.apis() // The check JobAPI reports an error.
+	for i := range apis {
+		api, store := &apis[i], in.Metrics.URL
+		for _, c := range api.Spec.Template.Spec.Containers {
+			for _, value := range regexp.MustCompile(`--prometheus[= ](\S+)`).FindAllStringSubmatch(strings.Join(c.Args, " "), -1) {
+				store = value[1]
+			}
+		}
+		if api.Namespace == in.namespace && store != in.Metrics.URL {
+			found = append(found, Finding{
+				Level: Warning, Problem: fmt.Sprintf("Deployment %s reads another metrics store than the operators, so charts can be empty.", api.name()),
+				Fix: "Remove --prometheus from the chart value api.extraArgs.",
+			})
+		}
+	}
+	return found
 }
 
 func (e *examination) checkStore(ctx context.Context, in installation) []Finding {

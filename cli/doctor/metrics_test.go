@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
@@ -64,6 +65,13 @@ func TestMetricsAndAlerts(t *testing.T) {
 	for name, c := range (scenarios{
 		"no store": {func(*world) {}, nil},
 		"healthy":  {func(w *world) { w.useServers(store + alerts); w.addServer(t, true) }, nil},
+		"an API with another store": {func(w *world) {
+			w.useServers(store)
+			w.addServer(t, true)
+			api := &appsv1.Deployment{ObjectMeta: chartMeta("api"), Status: appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, ReadyReplicas: 1}}
+			api.Spec.Template.Spec.Containers = []corev1.Container{{Args: []string{"--prometheus=http://store", "--prometheus", "http://old"}}}
+			w.kube = append(w.kube, api)
+		}, []string{"Warning Metrics: Deployment muster/r-api reads another metrics store"}},
 		"no ready pod": {func(w *world) { w.useServers(store + alerts); w.addServer(t, false) }, []string{
 			"Fault Metrics: The metrics store at http://user:xxxxx@store.muster.svc is unreachable: no ready pod serves port 80 of Service muster/store",
 			"Fault Alerts: Alertmanager at http://store is unreachable",

@@ -156,7 +156,7 @@ func notesOf(top *metricsapi.WorkloadTop) *output.Details {
 	case !slices.ContainsFunc(top.Pods, func(p metricsapi.PodUse) bool { return p.Running }):
 		notes.Add("Note", "the workload has no pods now; the listed pods have ended")
 	default:
-		notes.Add("Note", "a pod without current values has no running container, or has just started")
+		notes.Add("Note", "a pod without current values has no running container, has just started, or is beyond the namespace's limit of series")
 	}
 	for i := range top.Advice {
 		notes.Add("Advice", top.Advice[i].Message)

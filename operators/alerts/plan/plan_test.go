@@ -387,6 +387,14 @@ func TestNoDataNamesTheReason(t *testing.T) {
 	}
 }
 
+func TestARuleWithValuesNamesTheLimitThatHidesAnotherWorkload(t *testing.T) {
+	w := newWorld(t, "memory")
+	w.step().Advance(&Observation{Workloads: map[types.UID]Workload{"old": {HasValue: true}, "new": {Limited: true}}}, "")
+	if status := w.rule.Status; status.State != v1alpha1.AlertOK || strings.Count(status.Message, "daily limit of metric series") != 1 {
+		t.Errorf("got %s (%s)", status.State, status.Message)
+	}
+}
+
 func TestAWorkloadWithSeveralEventsIsListedOnce(t *testing.T) {
 	if got := abbreviate([]string{"a", "b", "a", "c", "a"}); got != "a, b, c" {
 		t.Errorf("got %q", got)

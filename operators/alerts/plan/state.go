@@ -18,7 +18,7 @@ const (
 
 // describe sets the state, the value and the message. Without an observation, the previous state stays.
 func (s *Step) describe(o *Observation, delay string) {
-	status := s.Status
+	status, limit := s.Status, ""
 	switch {
 	case o == nil && status.State != "" && status.State != v1alpha1.AlertInvalid:
 		return
@@ -30,10 +30,22 @@ func (s *Step) describe(o *Observation, delay string) {
 		if status.State != v1alpha1.AlertFiring || !slices.ContainsFunc(status.Alerts, o.predates) {
 			status.Value = s.value(o)
 		}
-		status.State, status.Message = s.state(o)
+		if status.State, status.Message = s.state(o); o.isLimited() && status.Message != workloadmetrics.SeriesLimitMessage {
+			limit = workloadmetrics.SeriesLimitMessage
+		}
 	}
-	parts := []string{status.Message, delay, s.failures()}
+	parts := []string{status.Message, limit, delay, s.failures()}
 	status.Message = strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "; ")
+}
+
+// isLimited reports whether the rule might miss a workload, because the namespace is at its limit of series.
+func (o *Observation) isLimited() bool {
+	for _, w := range o.Workloads {
+		if w.Limited {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *Step) state(o *Observation) (v1alpha1.AlertState, string) {
@@ -89,14 +101,14 @@ func (s *Step) firingMessage(o *Observation) string {
 }
 
 func (s *Step) noDataReason(o *Observation) string {
-	idle, outdated, limited := true, false, false
+	idle, outdated := true, false
 	for _, w := range o.Workloads {
-		idle, outdated, limited = idle && w.Idle, outdated || w.Outdated, limited || w.Limited
+		idle, outdated = idle && w.Idle, outdated || w.Outdated
 	}
 	switch m := s.Rule.Metric; {
 	case outdated || s.Now.Sub(s.Object.CreationTimestamp.Time) < startup:
 		return startupMessage
-	case limited:
+	case o.isLimited():
 		return workloadmetrics.SeriesLimitMessage
 	case idle && m.IsPerPod() && s.Object.Spec.Target.Name != "":
 		return s.target() + " has no running pods"

@@ -98,6 +98,7 @@ tests:
       - {series: 'kubelet_volume_stats_capacity_bytes{namespace="team-a",persistentvolumeclaim="data"}', values: 100x180}
       - {series: 'muster_registry_requests_total{code="503"}', values: 0+1x180}
       - {series: 'muster_logs_dropped_bytes_total{reason="daily_limit"}', values: 0+1x180}
+      - {series: 'muster_workload_series_limit_reached{namespace="team-a"}', values: 1x180}
       - {series: 'muster_quarantine_nodes{state="quarantined"}', values: 1x180}
       - {series: 'muster_quarantine_nodes{state="over_limit"}', values: 1x180}
       - {series: 'DCGM_FI_DEV_GPU_UTIL{Hostname="n",gpu="0",namespace="team-a",pod="left-open"}', values: 0x180}
@@ -112,6 +113,7 @@ tests:
           - {labels: 'ALERTS{alertname="MusterVolumeFull",alertstate="firing",claim="muster/data",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterRegistryFails",alertstate="firing",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterLogsDropped",alertstate="firing",reason="daily_limit",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="MusterSeriesLimitReached",alertstate="firing",namespace="team-a",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterNodesQuarantined",alertstate="firing",severity="warning"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterQuarantineLimitReached",alertstate="firing",severity="critical"}', value: 1}
           - {labels: 'ALERTS{alertname="MusterGPUNotUsed",alertstate="firing",namespace="team-a",pod="left-open",severity="info"}', value: 1}

@@ -105,6 +105,12 @@ groups:
         annotations:
           summary: Log lines are not being stored ({{ $labels.reason }}).
           description: For daily_limit, the collector's log names the namespace. For full_buffer, check the log store, or raise logs.buffer.
+      - alert: MusterSeriesLimitReached
+        expr: group by (namespace) (muster_workload_series_limit_reached)
+        labels: {severity: warning}
+        annotations:
+          summary: Namespace {{ $labels.namespace }} has reached its daily limit of metric series.
+          description: Its new pods have no charts or alerts on metrics. Contact the team, or raise metrics.store.dailySeriesLimit.
       - alert: MusterSubmissionsFail
         expr: sum(rate(spark_application_failed_submission_count[15m])) > 0
         for: 15m
