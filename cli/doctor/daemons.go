@@ -12,6 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	corev1helpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/klog/v2"
+
+	"muster.sh/muster/internal/kube/chartlabels"
 )
 
 // daemons checks that each DaemonSet of the chart is ready on its nodes, and that muster-node tolerates the taints of
@@ -39,7 +41,7 @@ func (e *examination) unreadyDaemon(ctx context.Context, d *appsv1.DaemonSet) []
 	wanted, ready := d.Status.DesiredNumberScheduled, d.Status.NumberReady
 	if wanted == 0 {
 		level := Warning
-		if isSpeaker(*d) { // No node announces the addresses of load balancers.
+		if isSpeaker(*d) || d.Labels[chartlabels.Component] == "log-collector" { // No address is announced, or no log is stored.
 			level = Fault
 		}
 		return []Finding{{

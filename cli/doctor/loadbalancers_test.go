@@ -73,6 +73,11 @@ func TestLoadBalancers(t *testing.T) {
 			w.addExcludedSpeaker("--ignore-exclude-lb=true")
 			w.kube[len(w.kube)-1].(*appsv1.DaemonSet).Status = appsv1.DaemonSetStatus{}
 		}, []string{"Fault NodeDaemons: DaemonSet muster/r-load-balancer-speaker matches no node."}},
+		"a log collector on no node": {func(w *world) {
+			d := &appsv1.DaemonSet{ObjectMeta: chartMeta("log-collector")}
+			d.Spec.Template.Spec.Containers = make([]corev1.Container, 1)
+			w.kube = append(w.kube, d)
+		}, []string{"Fault NodeDaemons: DaemonSet muster/r-log-collector matches no node."}},
 	}.run(t)
 }
 

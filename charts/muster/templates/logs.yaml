@@ -191,6 +191,9 @@ spec:
             - --store={{ include "muster.logsURL" . }}
             - --buffer={{ $logs.buffer }}
             {{- with $logs.dailyLimit }}
+            {{- if not (regexMatch `^(?i)[0-9]+(\.[0-9]+)?(e\+?[0-9]+|[kmgtp]i?)?b?$` (toString .)) }}
+            {{- fail (printf "invalid logs.dailyLimit %q: use a size such as 2GiB" (toString .)) }}
+            {{- end }}
             - --daily-limit={{ . }}
             {{- end }}
             - --monitor-address=:10274
