@@ -9,11 +9,15 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/go-logr/logr"
+	"k8s.io/klog/v2"
+
 	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/kube/apistatus"
 )
 
 func main() {
+	klog.SetLogger(logr.Discard()) // client-go logs the requests that a command cancels.
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	err := cli.NewRoot(os.Args[0]).ExecuteContext(ctx)
 	interrupted := ctx.Err() != nil
