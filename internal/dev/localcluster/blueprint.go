@@ -51,8 +51,15 @@ type addresses struct {
 
 // prepare reserves ports and writes certificates and kubeconfigs to the cluster's directory.
 func (b *blueprint) prepare() error {
+	port := 0
+	if p := b.spec.Platform; p != nil && p.Port != 0 {
+		port, b.ports[portGatewayHTTPS] = p.Port, p.Port
+	}
 	if err := b.claims.reserve(b.ports, b.portNames()...); err != nil {
 		return err
+	}
+	if port != 0 && b.ports[portGatewayHTTPS] != port {
+		return fmt.Errorf("port %d is not available: stop the cluster or program that uses it", port)
 	}
 	if err := b.issueCertificates(); err != nil {
 		return err

@@ -24,6 +24,8 @@ import (
 type PlatformSpec struct {
 	// Values lists additional values files.
 	Values []string `json:"values,omitempty"`
+	// Port, if not 0, is the HTTPS port of the console and the registry. It is part of each image's name.
+	Port int `json:"port,omitempty"`
 }
 
 // referenceValues replaces the example's hosts, addresses and images. The console and the registry share the host localhost,

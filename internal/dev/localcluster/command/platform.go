@@ -16,13 +16,14 @@ import (
 
 // selectPlatform replaces Muster's processes with the reference installation, if the flags request it.
 func (f *upFlags) selectPlatform() error {
-	if !f.platform && len(f.values) == 0 {
+	if !f.platform && len(f.values) == 0 && f.platformPort == 0 {
 		return nil
 	} else if f.schedulerConfig != "" {
 		return errors.New("--scheduler-config does not work with --platform: put the settings under config in a file for --values")
 	}
 	f.musterScheduler, f.operators, f.api = false, false, false
-	f.spec.Platform, f.spec.Nodes, f.spec.NodeCPUs = &localcluster.PlatformSpec{}, cmp.Or(f.spec.Nodes, 3), cmp.Or(f.spec.NodeCPUs, 12)
+	f.spec.Platform = &localcluster.PlatformSpec{Port: f.platformPort}
+	f.spec.Nodes, f.spec.NodeCPUs = cmp.Or(f.spec.Nodes, 3), cmp.Or(f.spec.NodeCPUs, 12)
 	for _, file := range f.values {
 		path, err := filepath.Abs(file)
 		if err == nil {

@@ -33,6 +33,7 @@ type upFlags struct {
 	metrics          bool
 	platform         bool
 	values           []string
+	platformPort     int
 	alertsConfig     string
 	spec             localcluster.Spec
 }
@@ -78,6 +79,7 @@ its objects, ports and certificates, and resized to match the flags.`,
 	f.BoolVar(&flags.platform, "platform", false, "install the whole platform with Helm, with the secure example values and two teams; "+
 		"starts three real nodes with 12 CPUs each, unless --nodes or --node-cpus is set")
 	f.StringArrayVar(&flags.values, "values", nil, "additional values file for the chart; implies --platform (repeatable)")
+	f.IntVar(&flags.platformPort, "platform-port", 0, "HTTPS port of the console and the registry; implies --platform (default: a free port)")
 	f.IntVar(&flags.spec.Nodes, "nodes", 0, "number of real nodes (needs root on Linux)")
 	f.IntVar(&flags.spec.NodeCPUs, "node-cpus", 0,
 		fmt.Sprintf("number of CPUs that each real node reports (default: the host's %d)", runtime.NumCPU()))
