@@ -54,7 +54,7 @@ func TestTheChartDeploysLogStorageIfEnabled(t *testing.T) {
 
 func TestTheChartRefusesADailyLimitThatTheCollectorCannotRead(t *testing.T) {
 	for limit, isValid := range map[string]bool{`"2GiB"`: true, `"1.5gb"`: true, `"500Mi"`: true, `5000000`: true, `"2GB/day"`: false, `"lots"`: false} {
-		if _, err := helmAs(t, "muster", "muster", image, `logs.enabled=true`, `logs.dailyLimit=`+limit); (err == nil) != isValid {
+		if _, err := helmAs(t, "muster", "muster", image, `api.enabled=true`, `logs.enabled=true`, `logs.dailyLimit=`+limit); (err == nil) != isValid {
 			t.Errorf("%s: got the error %v", limit, err)
 		}
 	}
