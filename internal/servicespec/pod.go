@@ -18,6 +18,9 @@ import (
 	"muster.sh/muster/internal/notebook/notebookspec"
 )
 
+// allowedAnnotations are the exceptions to reservedDomains.
+var allowedAnnotations = []string{v1alpha1.SysctlsAnnotation, v1alpha1.FlavorsAnnotation, v1alpha1.ElasticFlavorsAnnotation}
+
 // reservedDomains are the domains, with their subdomains, of annotations that a Microservice may not put on its pods.
 // These annotations would change the queue or the gang of a pod, or disable its seccomp or AppArmor profile.
 var reservedDomains = []string{
@@ -41,7 +44,7 @@ func Validate(v *v1alpha1.MicroserviceVersion) error {
 		}
 		domain, _, _ := strings.Cut(strings.ToLower(key), "/")
 		isReserved := slices.ContainsFunc(reservedDomains, func(reserved string) bool { return strings.HasSuffix("."+domain, "."+reserved) })
-		if isReserved && key != v1alpha1.SysctlsAnnotation {
+		if isReserved && !slices.Contains(allowedAnnotations, key) {
 			return fmt.Errorf("spec.podAnnotations: %s is not allowed, because it controls scheduling or security; remove it, and use "+
 				"spec.queue or spec.securityContext instead", key)
 		}

@@ -51,6 +51,13 @@ func TestInvalidPodOptionsAreRefused(t *testing.T) {
 	}
 }
 
+func TestAServiceCanListItsFlavors(t *testing.T) {
+	o := Options{Image: "shop:1", PodAnnotations: []string{"muster.sh/flavors=a100,h100", "muster.sh/elastic-flavors=spot"}}
+	if err := o.Set(&v1alpha1.MicroserviceSpec{}); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestASidecarCommandIsSplitLikeInAShell(t *testing.T) {
 	spec, o := &v1alpha1.MicroserviceSpec{}, Options{Image: "shop:1", Sidecars: []string{`w=busybox  sh -c "sleep 9" '' a\ b '$A\' "\"\n"x`}}
 	if err := o.Set(spec); err != nil || strings.Join(spec.Sidecars[0].Args, "|") != `-c|sleep 9||a b|$A\|"\nx` {
