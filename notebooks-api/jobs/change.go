@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -14,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
@@ -75,8 +73,7 @@ func (a *API) cancelJob(ctx context.Context, c *Change) (*JobResponse, error) {
 		view.State, view.Reason, view.Cause, view.Message = Cancelled, "", "", "deleted, because it cannot be suspended"
 		return &JobResponse{Status: http.StatusOK, Body: view}, nil
 	}
-	by := auth.From(ctx).Name + " at " + time.Now().UTC().Format(time.RFC3339)
-	return a.suspend(ctx, c, job, true, by)
+	return a.suspend(ctx, c, job, job.Suspension(true, auth.From(ctx).Name))
 }
 
 func (a *API) stopLeftovers(ctx context.Context, c *Change, patch []byte) (*JobResponse, error) {
@@ -108,36 +105,25 @@ func (a *API) pause(ctx context.Context, c *Change, suspended bool) (*JobRespons
 		return nil, problem.New(http.StatusConflict, "the job cannot be suspended or resumed: it was started by spark-submit, or it is a "+
 			"RayJob on an existing cluster", "POST …:cancel ends it.")
 	}
-	return a.suspend(ctx, c, job, suspended, nil)
+	return a.suspend(ctx, c, job, job.Suspension(suspended, ""))
 }
 
-// suspend sets the suspend fields and the cancelled-by annotation in one patch. cancelled is nil for a plain suspend or
-// resume.
-func (a *API) suspend(ctx context.Context, c *Change, job *jobview.Job, suspended bool, cancelled any) (*JobResponse, error) {
+func (a *API) suspend(ctx context.Context, c *Change, job *jobview.Job, s jobview.Suspension) (*JobResponse, error) {
 	o := &unstructured.Unstructured{}
 	o.SetResourceVersion(job.Object.GetResourceVersion())
 	version, err := c.version(o)
 	if err != nil {
 		return nil, err
 	}
-	target, fields := job.SuspendPatch(suspended)
-	if target != job.Object { // The job is controlled by another object, which must be patched instead.
-		if err := a.patchOwner(ctx, target.(*metav1.PartialObjectMetadata), fields); err != nil {
+	if s.Owner != nil {
+		if err := a.patchOwner(ctx, s.Owner, s.OwnerPatch); err != nil {
 			return nil, err
 		}
-		fields = map[string]any{}
 	}
-	annotations, _, _ := unstructured.NestedMap(fields, "metadata", "annotations")
-	if annotations == nil {
-		annotations = map[string]any{}
-	}
-	annotations[v1alpha1.CancelledByAnnotation] = cancelled
-	meta := map[string]any{"uid": job.Object.GetUID(), "annotations": annotations}
 	if version != "" {
-		meta["resourceVersion"] = version
+		s.Patch["metadata"].(map[string]any)["resourceVersion"] = version
 	}
-	fields["metadata"] = meta
-	patch, err := json.Marshal(fields)
+	patch, err := json.Marshal(s.Patch)
 	if err != nil {
 		return nil, err
 	}

@@ -5,15 +5,12 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
-	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
@@ -42,7 +39,7 @@ func operationsFor(conn *apiclient.Cluster) operations {
 type directJobs struct{ *apiclient.Cluster }
 
 func (d directJobs) suspend(ctx context.Context, j *workload.Job, suspended bool) error {
-	return d.setSuspended(ctx, j, suspended, nil)
+	return d.apply(ctx, j, j.Suspension(suspended, ""))
 }
 
 func (d directJobs) cancel(ctx context.Context, j *workload.Job) error {
@@ -54,11 +51,10 @@ func (d directJobs) cancel(ctx context.Context, j *workload.Job) error {
 		&authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{}); err == nil {
 		user = review.Status.UserInfo.Username
 	}
-	return d.setSuspended(ctx, j, true, user+" at "+time.Now().UTC().Format(time.RFC3339))
+	return d.apply(ctx, j, j.Suspension(true, user))
 }
 
-// setSuspended suspends or resumes a job. The value cancelledBy is nil unless the job is cancelled.
-func (d directJobs) setSuspended(ctx context.Context, j *workload.Job, suspended bool, cancelledBy any) error {
+func (d directJobs) apply(ctx context.Context, j *workload.Job, s jobview.Suspension) error {
 	patch := func(o client.Object, fields map[string]any) error {
 		text, err := json.Marshal(fields)
 		if err != nil {
@@ -66,25 +62,20 @@ func (d directJobs) setSuspended(ctx context.Context, j *workload.Job, suspended
 		}
 		return d.Patch(ctx, o, client.RawPatch(types.MergePatchType, text))
 	}
-	object, fields := j.SuspendPatch(suspended)
-	if object != j.Object {
-		if err := patch(object, fields); err != nil {
+	if s.Owner != nil {
+		if err := patch(s.Owner, s.OwnerPatch); err != nil {
 			return err
 		}
-		fields = map[string]any{}
 	}
-	if err := unstructured.SetNestedField(fields, cancelledBy, "metadata", "annotations", v1alpha1.CancelledByAnnotation); err != nil {
-		return err
-	}
-	return patch(j.Object, fields)
+	return patch(j.Object, s.Patch)
 }
 
 func (d directJobs) kill(ctx context.Context, j *workload.Job) error {
-	target := j.Object
+	background := client.PropagationPolicy(metav1.DeletePropagationBackground)
 	if conn := jobview.ConnectOf(j.Object); conn != nil {
-		target = conn
+		return d.Delete(ctx, conn, background)
 	}
-	return d.Delete(ctx, target, client.PropagationPolicy(metav1.DeletePropagationBackground))
+	return d.Delete(ctx, j.Object, background, client.Preconditions{UID: new(j.Object.GetUID())})
 }
 
 // remoteJobs implements operations with Muster's server.

@@ -42,23 +42,38 @@ func (j *Job) waitForOthers() {
 	}
 }
 
-// SuspendPatch returns the object to patch and the merge patch that suspends or resumes the job. For the server of a
-// SparkConnect, the object is the SparkConnect.
-func (j *Job) SuspendPatch(suspend bool) (client.Object, map[string]any) {
-	if conn := ConnectOf(j.Object); conn != nil {
-		var value any // nil removes the annotation.
+// Suspension holds the merge patches that suspend, resume or cancel a job.
+type Suspension struct {
+	// Owner, if not nil, is the SparkConnect that controls the job. It must be patched first, with OwnerPatch.
+	Owner      *metav1.PartialObjectMetadata
+	OwnerPatch map[string]any
+	// Patch is for the job. It fails if another job has taken the name.
+	Patch map[string]any
+}
+
+// Suspension returns the patches that suspend or resume the job. If cancelledBy is not empty, they record that this user has
+// cancelled the job.
+func (j *Job) Suspension(suspend bool, cancelledBy string) Suspension {
+	s, now := Suspension{Owner: ConnectOf(j.Object), Patch: map[string]any{}}, time.Now()
+	annotations := map[string]any{v1alpha1.CancelledByAnnotation: nil} // nil removes an annotation.
+	if cancelledBy != "" {
+		annotations[v1alpha1.CancelledByAnnotation] = cancelledBy + " at " + now.UTC().Format(time.RFC3339)
+	}
+	switch {
+	case s.Owner != nil:
+		var value any
 		if suspend {
 			value = "true"
 		}
-		return conn, map[string]any{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.SuspendAnnotation: value}}}
+		s.OwnerPatch = map[string]any{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.SuspendAnnotation: value}}}
+	case after.Holds(j.Object):
+		state := after.Suspended(j.Object, suspend, now)
+		s.Patch, annotations[v1alpha1.AfterStateAnnotation] = j.Kind.SuspendPatch(suspend || !state.Started), state.Annotation()
+	default:
+		s.Patch = j.Kind.SuspendPatch(suspend)
 	}
-	if after.Holds(j.Object) {
-		state := after.Suspended(j.Object, suspend, time.Now())
-		patch := j.Kind.SuspendPatch(suspend || !state.Started)
-		patch["metadata"] = map[string]any{"annotations": map[string]any{v1alpha1.AfterStateAnnotation: state.Annotation()}}
-		return j.Object, patch
-	}
-	return j.Object, j.Kind.SuspendPatch(suspend)
+	s.Patch["metadata"] = map[string]any{"uid": string(j.Object.GetUID()), "annotations": annotations}
+	return s
 }
 
 // SuspendPatch returns the merge patch that suspends or resumes a job of the kind.
