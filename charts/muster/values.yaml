@@ -1,4 +1,5 @@
-# The name that pods set in spec.schedulerName to use this scheduler.
+# The name that pods set in spec.schedulerName to use this scheduler. With a kubeconfig, "muster submit" finds
+# the name only if visibility.enabled is set.
 schedulerName: muster
 
 # Run workloads that were written for Volcano's scheduler: pods with the scheduler name volcano, and controllers that

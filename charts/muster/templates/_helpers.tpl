@@ -168,3 +168,26 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- toJson (uniq $names) }}
 {{- end -}}
+
+{{- /* muster.letAllRead lets every user read a ConfigMap in kube-public. Its argument is (list NAME LABELS). */ -}}
+{{- define "muster.letAllRead" -}}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ first . }}
+  namespace: kube-public
+  labels: {{- last . | nindent 4 }}
+rules:
+  - {apiGroups: [""], resources: [configmaps], resourceNames: [{{ first . }}], verbs: [get]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ first . }}
+  namespace: kube-public
+  labels: {{- last . | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ first . }}}
+subjects:
+  - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
+{{- end -}}

@@ -1,5 +1,18 @@
 {{- include "muster.defaults" . -}}
 {{- if dig "enabled" false (.Values.visibility | default dict) }}
+{{- if ne .Values.schedulerName "muster" }}
+# The CLI reads the name here. Only one release in a cluster can serve the visibility API, so releases do not conflict.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: muster-scheduler
+  namespace: kube-public
+  labels: {{- include "muster.visibilityLabels" . | nindent 4 }}
+data:
+  schedulerName: {{ quote .Values.schedulerName }}
+{{ include "muster.letAllRead" (list "muster-scheduler" (include "muster.visibilityLabels" .)) }}
+---
+{{- end }}
 # The scheduler's replicas identify each other by this name, which is also the name of their Lease.
 apiVersion: v1
 kind: Service

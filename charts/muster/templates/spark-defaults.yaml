@@ -25,26 +25,5 @@ data:
     {{ $key }}={{ ternary (toString $value) (toJson $value) (kindIs "string" $value) | replace "\\" "\\\\" | replace "\n" "\\n" }}
     {{- end }}
   {{- end }}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: muster-spark-defaults
-  namespace: kube-public
-  labels: {{- include "muster.operatorsLabels" . | nindent 4 }}
-rules:
-  - apiGroups: [""]
-    resources: [configmaps]
-    resourceNames: [muster-spark-defaults]
-    verbs: [get]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: muster-spark-defaults
-  namespace: kube-public
-  labels: {{- include "muster.operatorsLabels" . | nindent 4 }}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: muster-spark-defaults}
-subjects:
-  - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "system:authenticated"}
+{{ include "muster.letAllRead" (list "muster-spark-defaults" (include "muster.operatorsLabels" .)) }}
 {{- end }}
