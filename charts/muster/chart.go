@@ -3,6 +3,7 @@ package chart
 
 // Tests generate files/defaults.yaml, the schema of the values, the chart's version and the inventory.
 //
+//go:generate go run ../../hack/kinds ../..
 //go:generate go test -vet=off -ldflags=-s -run TheCopyOfTheDefaults -update
 //go:generate go test -vet=off -ldflags=-s -run TheSchemaKnows -update
 //go:generate env MUSTER_UPDATE_DOCS=1 go test -vet=off -ldflags=-s -run TheChartIsKept -update

@@ -81,3 +81,21 @@ func TestTheRegistryMayListEveryWorkload(t *testing.T) {
 		}
 	}
 }
+
+func TestThePolicyProtectsTheSubmitterOfEveryKind(t *testing.T) {
+	text, _ := yaml.Marshal(embedded(t, "api: {enabled: true}", "submitted-by")[0].Object["spec"].(map[string]any)["matchConstraints"])
+	for _, k := range jobview.All {
+		if !strings.Contains(string(text), "- "+k.Resource().Resource+"\n") {
+			t.Errorf("the policy lacks %s", k.API)
+		}
+	}
+}
+
+func TestTheChartPublishesAnotherSchedulerName(t *testing.T) {
+	for values, want := range map[string]bool{"{}": false, "schedulerName: batch": true} {
+		text, _ := yaml.Marshal(embedded(t, values, "scheduler-visibility"))
+		if strings.Contains(string(text), "schedulerName: batch") != want || strings.Contains(string(text), "kube-public") != want {
+			t.Errorf("%s: got %s", values, text)
+		}
+	}
+}

@@ -45,16 +45,7 @@ func typeOf(m *workloadmetrics.Metric) string {
 
 func TestAlertFormMatchesTheServer(t *testing.T) {
 	const menu = "web/src/alerts/menu.ts"
-	var kinds, wantedKinds, metrics, wantedMetrics, names []string
-	for _, m := range matches(t, menu, `name: '(\w+)', api: '(\w+)', title: '[^']+', type: '(\w+)'`) {
-		kinds = append(kinds, strings.Join(m[1:], " "))
-	}
-	classes := map[jobview.Class]string{jobview.JobClass: "job", jobview.ScheduleClass: "schedule", jobview.ServerClass: "server"}
-	for _, k := range jobview.All {
-		wantedKinds = append(wantedKinds, k.Name+" "+k.API+" "+classes[k.Class])
-	}
-	requireSameSet(t, menu, kinds, wantedKinds)
-
+	var metrics, wantedMetrics, names []string
 	entries := matches(t, menu, `name: '(\w+)', title: '[^']+', type: '(\w+)'(?:, examples: '([^']+)')?(?:.*appliesTo: (\w+))?`)
 	for _, m := range entries {
 		metrics = append(metrics, m[1]+" "+m[2])

@@ -11,6 +11,7 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
@@ -41,9 +42,9 @@ func (a *API) Register(api huma.API) {
 	submit := huma.Operation{
 		OperationID: "submit-job", Method: http.MethodPost, Path: path, Tags: []string{tag}, DefaultStatus: http.StatusCreated,
 		Summary: "Submit a job",
-		Description: "The body is the manifest of one job, as JSON or YAML: a SparkApplication, a TFJob, a Job (whose pods start together), a " +
-			"ScheduledSparkApplication or a CronJob. If their operators are installed, it can also be a PyTorchJob, a RayJob or a " +
-			"JobSet. If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request " +
+		Description: "The body is the manifest of one job, as JSON or YAML: a " + jobview.Manifests(jobview.Jobs, "or") + ". " +
+			"The pods of a Job start together. A kind of another project needs that project's operator. " +
+			"If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request " +
 			"creates only one job, and a different request with the same key is rejected.",
 		MaxBodyBytes: maxManifest, BodyReadTimeout: server.BodyTimeout,
 		Errors: problem.Statuses(403, 404, 409, 413),

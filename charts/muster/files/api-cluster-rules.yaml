@@ -1,22 +1,15 @@
 # Cluster-wide permissions of muster-api's own service account. It reads jobs, the reasons why pods wait, the usage of
 # pods and queues, and namespaces with their queues. All other requests use the caller's token.
-- apiGroups: [sparkoperator.k8s.io]
-  resources: [sparkapplications, scheduledsparkapplications]
-  verbs: [list, watch]
-- apiGroups: [kubeflow.org]
-  resources: [tfjobs, pytorchjobs]
-  verbs: [list, watch]
-- apiGroups: [ray.io]
-  resources: [rayjobs]
-  verbs: [list, watch]
-- apiGroups: [jobset.x-k8s.io]
-  resources: [jobsets]
-  verbs: [list, watch]
-- apiGroups: [batch]
-  resources: [jobs, cronjobs]
-  verbs: [list, watch]
+# generated for jobs: verbs: [list, watch]
+- {apiGroups: [""], resources: [pods], verbs: [list, watch]}
+- {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list, watch]}
+- {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list, watch]}
+- {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [list, watch]}
+- {apiGroups: [ray.io], resources: [rayjobs], verbs: [list, watch]}
+- {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications], verbs: [list, watch]}
+# end
 - apiGroups: [""]
-  resources: [pods, namespaces, events]
+  resources: [namespaces, events]
   verbs: [list, watch]
 - apiGroups: [visibility.muster.sh]
   resources: [queues]

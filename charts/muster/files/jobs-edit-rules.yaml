@@ -1,17 +1,12 @@
 # Permissions for jobs, for users who may edit a namespace. Only the operators write job status, and only administrators
 # manage queues and reservations.
-- apiGroups: [kubeflow.org]
-  resources: [tfjobs, pytorchjobs]
-  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
-- apiGroups: [ray.io]
-  resources: [rayjobs]
-  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
-- apiGroups: [jobset.x-k8s.io]
-  resources: [jobsets]
-  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
-- apiGroups: [sparkoperator.k8s.io]
-  resources: [sparkapplications, scheduledsparkapplications, sparkconnects]
-  verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+# generated for custom: verbs: [get, list, watch, create, update, patch, delete, deletecollection]
+- {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+- {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+- {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+- {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+- {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+# end
 - apiGroups: [muster.sh]
-  resources: [notebooks, lightvms, microservices, microservices/scale, alertrules]
+  resources: [microservices/scale, alertrules]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]

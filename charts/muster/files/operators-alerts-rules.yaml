@@ -9,18 +9,12 @@
   verbs: [update]
 
 # The controller exports the series that relate pods to workloads, for every kind of workload.
-- apiGroups: [muster.sh]
-  resources: [notebooks, microservices, lightvms]
-  verbs: [get, list, watch]
-- apiGroups: [batch]
-  resources: [jobs, cronjobs]
-  verbs: [get, list, watch]
-- apiGroups: [kubeflow.org]
-  resources: [tfjobs, pytorchjobs]
-  verbs: [get, list, watch]
-- apiGroups: [ray.io]
-  resources: [rayjobs]
-  verbs: [get, list, watch]
-- apiGroups: [jobset.x-k8s.io]
-  resources: [jobsets]
-  verbs: [get, list, watch]
+# generated for all: verbs: [get, list, watch]
+- {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+- {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [get, list, watch]}
+- {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [get, list, watch]}
+- {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [get, list, watch]}
+- {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [get, list, watch]}
+- {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch]}
+- {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [get, list, watch]}
+# end

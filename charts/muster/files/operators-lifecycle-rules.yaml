@@ -14,15 +14,11 @@
   resources: [scheduledsparkapplications]
   verbs: [patch]
 # Jobs that other operators run are suspended while they wait, and cancelled when they exceed a limit.
-- apiGroups: [kubeflow.org]
-  resources: [pytorchjobs]
-  verbs: [get, list, watch, patch]
-- apiGroups: [ray.io]
-  resources: [rayjobs]
-  verbs: [get, list, watch, patch]
-- apiGroups: [jobset.x-k8s.io]
-  resources: [jobsets]
-  verbs: [get, list, watch, patch]
+# generated for external: verbs: [get, list, watch, patch]
+- {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [get, list, watch, patch]}
+- {apiGroups: [kubeflow.org], resources: [pytorchjobs], verbs: [get, list, watch, patch]}
+- {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch, patch]}
+# end
 # A Job that retries the failed indexes of another Job starts with the remaining indexes already in its status.
 - apiGroups: [batch]
   resources: [jobs/status]

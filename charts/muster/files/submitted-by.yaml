@@ -8,14 +8,15 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     resourceRules:
-    - {apiGroups: [""], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [pods]}
-    - {apiGroups: [batch], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [jobs, cronjobs]}
-    - {apiGroups: [kubeflow.org], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [tfjobs]}
-    - {apiGroups: [muster.sh], apiVersions: ["*"], operations: [CREATE, UPDATE], resources: [notebooks, microservices, lightvms]}
-    - apiGroups: [sparkoperator.k8s.io]
-      apiVersions: ["*"]
-      operations: [CREATE, UPDATE]
-      resources: [sparkapplications, scheduledsparkapplications, sparkconnects]
+    # generated for all: apiVersions: ["*"], operations: [CREATE, UPDATE]
+    - {apiGroups: [""], resources: [pods], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [batch], resources: [cronjobs, jobs], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [ray.io], resources: [rayjobs], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    # end
   variables:
   - name: user
     expression: object.metadata.?annotations[?'muster.sh/submitted-by'].orValue('')

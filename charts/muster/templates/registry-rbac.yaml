@@ -26,12 +26,15 @@ rules:
   - {apiGroups: [""], resources: [podtemplates, replicationcontrollers], verbs: [list]}
   - {apiGroups: [""], resources: [configmaps], resourceNames: [muster-spark-defaults], verbs: [list]}
   - {apiGroups: [apps], resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+  # generated for all: verbs: [list]
+  - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
   - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [list]}
   - {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [list]}
   - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [list]}
   - {apiGroups: [ray.io], resources: [rayjobs], verbs: [list]}
   - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [list]}
+  # end
   # With server-side apply, resourceNames also restricts create.
   - {apiGroups: [""], resources: [secrets], resourceNames: [muster-registry-pull], verbs: [list, watch, create, patch]}
   - {apiGroups: [registry.muster.sh], resources: [auditevents], verbs: [create]}

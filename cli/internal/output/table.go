@@ -49,7 +49,7 @@ func (t Terminal) Lines(tab *Table) []string {
 	var lines []string
 	if tab.Summary != "" && t.IsInteractive() {
 		if len(tab.Rows) == 0 {
-			return wrap(tab.Summary, t.Width)
+			return Wrap(tab.Summary, t.Width)
 		}
 		lines = append(lines, tab.Summary, "")
 	}
@@ -94,7 +94,7 @@ func (t Terminal) row(tab *Table, r *Row, widths []int) []string {
 	if t.Width > 0 {
 		textWidth = max(t.Width-indent, minTextWidth/2)
 	}
-	for _, part := range wrap(text, textWidth) {
+	for _, part := range Wrap(text, textWidth) {
 		lines = append(lines, strings.TrimRight(line+t.paint(r.Tone, part), " "))
 		line = strings.Repeat(" ", indent)
 	}

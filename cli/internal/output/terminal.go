@@ -63,7 +63,7 @@ func (t Terminal) Sentence(color Tone, text string) []string {
 	if !strings.HasSuffix(text, ".") {
 		text += "."
 	}
-	lines := wrap(text, t.Width)
+	lines := Wrap(text, t.Width)
 	for i := range lines {
 		lines[i] = t.paint(color, lines[i])
 	}

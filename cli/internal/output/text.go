@@ -44,9 +44,9 @@ func CountWithVerb(n int, noun string) string {
 	return Count(n, noun) + " are"
 }
 
-// wrap splits a text into lines of at most width columns. A width of zero or less means no limit. A word that is longer
+// Wrap splits a text into lines of at most width columns. A width of zero or less means no limit. A word that is longer
 // than width gets its own line.
-func wrap(text string, width int) []string {
+func Wrap(text string, width int) []string {
 	if width <= 0 || runewidth.StringWidth(text) <= width {
 		return []string{text}
 	}

@@ -29,8 +29,7 @@ func NewCommand(c *apiclient.Caller) *cobra.Command {
 	s := &submission{Caller: c}
 	cmd := &cobra.Command{
 		Use: "submit -f FILE", Short: "Submit jobs",
-		Long: `Submit manifests of these kinds: SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet,
-ScheduledSparkApplication, CronJob, SparkConnect, Notebook, Microservice and LightVM.
+		Long: strings.Join(output.Wrap("Submit manifests of these kinds: "+jobview.Manifests(jobview.All, "and")+".", 100), "\n") + `
 By default, all pods of a Job start together. To require fewer, set the annotation muster.sh/gang-members.`,
 		Example: "  muster submit -f job.yaml --wait\n  muster submit spark --image spark:4.0.0 local:///opt/app/pi.py\n" +
 			`  muster submit -f report.yaml --schedule "0 2 * * *" --after etl --replace`,

@@ -24,6 +24,7 @@ import (
 // BatchJob is the workload kind for Kubernetes Jobs whose pod template defines a gang. Muster ignores other Jobs.
 var BatchJob = &Kind{
 	Name: "job", API: "Job",
+	Title:   "Kubernetes Job",
 	Version: batchv1.SchemeGroupVersion,
 	chosen: func(o client.Object) bool {
 		return declaresGang(o, "spec", "template", "metadata", "annotations") && o.GetLabels()[jobSetName] == ""

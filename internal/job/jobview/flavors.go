@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -28,7 +27,7 @@ func passOnFlavors(spec map[string]any, o *unstructured.Unstructured) (err error
 
 // noteIgnoredFlavors records a note if only the metadata of a workload lists flavors, and its operator does not copy the list.
 func (j *Job) noteIgnoredFlavors() {
-	if slices.Contains([]string{"Notebook", "LightVM", "TFJob", "PyTorchJob", "Pod"}, j.Kind.API) {
+	if j.Kind.readsFlavors {
 		return
 	}
 	for _, key := range flavorAnnotations {

@@ -29,6 +29,7 @@ const (
 // JobSet is the kind of JobSets, which the JobSet controller runs.
 var JobSet = &Kind{
 	Name: "jobset", API: "JobSet", Aliases: []string{"js"}, External: true,
+	Title:   "JobSet",
 	Version: schema.GroupVersion{Group: "jobset.x-k8s.io", Version: "v1alpha2"},
 	Label:   jobSetName,
 	Role: func(p *corev1.Pod) string {

@@ -1,7 +1,7 @@
 // Package jobview is the workload model: the registry of kinds, and the status of a workload of any kind.
 // The CLI, the HTTP API and the operators all use it, so they report the same status.
 //
-// To add a kind, write one file that declares its Kind, add it to All, and add its RBAC rules to the chart.
+// To add a kind, write one file that declares its Kind, add it to All, and run "make generate".
 package jobview
 
 import (
@@ -53,6 +53,8 @@ type Kind struct {
 	// Name is the prefix that users write, such as spark, and API is the Kubernetes kind.
 	Name, API string
 	Version   schema.GroupVersion
+	// Title names the kind in a sentence, and Caption in a table. Caption defaults to API.
+	Title, Caption string
 	// Aliases are accepted prefixes besides Name, API and the name of the resource.
 	Aliases []string
 	Class   Class
@@ -65,6 +67,8 @@ type Kind struct {
 	Templates []string
 	// Label is the pod label whose value identifies the workload. See LabelOf.
 	Label string
+	// GangOwner is the object that the scheduler names as the owner of a gang whose pods do not exist yet, if that is not the workload.
+	GangOwner Owner
 	// Role returns the role of a pod, such as driver or worker-1.
 	Role func(*corev1.Pod) string
 	// Container returns the name of the main container of a pod.
@@ -99,6 +103,8 @@ type Kind struct {
 	// claims reports whether a pod with the label Label or secondLabel belongs to this kind. If claims is nil, all such
 	// pods belong to the kind.
 	claims func(*corev1.Pod) bool
+	// readsFlavors reports whether the flavors in the workload's own annotations reach the scheduler.
+	readsFlavors bool
 	// runsWithPods reports whether the workload counts as running as soon as one of its pods is running.
 	runsWithPods bool
 	// runsSpark reports whether the kind's pods run Spark, so that their exit codes have Spark's meanings.
@@ -128,6 +134,9 @@ type Kind struct {
 	lead []string
 }
 
+// Owner identifies an object by its kind, which can be empty, and by a name in which %s stands for the workload's name.
+type Owner struct{ Kind, Name string }
+
 // Named returns the kind with a name or alias in any letter case, or nil.
 func Named(name string) *Kind {
 	name, _, _ = strings.Cut(strings.ToLower(name), ".") // As in kubectl, the name may be followed by an API group.
@@ -146,6 +155,18 @@ func Names(kinds []*Kind) string {
 		names[i] = k.Name
 	}
 	return strings.Join(names, ", ")
+}
+
+// Manifests returns the Kubernetes kinds among the given kinds that users can submit, as an English list with a conjunction.
+func Manifests(kinds []*Kind, conjunction string) string {
+	var names []string
+	for _, k := range kinds {
+		if k.CanSubmit() {
+			names = append(names, k.API)
+		}
+	}
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " " + conjunction + " " + names[last]
 }
 
 // Resource returns the GroupVersionResource of the kind.

@@ -15,6 +15,7 @@ import (
 // PyTorch is the kind of PyTorchJobs, which Kubeflow's training operator runs.
 var PyTorch = kubeflowKind(&Kind{
 	Name: "pytorch", API: kubeflow.PyTorchJobKind, External: true,
+	Title: "PyTorch job", Caption: "PyTorch",
 	typed:     lenient.Reader[kubeflow.PyTorchJob](),
 	Container: func(*corev1.Pod) string { return kubeflow.PyTorchJobDefaultContainerName },
 	complete:  completeQueue,

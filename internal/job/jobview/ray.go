@@ -26,6 +26,8 @@ const (
 // Kubernetes Job that submits the program and prints the program's output.
 var Ray = &Kind{
 	Name: "ray", API: "RayJob", External: true,
+	Title: "Ray job", Caption: "Ray",
+	GangOwner:   Owner{Kind: "podgroup", Name: "ray-%s-pg"},
 	Version:     schema.GroupVersion{Group: "ray.io", Version: "v1"},
 	Label:       batchv1.JobNameLabel,
 	secondLabel: rayCluster,

@@ -30,6 +30,7 @@ const (
 // SparkSchedule is the kind of ScheduledSparkApplications.
 var SparkSchedule = &Kind{
 	Name: "sparkschedule", API: "ScheduledSparkApplication", Class: ScheduleClass, Runs: Spark,
+	Title: "Spark schedule", Caption: "Spark, scheduled",
 	Aliases:   []string{"scheduledsparkapp"},
 	Version:   sparkv1beta2.SchemeGroupVersion,
 	Templates: []string{"spec.template.driver.template", "spec.template.executor.template"},
@@ -56,6 +57,7 @@ func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 // Schedule is the workload kind for CronJobs whose pod template defines a gang.
 var Schedule = &Kind{
 	Name: "cronjob", API: "CronJob", Class: ScheduleClass, Runs: BatchJob,
+	Title: "CronJob", Caption: "Job, scheduled",
 	Aliases: []string{"cj"},
 	Version: batchv1.SchemeGroupVersion,
 	chosen: func(o client.Object) bool {

@@ -27,6 +27,7 @@ func (k *Kind) SubmitPath() string {
 // Notebook is the kind of Notebooks.
 var Notebook = &Kind{
 	Name: "notebook", API: "Notebook", Aliases: []string{"nb"}, Class: ServerClass,
+	Title: "notebook", readsFlavors: true,
 	Version:   v1alpha1.GroupVersion,
 	Label:     v1alpha1.NotebookLabel,
 	Role:      func(*corev1.Pod) string { return "server" },
@@ -41,6 +42,7 @@ var Notebook = &Kind{
 // LightVM is the kind of LightVMs.
 var LightVM = &Kind{
 	Name: "vm", API: "LightVM", Class: ServerClass,
+	Title: "VM", Caption: "Light VM", readsFlavors: true,
 	Version:   v1alpha1.GroupVersion,
 	Label:     v1alpha1.LightVMLabel,
 	Role:      func(*corev1.Pod) string { return "machine" },
@@ -71,6 +73,8 @@ func readOnePod(queue string, stopped bool, phase, reason, message string, start
 // Microservice is the kind of Microservices.
 var Microservice = &Kind{
 	Name: "service", API: "Microservice", Aliases: []string{"svc", "ms"}, Class: ServerClass,
+	Title: "service", Caption: "Service",
+	GangOwner:    Owner{Kind: "Deployment", Name: "%s"},
 	Version:      v1alpha1.GroupVersion,
 	Label:        v1alpha1.MicroserviceLabel,
 	Role:         func(p *corev1.Pod) string { return "pod-" + nameSuffix(p) },

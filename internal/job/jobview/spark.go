@@ -22,9 +22,11 @@ import (
 // Spark is the kind of SparkApplications.
 var Spark = &Kind{
 	Name: "spark", API: "SparkApplication",
-	Aliases: []string{"sparkapp"},
-	Version: sparkv1beta2.SchemeGroupVersion,
-	typed:   sparkspec.Read, Templates: sparkspec.Templates,
+	Title: "Spark application", Caption: "Spark",
+	GangOwner: Owner{Name: "%s-driver"},
+	Aliases:   []string{"sparkapp"},
+	Version:   sparkv1beta2.SchemeGroupVersion,
+	typed:     sparkspec.Read, Templates: sparkspec.Templates,
 	read:    func(o client.Object) Job { return readSpark(o.(*sparkv1beta2.SparkApplication)) },
 	run:     func(o client.Object) Run { return sparkRun(o.(*sparkv1beta2.SparkApplication)) },
 	suspend: []string{"spec", "suspend"},

@@ -15,6 +15,8 @@ import (
 // show that application.
 var SparkConnect = &Kind{
 	Name: "sparkconnect", API: "SparkConnect", Class: ServerClass,
+	Title:     "Spark Connect server",
+	GangOwner: Owner{Kind: "SparkApplication", Name: "%s"},
 	Version:   sparkv1alpha1.SchemeGroupVersion,
 	Templates: []string{"spec.server.template", "spec.executor.template"},
 	Label:     Spark.Label, Role: Spark.Role, Container: Spark.Container, lead: Spark.lead,

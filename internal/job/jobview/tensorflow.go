@@ -14,6 +14,7 @@ import (
 // TensorFlow is the kind of TFJobs.
 var TensorFlow = kubeflowKind(&Kind{
 	Name: "tf", API: kubeflow.TFJobKind,
+	Title: "TensorFlow job", Caption: "TensorFlow",
 	typed:     lenient.Reader[kubeflow.TFJob](),
 	Container: func(*corev1.Pod) string { return kubeflow.TFJobDefaultContainerName },
 	lead:      []string{"chief-0", "master-0", "worker-0"},

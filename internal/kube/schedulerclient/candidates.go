@@ -2,6 +2,8 @@ package schedulerclient
 
 import (
 	"cmp"
+	"fmt"
+	"slices"
 	"strings"
 
 	"muster.sh/muster/internal/job/jobview"
@@ -23,26 +25,17 @@ func Candidates(text string) []Candidate {
 		kind, name = "", text
 	}
 	kind, _, _ = strings.Cut(strings.ToLower(kind), ".")
+	var related []*jobview.Kind
 	if k := jobview.Named(kind); k != nil {
-		kind = k.API
+		kind, related = k.API, []*jobview.Kind{k}
+	} else if kind == "" { // The gangs of other kinds have the workload's name.
+		related = slices.DeleteFunc(slices.Clone(jobview.All), func(k *jobview.Kind) bool { return k.GangOwner.Name == "%s" })
 	}
-	kind = cmp.Or(kindNames[kind], strings.TrimSuffix(kind, "s"))
-	all := []Candidate{{kind, name}}
-	// For these kinds, a gang can exist before its pods exist. Only pods identify the owner of a gang, so such a gang
-	// cannot be found by its owner.
-	switch strings.ToLower(kind) {
-	case "tfjob", "pytorchjob":
-		all = append(all, Candidate{"podgroup", name})
-	case "rayjob":
-		all = append(all, Candidate{"podgroup", "ray-" + name + "-pg"})
-	case "microservice":
-		all = append(all, Candidate{"Deployment", name})
-	case "sparkconnect":
-		all = append(all, Candidate{"SparkApplication", name})
-	case "":
-		all = append(all, Candidate{"", name + "-driver"}, Candidate{"podgroup", "ray-" + name + "-pg"})
-	case "sparkapplication":
-		all = append(all, Candidate{"", name + "-driver"})
+	all := []Candidate{{cmp.Or(kindNames[kind], strings.TrimSuffix(kind, "s")), name}}
+	for _, k := range related {
+		if owner := k.GangOwner; owner.Name != "" {
+			all = append(all, Candidate{owner.Kind, fmt.Sprintf(owner.Name, name)})
+		}
 	}
 	return all
 }

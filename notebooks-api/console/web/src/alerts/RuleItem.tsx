@@ -54,7 +54,7 @@ function WorkloadLink({ namespace, workload, uid }: { namespace: string; workloa
   const [kindName, name = ''] = workload.split('/')
   const kind = kindNamed(kindName)
   const text = <span className="m">{workload}</span>
-  if (kind?.page) return <Link className="link" to={`/${kind.page}/${encodeURIComponent(`${namespace}.${name}`)}?tab=metrics`}>{text}</Link>
+  if (kind && ['service', 'vm', 'notebook'].includes(kind.name)) return <Link className="link" to={`/${kind.name}s/${encodeURIComponent(`${namespace}.${name}`)}?tab=metrics`}>{text}</Link>
   if (!kind || kind.type === 'server') return text
   if (uid) return <Link className="link" to={`/jobs/${encodeURIComponent(uid)}`}>{text}</Link>
   // Several jobs can have had this name.

@@ -1,8 +1,9 @@
 import { type ReactNode, useId } from 'react'
 
+import { kinds } from '../api/kinds'
 import { capitalize } from '../format/text'
 import { type Draft, matchesOf, withKind, withMetric } from './draft'
-import { hasThreshold, kindNamed, kinds, metricNamed, metricsOf } from './menu'
+import { hasThreshold, kindNamed, metricNamed, metricsOf } from './menu'
 
 interface Props {
   draft: Draft

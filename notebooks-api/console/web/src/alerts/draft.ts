@@ -1,4 +1,5 @@
-import { type Kind, type Metric, hasThreshold, kindNamed, memory, metricNamed, metricsOf } from './menu'
+import type { Kind } from '../api/kinds'
+import { type Metric, hasThreshold, kindNamed, memory, metricNamed, metricsOf } from './menu'
 import type { PreviewRequest, Rule } from './queries'
 
 // Draft is the content of the rule form.

@@ -1,37 +1,13 @@
-// The kinds and metrics that a rule can watch. They mirror the Go packages jobview and workloadmetrics.
-// The Go test TestAlertFormMatchesTheServer reads this file, and needs one line for each kind and metric.
+// The metrics that a rule can watch. They mirror the Go package workloadmetrics.
+// The Go test TestAlertFormMatchesTheServer reads this file, and needs one line for each metric.
 
-export interface Kind {
-  // name is the kind's name in a rule, and api is its Kubernetes kind.
-  name: string
-  api: string
-  title: string
-  type: 'job' | 'schedule' | 'server'
-  // page is the console's page for a server.
-  page?: string
-}
-
-export const kinds: Kind[] = [
-  { name: 'service', api: 'Microservice', title: 'service', type: 'server', page: 'services' },
-  { name: 'vm', api: 'LightVM', title: 'VM', type: 'server', page: 'vms' },
-  { name: 'notebook', api: 'Notebook', title: 'notebook', type: 'server', page: 'notebooks' },
-  { name: 'job', api: 'Job', title: 'Kubernetes Job', type: 'job' },
-  { name: 'jobset', api: 'JobSet', title: 'JobSet', type: 'job' },
-  { name: 'spark', api: 'SparkApplication', title: 'Spark application', type: 'job' },
-  { name: 'pod', api: 'Pod', title: 'spark-submit job', type: 'job' },
-  { name: 'pytorch', api: 'PyTorchJob', title: 'PyTorch job', type: 'job' },
-  { name: 'tf', api: 'TFJob', title: 'TensorFlow job', type: 'job' },
-  { name: 'ray', api: 'RayJob', title: 'Ray job', type: 'job' },
-  { name: 'cronjob', api: 'CronJob', title: 'CronJob', type: 'schedule' },
-  { name: 'sparkschedule', api: 'ScheduledSparkApplication', title: 'Spark schedule', type: 'schedule' },
-  { name: 'sparkconnect', api: 'SparkConnect', title: 'Spark Connect server', type: 'server' },
-]
+import { type Kind, kinds } from '../api/kinds'
 
 // kindNamed returns the kind with a short name or a Kubernetes name. A manifest can also have an alias, such as svc.
 // An alias becomes a kind of its own, so that editing the rule keeps its target.
 export function kindNamed(text = ''): Kind | undefined {
   if (!text) return undefined
-  return kinds.find(({ name, api }) => text === name || text === api) ?? { name: text, api: text, title: text, type: 'server' }
+  return kinds.find(({ name, api }) => text === name || text === api) ?? { name: text, api: text, title: text, caption: text, type: 'server' }
 }
 
 export interface Metric {

@@ -636,7 +636,7 @@ export interface paths {
         put?: never;
         /**
          * Submit a job
-         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, a TFJob, a Job (whose pods start together), a ScheduledSparkApplication or a CronJob. If their operators are installed, it can also be a PyTorchJob, a RayJob or a JobSet. If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request creates only one job, and a different request with the same key is rejected.
+         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet, ScheduledSparkApplication or CronJob. The pods of a Job start together. A kind of another project needs that project's operator. If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request creates only one job, and a different request with the same key is rejected.
          */
         post: operations["submit-job"];
         delete?: never;

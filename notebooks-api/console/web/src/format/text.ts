@@ -1,3 +1,5 @@
+import { kinds } from '../api/kinds'
+
 // sentence returns the first sentence of a text, capitalized and with a final period.
 export function sentence(text: string): string {
   const first = firstSentence(text)
@@ -35,17 +37,6 @@ export function list(names: string[]): string {
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1) ?? ''}`
 }
 
-const kinds: Record<string, string> = {
-  SparkApplication: 'Spark',
-  ScheduledSparkApplication: 'Spark, scheduled',
-  TFJob: 'TensorFlow',
-  PyTorchJob: 'PyTorch',
-  RayJob: 'Ray',
-  CronJob: 'Job, scheduled',
-  LightVM: 'Light VM',
-  Microservice: 'Service',
-}
-
 export function kindName(kind: string): string {
-  return kinds[kind] ?? kind
+  return kinds.find(({ api }) => api === kind)?.caption ?? kind
 }

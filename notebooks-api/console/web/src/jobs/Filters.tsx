@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 
+import { kinds } from '../api/kinds'
 import type { Job } from '../api/client'
 import { allQueues, me } from '../api/queries'
 import { kindName } from '../format/text'
@@ -8,7 +9,7 @@ import { shortUserName } from '../format/time'
 import { type Filter, isFiltered, noFilter } from './filter'
 import { endReasons, reasonName, reasons } from './reasons'
 
-const kinds = ['Job', 'SparkApplication', 'TFJob', 'PyTorchJob', 'RayJob', 'JobSet', 'CronJob', 'ScheduledSparkApplication']
+const jobKinds = kinds.filter(({ type, api }) => type !== 'server' && api !== 'Pod').map(({ api }) => api)
 const states = ['Queued', 'Running', 'Suspended', 'Scheduled', 'Succeeded', 'Failed', 'Cancelled']
 const periods = new Map([['1h', 'Last hour'], ['24h', 'Last 24 hours'], ['7d', 'Last 7 days'], ['30d', 'Last 30 days']])
 
@@ -41,7 +42,7 @@ export function Filters({ jobs, filter, change, children }: Props) {
       {select('namespace', 'Namespace', 'All namespaces', [...(user?.namespaces ?? []), ...jobs.map((job) => job.namespace)].sort())}
       {select('queue', 'Queue', 'All queues', [...queues.map(({ name }) => name), ...jobs.map((job) => job.effectiveQueue)].sort())}
       {select('user', 'User', 'All users', [user?.name, ...jobs.map((job) => job.user).sort()], shortUserName)}
-      {select('kind', 'Kind', 'All kinds', [...kinds, ...jobs.map((job) => job.kind)], kindName)}
+      {select('kind', 'Kind', 'All kinds', [...jobKinds, ...jobs.map((job) => job.kind)], kindName)}
       {select('state', 'State', 'All states', states)}
       {select('reason', 'Reason', 'All reasons', [...waitingReasons, ...endReasons.map(({ key }) => key)], describeReason)}
       {select('since', 'Submitted', 'Any time', [...periods.keys()], (since) => periods.get(since) ?? `Since ${since}`)}

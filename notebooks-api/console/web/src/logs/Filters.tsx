@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
-import { type Workload, detailsQuery } from '../workload/workload'
+import { detailsQuery } from '../workload/queries'
+import type { Workload } from '../workload/workload'
 import { type Filter, isFiltered, noFilter } from './filter'
 import type { Line } from './lines'
 import { type Zone, parseWallClock, wallClock } from './zone'

@@ -4,7 +4,8 @@ import { useSearchParams } from 'react-router'
 
 import { capitalize } from '../format/text'
 import { Failed, Loading, Note } from '../ui/states'
-import { type TabProps, apiPath, detailsQuery } from '../workload/workload'
+import { detailsQuery } from '../workload/queries'
+import { type TabProps, apiPath } from '../workload/workload'
 // Screen is not loaded lazily, because it must take the focus at once, before the user types.
 import Screen from './Screen'
 import type { Notice } from './connection'

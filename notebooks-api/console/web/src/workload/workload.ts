@@ -1,4 +1,4 @@
-export { detailsQuery } from './queries'
+import { kinds } from '../api/kinds'
 
 // Workload identifies a workload of any kind.
 export interface Workload {
@@ -24,5 +24,5 @@ export function apiPath({ collection, id }: Workload): string {
 }
 
 export function isSchedule({ kind }: Pick<Workload, 'kind'>): boolean {
-  return kind === 'CronJob' || kind === 'ScheduledSparkApplication'
+  return kinds.some(({ api, type }) => api === kind && type === 'schedule')
 }

@@ -1,1 +1,0 @@
-import{Ct as e,I as t}from"./index-4Sb1ZGDN.js";var n=e();function r({at:e}){let r=new Date(e);return(0,n.jsxs)(`time`,{dateTime:e,title:r.toLocaleString(void 0,{dateStyle:`medium`,timeStyle:`long`}),children:[t(r,new Date),`:`,String(r.getSeconds()).padStart(2,`0`)]})}export{r as t};
