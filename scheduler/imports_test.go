@@ -30,17 +30,17 @@ type rule struct {
 // rules holds the rule for every package. A new package must be added here.
 var rules = map[string]rule{
 	"ordered":    {pure: true},
-	"gang":       {pure: true, knows: "resource numa internal/job/cause internal/gpushare"},
+	"gang":       {pure: true, knows: "resource numa internal/job/cause internal/gpupacking"},
 	"numa":       {pure: true, knows: "resource"},
-	"cluster":    {pure: true, knows: "ordered resource numa gang internal/gpushare", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
+	"cluster":    {pure: true, knows: "ordered resource numa gang internal/gpupacking", library: "github.com/k8stopologyawareschedwg/podfingerprint"},
 	"ledger":     {pure: true, knows: "resource numa gang cluster ordered"},
-	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpushare", library: "github.com/google/btree"},
-	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpushare"},
+	"planner":    {pure: true, knows: "resource numa gang cluster ordered internal/gpupacking", library: "github.com/google/btree"},
+	"preemption": {pure: true, knows: "ordered resource gang cluster ledger planner queue internal/gpupacking"},
 	"affinity":   {pure: true, knows: "gang cluster planner"},
 	"booking":    {pure: true, knows: "resource gang cluster ledger planner"},
 	"admission":  {pure: true, knows: "resource gang cluster ledger planner queue booking preemption"},
 	"queue":      {pure: true, knows: "ordered resource gang cluster ledger planner"},
-	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpushare"},
+	"core":       {pure: true, knows: "ordered resource numa gang cluster ledger planner preemption booking admission affinity queue internal/gpupacking"},
 	"journal":    {pure: true, knows: "resource core"},
 
 	"learned": {knows: "core api/v1alpha1", objects: true},
@@ -59,7 +59,7 @@ var rules = map[string]rule{
 
 	// Test builders, next to the packages that they support.
 	"gang/gangtest": {pure: true, knows: "resource gang"},
-	"core/coretest": {pure: true, knows: "ordered resource numa gang gang/gangtest cluster preemption queue core internal/gpushare"},
+	"core/coretest": {pure: true, knows: "ordered resource numa gang gang/gangtest cluster preemption queue core internal/gpupacking"},
 }
 
 // impure lists the standard packages that pure packages must not import. Pure packages only receive events and return

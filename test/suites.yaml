@@ -166,7 +166,7 @@ suites:
 
   - name: monitoring
     about: metrics, dashboards and alerts in real stores
-    covers: [internal/workloadmetrics, operators/alerts, notebooks-api/alerts, notebooks-api/console, tools/build/monitoring]
+    covers: [internal/metrics/workloadmetrics, operators/alerts, notebooks-api/alerts, notebooks-api/console, tools/build/monitoring]
     tools: [helm, victoria-metrics, alertmanager]
     prepare: hack/console-modules
     tests:
@@ -186,7 +186,7 @@ suites:
 
   - name: alerts
     about: an alert on a real node, through outages of the monitoring components
-    covers: [internal/workloadmetrics, operators/alerts, notebooks-api/alerts]
+    covers: [internal/metrics/workloadmetrics, operators/alerts, notebooks-api/alerts]
     tools: [victoria-metrics, alertmanager]
     tests:
       test/platform/api: [TestAnAlertFiresAndResolvesOnARealNode]

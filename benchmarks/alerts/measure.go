@@ -19,7 +19,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/benchmarks/meter"
 	"muster.sh/muster/internal/dev/localcluster"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // patience limits each wait.

@@ -3,7 +3,7 @@ package fragmentation
 import (
 	"math/rand/v2"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -17,14 +17,14 @@ func shareByMemory(row *cluster.Row, gib int64) {
 	n, count := row.Node, int(gpus(row.Free))
 	n.Allocatable.Extra, n.GPUMemory = nil, gib<<30
 	n.Allocatable = n.Allocatable.With(wholeGPU, int64(count)*resource.WholeGPU)
-	row.Free, row.GPUs = n.Allocatable, &gpushare.State{Memory: n.GPUMemory, Empty: count}
+	row.Free, row.GPUs = n.Allocatable, &gpupacking.State{Memory: n.GPUMemory, Empty: count}
 }
 
 // memoryShare returns a pod shape with a share of 2 to 20 GiB, and about one core for each 4 GiB.
 func memoryShare(random *rand.Rand) gang.Shape {
 	gib := 2 + random.Int64N(19)
 	cores := max(gib*oneOf(random, 1, 2, 3)/8, 1)
-	d := &gpushare.Demand{Shares: []gpushare.Share{{Count: 1, Memory: gib << 30}}}
+	d := &gpupacking.Demand{Shares: []gpupacking.Share{{Count: 1, Memory: gib << 30}}}
 	return gang.Shape{GPUs: d, Request: d.Charge(needs(cores, cores*oneOf(random, 2, 4, 8)), largestGPU)}
 }
 
@@ -54,7 +54,7 @@ func unallocated(rows []cluster.Row) (sum float64) {
 }
 
 // tooSmall returns the free GPUs of a node that are in pieces too small for a pod.
-func tooSmall(shared *gpushare.State, s *gang.Shape) (sum float64) {
+func tooSmall(shared *gpupacking.State, s *gang.Shape) (sum float64) {
 	if shared == nil {
 		return 0
 	}

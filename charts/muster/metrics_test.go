@@ -21,7 +21,7 @@ import (
 	"muster.sh/muster/internal/dev/chartrender"
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 const (

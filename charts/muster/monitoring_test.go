@@ -18,7 +18,7 @@ import (
 
 	"muster.sh/muster/internal/dev/localcluster/toolchain"
 	"muster.sh/muster/internal/dev/metricsdoc"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 const dashboardFile = "files/monitoring/dashboard.json"

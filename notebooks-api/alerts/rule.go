@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/alertspec"
+	"muster.sh/muster/internal/metrics/alertspec"
 )
 
 // AlertRule is an AlertRule in a response.

@@ -10,7 +10,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/vm/vmspec"
 )
 
@@ -113,7 +113,7 @@ func containersOf(w *workload, observed podSamples) []WorkloadContainer {
 
 // containerRequests returns the requests of a container, including the memory of its GPU shares.
 func containerRequests(spec *corev1.PodSpec, c *corev1.Container) corev1.ResourceList {
-	requests, shares := c.Resources.Requests.DeepCopy(), gpushare.OfPod(spec)
+	requests, shares := c.Resources.Requests.DeepCopy(), gpuclaim.OfPod(spec)
 	for _, claim := range c.Resources.Claims {
 		if share, ok := shares[claim.Name]; ok {
 			requests = share.AddTo(requests)

@@ -20,7 +20,7 @@ import (
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/spark/admission"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/notebooks-api/auth"
@@ -73,10 +73,10 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 
 // queryScheduler sends a what-if query, using the first name in inPlaceOf that the scheduler knows.
 func (a *API) queryScheduler(ctx context.Context, namespace string, question explainv1.WhatIf,
-	inPlaceOf []schedulerclient.Candidate) (result *explainv1.Foretold, err error) {
+	inPlaceOf []schedulerclient.Candidate) (result *explainv1.Prediction, err error) {
 	for i := range question.Members {
 		m := &question.Members[i]
-		if m.GPUMemory, err = gpushare.Unclaim(&m.Template.Spec); err != nil {
+		if m.GPUMemory, err = gpuclaim.Unclaim(&m.Template.Spec); err != nil {
 			return nil, problem.New(http.StatusBadRequest, err.Error(), "")
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -84,7 +84,7 @@ func (o order) position(j listed) position {
 // gpuRank orders jobs by their whole GPUs, and then by the MiB of their GPU shares.
 func gpuRank(requests map[string]string) int64 {
 	const limit = 1 << 30
-	return min(thousandths(requests[gpushare.GPU]), limit)*limit + min(thousandths(requests[gpushare.TotalMemory])/1000>>20, limit)
+	return min(thousandths(requests[gpuclaim.GPU]), limit)*limit + min(thousandths(requests[gpuclaim.TotalMemory])/1000>>20, limit)
 }
 
 func thousandths(amount string) int64 {

@@ -12,7 +12,7 @@ import (
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 )
@@ -84,7 +84,7 @@ func (r *Reshape) apply(kind *jobview.Kind, o *unstructured.Unstructured) error 
 	if i < 0 {
 		return problem.New(http.StatusBadRequest, fmt.Sprintf("the job has no role %.64q", r.Body.Role), "Name one of the roles in its manifest.")
 	}
-	if r.Body.Request[gpushare.GPU] != "" && len(gpushare.OfPod(&sets[i].Template.Spec)) > 0 {
+	if r.Body.Request[gpuclaim.GPU] != "" && len(gpuclaim.OfPod(&sets[i].Template.Spec)) > 0 {
 		return problem.New(http.StatusConflict, "a GPU share cannot be changed through this API", "Clone the job, and change its GPUs.")
 	}
 	if err := sets[i].SetCount(o, int64(r.Body.Count)); err != nil {

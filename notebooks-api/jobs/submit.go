@@ -24,7 +24,7 @@ import (
 	"muster.sh/muster/internal/job/manifest"
 	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/internal/kube/schedulerclient"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/problem"
 )
@@ -65,7 +65,7 @@ func (a *API) prepare(ctx context.Context, r *SubmitRequest) (*submission, error
 	if err != nil {
 		return nil, problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest. A field may be misspelled or at the wrong level.")
 	}
-	notes, err := gpushare.Set(o, r.GPUMemory)
+	notes, err := gpuclaim.Set(o, r.GPUMemory)
 	if err != nil {
 		return nil, at("query.gpuMemory", problem.New(http.StatusBadRequest, "gpuMemory: "+err.Error(), "Correct the request."))
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/metricsapi"
+	"muster.sh/muster/internal/metrics/metricsapi"
 	"muster.sh/muster/notebooks-api/jobs"
 )
 

@@ -19,8 +19,8 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/problem"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	wm "muster.sh/muster/internal/workloadmetrics"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // exporter returns the series that has a value while the store scrapes the operators.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // pod is a pod as the store has recorded it.

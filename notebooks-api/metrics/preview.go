@@ -17,8 +17,8 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/problem"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	wm "muster.sh/muster/internal/workloadmetrics"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // streamOf returns a series with one value for each digit. A dot is a time without a value.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/problem"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/common/model"
 	"golang.org/x/sync/errgroup"
 
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/jobs"
 )
 

@@ -13,7 +13,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/userfile"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/operators/notebook/plan"
 )
 
@@ -87,8 +87,8 @@ func requested(s *v1alpha1.NotebookSettings) map[string]string {
 		}
 	}
 	if share, ok := plan.GPUShare(s); ok {
-		delete(texts, gpushare.GPU)
-		texts[gpushare.TotalMemory] = share.Total().String()
+		delete(texts, gpuclaim.GPU)
+		texts[gpuclaim.TotalMemory] = share.Total().String()
 	}
 	return texts
 }

@@ -16,7 +16,7 @@ import (
 
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/schedulerclient"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/capacity"
 	"muster.sh/muster/notebooks-api/history"
 	"muster.sh/muster/notebooks-api/jobs"

@@ -12,7 +12,7 @@ import (
 
 	"muster.sh/muster/internal/job/joblog"
 	"muster.sh/muster/internal/kube/schedulerclient"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/jobs"

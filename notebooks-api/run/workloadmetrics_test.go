@@ -26,8 +26,8 @@ import (
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/metricsapi"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/metricsapi"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/problem"
 )
 

@@ -17,7 +17,7 @@ var schemaNames = map[string]string{
 	"v1.Ended":       "EndedGang",
 	"v1.Extra":       "ElasticPods",
 	"v1.Forecast":    "RuntimeForecast",
-	"v1.Foretold":    "PlacementForecast",
+	"v1.Prediction":  "PlacementForecast",
 	"v1.Held":        "NodeAllocation",
 	"v1.Holder":      "GangAllocation",
 	"v1.Object":      "ObjectReference",

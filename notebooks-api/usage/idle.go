@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/history"
 )
 

@@ -22,7 +22,7 @@ import (
 	"pgregory.net/rapid"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/notebooks-api/history"
 )
 

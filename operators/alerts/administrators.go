@@ -32,7 +32,7 @@ func (r *reconciler) reconcileOutage(ctx context.Context) (ctrl.Result, error) {
 	ar := &v1alpha1.AlertRule{ObjectMeta: metav1.ObjectMeta{Name: outageRule.Name}}
 	_ = json.Unmarshal([]byte(stored.Data[outageKey]), &ar.Status) // A missing or damaged status starts empty.
 	before := ar.Status.DeepCopy()
-	r.courier.collect(ar)
+	r.dispatcher.collect(ar)
 
 	last := r.monitor.latest.Load()
 	outbox := plan.Outbox{Status: &ar.Status, Subject: outageRule.Name, Destinations: r.administrators, Now: r.now()}

@@ -12,7 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/lenient"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/operators/alerts/deliver"
 	"muster.sh/muster/operators/alerts/export"
 )

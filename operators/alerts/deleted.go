@@ -33,7 +33,7 @@ func (r *reconciler) reconcileDeleted(ctx context.Context, key client.ObjectKey)
 	if stored, wasFiring := r.firing.Load(key); wasFiring {
 		f := stored.(*firingRule)
 		f.last = f.last.DeepCopy() // Running attempts read the previous copy.
-		r.courier.collect(f.last)
+		r.dispatcher.collect(f.last)
 		plan.NewStep(f.last, f.Rule.Rule, f.destinations, r.now()).ResolveAll()
 		if attempts, _ := r.allowedAttempts(ctx, f.last); len(attempts) > 0 {
 			return r.startDeliveries(f.last, attempts, func(n *v1alpha1.AlertNotification) *deliver.Message {
@@ -44,6 +44,6 @@ func (r *reconciler) reconcileDeleted(ctx context.Context, key client.ObjectKey)
 		}
 	}
 	r.firing.Delete(key)
-	r.courier.collect(&v1alpha1.AlertRule{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
+	r.dispatcher.collect(&v1alpha1.AlertRule{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
 	return ctrl.Result{}
 }

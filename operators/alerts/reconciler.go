@@ -32,10 +32,10 @@ type reconciler struct {
 	events events.EventRecorder
 	now    func() time.Time
 
-	catalog *catalog
-	monitor *monitor
-	courier *courier
-	budget  *budget
+	catalog    *catalog
+	monitor    *monitor
+	dispatcher *dispatcher
+	budget     *budget
 	// administrators are the destinations for outages.
 	administrators []v1alpha1.AlertDelivery
 	// targets holds a targetLookup for each rule that has needed one.
@@ -91,7 +91,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, err
 	}
 	stored := ar.Status.DeepCopy()
-	r.courier.collect(ar)
+	r.dispatcher.collect(ar)
 	if e.err != nil {
 		plan.Reject(ar, e.err)
 		_, err := r.update(ctx, ar, stored, true)
@@ -163,7 +163,7 @@ func (r *reconciler) startDeliveries(
 		if messages[a.Notification] == nil {
 			messages[a.Notification] = sync.OnceValue(func() *deliver.Message { return compose(a.Notification) })
 		}
-		r.courier.start(r.running, ar, a, messages[a.Notification])
+		r.dispatcher.start(r.running, ar, a, messages[a.Notification])
 	}
 	return result
 }

@@ -93,7 +93,7 @@ func (g *rig) restart() {
 		g.Fatal(err)
 	}
 	g.running, g.enqueue = g.Context(), func(client.ObjectKey) {}
-	g.courier.send = func(ctx context.Context, to *v1alpha1.AlertDelivery, m *deliver.Message) error {
+	g.dispatcher.send = func(ctx context.Context, to *v1alpha1.AlertDelivery, m *deliver.Message) error {
 		if g.fail != nil {
 			if err := g.fail(ctx, m, to.Channel); err != nil {
 				return err

@@ -25,7 +25,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/operators/alerts/deliver"
 	"muster.sh/muster/operators/alerts/export"
 	"muster.sh/muster/operators/view"
@@ -36,7 +36,7 @@ const workers = 4
 // AddToManager adds the AlertRule controller, its HTTP endpoints, and the export of the workloads' series. If the CRD is
 // not installed, it adds only the export, which charts also need.
 func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
-	known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("AlertRule"))
+	known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("AlertRule"))
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func newReconciler(
 		monitor: newMonitor(c, metrics, live),
 		budget:  &budget{perHour: c.Alerts.MaxNotificationsPerHour, cache: cache, spent: map[string]map[charge]time.Time{}},
 	}
-	r.courier = &courier{
+	r.dispatcher = &dispatcher{
 		send: sender.Send, now: now, finished: r.finished,
 		attempts: map[client.ObjectKey]map[attemptID]*attempt{}, lanes: map[lane]chan struct{}{},
 	}

@@ -17,7 +17,7 @@ import (
 func (r *Reconciler) reserve(ctx context.Context, vm *v1alpha1.LightVM) (string, error) {
 	if r.Addresses == nil {
 		if vm.Spec.Address != nil {
-			return "", onepod.Hindrance("the IPPool CRD is not installed; ask an administrator to apply charts/muster/crds and restart " +
+			return "", onepod.BlockedError("the IPPool CRD is not installed; ask an administrator to apply charts/muster/crds and restart " +
 				"muster-operators, or remove spec.address")
 		}
 		return "", nil
@@ -35,7 +35,7 @@ func (r *Reconciler) keepAddress(ctx context.Context, vm *v1alpha1.LightVM, pod 
 		return nil
 	}
 	address, err := r.Addresses.Keep(ctx, vm, pod != nil)
-	if onepod.Meaning(err) != "" { // For example, the pool is not restored from a backup yet. The error is reported when the VM starts.
+	if onepod.StatusMessage(err) != "" { // For example, the pool is not restored from a backup yet. The error is reported when the VM starts.
 		step.After = onepod.Recheck
 		return nil
 	}

@@ -46,7 +46,7 @@ func (r *Reconciler) ensureService(ctx context.Context, vm *v1alpha1.LightVM, wa
 // portTaken replaces the error for an already allocated node port with an error that explains the fix.
 func portTaken(err error) error {
 	if err != nil && apierrors.IsInvalid(err) && strings.Contains(err.Error(), "provided port is already allocated") {
-		return onepod.Hindrance("a node port is taken by another Service; change nodePort in spec.expose.ports, or remove it to get " +
+		return onepod.BlockedError("a node port is taken by another Service; change nodePort in spec.expose.ports, or remove it to get " +
 			"a free port")
 	}
 	return err
@@ -66,7 +66,7 @@ func (r *Reconciler) deleteExposedService(ctx context.Context, vm *v1alpha1.Ligh
 func (r *Reconciler) ensureDisk(ctx context.Context, vm *v1alpha1.LightVM) error {
 	disk, err := plan.Disk(vm)
 	if err != nil {
-		return onepod.Hindrance(err.Error())
+		return onepod.BlockedError(err.Error())
 	}
 	if disk == nil {
 		return nil
@@ -82,7 +82,7 @@ func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, statu
 	}
 	disk, err := plan.Disk(vm)
 	if err != nil {
-		return onepod.Hindrance(err.Error())
+		return onepod.BlockedError(err.Error())
 	}
 	if disk != nil {
 		err = r.grow(ctx, disk, vm.Name, status)
@@ -112,10 +112,10 @@ func (r *Reconciler) grow(ctx context.Context, disk *corev1.PersistentVolumeClai
 		fix = fmt.Sprintf("run: muster vm resize %s --disk %s -n %s", vmName, status.DiskSize, disk.Namespace)
 	}
 	if strings.Contains(err.Error(), "can not be less than") {
-		return onepod.Hindrance(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; to keep "+
+		return onepod.BlockedError(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; to keep "+
 			"its size, %s", disk.Name, size.String(), fix))
 	}
-	return onepod.Hindrance(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, %s", size.String(), err, fix))
+	return onepod.BlockedError(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, %s", size.String(), err, fix))
 }
 
 // adjust applies the changes that are possible while a VM has a pod: its resources, disk size, ports and disruption
@@ -136,7 +136,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 		if err == nil {
 			continue
 		}
-		why := onepod.Meaning(err)
+		why := onepod.StatusMessage(err)
 		if why == "" {
 			return err
 		}

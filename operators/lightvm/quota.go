@@ -23,7 +23,7 @@ import (
 type Scheduler interface {
 	Gang(ctx context.Context, namespace, kind, name string) (*explainv1.Gang, error)
 	Queue(ctx context.Context, name string) (*explainv1.Queue, error)
-	WhatIf(ctx context.Context, namespace string, question explainv1.WhatIf) (*explainv1.Foretold, error)
+	WhatIf(ctx context.Context, namespace string, question explainv1.WhatIf) (*explainv1.Prediction, error)
 }
 
 // Quota checks the queue's quota before the resource requests of a running pod are increased, because such a resize

@@ -76,10 +76,10 @@ func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod, op
 	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
 	err := r.Client.SubResource("resize").Patch(ctx, resized, patch, options...)
 	if apierrors.HasStatusCause(err, causeNodeCapacity) {
-		return onepod.Hindrance(plan.TooLarge(resized))
+		return onepod.BlockedError(plan.TooLarge(resized))
 	}
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && onepod.CauseOf(err) == cause.PodRefused {
-		return onepod.Hindrance(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, "+
+		return onepod.BlockedError(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, "+
 			"or stop and start the VM if a node is large enough", err))
 	}
 	return client.IgnoreNotFound(err)

@@ -66,11 +66,11 @@ func (fullQueue) Gang(context.Context, string, string, string) (*explainv1.Gang,
 	return &explainv1.Gang{Queue: "games"}, nil
 }
 
-func (fullQueue) WhatIf(_ context.Context, _ string, q explainv1.WhatIf) (*explainv1.Foretold, error) {
+func (fullQueue) WhatIf(_ context.Context, _ string, q explainv1.WhatIf) (*explainv1.Prediction, error) {
 	if !q.RunsForever {
-		return &explainv1.Foretold{Queue: "games", Starts: true}, nil // The scheduler would backfill a short job.
+		return &explainv1.Prediction{Queue: "games", Starts: true}, nil // The scheduler would backfill a short job.
 	}
-	return &explainv1.Foretold{Queue: "games", Verdict: &explainv1.Verdict{Code: "OverQuota", Summary: "waiting for quota"}}, nil
+	return &explainv1.Prediction{Queue: "games", Verdict: &explainv1.Verdict{Code: "OverQuota", Summary: "waiting for quota"}}, nil
 }
 
 func TestAWaitForQuotaAndARejectedDiskSizeShareOneMessageAndOneEvent(t *testing.T) {

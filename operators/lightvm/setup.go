@@ -34,7 +34,7 @@ import (
 // AddToManager adds the LightVM controller for the given namespaces, or for all namespaces if the list is empty. It
 // does nothing if the CRD is not installed, so that the operators still start with an earlier chart.
 func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) error {
-	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("LightVM")); err != nil || !known {
+	if known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("LightVM")); err != nil || !known {
 		return err
 	}
 	if err := v1alpha1.AddToScheme(mgr.GetScheme()); err != nil {
@@ -69,7 +69,7 @@ func AddToManager(mgr ctrl.Manager, c *config.LightVMs, namespaces []string) err
 		},
 	}
 	controller := ctrl.NewControllerManagedBy(mgr).Named(string(config.LightVMController))
-	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("IPReservation")); err != nil {
+	if known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("IPReservation")); err != nil {
 		return err
 	} else if known {
 		// Pools and reservations are cluster-scoped, so they need their own cache and a client that is not confined to

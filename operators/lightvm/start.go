@@ -52,7 +52,7 @@ func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan
 	status.Image, status.PodGeneration = plan.Image(vm, r.Options), vm.Generation
 	status.ReservedAddress = address
 	// Some drivers expand only unused volumes. A rejected size does not prevent the start: adjust reports it.
-	if err := r.resizeDisk(ctx, vm, &status); err != nil && onepod.Meaning(err) == "" {
+	if err := r.resizeDisk(ctx, vm, &status); err != nil && onepod.StatusMessage(err) == "" {
 		return err
 	}
 	if err := r.setStatus(ctx, vm, status, nil); err != nil {

@@ -21,7 +21,7 @@ import (
 
 // observation holds the cached objects of a Microservice.
 type observation struct {
-	plan.Seen
+	plan.Observed
 	revisions []appsv1.ControllerRevision
 	// objects holds all objects that Muster created for the Microservice, except its revisions, by kind and name.
 	objects map[object]client.Object

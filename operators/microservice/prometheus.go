@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	config "muster.sh/muster/api/config/v1alpha1"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/operators/microservice/plan"
 )
 

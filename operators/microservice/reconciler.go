@@ -99,11 +99,11 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	status := plan.Status(ms, latest, course, &observed.Seen, &r.Options)
+	status := plan.Status(ms, latest, course, &observed.Observed, &r.Options)
 	result := ctrl.Result{RequeueAfter: course.After}
 	switch {
 	case course.After > 0:
-	case observed.isMounting, plan.IsSettling(ms, latest, &observed.Seen):
+	case observed.isMounting, plan.IsSettling(ms, latest, &observed.Observed):
 		result.RequeueAfter = podCheckInterval
 	case len(ms.Spec.Hosts) > 0 && !observed.HasRoutes:
 		result.RequeueAfter = crdCheckInterval

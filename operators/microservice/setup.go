@@ -38,7 +38,7 @@ import (
 // AddToManager adds the Microservice controller for the given namespaces, or for all namespaces if the list is empty.
 // It does nothing if the CRD is not installed, so that the operators still start with an earlier chart.
 func AddToManager(mgr ctrl.Manager, c *config.Microservices, store config.Metrics, namespaces []string) error {
-	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("Microservice")); err != nil || !known {
+	if known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("Microservice")); err != nil || !known {
 		return err
 	}
 	for _, add := range []func(*runtime.Scheme) error{v1alpha1.AddToScheme, gatewayv1.Install} {

@@ -34,7 +34,7 @@ func refused(reason, format string, values ...any) error {
 
 // sync makes all objects of a Microservice match its spec, and returns the latest version and the rollout plan. If any
 // object cannot be applied, none is changed.
-func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observed *observation) (*plan.Version, *plan.Course, error) {
+func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observed *observation) (*plan.Version, *plan.RolloutPlan, error) {
 	if problem := lenient.Problem(ms); problem != "" {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", problem)
 	}
@@ -47,7 +47,7 @@ func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observ
 	}
 	version, isNew := plan.Latest(ms, history, plan.Serving(observed.Deployment))
 	ask := func(query string) plan.Answer { return r.Ask(ctx, query) }
-	course, err := plan.Steer(ms, version, history, &observed.Seen, observed.Now, ask, &r.Options)
+	course, err := plan.PlanRollout(ms, version, history, &observed.Observed, observed.Now, ask, &r.Options)
 	if err != nil {
 		return nil, nil, refused(plan.ReasonInvalid, "%s", err)
 	}
@@ -64,7 +64,7 @@ func (r *Reconciler) sync(ctx context.Context, ms *v1alpha1.Microservice, observ
 // applyAll validates the desired objects, writes them, and deletes obsolete objects.
 func (r *Reconciler) applyAll(
 	ctx context.Context, ms *v1alpha1.Microservice, version *plan.Version, isNew bool,
-	course *plan.Course, wanted []client.Object, observed *observation,
+	course *plan.RolloutPlan, wanted []client.Object, observed *observation,
 ) error {
 	if isNew || ms.Status.ObservedGeneration != ms.Generation || !isAccepted(ms) || !r.hasAll(observed, wanted) {
 		if err := r.dryRun(ctx, ms, version, isNew, wanted, observed); err != nil {
@@ -82,7 +82,7 @@ func (r *Reconciler) applyAll(
 // write stores the version and applies the desired objects.
 func (r *Reconciler) write(
 	ctx context.Context, ms *v1alpha1.Microservice, version *plan.Version, isNew bool,
-	course *plan.Course, wanted []client.Object, observed *observation,
+	course *plan.RolloutPlan, wanted []client.Object, observed *observation,
 ) error {
 	if isNew {
 		if err := r.createRevision(ctx, ms, version); err != nil {
@@ -107,7 +107,7 @@ func (r *Reconciler) write(
 
 // storeDecision stores the start or the failure of a canary before any object changes. During a rollout, it returns
 // errStale if the cache lacks the latest status, which may contain such a decision.
-func (r *Reconciler) storeDecision(ctx context.Context, ms *v1alpha1.Microservice, course *plan.Course) error {
+func (r *Reconciler) storeDecision(ctx context.Context, ms *v1alpha1.Microservice, course *plan.RolloutPlan) error {
 	if status := plan.Decision(ms, course, time.Now()); status != nil {
 		return r.setStatus(ctx, ms, *status)
 	}
@@ -141,7 +141,7 @@ func isAccepted(ms *v1alpha1.Microservice) bool {
 // desiredObjects returns the objects that a Microservice should have. Dependencies of the pods come before the
 // Deployments, and objects that route external traffic come after.
 func (r *Reconciler) desiredObjects(
-	ms *v1alpha1.Microservice, latest *plan.Version, c *plan.Course, observed *observation,
+	ms *v1alpha1.Microservice, latest *plan.Version, c *plan.RolloutPlan, observed *observation,
 ) ([]client.Object, error) {
 	if _, err := plan.Public(ms, latest); err != nil {
 		return nil, err

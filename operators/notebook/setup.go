@@ -29,7 +29,7 @@ import (
 // AddToManager adds the Notebook controller for the given namespaces, or for all namespaces if the list is empty. It
 // does nothing if the CRD is not installed, so that the operators still start with an earlier chart.
 func AddToManager(mgr ctrl.Manager, c *config.Notebooks, namespaces []string) error {
-	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("Notebook")); err != nil || !known {
+	if known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("Notebook")); err != nil || !known {
 		return err
 	}
 	if err := v1alpha1.AddToScheme(mgr.GetScheme()); err != nil {

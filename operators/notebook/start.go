@@ -10,7 +10,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/lenient"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
 	"muster.sh/muster/operators/sparkaccount"
@@ -62,7 +62,7 @@ func (r *Reconciler) provideGPUShare(ctx context.Context, namespace string, sett
 	if !ok {
 		return nil
 	}
-	err := gpushare.Templates{
+	err := gpuclaim.Templates{
 		Get: func(o *unstructured.Unstructured) error { return r.Live.Get(ctx, client.ObjectKeyFromObject(o), o) },
 		Create: func(o *unstructured.Unstructured, dryRun bool) error {
 			if dryRun {
@@ -72,7 +72,7 @@ func (r *Reconciler) provideGPUShare(ctx context.Context, namespace string, sett
 		},
 	}.Provide(share, namespace, false)
 	if apierrors.IsBadRequest(err) {
-		return onepod.Hindrance(err.Error())
+		return onepod.BlockedError(err.Error())
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func TestAVolumeThatFillsTheQuotaIsUsedAgain(t *testing.T) {
 	for message, existing := range map[string][]client.Object{"": {claim}, "waiting for ResourceQuota team": nil, "to finish terminating": {leaving}} {
 		c := fake.NewClientBuilder().WithObjects(existing...).WithInterceptorFuncs(full).Build()
 		err := onepod.ProvideVolume(t.Context(), c, claim.DeepCopy())
-		if (err == nil) != (message == "") || err != nil && !strings.Contains(onepod.Meaning(err), message) {
+		if (err == nil) != (message == "") || err != nil && !strings.Contains(onepod.StatusMessage(err), message) {
 			t.Errorf("with %v: error %v, want %q", existing, err, message)
 		}
 	}
@@ -57,7 +57,7 @@ func TestTaken(t *testing.T) {
 	} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-vm", Labels: tc.labels, OwnerReferences: tc.owners}}
 		err := kind.Taken(t.Context(), fake.NewClientBuilder().WithObjects(pod).Build(), owner, "Pod", pod)
-		if (err == nil) != (tc.message == "") || err != nil && !strings.Contains(onepod.Meaning(err), tc.message) || err != nil && onepod.Passes(err) != tc.passes {
+		if (err == nil) != (tc.message == "") || err != nil && !strings.Contains(onepod.StatusMessage(err), tc.message) || err != nil && onepod.IsTransient(err) != tc.passes {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -82,8 +82,8 @@ func TestAClaimWithoutAStorageClassNamesTheCause(t *testing.T) {
 		if (err == nil) != (tc.want == "") || err != nil && onepod.CauseOf(err) != tc.want {
 			t.Errorf("%s: got error %v, want cause %q", name, err, tc.want)
 		}
-		if tc.want == cause.VolumeUnavailable && !strings.Contains(onepod.Meaning(err), "no default StorageClass") {
-			t.Errorf("%s: the status is %q", name, onepod.Meaning(err))
+		if tc.want == cause.VolumeUnavailable && !strings.Contains(onepod.StatusMessage(err), "no default StorageClass") {
+			t.Errorf("%s: the status is %q", name, onepod.StatusMessage(err))
 		}
 	}
 }

@@ -15,42 +15,42 @@ import (
 	"muster.sh/muster/internal/job/refusal"
 )
 
-// Hindrance is an error that prevents a pod from starting until a user or administrator acts. Its text is shown to
+// BlockedError is an error that prevents a pod from starting until a user or administrator acts. Its text is shown to
 // users.
-type Hindrance string
+type BlockedError string
 
 // Error returns the message for the status.
-func (h Hindrance) Error() string { return "can't start: " + string(h) }
+func (b BlockedError) Error() string { return "can't start: " + string(b) }
 
-// Invalid is a Hindrance whose cause is an invalid field.
+// Invalid is a BlockedError whose cause is an invalid field.
 type Invalid string
 
 // Error returns the message for the status.
 func (i Invalid) Error() string { return i.Unwrap().Error() }
 
-// Unwrap returns the Hindrance.
-func (i Invalid) Unwrap() error { return Hindrance(i) }
+// Unwrap returns the BlockedError.
+func (i Invalid) Unwrap() error { return BlockedError(i) }
 
-// Passing is a transient error. Its text is shown to users.
-type Passing string
+// TransientError is a transient error. Its text is shown to users.
+type TransientError string
 
 // Error returns the message for the status.
-func (p Passing) Error() string { return string(p) }
+func (t TransientError) Error() string { return string(t) }
 
-// Passes reports whether an error is transient.
-func Passes(err error) bool { return errors.As(err, new(Passing)) }
+// IsTransient reports whether an error is transient.
+func IsTransient(err error) bool { return errors.As(err, new(TransientError)) }
 
-// Meaning returns the status message for an error, or "" if the error is internal and not meant for users.
-func Meaning(err error) string {
+// StatusMessage returns the status message for an error, or "" if the error is internal and not meant for users.
+func StatusMessage(err error) string {
 	var (
-		hindrance Hindrance
-		passing   Passing
+		blocked   BlockedError
+		transient TransientError
 	)
 	switch {
-	case errors.As(err, &hindrance):
-		return hindrance.Error()
-	case errors.As(err, &passing):
-		return passing.Error()
+	case errors.As(err, &blocked):
+		return blocked.Error()
+	case errors.As(err, &transient):
+		return transient.Error()
 	case apierrors.IsForbidden(err):
 		why := refusal.Of(err)
 		if why.Final {
@@ -66,7 +66,7 @@ func Meaning(err error) string {
 // CauseOf returns the cause code of an error that has a status message.
 func CauseOf(err error) cause.Code {
 	switch {
-	case Passes(err):
+	case IsTransient(err):
 		return cause.Waiting
 	case errors.As(err, new(noStorageClass)):
 		return cause.VolumeUnavailable
@@ -96,8 +96,8 @@ func (k Kind) Taken(ctx context.Context, live client.Reader, owner metav1.Object
 	case err == nil && metav1.IsControlledBy(&stored, owner):
 		return nil
 	case err != nil, stored.DeletionTimestamp != nil, stored.Labels[k.Label] == owner.GetName() && metav1.GetControllerOf(&stored) != nil:
-		return Passing(fmt.Sprintf("waiting for %s %s of an earlier %s to be deleted", kind, o.GetName(), k.Name))
+		return TransientError(fmt.Sprintf("waiting for %s %s of an earlier %s to be deleted", kind, o.GetName(), k.Name))
 	}
-	return Hindrance(fmt.Sprintf("%s %s exists and does not belong to this %s; delete it, or give the %s another name",
+	return BlockedError(fmt.Sprintf("%s %s exists and does not belong to this %s; delete it, or give the %s another name",
 		kind, o.GetName(), k.Name, k.Name))
 }

@@ -135,11 +135,11 @@ func Refused(
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		return 0, ErrStale
 	}
-	message, code, after := Meaning(err), CauseOf(err), Recheck
+	message, code, after := StatusMessage(err), CauseOf(err), Recheck
 	if message == "" {
 		return 0, err
 	}
-	if Passes(err) {
+	if IsTransient(err) {
 		after = soon
 	}
 	if err := RecordCause(ctx, c, o, code, message); err != nil {

@@ -27,7 +27,7 @@ func ProvideVolumeOfClass(ctx context.Context, c client.Client, claim *corev1.Pe
 	err := provideVolume(ctx, c, claim, existing)
 	if class := existing.Spec.StorageClassName; wanted != nil && !ptr.Equal(class, wanted) &&
 		existing.Status.Phase == corev1.ClaimPending && existing.DeletionTimestamp == nil {
-		return unbound{Hindrance(fmt.Sprintf("PersistentVolumeClaim %s has no volume yet, and its StorageClass cannot change from %q to %q; "+
+		return unbound{BlockedError(fmt.Sprintf("PersistentVolumeClaim %s has no volume yet, and its StorageClass cannot change from %q to %q; "+
 			"run: kubectl delete pvc %[1]s --namespace %[4]s", claim.Name, ptr.Deref(class, ""), *wanted, claim.Namespace))}
 	}
 	return err
@@ -45,7 +45,7 @@ func provideVolume(ctx context.Context, c client.Client, claim, existing *corev1
 		}
 		return checkStorageClass(claim)
 	case err == nil && existing.DeletionTimestamp != nil: // A pod that used this claim would wait forever.
-		return Passing(fmt.Sprintf("waiting for the deleted PersistentVolumeClaim %s to finish terminating", claim.Name))
+		return TransientError(fmt.Sprintf("waiting for the deleted PersistentVolumeClaim %s to finish terminating", claim.Name))
 	case err == nil:
 		return checkStorageClass(existing)
 	}
@@ -62,7 +62,7 @@ func checkStorageClass(claim *corev1.PersistentVolumeClaim) error {
 	case claim.Status.Phase != corev1.ClaimPending || claim.Spec.StorageClassName != nil || claim.Spec.VolumeName != "":
 		return nil
 	case time.Since(claim.CreationTimestamp.Time) < bindingTime:
-		return unbound{Passing(fmt.Sprintf("waiting for PersistentVolumeClaim %s to be bound", claim.Name))}
+		return unbound{TransientError(fmt.Sprintf("waiting for PersistentVolumeClaim %s to be bound", claim.Name))}
 	}
 	return unbound{noStorageClass(claim.Name)}
 }
@@ -81,6 +81,6 @@ type noStorageClass string
 func (n noStorageClass) Error() string { return n.Unwrap().Error() }
 
 func (n noStorageClass) Unwrap() error {
-	return Hindrance(fmt.Sprintf("PersistentVolumeClaim %s gets no volume, because the cluster has no default StorageClass; "+
+	return BlockedError(fmt.Sprintf("PersistentVolumeClaim %s gets no volume, because the cluster has no default StorageClass; "+
 		"ask an administrator to set one", string(n)))
 }

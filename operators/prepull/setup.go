@@ -25,7 +25,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 	if !c.PrePull.Enabled {
 		return nil
 	}
-	if known, err := view.Knows(mgr, v1alpha1.GroupVersion.WithKind("ImagePull")); err != nil || !known {
+	if known, err := view.HasCRD(mgr, v1alpha1.GroupVersion.WithKind("ImagePull")); err != nil || !known {
 		return err
 	}
 	if err := v1alpha1.AddToScheme(mgr.GetScheme()); err != nil {

@@ -29,7 +29,7 @@ func addConnects(mgr ctrl.Manager, own cluster.Cluster, options Options) error {
 	if !options.Connect {
 		return nil
 	}
-	if known, err := view.Knows(mgr, v1alpha1.SchemeGroupVersion.WithKind("SparkConnect")); err != nil || !known {
+	if known, err := view.HasCRD(mgr, v1alpha1.SchemeGroupVersion.WithKind("SparkConnect")); err != nil || !known {
 		return err
 	}
 	r := &ConnectReconciler{Client: own.GetClient(), Live: own.GetAPIReader(), Events: mgr.GetEventRecorder(OperatorName), Plan: options.Plan}

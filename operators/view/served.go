@@ -12,9 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 )
 
-// Knows reports whether the cluster serves an optional kind. If the kind is missing, Knows arranges for the manager to
+// HasCRD reports whether the cluster serves an optional kind. If the kind is missing, HasCRD arranges for the manager to
 // stop with an error when the CRD is installed. The restarted process then runs the kind's controller.
-func Knows(mgr ctrl.Manager, kind schema.GroupVersionKind) (bool, error) {
+func HasCRD(mgr ctrl.Manager, kind schema.GroupVersionKind) (bool, error) {
 	_, err := mgr.GetRESTMapper().RESTMapping(kind.GroupKind(), kind.Version)
 	if meta.IsNoMatchError(err) {
 		mgr.GetLogger().Info("the CRD is not installed; to use this kind, run kubectl apply -f charts/muster/crds", "kind", kind.Kind)

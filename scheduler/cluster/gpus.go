@@ -3,16 +3,16 @@ package cluster
 import (
 	"slices"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 )
 
 // gpus returns the free memory of the node's GPUs without the pods for which gone returns true. gone may be nil.
-func (s *state) gpus(gone func(Pod) bool) *gpushare.State {
+func (s *state) gpus(gone func(Pod) bool) *gpupacking.State {
 	if s.spec.GPUMemory == 0 {
 		return nil
 	}
-	all := &gpushare.State{Memory: s.spec.GPUMemory, Empty: int(s.spec.Allocatable.Get(resource.GPU) / resource.WholeGPU)}
+	all := &gpupacking.State{Memory: s.spec.GPUMemory, Empty: int(s.spec.Allocatable.Get(resource.GPU) / resource.WholeGPU)}
 	used := map[string]int64{}
 	for _, p := range s.pods {
 		if gone != nil && gone(p) {

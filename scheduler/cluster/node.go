@@ -3,7 +3,7 @@
 package cluster
 
 import (
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/numa"
@@ -38,7 +38,7 @@ type Node struct {
 }
 
 // PodQuota is like Quota, for a pod that may have shares of GPUs.
-func (n *Node) PodQuota(request resource.Vector, gpus *gpushare.Demand) resource.Vector {
+func (n *Node) PodQuota(request resource.Vector, gpus *gpupacking.Demand) resource.Vector {
 	if n == nil {
 		return request
 	}
@@ -81,8 +81,8 @@ type Pod struct {
 	// Aligned is the pod's demand for NUMA-aligned resources, or nil if it has none.
 	Aligned *numa.Demand `json:"aligned,omitempty"`
 	// GPUs is set if the pod has shares of GPUs. OnGPUs holds their memory by device, once they are allocated.
-	GPUs   *gpushare.Demand `json:"gpus,omitempty"`
-	OnGPUs map[string]int64 `json:"onGPUs,omitempty"`
+	GPUs   *gpupacking.Demand `json:"gpus,omitempty"`
+	OnGPUs map[string]int64   `json:"onGPUs,omitempty"`
 	// Started is true once the kubelet has admitted the pod.
 	Started bool `json:"started,omitempty"`
 	// Gang is empty if the pod does not belong to a gang.

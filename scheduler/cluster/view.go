@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/gang"
 )
@@ -48,7 +48,7 @@ type Row struct {
 	// alignment.
 	Zones *Zones
 	// GPUs is the free memory of each GPU. It is nil if the node does not share its GPUs.
-	GPUs *gpushare.State
+	GPUs *gpupacking.State
 
 	// These fields cache the node properties that most plans read. On large clusters, dereferencing each Node would
 	// dominate the planning time.

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -29,7 +29,7 @@ type Held struct {
 	Role     string
 	Claimant gang.PodID
 	Request  resource.Vector
-	GPUs     *gpushare.Demand
+	GPUs     *gpupacking.Demand
 }
 
 // Placement is the node on which a member must run after the member is released to kube-scheduler.

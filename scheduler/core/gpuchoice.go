@@ -1,16 +1,16 @@
 package core
 
 import (
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/scheduler/gang"
 )
 
 // ChooseGPUs returns the GPUs for a member with shares that leave room for the other reservations on its node, as
-// [gpushare.Choose] does. isOnNode reports the pods that free already accounts for. The result is nil if the member has no
+// [gpupacking.Choose] does. isOnNode reports the pods that free already accounts for. The result is nil if the member has no
 // shares or does not fit.
 func ChooseGPUs(pod gang.PodID, held []Held, isOnNode func(gang.PodID) bool, size int64, free []int64) []int {
-	var own *gpushare.Demand
-	var reserved, promised gpushare.Demand
+	var own *gpupacking.Demand
+	var reserved, promised gpupacking.Demand
 	for _, h := range held {
 		switch {
 		case h.Claimant == pod:
@@ -24,5 +24,5 @@ func ChooseGPUs(pod gang.PodID, held []Held, isOnNode func(gang.PodID) bool, siz
 	if own == nil {
 		return nil
 	}
-	return gpushare.Choose(size, free, *own, reserved.Plus(promised, 1), reserved, gpushare.Demand{})
+	return gpupacking.Choose(size, free, *own, reserved.Plus(promised, 1), reserved, gpupacking.Demand{})
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
@@ -18,7 +18,7 @@ import (
 
 // withShares adds shares to a shape as the source does in a cluster whose largest GPUs have 80 GiB.
 func withShares(s gang.Shape, count int, gib int64) gang.Shape {
-	s.GPUs = &gpushare.Demand{Shares: []gpushare.Share{{Count: count, Memory: gib << 30}}}
+	s.GPUs = &gpupacking.Demand{Shares: []gpupacking.Share{{Count: count, Memory: gib << 30}}}
 	s.Request = s.GPUs.Charge(s.Request, 80<<30).With(resource.GPUMemory, int64(count)*gib<<30)
 	return s
 }

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
@@ -181,7 +181,7 @@ func (g *group) worstPenalty(holds *admission.Table, v cluster.View) (worst int)
 func placeholder(g *group, pool *gang.Pool, n *cluster.Node, request resource.Vector) ledger.Slot {
 	s := ledger.Slot{Gang: g.decl.ID, Node: n.Name, Placeholder: true, Shape: gang.Shape{Request: request}}
 	s.Flavored = g.pools.quotaIn(pool, request).Sub(request)
-	s.Shape.GPUs = &gpushare.Demand{} // A placeholder reserves an amount, and no particular GPUs.
+	s.Shape.GPUs = &gpupacking.Demand{} // A placeholder reserves an amount, and no particular GPUs.
 	for _, t := range n.Taints {
 		s.Shape.Tolerations = append(s.Shape.Tolerations, gang.Toleration{Key: t.Key, Value: t.Value, Effect: t.Effect})
 	}

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
@@ -123,7 +123,7 @@ func (x *poolIndex) rebuild() {
 }
 
 // smallestGPU returns the size of the GPUs of a pool on which a pod's shares use the most quota, or 0 if there are none.
-func (x *poolIndex) smallestGPU(p gang.Pool, d *gpushare.Demand) int64 {
+func (x *poolIndex) smallestGPU(p gang.Pool, d *gpupacking.Demand) int64 {
 	if d != nil {
 		if i, _ := slices.BinarySearch(x.gpuSizes[p], d.Largest()); i < len(x.gpuSizes[p]) {
 			return x.gpuSizes[p][i]

@@ -3,7 +3,7 @@ package core
 import (
 	"slices"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -20,7 +20,7 @@ func whyUnhealthy(empty cluster.View, r planner.Request) gang.Words {
 		if row := &rows[i]; !row.Node.Unhealthy.IsZero() {
 			row.Free, row.Zones = row.Free.Add(row.Node.Unhealthy), nil
 			if row.GPUs != nil {
-				row.GPUs = &gpushare.State{Memory: row.GPUs.Memory, Empty: int(row.Free.Get(resource.GPU) / resource.WholeGPU)}
+				row.GPUs = &gpupacking.State{Memory: row.GPUs.Memory, Empty: int(row.Free.Get(resource.GPU) / resource.WholeGPU)}
 			}
 		}
 	}

@@ -25,7 +25,7 @@ const (
 const hypotheticalKind = "supposed"
 
 // whatIf predicts the outcome for the gang that the request body describes.
-func (a *API) whatIf(r *http.Request) (*v1.Foretold, error) {
+func (a *API) whatIf(r *http.Request) (*v1.Prediction, error) {
 	if _, err := readQuery(r); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (a *API) whatIf(r *http.Request) (*v1.Foretold, error) {
 }
 
 // WhatIf predicts the outcome for a hypothetical gang.
-func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
+func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Prediction, error) {
 	if q.Namespace == "" {
 		return nil, invalid("namespace is not set; it determines which queues can be used")
 	}
@@ -91,8 +91,8 @@ func (a *API) WhatIf(r *http.Request, q *v1.WhatIf) (*v1.Foretold, error) {
 	return &out, nil
 }
 
-func predictionOf(f *core.Prediction) v1.Foretold {
-	out := v1.Foretold{Starts: f.Verdict.Code == gang.Reserved, Queue: f.Queue, Ahead: f.Ahead, Evicted: f.Evicted}
+func predictionOf(f *core.Prediction) v1.Prediction {
+	out := v1.Prediction{Starts: f.Verdict.Code == gang.Reserved, Queue: f.Queue, Ahead: f.Ahead, Evicted: f.Evicted}
 	out.RequestsNodes = f.RequestsNodes
 	if !out.Starts {
 		v := verdictOf(&f.Verdict)

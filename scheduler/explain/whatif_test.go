@@ -20,10 +20,10 @@ func withClass(priorityClass string) string {
 	return strings.Replace(workers(1, "1"), `"spec":{`, `"spec":{"priorityClassName":"`+priorityClass+`",`, 1)
 }
 
-func ask(h http.Handler, body string) (*httptest.ResponseRecorder, v1.Foretold, v1.Problem) {
+func ask(h http.Handler, body string) (*httptest.ResponseRecorder, v1.Prediction, v1.Problem) {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/v1/whatif", strings.NewReader(body)))
-	var f v1.Foretold
+	var f v1.Prediction
 	var p v1.Problem
 	_ = json.Unmarshal(w.Body.Bytes(), &f)
 	_ = json.Unmarshal(w.Body.Bytes(), &p)

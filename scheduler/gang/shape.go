@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/numa"
 )
@@ -25,7 +25,7 @@ type Shape struct {
 	// Aligned is the member's demand for NUMA-aligned resources, or nil if it has none.
 	Aligned *numa.Demand `json:"aligned,omitempty"`
 	// GPUs is set if the member has shares of GPUs. Request then has the least fraction that the shares can count as.
-	GPUs *gpushare.Demand `json:"gpus,omitempty"`
+	GPUs *gpupacking.Demand `json:"gpus,omitempty"`
 	// Preferred holds the member's preferred node affinity terms.
 	Preferred []Preference `json:"preferred,omitempty"`
 	// Images lists the pod's container images, sorted. The pod starts sooner on nodes that already have these images.
@@ -50,7 +50,7 @@ type Shape struct {
 }
 
 // GPUDemand returns the whole GPUs and the shares that a pod of the shape needs.
-func (s *Shape) GPUDemand() gpushare.Demand { return s.GPUs.Or(&s.Request) }
+func (s *Shape) GPUDemand() gpupacking.Demand { return s.GPUs.Or(&s.Request) }
 
 // Term is a set of requirements that must all be met.
 type Term []Requirement

@@ -1,7 +1,7 @@
 package planner
 
 import (
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -44,7 +44,7 @@ func (f Fragmentation) cost(p *plan, w, i int) cost {
 }
 
 // useless returns the weighted number of a node's free devices that the typical workload cannot use, in thousandths.
-func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector, gpus *gpushare.State) int64 {
+func (f Fragmentation) useless(n *cluster.Node, free *resource.Vector, gpus *gpupacking.State) int64 {
 	sum := int64(0)
 	for s := range f.Workload {
 		sample := &f.Workload[s]

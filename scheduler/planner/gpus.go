@@ -1,12 +1,12 @@
 package planner
 
 import (
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/scheduler/gang"
 )
 
 // gpusOn returns the state of the shared GPUs of node i, including the pods that this plan has placed.
-func (p *plan) gpusOn(i int) *gpushare.State {
+func (p *plan) gpusOn(i int) *gpupacking.State {
 	if states := p.gpus[i]; len(states) > 0 {
 		return states[len(states)-1]
 	}
@@ -21,14 +21,14 @@ func (p *plan) takeGPUs(s *gang.Shape, i, count int) {
 		p.gpus[i] = p.gpus[i][:len(p.gpus[i])-1]
 	default:
 		if p.gpus == nil {
-			p.gpus = map[int][]*gpushare.State{}
+			p.gpus = map[int][]*gpupacking.State{}
 		}
 		p.gpus[i] = append(p.gpus[i], p.gpusOn(i).With(s.GPUDemand(), count))
 	}
 }
 
 // settledGPUs returns the state of the shared GPUs of node i before and after one more pod of Want w is allocated.
-func (p *plan) settledGPUs(w, i int) (before, after *gpushare.State) {
+func (p *plan) settledGPUs(w, i int) (before, after *gpupacking.State) {
 	if now := p.gpusOn(i); now != nil {
 		before, _ = now.Settled()
 		after, _ = now.With(p.wants[w].Shape.GPUDemand(), 1).Settled()
@@ -44,7 +44,7 @@ func (p *plan) slack(w, i int) int64 {
 		return int64(opened) << 52
 	}
 	// Taking m from f lowers the sum of squares by 2fm - m², which is least for the fullest GPU.
-	squares := func(s *gpushare.State) (sum int64) {
+	squares := func(s *gpupacking.State) (sum int64) {
 		for _, free := range s.Partial {
 			sum += (free >> 20) * (free >> 20)
 		}

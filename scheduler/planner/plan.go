@@ -4,7 +4,7 @@
 package planner
 
 import (
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/numa"
@@ -69,9 +69,9 @@ type plan struct {
 	wants    []Want
 	excluded func(s *gang.Shape, node string) bool
 	strategy Strategy
-	ports    map[int]map[string]bool   // by row: host ports that this plan takes
-	aligned  map[int][]*numa.Demand    // by row: NUMA demands that this plan adds
-	gpus     map[int][]*gpushare.State // by row: the state of shared GPUs after each placement
+	ports    map[int]map[string]bool     // by row: host ports that this plan takes
+	aligned  map[int][]*numa.Demand      // by row: NUMA demands that this plan adds
+	gpus     map[int][]*gpupacking.State // by row: the state of shared GPUs after each placement
 	censuses map[*Rule]*census
 	shares   []Share
 	rows     []int // for each entry of shares, the index of its node in the view

@@ -3,7 +3,7 @@ package preemption
 import (
 	"slices"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/gang"
@@ -69,7 +69,7 @@ func (c *Capacity) takeMinFree(book *ledger.Book, q *Query, found *Found) {
 				continue
 			}
 			if !planned {
-				takes = gang.Shape{GPUs: &gpushare.Demand{}, Tolerations: []gang.Toleration{{AnyValue: true}}}
+				takes = gang.Shape{GPUs: &gpupacking.Demand{}, Tolerations: []gang.Toleration{{AnyValue: true}}}
 			}
 			takes.Request, rest = takes.Request.Add(piece), rest.Sub(piece)
 			c.Takes[n.Name] = takes
@@ -129,13 +129,13 @@ func (c *Capacity) owed(book *ledger.Book, node string) resource.Vector {
 
 // owedGPUs returns the demand for shared GPUs that the gang's next slot on a node must have. A share cannot be reserved in
 // pieces, so the first slot has the whole demand. No other gang gets GPUs on the node until that demand fits.
-func (c *Capacity) owedGPUs(book *ledger.Book, node string) *gpushare.Demand {
+func (c *Capacity) owedGPUs(book *ledger.Book, node string) *gpupacking.Demand {
 	if n := book.Node(node); n == nil || n.GPUMemory == 0 {
 		return nil
 	}
 	all := c.Takes[node].GPUs
 	if slices.ContainsFunc(book.OnNode(node), func(s *ledger.Slot) bool { return s.KeptFor == c.For && s.Shape.GPUs.Equal(all) }) {
-		return &gpushare.Demand{}
+		return &gpupacking.Demand{}
 	}
 	return all
 }

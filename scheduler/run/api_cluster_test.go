@@ -121,7 +121,7 @@ func TestTenantsAskWhyTheyWait(t *testing.T) {
 		t.Errorf("a stranger got %d %+v", status, queues)
 	}
 	const question = `{"namespace":"default","priority":1,"members":[{"count":3,"template":{"spec":{"containers":[{"name":"c","resources":{"limits":{"cpu":"2"}}}]}}}]}`
-	var prediction explainv1.Foretold
+	var prediction explainv1.Prediction
 	if status := s.send(http.MethodPost, leader, analyst, "/v1/whatif", question, &prediction); status != http.StatusOK || !prediction.Starts || len(prediction.Placings) != 2 {
 		t.Errorf("the tenant's what-if returned %d %+v", status, prediction)
 	}

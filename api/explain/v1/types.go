@@ -133,7 +133,7 @@ type Alternative struct {
 	// CurrentRequest is the resource request that each member of the role has now.
 	CurrentRequest Amounts `json:"currentRequest,omitempty"`
 	// Foretold is the predicted outcome, if the gang keeps its position in the queue.
-	Foretold Foretold `json:"foretold"`
+	Foretold Prediction `json:"foretold"`
 	// Sooner reports whether the change is expected to make the gang start earlier.
 	Sooner bool `json:"sooner,omitempty"`
 	// Behind is the number of gangs that wait behind this gang. They go first if the gang is submitted again.
@@ -493,7 +493,7 @@ type FlavorStart struct {
 	// Flavor is the name of the flavor.
 	Flavor string `json:"flavor"`
 	// Prediction is the outcome in that flavor.
-	Prediction Foretold `json:"prediction"`
+	Prediction Prediction `json:"prediction"`
 }
 
 // Named refers to a gang or to the workload that owns its pods.
@@ -518,8 +518,13 @@ type Members struct {
 	GPUMemory string `json:"gpuMemory,omitempty"`
 }
 
-// Foretold is the response to POST /v1/whatif: the predicted outcome for a hypothetical gang.
-type Foretold struct {
+// Foretold is the earlier name of Prediction.
+//
+// Deprecated: Use Prediction.
+type Foretold = Prediction
+
+// Prediction is the response to POST /v1/whatif: the predicted outcome for a hypothetical gang.
+type Prediction struct {
 	// Starts reports whether the gang would start immediately.
 	Starts bool `json:"starts"`
 	// Placings lists the nodes on which the members would start.

@@ -95,5 +95,5 @@ type WhatIf struct {
 	// Spec describes the hypothetical gang. Its namespace is taken from the request path.
 	Spec explainv1.WhatIf `json:"spec"`
 	// Status is the predicted outcome.
-	Status *explainv1.Foretold `json:"status,omitempty"`
+	Status *explainv1.Prediction `json:"status,omitempty"`
 }

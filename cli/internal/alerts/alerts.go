@@ -16,8 +16,8 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/internal/alertspec"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/metrics/alertspec"
 )
 
 // NewCommand returns the command "muster alert".

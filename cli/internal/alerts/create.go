@@ -15,7 +15,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/internal/alertspec"
+	"muster.sh/muster/internal/metrics/alertspec"
 )
 
 func newCreateCommand(c *apiclient.Caller) *cobra.Command {

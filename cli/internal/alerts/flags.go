@@ -13,9 +13,9 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
-	"muster.sh/muster/internal/alertspec"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/alertspec"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // addRuleFlags adds the flags of the commands that create and change a rule.

@@ -15,8 +15,8 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
-	"muster.sh/muster/internal/alertspec"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/metrics/alertspec"
 )
 
 func newListCommand(c *apiclient.Caller) *cobra.Command {

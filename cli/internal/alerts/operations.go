@@ -11,7 +11,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
-	"muster.sh/muster/internal/alertspec"
+	"muster.sh/muster/internal/metrics/alertspec"
 )
 
 // operations has the methods of [alertspec.Client]. With a kubeconfig, the CLI performs the operations directly on the

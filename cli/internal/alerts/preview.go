@@ -11,7 +11,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/internal/metricsapi"
+	"muster.sh/muster/internal/metrics/metricsapi"
 )
 
 func previewOf(ctx context.Context, conn *apiclient.Cluster, rule *v1alpha1.AlertRule) (*metricsapi.AlertPreview, error) {

@@ -18,7 +18,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/chartlabels"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/registryapi"
 	"muster.sh/muster/internal/spark/defaults"
 )
@@ -57,7 +57,7 @@ var savedKinds = []savedKind{
 	{apiVersion: "v1", kind: "Secret", labels: v1alpha1.LightVMLabel},
 	{apiVersion: "gateway.networking.k8s.io/v1", kind: "HTTPRoute", labels: v1alpha1.MicroserviceLabel},
 	{apiVersion: "resource.k8s.io/v1", kind: "ResourceClaimTemplate", matches: func(o *object) bool {
-		return gpushare.IsTemplateName(o.GetName())
+		return gpuclaim.IsTemplateName(o.GetName())
 	}},
 	{apiVersion: musterVersion, kind: kindNotebook},
 	{apiVersion: musterVersion, kind: kindVM},

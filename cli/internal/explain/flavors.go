@@ -23,7 +23,7 @@ func addFlavors(f *output.Details, g *explainv1.Gang) {
 	}
 }
 
-func predictionText(p *explainv1.Foretold) string {
+func predictionText(p *explainv1.Prediction) string {
 	switch {
 	case p.Verdict == nil:
 		return "can start now"

@@ -88,7 +88,7 @@ Status     Running for 30m
 }
 
 func TestWhatIfKeepsTheCaseOfTheJobName(t *testing.T) {
-	result := &forecast{Foretold: explainv1.Foretold{Starts: true}, Nodes: 1}
+	result := &forecast{Prediction: explainv1.Prediction{Starts: true}, Nodes: 1}
 	for name, want := range map[string]string{
 		"": "2 workers would start now, on 1 node.", "big": "With 2 workers, big would start now, on 1 node.",
 	} {
@@ -107,9 +107,9 @@ func TestWaitForQuotaShowsHoldersATimeAndHelpfulChanges(t *testing.T) {
 			{Namespace: "a", Name: "sweep", Amount: "8", Ends: at}, {Amount: "4"},
 		}},
 		Alternatives: []explainv1.Alternative{
-			{If: "small", Sooner: true, Behind: 1, Foretold: explainv1.Foretold{Starts: true}},
-			{If: "useless", Behind: 1, Foretold: explainv1.Foretold{Estimate: &explainv1.Start{Supposed: at}}},
-			{If: "medium", Sooner: true, Behind: 1, Foretold: explainv1.Foretold{Estimate: &explainv1.Start{Supposed: at}}},
+			{If: "small", Sooner: true, Behind: 1, Foretold: explainv1.Prediction{Starts: true}},
+			{If: "useless", Behind: 1, Foretold: explainv1.Prediction{Estimate: &explainv1.Start{Supposed: at}}},
+			{If: "medium", Sooner: true, Behind: 1, Foretold: explainv1.Prediction{Estimate: &explainv1.Start{Supposed: at}}},
 		},
 	}
 	for got, want := range map[string]string{

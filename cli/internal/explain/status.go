@@ -21,7 +21,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -118,7 +118,7 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 		switch amount := s.Requests[name]; {
 		case resource.IsLent(string(name)):
 			lent = append(lent, resource.Describe(string(name), amount.Value()))
-		case name == gpushare.TotalMemory:
+		case name == gpuclaim.TotalMemory:
 			requests = append(requests, resource.Number(resource.Memory, amount.Value())+" of GPU memory")
 		case !amount.IsZero():
 			requests = append(requests, string(name)+"="+amount.String())

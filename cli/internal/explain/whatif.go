@@ -24,7 +24,7 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // whatIfOptions describes a hypothetical gang.
@@ -141,10 +141,10 @@ func (s *whatIfOptions) normalizeGPUShare(cmd *cobra.Command) error {
 	if s.gpuMemory == "" {
 		return nil
 	}
-	if s.gpuResource != gpushare.GPU {
-		return fmt.Errorf("only %s can be shared: omit --gpu-resource", gpushare.GPU)
+	if s.gpuResource != gpuclaim.GPU {
+		return fmt.Errorf("only %s can be shared: omit --gpu-resource", gpuclaim.GPU)
 	}
-	share, note, err := gpushare.Parse(s.gpuMemory, s.gpus)
+	share, note, err := gpuclaim.Parse(s.gpuMemory, s.gpus)
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (s *whatIfOptions) normalizeGPUShare(cmd *cobra.Command) error {
 
 // forecast is the result of a what-if query, with the number of nodes on which the workers would start.
 type forecast struct {
-	explainv1.Foretold
+	explainv1.Prediction
 	Nodes int `json:"nodes,omitempty"`
 }
 

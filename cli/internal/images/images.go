@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/internal/registryapi"
-	"muster.sh/muster/internal/workloadmetrics"
 )
 
 // NewCommand returns the "image" command.

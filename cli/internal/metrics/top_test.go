@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/internal/metricsapi"
+	"muster.sh/muster/internal/metrics/metricsapi"
 )
 
 func TestRender(t *testing.T) {

@@ -28,7 +28,7 @@ func TestNotebookListShowsIdleTimeAndReason(t *testing.T) {
 			Phase: v1alpha1.NotebookRunning, Reason: v1alpha1.NotebookHomeFull, Message: "the home volume is full",
 			IdleSince: in(-time.Minute), StopsAt: in(time.Hour),
 		}),
-	}, "team", (&workload.Surroundings{}).Describer(jobview.Notebook, nil))
+	}, "team", (&workload.StatusInputs{}).Describer(jobview.Notebook, nil))
 	if tab.Summary != "2 of 4 notebooks are running." {
 		t.Error(tab.Summary)
 	}

@@ -19,7 +19,7 @@ func TestServiceListShowsAddressAndStatus(t *testing.T) {
 		of("shop", v1alpha1.MicroserviceStatus{Ready: "3/3", Version: 2, URL: "https://shop.example", Addresses: []string{"192.0.2.4:7000/UDP"}}),
 		of("cart", v1alpha1.MicroserviceStatus{Message: "waiting for quota", URL: "http://cart.default"}),
 		of("new", v1alpha1.MicroserviceStatus{}),
-	}, "default", (&workload.Surroundings{}).Describer(jobview.Microservice, nil))
+	}, "default", (&workload.StatusInputs{}).Describer(jobview.Microservice, nil))
 	for i, want := range []string{"https://shop.example, 192.0.2.4:7000/UDP", "http://cart.default; waiting for quota", "-"} {
 		if got := tab.Rows[i].Cells[4]; got != want {
 			t.Errorf("%s: %s, want %s", tab.Rows[i].Cells[0], got, want)

@@ -20,7 +20,7 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/spark/defaults"
 )
 
@@ -158,7 +158,7 @@ func printManifests(out io.Writer, objects []*unstructured.Unstructured) error {
 // applyFlags applies the flags to the jobs, and prints a warning for each value that it corrects.
 func (s *submission) applyFlags(cmd *cobra.Command, objects []*unstructured.Unstructured) error {
 	for _, o := range objects {
-		notes, err := gpushare.Set(o, s.options.gpuMemory)
+		notes, err := gpuclaim.Set(o, s.options.gpuMemory)
 		if err != nil {
 			return fmt.Errorf("--gpu-memory: %w", err)
 		}

@@ -27,7 +27,7 @@ func TestVMListShowsAddressAndReason(t *testing.T) {
 	tab := vmTable([]v1alpha1.LightVM{
 		of("t1", v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMRunning, Address: "10.0.0.7", Node: "n1", StartedAt: &started}),
 		of("t2", v1alpha1.LightVMStatus{Phase: v1alpha1.LightVMWaiting, Message: "waiting for capacity"}),
-	}, "team", (&workload.Surroundings{}).Describer(jobview.LightVM, nil))
+	}, "team", (&workload.StatusInputs{}).Describer(jobview.LightVM, nil))
 	if tab.Summary != "1 of 2 light VMs is running." {
 		t.Error(tab.Summary)
 	}
@@ -78,7 +78,7 @@ func TestAListShowsTheCauseFromThePods(t *testing.T) {
 			Name: "main", State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "CreateContainerConfigError", Message: cause}},
 		}}},
 	}
-	got := vmTable([]v1alpha1.LightVM{vm}, "team", (&workload.Surroundings{}).Describer(jobview.LightVM, []corev1.Pod{pod})).Rows[0]
+	got := vmTable([]v1alpha1.LightVM{vm}, "team", (&workload.StatusInputs{}).Describer(jobview.LightVM, []corev1.Pod{pod})).Rows[0]
 	if !strings.Contains(got.Cells[5], cause) || got.Tone != output.ToneAction {
 		t.Errorf("got %+v, want %q", got, cause)
 	}

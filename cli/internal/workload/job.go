@@ -25,17 +25,17 @@ type Job struct{ jobview.Job }
 // FromObject returns the job for an unstructured object.
 func FromObject(k *jobview.Kind, stored *unstructured.Unstructured) Job { return Job{k.Stored(stored)} }
 
-// Surroundings holds the data that is needed to compute the status of many workloads: the warning events and the
+// StatusInputs holds the data that is needed to compute the status of many workloads: the warning events and the
 // default queues of one namespace or of all namespaces.
-type Surroundings struct {
+type StatusInputs struct {
 	Warnings jobview.Warnings
 	queues   map[string]string
 }
 
 // SurroundingsOf reads the warning events and default queues in a namespace, or in all namespaces if namespace is
 // empty. It omits objects that the user may not read.
-func SurroundingsOf(ctx context.Context, c *apiclient.Cluster, namespace string) *Surroundings {
-	s := &Surroundings{jobview.Warnings{}, map[string]string{}}
+func SurroundingsOf(ctx context.Context, c *apiclient.Cluster, namespace string) *StatusInputs {
+	s := &StatusInputs{jobview.Warnings{}, map[string]string{}}
 	var events corev1.EventList
 	_ = c.List(ctx, &events, client.InNamespace(namespace), client.MatchingFields{"type": corev1.EventTypeWarning})
 	for i := range events.Items {
@@ -54,7 +54,7 @@ func SurroundingsOf(ctx context.Context, c *apiclient.Cluster, namespace string)
 }
 
 // Observed returns the observed data, such as pods and events, from which a workload's status is computed.
-func (s *Surroundings) Observed(j *Job, pods []corev1.Pod) jobview.Observed {
+func (s *StatusInputs) Observed(j *Job, pods []corev1.Pod) jobview.Observed {
 	return jobview.Observed{
 		Pods: j.Kind.InspectAll(pods), Warnings: s.Warnings, NamespaceQueue: s.queues[j.Object.GetNamespace()], Now: time.Now(),
 	}
@@ -99,7 +99,7 @@ func FormatTime(t time.Time, zone string) string {
 type Describer func(client.Object) (string, output.Tone)
 
 // Describer returns a describer for the notebooks, services or VMs that the pods belong to.
-func (s *Surroundings) Describer(k *jobview.Kind, pods []corev1.Pod) Describer {
+func (s *StatusInputs) Describer(k *jobview.Kind, pods []corev1.Pod) Describer {
 	byOwner := map[client.ObjectKey][]corev1.Pod{}
 	for i := range pods {
 		owner := client.ObjectKey{Namespace: pods[i].Namespace, Name: pods[i].Labels[k.Label]}

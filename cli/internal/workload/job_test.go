@@ -40,7 +40,7 @@ func TestJobReportsImagePullError(t *testing.T) {
 }
 
 func headlineOf(j *Job, pods []corev1.Pod) (string, output.Tone) {
-	s := j.Status((&Surroundings{}).Observed(j, pods))
+	s := j.Status((&StatusInputs{}).Observed(j, pods))
 	return j.Headline(&s)
 }
 

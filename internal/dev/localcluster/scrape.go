@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/internal/dev/localcluster/network"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // nodeMetricsPort is the default metrics port of muster-node.

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -134,7 +134,7 @@ func requestsOf(sets []PodSet) corev1.ResourceList {
 // podRequests returns the requests of a pod, including the memory of its GPU shares.
 func podRequests(spec *corev1.PodSpec) corev1.ResourceList {
 	requests := sparkconf.PodRequests(spec)
-	for _, share := range gpushare.OfPod(spec) {
+	for _, share := range gpuclaim.OfPod(spec) {
 		requests = share.AddTo(requests)
 	}
 	return requests

@@ -21,7 +21,7 @@ import (
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/job/jobview/mishaps"
+	"muster.sh/muster/internal/job/jobview/jobviewtest"
 	"muster.sh/muster/internal/job/refusal"
 )
 
@@ -58,7 +58,7 @@ var own = map[*jobview.Kind]map[jobview.Phase]string{
 
 // The recordings come from a real kubelet: go test ./test/jobs/status -record.
 func TestEveryKindReportsEveryMishap(t *testing.T) {
-	var recordings map[string]mishaps.Recording
+	var recordings map[string]jobviewtest.Recording
 	text, err := os.ReadFile("testdata/mishaps.json")
 	if err == nil {
 		err = json.Unmarshal(text, &recordings)
@@ -73,7 +73,7 @@ func TestEveryKindReportsEveryMishap(t *testing.T) {
 		} else if !listed {
 			t.Fatalf("the test lacks the kind %s", k.API)
 		}
-		for _, m := range mishaps.All {
+		for _, m := range jobviewtest.All {
 			r := recordings[m.Name]
 			j := stored(t, k, statuses[m.State])
 			if m.State == jobview.Failed && statuses[m.State] == "" {

@@ -23,7 +23,7 @@ import (
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // Checker validates manifests against the type of their job kind.
@@ -48,7 +48,7 @@ func (c *Checker) Check(kind *jobview.Kind, job *unstructured.Unstructured) (war
 	if warnings, err = normalizeUnits(job); err != nil {
 		return nil, WrapError(job, err)
 	}
-	notes, err := gpushare.Convert(job)
+	notes, err := gpuclaim.Convert(job)
 	if err != nil {
 		return nil, WrapError(job, err)
 	}

@@ -9,7 +9,7 @@ import (
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // Clone returns the manifest of a new job that is configured like an existing job or schedule. Unlike a retry, the new
@@ -33,6 +33,6 @@ func Clone(k *jobview.Kind, job *unstructured.Unstructured) *unstructured.Unstru
 	k.Unsuspend(clone)
 	k.RemoveDefaultGangSize(clone)
 	k.LiftRunAnnotations(clone)
-	gpushare.Revert(clone)
+	gpuclaim.Revert(clone)
 	return clone
 }

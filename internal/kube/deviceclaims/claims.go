@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -91,7 +91,7 @@ type Demand struct {
 	Least, Most resource.Vector
 	// shares holds the shares of GPUs, and shared is their part of the amounts. Until a share is allocated, it counts as a
 	// fraction of the largest GPU. devices holds the GPUs of the allocated shares, in order.
-	shares  []gpushare.Share
+	shares  []gpupacking.Share
 	shared  int64
 	devices []string
 }
@@ -140,7 +140,7 @@ func (inv *Inventory) demandOf(r *resourcev1.DeviceSubRequest) Demand {
 			least := each.With(resource.GPU, 1)
 			d.Least, d.Most = least, least
 		}
-		d.shares, d.shared = []gpushare.Share{{Count: int(count), Memory: memory}}, d.Least.Get(resource.GPU)
+		d.shares, d.shared = []gpupacking.Share{{Count: int(count), Memory: memory}}, d.Least.Get(resource.GPU)
 	}
 	if r.AllocationMode == resourcev1.DeviceAllocationModeAll {
 		return Demand{Least: each, Most: d.asWhole().Scale(max(inv.mostOnANode(r.DeviceClassName), 1))}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/dynamic-resource-allocation/cel"
 	"k8s.io/utils/ptr"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -140,7 +140,7 @@ func (inv *Inventory) amounts(p *profile, amount func(capacity) int64) resource.
 		}
 	}
 	if memory := inv.gpuMemory(p); memory != nil {
-		v = v.With(resource.GPU, gpushare.Fraction(amount(*memory), memory.total))
+		v = v.With(resource.GPU, gpupacking.Fraction(amount(*memory), memory.total))
 	}
 	return v
 }

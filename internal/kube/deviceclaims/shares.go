@@ -7,7 +7,7 @@ import (
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/utils/ptr"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 )
 
@@ -86,20 +86,20 @@ func (inv *Inventory) AllocatedDemand(claim *resourcev1.ResourceClaim) (Demand, 
 			continue
 		}
 		if r.Request != request || len(d.shares) == 0 {
-			d.shares, request = append(d.shares, gpushare.Share{Memory: share}), r.Request
+			d.shares, request = append(d.shares, gpupacking.Share{Memory: share}), r.Request
 		}
 		d.shares[len(d.shares)-1].Count++
-		d.devices, d.shared = append(d.devices, r.Pool+"/"+r.Device), d.shared+gpushare.Fraction(share, memory.total)
+		d.devices, d.shared = append(d.devices, r.Pool+"/"+r.Device), d.shared+gpupacking.Fraction(share, memory.total)
 	}
 	return d, allocated
 }
 
 // GPUs returns the shares in a demand, with the whole GPUs in the rest of the pod's request. It returns nil without shares.
-func (d Demand) GPUs(request resource.Vector) *gpushare.Demand {
+func (d Demand) GPUs(request resource.Vector) *gpupacking.Demand {
 	if len(d.shares) == 0 {
 		return nil
 	}
-	return &gpushare.Demand{Whole: int((request.Get(resource.GPU) - d.shared) / resource.WholeGPU), Shares: d.shares}
+	return &gpupacking.Demand{Whole: int((request.Get(resource.GPU) - d.shared) / resource.WholeGPU), Shares: d.shares}
 }
 
 // OnGPUs returns the memory that the shares in a demand use on each GPU, or nil if a share is not allocated.

@@ -136,7 +136,7 @@ func (c *Client) Nodes(ctx context.Context, query url.Values) (*explainv1.NodeLi
 }
 
 // WhatIf returns a forecast of when a hypothetical gang would start if the gang were submitted now.
-func (c *Client) WhatIf(ctx context.Context, namespace string, spec explainv1.WhatIf) (*explainv1.Foretold, error) {
+func (c *Client) WhatIf(ctx context.Context, namespace string, spec explainv1.WhatIf) (*explainv1.Prediction, error) {
 	request := v1alpha1.WhatIf{Spec: spec}
 	request.APIVersion, request.Kind = v1alpha1.GroupVersion.String(), "WhatIf"
 	body, err := json.Marshal(request)

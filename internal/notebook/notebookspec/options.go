@@ -12,7 +12,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // Options holds the options for a Notebook. Unset options default to the profile's settings.
@@ -69,7 +69,7 @@ func (w *Options) Normalize() (notes []string, err error) {
 		}
 	}
 	if w.GPUMemory != "" {
-		share, note, err := gpushare.Parse(w.GPUMemory, w.GPUs)
+		share, note, err := gpuclaim.Parse(w.GPUMemory, w.GPUs)
 		if err != nil {
 			return nil, fmt.Errorf("gpuMemory: %w", err)
 		}

@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // event is an event that applies to a workload.

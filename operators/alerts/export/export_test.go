@@ -14,8 +14,8 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/internal/vm/vmpod"
-	"muster.sh/muster/internal/workloadmetrics"
 )
 
 var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)

@@ -18,7 +18,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	recorders "k8s.io/client-go/tools/events"
 
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // The store mounts this key of this ConfigMap as its relabeling rules.

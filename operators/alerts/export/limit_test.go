@@ -17,7 +17,7 @@ import (
 
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // The test copies the ConfigMap to the store's file, as a kubelet does.

@@ -14,8 +14,8 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/internal/vm/vmpod"
-	"muster.sh/muster/internal/workloadmetrics"
 	"muster.sh/muster/operators/microservice/plan"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 func TestTheNewestCheckpointIsRead(t *testing.T) {

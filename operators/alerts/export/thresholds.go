@@ -7,7 +7,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 var thresholdDesc = describe(workloadmetrics.ThresholdSeries, "Threshold of an AlertRule for a workload that it selects.",

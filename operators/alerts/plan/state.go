@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 const (

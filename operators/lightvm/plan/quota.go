@@ -47,7 +47,7 @@ type Wait struct {
 
 // WaitOf returns why a pod's requests cannot increase by growth, or nil. forecast is the scheduler's forecast for a new pod on the
 // same node that requests only the increase.
-func WaitOf(forecast *explainv1.Foretold, node string, growth corev1.ResourceList) *Wait {
+func WaitOf(forecast *explainv1.Prediction, node string, growth corev1.ResourceList) *Wait {
 	verdict := forecast.Verdict
 	if verdict == nil {
 		return nil

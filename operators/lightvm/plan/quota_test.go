@@ -22,7 +22,7 @@ func TestAResizeNamesItsObstacle(t *testing.T) {
 		{explainv1.Verdict{Code: "Behind"}, jobview.WaitingForQuota, "the free capacity or quota is reserved"},
 		{explainv1.Verdict{Code: "NoRoom", RuledOut: []explainv1.RuledOut{{Constraint: "resource/cpu"}}}, jobview.WaitingForCapacity, "node n1 does not have"},
 	} {
-		got := WaitOf(&explainv1.Foretold{Queue: "nlp", Verdict: &c.verdict}, "n1", corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2")})
+		got := WaitOf(&explainv1.Prediction{Queue: "nlp", Verdict: &c.verdict}, "n1", corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2")})
 		if want := "cannot add cpu=2 yet: " + c.message; got == nil || got.Reason != c.reason || !strings.HasPrefix(got.Message, want) {
 			t.Errorf("%s: got %+v, want %s and %q", c.verdict.Code, got, c.reason, want)
 		}

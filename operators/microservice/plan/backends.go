@@ -7,7 +7,7 @@ import (
 	gatewayv1 "sigs.k8s.io/gateway-api/apis/v1"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // backendTaken returns a message, with a fix, if Traefik would give a Service of route the same name as a different Service

@@ -66,7 +66,7 @@ func (t *canary) failureOf(pod *corev1.Pod) string {
 		return ""
 	}
 	waits := t.now.Sub(scheduled.LastTransitionTime.Time)
-	reason, why := whyNotReady(&Seen{Pods: []corev1.Pod{*pod}, Warnings: t.seen.Warnings})
+	reason, why := whyNotReady(&Observed{Pods: []corev1.Pod{*pod}, Warnings: t.seen.Warnings})
 	switch {
 	case waits > stuckTimeout && reason != startingReason:
 		return why

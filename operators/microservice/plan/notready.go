@@ -21,7 +21,7 @@ import (
 const startingReason = string(jobview.Starting)
 
 // whyNotReady returns a reason code and a message that explain why pods are not ready, with a fix if one is known.
-func whyNotReady(seen *Seen) (reason, why string) {
+func whyNotReady(seen *Observed) (reason, why string) {
 	if refused := refusalOf(seen.Deployment); refused != nil {
 		return string(refused.Cause.QueuedReason()), refused.Short + ". " + refused.More
 	}
@@ -58,7 +58,7 @@ func whyNotReady(seen *Seen) (reason, why string) {
 
 // lacksCapacity reports whether the API server rejects the pods, for example because of a ResourceQuota, or a pod has
 // waited for a queue or a node for longer than scheduling usually takes.
-func lacksCapacity(seen *Seen) bool {
+func lacksCapacity(seen *Observed) bool {
 	const schedulingTime = 30 * time.Second
 	return refusalOf(seen.Deployment) != nil || slices.ContainsFunc(seen.Pods, func(pod corev1.Pod) bool {
 		scheduled := condition(&pod, corev1.PodScheduled)

@@ -18,7 +18,7 @@ func TestRefusedPodsHaveTheSameCauseAsForJobs(t *testing.T) {
 	} {
 		ms, version, d := &v1alpha1.Microservice{}, &Version{Number: 1}, &appsv1.Deployment{}
 		check := func(want cause.Code) {
-			ms.Status = Status(ms, version, &Course{Serving: version}, &Seen{Deployment: d}, &Options{})
+			ms.Status = Status(ms, version, &RolloutPlan{Serving: version}, &Observed{Deployment: d}, &Options{})
 			if got := jobview.Microservice.Of(ms).Cause; got != want {
 				t.Errorf("%s: got the cause %s, want %s", response, got, want)
 			}

@@ -58,7 +58,7 @@ func NextName(microservice string) string { return microservice + "-next" }
 
 // Deployments returns the Deployment of the serving version and, during a rollout, the Deployment of the canary
 // version.
-func Deployments(ms *v1alpha1.Microservice, c *Course, o *Options) []*appsv1.Deployment {
+func Deployments(ms *v1alpha1.Microservice, c *RolloutPlan, o *Options) []*appsv1.Deployment {
 	all := []*appsv1.Deployment{deployment(ms, ms.Name, c.Serving, stable, Replicas(ms), o)}
 	if c.Next != nil {
 		all = append(all, deployment(ms, NextName(ms.Name), c.Next, next, percentOf(Replicas(ms), c.Share), o))
@@ -119,7 +119,7 @@ func Autoscaler(ms *v1alpha1.Microservice) *autoscalingv2.HorizontalPodAutoscale
 }
 
 // Services returns the in-cluster Services of the serving version and of the canary version, if there is one.
-func Services(ms *v1alpha1.Microservice, c *Course) []*corev1.Service {
+func Services(ms *v1alpha1.Microservice, c *RolloutPlan) []*corev1.Service {
 	var all []*corev1.Service
 	add := func(name string, v *Version, track string) {
 		if v != nil && len(v.Spec.Ports) > 0 {

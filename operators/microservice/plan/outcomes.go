@@ -13,7 +13,7 @@ import (
 
 // outcomes returns status.history. isUpToDate is true if all stable pods run the version c.Serving, and that version
 // is not being tested.
-func outcomes(ms *v1alpha1.Microservice, latest int64, c *Course, isUpToDate bool, now time.Time) []v1alpha1.MicroserviceRecord {
+func outcomes(ms *v1alpha1.Microservice, latest int64, c *RolloutPlan, isUpToDate bool, now time.Time) []v1alpha1.MicroserviceRecord {
 	records := servicespec.Records(ms)
 	if !slices.ContainsFunc(records, func(r v1alpha1.MicroserviceRecord) bool { return r.Version == latest }) {
 		records = append(records, v1alpha1.MicroserviceRecord{Version: latest})
@@ -71,7 +71,7 @@ func hasServed(ms *v1alpha1.Microservice, version int64) bool {
 
 // updateLatest updates the record of the latest version. isComplete is true if that version runs on all pods, and there
 // is at least one pod.
-func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
+func updateLatest(r *v1alpha1.MicroserviceRecord, c *RolloutPlan, isComplete bool) {
 	switch {
 	case c.Trial != nil && r.Outcome == v1alpha1.OutcomeFailed && c.Trial.Failed == failedBefore+r.Message:
 		return
@@ -96,7 +96,7 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *Course, isComplete bool) {
 // Decision returns the status that must be stored before the objects are changed, or nil. That is the case when a
 // canary starts, fails or passes. If the operator stopped after it changed the objects, it would otherwise take an
 // untested version for the serving version, or send requests to a failed version again.
-func Decision(ms *v1alpha1.Microservice, c *Course, now time.Time) *v1alpha1.MicroserviceStatus {
+func Decision(ms *v1alpha1.Microservice, c *RolloutPlan, now time.Time) *v1alpha1.MicroserviceStatus {
 	before := ms.Status.Rollout
 	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed &&
 		hasPassed(before) == hasPassed(c.Trial) {

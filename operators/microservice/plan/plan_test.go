@@ -39,7 +39,7 @@ func TestPodsAreChargedAndDrain(t *testing.T) {
 			{Path: "/etc/cert", Secret: &v1alpha1.MicroserviceKey{Name: "tls", Key: "cert"}}, {Path: "/etc/b", Content: ptr.To("b")},
 		}
 	})
-	pod := Deployments(ms, &Course{Serving: first(ms)}, options)[0].Spec.Template
+	pod := Deployments(ms, &RolloutPlan{Serving: first(ms)}, options)[0].Spec.Template
 	if pod.Spec.SchedulerName != "muster" || pod.Labels[v1alpha1.QueueLabel] != "web" || *pod.Spec.AutomountServiceAccountToken {
 		t.Errorf("the pod has no queue, or has an API token: %+v", pod)
 	}
@@ -155,7 +155,7 @@ func TestLoadBalancerPorts(t *testing.T) {
 
 func TestHostBelongsToOneRoute(t *testing.T) {
 	ms := shop(func(s *v1alpha1.MicroserviceSpec) { s.Hosts = []v1alpha1.MicroserviceHost{"shop.example"} })
-	route := Route(ms, &Course{Serving: first(ms)}, options)
+	route := Route(ms, &RolloutPlan{Serving: first(ms)}, options)
 	at := func(second int64) metav1.Time { return metav1.Unix(second, 0) }
 	now := route.DeepCopy()
 	now.CreationTimestamp = at(5)
@@ -207,7 +207,7 @@ func TestANewRouteNeedsFreeNamesForItsBackends(t *testing.T) {
 			s.Hosts = []v1alpha1.MicroserviceHost{v1alpha1.MicroserviceHost(strings.ReplaceAll(key, "/", "."))}
 		})
 		ms.Namespace, ms.Name, _ = strings.Cut(key, "/")
-		return Route(ms, &Course{Serving: first(ms)}, options)
+		return Route(ms, &RolloutPlan{Serving: first(ms)}, options)
 	}
 	others := []gatewayv1.HTTPRoute{*routeOf("a-b/c")}
 	for key, taken := range map[string]bool{"a/b-c": true, "a/b--c": true, "a-b-c/next": true, "a/b-c-next": true, "a-b/c": false, "a/bc": false} {
@@ -226,7 +226,7 @@ func TestWildcardsOfOthersAreRespected(t *testing.T) {
 		ms := shop(func(s *v1alpha1.MicroserviceSpec) {
 			s.Hosts = []v1alpha1.MicroserviceHost{v1alpha1.MicroserviceHost(host)}
 		})
-		return Route(ms, &Course{Serving: first(ms)}, options)
+		return Route(ms, &RolloutPlan{Serving: first(ms)}, options)
 	}
 	for host, tc := range map[string]struct{ taken, reserved bool }{
 		"a.lab.example": {true, true}, "a.b.lab.example": {true, true}, "*.b.lab.example": {true, true},
@@ -255,11 +255,11 @@ func TestWildcardsOfOthersAreRespected(t *testing.T) {
 }
 
 func TestStatusMessage(t *testing.T) {
-	ready := func(s *Seen) {
+	ready := func(s *Observed) {
 		s.Deployment.Status = appsv1.DeploymentStatus{Replicas: 1, UpdatedReplicas: 1, AvailableReplicas: 1}
 	}
-	pod := func(state corev1.ContainerStatus) func(*Seen) {
-		return func(s *Seen) {
+	pod := func(state corev1.ContainerStatus) func(*Observed) {
+		return func(s *Observed) {
 			s.Pods = []corev1.Pod{{ObjectMeta: metav1.ObjectMeta{Name: "shop-a"}, Status: corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{state}}}}
 		}
 	}
@@ -268,32 +268,32 @@ func TestStatusMessage(t *testing.T) {
 	}
 	for name, tc := range map[string]struct {
 		spec    func(*v1alpha1.MicroserviceSpec)
-		seen    func(*Seen)
+		seen    func(*Observed)
 		message string
 		url     string
 	}{
 		"healthy":       {nil, ready, "", "http://shop.team:8080"},
-		"starting":      {nil, func(*Seen) {}, "0 of 1 pods are ready: waiting", ""},
+		"starting":      {nil, func(*Observed) {}, "0 of 1 pods are ready: waiting", ""},
 		"no such image": {nil, pod(corev1.ContainerStatus{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: "ErrImagePull", Message: "not found"}}}), "not found. Correct spec.image", ""},
 		"crashing": {nil, pod(corev1.ContainerStatus{RestartCount: 2, LastTerminationState: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 3, Message: "no database\n"}}}),
 			"exits with code 3: no database", ""},
-		"a quota is full": {nil, func(s *Seen) {
+		"a quota is full": {nil, func(s *Observed) {
 			s.Deployment.Status.Conditions = []appsv1.DeploymentCondition{{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue,
 				Message: `pods "shop-1" is forbidden: exceeded quota: team, requested: pods=1, used: pods=5, limited: pods=5`}}
 		}, "waiting for ResourceQuota team", ""},
 		"the cluster has no Gateway API": {atHost, ready, "CRDs are not installed", "http://shop.team:8080"},
-		"the Gateway has not responded":  {atHost, func(s *Seen) { ready(s); s.HasRoutes = true }, "waiting for Gateway infra/web", "http://shop.team:8080"},
-		"the Gateway rejects the route": {atHost, func(s *Seen) {
+		"the Gateway has not responded":  {atHost, func(s *Observed) { ready(s); s.HasRoutes = true }, "waiting for Gateway infra/web", "http://shop.team:8080"},
+		"the Gateway rejects the route": {atHost, func(s *Observed) {
 			ready(s)
 			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
 			s.Route.Status.Parents = parent(metav1.Condition{Type: "Accepted", Status: metav1.ConditionFalse, Reason: "NotAllowedByListeners", Message: "not from here"})
 		}, "set allowedRoutes.namespaces on its listeners", "http://shop.team:8080"},
-		"the Gateway has not decided": {atHost, func(s *Seen) {
+		"the Gateway has not decided": {atHost, func(s *Observed) {
 			ready(s)
 			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
 			s.Route.Status.Parents = parent(metav1.Condition{Type: "Accepted", Status: metav1.ConditionUnknown})
 		}, "waiting for Gateway infra/web", ""},
-		"the Gateway accepts the route": {atHost, func(s *Seen) {
+		"the Gateway accepts the route": {atHost, func(s *Observed) {
 			ready(s)
 			s.HasRoutes, s.Route = true, &gatewayv1.HTTPRoute{}
 			s.Route.Status.Parents = parent(metav1.Condition{Type: "Accepted", Status: metav1.ConditionTrue})
@@ -302,8 +302,8 @@ func TestStatusMessage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ms := shop(tc.spec)
 			v := first(ms)
-			c := &Course{Serving: v}
-			seen := &Seen{Deployment: Deployments(ms, c, options)[0]}
+			c := &RolloutPlan{Serving: v}
+			seen := &Observed{Deployment: Deployments(ms, c, options)[0]}
 			tc.seen(seen)
 			s := Status(ms, v, c, seen, options)
 			if tc.message == "" && s.Message != "" || !strings.Contains(s.Message, tc.message) {
@@ -333,7 +333,7 @@ func TestSidecarsShareTheVolumes(t *testing.T) {
 		}
 		s.Sidecars, s.TerminationGracePeriodSeconds = []v1alpha1.MicroserviceSidecar{{Name: "proxy", Image: "proxy:1"}}, ptr.To[int64](4)
 	})
-	pod := Deployments(ms, &Course{Serving: first(ms)}, options)[0].Spec.Template.Spec
+	pod := Deployments(ms, &RolloutPlan{Serving: first(ms)}, options)[0].Spec.Template.Spec
 	if len(pod.Volumes) != 2 || len(pod.Volumes[1].Secret.Items) != 1 {
 		t.Errorf("got volumes %+v", pod.Volumes)
 	}
@@ -349,7 +349,7 @@ func TestSidecarsShareTheVolumes(t *testing.T) {
 func TestOnlyChecksOfEnvoyClustersAddAFilter(t *testing.T) {
 	ms := shop(atHost)
 	for query, want := range map[string]int{"{{service}}": 0, "rule/0{{backend}}": 1} {
-		c := &Course{Serving: first(ms), Next: first(ms), MarksCanary: (&metricCheck{query: query}).needsMark()}
+		c := &RolloutPlan{Serving: first(ms), Next: first(ms), MarksCanary: (&metricCheck{query: query}).needsMark()}
 		if got := Route(ms, c, options).Spec.Rules[0].BackendRefs[1].Filters; len(got) != want {
 			t.Errorf("%s: got filters %v", query, got)
 		}

@@ -34,7 +34,7 @@ func withPort(url string, port int32) string {
 
 // setReachable sets the external URL, the addresses and the Reachable condition of a Microservice that is exposed
 // outside the cluster.
-func (s *status) setReachable(ms *v1alpha1.Microservice, seen *Seen, o *Options) {
+func (s *status) setReachable(ms *v1alpha1.Microservice, seen *Observed, o *Options) {
 	s.Addresses = nil
 	var found []finding
 	if len(ms.Spec.Hosts) > 0 {
@@ -84,7 +84,7 @@ func IsRouted(ms *v1alpha1.Microservice) bool {
 }
 
 // overdue returns the Reachable condition for a Gateway that does not acknowledge a change of the route.
-func overdue(ms *v1alpha1.Microservice, gateway *v1alpha1.MicroserviceGateway, seen *Seen) finding {
+func overdue(ms *v1alpha1.Microservice, gateway *v1alpha1.MicroserviceGateway, seen *Observed) finding {
 	message := fmt.Sprintf("Gateway %s/%s has not acknowledged the latest change of the route, and may still use the previous route. "+
 		"Ask an administrator whether the Gateway's controller is running", gateway.Namespace, gateway.Name)
 	if seen.Next != nil {
@@ -133,7 +133,7 @@ func scheme(gateway *v1alpha1.MicroserviceGateway) string {
 }
 
 // checkHosts reports whether a Gateway routes requests for the hosts to the Microservice.
-func checkHosts(ms *v1alpha1.Microservice, seen *Seen, o *Options) finding {
+func checkHosts(ms *v1alpha1.Microservice, seen *Observed, o *Options) finding {
 	host, gateway := ms.Spec.Hosts[0], gatewayOf(ms, o)
 	prefix := fmt.Sprintf("can't be reached at %s yet: ", host)
 	switch {

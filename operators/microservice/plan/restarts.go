@@ -21,7 +21,7 @@ const (
 
 // recentExit returns the name of a container of the given version that has exited and has not run for settleTime since
 // then, or "".
-func recentExit(seen *Seen, version int64) string {
+func recentExit(seen *Observed, version int64) string {
 	for i := range seen.Pods {
 		pod := &seen.Pods[i]
 		if !runs(pod, version) {
@@ -56,7 +56,7 @@ func isSidecar(pod *corev1.Pod, name string) bool {
 }
 
 // whyNotProven is like whyNotReady, but also explains the wait for a restarted container of the given version.
-func whyNotProven(seen *Seen, version int64) (reason, why string) {
+func whyNotProven(seen *Observed, version int64) (reason, why string) {
 	reason, why = whyNotReady(seen)
 	if name := recentExit(seen, version); name != "" && reason == startingReason {
 		why = fmt.Sprintf("container %s has restarted; waiting until it has run for %s", name, settleTime)
@@ -66,6 +66,6 @@ func whyNotProven(seen *Seen, version int64) (reason, why string) {
 
 // IsSettling reports whether a version that has not served yet waits for a restarted container. No watch event marks
 // the end of that wait.
-func IsSettling(ms *v1alpha1.Microservice, v *Version, seen *Seen) bool {
+func IsSettling(ms *v1alpha1.Microservice, v *Version, seen *Observed) bool {
 	return !hasServed(ms, v.Number) && recentExit(seen, v.Number) != ""
 }

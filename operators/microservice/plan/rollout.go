@@ -15,8 +15,8 @@ import (
 	"muster.sh/muster/internal/servicespec"
 )
 
-// Course describes which versions a Microservice should run now.
-type Course struct {
+// RolloutPlan describes which versions a Microservice should run now.
+type RolloutPlan struct {
 	// Serving is the version of the stable pods. Next is the version of the canary pods, or nil if there are none.
 	Serving, Next *Version
 	// Share is the percentage of pods that run the canary version, and Weight is the percentage of requests that the
@@ -44,11 +44,11 @@ const (
 	failedBefore = "the same spec failed before: "
 )
 
-// Steer returns the versions that a Microservice should run now, and advances the rollout of the latest version. ask
+// PlanRollout returns the versions that a Microservice should run now, and advances the rollout of the latest version. ask
 // runs a Prometheus query.
-func Steer(
-	ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Seen, now time.Time, ask func(query string) Answer, o *Options,
-) (*Course, error) {
+func PlanRollout(
+	ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Observed, now time.Time, ask func(query string) Answer, o *Options,
+) (*RolloutPlan, error) {
 	serving := Serving(seen.Deployment)
 	trial := trialOf(ms, latest, history, seen)
 	from := -1
@@ -61,14 +61,14 @@ func Steer(
 		if err != nil && !isWayBack(ms, latest, serving) && !isAccepted(ms) {
 			return nil, err
 		}
-		return &Course{Serving: latest}, nil
+		return &RolloutPlan{Serving: latest}, nil
 	}
 	t := &canary{
 		ms: ms, latest: latest, from: &history[from], seen: seen, now: now.Truncate(time.Second), trial: trial, check: check, ask: ask,
 		splits: seen.HasRoutes && gatewayOf(ms, o) != nil && len(ms.Spec.Hosts) > 0,
 	}
 	if trial.Failed != "" && !t.retry() {
-		return &Course{Serving: t.from, Trial: trial}, nil
+		return &RolloutPlan{Serving: t.from, Trial: trial}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func Steer(
 }
 
 // trialOf returns a copy of the state of the latest version's canary rollout, or nil if that version needs no canary.
-func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Seen) *v1alpha1.MicroserviceTrial {
+func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Observed) *v1alpha1.MicroserviceTrial {
 	serving, rollout, before := Serving(seen.Deployment), ms.Spec.Rollout, ms.Status.Rollout
 	continues := before != nil && before.Version == latest.Number
 	failure := servicespec.FailureOf(ms, history, &latest.Spec)
@@ -163,7 +163,7 @@ func Serving(d *appsv1.Deployment) int64 {
 type canary struct {
 	ms           *v1alpha1.Microservice
 	latest, from *Version
-	seen         *Seen
+	seen         *Observed
 	now          time.Time
 	trial        *v1alpha1.MicroserviceTrial
 	steps        []int32
@@ -199,7 +199,7 @@ func (t *canary) hasPodsOf(version int64) bool {
 }
 
 // advance moves the rollout forward by at most one step.
-func (t *canary) advance() *Course {
+func (t *canary) advance() *RolloutPlan {
 	rollout, trial := t.ms.Spec.Rollout, t.trial
 	trial.Retry, trial.Advance = rollout.Retry, min(trial.Advance, rollout.Advance)
 	if trial.Checked == nil || t.check == nil {
@@ -207,7 +207,7 @@ func (t *canary) advance() *Course {
 	}
 	if t.seen.Next != nil && Serving(t.seen.Next) != t.latest.Number {
 		// The Gateway may still send requests to the previous canary, so its pods must not be replaced in place.
-		return &Course{Serving: t.from, Trial: trial, After: canaryPollInterval}
+		return &RolloutPlan{Serving: t.from, Trial: trial, After: canaryPollInterval}
 	}
 	if why := t.failure(); why != "" && !isPromoted(t.ms, t.latest) {
 		return t.rollBack(why)
@@ -274,9 +274,9 @@ func (t *canary) beginStep() {
 	}
 }
 
-func (t *canary) endStep() *Course {
+func (t *canary) endStep() *RolloutPlan {
 	if t.isInPlace() {
-		return &Course{Serving: t.latest}
+		return &RolloutPlan{Serving: t.latest}
 	}
 	t.trial.Step++
 	t.trial.Since, t.trial.Held = nil, ""
@@ -288,14 +288,14 @@ func (t *canary) endStep() *Course {
 
 // handOver updates the stable pods to a version that has passed its last step. The canary keeps all requests until the
 // update is complete, unless the canary cannot serve them, or the new stable pods need the canary's capacity.
-func (t *canary) handOver() *Course {
+func (t *canary) handOver() *RolloutPlan {
 	seen := t.seen
 	canServe := t.splits && seen.Next != nil && seen.Next.Status.AvailableReplicas > 0
 	if Serving(seen.Deployment) == t.latest.Number &&
 		(!canServe || current(t.ms, t.latest, Replicas(t.ms), seen).holds || lacksCapacity(seen.only(stable, t.latest.Number))) {
-		return &Course{Serving: t.latest}
+		return &RolloutPlan{Serving: t.latest}
 	}
-	return &Course{Serving: t.latest, Next: t.latest, Share: fullWeight, Weight: fullWeight, Trial: t.trial, After: canaryPollInterval}
+	return &RolloutPlan{Serving: t.latest, Next: t.latest, Share: fullWeight, Weight: fullWeight, Trial: t.trial, After: canaryPollInterval}
 }
 
 // left returns the remaining time of a step that has begun.
@@ -368,10 +368,10 @@ func (t *canary) weight() int32 {
 
 func (t *canary) isLast() bool { return t.share() == fullWeight }
 
-// course returns the Course of an unfinished rollout. The old version keeps all its pods, so that a failure only changes
+// course returns the RolloutPlan of an unfinished rollout. The old version keeps all its pods, so that a failure only changes
 // the route. A step that runs in place is the exception: it replaces the stable pods, and then removes the canary pods.
-func (t *canary) course(after time.Duration) *Course {
-	c := &Course{Serving: t.from, Next: t.latest, Share: t.share(), Weight: t.trial.Weight, Trial: t.trial, After: after}
+func (t *canary) course(after time.Duration) *RolloutPlan {
+	c := &RolloutPlan{Serving: t.from, Next: t.latest, Share: t.share(), Weight: t.trial.Weight, Trial: t.trial, After: after}
 	if !t.isInPlace() {
 		return c
 	}
@@ -384,10 +384,10 @@ func (t *canary) course(after time.Duration) *Course {
 	return c
 }
 
-func (t *canary) rollBack(why string) *Course {
+func (t *canary) rollBack(why string) *RolloutPlan {
 	t.trial.Failed, t.trial.Weight, t.trial.Since, t.trial.Held = why, 0, nil, ""
 	t.trial.JudgedBy = t.check.criteria()
-	return &Course{Serving: t.from, Trial: t.trial}
+	return &RolloutPlan{Serving: t.from, Trial: t.trial}
 }
 
 // isReady reports whether the new version has as many available pods as the current step needs, and none of

@@ -22,7 +22,7 @@ type stage struct {
 	*testing.T
 	ms       *v1alpha1.Microservice
 	history  []Version
-	seen     *Seen
+	seen     *Observed
 	now      time.Time
 	response Answer
 	asked    []string
@@ -40,18 +40,18 @@ func newStage(t *testing.T, change func(*v1alpha1.MicroserviceSpec)) *stage {
 			change(s)
 		}
 	})
-	s := &stage{T: t, ms: ms, seen: &Seen{HasRoutes: true}, now: time.Unix(1_900_000_000, 0)}
+	s := &stage{T: t, ms: ms, seen: &Observed{HasRoutes: true}, now: time.Unix(1_900_000_000, 0)}
 	s.step()
 	s.step()
 	return s
 }
 
 // step reconciles the Microservice once, updates its pods, and advances the clock by a minute.
-func (s *stage) step() *Course {
+func (s *stage) step() *RolloutPlan {
 	s.Helper()
 	s.seen.Now = s.now
 	latest, isNew := Latest(s.ms, s.history, Serving(s.seen.Deployment))
-	c, err := Steer(s.ms, latest, s.history, s.seen, s.now, func(query string) Answer {
+	c, err := PlanRollout(s.ms, latest, s.history, s.seen, s.now, func(query string) Answer {
 		s.asked = append(s.asked, query)
 		return s.response
 	}, &Options{Gateway: options.Gateway, HasMetrics: true, OnMissingData: s.onMissingData, Checks: map[string]v1alpha1.MicroserviceCheck{"traefik": {Query: "good{{{service}}}[{{seconds}}s]", AtLeast: "0.99"}}})

@@ -38,7 +38,7 @@ func webPort(v *Version) *v1alpha1.MicroservicePort {
 }
 
 // Route returns the HTTPRoute of a Microservice, or nil if it has no hosts, no Gateway or no HTTP port.
-func Route(ms *v1alpha1.Microservice, c *Course, o *Options) *gatewayv1.HTTPRoute {
+func Route(ms *v1alpha1.Microservice, c *RolloutPlan, o *Options) *gatewayv1.HTTPRoute {
 	gateway, port := gatewayOf(ms, o), webPort(c.Serving)
 	if len(ms.Spec.Hosts) == 0 || gateway == nil || port == nil {
 		return nil
@@ -192,7 +192,7 @@ func Precedes(rival, ms *v1alpha1.Microservice, route *gatewayv1.HTTPRoute, o *O
 	if !older(rival, ms) {
 		return false
 	}
-	wanted := Route(rival, &Course{Serving: &Version{Spec: rival.Spec.MicroserviceVersion}}, o)
+	wanted := Route(rival, &RolloutPlan{Serving: &Version{Spec: rival.Spec.MicroserviceVersion}}, o)
 	return wanted != nil && Taken(route, nil, []gatewayv1.HTTPRoute{*wanted}) != ""
 }
 

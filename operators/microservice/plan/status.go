@@ -20,8 +20,8 @@ import (
 	"muster.sh/muster/internal/servicespec"
 )
 
-// Seen holds the observed objects of a Microservice.
-type Seen struct {
+// Observed holds the observed objects of a Microservice.
+type Observed struct {
 	Deployment *appsv1.Deployment
 	// Next is the Deployment of the canary version.
 	Next *appsv1.Deployment
@@ -39,8 +39,8 @@ type Seen struct {
 }
 
 // only returns the Deployment of a track, and its pods that run the given version.
-func (seen *Seen) only(track string, version int64) *Seen {
-	part := &Seen{Deployment: seen.Deployment, Warnings: seen.Warnings, Now: seen.Now}
+func (seen *Observed) only(track string, version int64) *Observed {
+	part := &Observed{Deployment: seen.Deployment, Warnings: seen.Warnings, Now: seen.Now}
 	if track == next {
 		part.Deployment = seen.Next
 	}
@@ -53,7 +53,7 @@ func (seen *Seen) only(track string, version int64) *Seen {
 }
 
 // Status returns the status of a Microservice whose spec was accepted.
-func Status(ms *v1alpha1.Microservice, latest *Version, c *Course, seen *Seen, o *Options) v1alpha1.MicroserviceStatus {
+func Status(ms *v1alpha1.Microservice, latest *Version, c *RolloutPlan, seen *Observed, o *Options) v1alpha1.MicroserviceStatus {
 	s := newStatus(ms)
 	s.now = seen.Now
 	wanted := Replicas(ms)
@@ -183,7 +183,7 @@ func (s *status) firstProblem() string {
 // scaledToZeroReason is the reason of the Available condition of a service that should have no pods.
 const scaledToZeroReason = "ScaledToZero"
 
-func available(ready, wanted int32, seen *Seen) finding {
+func available(ready, wanted int32, seen *Observed) finding {
 	switch {
 	case wanted == 0 && seen.Next != nil:
 		return yes(scaledToZeroReason, "spec.replicas is 0, but the canary keeps one pod until its rollout ends")
@@ -198,7 +198,7 @@ func available(ready, wanted int32, seen *Seen) finding {
 
 // current reports whether all pods run the given version. Until the version has served once, its containers must
 // also keep running.
-func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Seen) finding {
+func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Observed) finding {
 	d := seen.Deployment
 	if d == nil {
 		return no("Starting", fmt.Sprintf("version %d is starting", v.Number))
@@ -217,7 +217,7 @@ func current(ms *v1alpha1.Microservice, v *Version, wanted int32, seen *Seen) fi
 }
 
 // canaryFinding returns the UpToDate condition for a canary version that is being tested or was rolled back.
-func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
+func canaryFinding(ms *v1alpha1.Microservice, c *RolloutPlan, seen *Observed) finding {
 	t := c.Trial
 	pods := seen.only(next, t.Version)
 	reason, why := whyNotProven(pods, t.Version)
@@ -265,7 +265,7 @@ func canaryFinding(ms *v1alpha1.Microservice, c *Course, seen *Seen) finding {
 }
 
 // afterFailure describes which version receives the requests after a canary has failed.
-func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen *Seen) string {
+func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen *Observed) string {
 	old := seen.only(stable, t.From)
 	_, why := whyNotReady(old)
 	switch {
@@ -283,7 +283,7 @@ func afterFailure(ms *v1alpha1.Microservice, t *v1alpha1.MicroserviceTrial, seen
 
 // withdrawnButServing returns a version that has failed or was aborted, and still has a ready stable pod. It returns
 // zero if there is none.
-func (s *status) withdrawnButServing(seen *Seen) int64 {
+func (s *status) withdrawnButServing(seen *Observed) int64 {
 	for _, r := range s.History {
 		if isStopped(&r) && hasReadyPod(seen.only(stable, r.Version)) {
 			return r.Version
@@ -292,7 +292,7 @@ func (s *status) withdrawnButServing(seen *Seen) int64 {
 	return 0
 }
 
-func hasReadyPod(seen *Seen) bool {
+func hasReadyPod(seen *Observed) bool {
 	return slices.ContainsFunc(seen.Pods, func(pod corev1.Pod) bool { return isReady(&pod) })
 }
 

@@ -12,7 +12,7 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
-	"muster.sh/muster/internal/pod/gpushare"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // Settings returns the settings of a Notebook, with defaults from its profile. Maps such as resources are merged by
@@ -35,7 +35,7 @@ func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookPr
 	if err := quantity.CheckResources("spec.resources", &merged.Resources); err != nil {
 		return nil, err
 	}
-	if _, err := gpushare.OfResources(merged.GPUMemory, &merged.Resources); merged.GPUMemory != "" && err != nil {
+	if _, err := gpuclaim.OfResources(merged.GPUMemory, &merged.Resources); merged.GPUMemory != "" && err != nil {
 		return nil, fmt.Errorf("spec.gpuMemory: %w", err)
 	}
 	if err := checkVolumes(merged); err != nil {
@@ -48,8 +48,8 @@ func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookPr
 }
 
 // GPUShare returns the GPU share of a Notebook, and reports whether the settings have a valid share.
-func GPUShare(s *v1alpha1.NotebookSettings) (gpushare.Share, bool) {
-	share, err := gpushare.OfResources(s.GPUMemory, &s.Resources)
+func GPUShare(s *v1alpha1.NotebookSettings) (gpuclaim.Share, bool) {
+	share, err := gpuclaim.OfResources(s.GPUMemory, &s.Resources)
 	return share, err == nil
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"muster.sh/muster/internal/gpushare"
+	"muster.sh/muster/internal/gpupacking"
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/cluster"
 	"muster.sh/muster/scheduler/core"
@@ -19,7 +19,7 @@ func (w *World) allocateGPUs(mem *core.Member, node string) (map[string]int64, b
 		return nil, true
 	}
 	free := w.freeGPUMemory(node)
-	chosen := gpushare.Choose(size, free, demand, gpushare.Demand{})
+	chosen := gpupacking.Choose(size, free, demand, gpupacking.Demand{})
 	if place, _ := w.Board.Placement(mem.ID); !place.Roams && mem.Shape.GPUs != nil {
 		isOnNode := func(id gang.PodID) bool {
 			return slices.ContainsFunc(on, func(p cluster.Pod) bool { return p.ID == id })
@@ -42,13 +42,13 @@ func (w *World) allocateGPUs(mem *core.Member, node string) (map[string]int64, b
 // HasGPUsFor reports whether a member without a slot fits on the shared GPUs of a node, beside all reservations.
 func (w *World) HasGPUsFor(mem *core.Member, node string) bool {
 	size, demand := w.Nodes[node].GPUMemory, mem.Shape.GPUDemand()
-	var reserved gpushare.Demand
+	var reserved gpupacking.Demand
 	for _, h := range w.Board.Held(node) {
 		if w.Bound[h.Claimant] != node {
 			reserved = reserved.Plus(h.GPUs.Or(&h.Request), 1)
 		}
 	}
-	return size == 0 || demand.IsZero() || gpushare.Choose(size, w.freeGPUMemory(node), demand, reserved) != nil
+	return size == 0 || demand.IsZero() || gpupacking.Choose(size, w.freeGPUMemory(node), demand, reserved) != nil
 }
 
 func (w *World) freeGPUMemory(node string) []int64 {

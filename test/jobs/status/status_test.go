@@ -30,7 +30,7 @@ import (
 	"muster.sh/muster/internal/dev/sparkdist"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/job/jobview/mishaps"
+	"muster.sh/muster/internal/job/jobview/jobviewtest"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/test/testcluster"
 )
@@ -106,7 +106,7 @@ func TestAllViewsAgreeOnEachMishap(t *testing.T) {
 
 // cell is one workload with one mishap.
 type cell struct {
-	mishap mishaps.Mishap
+	mishap jobviewtest.Mishap
 	// kind and name identify the workload whose views are checked. For a schedule, kind is nil until it has a run.
 	kind *jobview.Kind
 	name string
@@ -120,7 +120,7 @@ type cell struct {
 // crossWithMishaps runs all mishaps of one kind at the same time, and deletes the workloads afterwards.
 func (f *fixture) crossWithMishaps(ctx context.Context, t *testing.T, c *column) {
 	var cells []*cell
-	for _, m := range mishaps.All {
+	for _, m := range jobviewtest.All {
 		if why := c.impossible[m.Name]; why != "" {
 			t.Logf("%s cannot happen: %s", m.Name, why)
 			continue
@@ -135,7 +135,7 @@ func (f *fixture) crossWithMishaps(ctx context.Context, t *testing.T, c *column)
 		cells = append(cells, one)
 		must(t, f.submit(ctx, c.kind, c.manifest(one.name, &m)))
 	}
-	submitted, recorded := time.Now(), map[string]mishaps.Recording{}
+	submitted, recorded := time.Now(), map[string]jobviewtest.Recording{}
 	_ = wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, *patience, true, func(context.Context) (bool, error) {
 		done := true
 		for _, one := range cells {
@@ -251,7 +251,7 @@ func (f *fixture) await(ctx context.Context, t *testing.T, c *cell) {
 
 // evictsAndDeletes evicts a pod as "kubectl drain" does. Its Job has no pod failure policy, so it fails.
 func (f *fixture) evictsAndDeletes(ctx context.Context, t *testing.T) {
-	c := &cell{kind: jobview.BatchJob, name: "drained", mishap: mishaps.Mishap{
+	c := &cell{kind: jobview.BatchJob, name: "drained", mishap: jobviewtest.Mishap{
 		Script: "sleep 3600", Annotations: `muster.sh/gang-members: "1"`, State: jobview.PhaseRunning,
 	}}
 	objects, err := testcluster.Objects("---\n" + fmt.Sprintf(`{apiVersion: batch/v1, kind: Job, metadata: {name: drained, namespace: %s}, spec: %s}`,
@@ -266,7 +266,7 @@ func (f *fixture) evictsAndDeletes(ctx context.Context, t *testing.T) {
 	must(t, f.Pods.Await(ctx, "the pod is deleted", func(pods []*corev1.Pod) bool {
 		return !slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return p.Name == pod })
 	}))
-	c.mishap = mishaps.Mishap{State: jobview.Failed, Reason: jobview.EndedByCluster, Cause: cause.Evicted, NeedsAction: true, MessagePart: "evicted"}
+	c.mishap = jobviewtest.Mishap{State: jobview.Failed, Reason: jobview.EndedByCluster, Cause: cause.Evicted, NeedsAction: true, MessagePart: "evicted"}
 	f.await(ctx, t, c)
 }
 
@@ -274,7 +274,7 @@ func (f *fixture) evictsAndDeletes(ctx context.Context, t *testing.T) {
 func (f *fixture) explainsJobs(ctx context.Context, t *testing.T) {
 	const probe = `{exec: {command: ["false"]}, periodSeconds: 2, failureThreshold: 1}`
 	var cells []*cell
-	for _, m := range []mishaps.Mishap{
+	for _, m := range []jobviewtest.Mishap{
 		{
 			Name: "restarted", Script: "x=a; while true; do x=$x$x; done", Container: "resources: {limits: {memory: 64Mi}}", Restarts: true,
 			State: jobview.Failed, Reason: jobview.OutOfMemory, Cause: cause.OOMKilled, NeedsAction: true, MessagePart: "64Mi",
@@ -323,7 +323,7 @@ func (f *fixture) livyShowsTheCause(ctx context.Context, t *testing.T) {
 	}
 }
 
-func (f *fixture) recording(ctx context.Context, t *testing.T, job string) (r mishaps.Recording) {
+func (f *fixture) recording(ctx context.Context, t *testing.T, job string) (r jobviewtest.Recording) {
 	t.Helper()
 	core := f.Client().CoreV1()
 	pods, err := core.Pods(testcluster.Namespace).List(ctx, metav1.ListOptions{LabelSelector: jobview.BatchJob.Label + "=" + job})
@@ -334,7 +334,7 @@ func (f *fixture) recording(ctx context.Context, t *testing.T, job string) (r mi
 	pod := &pods.Items[0]
 	events, err := core.Events(testcluster.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "type=Warning,involvedObject.name=" + pod.Name})
 	must(t, err)
-	return mishaps.Record(pod, events.Items)
+	return jobviewtest.Record(pod, events.Items)
 }
 
 func must(t *testing.T, err error) {

@@ -12,7 +12,7 @@ import (
 
 	"muster.sh/muster/cli"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/job/jobview/mishaps"
+	"muster.sh/muster/internal/job/jobview/jobviewtest"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -22,7 +22,7 @@ type view struct {
 	NeedsAction                                                    bool
 }
 
-func (v *view) shows(where string, kind *jobview.Kind, m *mishaps.Mishap) error {
+func (v *view) shows(where string, kind *jobview.Kind, m *jobviewtest.Mishap) error {
 	queue := m.QueueOr("home")
 	if kind == jobview.Microservice { // Without queues.bindNamespaces, a service is charged only to a queue that it names.
 		queue = m.QueueOr("")
@@ -36,7 +36,7 @@ func (v *view) shows(where string, kind *jobview.Kind, m *mishaps.Mishap) error 
 }
 
 // checkStatus returns an error unless "muster status -o json" shows a mishap.
-func (f *fixture) checkStatus(ctx context.Context, kind *jobview.Kind, name string, m *mishaps.Mishap) error {
+func (f *fixture) checkStatus(ctx context.Context, kind *jobview.Kind, name string, m *jobviewtest.Mishap) error {
 	text, err := f.muster(ctx, "status", kind.Name+"/"+name, "-o", "json")
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ var notebookStates = map[string]string{"Waiting": "Queued", "Starting": "Queued"
 
 // checkAPI returns an error unless the list and the single response of the HTTP API show a mishap. The console shows
 // these responses.
-func (f *fixture) checkAPI(ctx context.Context, kind *jobview.Kind, name string, m *mishaps.Mishap) error {
+func (f *fixture) checkAPI(ctx context.Context, kind *jobview.Kind, name string, m *jobviewtest.Mishap) error {
 	path, query := "/v1/"+kind.Name+"s", "?namespace="+testcluster.Namespace
 	switch {
 	case kind == jobview.SparkConnect:
@@ -83,7 +83,7 @@ func (f *fixture) checkAPI(ctx context.Context, kind *jobview.Kind, name string,
 }
 
 // checkText returns an error unless the text of "muster status", "explain" and "jobs" shows a mishap.
-func (f *fixture) checkText(ctx context.Context, kind *jobview.Kind, name string, m *mishaps.Mishap) error {
+func (f *fixture) checkText(ctx context.Context, kind *jobview.Kind, name string, m *jobviewtest.Mishap) error {
 	for _, command := range []string{"status", "explain"} {
 		text, err := f.muster(ctx, command, kind.Name+"/"+name)
 		if err := checkSays(command, text, err, m); err != nil {
@@ -106,7 +106,7 @@ func (f *fixture) checkText(ctx context.Context, kind *jobview.Kind, name string
 }
 
 // checkSays returns an error unless a command succeeded and its output names a mishap.
-func checkSays(command, text string, err error, m *mishaps.Mishap) error {
+func checkSays(command, text string, err error, m *jobviewtest.Mishap) error {
 	if err != nil || !strings.Contains(strings.ToLower(strings.Join(strings.Fields(text), " ")), strings.ToLower(m.MessagePart)) {
 		return errors.Join(err, fmt.Errorf("muster %s does not contain %q:\n%s", command, m.MessagePart, text))
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	wm "muster.sh/muster/internal/workloadmetrics"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // VictoriaMetrics computes a rate of zero for an empty window between two samples.

@@ -17,7 +17,7 @@ import (
 
 	"muster.sh/muster/internal/dev/metricstore"
 	"muster.sh/muster/internal/dev/slowtest"
-	wm "muster.sh/muster/internal/workloadmetrics"
+	wm "muster.sh/muster/internal/metrics/workloadmetrics"
 	"muster.sh/muster/test/testcluster"
 )
 

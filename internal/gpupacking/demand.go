@@ -1,6 +1,6 @@
-// Package gpushare models GPUs that pods share by memory. A share must fit on one device, so the sum of a node's free
+// Package gpupacking models GPUs that pods share by memory. A share must fit on one device, so the sum of a node's free
 // memory does not show whether a pod fits.
-package gpushare
+package gpupacking
 
 import (
 	"slices"

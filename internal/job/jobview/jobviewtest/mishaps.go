@@ -1,6 +1,6 @@
-// Package mishaps lists common mistakes in workloads, each with its expected status. It is for tests: test/jobs/status
+// Package jobviewtest lists common mistakes in workloads, each with its expected status. It is for tests: test/jobs/status
 // reproduces the mistakes on a real node, and the tests of package jobview replay the recordings.
-package mishaps
+package jobviewtest
 
 import (
 	"cmp"

@@ -1,8 +1,8 @@
-// Package gpushare converts requests for a part of a GPU's memory into resource claims.
+// Package gpuclaim converts requests for a part of a GPU's memory into resource claims.
 //
 // All pods of a namespace with the same share use one ResourceClaimTemplate. The template's name contains the share, so
 // a pod spec is enough to display the share or to create the template again.
-package gpushare
+package gpuclaim
 
 import (
 	"errors"

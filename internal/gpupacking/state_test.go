@@ -1,4 +1,4 @@
-package gpushare
+package gpupacking
 
 import (
 	"math/bits"

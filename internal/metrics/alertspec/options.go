@@ -14,7 +14,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/workloadmetrics"
+	"muster.sh/muster/internal/metrics/workloadmetrics"
 )
 
 // Options are the settings of an AlertRule. A nil field keeps its setting, and an empty value restores the default.

@@ -17,9 +17,9 @@ import (
 // parallelSends limits the concurrent attempts for one channel in one namespace.
 const parallelSends = 4
 
-// courier makes the attempts of deliveries in the background. It remembers each attempt until the stored status has the
+// dispatcher makes the attempts of deliveries in the background. It remembers each attempt until the stored status has the
 // result, so a failed status update does not send a message twice.
-type courier struct {
+type dispatcher struct {
 	send func(context.Context, *v1alpha1.AlertDelivery, *deliver.Message) error
 	now  func() time.Time
 	// finished is called when an attempt has ended. The error is nil if the message was sent.
@@ -51,7 +51,7 @@ type attempt struct {
 
 // collect records the results of attempts in the stored status of a rule. It cancels and forgets the attempts that the
 // status no longer waits for.
-func (c *courier) collect(ar *v1alpha1.AlertRule) {
+func (c *dispatcher) collect(ar *v1alpha1.AlertRule) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key := client.ObjectKeyFromObject(ar)
@@ -75,7 +75,7 @@ func (c *courier) collect(ar *v1alpha1.AlertRule) {
 }
 
 // start makes an attempt, unless it has been started before. The context must outlive the caller.
-func (c *courier) start(ctx context.Context, ar *v1alpha1.AlertRule, a plan.Attempt, message func() *deliver.Message) {
+func (c *dispatcher) start(ctx context.Context, ar *v1alpha1.AlertRule, a plan.Attempt, message func() *deliver.Message) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	key, id, route := client.ObjectKeyFromObject(ar), identify(ar, a), lane{ar.Namespace, a.Delivery.Channel}
