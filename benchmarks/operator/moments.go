@@ -87,11 +87,3 @@ func lags(timelines []*timeline) []time.Duration {
 	slices.Sort(out)
 	return out
 }
-
-// quantile returns a quantile of sorted durations, or zero if there are none.
-func quantile(sorted []time.Duration, part float64) time.Duration {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return sorted[min(int(part*float64(len(sorted))), len(sorted)-1)]
-}

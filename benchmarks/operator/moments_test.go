@@ -7,6 +7,8 @@ import (
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	corev1 "k8s.io/api/core/v1"
+
+	"muster.sh/muster/benchmarks/meter"
 )
 
 var epoch = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -67,11 +69,11 @@ func TestAQuantileOfTimes(t *testing.T) {
 		all = append(all, time.Duration(i))
 	}
 	for part, want := range map[float64]time.Duration{0: 0, .5: 100, .99: 198, 1: 199} {
-		if got := quantile(all, part); got != want {
+		if got := meter.Quantile(all, part); got != want {
 			t.Errorf("%g: %d, want %d", part, got, want)
 		}
 	}
-	if got := quantile(nil, .5); got != 0 {
+	if got := meter.Quantile([]time.Duration{}, .5); got != 0 {
 		t.Errorf("of none: %d", got)
 	}
 }

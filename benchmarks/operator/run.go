@@ -221,7 +221,7 @@ func (m *measured) measure(ctx context.Context) error {
 	}
 	f.Resident, f.Anonymous = peak.Memory()
 	lag := lags(m.observer.seen(kindMeasured))
-	f.LagP50, f.LagP99 = quantile(lag, .5), quantile(lag, .99)
+	f.LagP50, f.LagP99 = meter.Quantile(lag, .5), meter.Quantile(lag, .99)
 	writesNow, eventsNow, err := m.writes()
 	n := float64(m.Applications)
 	f.Writes, f.Events = float64(writesNow-writes)/n, float64(eventsNow-events)/n

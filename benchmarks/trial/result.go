@@ -106,11 +106,8 @@ type Distribution struct {
 
 // distribution returns the distribution of sorted durations.
 func distribution(sorted []float64) Distribution {
-	if len(sorted) == 0 {
-		return Distribution{}
-	}
-	at := func(part float64) float64 { return sorted[min(int(part*float64(len(sorted))), len(sorted)-1)] }
-	return Distribution{P50: at(.5), P90: at(.9), P99: at(.99), Max: sorted[len(sorted)-1]}
+	at := func(part float64) float64 { return meter.Quantile(sorted, part) }
+	return Distribution{P50: at(.5), P90: at(.9), P99: at(.99), Max: at(1)}
 }
 
 // take copies the results of the audit log analysis into r. If blind is true, the scheduler ignores gangs by design, so

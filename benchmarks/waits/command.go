@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster.sh/muster/benchmarks/meter"
 	"muster.sh/muster/benchmarks/simulation"
 	"muster.sh/muster/benchmarks/trace"
 	"muster.sh/muster/scheduler/core"
@@ -80,7 +81,7 @@ func write(ctx context.Context, out, progress io.Writer, workloads []workload, s
 		for _, hint := range []Hint{Nothing, Model, Runtime} {
 			fmt.Fprintf(w, "%s\t%s\t", workload.name, hint)
 			waits := measure(ctx, replayed, speed, hint, options)
-			for _, d := range []time.Duration{mean(waits.All), quantile(waits.All, .5), quantile(waits.All, .99)} {
+			for _, d := range []time.Duration{mean(waits.All), meter.Quantile(waits.All, .5), meter.Quantile(waits.All, .99)} {
 				fmt.Fprintf(w, "%s\t", d.Round(resolution))
 			}
 			if len(waits.Large) == 0 {

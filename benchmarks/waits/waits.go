@@ -3,7 +3,6 @@
 package waits
 
 import (
-	"slices"
 	"time"
 
 	"muster.sh/muster/benchmarks/simulation"
@@ -65,12 +64,4 @@ func mean(waits []time.Duration) time.Duration {
 		sum += w
 	}
 	return sum / time.Duration(max(len(waits), 1))
-}
-
-// quantile returns a quantile of the wait times. For example, part = 0.5 returns the median.
-func quantile(waits []time.Duration, part float64) time.Duration {
-	if len(waits) == 0 {
-		return 0
-	}
-	return slices.Sorted(slices.Values(waits))[min(int(part*float64(len(waits))), len(waits)-1)]
 }

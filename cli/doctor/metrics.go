@@ -126,8 +126,8 @@ func (e *examination) otherStoreOfAPI(in installation) (found []Finding) {
 		}
 		if api.Namespace == in.namespace && store != in.Metrics.URL {
 			found = append(found, Finding{
-				Level: Warning, Problem: fmt.Sprintf("Deployment %s reads another metrics store than the operators, so charts can be empty.", api.name()),
-				Fix: "Remove --prometheus from the chart value api.extraArgs.",
+				Level: Warning, Fix: "Remove --prometheus from the chart value api.extraArgs.",
+				Problem: fmt.Sprintf("Deployment %s reads another metrics store than the operators, so charts can be empty.", api.name()),
 			})
 		}
 	}

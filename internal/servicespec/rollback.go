@@ -144,6 +144,9 @@ func choose(ms *v1alpha1.Microservice, history []Version, to int64) (*Version, e
 // ReasonRollingBack is the reason of the UpToDate condition while pods of a failed or aborted version are replaced.
 const ReasonRollingBack = "RollingBack"
 
+// ReasonRolledBack is the reason of that condition after a failed canary was removed.
+const ReasonRolledBack = "TakenBack"
+
 // isReturning reports whether a service is still returning to its serving version from a later version.
 func isReturning(ms *v1alpha1.Microservice) bool {
 	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceUpToDate)

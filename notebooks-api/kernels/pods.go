@@ -110,14 +110,3 @@ func hasEnded(pod *corev1.Pod) bool {
 
 // oomKilled is the termination reason of a container that ran out of memory.
 const oomKilled = "OOMKilled"
-
-// memoryLimit returns the memory limit of the kernel's container, or "" if it has none.
-func memoryLimit(pod *corev1.Pod) string {
-	for i := range pod.Spec.Containers {
-		c := &pod.Spec.Containers[i]
-		if limit, set := c.Resources.Limits[corev1.ResourceMemory]; set && c.Name == container {
-			return limit.String()
-		}
-	}
-	return ""
-}

@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/notebook/jupyter"
 	"muster.sh/muster/internal/notebook/jupyter/link"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
@@ -161,7 +162,7 @@ func podEndCause(pod *corev1.Pod) string {
 		switch end := status.State.Terminated; {
 		case end == nil || status.Name != container:
 		case end.Reason == oomKilled:
-			return ": " + agent.OutOfMemory(memoryLimit(pod))
+			return ": " + agent.OutOfMemory(podexit.MemoryLimit(pod, container))
 		default:
 			return fmt.Sprintf(": its container exited with code %d", end.ExitCode)
 		}

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
 	"muster.sh/muster/notebooks-api/kernels/agent"
@@ -137,7 +138,7 @@ func exitedOnStart(pod *corev1.Pod) error {
 	for _, status := range pod.Status.ContainerStatuses {
 		if end := status.State.Terminated; end != nil {
 			if end.Reason == oomKilled {
-				return cannotStart(agent.OutOfMemory(memoryLimit(pod)))
+				return cannotStart(agent.OutOfMemory(podexit.MemoryLimit(pod, container)))
 			}
 			reason = fmt.Sprintf("exit code %d: %s", end.ExitCode, cmp.Or(logtail.In(end.Message), end.Reason))
 		}

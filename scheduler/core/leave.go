@@ -122,7 +122,8 @@ func (m *Machine) resumeEviction(g *group) bool {
 	}
 	m.queues.Remove(g.decl.ID)
 	m.admitBound(g)
-	g.phase, g.eviction = Leaving, gangEviction{why: "evicted before the scheduler restarted; its earlier events give the reason", requested: true, stored: true, since: g.found.Since}
+	const why = "evicted before the scheduler restarted; its earlier events give the reason"
+	g.phase, g.eviction = Leaving, gangEviction{why: why, requested: true, stored: true, since: g.found.Since}
 	if g.eviction.since.IsZero() {
 		g.eviction.since = m.now
 	}

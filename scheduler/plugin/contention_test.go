@@ -3,6 +3,7 @@ package plugin
 import (
 	"context"
 	"testing"
+	"time"
 
 	"muster.sh/muster/scheduler/core"
 )
@@ -53,5 +54,9 @@ func TestAPromiseThatEndedMeanwhileWakesToo(t *testing.T) {
 	woken := make(chan bool, 1)
 	go c.Run(ctx, func() { woken <- true })
 	c.Refused("a", []core.Held{slot("", 1000, 1)}, nil)
-	<-woken
+	select {
+	case <-woken:
+	case <-time.After(time.Minute):
+		t.Fatal("the refused pod was not woken")
+	}
 }

@@ -142,7 +142,7 @@ func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why 
 		return false, "", err
 	}
 	pods := v1alpha1.MicroserviceUpToDate
-	if c := meta.FindStatusCondition(s.Conditions, pods); hasFailedCanary(ms) && c != nil && c.Reason == "TakenBack" {
+	if c := meta.FindStatusCondition(s.Conditions, pods); hasFailedCanary(ms) && c != nil && c.Reason == servicespec.ReasonRolledBack {
 		if !ignoresFailure {
 			return false, "", fmt.Errorf("service %s: %s. To try the same version again, run: muster service retry %s -n %s",
 				ms.Name, c.Message, ms.Name, ms.Namespace)

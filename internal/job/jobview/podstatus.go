@@ -19,6 +19,7 @@ import (
 	"muster.sh/muster/internal/pod/imageerror"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podclass"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 // PodStatus is the part of a pod that matters for the status of the pod's workload. The struct is small, so that a
@@ -277,7 +278,7 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 		s.FailedContainer = c.Name
 	}
 	if s.OOMKilled {
-		s.MemoryLimit = memoryLimit(pod, c.Name)
+		s.MemoryLimit = podexit.MemoryLimit(pod, c.Name)
 	}
 	if s.Cause != "" || c.State.Running != nil || s.Phase == corev1.PodSucceeded {
 		return
@@ -336,16 +337,6 @@ func containerNamed(pod *corev1.Pod, name string) corev1.Container {
 		}
 	}
 	return corev1.Container{}
-}
-
-func memoryLimit(pod *corev1.Pod, container string) string {
-	if limit, set := containerNamed(pod, container).Resources.Limits[corev1.ResourceMemory]; set {
-		return limit.String()
-	}
-	if r := pod.Spec.Resources; r != nil && !r.Limits.Memory().IsZero() {
-		return r.Limits.Memory().String()
-	}
-	return ""
 }
 
 func withColon(text string) string {

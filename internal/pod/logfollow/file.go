@@ -218,6 +218,7 @@ func open(path string) (file *os.File, inode uint64, size int64, err error) {
 	return file, info.Sys().(*syscall.Stat_t).Ino, info.Size(), nil
 }
 
+// saveState replaces a file without a sync, unlike atomicfile.Write, because it runs after each batch of lines.
 func saveState(path string, text []byte) error {
 	if err := os.WriteFile(path+".new", text, 0o600); err != nil {
 		return fmt.Errorf("save the position: %w", err)

@@ -4,6 +4,7 @@ package podexit
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -55,4 +56,17 @@ func TrueSince(pod *corev1.Pod, kind corev1.PodConditionType) time.Time {
 		}
 	}
 	return time.Time{}
+}
+
+// MemoryLimit returns the memory limit of a container, or else of its pod. It returns "" if neither has a limit.
+func MemoryLimit(pod *corev1.Pod, container string) string {
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		if limit, set := c.Resources.Limits[corev1.ResourceMemory]; set && c.Name == container {
+			return limit.String()
+		}
+	}
+	if r := pod.Spec.Resources; r != nil && !r.Limits.Memory().IsZero() {
+		return r.Limits.Memory().String()
+	}
+	return ""
 }

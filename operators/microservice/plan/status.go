@@ -225,10 +225,10 @@ func canaryFinding(ms *v1alpha1.Microservice, c *RolloutPlan, seen *Observed) fi
 	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
 		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
 	case t.Failed != "" && Replicas(ms) == 0:
-		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Version %d starts when you scale the service up",
+		return no(servicespec.ReasonRolledBack, fmt.Sprintf("version %d was rolled back, %s: %s. Version %d starts when you scale the service up",
 			t.Version, afterFailure(ms, t, seen), t.Failed, t.From))
 	case t.Failed != "":
-		return no("TakenBack", fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, "+
+		return no(servicespec.ReasonRolledBack, fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, "+
 			"retry it, or promote it to serve it anyway", t.Version, afterFailure(ms, t, seen), t.Failed))
 	case hasPassed(t):
 		f := current(ms, c.Serving, Replicas(ms), seen)

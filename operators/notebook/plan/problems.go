@@ -8,6 +8,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebook/notebookpod"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 // reportTime is how long the status of a running Notebook shows a restart or an out-of-memory kill.
@@ -50,12 +51,9 @@ func clock(t time.Time) string { return t.UTC().Format("15:04 UTC") }
 
 // outOfMemory returns the explanation for an out-of-memory kill in a Notebook's pod.
 func outOfMemory(pod *corev1.Pod) string {
-	for i := range pod.Spec.Containers {
-		c := &pod.Spec.Containers[i]
-		if limit, set := c.Resources.Limits[corev1.ResourceMemory]; set && c.Name == notebookpod.Container {
-			return fmt.Sprintf("the notebook ran out of memory (its limit is %s); increase the limit in spec.resources.limits.memory, "+
-				"then stop and start the notebook", &limit)
-		}
+	if limit := podexit.MemoryLimit(pod, notebookpod.Container); limit != "" {
+		return fmt.Sprintf("the notebook ran out of memory (its limit is %s); increase the limit in spec.resources.limits.memory, "+
+			"then stop and start the notebook", limit)
 	}
 	return "the node ran out of memory; increase spec.resources.requests.memory, then stop and start the notebook"
 }

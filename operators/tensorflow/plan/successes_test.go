@@ -2,6 +2,7 @@ package plan
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
@@ -22,11 +23,22 @@ func TestRangesAreReadAsTheyWereWritten(t *testing.T) {
 }
 
 func FuzzInvalidSuccessesAreIgnored(f *testing.F) {
-	for _, text := range []string{"", "1", "0-99999999999999999999", "5-1", "-3-2", ",,x", "0-1,7"} {
+	examples := map[string]string{"": "", "1": "1", "0-99999999999999999999": "0", "5-1": "", "-3-2": "0-2", ",,x": "", "0-1,7": "0-1"}
+	for text := range examples {
 		f.Add(text)
 	}
-	f.Fuzz(func(_ *testing.T, text string) {
-		r := role{kind: kubeflow.TFJobReplicaTypeWorker, states: make([]podState, 3)}
-		successes{Replicas: map[string]string{"worker": text}}.mark(&r)
+	f.Fuzz(func(t *testing.T, text string) {
+		marked := func(text string) string {
+			r := role{kind: kubeflow.TFJobReplicaTypeWorker, states: make([]podState, 3)}
+			successes{Replicas: map[string]string{"worker": text}}.mark(&r)
+			return ranges(r.states)
+		}
+		got := marked(text)
+		if want, known := examples[text]; known && got != want || !strings.ContainsAny(text, "0123456789") && got != "" {
+			t.Errorf("%q marks the replicas %q", text, got)
+		}
+		if marked(got) != got || marked("x,"+text+",2-1,3") != got {
+			t.Errorf("%q marks other replicas than %q after a round trip, or beside invalid parts", text, got)
+		}
 	})
 }

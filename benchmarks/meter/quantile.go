@@ -1,0 +1,14 @@
+package meter
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Quantile returns the value below which a part of the values lie, without interpolation. It returns 0 if there are no values.
+func Quantile[T cmp.Ordered](values []T, part float64) (quantile T) {
+	if len(values) == 0 {
+		return quantile
+	}
+	return slices.Sorted(slices.Values(values))[min(int(part*float64(len(values))), len(values)-1)]
+}
