@@ -114,13 +114,15 @@ func (e *examination) metrics(ctx context.Context) ([]Finding, error) {
 	return found, err
 }
 
+var storeFlag = regexp.MustCompile(`--prometheus[= ](\S+)`)
+
 // otherStoreOfAPI reports a muster-api whose last --prometheus flag overrides the store of the operators.
 func (e *examination) otherStoreOfAPI(in installation) (found []Finding) {
 	apis, _ := e.apis() // The check JobAPI reports an error.
 	for i := range apis {
 		api, store := &apis[i], in.Metrics.URL
 		for _, c := range api.Spec.Template.Spec.Containers {
-			for _, value := range regexp.MustCompile(`--prometheus[= ](\S+)`).FindAllStringSubmatch(strings.Join(c.Args, " "), -1) {
+			for _, value := range storeFlag.FindAllStringSubmatch(strings.Join(c.Args, " "), -1) {
 				store = value[1]
 			}
 		}
