@@ -85,9 +85,10 @@ func TestATeamMemberUsesASecureInstallation(t *testing.T) {
 	if err := s.cluster.LoadImage(ctx, dist.ImageTar); err != nil {
 		t.Fatal(err)
 	}
-	// Without its list of controllers, the example also runs services.
-	s.must(append(this(s.image, "install", "muster", "--create-namespace"),
-		"--values", today+"/examples/batch.yaml", "--set", "operators.config.controllers=null")...)
+	// Without its list of controllers, the example also runs services. A run has a report only after its first poll, and
+	// the query can end before the default interval.
+	s.must(append(this(s.image, "install", "muster", "--create-namespace"), "--values", today+"/examples/batch.yaml",
+		"--set", "operators.config.controllers=null,operators.config.spark.progress.interval=1s")...)
 	s.apply(team)
 	token := strings.TrimSpace(s.kubectl("create", "token", "member", "--namespace=team"))
 	member := s.as(t, token, "team")
