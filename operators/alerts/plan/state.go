@@ -30,7 +30,7 @@ func (s *Step) describe(o *Observation, delay string) {
 		if status.State != v1alpha1.AlertFiring || !slices.ContainsFunc(status.Alerts, o.predates) {
 			status.Value = s.value(o)
 		}
-		if status.State, status.Message = s.state(o); o.isLimited() && status.Message != workloadmetrics.SeriesLimitMessage {
+		if status.State, status.Message = s.state(o); o.isLimited() {
 			limit = workloadmetrics.SeriesLimitMessage
 		}
 	}
@@ -109,7 +109,7 @@ func (s *Step) noDataReason(o *Observation) string {
 	case outdated || s.Now.Sub(s.Object.CreationTimestamp.Time) < startup:
 		return startupMessage
 	case o.isLimited():
-		return workloadmetrics.SeriesLimitMessage
+		return "" // describe names the limit in every state.
 	case idle && m.IsPerPod() && s.Object.Spec.Target.Name != "":
 		return s.target() + " has no running pods"
 	case idle && m.IsPerPod():
