@@ -167,11 +167,14 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 	if r.Unexplained = true; !j.Preempts && t.lacksMinFree(&r, binding) {
 		return Decision{Obstacle: HeldNodes}
 	}
+	var lacksSpare Holds
 	if slices.ContainsFunc(shares, func(s planner.Share) bool { return avoided.Covers(s.Node) }) {
 		if others, v := j.Plan(t.cluster.Book, avoided.Avoid(r)); v.Code == "" {
 			shares = others
 		} else if others = t.planOnSpare(j, r, avoided); others != nil {
 			return placedOn(others)
+		} else {
+			lacksSpare = avoided
 		}
 	}
 	for narrowed := r; ; {
@@ -184,7 +187,7 @@ func (t *Table) placeBeside(j *Job, shares []planner.Share, binding, avoided Hol
 		if shares, v = j.Plan(t.cluster.Book, narrowed); v.Code == "" {
 			continue
 		}
-		if len(avoided) > len(binding) || avoided == nil { // Otherwise this was tried above.
+		if !slices.Equal(binding, lacksSpare) {
 			shares = t.planOnSpare(j, r, binding)
 		}
 		if shares == nil {

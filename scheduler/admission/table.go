@@ -159,6 +159,12 @@ func (t *Table) CanHold(r *Rank, class Class) bool {
 	return true
 }
 
+// IsAtLimit reports whether so many earlier gangs have bookings that a gang gets none, whatever its class.
+func (t *Table) IsAtLimit(r *Rank) bool {
+	earlier := t.Bookings().Where(func(h *Hold) bool { return h.Gang != r.Gang && !t.Outranks(r, h) })
+	return len(earlier) >= maxBookings || len(earlier.Where(func(h *Hold) bool { return h.Queue == r.Queue })) >= maxQueueBookings
+}
+
 // Hold creates or updates the hold of a gang for which CanHold is true. A new hold has no forecast until Renew.
 func (t *Table) Hold(c *Claim) *Hold {
 	h := t.byOwner[c.Gang]

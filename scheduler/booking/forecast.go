@@ -70,7 +70,7 @@ func (f *Forecast) WhyStale(now time.Time, book ledger.Changes) string {
 	case f.FoundIn.Nodes != book.Nodes:
 		return "nodes have changed"
 	case f.FoundIn.Taken != book.Taken:
-		return "pods outside any gang took capacity"
+		return "pods of another scheduler, or without a queue, took capacity"
 	case f.FoundIn.Freed != book.Freed && (!f.Known || now.Sub(f.FoundAt) >= rebookAfter):
 		return TookCapacity
 	}

@@ -86,7 +86,7 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 		return h
 	}
 	isNew := m.holds.Of(g.decl.ID) == nil
-	h := m.holds.Hold(g.claimToBook(m))
+	h := m.holds.Hold(m.claimToBook(g))
 	if m.renew(h); isNew && g.searchObstacle > admission.Capacity { // The hold that barred its victims has probably ended.
 		m.hastenSearches(func(other *admission.Hold) bool { return other == h })
 	}
@@ -94,7 +94,7 @@ func (m *Machine) hold(g *group, class admission.Class) *admission.Hold {
 }
 
 // claimToBook returns the claim for a gang's booking of nodes.
-func (g *group) claimToBook(m *Machine) *admission.Claim {
+func (m *Machine) claimToBook(g *group) *admission.Claim {
 	n := g.needToBook()
 	return m.claimOf(g, n, new(m.request(g, n)))
 }
@@ -228,8 +228,12 @@ func (m *Machine) outlook(id gang.ID, under string) *booking.Outlook {
 // bookedNodesFor returns the nodes that a member must not choose instead of its planned node. After kube-scheduler has rejected
 // a node, a booked node might be the only choice left, so the member must only keep promises, unless rules explain the rejection.
 func (m *Machine) bookedNodesFor(g *group, mem *member, s *gang.Shape) (nodes []string) {
+	others := m.holds.Others(g.decl.ID)
+	if len(others) == 0 {
+		return nil
+	}
 	j, w := m.jobOf(g, need{}, &request{}), []planner.Want{{Shape: *s, Pods: mem.labeled()}}
-	for _, h := range m.holds.Others(g.decl.ID) {
+	for _, h := range others {
 		if m.holds.EndsBefore(j, h) {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"muster.sh/muster/internal/resource"
 	"muster.sh/muster/scheduler/admission"
 	"muster.sh/muster/scheduler/cluster"
+	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/ledger"
 	"muster.sh/muster/scheduler/planner"
 )
@@ -21,6 +22,21 @@ func (m *Machine) isEntitled(g *group) bool {
 		}
 	}
 	return m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), passed)
+}
+
+// describeLaterGangs names the later gangs of a queue as the cause of a wait, if only they put a gang beyond its static share.
+func (m *Machine) describeLaterGangs(g *group) []string {
+	e, later, n := g.queueEntry(), resource.Vector{}, 0
+	for other := range m.gangsIn(func(c cohort) bool { return c.charged == e.Queue && c.ends }) {
+		if other.hasOvertaken(g, nil, func(*group) bool { return true }) {
+			later, n = later.Add(m.book.Charge(other.decl.ID)), n+1
+		}
+	}
+	if g.entitled || m.isEntitled(g) || !m.queues.IsEntitled(e.Queue, m.queues.Request(e.Gang), later) {
+		return nil
+	}
+	return []string{gang.Plural(n, "later job of this queue uses", "later jobs of this queue use") +
+		" the share that this job needs. They stop counting against it once it has waited longer than they run."}
 }
 
 // isShort returns a test for a later gang. That gang is short if it ends before the booked start, or runs for less time than g has

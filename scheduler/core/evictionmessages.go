@@ -57,7 +57,7 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 		name = owner.Name
 	}
 	own, other := preemptor.queueName(), m.queues.ChargedTo(victim)
-	switch borrowed := m.queues.UnusedShare(other).Scale(-1).Positive(); {
+	switch {
 	case late && g.hasPassed(preemptor):
 		return fmt.Sprintf("it was backfilled before %s and has run longer than expected", name)
 	case late:
@@ -68,6 +68,8 @@ func (m *Machine) evictionReason(preemptor *group, u *preemption.Unit) string {
 		return fmt.Sprintf("preempted by %s, which has a higher priority in queue %s", name, own)
 	case own == other:
 		return fmt.Sprintf("preempted by %s, which is ahead in queue %s", name, own)
+	}
+	switch borrowed := m.queues.UnusedShare(other).Scale(-1).Positive(); {
 	case u.Loss.Confined && borrowed.IsZero():
 		return fmt.Sprintf("queue %s is reclaiming capacity for %s, by its share of these nodes", own, name)
 	case g.withGPUs > 0 && !borrowed.HasGPUs() && !borrowed.IsZero(): // Users of GPUs expect that only GPUs count.

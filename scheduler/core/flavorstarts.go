@@ -85,7 +85,7 @@ func (m *Machine) supposePools(g *group) {
 		return
 	}
 	// A gang that gets no booking in these pools waits for others: see bookInEarliestPools.
-	if c := g.claimToBook(m); !m.holds.CanHold(&c.Rank, c.Class) {
+	if c := m.claimToBook(g); !m.holds.CanHold(&c.Rank, c.Class) {
 		g.firstFreeAssignment(func() bool { return starts(g.demand(g.need()).All) })
 	}
 }

@@ -44,10 +44,6 @@ func (m *Machine) withdrawPlacement(mem *member) {
 	}
 }
 
-func (m *Machine) atPreBind(e AtPreBind) { m.advance(reserved, e.ID, e.Epoch) }
-
-func (m *Machine) atLatch(e AtLatch) { m.advance(latched, e.ID, e.Epoch) }
-
 // advance moves a released member to a later state, and allows the gang to be bound if all of its members are ready.
 func (m *Machine) advance(s memberState, id gang.PodID, epoch Epoch) {
 	mem, ok := m.members[id]

@@ -240,9 +240,9 @@ func (m *Machine) apply(e Event) {
 	case NodeChosen:
 		m.nodeChosen(e)
 	case AtPreBind:
-		m.atPreBind(e)
+		m.advance(reserved, e.ID, e.Epoch)
 	case AtLatch:
-		m.atLatch(e)
+		m.advance(latched, e.ID, e.Epoch)
 	case Parked:
 		m.parked(e)
 	case Evicted:

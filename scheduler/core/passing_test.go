@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -143,13 +144,30 @@ func streamInAnotherPool(t *testing.T, undeclared bool) {
 	add("y", 1, 3, 10*time.Minute, "n0", "n1")
 	s.run(time.Second)
 	large := add("x", 2, 4, time.Hour, "n0", "n1")
-	for range 15 {
-		s.run(time.Minute)
+	for minute := range 15 {
+		if s.run(time.Minute); undeclared && minute == 2 {
+			s.wantMessage(large, "2 later jobs of this queue use the share")
+		}
 		add("x", 1, 1, 3*time.Minute, "n2", "n3")
 		add("y", 1, 1, 3*time.Minute, "n0", "n1")
 	}
 	if large.started.IsZero() {
 		t.Errorf("the large job starves\n%s", s.describe())
+	}
+}
+
+func TestAGangBeyondTheLimitOfBookingsIsToldSo(t *testing.T) {
+	const bookings = 32
+	s := newSteady(t.Fatalf)
+	s.nodes(bookings+1, 16, 4)
+	s.queues(queue.Spec{Name: "x", Backfill: true})
+	for i := range 2 * (bookings + 1) {
+		w := onePod(fmt.Sprint("w", i), "x", 3, time.Hour)
+		w.shape = onNodes(w.shape, fmt.Sprint("n", i%(bookings+1)))
+		r, _ := s.Machine.Record(s.submit(w).id())
+		if isTold := r.Start != nil && strings.Contains(r.Start.Unknown, "as many reserved times"); isTold != (i > 2*bookings) {
+			t.Errorf("job %d has the start %+v", i, r.Start)
+		}
 	}
 }
 

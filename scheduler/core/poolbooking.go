@@ -50,7 +50,7 @@ func (p *pass) bookInEarliestPools(g *group) {
 	old, current := m.holds.Booking(g.decl.ID), g.assigned
 	best := old
 	if old == nil && p.canBook(g, own) {
-		best, _ = m.holds.Suppose(g.claimToBook(m))
+		best, _ = m.holds.Suppose(m.claimToBook(g))
 	}
 	if old != nil && old.IsPassed() {
 		return
@@ -62,7 +62,7 @@ func (p *pass) bookInEarliestPools(g *group) {
 		if rank, other := m.prospectOf(g); rank != awaitsCapacity && (rank != awaitsQuota || lacks == nil || other.Queue != lacks.Queue) {
 			continue
 		}
-		h, canPromise := m.holds.Suppose(g.claimToBook(m))
+		h, canPromise := m.holds.Suppose(m.claimToBook(g))
 		isSooner := best == nil || !best.Found || 2*h.At.Sub(m.now) < best.At.Sub(m.now)
 		if h.Found && isSooner && (!promised || canPromise && !p.isContested(h) && !p.isRepelled(h)) {
 			best, chosen = h, g.assigned

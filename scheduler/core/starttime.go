@@ -41,6 +41,8 @@ func (m *Machine) startOf(g *group) *Start {
 		return &Start{Unknown: "kube-scheduler has rejected the nodes that have capacity"}
 	case b == nil && !g.bookedFor.IsZero():
 		return &Start{Unknown: "its reserved time was given up", Moved: booking.TookCapacity}
+	case b == nil && m.holds.IsAtLimit(new(g.rank())):
+		return &Start{Unknown: "its queue or the cluster has as many reserved times as are allowed; until it gets one, smaller jobs can go first"}
 	case b == nil:
 		return &Start{Unknown: "only the next job to start on these nodes gets a reserved time; until then, smaller jobs can go first"}
 	case !b.Known:

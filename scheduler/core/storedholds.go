@@ -76,7 +76,7 @@ func (m *Machine) restoreHolds() {
 		case class.IsQuota():
 			m.hold(g, class)
 		default:
-			if h := m.holds.Hold(g.claimToBook(m)); !e.Promised.Before(m.now) {
+			if h := m.holds.Hold(m.claimToBook(g)); !e.Promised.Before(m.now) {
 				// This leader knows only when pods were bound, which is slightly after their gangs started.
 				h.Booking, h.Known, h.Promised = booking.Booking{Found: true, At: e.Promised.Add(booking.Startup), On: e.Nodes}, true, true
 			}

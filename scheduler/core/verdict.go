@@ -123,7 +123,7 @@ func (m *Machine) withLimitsOfNodes(g *group, v gang.Verdict) gang.Verdict {
 	if v.Code == gang.NoRoom {
 		v = v.Add(g.describeResize(m.resizing)...).Add(g.describeStuckPod(m.gangsIn(func(c cohort) bool { return c.terminating }))...)
 		if h := m.holds.Of(g.decl.ID); !g.entitled && h != nil && !h.Promised {
-			v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...)
+			v = v.Add(m.queues.DescribeBorrowing(g.queueName(), demand.All)...).Add(m.describeLaterGangs(g)...)
 		}
 		if m.queues.IsGuaranteed(g.queueName(), demand.All) {
 			return v.Add("The queue's guarantee reserves an amount, which can be spread over nodes on which the pods do not fit.")

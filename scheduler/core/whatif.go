@@ -217,7 +217,7 @@ func (m *Machine) supposeHolds(g *group) *admission.Table {
 	holds, e := m.holds.Clone(), g.queueEntry()
 	for _, c := range holds.Unbooked(e.Queue) {
 		if first := m.groups[c.Gang]; first != nil && c.Before(e) && m.deservesHold(first) && holds.CanHold(&c.Rank, c.Class) {
-			holds.Renew(holds.Hold(first.claimToBook(m)), "")
+			holds.Renew(holds.Hold(m.claimToBook(first)), "")
 		}
 	}
 	return holds

@@ -159,9 +159,11 @@ func startOf(g *explainv1.Gang) string {
 	case g.Verdict.Code == "OverQuota" && s.Nodes == 0:
 		text = "unknown: other jobs must first release quota or capacity"
 	case s.Nodes > 0:
-		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job"
+		text += "; " + output.CountWithVerb(s.Nodes, "node") + " reserved for this job, unless a job goes before it"
 	}
-	if s.Moved != "" {
+	if s.Moved != "" && cmp.Or(s.At, s.Supposed, s.By).IsZero() {
+		text += "; the previous estimate no longer holds: " + s.Moved
+	} else if s.Moved != "" {
 		text += "; later than previously estimated: " + s.Moved
 	}
 	if sooner := cmp.Or(s.Supposed, s.By); !sooner.IsZero() && !s.At.IsZero() && clock(sooner) != clock(s.At) {
