@@ -94,6 +94,6 @@ type exitedOnNotice struct{ notice }
 func (c *collector) warnOfEarlyExit(p *v1.Pod) {
 	if p.Status.Phase == v1.PodSucceeded && !evictionNotice(p).IsZero() && classify(p).role != RoleExecutor {
 		c.request(exitedOnNotice{notice{about: workloadOf(p).owner, note: "Pod " + p.Name + " exited with code 0 after a preemption notice, " +
-			"so it counts as complete. To run again, a program must keep running until it is evicted, and then exit with another code."}})
+			"so it counts as complete. To run again, a program must keep running until it is evicted."}})
 	}
 }

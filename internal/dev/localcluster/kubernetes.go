@@ -25,6 +25,9 @@ func KubernetesVersions() []string { return []string{"1.34", "1.35", "1.36", own
 // older reports whether the control plane is older than the version built into muster-local.
 func (s *Spec) older() bool { return s.KubernetesVersion != ownKubernetes }
 
+// hasMutatingPolicies reports whether the API server serves the kind MutatingAdmissionPolicy.
+func (s *Spec) hasMutatingPolicies() bool { return s.KubernetesVersion >= "1.36" }
+
 func (s *Spec) validateKubernetes() error {
 	if known := KubernetesVersions(); !slices.Contains(known, s.KubernetesVersion) {
 		return fmt.Errorf("version of Kubernetes: %q must be one of %s", s.KubernetesVersion, strings.Join(known, ", "))

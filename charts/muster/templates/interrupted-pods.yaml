@@ -1,0 +1,43 @@
+{{- include "muster.defaults" . -}}
+{{- /*
+A program that handles SIGTERM often exits with code 0. Its controller would count the evicted pod as complete, and dependent jobs
+would start. Only admission can correct the phase before the controller sees it. The selectors spare all other pods the evaluation.
+*/}}
+{{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
+{{- range $kind, $selector := dict
+      "jobs" (dict "key" "batch.kubernetes.io/job-name" "operator" "Exists")
+      "pytorchjobs" (dict "key" "training.kubeflow.org/operator-name" "operator" "In" "values" (list "pytorchjob-controller")) }}
+{{- $name := printf "%s-interrupted-%s" (include "muster.scheduler" $) $kind }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{- include "muster.componentLabels" (list $ "scheduler") | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    objectSelector: {matchExpressions: [{{ toJson $selector }}]}
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status]}
+  matchConditions:
+    - name: succeeds-during-its-eviction
+      expression: >-
+        has(oldObject.metadata.deletionTimestamp) && object.status.phase == 'Succeeded' && oldObject.status.phase != 'Succeeded' &&
+        oldObject.spec.schedulerName in {{ include "muster.schedulerNames" $ }} &&
+        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'DisruptionTarget' && c.status == 'True')
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: "[JSONPatch{op: 'replace', path: '/status/phase', value: 'Failed'}]"
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  labels: {{- include "muster.componentLabels" (list $ "scheduler") | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+{{- end }}
+{{- end }}
