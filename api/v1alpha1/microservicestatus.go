@@ -95,12 +95,49 @@ type MicroserviceRecord struct {
 	StoppedAt *metav1.Time `json:"stoppedAt,omitempty"`
 }
 
+// RolloutPhase is the phase of a canary rollout.
+type RolloutPhase string
+
+// The phases of a canary rollout.
+const (
+	// RolloutStarting means that the pods for the next step are not ready yet.
+	RolloutStarting RolloutPhase = "Starting"
+	// RolloutTesting means that a step is in progress.
+	RolloutTesting RolloutPhase = "Testing"
+	// RolloutPassed means that the new version serves all requests, while it replaces the old pods.
+	RolloutPassed RolloutPhase = "Passed"
+	// RolloutFailed means that the new version was rolled back.
+	RolloutFailed RolloutPhase = "Failed"
+)
+
+// RolloutFailure is the cause of a failed canary rollout.
+type RolloutFailure string
+
+// The causes of a failed canary rollout.
+const (
+	// RolloutPodsFailed means that a pod of the new version has crashed, or has not become ready.
+	RolloutPodsFailed RolloutFailure = "PodsFailed"
+	// RolloutCheckFailed means that the result of the check was outside its limits.
+	RolloutCheckFailed RolloutFailure = "CheckFailed"
+	// RolloutFailedBefore means that the new version did not start, because the same spec has failed in an earlier rollout.
+	RolloutFailedBefore RolloutFailure = "FailedBefore"
+)
+
 // MicroserviceTrial is the progress of a canary rollout.
 type MicroserviceTrial struct {
 	// Version is the number of the new version.
 	Version int64 `json:"version"`
 	// From is the number of the previous version, which is restored if the new version fails.
 	From int64 `json:"from"`
+	// Phase is Starting, Testing, Passed or Failed.
+	//
+	// +optional
+	Phase RolloutPhase `json:"phase,omitempty"`
+	// FailureCode is PodsFailed, CheckFailed or FailedBefore in the phase Failed. It is unset if an earlier release of Muster
+	// rolled the version back.
+	//
+	// +optional
+	FailureCode RolloutFailure `json:"failureCode,omitempty"`
 	// Step is the number of completed steps.
 	//
 	// +optional

@@ -23,10 +23,7 @@ func IsRestoredByRetry(ms *v1alpha1.Microservice, version int64) bool {
 
 // Promote replaces the old version with the canary, and skips the remaining steps.
 func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
-	return c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
-		if trial == nil {
-			return apistatus.Conflict("service %s has no canary rollout in progress; for an aborted version, use retry or rollback --to", ms.Name)
-		}
+	return c.steer(ctx, ms, Promote, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
 		ms.Spec.Rollout.Promote = trial.Version
 		return nil
 	})
@@ -34,14 +31,7 @@ func (c Client) Promote(ctx context.Context, ms *v1alpha1.Microservice) error {
 
 // PromoteStep ends the current step of the canary.
 func (c Client) PromoteStep(ctx context.Context, ms *v1alpha1.Microservice) error {
-	return c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, _ []Version) error {
-		switch {
-		case trial == nil:
-			return errNoCanary(ms)
-		case trial.Failed != "":
-			return apistatus.Conflict("version %d of service %s was rolled back, so it has no next step; retry it, or promote it without steps",
-				trial.Version, ms.Name)
-		}
+	return c.steer(ctx, ms, PromoteStep, func(*v1alpha1.MicroserviceTrial, []Version) error {
 		ms.Spec.Rollout.Advance++
 		return nil
 	})
@@ -50,7 +40,7 @@ func (c Client) PromoteStep(ctx context.Context, ms *v1alpha1.Microservice) erro
 // Retry starts the rollout of the newest version again, if that version has failed or was aborted. It returns the
 // version.
 func (c Client) Retry(ctx context.Context, ms *v1alpha1.Microservice) (summary VersionSummary, err error) {
-	err = c.steer(ctx, ms, func(trial *v1alpha1.MicroserviceTrial, history []Version) error {
+	err = c.steer(ctx, ms, Retry, func(trial *v1alpha1.MicroserviceTrial, history []Version) error {
 		var newest *Version
 		var outcome v1alpha1.MicroserviceOutcome
 		if len(history) > 0 {
@@ -58,7 +48,7 @@ func (c Client) Retry(ctx context.Context, ms *v1alpha1.Microservice) (summary V
 			outcome = recordOf(ms, newest.Number).Outcome
 		}
 		if outcome != v1alpha1.OutcomeFailed && outcome != v1alpha1.OutcomeAborted {
-			return apistatus.Conflict("service %s has nothing to retry: its newest version has not failed and was not aborted", ms.Name)
+			return refusal(ms, trial, Retry)
 		}
 		if trial == nil && !Find(history, ms.Status.Version).has(&ms.Spec.MicroserviceVersion) && !newest.has(&ms.Spec.MicroserviceVersion) {
 			return apistatus.Conflict("service %s has a change that is not rolled out yet; wait for it, or roll it back", ms.Name)
@@ -75,12 +65,14 @@ func (c Client) Retry(ctx context.Context, ms *v1alpha1.Microservice) (summary V
 
 // IsRetrying reports whether a retry of a failed canary was requested and has not started yet.
 func IsRetrying(ms *v1alpha1.Microservice, trial *v1alpha1.MicroserviceTrial) bool {
-	return trial.Failed != "" && ms.Spec.Rollout != nil && ms.Spec.Rollout.Retry > trial.Retry
+	return HasFailed(trial) && ms.Spec.Rollout != nil && ms.Spec.Rollout.Retry > trial.Retry
 }
 
-// steer calls change and stores the result. The trial is nil unless the status describes a canary with the current spec.
-// While change runs, ms.Spec.Rollout is not nil.
-func (c Client) steer(ctx context.Context, ms *v1alpha1.Microservice, change func(*v1alpha1.MicroserviceTrial, []Version) error) error {
+// steer calls change and stores the result, if the phase allows the command. The trial is nil unless the status describes a canary
+// with the current spec. While change runs, ms.Spec.Rollout is not nil.
+func (c Client) steer(
+	ctx context.Context, ms *v1alpha1.Microservice, command Trigger, change func(*v1alpha1.MicroserviceTrial, []Version) error,
+) error {
 	return c.update(ctx, ms, func() error {
 		history, err := c.history(ctx, ms)
 		if err != nil {
@@ -90,9 +82,12 @@ func (c Client) steer(ctx context.Context, ms *v1alpha1.Microservice, change fun
 		if trial != nil && !Find(history, trial.Version).has(&ms.Spec.MicroserviceVersion) {
 			trial = nil
 		}
+		if _, possible := Next(trial, command); !possible {
+			return refusal(ms, trial, command)
+		}
 		if ms.Spec.Rollout == nil {
 			if trial == nil {
-				return errNoCanary(ms)
+				return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
 			}
 			ms.Spec.Rollout = &v1alpha1.MicroserviceRollout{}
 		}
@@ -102,12 +97,21 @@ func (c Client) steer(ctx context.Context, ms *v1alpha1.Microservice, change fun
 
 // Abort rolls back to the version that served before the canary, and returns that version.
 func (c Client) Abort(ctx context.Context, ms *v1alpha1.Microservice) (VersionSummary, error) {
-	if ms.Status.Rollout == nil {
-		return VersionSummary{}, apistatus.Conflict("service %s has no canary rollout in progress; to undo another change, use rollback", ms.Name)
+	if _, possible := Next(ms.Status.Rollout, Abort); !possible {
+		return VersionSummary{}, refusal(ms, nil, Abort)
 	}
 	return c.Rollback(ctx, ms, ms.Status.Rollout.From)
 }
 
-func errNoCanary(ms *v1alpha1.Microservice) error {
-	return apistatus.Conflict("service %s has no canary rollout in progress", ms.Name)
+// refusal explains why a command is not possible in the phase of a rollout.
+func refusal(ms *v1alpha1.Microservice, trial *v1alpha1.MicroserviceTrial, command Trigger) error {
+	switch {
+	case command == Retry:
+		return apistatus.Conflict("service %s has nothing to retry: its newest version has not failed and was not aborted", ms.Name)
+	case trial != nil:
+		return apistatus.Conflict("version %d of service %s was rolled back, so it has no next step; retry it, or promote it without steps",
+			trial.Version, ms.Name)
+	}
+	fixes := map[Trigger]string{Promote: "; for an aborted version, use retry or rollback --to", Abort: "; to undo another change, use rollback"}
+	return apistatus.Conflict("service %s has no canary rollout in progress%s", ms.Name, fixes[command])
 }

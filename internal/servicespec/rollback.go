@@ -28,6 +28,7 @@ type VersionSummary struct {
 	Outcome string    `json:"outcome,omitempty" doc:"RollingOut, Served, Failed, Aborted, Superseded or RolledBack. Absent for versions from before Muster recorded outcomes."`
 	Changed []string  `json:"changed,omitempty" doc:"The fields of the spec that differ from the previous stored version, such as image or env. Only in the list of versions."`
 	Message string    `json:"message,omitempty" doc:"Why the version failed, or that a step ended without a result of its check."`
+	Warning string    `json:"warning,omitempty" doc:"An effect of the operation that the user might not expect."`
 }
 
 // Versions returns the stored versions of a Microservice, the newest first.
@@ -99,6 +100,9 @@ func (c Client) Rollback(ctx context.Context, ms *v1alpha1.Microservice, number 
 			return apistatus.Conflict("service %s: %v", ms.Name, err)
 		}
 		summary, ms.Spec.MicroserviceVersion = summarize(ms, chosen), chosen.Spec
+		if number == 0 && chosen.Number == ms.Spec.RolledBackFrom {
+			summary.Warning = "the previous rollback had not finished, so this rollback undoes it. To go further back, name a version"
+		}
 		if ms.Spec.RolledBackFrom = 0; chosen.Number < ms.Status.Version {
 			ms.Spec.RolledBackFrom = ms.Status.Version
 		}
@@ -147,6 +151,9 @@ const ReasonRollingBack = "RollingBack"
 // ReasonRolledBack is the reason of that condition after a failed canary was removed.
 const ReasonRolledBack = "TakenBack"
 
+// ReasonScaledToZero is the reason of the conditions of a service that should have no pods.
+const ReasonScaledToZero = "ScaledToZero"
+
 // isReturning reports whether a service is still returning to its serving version from a later version.
 func isReturning(ms *v1alpha1.Microservice) bool {
 	c := meta.FindStatusCondition(ms.Status.Conditions, v1alpha1.MicroserviceUpToDate)
@@ -156,7 +163,7 @@ func isReturning(ms *v1alpha1.Microservice) bool {
 }
 
 // lastServed returns the newest version that served successfully and differs from the spec. It skips a version if an
-// identical newer version has failed, or was aborted or rolled back. During an unfinished change, which may be a
+// identical newer version has failed or was rolled back. During an unfinished change, which may be a
 // rollback, it returns the version that served before the change.
 func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) {
 	if v := Find(history, ms.Status.Version); v != nil && (!v.has(&ms.Spec.MicroserviceVersion) || isReturning(ms)) {
@@ -170,8 +177,7 @@ func lastServed(ms *v1alpha1.Microservice, history []Version) (*Version, error) 
 		v, outcome := &history[i], recordOf(ms, history[i].Number).Outcome
 		switch {
 		case slices.ContainsFunc(rejected, func(r *Version) bool { return r.has(&v.Spec) }):
-		case outcome == v1alpha1.OutcomeFailed, outcome == v1alpha1.OutcomeAborted, outcome == v1alpha1.OutcomeRolledBack,
-			v.Number == ms.Spec.RolledBackFrom:
+		case outcome == v1alpha1.OutcomeFailed, outcome == v1alpha1.OutcomeRolledBack, v.Number == ms.Spec.RolledBackFrom:
 			rejected = append(rejected, v)
 		case outcome == v1alpha1.OutcomeServed:
 			return v, nil

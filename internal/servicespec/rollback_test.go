@@ -48,6 +48,7 @@ func TestRollbackChoosesTheLastVersionThatServed(t *testing.T) {
 		"after a broken image":            {"a b c", "Served Superseded Served", "c", 3, 0, false, "chose 1"},
 		"during a rollout":                {"a b c", "Served Served RollingOut", "c", 2, 0, true, "chose 2"},
 		"after an abort":                  {"a b c", "Served Served Aborted", "b", 2, 0, true, "chose 1"},
+		"after an undone rollback":        {"a b c b", "Served Served Served Aborted", "c", 3, 0, true, "chose 2"},
 		"a copy has failed":               {"a b a", "Served Served Failed", "b", 2, 0, true, "no earlier version"},
 		"the first version":               {"a", "Served", "a", 1, 0, true, "no earlier version"},
 		"a named version":                 {"a b c", "Served Failed Served", "c", 3, 2, true, "chose 2"},

@@ -68,7 +68,7 @@ func Records(ms *v1alpha1.Microservice) []v1alpha1.MicroserviceRecord {
 	}
 	if t := s.Rollout; t != nil && t.Version > s.Version {
 		record := v1alpha1.MicroserviceRecord{Version: t.Version, Outcome: v1alpha1.OutcomeRollingOut, Message: t.Failed}
-		if t.Failed != "" {
+		if HasFailed(t) {
 			record.Outcome = v1alpha1.OutcomeFailed
 		}
 		records = append(records, record)

@@ -61,7 +61,7 @@ func splitsTraffic(ms *v1alpha1.Microservice) bool {
 func revisionOf(ms *v1alpha1.Microservice) string {
 	trial := cmp.Or(ms.Status.Rollout, &v1alpha1.MicroserviceTrial{})
 	// Marshal does not fail for these types.
-	text, _ := json.Marshal([]any{ms.UID, &ms.Spec.MicroserviceVersion, ms.Status.Version, trial.Version, trial.Failed != ""})
+	text, _ := json.Marshal([]any{ms.UID, &ms.Spec.MicroserviceVersion, ms.Status.Version, trial.Version, servicespec.HasFailed(trial)})
 	digest := sha256.Sum256(text)
 	return hex.EncodeToString(digest[:8])
 }

@@ -440,7 +440,7 @@ func TestRollbackUndoesAnUnfinishedRollback(t *testing.T) {
 	_, err := w.user.Rollback(t.Context(), w.service(), 2)
 	w.must(err)
 	w.reconcile()
-	if v, err := w.user.Rollback(t.Context(), w.service(), 0); err != nil || v.Number != 3 || v.Outcome != "Served" {
+	if v, err := w.user.Rollback(t.Context(), w.service(), 0); err != nil || v.Number != 3 || v.Outcome != "Served" || v.Warning == "" {
 		t.Errorf("the rollback chose %+v (%v)", v, err)
 	}
 }

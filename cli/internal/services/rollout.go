@@ -30,6 +30,9 @@ of pods, the queue and the hosts do not change. "muster service status" lists th
 			if err != nil {
 				return err
 			}
+			if v.Warning != "" {
+				conn.Note.Printf("%s", v.Warning)
+			}
 			fmt.Fprintf(cmd.OutOrStdout(), "service %s is rolling back to version %d, %s\n", args[0], v.Number, v.Image)
 			return wait.run(cmd, conn, args[0])
 		},

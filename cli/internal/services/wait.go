@@ -65,7 +65,11 @@ func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out 
 		case err != nil:
 			return err
 		case done && isStopped(ms):
-			fmt.Fprintf(out, "service %s has no pods; version %d starts when you scale it up\n", name, ms.Status.Version)
+			version := ms.Status.Version
+			if servicespec.PhaseOf(ms.Status.Rollout) == v1alpha1.RolloutStarting {
+				version = ms.Status.Rollout.Version
+			}
+			fmt.Fprintf(out, "service %s has no pods, so nothing was tested; version %d starts when you scale it up\n", name, version)
 			return nil
 		case done:
 			fmt.Fprintf(out, "service %s serves version %d%s\n", name, ms.Status.Version, addressSuffix(&ms.Status))
@@ -121,14 +125,7 @@ func canaryDuration(ms *v1alpha1.Microservice) time.Duration {
 	if r == nil {
 		return 0
 	}
-	each, steps := time.Minute, 3
-	if r.Interval != nil {
-		each = r.Interval.Duration
-	}
-	if len(r.Steps) > 0 {
-		steps = len(r.Steps) + 1
-	}
-	return time.Duration(steps) * each
+	return time.Duration(len(servicespec.Steps(r, true))) * servicespec.Interval(r)
 }
 
 // isDeployed reports whether a service matches its spec, and otherwise returns the reason. It returns an error if the
@@ -148,6 +145,8 @@ func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why 
 				ms.Name, c.Message, ms.Name, ms.Namespace)
 		}
 		pods = v1alpha1.MicroserviceAvailable
+	} else if c != nil && c.Reason == servicespec.ReasonScaledToZero {
+		pods = v1alpha1.MicroserviceAvailable
 	}
 	if c := meta.FindStatusCondition(s.Conditions, v1alpha1.MicroserviceReachable); c != nil && c.Reason == "RouteNotAcknowledged" {
 		return false, c.Message, nil
@@ -163,7 +162,7 @@ func isDeployed(ms *v1alpha1.Microservice, ignoresFailure bool) (done bool, why 
 // hasFailedCanary reports whether the latest version has failed as a canary, and no retry is pending.
 func hasFailedCanary(ms *v1alpha1.Microservice) bool {
 	trial := ms.Status.Rollout
-	return trial != nil && trial.Failed != "" && !servicespec.IsRetrying(ms, trial)
+	return servicespec.HasFailed(trial) && !servicespec.IsRetrying(ms, trial)
 }
 
 // refusalOf returns an error if the operator has rejected the current spec of a service.

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/servicespec"
 )
 
 // Event is a Kubernetes event to record.
@@ -19,10 +20,9 @@ func Events(before, now *v1alpha1.MicroserviceStatus) []Event {
 	if c := newlyFalse(before, now, v1alpha1.MicroserviceAccepted); c != nil && c.Reason != ReasonWaiting {
 		events = append(events, Event{corev1.EventTypeWarning, "MicroserviceRefused", c.Message})
 	}
-	if t := now.Rollout; t != nil && t.Failed != "" &&
-		(before.Rollout == nil || before.Rollout.Version != t.Version || before.Rollout.Failed == "") {
+	if t := now.Rollout; servicespec.HasFailed(t) && (!servicespec.HasFailed(before.Rollout) || before.Rollout.Version != t.Version) {
 		events = append(events, Event{
-			corev1.EventTypeWarning, "MicroserviceTakenBack", fmt.Sprintf("version %d was rolled back: %s", t.Version, t.Failed),
+			corev1.EventTypeWarning, "MicroserviceTakenBack", fmt.Sprintf("version %d was rolled back: %s", t.Version, describeFailure(t)),
 		})
 	} else if c := newlyFalse(before, now, v1alpha1.MicroserviceUpToDate); c != nil && (t == nil || t.Held != "") &&
 		c.Reason != startingReason {
@@ -33,7 +33,7 @@ func Events(before, now *v1alpha1.MicroserviceStatus) []Event {
 	}
 	if now.Version != before.Version {
 		state := "is serving"
-		if c := meta.FindStatusCondition(now.Conditions, v1alpha1.MicroserviceAvailable); c != nil && c.Reason == scaledToZeroReason {
+		if c := meta.FindStatusCondition(now.Conditions, v1alpha1.MicroserviceAvailable); c != nil && c.Reason == servicespec.ReasonScaledToZero {
 			state = "starts when you scale the service up"
 		}
 		events = append(events, Event{corev1.EventTypeNormal, "MicroserviceUpdated", fmt.Sprintf("version %d %s", now.Version, state)})

@@ -73,9 +73,7 @@ func hasServed(ms *v1alpha1.Microservice, version int64) bool {
 // is at least one pod.
 func updateLatest(r *v1alpha1.MicroserviceRecord, c *RolloutPlan, isComplete bool) {
 	switch {
-	case c.Trial != nil && r.Outcome == v1alpha1.OutcomeFailed && c.Trial.Failed == failedBefore+r.Message:
-		return
-	case c.Trial != nil && c.Trial.Failed != "":
+	case servicespec.HasFailed(c.Trial):
 		r.Outcome, r.Message, r.EarlierFailure = v1alpha1.OutcomeFailed, c.Trial.Failed, ""
 		return
 	case c.Trial == nil && r.Outcome == v1alpha1.OutcomeFailed:
@@ -98,8 +96,14 @@ func updateLatest(r *v1alpha1.MicroserviceRecord, c *RolloutPlan, isComplete boo
 // untested version for the serving version, or send requests to a failed version again.
 func Decision(ms *v1alpha1.Microservice, c *RolloutPlan, now time.Time) *v1alpha1.MicroserviceStatus {
 	before := ms.Status.Rollout
-	if c.Trial == nil || before != nil && before.Version == c.Trial.Version && before.Failed == c.Trial.Failed &&
-		hasPassed(before) == hasPassed(c.Trial) {
+	if c.Trial == nil {
+		return nil
+	}
+	inSteps := func(t *v1alpha1.MicroserviceTrial) bool {
+		return slices.Contains([]v1alpha1.RolloutPhase{v1alpha1.RolloutStarting, v1alpha1.RolloutTesting}, servicespec.PhaseOf(t))
+	}
+	isUndecided := inSteps(before) && inSteps(c.Trial)
+	if (isUndecided || servicespec.PhaseOf(before) == c.Trial.Phase) && before.Version == c.Trial.Version {
 		return nil
 	}
 	status := ms.Status.DeepCopy()

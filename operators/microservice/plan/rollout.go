@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -33,15 +32,12 @@ type RolloutPlan struct {
 }
 
 const (
-	// fullWeight is the weight of all requests, in percent.
-	fullWeight = 100
+	fullWeight = servicespec.FullWeight
 	// canaryPollInterval is how often pods are checked during a rollout, because some failures are timeouts.
 	canaryPollInterval = 10 * time.Second
 	// checkDelay is how long a canary runs before its check is evaluated within a step. A ratio of the first few requests
 	// would fail on a single error.
 	checkDelay = 30 * time.Second
-	// failedBefore precedes the reason of a version that fails because its spec has failed in an earlier rollout.
-	failedBefore = "the same spec failed before: "
 )
 
 // PlanRollout returns the versions that a Microservice should run now, and advances the rollout of the latest version. ask
@@ -67,7 +63,7 @@ func PlanRollout(
 		ms: ms, latest: latest, from: &history[from], seen: seen, now: now.Truncate(time.Second), trial: trial, check: check, ask: ask,
 		splits: seen.HasRoutes && gatewayOf(ms, o) != nil && len(ms.Spec.Hosts) > 0,
 	}
-	if trial.Failed != "" && !t.retry() {
+	if trial.Phase = servicespec.PhaseOf(trial); trial.Phase == v1alpha1.RolloutFailed && !t.retry() {
 		return &RolloutPlan{Serving: t.from, Trial: trial}, nil
 	}
 	if err != nil {
@@ -83,21 +79,23 @@ func PlanRollout(
 func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen *Observed) *v1alpha1.MicroserviceTrial {
 	serving, rollout, before := Serving(seen.Deployment), ms.Spec.Rollout, ms.Status.Rollout
 	continues := before != nil && before.Version == latest.Number
+	servesAll := continues && before.Weight == fullWeight && weightOf(seen.Route, NextName(ms.Name)) == fullWeight
+	hasNoPods := serving == 0 || seen.Deployment.Status.AvailableReplicas == 0
 	failure := servicespec.FailureOf(ms, history, &latest.Spec)
 	switch {
-	case continues && isPromoted(ms, latest) && before.Weight == fullWeight && weightOf(seen.Route, NextName(ms.Name)) == fullWeight:
+	case servesAll && isPromoted(ms, latest):
 		passed := before.DeepCopy() // The requests must not return to the old version while its pods are replaced.
-		passed.Since, passed.Held = nil, ""
+		passed.Phase, passed.Since, passed.Held = v1alpha1.RolloutPassed, nil, ""
 		return passed
 	case isWayBack(ms, latest, serving):
 		return nil
-	case continues && before.Failed != "": // The version stays rolled back, even if spec.rollout is removed.
+	case continues && servicespec.HasFailed(before): // The version stays rolled back, even if spec.rollout is removed.
 		return before.DeepCopy()
 	case failure != "":
 		return failedTrial(ms, latest.Number, serving, failure)
 	case rollout == nil:
 		return nil
-	case ms.Status.Version == 0 && (serving == 0 || seen.Deployment.Status.AvailableReplicas == 0):
+	case ms.Status.Version == 0 && hasNoPods:
 		return nil // The previous version never worked, and its pods may use the queue's whole quota.
 	case continues:
 		return before.DeepCopy()
@@ -110,7 +108,7 @@ func trialOf(ms *v1alpha1.Microservice, latest *Version, history []Version, seen
 }
 
 func newTrial(r *v1alpha1.MicroserviceRollout, version, from int64) *v1alpha1.MicroserviceTrial {
-	return &v1alpha1.MicroserviceTrial{Version: version, From: from, Advance: r.Advance, Retry: r.Retry}
+	return &v1alpha1.MicroserviceTrial{Version: version, From: from, Phase: v1alpha1.RolloutStarting, Advance: r.Advance, Retry: r.Retry}
 }
 
 // failedTrial returns the rollout state of a version whose spec has failed in an earlier rollout.
@@ -120,7 +118,7 @@ func failedTrial(ms *v1alpha1.Microservice, version, serving int64, failure stri
 		from = before.From
 	}
 	trial := newTrial(cmp.Or(ms.Spec.Rollout, &v1alpha1.MicroserviceRollout{}), version, from)
-	trial.Failed = failedBefore + strings.TrimPrefix(failure, failedBefore)
+	trial.Phase, trial.FailureCode, trial.Failed = v1alpha1.RolloutFailed, v1alpha1.RolloutFailedBefore, failure
 	if trial.Retry > 0 && servicespec.IsRestoredByRetry(ms, version) {
 		trial.Retry-- // The retry is still to be processed.
 	}
@@ -130,19 +128,13 @@ func failedTrial(ms *v1alpha1.Microservice, version, serving int64, failure stri
 // isWayBack reports whether the user has asked for the latest version without canary steps, by a promotion or by a
 // return to the version that served before.
 func isWayBack(ms *v1alpha1.Microservice, latest *Version, serving int64) bool {
-	return isPromoted(ms, latest) ||
-		ms.Status.Rollout != nil && ms.Status.Rollout.From == latest.Number ||
-		ms.Status.Version == latest.Number && serving != latest.Number
+	isBaseline := ms.Status.Rollout != nil && ms.Status.Rollout.From == latest.Number
+	servedLast := ms.Status.Version == latest.Number && serving != latest.Number
+	return isPromoted(ms, latest) || isBaseline || servedLast
 }
 
 func isPromoted(ms *v1alpha1.Microservice, v *Version) bool {
 	return ms.Spec.Rollout != nil && ms.Spec.Rollout.Promote == v.Number
-}
-
-// hasPassed reports whether a canary has passed its last step. Only the end of that step leaves the full weight without
-// a step in progress.
-func hasPassed(trial *v1alpha1.MicroserviceTrial) bool {
-	return trial.Weight == fullWeight && trial.Since == nil
 }
 
 // isAccepted reports whether the current generation of the spec has been applied before.
@@ -171,6 +163,11 @@ type canary struct {
 	check        *metricCheck
 	ask          func(query string) Answer
 	note         string
+}
+
+// on moves the rollout to the phase that follows a trigger.
+func (t *canary) on(trigger servicespec.Trigger) {
+	t.trial.Phase, _ = servicespec.Next(t.trial, trigger)
 }
 
 // retry restarts a failed rollout if the user has asked for that, and reports whether it did. The restart waits until
@@ -210,13 +207,17 @@ func (t *canary) advance() *RolloutPlan {
 		return &RolloutPlan{Serving: t.from, Trial: trial, After: canaryPollInterval}
 	}
 	if why := t.failure(); why != "" && !isPromoted(t.ms, t.latest) {
-		return t.rollBack(why)
+		return t.rollBack(v1alpha1.RolloutPodsFailed, why)
 	}
-	if hasPassed(trial) {
+	if trial.Phase == v1alpha1.RolloutPassed {
 		if verdict, why := t.evaluate(false, false); verdict == failed && !isPromoted(t.ms, t.latest) {
-			return t.rollBack(why)
+			return t.rollBack(v1alpha1.RolloutCheckFailed, why)
 		}
 		return t.handOver()
+	}
+	if Replicas(t.ms) == 0 { // The steps begin again when the service has pods.
+		*trial = *newTrial(rollout, trial.Version, trial.From)
+		return &RolloutPlan{Serving: t.from, Trial: trial}
 	}
 	isReady := t.isReady()
 	if isReady {
@@ -234,7 +235,7 @@ func (t *canary) advance() *RolloutPlan {
 	verdict, why := t.evaluate(hasEnded, isSkipped)
 	switch {
 	case verdict == failed:
-		return t.rollBack(why)
+		return t.rollBack(v1alpha1.RolloutCheckFailed, why)
 	case !hasEnded && canEnd && !rollout.Paused:
 		return t.course(min(t.left(), canaryPollInterval))
 	case !hasEnded:
@@ -255,6 +256,7 @@ func (t *canary) advance() *RolloutPlan {
 func (t *canary) beginStep() {
 	rollout, trial := t.ms.Spec.Rollout, t.trial
 	weight, isNew := t.weight(), trial.Since == nil
+	t.on(servicespec.PodsReady)
 	if rollout.Paused && trial.Step == 0 && trial.Weight == 0 && weight > 0 { // The rollout is paused before its first request.
 		if rollout.Advance > trial.Advance {
 			trial.Advance++
@@ -280,9 +282,11 @@ func (t *canary) endStep() *RolloutPlan {
 	}
 	t.trial.Step++
 	t.trial.Since, t.trial.Held = nil, ""
-	if hasPassed(t.trial) {
+	if t.trial.Weight == fullWeight {
+		t.on(servicespec.LastStepEnded)
 		return t.handOver()
 	}
+	t.on(servicespec.StepEnded)
 	return t.course(time.Second)
 }
 
@@ -384,8 +388,9 @@ func (t *canary) course(after time.Duration) *RolloutPlan {
 	return c
 }
 
-func (t *canary) rollBack(why string) *RolloutPlan {
-	t.trial.Failed, t.trial.Weight, t.trial.Since, t.trial.Held = why, 0, nil, ""
+func (t *canary) rollBack(code v1alpha1.RolloutFailure, why string) *RolloutPlan {
+	t.on(servicespec.CanaryFailed)
+	t.trial.FailureCode, t.trial.Failed, t.trial.Weight, t.trial.Since, t.trial.Held = code, why, 0, nil, ""
 	t.trial.JudgedBy = t.check.criteria()
 	return &RolloutPlan{Serving: t.from, Trial: t.trial}
 }

@@ -307,6 +307,7 @@ func TestALastStepOfAnEarlierReleaseFinishes(t *testing.T) {
 		s := newStage(t, withCheck)
 		s.reachLastStep()
 		s.seen.Deployment.Spec.Template = template(s.ms, &s.history[1], stable, options)
+		s.ms.Status.Rollout.Phase = ""
 		if s.ms.Status.Rollout.Weight, s.asked = weight, nil; weight < fullWeight {
 			s.ms.Status.Rollout.Since = nil
 		} else {
@@ -424,10 +425,14 @@ func TestNothingServesAtZeroReplicas(t *testing.T) {
 		t.Errorf("got the message %q", got)
 	}
 
+	if got := s.rolls("shop:4"); got != "v1" || !strings.Contains(s.ms.Status.Message, "starts as a canary when you scale") {
+		t.Errorf("got %s, and the message %q", got, s.ms.Status.Message)
+	}
+
 	before := s.ms.Status.DeepCopy()
 	s.ms.Spec.Rollout = nil
 	s.rolls("shop:3")
-	if events := Events(before, &s.ms.Status); len(events) != 1 || events[0].Message != "version 3 starts when you scale the service up" {
+	if events := Events(before, &s.ms.Status); len(events) != 1 || events[0].Message != "version 4 starts when you scale the service up" {
 		t.Errorf("got the events %v", events)
 	}
 }

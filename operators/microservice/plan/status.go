@@ -110,7 +110,8 @@ func Refused(ms *v1alpha1.Microservice, reason, why string) v1alpha1.Microservic
 
 // WithdrawCanary updates the status of a refused Microservice whose route no longer sends requests to the canary.
 func WithdrawCanary(refused *v1alpha1.MicroserviceStatus) {
-	if t := refused.Rollout; t != nil && t.Failed == "" {
+	if t := refused.Rollout; t != nil && !servicespec.HasFailed(t) {
+		t.Phase, _ = servicespec.Next(t, servicespec.SpecRefused)
 		t.Weight, t.Held = 0, ""
 		meta.SetStatusCondition(&refused.Conditions, metav1.Condition{
 			Type: v1alpha1.MicroserviceUpToDate, Status: metav1.ConditionFalse, Reason: "Trying",
@@ -180,15 +181,10 @@ func (s *status) firstProblem() string {
 	return ""
 }
 
-// scaledToZeroReason is the reason of the Available condition of a service that should have no pods.
-const scaledToZeroReason = "ScaledToZero"
-
 func available(ready, wanted int32, seen *Observed) finding {
 	switch {
-	case wanted == 0 && seen.Next != nil:
-		return yes(scaledToZeroReason, "spec.replicas is 0, but the canary keeps one pod until its rollout ends")
 	case wanted == 0:
-		return yes(scaledToZeroReason, "no pods are running, because spec.replicas is 0")
+		return yes(servicespec.ReasonScaledToZero, "no pods are running, because spec.replicas is 0")
 	case ready >= wanted:
 		return yes("Ready", count(ready, wanted)+" ready")
 	}
@@ -221,16 +217,19 @@ func canaryFinding(ms *v1alpha1.Microservice, c *RolloutPlan, seen *Observed) fi
 	t := c.Trial
 	pods := seen.only(next, t.Version)
 	reason, why := whyNotProven(pods, t.Version)
+	isHeldBack := t.Phase != v1alpha1.RolloutFailed && c.Next == nil && c.Serving.Number != t.Version
 	switch {
-	case servicespec.IsRetrying(ms, t), t.Failed == "" && c.Next == nil && c.Serving.Number != t.Version:
+	case isHeldBack && Replicas(ms) == 0:
+		return no(servicespec.ReasonScaledToZero, fmt.Sprintf("version %d starts as a canary when you scale the service up", t.Version))
+	case isHeldBack, servicespec.IsRetrying(ms, t):
 		return no(startingReason, fmt.Sprintf("version %d starts when the pods of the previous canary are removed", t.Version))
-	case t.Failed != "" && Replicas(ms) == 0:
+	case t.Phase == v1alpha1.RolloutFailed && Replicas(ms) == 0:
 		return no(servicespec.ReasonRolledBack, fmt.Sprintf("version %d was rolled back, %s: %s. Version %d starts when you scale the service up",
-			t.Version, afterFailure(ms, t, seen), t.Failed, t.From))
-	case t.Failed != "":
+			t.Version, afterFailure(ms, t, seen), describeFailure(t), t.From))
+	case t.Phase == v1alpha1.RolloutFailed:
 		return no(servicespec.ReasonRolledBack, fmt.Sprintf("version %d was rolled back, %s: %s. Fix the new version, "+
-			"retry it, or promote it to serve it anyway", t.Version, afterFailure(ms, t, seen), t.Failed))
-	case hasPassed(t):
+			"retry it, or promote it to serve it anyway", t.Version, afterFailure(ms, t, seen), describeFailure(t)))
+	case t.Phase == v1alpha1.RolloutPassed:
 		f := current(ms, c.Serving, Replicas(ms), seen)
 		if !hasReadyPod(pods) {
 			return no(f.reason, "the canary has passed, but has no ready pods while the old pods are replaced; "+f.message)
@@ -244,13 +243,13 @@ func canaryFinding(ms *v1alpha1.Microservice, c *RolloutPlan, seen *Observed) fi
 		return no(ReasonWaiting, fmt.Sprintf("version %d stays at %d %% of the requests, because %s. The rollout continues when the check "+
 			"passes. To continue without the check, run: muster service promote %s --step -n %s",
 			t.Version, t.Weight, t.Held, ms.Name, ms.Namespace))
-	case t.Since != nil && ms.Spec.Rollout.Paused && t.Weight > 0:
+	case t.Phase == v1alpha1.RolloutTesting && ms.Spec.Rollout.Paused && t.Weight > 0:
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, and the rollout is paused. It is evaluated by %s",
 			t.Version, t.Weight, t.JudgedBy))
-	case t.Since != nil && t.Weight == 0:
+	case t.Phase == v1alpha1.RolloutTesting && t.Weight == 0:
 		return no("Trying",
 			fmt.Sprintf("version %d is available at its own URL, and gets no other requests. It is evaluated by %s", t.Version, t.JudgedBy))
-	case t.Since != nil:
+	case t.Phase == v1alpha1.RolloutTesting:
 		return no("Trying", fmt.Sprintf("version %d gets %d %% of the requests, evaluated by %s", t.Version, t.Weight, t.JudgedBy))
 	case c.Serving.Number == t.Version:
 		return current(ms, c.Serving, Replicas(ms), seen)
@@ -258,10 +257,15 @@ func canaryFinding(ms *v1alpha1.Microservice, c *RolloutPlan, seen *Observed) fi
 		return no(reason, fmt.Sprintf("version %d gets %d %% of the requests while the pods for the next step start: %s",
 			t.Version, t.Weight, why))
 	}
-	if Replicas(ms) == 0 {
-		return no(reason, fmt.Sprintf("version %d is starting as a canary, and version %d is scaled to zero: %s", t.Version, t.From, why))
-	}
 	return no(reason, fmt.Sprintf("version %d is starting alongside version %d: %s", t.Version, t.From, why))
+}
+
+// describeFailure returns why a canary was rolled back.
+func describeFailure(t *v1alpha1.MicroserviceTrial) string {
+	if t.FailureCode == v1alpha1.RolloutFailedBefore {
+		return "the same spec failed before: " + t.Failed
+	}
+	return t.Failed
 }
 
 // afterFailure describes which version receives the requests after a canary has failed.

@@ -2386,6 +2386,11 @@ spec:
                       Failed is the reason why the new version was rolled back. The version gets no requests until you retry or
                       promote it.
                     type: string
+                  failureCode:
+                    description: |-
+                      FailureCode is PodsFailed, CheckFailed or FailedBefore in the phase Failed. It is unset if an earlier release of Muster
+                      rolled the version back.
+                    type: string
                   from:
                     description: From is the number of the previous version, which
                       is restored if the new version fails.
@@ -2398,6 +2403,9 @@ spec:
                   judgedBy:
                     description: JudgedBy describes the checks that evaluate the new
                       version.
+                    type: string
+                  phase:
+                    description: Phase is Starting, Testing, Passed or Failed.
                     type: string
                   retry:
                     description: Retry is the value of spec.rollout.retry that the
