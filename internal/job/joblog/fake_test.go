@@ -30,6 +30,8 @@ type fakeCluster struct {
 	pods    []*fakePod
 	rng     *rand.Rand
 	noStore bool
+	// keepsFiles turns off rotations and deletions in generated jobs.
+	keepsFiles bool
 	// noCollector keeps the store empty.
 	noCollector bool
 	// storeFailures is the number of searches that fail after their first line.
@@ -102,6 +104,11 @@ func (p *fakePod) current() *fakeRun { return p.runs[len(p.runs)-1] }
 func (p *fakePod) stop()             { p.cluster.do(func() { p.current().state.FinishedAt = seconds() }) }
 func (p *fakePod) rotate()           { p.cluster.do(func() { p.current().file = &[]Line{} }) }
 func (p *fakePod) delete()           { p.cluster.do(func() { p.gone = true }) }
+
+// hasDiscarded reports whether the node has stopped serving any line.
+func (p *fakePod) hasDiscarded() bool {
+	return p.gone || len(p.runs) > 2 || slices.ContainsFunc(p.runs, func(r *fakeRun) bool { return len(*r.file) < r.lines })
+}
 
 func (p *fakePod) add(l Line) {
 	p.cluster.do(func() {

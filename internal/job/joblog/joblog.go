@@ -66,6 +66,8 @@ type Line struct {
 	Level   Level     `json:"level,omitempty" enum:"warning,error" doc:"The level that the text names, if it is one of these."`
 	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
 	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
+
+	AfterPartial bool `json:"afterPartial,omitempty" doc:"True if the previous line of the pod is partial, and this line is not its next part."`
 }
 
 // Code identifies the cause of a Message.

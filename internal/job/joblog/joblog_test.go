@@ -41,7 +41,7 @@ func (p *fakePod) live(rng *rand.Rand) {
 					p.add(Line{Time: l.Time.Add(-time.Duration(rng.IntN(2)) * time.Microsecond), Text: l.Text + "b"})
 				}
 			}
-			if pause(8 * time.Second); time.Since(rotated) > lateStart && rng.IntN(2) == 0 {
+			if pause(8 * time.Second); time.Since(rotated) > lateStart && rng.IntN(2) == 0 && !p.cluster.keepsFiles {
 				if n++; n%2 == 0 && !p.cluster.noStore {
 					p.rotateWithin(fmt.Sprint(n, "-cut"))
 				} else {
@@ -53,18 +53,18 @@ func (p *fakePod) live(rng *rand.Rand) {
 		p.stop()
 		time.Sleep(10 * time.Second)
 	}
-	if rng.IntN(2) == 0 {
+	if rng.IntN(2) == 0 && !p.cluster.keepsFiles {
 		p.delete()
 	}
 }
 
 // With the store, every line arrives exactly once and in order. Without the store, no line arrives twice, and a missing
-// line is reported.
+// line is reported. A node does not number its lines, so a report can only be ruled out if it has discarded none.
 func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 	reported := 0
 	// In the first two jobs, the kubelet skips a file within a line, because the client is slow. In the third job, a batch
-	// fails while the logs of stopped containers are merged.
-	all := []uint64{152, 1156, 1398}
+	// fails while the logs of stopped containers are merged. In the fourth job, a response breaks silently before the last line.
+	all := []uint64{152, 1156, 1398, 202}
 	for seed := range *seeds {
 		all = append(all, seed)
 	}
@@ -73,6 +73,7 @@ func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, rng := newFakeCluster(seed), rand.New(rand.NewPCG(seed, 1))
 				c.noStore, c.hidden, c.breaks = seed%2 == 1, rng.IntN(2) == 0, rng.Float64()*0.01*float64(rng.IntN(2))
+				c.keepsFiles = seed%8 == 7
 				var pods, job sync.WaitGroup
 				for i := range 3 {
 					pods.Go(func() {
@@ -110,6 +111,8 @@ func TestEveryLineArrivesExactlyOnce(t *testing.T) {
 					switch {
 					case !c.noStore && len(got.Lost) > 0:
 						t.Fatalf("lines are reported as lost: %v", got.Lost)
+					case have == want && !p.hasDiscarded() && slices.ContainsFunc(got.Lost, func(m Message) bool { return m.Pod == p.Name }):
+						t.Errorf("pod %s: all lines arrived, with the reports %v", p.Name, got.Lost)
 					case have == want:
 					case !c.noStore || len(got.Lost)+len(got.Notices) == 0 || !isSubsequence(got.Lines, p):
 						t.Errorf("pod %s: got\n%s\nwant\n%s\nwith the reports %v", p.Name, have, want, got.Lost)
@@ -409,15 +412,32 @@ func TestThePreviousRunOfADeletedPodIsExplained(t *testing.T) {
 	}
 }
 
-func TestAPreviousRunThatTheNodeHasRemovedIsExplained(t *testing.T) {
-	c := newFakeCluster(0)
-	p := c.addPod(0).start()
-	p.stop()
-	p.start().runs[0].file = nil
-	var m *Message
-	if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); !errors.As(err, &m) || m.Code != Rotated ||
-		!strings.Contains(m.Fix, "omit the option previous") {
-		t.Errorf("got %v", err)
+func TestAPreviousRunThatTheNodeHasDiscardedComesFromTheStore(t *testing.T) {
+	for _, isRemoved := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster(0)
+			p := c.addPod(0).start().write("earlier")
+			p.stop()
+			p.start().write("a")
+			time.Sleep(time.Minute)
+			p.rotate()
+			p.write("b", "c").stop()
+			if p.start().write("later"); isRemoved {
+				p.runs[1].file = nil
+			}
+			for want, q := range map[string]Query{"a b c": {Previous: true}, "b c": {Previous: true, Tail: 2}} {
+				time.Sleep(time.Minute)
+				var got client
+				if err := got.read(t.Context(), c.sources(), q); err != nil || texts(got.Lines, "") != want || len(got.Lost) > 0 {
+					t.Errorf("removed %t, %+v: got %+v, %v", isRemoved, q, got.Batch, err)
+				}
+			}
+			c.noStore = true
+			var m *Message
+			if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); isRemoved && (!errors.As(err, &m) || m.Code != Rotated) {
+				t.Errorf("without a store: got %v", err)
+			}
+		})
 	}
 }
 
@@ -440,6 +460,29 @@ func TestTheTextOfALogIsUnchanged(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestARunThatEndsWithinALineIsNotJoinedToTheNextRun(t *testing.T) {
+	for _, noStore := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster(0)
+			c.noStore = noStore
+			p := c.addPod(0).start()
+			p.add(Line{Time: time.Now(), Text: "no line end", Partial: true})
+			p.stop()
+			time.Sleep(time.Minute)
+			p.start().write("next").stop()
+			if c.end(); !noStore {
+				time.Sleep(time.Minute)
+				p.delete()
+			}
+			var got client
+			err := got.read(t.Context(), c.sources(), Query{})
+			if text := string(new(Query).AppendText(nil, got.Lines)); err != nil || text != "no line end\nnext\n" {
+				t.Errorf("without a store %t: got %q, %v", noStore, text, err)
+			}
+		})
+	}
 }
 
 func TestLossesAreReportedWithoutAStore(t *testing.T) {

@@ -47,7 +47,6 @@ func Open(ctx context.Context, from Sources, q Query) (*Reader, error) {
 	if err := r.parseQuery(w); err != nil {
 		return nil, err
 	}
-	r.nodeOnly = from.Store != nil && r.store == nil
 	storeErr := r.openStore(ctx, w)
 	if storeErr != nil {
 		if len(w.Pods) == 0 && (w.isOver() || !r.query.Follow) || q.Cursor != "" || r.storeOnly() {
@@ -91,9 +90,6 @@ func (r *Reader) parseQuery(w *Workload) error {
 		return &Message{Code: InvalidQuery, Text: "a container can be combined only with the sources stdout and stderr"}
 	case q.Source != "":
 		r.container = logsource.Prefix + q.Source
-	}
-	if q.Previous && r.output == nil {
-		r.store = nil
 	}
 	if q.Previous || !q.Until.IsZero() && q.Until.Before(time.Now()) {
 		q.Follow = false
@@ -143,14 +139,15 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 			options.Stream = r.output
 		}
 		_, err := s.oneLine(ctx, options)
+		if r.query.Previous && r.store != nil && !isDenied(err) {
+			return nil
+		}
 		if r.query.Previous && len(r.streams) == 1 && errors.As(err, new(nodeError)) {
-			if r.storeOnly() {
-				return nil
-			}
 			return &Message{Code: Rotated, Fix: r.fix(),
 				Text: fmt.Sprintf("the previous run of pod %s is no longer on its node: %v", s.pod, err)}
 		}
-		if isDenied(err) || !stored && len(r.streams) == 1 && (apierrors.IsNotFound(err) || !r.query.Follow) && err != nil {
+		isOnlySource, isPermanent := !stored && len(r.streams) == 1, apierrors.IsNotFound(err) || !r.query.Follow
+		if isDenied(err) || isOnlySource && isPermanent {
 			return err
 		}
 		return nil
@@ -164,7 +161,7 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 		return &Message{Code: NotStarted, Text: r.whyWaiting(w), Fix: "follow the log to wait for the pod"}
 	case len(w.Pods) > 0:
 		return &Message{Code: NotStarted, Text: w.Name() + " has no log, because it ended before its containers started"}
-	case r.query.Previous && (r.nodeOnly || r.store != nil):
+	case r.query.Previous && r.store != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, so it has no previous run",
 			Fix: "omit the option previous to read all runs from the log store"}
 	case r.store != nil:

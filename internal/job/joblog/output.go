@@ -68,7 +68,7 @@ func (s *stream) catchUp(ctx context.Context, w *Workload, run *run) (newest, wa
 		return newest, wanted, err
 	}
 	// The node reports an error in the response if it has removed the file of an earlier run.
-	if wanted, err = s.lastLineTime(ctx, run, newest); err != nil && (run.running || !errors.As(err, new(nodeError))) {
+	if wanted, err = s.lastLineTime(ctx, run, newest); err != nil && !run.isRemoved(err) {
 		return newest, wanted, err
 	}
 	settled := time.Now().Add(storeLag)
@@ -101,5 +101,13 @@ func (s *stream) lastLineTime(ctx context.Context, run *run, since time.Time) (l
 	if in.rest != nil && !run.running { // The collector holds back an unfinished line while the container runs.
 		last = later(last, in.rest.Time)
 	}
-	return last, in.err
+	if in.err != nil && !errors.As(in.err, new(nodeError)) { // A timestamp that is cut off looks like an error of the node.
+		return last, in.err
+	}
+	// The API server ends its response normally even if its connection to the node breaks.
+	end, err := s.oneLine(ctx, &corev1.PodLogOptions{Previous: run.previous, TailLines: new(int64(1))})
+	if end != nil && !end.Partial && end.Time.After(since) {
+		last = later(last, end.Time)
+	}
+	return last, err
 }

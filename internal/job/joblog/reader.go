@@ -34,8 +34,6 @@ type Reader struct {
 	opened    time.Time
 	// output is the option that selects stdout or stderr, or nil.
 	output *string
-	// nodeOnly reports whether a store exists, but cannot serve the query.
-	nodeOnly bool
 
 	// The remaining fields belong to the goroutine that calls Read.
 	role, container string
@@ -100,9 +98,6 @@ func (r *Reader) reportVanished() {
 
 // fix returns the advice for lost lines.
 func (r *Reader) fix() string {
-	if r.nodeOnly {
-		return "to include the lines in the log store, omit the option previous"
-	}
 	if r.store != nil {
 		return "ask an administrator to check the log store and its collectors"
 	}

@@ -19,10 +19,9 @@ const lateStart = 10 * time.Second
 // loss is reported if the program writes fast enough to have filled a file during the silence. Otherwise, a long silence
 // only causes a note, because many programs start silently.
 func (s *stream) checkStart(ctx context.Context, run *run, begins time.Time, isEmpty, live bool) {
-	const precision = 2 * time.Second // The start time is truncated to seconds.
 	silence := begins.Sub(run.started)
 	// The start time of a container that never started is unset or the Unix epoch.
-	if run.started.Unix() <= 0 || silence <= precision || !begins.After(s.query.Since) {
+	if run.started.Unix() <= 0 || silence <= statusPrecision || !begins.After(s.query.Since) {
 		return
 	}
 	m := &Message{Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("the node has no lines from the first %s of pod %s",

@@ -7,9 +7,6 @@ import (
 	"slices"
 	"time"
 	"unicode/utf8"
-
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
 const (
@@ -71,6 +68,8 @@ type stream struct {
 	// lastEnd is the last line of the previous response, and unterminated is the text that followed that line.
 	lastEnd      Line
 	unterminated *Line
+	// partialAt is the time of the last line that was passed on, if it had no line end.
+	partialAt time.Time
 	// polled is the time up to which a followed output has been read from the store, and outage reports whether the last
 	// poll failed.
 	polled time.Time
@@ -108,7 +107,7 @@ func (s *stream) nextRun(w *Workload) *run {
 
 // isPast reports whether a run ended before the position, or before the selected time.
 func (s *stream) isPast(run *run) bool {
-	return run.previous && later(s.pos.at(), s.query.Since).After(run.finished.Add(2*time.Second))
+	return run.previous && later(s.pos.at(), s.query.Since).After(run.finished.Add(statusPrecision))
 }
 
 // hasWork reports whether the stream has lines to read, or an end to report.
@@ -179,15 +178,12 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 
 // patience returns how long a run that makes no progress is tried again after an error, which may be nil.
 func (s *stream) patience(run *run, err error) time.Duration {
-	isRemoved := !run.running && errors.As(err, new(nodeError))
-	if s.query.Follow && !isRemoved || err == nil || errors.Is(err, errStale) {
+	mayRecover := s.query.Follow && !run.isRemoved(err)
+	if mayRecover || err == nil || errors.Is(err, errStale) {
 		return time.Minute
 	}
 	return 3 * time.Second
 }
-
-// errStale means that the node serves another run or file than expected.
-var errStale = errors.New("the log changed while it was opened")
 
 // readRun makes one attempt to read a run from the position on, and reports whether it has reached the end.
 func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) (done bool, err error) {
@@ -198,16 +194,16 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 		s.checkEarlierRuns(run)
 	}
 	first, err := s.firstLine(ctx, run.previous)
-	if err == nil && first != nil {
-		err = s.checkIdentity(ctx, w, run, first)
+	g := s.gapBefore(run, first)
+	if err == nil {
+		err = s.identify(ctx, w.pod(s.pod), g)
 	}
 	if err != nil {
 		return false, err
 	}
-	from := later(s.pos.at(), s.query.Since)
 	switch {
-	case first == nil || first.Time.After(from):
-		if err := s.bridge(ctx, w, run, first, live); err != nil || first == nil || s.passed {
+	case g.exists():
+		if err := s.bridge(ctx, w, g, live); err != nil || first == nil || s.passed {
 			return err == nil && (!live || s.passed), err
 		}
 		if !s.pos.at().Equal(first.Time) { // The position can already be past the rest of a line.
@@ -215,127 +211,9 @@ func (s *stream) readRun(ctx context.Context, w *Workload, run *run, live bool) 
 		}
 		s.pos.run = run.number
 	case s.pos.time == 0:
-		s.pos = position{time: from.UnixNano(), run: run.number}
+		s.pos = position{time: s.query.Since.UnixNano(), run: run.number}
 	}
 	return s.readFile(ctx, run, first, live)
-}
-
-// checkIdentity returns errStale if the line first belongs to a later run than the given run, which has ended.
-func (s *stream) checkIdentity(ctx context.Context, w *Workload, run *run, first *Line) error {
-	switch pod := w.pod(s.pod); {
-	case !run.finished.IsZero() && first.Time.After(run.finished.Add(2*time.Second)):
-		return errStale
-	case run.previous && !first.Time.Before(run.finished) && !isFinal(pod, s.container): // The times have only whole seconds.
-		return s.confirm(ctx, run)
-	}
-	return nil
-}
-
-// bridge handles the lines between the position and the first line of the node's file, which is nil if the file is
-// empty. It reads these lines from the store, or else reports them as lost.
-func (s *stream) bridge(ctx context.Context, w *Workload, run *run, first *Line, live bool) error {
-	const moment = 3 * pollInterval
-	probed := time.Now()
-	// At the start of a run there is no earlier line, so only the time can show that lines are missing.
-	atStart := s.pos.time == 0 || s.pos.ended && run.number <= s.pos.run+1
-	watched := time.Since(s.sawEmpty) < moment || first == nil && s.idle && time.Since(s.closed) < moment
-	begins := run.finished
-	if first != nil {
-		begins = first.Time
-	} else if run.running {
-		begins = time.Now()
-	}
-	silence := begins.Sub(run.started)
-	// The container may have restarted before its status shows that. The missing lines are then in the previous log.
-	var err error
-	switch pod := w.pod(s.pod); {
-	case first == nil || !first.Time.After(s.pos.at()), !atStart && watched:
-	case !atStart:
-		err = s.confirm(ctx, run)
-	case run.previous || pod.Spec.RestartPolicy == corev1.RestartPolicyNever || isFinal(pod, s.container):
-	case run.number == 0:
-		err = s.confirmFirstRun(ctx, first)
-	case silence >= time.Second && time.Since(begins) < storeLag:
-		err = s.confirm(ctx, run)
-	}
-	if err != nil {
-		return err
-	}
-	complete := watched
-	// Even a file that was empty a moment ago can begin with the rest of a line.
-	if s.store != nil && (!watched || first != nil && !atStart) {
-		expected := !atStart || silence > moment || s.pos.time == 0 && run.number > 0
-		if complete, err = s.fill(ctx, w, run, first, expected); ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if s.awaitsRestart(err, probed) {
-			return err
-		}
-	}
-	switch {
-	case complete, watched:
-	case !atStart, s.store != nil && s.pos.time != 0 && !s.pos.ended:
-		m := &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("lines of pod %s from %s to %s may be missing, "+
-			"because its node no longer has them", s.pod, s.pos.at().Format(time.RFC3339), begins.UTC().Format(time.RFC3339))}
-		if err != nil {
-			m.Code, m.Text = StoreUnavailable, m.Text+" and the log store is unavailable"
-		}
-		s.pos = position{time: max(s.pos.time, begins.UnixNano()), run: run.number}
-		if first == nil && !run.running {
-			s.pos.ended = true
-		}
-		s.push(entry{lost: m})
-	case err != nil && silence > moment:
-		s.push(entry{lost: &Message{Code: StoreUnavailable, Pod: s.pod, Fix: storeUnavailable.Fix,
-			Text: fmt.Sprintf("the first lines of pod %s may be missing, because the log store is unavailable", s.pod)}})
-	default:
-		s.checkStart(ctx, run, begins, first == nil, live)
-	}
-	if s.sawEmpty = (time.Time{}); first == nil {
-		s.sawEmpty = probed
-	}
-	return nil
-}
-
-// awaitsRestart reports whether an attempt to fill a gap in a followed log is repeated, because the store may be
-// restarting. The attempt began at the given time, and returned err.
-func (s *stream) awaitsRestart(err error, began time.Time) bool {
-	const patience = 30 * time.Second
-	if err == nil || !s.query.Follow || s.pos.time == 0 {
-		s.storeFailed = time.Time{}
-		return false
-	}
-	s.storeFailed = earlier(s.storeFailed, began)
-	return time.Since(s.storeFailed) < patience
-}
-
-// confirm returns errStale if the run turns out not to be the run that the node serves.
-func (s *stream) confirm(ctx context.Context, expected *run) error {
-	if err := sleep(ctx, 2*pollInterval); err != nil {
-		return err
-	}
-	w, err := s.observer.get(ctx, pollInterval)
-	if err != nil {
-		return err
-	}
-	if !slices.ContainsFunc(s.runs(w), func(r run) bool { return r.id == expected.id && r.previous == expected.previous }) {
-		return errStale
-	}
-	return nil
-}
-
-// confirmFirstRun returns errStale if the node has a run before the one that begins with the line first. The first restart
-// has no delay, so the times of the lines cannot show it.
-func (s *stream) confirmFirstRun(ctx context.Context, first *Line) error {
-	// While a container waits to restart, its last run is also its previous run.
-	before, err := s.firstLine(ctx, true)
-	if before != nil && before.Time.Before(first.Time) || errors.As(err, new(nodeError)) {
-		return errStale
-	}
-	if apierrors.IsBadRequest(err) { // The container has not restarted.
-		return nil
-	}
-	return err
 }
 
 // drain reads the rest of a stream whose pod has been deleted.
@@ -354,7 +232,8 @@ func (s *stream) drain(ctx context.Context, w *Workload) error {
 		}
 	} else {
 		var settled time.Time
-		if unfinished || s.query.Follow && s.summary != nil && time.Since(s.summary.Last) < storeLag {
+		mayHaveNewLines := s.query.Follow && s.summary != nil && time.Since(s.summary.Last) < storeLag
+		if unfinished || mayHaveNewLines {
 			settled = earlier(time.Now(), w.Finished).Add(storeLag)
 		}
 		switch _, err := s.readRest(ctx, w, settled); {
@@ -383,7 +262,7 @@ func (s *stream) giveUp(ctx context.Context, w *Workload, run *run, cause error)
 			code, cause = StoreUnavailable, errors.New("the log store is unavailable")
 		}
 	}
-	if !run.running && errors.As(cause, new(nodeError)) {
+	if run.isRemoved(cause) {
 		s.push(entry{lost: &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(),
 			Text: fmt.Sprintf("lines from run %d of pod %s may be missing, because its node no longer has that run", run.number+1, s.pod)}})
 		return nil
@@ -411,6 +290,10 @@ func (s *stream) offer(ctx context.Context, l *Line) error {
 	}
 	e := entry{isLine: true, line: *l}
 	e.line.Pod, e.line.Role, e.line.Level = s.pod, s.role, levelOf(l.Text)
+	e.line.AfterPartial = !s.partialAt.IsZero() && !l.Time.Equal(s.partialAt) // The parts of one line have the same time.
+	if s.partialAt = (time.Time{}); l.Partial {
+		s.partialAt = l.Time
+	}
 	if !utf8.ValidString(l.Text) {
 		e.line.Bytes = []byte(l.Text)
 	}

@@ -100,7 +100,8 @@ func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 			break
 		}
 	}
-	if s.store == nil || s.summary == nil && !s.storeOnly() || missing == 0 {
+	mayBeStored := s.summary != nil || s.storeOnly() || s.query.Previous
+	if s.store == nil || !mayBeStored || missing == 0 {
 		return nil
 	}
 	q := s.search(w, until)

@@ -34,8 +34,12 @@ func (q *Query) matcher() func(line string) bool {
 
 // AppendText appends lines in the plain text format. If q selects all pods, each line begins with its time and role.
 func (q *Query) AppendText(to []byte, lines []Line) []byte {
+	endsParts := q.All || q.Text != "" || q.Level != ""
 	for i := range lines {
 		l := &lines[i]
+		if l.AfterPartial && !endsParts {
+			to = append(to, '\n')
+		}
 		if q.All {
 			to = append(append(append(l.Time.AppendFormat(to, "2006-01-02T15:04:05.000000000Z07:00"), ' '), l.Role...), ' ')
 		}
@@ -44,7 +48,7 @@ func (q *Query) AppendText(to []byte, lines []Line) []byte {
 		} else {
 			to = append(to, l.Text...)
 		}
-		if !l.Partial || q.All || q.Text != "" || q.Level != "" {
+		if !l.Partial || endsParts {
 			to = append(to, '\n')
 		}
 	}
