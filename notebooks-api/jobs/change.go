@@ -11,7 +11,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/notebooks-api/auth"
@@ -169,17 +168,12 @@ func (a *API) delete(ctx context.Context, c *Change) error {
 	if err != nil {
 		return err
 	}
-	resource, name := rec.kind.Resource(), o.GetName()
-	options := metav1.DeleteOptions{PropagationPolicy: ptr.To(metav1.DeletePropagationBackground),
-		Preconditions: metav1.NewUIDPreconditions(rec.job.ID)}
-	if version != "" {
+	target, options := rec.kind.Deletion(o)
+	if version != "" && options.Preconditions != nil {
 		options.Preconditions.ResourceVersion = &version
 	}
-	if conn := jobview.ConnectOf(o); conn != nil {
-		resource, _ = meta.UnsafeGuessKindToResource(conn.GroupVersionKind())
-		name, options.Preconditions = conn.Name, nil
-	}
-	err = a.objects.Resource(resource).Namespace(o.GetNamespace()).Delete(ctx, name, options)
+	resource, _ := meta.UnsafeGuessKindToResource(target.GroupVersionKind())
+	err = a.objects.Resource(resource).Namespace(target.Namespace).Delete(ctx, target.Name, options)
 	if apierrors.IsConflict(err) {
 		return preconditionFailed()
 	}

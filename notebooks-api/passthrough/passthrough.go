@@ -114,7 +114,11 @@ func parseResource(path string) (resource string, ok bool) {
 // isAllowed reports whether a path may be proxied.
 func (a *API) isAllowed(path string) bool {
 	resource, ok := parseResource(path)
-	return ok && (resource == "" || a.readable[resource] || resource == "/configmaps" && strings.HasSuffix(path, "/"+defaults.ConfigMap))
+	isPublished := strings.HasSuffix(path, "/"+defaults.ConfigMap) || path == "/api/v1/namespaces/kube-public/configmaps/muster-scheduler"
+	if resource == "/configmaps" {
+		return isPublished
+	}
+	return ok && (resource == "" || a.readable[resource])
 }
 
 func (a *API) serve(c huma.Context) {

@@ -81,6 +81,7 @@ func (s *server) applyQueues() {
 }
 
 func TestTheQueueThatAPodIsBilledTo(t *testing.T) {
+	id := uuid.NewString()
 	for name, c := range map[string]struct{ namespace, pod, want string }{
 		"a permitted queue":              {"team-a", `metadata: {labels: {muster.sh/queue: shared}}`, "shared"},
 		"Volcano's annotation":           {"team-a", `metadata: {annotations: {scheduling.volcano.sh/queue-name: shared}}`, "shared"},
@@ -93,6 +94,8 @@ func TestTheQueueThatAPodIsBilledTo(t *testing.T) {
 		"a PodGroup without a queue":     {"team-a", `metadata: {labels: {muster.sh/queue: shared}, annotations: {scheduling.k8s.io/group-name: plain}}`, "a"},
 		"a PodGroup with a barred queue": {"team-a", `metadata: {annotations: {scheduling.k8s.io/group-name: barred}}`, "a"},
 		"a Kubernetes PodGroup":          {"team-a", `spec: {schedulingGroup: {podGroupName: labeled}}`, "shared"},
+		"the published queue":            {"other", `metadata: {uid: ` + id + `, annotations: {scheduler.muster.sh/charged-to: ` + id + `/b}}`, "b"},
+		"the queue of a copied pod":      {"team-a", `metadata: {annotations: {scheduler.muster.sh/charged-to: other/b, muster.sh/gang-members: "1"}}`, "a"},
 		"a coscheduling PodGroup":        {"team-a", `metadata: {labels: {scheduling.x-k8s.io/pod-group: labeled}}`, "shared"},
 	} {
 		t.Run(name, func(t *testing.T) {

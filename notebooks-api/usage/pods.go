@@ -15,6 +15,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/deviceclaims"
 	"muster.sh/muster/internal/kube/flavors"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -55,7 +56,7 @@ type holder struct {
 	// billing.
 	labels map[string]string
 	naming naming
-	// attributed is set once Queue and Submitter are final.
+	// attributed is set once Queue is final.
 	attributed bool
 
 	// The pod's GPU count is the sum of requestedGPUs and claimedGPUs. See countClaims for inheritedGPUs.
@@ -186,8 +187,8 @@ func (p *Pods) note(h *holder) history.Note {
 	}
 }
 
-// attribute sets the queue and the user of a pod once. Unless force is true, attribute postpones the decision if the
-// pod's job or PodGroup has not been seen yet.
+// attribute sets the user of a pod once, and infers its queue if the scheduler has published none. Unless force is true,
+// attribute postpones the decision if the pod's job or PodGroup has not been seen yet.
 func (p *Pods) attribute(h *holder, force bool) {
 	job, isJob := p.owners(h.Namespace, h.labels)
 	if h.Submitter == "" { // If the pod's job is seen late, the user is still taken from the job.
@@ -282,6 +283,8 @@ func (p *Pods) hold(pod *corev1.Pod) *holder {
 		Pod:  history.Pod{ID: string(pod.UID), Namespace: pod.Namespace, Started: startOf(pod)},
 		name: pod.Name, node: pod.Spec.NodeName, labels: pod.Labels, naming: namingOf(pod),
 	}
+	h.Queue = podcharge.Of(pod)
+	h.attributed = h.Queue != ""
 	p.holding[h.ID] = h
 	if _, known := p.gangs[h.naming.gang]; h.naming.driver && !known {
 		p.gangs[h.naming.gang] = h.naming.own

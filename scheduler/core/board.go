@@ -37,6 +37,7 @@ type Placement struct {
 	Gang  gang.ID
 	Role  string
 	Node  string
+	Queue string
 	Epoch Epoch
 	// Roams is true if the member's scheduling cycle may choose another node that has enough unreserved capacity. Such
 	// members of one gang may take the capacity that is reserved for each other, and then give up their own

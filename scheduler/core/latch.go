@@ -23,9 +23,9 @@ func (m *Machine) releaseMember(mem *member, s *ledger.Slot, epoch Epoch, check 
 // publishPlacement puts a member's placement on the board.
 func (m *Machine) publishPlacement(mem *member, s *ledger.Slot, check []string) {
 	mem.sentTo = s.Node
-	p := &Placement{Gang: s.Gang, Role: s.Role, Node: s.Node, Epoch: mem.epoch, Check: check}
+	g := m.groups[s.Gang]
+	p := &Placement{Gang: s.Gang, Role: s.Role, Node: s.Node, Queue: g.queueName(), Epoch: mem.epoch, Check: check}
 	if mem.roams {
-		g := m.groups[s.Gang]
 		p.Roams, p.Except, p.Within = true, g.vetoedNodes(mem), withLentCapacity(m.book, s, g.withinPool(mem, s, g.nodesWithin(s)))
 		avoided := append(m.holds.PinsAgainst(g.decl.ID).Nodes(), m.bookedNodesFor(g, mem, &s.Shape)...)
 		if g.veto == (gang.Veto{}) { // after kube-scheduler has rejected a node, a node with earlier pod failures might be the only choice left

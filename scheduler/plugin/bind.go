@@ -15,6 +15,8 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/klog/v2"
 	fwk "k8s.io/kube-scheduler/framework"
+
+	"muster.sh/muster/internal/pod/podcharge"
 )
 
 // Bind waits until the pod's gang is ready to be bound (see Latch), and then binds the pod. At this point, the pod has
@@ -35,7 +37,11 @@ func (p *Plugin) Bind(ctx context.Context, state fwk.CycleState, pod *v1.Pod, no
 		now, ok := p.Board.Placement(idOf(pod))
 		return ok && now.Epoch == c.place.Epoch && (now.Node == node || c.place.Roams)
 	}
-	switch err := bind(ctx, p.handle.ClientSet(), first, pod, node, isCurrent, bindBackoff); {
+	binding := &v1.Binding{
+		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID, Annotations: podcharge.Annotations(pod, c.place.Queue)},
+		Target:     v1.ObjectReference{Kind: "Node", Name: node},
+	}
+	switch err := bind(ctx, p.handle.ClientSet(), first, binding, isCurrent, bindBackoff); {
 	case errors.Is(err, errPlacementWithdrawn):
 		return endedBy(staleRefusal(err.Error()))
 	case err != nil:
@@ -59,7 +65,7 @@ const attemptTimeout = 15 * time.Second
 // assigned another node while the API server is unavailable, so isCurrent is checked before every attempt. Each retry
 // waits for a new turn in the queue.
 func bind(
-	ctx context.Context, client kubernetes.Interface, next *bindTurn, pod *v1.Pod, node string, isCurrent func() bool, backoff wait.Backoff,
+	ctx context.Context, client kubernetes.Interface, next *bindTurn, b *v1.Binding, isCurrent func() bool, backoff wait.Backoff,
 ) error {
 	defer func() { next.done() }()
 	var last error
@@ -67,7 +73,7 @@ func bind(
 		if err := next.wait(ctx); err != nil {
 			return false, err
 		}
-		last = attempt(ctx, client, pod, node, isCurrent)
+		last = attempt(ctx, client, b, isCurrent)
 		next.done()
 		if last == nil {
 			return true, nil
@@ -75,7 +81,7 @@ func bind(
 		if !transient(last) {
 			return false, last
 		}
-		klog.FromContext(ctx).V(2).Info("Bind failed and is tried again", "pod", klog.KObj(pod), "node", node, "err", last)
+		klog.FromContext(ctx).V(2).Info("Bind failed and is tried again", "pod", klog.KObj(b), "node", b.Target.Name, "err", last)
 		next = next.turns.join()
 		return false, nil
 	})
@@ -87,28 +93,25 @@ func bind(
 
 // attempt makes one attempt to bind a pod. If the pod's planned placement has changed, attempt only checks whether an
 // earlier attempt succeeded.
-func attempt(ctx context.Context, client kubernetes.Interface, pod *v1.Pod, node string, isCurrent func() bool) error {
+func attempt(ctx context.Context, client kubernetes.Interface, b *v1.Binding, isCurrent func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	if isCurrent() {
-		return bindOnce(ctx, client, pod, node)
+		return bindOnce(ctx, client, b)
 	}
-	err := onNode(ctx, client, pod, node)
+	err := onNode(ctx, client, b)
 	if err != nil && !transient(err) {
 		return errPlacementWithdrawn
 	}
 	return err
 }
 
-func bindOnce(ctx context.Context, client kubernetes.Interface, pod *v1.Pod, node string) error {
-	err := client.CoreV1().Pods(pod.Namespace).Bind(ctx, &v1.Binding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID},
-		Target:     v1.ObjectReference{Kind: "Node", Name: node},
-	}, metav1.CreateOptions{})
+func bindOnce(ctx context.Context, client kubernetes.Interface, b *v1.Binding) error {
+	err := client.CoreV1().Pods(b.Namespace).Bind(ctx, b, metav1.CreateOptions{})
 	if !apierrors.IsConflict(err) {
 		return err
 	}
-	switch unseen := onNode(ctx, client, pod, node); {
+	switch unseen := onNode(ctx, client, b); {
 	case unseen == nil:
 		return nil
 	case transient(unseen):
@@ -118,13 +121,13 @@ func bindOnce(ctx context.Context, client kubernetes.Interface, pod *v1.Pod, nod
 }
 
 // onNode returns nil if the pod is bound to the node.
-func onNode(ctx context.Context, client kubernetes.Interface, pod *v1.Pod, node string) error {
-	now, err := client.CoreV1().Pods(pod.Namespace).Get(ctx, pod.Name, metav1.GetOptions{})
+func onNode(ctx context.Context, client kubernetes.Interface, b *v1.Binding) error {
+	now, err := client.CoreV1().Pods(b.Namespace).Get(ctx, b.Name, metav1.GetOptions{})
 	switch {
 	case err != nil:
 		return fmt.Errorf("get the pod's node: %w", err)
-	case now.UID != pod.UID || now.Spec.NodeName != node:
-		return fmt.Errorf("pod %s is not bound to node %s", pod.Name, node)
+	case now.UID != b.UID || now.Spec.NodeName != b.Target.Name:
+		return fmt.Errorf("pod %s is not bound to node %s", b.Name, b.Target.Name)
 	}
 	return nil
 }

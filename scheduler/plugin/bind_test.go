@@ -61,7 +61,7 @@ func TestABindIsTriedAgainAsLongAsItMaySucceed(t *testing.T) {
 				tries++
 				return true, nil, answer
 			})
-			err := bind(t.Context(), client, newTurns().join(), podOn("", "p", "1", "1Gi"), "n", always, impatience)
+			err := bind(t.Context(), client, newTurns().join(), bindingOf(podOn("", "p", "1", "1Gi")), always, impatience)
 			if (err != nil) != tc.fails || tries != tc.tries {
 				t.Errorf("after %d tries: %v", tries, err)
 			}
@@ -92,7 +92,7 @@ func TestBindIsNotRetriedAfterPlacementChanges(t *testing.T) {
 				return true, nil, refused
 			})
 			meant := func() bool { return tries < 2 }
-			err := bind(t.Context(), client, newTurns().join(), podOn("", "p", "1", "1Gi"), "n", meant, impatience)
+			err := bind(t.Context(), client, newTurns().join(), bindingOf(podOn("", "p", "1", "1Gi")), meant, impatience)
 			if !errors.Is(err, tc.want) || tries != 2 {
 				t.Errorf("after %d tries: %v", tries, err)
 			}
@@ -113,7 +113,7 @@ func TestABindEndsWithItsContext(t *testing.T) {
 		return true, nil, refused
 	})
 	forEver := wait.Backoff{Duration: time.Hour, Factor: 1, Steps: 4}
-	if err := bind(ctx, client, newTurns().join(), podOn("", "p", "1", "1Gi"), "n", always, forEver); !errors.Is(err, refused) {
+	if err := bind(ctx, client, newTurns().join(), bindingOf(podOn("", "p", "1", "1Gi")), always, forEver); !errors.Is(err, refused) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -159,4 +159,8 @@ func TestAMemberIsBoundOnlyThroughTheLatch(t *testing.T) {
 	if r.Bind(t.Context(), state, single, "n"); binds() != before+1 {
 		t.Error("a single pod waited at the latch")
 	}
+}
+
+func bindingOf(pod *v1.Pod) *v1.Binding {
+	return &v1.Binding{ObjectMeta: pod.ObjectMeta, Target: v1.ObjectReference{Name: "n"}}
 }

@@ -1,7 +1,8 @@
 {{- include "muster.defaults" . -}}
 {{- if dig "enabled" false (.Values.visibility | default dict) }}
-{{- if ne .Values.schedulerName "muster" }}
-# The CLI reads the name here. Only one release in a cluster can serve the visibility API, so releases do not conflict.
+{{- $bound := dig "queues" "bindNamespaces" false (.Values.config | default dict) }}
+{{- if or $bound (ne .Values.schedulerName "muster") }}
+# The CLI reads these settings. Only one release in a cluster can serve the visibility API, so releases do not conflict.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,6 +11,7 @@ metadata:
   labels: {{- include "muster.visibilityLabels" . | nindent 4 }}
 data:
   schedulerName: {{ quote .Values.schedulerName }}
+  bindNamespaces: {{ quote $bound }}
 {{ include "muster.letAllRead" (list "muster-scheduler" (include "muster.visibilityLabels" .)) }}
 ---
 {{- end }}

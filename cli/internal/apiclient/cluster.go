@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"sync/atomic"
 
 	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
@@ -28,6 +29,8 @@ type Cluster struct {
 	Kube      kubernetes.Interface
 	Namespace string
 	Note      Notifier
+
+	settings atomic.Pointer[SchedulerSettings]
 }
 
 // Notifier prints a note to standard error. A nil notifier prints nothing.

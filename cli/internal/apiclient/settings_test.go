@@ -1,4 +1,4 @@
-package submit
+package apiclient
 
 import (
 	"testing"
@@ -7,18 +7,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
-
-	"muster.sh/muster/cli/internal/apiclient"
 )
 
-func TestAJobGetsThePublishedSchedulerName(t *testing.T) {
+func TestThePublishedSettingsReplaceTheDefaults(t *testing.T) {
 	published := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-public", Name: "muster-scheduler"}, Data: map[string]string{"schedulerName": "batch"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-public", Name: "muster-scheduler"},
+		Data:       map[string]string{"schedulerName": "batch", "bindNamespaces": "true"},
 	}
-	for want, objects := range map[string][]client.Object{"muster": nil, "batch": {published}} {
-		conn := &apiclient.Cluster{WithWatch: fake.NewClientBuilder().WithObjects(objects...).Build()}
-		if got, err := schedulerName(t.Context(), conn); got != want || err != nil {
-			t.Errorf("got %q and the error %v, want %q", got, err, want)
+	for want, objects := range map[SchedulerSettings][]client.Object{{"muster", false}: nil, {"batch", true}: {published}} {
+		conn := &Cluster{WithWatch: fake.NewClientBuilder().WithObjects(objects...).Build()}
+		if got, err := conn.SchedulerSettings(t.Context()); got != want || err != nil {
+			t.Errorf("got %v and the error %v, want %v", got, err, want)
 		}
 	}
 }

@@ -71,11 +71,8 @@ func (d directJobs) apply(ctx context.Context, j *workload.Job, s jobview.Suspen
 }
 
 func (d directJobs) kill(ctx context.Context, j *workload.Job) error {
-	background := client.PropagationPolicy(metav1.DeletePropagationBackground)
-	if conn := jobview.ConnectOf(j.Object); conn != nil {
-		return d.Delete(ctx, conn, background)
-	}
-	return d.Delete(ctx, j.Object, background, client.Preconditions{UID: new(j.Object.GetUID())})
+	target, options := j.Kind.Deletion(j.Object)
+	return d.Delete(ctx, target, &client.DeleteOptions{PropagationPolicy: options.PropagationPolicy, Preconditions: options.Preconditions})
 }
 
 // remoteJobs implements operations with Muster's server.

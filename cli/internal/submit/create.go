@@ -1,41 +1,26 @@
 package submit
 
 import (
-	"cmp"
 	"context"
 	"net/http"
 	"net/url"
 
 	"github.com/google/uuid"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
 )
 
-// schedulerName returns the scheduler for a job that names none. The chart publishes a name other than the default.
-func schedulerName(ctx context.Context, conn *apiclient.Cluster) (string, error) {
-	var published corev1.ConfigMap
-	err := conn.Get(ctx, types.NamespacedName{Namespace: metav1.NamespacePublic, Name: "muster-scheduler"}, &published)
-	if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-		err = nil
-	}
-	return cmp.Or(published.Data["schedulerName"], config.NewSchedulerConfiguration().SchedulerName), err
-}
-
 // createDirectly creates a job with the Kubernetes API.
 func createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Submission) (request.Result, error) {
-	scheduler, err := schedulerName(ctx, conn)
+	scheduler, err := conn.SchedulerSettings(ctx)
 	if err == nil {
-		err = r.Kind.Complete(r.Object, scheduler)
+		err = r.Kind.Complete(r.Object, scheduler.Name)
 	}
 	if err != nil {
 		return request.Result{}, err

@@ -30,12 +30,14 @@ func FromObject(k *jobview.Kind, stored *unstructured.Unstructured) Job { return
 type StatusInputs struct {
 	Warnings jobview.Warnings
 	queues   map[string]string
+	bound    bool
 }
 
 // SurroundingsOf reads the warning events and default queues in a namespace, or in all namespaces if namespace is
 // empty. It omits objects that the user may not read.
 func SurroundingsOf(ctx context.Context, c *apiclient.Cluster, namespace string) *StatusInputs {
-	s := &StatusInputs{jobview.Warnings{}, map[string]string{}}
+	settings, _ := c.SchedulerSettings(ctx)
+	s := &StatusInputs{jobview.Warnings{}, map[string]string{}, settings.BindsNamespaces}
 	var events corev1.EventList
 	_ = c.List(ctx, &events, client.InNamespace(namespace), client.MatchingFields{"type": corev1.EventTypeWarning})
 	for i := range events.Items {
@@ -57,6 +59,7 @@ func SurroundingsOf(ctx context.Context, c *apiclient.Cluster, namespace string)
 func (s *StatusInputs) Observed(j *Job, pods []corev1.Pod) jobview.Observed {
 	return jobview.Observed{
 		Pods: j.Kind.InspectAll(pods), Warnings: s.Warnings, NamespaceQueue: s.queues[j.Object.GetNamespace()], Now: time.Now(),
+		BindsNamespaces: s.bound,
 	}
 }
 

@@ -55,6 +55,15 @@ func (b *blueprint) api(spec *APISpec) (component, error) {
 		env:   []string{"GOGC="}, // use the production default, because tests measure memory usage
 		ready: b.probe("http://"+address+"/readyz", &http.Transport{}),
 	}
+	if scheduler := b.spec.visible(); scheduler != nil {
+		settings, err := parseScheduler(scheduler.Config)
+		if err != nil {
+			return component{}, err
+		}
+		if settings.Queues.BindNamespaces {
+			c.args = append(c.args, "--bind-namespaces")
+		}
+	}
 	if b.spec.Logs {
 		c.args = append(c.args, "--log-store="+b.logStoreURL())
 	}

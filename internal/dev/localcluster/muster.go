@@ -46,7 +46,10 @@ func musterObjects(spec *Spec) (objects []*unstructured.Unstructured, err error)
 				return nil, err
 			}
 			add(hostRoles(scheduler.User, values, "scheduler-rbac"))
-			add(hostPolicies(scheduler.User, values, "grace-period-policy"))
+			add(hostPolicies(scheduler.User, values, "grace-period-policy", "charge-policy"))
+			if spec.hasMutatingPolicies() {
+				add(hostPolicies(scheduler.User, values, "interrupted-pods"))
+			}
 		}
 	}
 	if spec.Operators != nil {
@@ -100,16 +103,26 @@ func unstructuredOf[T any](objects []T) ([]*unstructured.Unstructured, error) {
 
 // schedulerValues returns the values that determine the permissions of a scheduler.
 func schedulerValues(configuration string, spec *Spec) (values string, err error) {
-	c := config.NewSchedulerConfiguration()
-	if configuration != "" {
-		if c, err = config.ParseScheduler([]byte(configuration)); err != nil {
-			return "", fmt.Errorf("configuration of %s: %w", musterProgram, err)
-		}
+	c, err := parseScheduler(configuration)
+	if err != nil {
+		return "", err
 	}
 	c.PrePull.Enabled = c.PrePull.Enabled || spec.PrePull
 	c.Colocation.Lending = c.Colocation.Lending || spec.Colocation
 	text, err := json.Marshal(c)
 	return fmt.Sprintf("config: %s", text), err
+}
+
+// parseScheduler returns the configuration of Muster's scheduler, or its defaults for an empty text.
+func parseScheduler(configuration string) (*config.SchedulerConfiguration, error) {
+	if configuration == "" {
+		return config.NewSchedulerConfiguration(), nil
+	}
+	c, err := config.ParseScheduler([]byte(configuration))
+	if err != nil {
+		return nil, fmt.Errorf("configuration of %s: %w", musterProgram, err)
+	}
+	return c, nil
 }
 
 // operatorsValues returns the values that determine the permissions of the operators.

@@ -57,7 +57,7 @@ func (c *Cluster) registerVisibility(ctx context.Context, scheduler *SchedulerSp
 		return fmt.Errorf("register the visibility API: %w", err)
 	}
 	// The API server calls the first replica, which forwards requests to the leader.
-	objects, err := visibilityObjects(scheduler.Name, c.plan.net.bind, c.plan.ports[scheduler.replicas()[0]], ca)
+	objects, err := visibilityObjects(scheduler, c.plan.net.bind, c.plan.ports[scheduler.replicas()[0]], ca)
 	if err != nil {
 		return err
 	}
@@ -72,15 +72,21 @@ func (c *Cluster) registerVisibility(ctx context.Context, scheduler *SchedulerSp
 }
 
 // visibilityObjects returns the chart's objects for the visibility API. The Service points to an address instead of a pod.
-func visibilityObjects(scheduler, address string, port int, ca []byte) ([]*unstructured.Unstructured, error) {
-	objects, err := chartrender.Objects(hostNamespace, fmt.Sprintf("visibility: {certificate: {caBundle: %q}}", ca), "scheduler-visibility")
+func visibilityObjects(spec *SchedulerSpec, address string, port int, ca []byte) ([]*unstructured.Unstructured, error) {
+	c, err := parseScheduler(spec.Config)
+	if err != nil {
+		return nil, err
+	}
+	const values = "{visibility: {certificate: {caBundle: %q}}, schedulerName: %q, config: {queues: {bindNamespaces: %t}}}"
+	objects, err := chartrender.Objects(hostNamespace, fmt.Sprintf(values, ca, c.SchedulerName, c.Queues.BindNamespaces), "scheduler-visibility")
 	for _, o := range objects {
 		switch o.SetLabels(nil); o.GetKind() { // The labels would suggest that Helm has installed Muster.
 		case "Service":
-			o.SetName(scheduler)
+			o.SetName(spec.Name)
 			o.Object["spec"] = map[string]any{"type": "ExternalName", "externalName": address}
 		case "APIService":
-			o.Object["spec"].(map[string]any)["service"] = map[string]any{"namespace": hostNamespace, "name": scheduler, "port": int64(port)}
+			o.Object["spec"].(map[string]any)["service"] = map[string]any{"namespace": hostNamespace, "name": spec.Name, "port": int64(port)}
+		case "ConfigMap": // The CLI reads it by its name.
 		default:
 			prefixRole(o)
 		}

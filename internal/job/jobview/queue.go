@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -21,11 +22,14 @@ func QueueOf(o metav1.Object) string {
 	return cmp.Or(o.GetLabels()[v1alpha1.QueueLabel], o.GetAnnotations()[volcanoQueue])
 }
 
-// PodQueue returns the queue that the scheduler reads from a pod. It returns "" if the pod names no queue, or if the
-// scheduler reads the queue from the pod's PodGroup or driver instead.
+// PodQueue returns the queue that the scheduler has published for a pod, or else the queue that it will read from the pod. It
+// returns "" if the pod names no queue, or if the scheduler reads the queue from the pod's PodGroup or driver instead.
 func PodQueue(pod *corev1.Pod) string {
 	if kept := conditionOf(pod, v1alpha1.QueuePodCondition); kept != nil {
 		return kept.Message
+	}
+	if charged := podcharge.Of(pod); charged != "" {
+		return charged
 	}
 	if PodGroupName(pod) != "" || pod.Labels[sparkconf.LabelRole] == sparkconf.RoleExecutor {
 		return ""

@@ -76,6 +76,19 @@ func (j *Job) Suspension(suspend bool, cancelledBy string) Suspension {
 	return s
 }
 
+// Deletion returns the object whose deletion ends a job, and the options of the request. That object is the SparkConnect that would
+// re-create the job, if there is one. Otherwise the request fails if another job has taken the name.
+func (k *Kind) Deletion(job client.Object) (*metav1.PartialObjectMetadata, metav1.DeleteOptions) {
+	options := metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationBackground)}
+	if conn := ConnectOf(job); conn != nil {
+		return conn, options
+	}
+	target := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: job.GetNamespace(), Name: job.GetName()}}
+	target.SetGroupVersionKind(k.Version.WithKind(k.API))
+	options.Preconditions = metav1.NewUIDPreconditions(string(job.GetUID()))
+	return target, options
+}
+
 // SuspendPatch returns the merge patch that suspends or resumes a job of the kind.
 func (k *Kind) SuspendPatch(suspend bool) map[string]any {
 	patch := map[string]any{}

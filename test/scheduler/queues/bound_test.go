@@ -1,15 +1,21 @@
 package queues
 
 import (
+	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	scheduling "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -58,6 +64,14 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 
 	s.must(c.Outage(ctx, testcluster.MusterComponent)) // The restarted scheduler charges the running pods.
 	first := c.Pods.List(testcluster.And(has("single-"), testcluster.Running))[0]
+	if got := podcharge.Of(first); got != "own" {
+		t.Errorf("the published queue is %q, want own", got)
+	}
+	s.must(wait.PollUntilContextCancel(ctx, 100*time.Millisecond, true, func(ctx context.Context) (bool, error) { // Policies load in the background.
+		_, err := c.Client().CoreV1().Pods(first.Namespace).Patch(ctx, first.Name, types.MergePatchType,
+			[]byte(`{"metadata":{"annotations":null}}`), metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}})
+		return apierrors.IsForbidden(err), nil
+	}))
 	s.must(c.Client().CoreV1().Pods(first.Namespace).Delete(ctx, first.Name, *metav1.NewDeleteOptions(0)))
 	s.await("the third pod replaces the first", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, testcluster.And(has("single-"), testcluster.Running)) == 2 && testcluster.Count(pods, has("single-")) == 2

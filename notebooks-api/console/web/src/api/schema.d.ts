@@ -3995,6 +3995,8 @@ export interface components {
             outcome?: string;
             /** @description Whether this is the latest version that all pods have run. It is also true if the service has no ready pods now. */
             serving: boolean;
+            /** @description An effect of the operation that the user might not expect. */
+            warning?: string;
         };
         ServiceVersionList: {
             items: components["schemas"]["ServiceVersion"][] | null;

@@ -1,0 +1,28 @@
+// Package podcharge publishes and reads the queue that the scheduler charged when it bound a pod.
+//
+// The scheduler sets an annotation with the Binding, which needs no further request. Tenants cannot forge it: the value includes
+// the pod's UID, which is unknown before the pod exists, and an admission policy refuses later changes.
+package podcharge
+
+import (
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Annotation holds the UID of a pod, a slash, and the name of the queue.
+const Annotation = "scheduler.muster.sh/charged-to"
+
+// Annotations returns the annotations of the Binding that charges a pod to a queue.
+func Annotations(pod metav1.Object, queue string) map[string]string {
+	return map[string]string{Annotation: string(pod.GetUID()) + "/" + queue}
+}
+
+// Of returns the published queue of a pod. It returns "" for a pod that is not charged, and for a pod that another scheduler or
+// an earlier release has bound.
+func Of(pod metav1.Object) string {
+	if queue, isOwn := strings.CutPrefix(pod.GetAnnotations()[Annotation], string(pod.GetUID())+"/"); isOwn {
+		return queue
+	}
+	return ""
+}
