@@ -6,10 +6,12 @@ import (
 	"muster.sh/muster/internal/host/deviceplugin"
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpureport"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 // Resource is the extended resource name for GPUs, as in NVIDIA's device plugin.
-const Resource = "nvidia.com/gpu"
+const Resource = vector.GPU
 
 // GPUs holds the last observed GPUs of a node.
 type GPUs struct {

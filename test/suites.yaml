@@ -63,7 +63,7 @@ suites:
     covers: [operators, internal/job, internal/spark, cli, cmd/muster, cmd/muster-operators]
     tests:
       charts/muster: [TestNothingIsRefusedThatWouldRun]
-      test/jobs/kinds: [TestJobsWaitForAKindThatIsInstalledLater]
+      test/jobs/kinds: [TestJobsWaitForAKindThatIsInstalledLater, TestEachKindThatMusterRunsReadsItsSettingsFromTheSamePlace]
       test/jobs/sparkoperator: [TestApplicationsOutliveTheirCluster, TestSparkApplicationsRun]
       test/jobs/status: [TestAllViewsAgreeOnEachMishap]
       test/jobs/tensorflow: [TestTheOperatorMayBeKilledAtAnyCall]
@@ -340,5 +340,4 @@ suites:
 
 skips:
   # Other tests run these inside a pod or an emulated machine.
-  test/platform/api: [TestAPodCounts, TestAPodWritesLines]
   test/node/sriov: [TestFunctions]

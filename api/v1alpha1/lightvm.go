@@ -247,6 +247,10 @@ type LightVMStatus struct {
 	//
 	// +optional
 	ReservedAddress string `json:"reservedAddress,omitempty"`
+	// ExternalAddress is the address of the VM's load balancer, if spec.expose has the type LoadBalancer.
+	//
+	// +optional
+	ExternalAddress string `json:"externalAddress,omitempty"`
 	// Hostname is the VM's name in the cluster DNS.
 	//
 	// +optional

@@ -360,7 +360,7 @@ func TestEachFaultIsFoundAndNoOther(t *testing.T) {
 		"a queue for a namespace that is gone": {func(w *world) { w.objects = append(w.objects, queue("a", "", "muster,gone")) },
 			[]string{"Warning Queues: Queue a lists namespace gone, which does not exist"}},
 		"a queue that is refused": {func(w *world) { w.objects = append(w.objects, refused("a", "invalid: parent b doesn't exist")) },
-			[]string{"Fault Queues: Queue a is invalid, so nothing can start in it: parent b"}},
+			[]string{"Fault Queues: Nothing can start in queue a, because it is invalid: parent b"}},
 		"nodes without zones": {func(w *world) {
 			w.kube = append(w.kube, node("n2"), node("n3"))
 			w.objects = append(w.objects, custom("topology.node.k8s.io/v1alpha2", "NodeResourceTopology", "n2", nil))

@@ -104,9 +104,8 @@ func (t *tenancy) invalidQueues() []Finding {
 		conditions, _, _ := unstructured.NestedSlice(t.queues[name].Object, "status", "conditions")
 		for _, c := range conditions {
 			if condition, ok := c.(map[string]any); ok && condition["type"] == "Accepted" && condition["status"] == string(metav1.ConditionFalse) {
-				why := strings.TrimPrefix(fmt.Sprint(condition["message"]), "invalid: ")
 				found = append(found, Finding{
-					Level: Fault, Problem: fmt.Sprintf("Queue %s is invalid, so nothing can start in it: %s", name, why),
+					Level: Fault, Problem: fmt.Sprintf("Nothing can start in queue %s, because it is %s", name, condition["message"]),
 					Fix: "kubectl edit queue " + name,
 				})
 			}

@@ -62,12 +62,15 @@ type Options struct {
 	Unset []string `json:"unset,omitempty" maxItems:"16" enum:"command,queue,cpu,memory,maxReplicas,ports,hosts,rollout" doc:"Settings to remove before the other fields apply."`
 }
 
-// Warnings returns a note for each size that is not written as a Kubernetes quantity, such as 4g.
-func (o *Options) Warnings() []string {
+// Warnings returns a note for each option that is not taken as written, such as the size 4g.
+func (o *Options) Warnings() (notes []string) {
 	if _, note, _ := quantity.ParseSize(o.Memory); note != "" {
-		return []string{"memory: " + note}
+		notes = append(notes, "memory: "+note)
 	}
-	return nil
+	if !slices.IsSorted(o.Steps) {
+		notes = append(notes, fmt.Sprintf("steps: a canary's share only grows, so the steps are %v", Steps(&v1alpha1.MicroserviceRollout{Steps: o.Steps}, true)))
+	}
+	return notes
 }
 
 // Set writes the options to a spec. Set validates secret variables but does not store them; a [Client] stores them in

@@ -16,6 +16,7 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/notebook/notebookspec"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // allowedAnnotations are the exceptions to reservedDomains.
@@ -32,6 +33,9 @@ func Validate(v *v1alpha1.MicroserviceVersion) error {
 	// Check only memory limits, because pods can run even with a memory request of a few bytes.
 	if err := quantity.CheckSize(v.Resources.Limits[corev1.ResourceMemory]); err != nil {
 		return fmt.Errorf("spec.resources.limits.memory: %w", err)
+	}
+	if err := gpuclaim.Check(&v.Resources); err != nil {
+		return fmt.Errorf("spec.resources: %w", err)
 	}
 	for i := range v.Sidecars {
 		if err := quantity.CheckSize(v.Sidecars[i].Resources.Limits[corev1.ResourceMemory]); err != nil {

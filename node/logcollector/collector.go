@@ -28,6 +28,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/logrow"
 )
 
@@ -103,9 +104,9 @@ func Run(ctx context.Context, client kubernetes.Interface, o Options) error {
 	for ctx.Err() == nil {
 		if more, err := c.poll(); err != nil {
 			slog.Error("cannot write to the data directory, so log collection is paused", "error", err)
-			pause(ctx, 5*time.Second)
+			_ = pause.For(ctx, 5*time.Second)
 		} else if !more {
-			pause(ctx, pollInterval)
+			_ = pause.For(ctx, pollInterval)
 		}
 	}
 	return c.flush()
@@ -227,11 +228,4 @@ func writeFile(path string, content []byte) error {
 		return err
 	}
 	return os.Rename(file.Name(), path)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/logrow"
 )
 
@@ -76,7 +77,7 @@ func (s *sender) run(ctx context.Context) {
 			}
 			s.checked = time.Time{}
 			s.rewindAfterFailure()
-			pause(ctx, 2*time.Second)
+			_ = pause.For(ctx, 2*time.Second)
 		}
 	}
 }

@@ -24,6 +24,8 @@ import (
 	"muster.sh/muster/internal/host/devices"
 	"muster.sh/muster/internal/host/gpureport"
 	"muster.sh/muster/internal/host/kubelet"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 // Topology returns the NodeResourceTopology of a node, with the resources of each NUMA zone and the kubelet's policies.
@@ -116,7 +118,7 @@ type device struct {
 
 const (
 	// gpuResource is the extended resource name for GPUs.
-	gpuResource = "nvidia.com/gpu"
+	gpuResource = vector.GPU
 
 	unknownZone = -1
 	// maxListed is the maximum number of devices of a resource that are listed by name.

@@ -25,14 +25,15 @@ type WorkloadTimeline struct {
 
 // TimelineEntry is a Kubernetes event or an entry of Muster's history.
 type TimelineEntry struct {
-	Time    time.Time `json:"time" doc:"The time of the latest occurrence."`
-	Source  string    `json:"source" enum:"kubernetes,muster"`
-	Warning bool      `json:"warning,omitempty"`
-	Reason  string    `json:"reason" example:"BackOff" doc:"The reason of an event, the state that a job entered, or the operation that a user requested."`
-	Object  string    `json:"object,omitempty" example:"Pod/train-0" doc:"The kind and name of the object, unless it is the workload itself."`
-	Message string    `json:"message,omitempty"`
-	User    string    `json:"user,omitempty" doc:"The user who made the change."`
-	Count   int32     `json:"count,omitempty" doc:"The number of occurrences of a Kubernetes event."`
+	Time      time.Time `json:"time" doc:"The time of the latest occurrence."`
+	Source    string    `json:"source" enum:"kubernetes,muster"`
+	Warning   bool      `json:"warning,omitempty"`
+	Reason    string    `json:"reason" example:"BackOff" doc:"The reason of an event, the state that a job entered, or the operation that a user requested."`
+	Object    string    `json:"object,omitempty" example:"Pod/train-0" doc:"The kind and name of the object, unless it is the workload itself."`
+	Container string    `json:"container,omitempty" doc:"The container that a Kubernetes event is about."`
+	Message   string    `json:"message,omitempty"`
+	User      string    `json:"user,omitempty" doc:"The user who made the change."`
+	Count     int32     `json:"count,omitempty" doc:"The number of occurrences of a Kubernetes event."`
 }
 
 const (
@@ -116,6 +117,9 @@ func entryOf(w *workload, e *corev1.Event) TimelineEntry {
 	}
 	if o := &e.InvolvedObject; o.UID != w.Object.GetUID() {
 		entry.Object = shorten(o.Kind + "/" + o.Name)
+	}
+	if _, name, found := strings.Cut(e.InvolvedObject.FieldPath, "{"); found { // such as spec.containers{main}
+		entry.Container = shorten(strings.TrimSuffix(name, "}"))
 	}
 	return entry
 }

@@ -6,18 +6,18 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/optionalwatch"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -48,9 +48,6 @@ func NewWatcher(index *Index, objects dynamic.Interface, cluster kubernetes.Inte
 
 // AlsoFill adds a store that also receives all pods.
 func (w *Watcher) AlsoFill(pods cache.ReflectorStore) { w.pods = pods }
-
-// kindRetryInterval is how often a kind that cannot be listed is tried again.
-const kindRetryInterval = 30 * time.Second
 
 // Run keeps the index in sync until ctx is done.
 func (w *Watcher) Run(ctx context.Context) {
@@ -91,51 +88,22 @@ func (w *Watcher) once() func() {
 // follow watches the jobs of one kind. If the kind's CRD is missing, it waits until the CRD is installed.
 func (w *Watcher) follow(ctx context.Context, kind *jobview.Kind) {
 	ready := w.once()
-	objects := w.objects.Resource(kind.Resource())
-	selector := kind.Selector().String()
-	source := &cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.LabelSelector = selector
-			return objects.List(ctx, o)
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			o.LabelSelector = selector
-			return objects.Watch(ctx, o)
-		},
-	}
-	for first := true; ; first = false {
-		_, err := objects.List(ctx, metav1.ListOptions{Limit: 1})
-		if !apierrors.IsNotFound(err) && (!kind.External || !apierrors.IsForbidden(err)) {
-			break
-		}
-		if first {
+	source := optionalwatch.Of(w.objects.Resource(kind.Resource()), kind.Selector().String(), "")
+	source.Fill(ctx, kind.API, kindStore{w.index, kind, ready}, func(err error, attempt int) {
+		if attempt == 0 {
 			w.log.Info("jobs of a kind are not served until they can be listed", "kind", kind.API, "error", err)
 		}
-		ready()
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(kindRetryInterval):
+		if kind.External || apierrors.IsNotFound(err) { // Without the permission for one of Muster's own kinds, the server is not ready.
+			ready()
 		}
-	}
-	name := cache.ReflectorOptions{Name: kind.API}
-	cache.NewReflectorWithOptions(plainListWatch{source}, kind.Object(), kindStore{w.index, kind, ready}, name).RunWithContext(ctx)
+	})
 }
-
-// plainListWatch makes a reflector list and then watch. By default a reflector streams the initial objects through a
-// watch, and the API server sends the closing bookmark up to 1.25 seconds later.
-type plainListWatch struct{ *cache.ListWatch }
-
-// IsWatchListSemanticsUnSupported disables the streaming list.
-func (plainListWatch) IsWatchListSemanticsUnSupported() bool { return true }
 
 // followCore fills a store with the objects of a core resource that match a field selector.
 func (w *Watcher) followCore(ctx context.Context, resource, selector string, object runtime.Object, into cache.ReflectorStore) {
-	source := cache.NewFilteredListWatchFromClient(w.cluster.CoreV1().RESTClient(), resource, metav1.NamespaceAll,
-		func(o *metav1.ListOptions) {
-			o.FieldSelector = selector
-		})
-	cache.NewReflectorWithOptions(plainListWatch{source}, object, into, cache.ReflectorOptions{Name: resource}).RunWithContext(ctx)
+	source := cache.NewListWatchFromClient(w.cluster.CoreV1().RESTClient(), resource, metav1.NamespaceAll, fields.ParseSelectorOrDie(selector))
+	options := cache.ReflectorOptions{Name: resource}
+	cache.NewReflectorWithOptions(&optionalwatch.Source{ListWatch: *source}, object, into, options).RunWithContext(ctx)
 }
 
 // teeStore passes the events of one watch to two stores.

@@ -24,6 +24,8 @@ import (
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 // Users configure a kernel with environment variables of their notebook server. Jupyter forwards the variables that
@@ -50,7 +52,7 @@ const (
 	container = "kernel"
 	tools     = "muster-notebook"
 	toolsDir  = "/opt/muster"
-	gpu       = corev1.ResourceName("nvidia.com/gpu")
+	gpu       = corev1.ResourceName(vector.GPU)
 	// finishedTTLSeconds is how long a kernel's Job, and therefore its log, is kept after the kernel ends.
 	finishedTTLSeconds = 60 * 60
 	// backoffLimit is how often a kernel's pod is replaced after it runs out of memory or is otherwise killed.

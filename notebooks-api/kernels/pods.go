@@ -107,6 +107,3 @@ func isRunning(pod *corev1.Pod) bool {
 func hasEnded(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 }
-
-// oomKilled is the termination reason of a container that ran out of memory.
-const oomKilled = "OOMKilled"

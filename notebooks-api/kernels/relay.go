@@ -161,7 +161,7 @@ func podEndCause(pod *corev1.Pod) string {
 	for _, status := range pod.Status.ContainerStatuses {
 		switch end := status.State.Terminated; {
 		case end == nil || status.Name != container:
-		case end.Reason == oomKilled:
+		case podexit.KindOf(end) == podexit.OutOfMemory:
 			return ": " + agent.OutOfMemory(podexit.MemoryLimit(pod, container))
 		default:
 			return fmt.Sprintf(": its container exited with code %d", end.ExitCode)

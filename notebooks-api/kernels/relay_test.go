@@ -46,7 +46,7 @@ func TestALostPodFailsTheRunningCell(t *testing.T) {
 		"(its limit is 2Gi). To raise the limit, set KERNEL_MEMORY": func(_ *submitted, pod *corev1.Pod) *corev1.Pod {
 			limits := corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("2Gi")}
 			pod.Spec.Containers = []corev1.Container{{Name: container, Resources: corev1.ResourceRequirements{Limits: limits}}}
-			pod.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: oomKilled}}
+			pod.Status.ContainerStatuses[0].State = corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "OOMKilled"}}
 			return pod
 		},
 	} {

@@ -137,7 +137,7 @@ func exitedOnStart(pod *corev1.Pod) error {
 	reason := "its pod has " + string(pod.Status.Phase)
 	for _, status := range pod.Status.ContainerStatuses {
 		if end := status.State.Terminated; end != nil {
-			if end.Reason == oomKilled {
+			if podexit.KindOf(end) == podexit.OutOfMemory {
 				return cannotStart(agent.OutOfMemory(podexit.MemoryLimit(pod, container)))
 			}
 			reason = fmt.Sprintf("exit code %d: %s", end.ExitCode, cmp.Or(logtail.In(end.Message), end.Reason))

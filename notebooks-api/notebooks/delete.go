@@ -2,15 +2,7 @@ package notebooks
 
 import (
 	"context"
-	"fmt"
 	"net/http"
-
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/dynamic"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/volumeusers"
@@ -40,54 +32,14 @@ func (a *API) delete(ctx context.Context, r *DeleteRequest) (*DeleteResponse, er
 	if err != nil {
 		return nil, err
 	}
-	claims := a.objects.Resource(corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims")).Namespace(nb.Namespace)
-	var home *unstructured.Unstructured
-	if r.Home && nb.Status.ClaimName != "" {
-		if home, err = claims.Get(ctx, nb.Status.ClaimName, metav1.GetOptions{}); err != nil && !apierrors.IsNotFound(err) {
-			return nil, problem.Of(err)
-		}
-	}
-	owned := home != nil && home.GetLabels()[v1alpha1.NotebookLabel] == nb.Name
-	if owned {
-		if err := a.checkUnshared(ctx, nb); err != nil {
-			return nil, err
-		}
+	claim := ""
+	if r.Home {
+		claim = nb.Status.ClaimName
 	}
 	server.Note(ctx, "notebook", r.ID)
-	if err := deleteObject(ctx, a.in(nb.Namespace), nb); err != nil {
-		return nil, err
+	outcome, err := volumeusers.DeleteWithClaim(ctx, a.options.Statuses.Objects(), nb, v1alpha1.NotebookLabel, claim)
+	if outcome == volumeusers.Kept {
+		return &DeleteResponse{Status: http.StatusOK, Body: KeptHome{claim}}, nil
 	}
-	switch {
-	case home == nil:
-	case !owned:
-		return &DeleteResponse{Status: http.StatusOK, Body: KeptHome{home.GetName()}}, nil
-	default:
-		if err := deleteObject(ctx, claims, home); err != nil {
-			return nil, err
-		}
-	}
-	return &DeleteResponse{Status: http.StatusNoContent}, nil
-}
-
-// checkUnshared returns a problem if another Notebook or a LightVM uses the home of a Notebook.
-func (a *API) checkUnshared(ctx context.Context, nb *v1alpha1.Notebook) error {
-	other, err := volumeusers.Find(func(_ schema.GroupVersionKind,
-		resource schema.GroupVersionResource) (*unstructured.UnstructuredList, error) {
-		return a.objects.Resource(resource).Namespace(nb.Namespace).List(ctx, metav1.ListOptions{})
-	}, nb, nb.Status.ClaimName)
-	if other != "" {
-		return problem.New(http.StatusConflict,
-			fmt.Sprintf("%s was not deleted: %s also uses PersistentVolumeClaim %s", nb.Name, other, nb.Status.ClaimName),
-			fmt.Sprintf("Delete %s first, or keep the home.", other))
-	}
-	return problem.Of(err)
-}
-
-// deleteObject deletes an object, but not a newer object with the same name.
-func deleteObject(ctx context.Context, from dynamic.ResourceInterface, object metav1.Object) error {
-	err := from.Delete(ctx, object.GetName(), metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(object.GetUID()))})
-	if apierrors.IsNotFound(err) {
-		return nil
-	}
-	return problem.Of(err)
+	return &DeleteResponse{Status: http.StatusNoContent}, problem.Of(err)
 }

@@ -13,7 +13,7 @@ import (
 
 // forecast predicts when a Notebook that does not exist yet would start, based on the pod that it would have.
 func (a *API) forecast(ctx context.Context, nb *v1alpha1.Notebook) *jobs.Forecast {
-	settings, err := plan.Settings(&nb.Spec, a.profiles())
+	settings, err := plan.SettingsOf(nb, a.profiles())
 	if err != nil {
 		return &jobs.Forecast{Start: "never", Unknown: err.Error()}
 	}

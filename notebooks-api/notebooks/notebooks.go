@@ -43,8 +43,8 @@ type Options struct {
 	PublicURL string
 	// SchedulerName is the scheduler of Notebook pods. Image contains the muster-notebook binary for these pods.
 	SchedulerName, Image string
-	// Statuses computes a Notebook's status in the same way as for other workloads. If it is nil, responses contain
-	// only the status from the Notebook object.
+	// Statuses computes a Notebook's status in the same way as for other workloads, and has the client that deletes
+	// Notebooks. If it is nil, responses contain only the status from the Notebook object.
 	Statuses *workloads.API
 }
 

@@ -93,13 +93,13 @@ func (a *API) newView(at *Address, nb *v1alpha1.Notebook, profiles map[string]co
 	s := &nb.Status
 	view := Notebook{
 		ID: notebookID(nb.Namespace, nb.Name), Namespace: nb.Namespace, Name: nb.Name, User: nb.Annotations[v1alpha1.SubmittedByAnnotation],
-		Profile: nb.Spec.Profile, Queue: nb.Spec.Queue, State: string(cmp.Or(s.Phase, v1alpha1.NotebookWaiting)), Reason: s.Reason,
+		Profile: nb.Spec.Profile, Queue: cmp.Or(nb.Spec.Queue, nb.Labels[v1alpha1.QueueLabel]), State: string(cmp.Or(s.Phase, v1alpha1.NotebookWaiting)), Reason: s.Reason,
 		Message: cmp.Or(lenient.Problem(nb), s.Message),
 		URL:     cmp.Or(a.options.PublicURL, at.baseURL) + notebookpod.Path(nb.Namespace, nb.Name), Home: s.ClaimName,
 		Created: nb.CreationTimestamp.UTC(), EstimatedStart: utcTime(s.EstimatedStart), Started: utcTime(s.StartedAt),
 		IdleSince: utcTime(s.IdleSince), StopsAt: utcTime(s.StopsAt),
 	}
-	if settings, err := plan.Settings(&nb.Spec, profiles); err == nil { // On an error, the Notebook's message already describes it.
+	if settings, err := plan.SettingsOf(nb, profiles); err == nil { // On an error, the Notebook's message already describes it.
 		view.Server, view.Resources = string(settings.Server), requested(settings)
 		view.SharedMemorySize = settings.SharedMemorySize
 		for _, v := range settings.Volumes {

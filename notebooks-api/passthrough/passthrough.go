@@ -48,7 +48,7 @@ func New(config *rest.Config, client *http.Client) (*API, error) {
 		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true, "muster.sh/alertrules": true,
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
 	}
-	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
+	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates", "muster.sh/flavors"} {
 		readable[resource] = true
 	}
 	for _, kind := range jobview.All {

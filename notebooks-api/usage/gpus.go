@@ -47,7 +47,7 @@ func claimsOf(pod *corev1.Pod, requests corev1.ResourceList) *podClaims {
 
 // isGPU reports whether an extended resource, such as nvidia.com/gpu, counts GPUs.
 func isGPU(name string) bool {
-	return strings.HasSuffix(name, "/gpu") && !strings.Contains(name, deviceclaims.ClassPrefix) &&
+	return resource.IsGPU(name) && !strings.Contains(name, deviceclaims.ClassPrefix) &&
 		!strings.HasPrefix(name, resourcev1.ResourceDeviceClassPrefix)
 }
 

@@ -3,22 +3,18 @@ package usage
 import (
 	"context"
 	"log/slog"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/tools/cache"
-)
 
-// retryUnavailable is how often listing a resource is retried if the cluster does not serve the resource, or forbids
-// access.
-const retryUnavailable = 30 * time.Second
+	"muster.sh/muster/internal/kube/optionalwatch"
+)
 
 // mirror passes all changes of a resource to two functions. Unlike an informer, it keeps only the names of the objects.
 type mirror struct {
@@ -35,55 +31,18 @@ type mirror struct {
 
 var _ cache.ReflectorStore = (*mirror)(nil)
 
-// source returns the functions that list and watch the resource.
-func (m *mirror) source(client dynamic.Interface, metadataClient metadata.Interface) *cache.ListWatch {
-	if m.labelsOnly {
-		objects := metadataClient.Resource(m.resource)
-		return listWatch(objects.List, objects.Watch)
-	}
-	objects := client.Resource(m.resource)
-	return listWatch(objects.List, objects.Watch)
-}
-
-func listWatch[L runtime.Object](list func(context.Context, metav1.ListOptions) (L, error),
-	watch cache.WatchFuncWithContext) *cache.ListWatch {
-	return &cache.ListWatch{
-		ListWithContextFunc:  func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) },
-		WatchFuncWithContext: watch,
-	}
-}
-
 // run watches the resource until the context ends.
-func (m *mirror) run(ctx context.Context, source *cache.ListWatch, log *slog.Logger) {
-	for warned := false; ; {
-		_, err := source.ListWithContext(ctx, metav1.ListOptions{Limit: 1})
-		if err == nil {
-			break
-		}
-		delay := time.Second
-		if apierrors.IsNotFound(err) || apierrors.IsForbidden(err) {
-			delay = retryUnavailable
-			m.listed(false)
-		}
-		if !warned && !apierrors.IsNotFound(err) && ctx.Err() == nil {
-			warned = true
-			log.Warn("cannot list a resource that usage depends on", "resource", m.resource.GroupResource().String(), "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(delay):
-		}
+func (m *mirror) run(ctx context.Context, client dynamic.Interface, metadataClient metadata.Interface, log *slog.Logger) {
+	source, name := optionalwatch.Of(client.Resource(m.resource), "", ""), m.resource.GroupResource().String()
+	if m.labelsOnly {
+		source = optionalwatch.Of(metadataClient.Resource(m.resource), "", "")
 	}
-	options := cache.ReflectorOptions{Name: "usage " + m.resource.GroupResource().String()}
-	cache.NewReflectorWithOptions(listThenWatch{source}, nil, m, options).RunWithContext(ctx)
+	source.Fill(ctx, "usage "+name, m, func(err error, attempt int) {
+		if m.listed(false); attempt == 0 && apierrors.IsForbidden(err) {
+			log.Warn("cannot list a resource that usage depends on", "resource", name, "error", err)
+		}
+	})
 }
-
-// listThenWatch turns off streaming lists, whose end the API server reports up to 1.25 seconds late.
-type listThenWatch struct{ *cache.ListWatch }
-
-// IsWatchListSemanticsUnSupported is read by the reflector.
-func (listThenWatch) IsWatchListSemanticsUnSupported() bool { return true }
 
 func nameOf(o metav1.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}

@@ -17,9 +17,9 @@ const maxPeriods = 400
 // parseTime parses a date or a timestamp in the query parameter name.
 func parseTime(name, text string) (t time.Time, isDay bool, err error) {
 	if t, isDay, err = timespan.ParseDate(text); err != nil {
-		message, _, _ := strings.Cut(err.Error(), ": use ")
-		err = problem.New(http.StatusBadRequest, name+": "+message, "Use a date such as 2030-01-31, or a timestamp such as "+
-			"2030-01-31T12:00:00Z. The parameter since can also be a duration such as 7d.")
+		err = problem.New(http.StatusBadRequest, fmt.Sprintf("%s: invalid date %.40q", name, text),
+			"Use a date such as 2030-01-31, or a timestamp such as 2030-01-31T12:00:00Z. "+
+				"The parameter since can also be a duration such as 7d.")
 	}
 	return t, isDay, err
 }

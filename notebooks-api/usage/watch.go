@@ -44,7 +44,7 @@ func (p *Pods) Run(ctx context.Context, client dynamic.Interface, metadataClient
 			}
 			done()
 		}
-		running.Go(func() { m.run(ctx, m.source(client, metadataClient), log) })
+		running.Go(func() { m.run(ctx, client, metadataClient, log) })
 	}
 	deadline := time.Now().Add(maxStartDelay)
 	listed := func(context.Context) (bool, error) {

@@ -67,6 +67,9 @@ func New(config *rest.Config, asCaller *http.Client) (*API, error) {
 	return &API{objects: lenient.Client{Client: client.WithFieldOwner(objects, "muster-api")}, config: config}, nil
 }
 
+// Objects returns the client, which acts as the caller of each request.
+func (a *API) Objects() client.Client { return a.objects }
+
 // Register adds the routes.
 func (a *API) Register(api huma.API) {
 	a.registerServices(api)

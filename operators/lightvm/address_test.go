@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/operators/lightvm/address"
 )
 
@@ -287,6 +288,15 @@ func TestTheAddressOfADeletedVMGoesToAVMThatNeedsIt(t *testing.T) {
 		w := newWorld(t, pool("games", subnet))
 		w.deleteVM(w.createVM("t1", withAddress("games", "")))
 		w.reconcile("t1")
+		if ip == "" { // A full pool keeps the address for a minute.
+			if vm := w.createVM("early", withAddress("games", "")); vm.Status.ReservedAddress != "" {
+				t.Errorf("a waiting VM took the address at once: %+v", vm.Status)
+			}
+			reservation := &v1alpha1.IPReservation{}
+			must(t, w.Live.Get(t.Context(), client.ObjectKey{Name: "10.0.0.2"}, reservation))
+			reservation.Annotations[bookkeeping.UnusedSince] = time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)
+			must(t, w.Client.Update(t.Context(), reservation))
+		}
 		if vm := w.createVM("t2", withAddress("games", ip)); vm.Status.ReservedAddress != "10.0.0.2" {
 			t.Errorf("in %s: status %+v", subnet, vm.Status)
 		}

@@ -1,6 +1,7 @@
 package lightvm
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -129,7 +130,7 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	for _, change := range []func() error{
 		func() error { return r.resize(ctx, vm, pod, step) },
 		func() error { return r.resizeDisk(ctx, vm, &step.Status) },
-		func() error { return r.expose(ctx, vm) },
+		func() error { return r.expose(ctx, vm, &step.Status) },
 		func() error { return r.syncBudget(ctx, vm) },
 	} {
 		err := change()
@@ -152,8 +153,17 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 	return nil
 }
 
-// expose reconciles the Services for a VM's exposed ports and DNS name, and re-creates them if they were deleted.
-func (r *Reconciler) expose(ctx context.Context, vm *v1alpha1.LightVM) error {
+// expose reconciles the Services for a VM's exposed ports and DNS name, and re-creates them if they were deleted. It records the
+// address of the load balancer in status.
+func (r *Reconciler) expose(ctx context.Context, vm *v1alpha1.LightVM, status *v1alpha1.LightVMStatus) error {
+	var exposed corev1.Service
+	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: plan.ExposedName(vm.Name)}, &exposed); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	status.ExternalAddress = ""
+	for _, ingress := range exposed.Status.LoadBalancer.Ingress {
+		status.ExternalAddress = cmp.Or(status.ExternalAddress, ingress.IP, ingress.Hostname)
+	}
 	if vm.Spec.Expose == nil {
 		if err := r.deleteExposedService(ctx, vm); err != nil {
 			return err

@@ -59,7 +59,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	}
 	step := plan.Next(vm, pod, r.Options, time.Now())
 	if step.NoSandbox {
-		step.Explain(r.findObstacle(ctx, pod, time.Now()))
+		step.Explain(r.findObstacle(ctx, pod, time.Now()), pod, time.Now())
 	}
 	if !step.Delete {
 		job := jobview.LightVM.Of(vm)

@@ -1,6 +1,7 @@
 package lightvm
 
 import (
+	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
@@ -8,6 +9,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/kube/lenient"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
 )
@@ -18,7 +20,7 @@ func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan
 	if problem := lenient.Problem(vm); problem != "" {
 		return r.refused(ctx, vm, step, onepod.Invalid(problem))
 	}
-	if err := quantity.CheckResources("spec.resources", &vm.Spec.Resources); err != nil {
+	if err := cmp.Or(quantity.CheckResources("spec.resources", &vm.Spec.Resources), gpuclaim.Check(&vm.Spec.Resources)); err != nil {
 		return r.refused(ctx, vm, step, onepod.Invalid(err.Error()))
 	}
 	if plan.Image(vm, r.Options) == "" {

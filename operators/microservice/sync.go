@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/servicespec"
+	"muster.sh/muster/operators/gpushares"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
@@ -98,6 +99,11 @@ func (r *Reconciler) write(
 		return err
 	}
 	for _, o := range wanted {
+		if d, isDeployment := o.(*appsv1.Deployment); isDeployment {
+			if err := gpushares.Provide(ctx, r.Client, r.Live, ms.Namespace, &d.Spec.Template.Spec); err != nil {
+				return asRefusal(err)
+			}
+		}
 		if err := r.apply(ctx, ms, o, observed); err != nil {
 			return asRefusal(err)
 		}

@@ -5,12 +5,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/lenient"
-	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
 	"muster.sh/muster/operators/sparkaccount"
@@ -21,16 +19,13 @@ func (r *Reconciler) start(ctx context.Context, nb *v1alpha1.Notebook, step *pla
 	if problem := lenient.Problem(nb); problem != "" {
 		return r.refused(ctx, nb, step, onepod.Invalid(problem))
 	}
-	settings, err := plan.Settings(&nb.Spec, r.Profiles)
+	settings, err := plan.SettingsOf(nb, r.Profiles)
 	if err != nil {
 		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
 	}
 	objects, err := prerequisites(nb, settings)
 	if err != nil {
 		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
-	}
-	if err := r.provideGPUShare(ctx, nb.Namespace, settings); err != nil {
-		return r.refused(ctx, nb, step, err)
 	}
 	var unbound error
 	for _, o := range objects {
@@ -54,27 +49,6 @@ func (r *Reconciler) start(ctx context.Context, nb *v1alpha1.Notebook, step *pla
 		return r.refused(ctx, nb, step, err)
 	}
 	return nil
-}
-
-// provideGPUShare creates the ResourceClaimTemplate for a Notebook's GPU share, if the Notebook has a share.
-func (r *Reconciler) provideGPUShare(ctx context.Context, namespace string, settings *v1alpha1.NotebookSettings) error {
-	share, ok := plan.GPUShare(settings)
-	if !ok {
-		return nil
-	}
-	err := gpuclaim.Templates{
-		Get: func(o *unstructured.Unstructured) error { return r.Live.Get(ctx, client.ObjectKeyFromObject(o), o) },
-		Create: func(o *unstructured.Unstructured, dryRun bool) error {
-			if dryRun {
-				return r.Client.Create(ctx, o, client.DryRunAll)
-			}
-			return r.Client.Create(ctx, o)
-		},
-	}.Provide(share, namespace, false)
-	if apierrors.IsBadRequest(err) {
-		return onepod.BlockedError(err.Error())
-	}
-	return err
 }
 
 // ensure creates an object if it does not exist.

@@ -16,6 +16,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/eventnote"
 	"muster.sh/muster/operators/deletion"
+	"muster.sh/muster/operators/gpushares"
 )
 
 const (
@@ -119,7 +120,13 @@ func (k Kind) checkStored(ctx context.Context, live client.Reader, o client.Obje
 
 // CreatePod creates the pod of an owner. It succeeds if the owner already controls a pod with that name.
 func (k Kind) CreatePod(ctx context.Context, c client.Client, live client.Reader, owner metav1.Object, pod *corev1.Pod) error {
-	err := c.Create(ctx, pod)
+	err := gpushares.Provide(ctx, c, live, pod.Namespace, &pod.Spec)
+	if apierrors.IsBadRequest(err) {
+		return BlockedError(err.Error())
+	}
+	if err == nil {
+		err = c.Create(ctx, pod)
+	}
 	if apierrors.IsAlreadyExists(err) {
 		return k.Taken(ctx, live, owner, "Pod", pod)
 	}

@@ -25,6 +25,7 @@ import (
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/sparkspec"
 	"muster.sh/muster/operators/deletion"
+	"muster.sh/muster/operators/gpushares"
 	"muster.sh/muster/operators/spark/life"
 )
 
@@ -205,6 +206,11 @@ func (r *Reconciler) submit(ctx context.Context, app *v1beta2.SparkApplication, 
 			return life.Step{}, err
 		}
 	}
+	if err := r.provideGPUShares(ctx, app); apierrors.IsBadRequest(err) {
+		return life.Blocked(app, err, time.Now()), nil
+	} else if err != nil {
+		return life.Step{}, err
+	}
 	if !begun {
 		if instead := r.preflight(ctx, app, planned); instead != nil {
 			return *instead, nil
@@ -227,4 +233,14 @@ func (r *Reconciler) submit(ctx context.Context, app *v1beta2.SparkApplication, 
 	default:
 		return life.Step{}, err
 	}
+}
+
+func (r *Reconciler) provideGPUShares(ctx context.Context, app *v1beta2.SparkApplication) error {
+	converted, err := plan.WithGPUShares(app)
+	for _, template := range []*corev1.PodTemplateSpec{converted.Spec.Driver.Template, converted.Spec.Executor.Template} {
+		if err == nil && template != nil {
+			err = gpushares.Provide(ctx, r.Client, r.Live, app.Namespace, &template.Spec)
+		}
+	}
+	return err
 }

@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/refusal"
+	"muster.sh/muster/operators/gpushares"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -30,7 +31,16 @@ func (h *blockedError) Error() string { return h.short + ". " + h.more }
 // create creates an object of the job. existing lists the job's other pods. The object may already exist if the cache
 // is stale.
 func (r *Reconciler) create(ctx context.Context, job *kubeflow.TFJob, object client.Object, kind string, existing ...*corev1.Pod) error {
-	err := r.Client.Create(ctx, object)
+	var err error
+	if pod, isPod := object.(*corev1.Pod); isPod {
+		err = gpushares.Provide(ctx, r.Client, r.Live, pod.Namespace, &pod.Spec)
+	}
+	if apierrors.IsBadRequest(err) {
+		return &blockedError{cause.Blocked, "can't start: " + err.Error(), "The request will be retried."}
+	}
+	if err == nil {
+		err = r.Client.Create(ctx, object)
+	}
 	if err == nil {
 		r.recordObjectEvent(job, object, corev1.EventTypeNormal, "SuccessfulCreate"+kind,
 			fmt.Sprintf("Created %s: %s", lower(kind), object.GetName()))

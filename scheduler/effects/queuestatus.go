@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	v1 "k8s.io/api/core/v1"
@@ -209,7 +208,9 @@ func (q *queueStatuses) reportProblem(
 	name := found.GetName()
 	before, known := q.problems[name]
 	if c := meta.FindStatusCondition(old.Conditions, queueAccepted); !known && c != nil && c.Status == metav1.ConditionFalse {
-		before = strings.TrimPrefix(c.Message, invalid)
+		if before = c.Reason; c.Message == snapshot.accepted(time.Time{}).Message {
+			before = snapshot.problem
+		}
 	}
 	if before != snapshot.problem {
 		if err := q.sendQueueEvent(ctx, found, snapshot.problem); err != nil {

@@ -128,6 +128,7 @@ func TestGangIncludesPositionReasonAndSince(t *testing.T) {
 		},
 		Start: &v1.Start{Nodes: 1, Unknown: "1 job on these nodes doesn't declare a runtime"},
 	}
+	want.Verdict.Counts = want.Verdict.Evidence[:2]
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}

@@ -43,11 +43,12 @@ func objectOf(o gang.Object) v1.Object {
 }
 
 func verdictOf(verdict *gang.Verdict) v1.Verdict {
-	words := verdict.Describe()
+	words, counts := verdict.Describe(), verdict.Counts()
 	v := v1.Verdict{
 		Code: string(verdict.Code), Cause: string(verdict.Cause()), NeedsAction: verdict.Cause().NeedsAction(),
 		Message: words.String(), Summary: words.Summary, Evidence: words.Evidence, Cure: words.Fix,
-		Role: verdict.Role, Placed: verdict.Placed, Wanted: verdict.Wanted, Missing: amountsOf(verdict.Missing), Nodes: verdict.Nodes,
+		Counts: slices.DeleteFunc(slices.Clone(words.Evidence), func(s string) bool { return !slices.Contains(counts, s) }),
+		Role:   verdict.Role, Placed: verdict.Placed, Wanted: verdict.Wanted, Missing: amountsOf(verdict.Missing), Nodes: verdict.Nodes,
 	}
 	for _, c := range slices.SortedFunc(maps.Keys(verdict.RuledOut), func(a, b gang.Constraint) int {
 		return cmp.Or(cmp.Compare(verdict.RuledOut[b], verdict.RuledOut[a]), cmp.Compare(a, b))

@@ -151,6 +151,9 @@ func (v Verdict) vetoed() Words {
 	return w
 }
 
+// Counts returns the sentences that state how many members fit and which constraints exclude nodes, in each wording.
+func (v Verdict) Counts() []string { return slices.Concat(v.found("fit"), v.found("fit now")) }
+
 // found returns sentences that state how many members fit, and which constraints exclude nodes for the next member.
 func (v Verdict) found(fit string) []string {
 	var out []string

@@ -3,6 +3,7 @@ package source
 import (
 	"k8s.io/apimachinery/pkg/types"
 
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/scheduler/gang"
 	"muster.sh/muster/scheduler/queue"
 )
@@ -57,6 +58,9 @@ func (c *collector) trackHome(p *pod) string {
 	if stored := storedQueue(p.obj); stored != nil && stored.Reason == namespaceChanged && c.formerHomes[p.gang] == nil {
 		c.formerHomes[p.gang] = &formerHome{stored.Message, p.obj.Namespace, map[types.UID]bool{}}
 	}
+	if published := podcharge.Of(p.obj); c.formerHomes[p.gang] == nil && c.hasMovedFrom(p, published) {
+		c.formerHomes[p.gang], p.keptIn = &formerHome{published, p.obj.Namespace, map[types.UID]bool{}}, published
+	}
 	home := c.formerHomes[p.gang]
 	if home == nil {
 		return ""
@@ -64,6 +68,16 @@ func (c *collector) trackHome(p *pod) string {
 	home.pods[p.obj.UID] = true
 	c.storeQueue(p)
 	return home.queue
+}
+
+// hasMovedFrom reports whether a running pod names another queue than the existing queue in which it was bound. That happens if
+// the pod, its PodGroup or its namespace is edited while no scheduler leads.
+func (c *collector) hasMovedFrom(p *pod, published string) bool {
+	_, exists := c.queues[published]
+	if g := c.groups[p.gang]; g != nil && !g.hasQueue || storedQueue(p.obj) != nil {
+		return false
+	}
+	return (exists || published == queue.Default) && published != c.queueOf(p)
 }
 
 func (c *collector) leaveHome(p *pod) {

@@ -7,6 +7,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podcharge"
 )
 
 func (v *view) expectHome(pod, want string) {
@@ -50,6 +51,16 @@ func TestOnlyAChangeOfTheNamespaceStoresAFormerHome(t *testing.T) {
 		v := newView(t)
 		v.setPod(newPod("p", inGroup("g"), on("n1"), func(p *v1.Pod) {
 			p.Status.Conditions = []v1.PodCondition{{Type: v1alpha1.QueuePodCondition, Reason: reason, Message: "old"}}
+		}))
+		v.expectHome("p", want)
+	}
+}
+
+func TestAChangeWhileNoSchedulerLeadsDoesNotMoveARunningPod(t *testing.T) {
+	for named, want := range map[string]string{"other": "default", "default": ""} {
+		v := newView(t)
+		v.setPod(newPod("p", label(v1alpha1.QueueLabel, named), on("n1"), func(p *v1.Pod) {
+			p.Annotations = podcharge.Annotations(p, "default")
 		}))
 		v.expectHome("p", want)
 	}

@@ -208,6 +208,8 @@ type Verdict struct {
 	Summary string `json:"summary,omitempty"`
 	// Evidence lists the details that support the summary.
 	Evidence []string `json:"evidence,omitempty"`
+	// Counts lists the sentences of Evidence that only repeat the fields Placed, Wanted, Nodes and RuledOut.
+	Counts []string `json:"counts,omitempty"`
 	// Cure is the suggested fix.
 	Cure string `json:"cure,omitempty"`
 	// Since is the time when the verdict changed to this code, or when this scheduler first observed it.

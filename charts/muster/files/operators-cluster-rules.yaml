@@ -75,3 +75,8 @@
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, patch, update]
+
+# Pods claim their GPU shares through templates.
+- apiGroups: [resource.k8s.io]
+  resources: [resourceclaimtemplates]
+  verbs: [get, create]

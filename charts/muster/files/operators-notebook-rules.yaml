@@ -17,11 +17,6 @@
   resources: [persistentvolumeclaims]
   verbs: [patch]
 
-# Notebooks with gpuMemory claim their GPU share through a template.
-- apiGroups: [resource.k8s.io]
-  resources: [resourceclaimtemplates]
-  verbs: [get, create]
-
 # Notebooks with Spark run as an account that may create executors in its namespace.
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [clusterroles]

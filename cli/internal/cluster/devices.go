@@ -55,11 +55,10 @@ func listSchedulerNodes(ctx context.Context, a *apiclient.Scheduler) (map[string
 }
 
 // share returns the requested and allocatable amounts of a resource on a node, such as 2/8. Unlike the package-level
-// function share, it also covers resources that the node offers only through ResourceClaims.
+// function share, it also covers the devices that the node offers through ResourceClaims.
 func (d claimableDevices) share(n *corev1.Node, used corev1.ResourceList, name corev1.ResourceName) string {
-	own := n.Status.Allocatable[name]
 	total, err := resource.ParseQuantity(d[n.Name].Allocatable[string(name)])
-	if !own.IsZero() || err != nil {
+	if err != nil || total.Cmp(n.Status.Allocatable[name]) <= 0 {
 		return share(n, used, name)
 	}
 	free, _ := resource.ParseQuantity(d[n.Name].Free[string(name)]) // missing if nothing is free

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/resource"
@@ -19,7 +21,7 @@ import (
 func NewFlavorsCommand(c *apiclient.Caller) *cobra.Command {
 	return &cobra.Command{
 		Use: "flavors", Short: "Show the flavors of nodes and their free capacity", Args: cobra.NoArgs,
-		Long: `Show the flavors that have nodes. Only ready nodes count as free capacity.
+		Long: `Show the flavors and their nodes. Only ready nodes count as free capacity.
 
 To see the quotas of the queues in each flavor, run "muster queues".`,
 		Example: "  muster flavors",
@@ -28,14 +30,29 @@ To see the quotas of the queues in each flavor, run "muster queues".`,
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(output.TerminalOf(cmd.OutOrStdout()).Lines(flavorsTable(nodes)), "\n"))
+			tab := flavorsTable(nodes, declaredFlavors(cmd.Context(), c)...)
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(output.TerminalOf(cmd.OutOrStdout()).Lines(tab), "\n"))
 			return err
 		},
 	}
 }
 
-func flavorsTable(nodes map[string]explainv1.Node) *output.Table {
+// declaredFlavors returns the names of the Flavors, or nil if the user cannot list them.
+func declaredFlavors(ctx context.Context, c *apiclient.Caller) (names []string) {
+	var list v1alpha1.FlavorList
+	if conn, err := c.Connect(); err == nil && conn.List(ctx, &list) == nil {
+		for i := range list.Items {
+			names = append(names, list.Items[i].Name)
+		}
+	}
+	return names
+}
+
+func flavorsTable(nodes map[string]explainv1.Node, declared ...string) *output.Table {
 	byFlavor := map[string][]explainv1.Node{}
+	for _, name := range declared {
+		byFlavor[name] = nil
+	}
 	for _, n := range nodes {
 		byFlavor[n.Flavor] = append(byFlavor[n.Flavor], n)
 	}

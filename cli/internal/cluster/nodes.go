@@ -138,13 +138,13 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
 		state := stateOf(n)
-		if strings.HasPrefix(state, nodeReady) {
+		if isUsable(n) && !n.Spec.Unschedulable {
 			ready++
 		}
 		used := pods.used(n.Name)
 		tab.Rows = append(tab.Rows, output.Row{Cells: []string{
 			n.Name, share(n, used, "cpu"), share(n, used, "memory"), devices.share(n, used, workload.GPUResource), state,
-		}, Tone: toneOfNode(state)})
+		}, Tone: toneOfNode(n)})
 		offered := devices[n.Name].Allocatable
 		lent = append(lent, []string{
 			lentShare(lentCPU, used, amountOf(offered, lentCPU.name)), lentShare(lentMemory, used, amountOf(offered, lentMemory.name)),
@@ -217,8 +217,17 @@ func stateOf(n *corev1.Node) string {
 
 const noGPUsOffered = "no GPU offered: the device plugin has stopped, or all GPUs are unhealthy"
 
-func toneOfNode(state string) output.Tone {
-	if strings.HasPrefix(state, "not ready") || strings.HasPrefix(state, nodeQuarantined) || strings.HasSuffix(state, "unhealthy") {
+// isUsable reports whether a node is ready and not quarantined.
+func isUsable(n *corev1.Node) bool {
+	return nodequarantine.Read(n).Effect != nodequarantine.Quarantined && !slices.ContainsFunc(n.Status.Conditions,
+		func(c corev1.NodeCondition) bool {
+			return c.Type == corev1.NodeReady && c.Status != corev1.ConditionTrue
+		})
+}
+
+func toneOfNode(n *corev1.Node) output.Tone {
+	lacksGPUs := !n.Spec.Unschedulable && workload.CountGPUs(n.Status.Capacity) > workload.CountGPUs(n.Status.Allocatable)
+	if lacksGPUs || !isUsable(n) {
 		return output.ToneAction
 	}
 	return output.ToneNormal

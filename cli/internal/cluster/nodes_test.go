@@ -94,11 +94,11 @@ func TestNodeStateShowsUnhealthyGPUs(t *testing.T) {
 		Capacity:    corev1.ResourceList{workload.GPUResource: resource.MustParse("8"), "nvidia.com/mig-1g.5gb": resource.MustParse("7")},
 		Allocatable: corev1.ResourceList{workload.GPUResource: resource.MustParse("7"), "nvidia.com/mig-1g.5gb": resource.MustParse("7")},
 	}}
-	if got := stateOf(n); got != "ready, 1 GPU unhealthy" || toneOfNode(got) != output.ToneAction {
+	if got := stateOf(n); got != "ready, 1 GPU unhealthy" || toneOfNode(n) != output.ToneAction {
 		t.Errorf("got %q", got)
 	}
 	n.Status.Allocatable = nil
-	if got := stateOf(n); got != "ready, "+noGPUsOffered || toneOfNode(got) != output.ToneAction {
+	if got := stateOf(n); got != "ready, "+noGPUsOffered || toneOfNode(n) != output.ToneAction {
 		t.Errorf("without a device plugin, the state is %q", got)
 	}
 	n.Status.Allocatable = n.Status.Capacity

@@ -36,7 +36,7 @@ func queuesCommand(
 		Use: use, Short: short, Args: cobra.NoArgs,
 		Long: short + `.
 
-Each table shows one resource: the scarcest, or the resource that --resource selects.
+Each table shows one resource: the scarcest, or each resource that --resource lists.
 Flavors, lent CPU and lent memory have separate tables.`,
 		Example: "  muster " + use + "\n  muster " + use + " --resource cpu\n  muster " + use + " -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -48,27 +48,47 @@ Flavors, lent CPU and lent memory have separate tables.`,
 				return output.PrintAs(cmd.OutOrStdout(), format, list)
 			}
 			queues := tree(list)
-			u, err := resourceOf(queues, named)
+			units, err := unitsOf(queues, named)
 			if err != nil {
 				return err
 			}
+			if named == "" {
+				others := slices.Concat(alsoShown(queues), flavorUnits(queues), lentUnits(queues))
+				units = append(units, slices.DeleteFunc(others, func(u unit) bool { return u == units[0] })...)
+			}
 			t := output.TerminalOf(cmd.OutOrStdout())
-			lines := t.Lines(tableOf(queues, u))
-			for _, other := range slices.Concat(alsoShown(queues), flavorUnits(queues), lentUnits(queues)) {
-				if named == "" && other != u {
-					tab := tableOf(queues, other)
-					tab.Summary = ""
-					lines = append(append(lines, ""), t.Lines(tab)...)
-				}
+			lines := t.Lines(tableOf(queues, units[0]))
+			for _, other := range units[1:] {
+				tab := tableOf(queues, other)
+				tab.Summary = ""
+				lines = append(append(lines, ""), t.Lines(tab)...)
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 			return err
 		},
 	}
 	a.AddFlags(cmd)
-	cmd.Flags().StringVar(&named, "resource", "", "resource to show, such as cpu, memory, lent-cpu or nvidia.com/gpu (default: the scarcest)")
+	cmd.Flags().StringVar(&named, "resource", "", "resources to show, such as cpu,memory or nvidia.com/gpu, or all (default: the scarcest)")
 	cmd.Flags().StringVarP(&format, "output", "o", "", "output format: json or yaml; both include all resources")
 	return cmd
+}
+
+// unitsOf returns at least one unit for the value of --resource.
+func unitsOf(queues []branch, list string) (units []unit, err error) {
+	names := strings.Split(list, ",")
+	if list == "all" {
+		if names = resourceNames(queues); len(names) == 0 {
+			names = []string{""}
+		}
+	}
+	for _, name := range names {
+		u, err := resourceOf(queues, strings.TrimSpace(name))
+		if err != nil {
+			return nil, err
+		}
+		units = append(units, u)
+	}
+	return units, nil
 }
 
 // listQueues returns all queues, from all pages of the list.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -52,6 +53,11 @@ separate columns.`,
 			}
 			if named := cmd.Flag("namespace"); named != nil && named.Changed {
 				query.Set("namespace", named.Value.String())
+			}
+			if flavor != "" {
+				if known := declaredFlavors(cmd.Context(), c); len(known) > 0 && !slices.Contains(known, flavor) {
+					output.PrintNotes(cmd, fmt.Sprintf("flavor %.63q does not exist now; the flavors are %s", flavor, strings.Join(known, ", ")))
+				}
 			}
 			return showUsage(cmd, c, query, format)
 		},

@@ -73,7 +73,7 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 		f.Add("Capacity", fmt.Sprintf("%d of %d %s can be placed now", v.Placed, v.Wanted, rolesText(v.Role)))
 	}
 	if v.Code != codeRunning {
-		f.Add("Details", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), func(text string) bool { return hasOwnRow(v, text) }), " "))
+		f.Add("Details", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), func(text string) bool { return slices.Contains(v.Counts, text) }), " "))
 	}
 	f.Add("Nodes", nodesText(v))
 	size, queue := fmt.Sprintf("%d pods must start together", g.Minimum), g.Queue
@@ -129,13 +129,6 @@ func endOf(g *explainv1.Gang) string {
 		return "expected at " + clock(at) + ", " + duration.HumanDuration(late) + " ago" + from
 	}
 	return "about " + clock(at) + ", in " + duration.HumanDuration(max(time.Until(at), 0)) + from
-}
-
-// hasOwnRow reports whether a sentence from the verdict's evidence is already shown as a row in the table of gang
-// details.
-func hasOwnRow(v *explainv1.Verdict, sentence string) bool {
-	return len(v.RuledOut) > 0 && strings.HasPrefix(sentence, fmt.Sprintf("Checked %d node", v.Nodes)) ||
-		v.Wanted > 0 && (strings.HasPrefix(sentence, fmt.Sprintf("%d fit", v.Placed)) || strings.HasPrefix(sentence, "None of them fit"))
 }
 
 // startOf describes when a gang will start, or returns "" if nothing is known.

@@ -21,6 +21,7 @@ func TestAGangIsExplained(t *testing.T) {
 			Queue: "nlp", Minimum: 9, Place: 2, Start: &explainv1.Start{Unknown: "only the next job to start across all queues gets a reserved time"},
 			Verdict: explainv1.Verdict{
 				Code: "NoRoom", Summary: "waiting for capacity: 8 workers with 4 GPUs each", Since: ago(41 * time.Minute),
+				Counts:   []string{"5 fit now.", "Checked 120 nodes: 96 node selector or affinity, 23 not enough GPU."},
 				Evidence: []string{"5 fit now.", "Checked 120 nodes: 96 node selector or affinity, 23 not enough GPU.", "Preemption failed: it would not free enough capacity."},
 				Cure:     "Wait, or ask for fewer or smaller pods.", Role: "worker", Placed: 5, Wanted: 8, Nodes: 120,
 				RuledOut: []explainv1.RuledOut{{Constraint: "node selector or affinity", Nodes: 96}, {Constraint: "resource/nvidia.com/gpu", Reason: "not enough GPU", Nodes: 23}},

@@ -130,7 +130,7 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 
 // causeText returns the codes of a status, such as "OOMKilled (OutOfMemory)".
 func causeText(s *jobview.Status) string {
-	if s.Reason == "" || string(s.Reason) == string(s.Cause) {
+	if s.Reason == "" || s.Reason == jobview.Starting || string(s.Reason) == string(s.Cause) {
 		return string(s.Cause)
 	}
 	return fmt.Sprintf("%s (%s)", s.Cause, s.Reason)

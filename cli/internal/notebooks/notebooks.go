@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/notebook/notebookspec"
+	"muster.sh/muster/internal/pause"
 )
 
 // NewCommand returns the command "muster notebook".
@@ -210,7 +211,7 @@ func awaitNotebook(ctx context.Context, c *apiclient.Cluster, name string, repor
 			lastMessage = s.Message
 			report(output.FirstLine(lastMessage))
 		}
-		if err := workload.Pause(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return nil, err
 		}
 	}

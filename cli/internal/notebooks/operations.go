@@ -61,11 +61,12 @@ func (d directNotebooks) stopNotebook(ctx context.Context, name string, stopped 
 }
 
 func (d directNotebooks) deleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (bool, error) {
-	if !home {
-		return true, d.Delete(ctx, nb, client.Preconditions{UID: &nb.UID})
+	claim := ""
+	if home {
+		claim = nb.Status.ClaimName
 	}
-	outcome, err := volumeusers.DeleteWithClaim(ctx, d.Cluster, nb, v1alpha1.NotebookLabel, nb.Status.ClaimName)
-	return outcome == volumeusers.Kept, err
+	outcome, err := volumeusers.DeleteWithClaim(ctx, d.Cluster, nb, v1alpha1.NotebookLabel, claim)
+	return !home || outcome == volumeusers.Kept, err
 }
 
 const notebooksPath = "/v1/notebooks"

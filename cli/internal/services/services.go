@@ -15,7 +15,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
-	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/pause"
 )
 
 // NewCommand returns the command "muster service".
@@ -43,13 +43,13 @@ func openService(ctx context.Context, c *apiclient.Caller, name string) (*apicli
 // getObserved returns a service after the operator has seen its latest change, so that a command can directly follow a
 // deployment. If the operator does not respond within a few seconds, getObserved returns the service anyway.
 func getObserved(ctx context.Context, c *apiclient.Cluster, name string) (*v1alpha1.Microservice, error) {
-	const attempts, pause = 25, 200 * time.Millisecond
+	const attempts, interval = 25, 200 * time.Millisecond
 	for attempt := 1; ; attempt++ {
 		ms, err := getService(ctx, c, name)
 		if err != nil || ms.Status.ObservedGeneration == ms.Generation || attempt == attempts {
 			return ms, err
 		}
-		if err := workload.Pause(ctx, pause); err != nil {
+		if err := pause.For(ctx, interval); err != nil {
 			return nil, err
 		}
 	}

@@ -16,9 +16,9 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/servicespec"
 )
 
@@ -86,7 +86,7 @@ func (w *waitFlags) awaitService(ctx context.Context, c *apiclient.Cluster, out 
 		if !failingSince.IsZero() && time.Since(failingSince) > failureGrace || time.Since(began) > w.timeout+canaryDuration(ms) {
 			return fmt.Errorf("the rollout of service %s did not complete: %s", name, lastMessage)
 		}
-		if err := workload.Pause(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

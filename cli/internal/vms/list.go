@@ -42,7 +42,8 @@ func vmTable(vms []v1alpha1.LightVM, namespace string, describe workload.Describ
 			}
 		}
 		t.Rows = append(t.Rows, output.Row{Tone: color, Cells: []string{
-			vm.Name, string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), output.OrDash(s.Address), output.OrDash(s.Node),
+			vm.Name, string(cmp.Or(s.Phase, v1alpha1.LightVMWaiting)), output.OrDash(cmp.Or(s.ExternalAddress, s.Address)),
+			output.OrDash(s.Node),
 			output.OrDash(uptime), output.OrDash(cmp.Or(message, s.DataVolume)),
 		}})
 	}

@@ -27,8 +27,8 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
-	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/vm/disklayer"
 	"muster.sh/muster/internal/vm/vmpod"
 )
@@ -174,7 +174,7 @@ func awaitRunning(ctx context.Context, c *apiclient.Cluster, pod *corev1.Pod, re
 			lastMessage = why
 			report(output.FirstLine(why))
 		}
-		if err := workload.Pause(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/kube/volumeusers"
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/vm/vmpod"
 	"muster.sh/muster/internal/vm/vmspec"
 )
@@ -257,7 +258,7 @@ func awaitVM(
 			lastMessage = s.Message
 			report(wholeFirstLine(lastMessage))
 		}
-		if err := workload.Pause(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -292,7 +293,7 @@ func awaitNoPod(ctx context.Context, c *apiclient.Cluster, vm *v1alpha1.LightVM)
 		if err != nil {
 			return client.IgnoreNotFound(err)
 		}
-		if err := workload.Pause(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return err
 		}
 	}

@@ -4,18 +4,20 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 const (
 	// GPUResource is the resource name of whole NVIDIA GPUs.
-	GPUResource = "nvidia.com/gpu"
+	GPUResource = vector.GPU
 	// MIGPrefix is the prefix of the resource names of MIG devices.
 	MIGPrefix = "nvidia.com/mig-"
 )
 
 // IsGPU reports whether a resource counts GPUs of any vendor, such as amd.com/gpu, or shared or partitioned NVIDIA GPUs.
 func IsGPU(resource string) bool {
-	return strings.HasSuffix(resource, "/gpu") || resource == GPUResource+".shared" || strings.HasPrefix(resource, MIGPrefix)
+	return vector.IsGPU(resource) || resource == GPUResource+".shared" || strings.HasPrefix(resource, MIGPrefix)
 }
 
 // CountGPUs returns the sum of the GPU resources in a resource list.

@@ -15,10 +15,12 @@ import (
 
 	"muster.sh/muster/internal/dev/localcluster/gobuild"
 	"muster.sh/muster/internal/dev/localcluster/node"
+
+	"muster.sh/muster/internal/resource"
 )
 
 // GPUResource is the name of the extended resource for GPUs.
-const GPUResource = "nvidia.com/gpu"
+const GPUResource = resource.GPU
 
 const (
 	// nodeUser is the Kubernetes user name of muster-node.

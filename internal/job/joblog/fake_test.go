@@ -20,6 +20,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pause"
 )
 
 // fakeCluster imitates the kubelet and the log store for one indexed Job. Use it in a synctest bubble.
@@ -217,7 +218,7 @@ func (r *fakeResponse) Read(into []byte) (int, error) {
 	for r.pending == "" && r.err == nil {
 		var wait bool
 		if r.cluster.do(func() { wait = r.advance() }); wait {
-			r.err = sleep(r.ctx, 20*time.Millisecond)
+			r.err = pause.For(r.ctx, 20*time.Millisecond)
 		}
 	}
 	if r.pending == "" {

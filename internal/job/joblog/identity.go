@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"muster.sh/muster/internal/pause"
 )
 
 // A request to a node names no run, only "current" or "previous". The pod's status lags behind the node, so the node can serve
@@ -70,7 +72,7 @@ func (s *stream) identify(ctx context.Context, pod *corev1.Pod, g *gap) error {
 }
 
 func (s *stream) confirmStatus(ctx context.Context, expected *run) error {
-	if err := sleep(ctx, 2*pollInterval); err != nil {
+	if err := pause.For(ctx, 2*pollInterval); err != nil {
 		return err
 	}
 	w, err := s.observer.get(ctx, pollInterval)

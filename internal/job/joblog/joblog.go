@@ -174,16 +174,6 @@ type Search struct {
 	PageBytes int
 }
 
-// sleep waits for a duration, and returns an error if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
-
 func later(a, b time.Time) time.Time {
 	if b.After(a) {
 		return b

@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/logrow"
 )
 
@@ -154,7 +155,7 @@ type watchdog struct {
 var errIdle = errors.New("the node sent nothing")
 
 func (d *watchdog) run(ctx context.Context, cancel context.CancelCauseFunc, s *stream, live bool) {
-	for sleep(ctx, pollInterval) == nil {
+	for pause.For(ctx, pollInterval) == nil {
 		if since := d.waiting.Load(); since != 0 && time.Since(time.Unix(0, since)) > idleTimeout {
 			cancel(errIdle)
 		}

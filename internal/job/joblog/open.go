@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
 
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/logsource"
 )
 
@@ -118,7 +119,7 @@ func (r *Reader) openStore(ctx context.Context, w *Workload) error {
 		return nil
 	}
 	if end := earlier(w.Finished, w.Deleted); len(w.Pods) == 0 && !end.IsZero() {
-		if err := sleep(ctx, min(time.Until(end.Add(storeLag)), storeLag)); err != nil {
+		if err := pause.For(ctx, min(time.Until(end.Add(storeLag)), storeLag)); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/pause"
 )
 
 // storeOnly reports whether all lines come from the store. A node separates stdout from stderr only with an alpha
@@ -29,7 +31,7 @@ func (s *stream) readOutput(ctx context.Context, w *Workload, run *run, live boo
 		if s.outage = false; newest.IsZero() || newest.Equal(s.polled) && time.Since(newest) > storeLag {
 			return false, nil
 		}
-		if err := sleep(ctx, storeSettle); err != nil {
+		if err := pause.For(ctx, storeSettle); err != nil {
 			return false, err
 		}
 		q.Until = newest.Add(1)

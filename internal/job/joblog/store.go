@@ -3,6 +3,8 @@ package joblog
 import (
 	"context"
 	"time"
+
+	"muster.sh/muster/internal/pause"
 )
 
 const (
@@ -52,7 +54,7 @@ func (s *stream) awaitStore(ctx context.Context, w *Workload, wanted, settled ti
 			settled = later(settled, time.Now().Add(storeLag)) // The collectors must send their buffers.
 		case !wanted.IsZero() && !at.Before(wanted):
 			if polls > 0 || time.Since(wanted) < storeLag {
-				err = sleep(ctx, storeSettle)
+				err = pause.For(ctx, storeSettle)
 			}
 			return at, err
 		default:
@@ -63,7 +65,7 @@ func (s *stream) awaitStore(ctx context.Context, w *Workload, wanted, settled ti
 				return newest, nil
 			}
 		}
-		if err := sleep(ctx, pollInterval); err != nil {
+		if err := pause.For(ctx, pollInterval); err != nil {
 			return newest, err
 		}
 	}

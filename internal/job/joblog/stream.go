@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 	"unicode/utf8"
+
+	"muster.sh/muster/internal/pause"
 )
 
 const (
@@ -169,7 +171,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 			return err
 		}
 		if !done && (err != nil || live || s.pos == before) {
-			if err := sleep(ctx, pollInterval); err != nil {
+			if err := pause.For(ctx, pollInterval); err != nil {
 				return err
 			}
 		}

@@ -39,7 +39,7 @@ var BatchJob = &Kind{
 	},
 	Container:    defaultContainer,
 	Deadline:     []string{"spec", "activeDeadlineSeconds"},
-	runsWithPods: true,
+	runsWithPods: true, flavorsInPods: true,
 	podSets: func(o client.Object) []PodSet {
 		spec := &o.(*batchv1.Job).Spec
 		return []PodSet{{Count: podsAtOnce(spec), Template: spec.Template, TemplatePath: []string{"spec", "template"}, SetCount: resizeJob}}
@@ -189,6 +189,9 @@ func readBatchJob(job *batchv1.Job) Job {
 	j.noteIgnoredQueue(job)
 	if job.Labels[jobSetName] == "" { // If the Job belongs to a JobSet, the gang also includes the pods of the JobSet's other Jobs.
 		j.gangSize = gangSizeOf(&job.Spec.Template)
+	}
+	if j.gangSize > 1 && job.Spec.Template.Spec.SchedulerName == corev1.DefaultSchedulerName {
+		j.note = joinSentences(j.note, "Its pods name the default scheduler, which starts no gangs: set schedulerName, or use muster submit")
 	}
 	j.Paused, j.Indexes = ptr.Deref(job.Spec.Suspend, false), IndexesOf(job)
 	j.Started, j.Finished = timeOf(job.Status.StartTime), timeOf(job.Status.CompletionTime)

@@ -7,15 +7,13 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/gangmeta"
 )
-
-var flavorAnnotations = []string{v1alpha1.FlavorsAnnotation, v1alpha1.ElasticFlavorsAnnotation}
 
 // passOnFlavors copies the flavor lists of a workload to the pod template of a Job spec, unless the template has its own
 // lists. The scheduler does not read the workload's object.
 func passOnFlavors(spec map[string]any, o *unstructured.Unstructured) (err error) {
-	for _, key := range flavorAnnotations {
+	for _, key := range gangmeta.FlavorKeys {
 		path := []string{"template", "metadata", "annotations", key}
 		list := cmp.Or(stringAt(o, "spec", "jobTemplate", "metadata", "annotations", key), o.GetAnnotations()[key])
 		if own, _, _ := unstructured.NestedString(spec, path...); spec != nil && own == "" && list != "" {
@@ -27,12 +25,12 @@ func passOnFlavors(spec map[string]any, o *unstructured.Unstructured) (err error
 
 // noteIgnoredFlavors records a note if only the metadata of a workload lists flavors, and its operator does not copy the list.
 func (j *Job) noteIgnoredFlavors() {
-	if j.Kind.readsFlavors {
+	if !j.Kind.flavorsInPods {
 		return
 	}
-	for _, key := range flavorAnnotations {
+	for _, key := range gangmeta.FlavorKeys {
 		if j.Object.GetAnnotations()[key] != "" && !specHasKey(j.Object, key) {
-			j.note = joinSentences(j.note, "The scheduler does not read "+key+" from a "+j.Kind.API+": set the annotation on its pods")
+			j.note = joinSentences(j.note, "The scheduler does not read "+key+" from a "+j.Kind.API+": submit it with muster submit, or annotate its pods")
 		}
 	}
 }

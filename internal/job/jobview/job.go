@@ -111,6 +111,7 @@ func (k *Kind) Of(o client.Object) Job {
 	j.requests = requestsOf(j.LabeledPodSets())
 	j.invalid = cmp.Or(invalidAnnotations(o.GetAnnotations()), invalidAnnotations(j.template))
 	j.noteIgnoredFlavors()
+	j.noteUnconvertedShare()
 	j.waitForOthers()
 	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.
 		j.lastFailure = fatalFailure(o, j.Finished)

@@ -39,10 +39,10 @@ var JobSet = &Kind{
 	Fields:       jobSet{},
 	suspend:      []string{"spec", "suspend"},
 	complete:     completeJobSet,
-	runsWithPods: true,
-	podSets:      func(o client.Object) []PodSet { return decode[jobSet](o).podSets() },
-	run:          func(o client.Object) Run { return decode[jobSet](o).run(o.GetCreationTimestamp().Time) },
-	read:         func(o client.Object) Job { return decode[jobSet](o).read(o) },
+	runsWithPods: true, flavorsInPods: true,
+	podSets: func(o client.Object) []PodSet { return decode[jobSet](o).podSets() },
+	run:     func(o client.Object) Run { return decode[jobSet](o).run(o.GetCreationTimestamp().Time) },
+	read:    func(o client.Object) Job { return decode[jobSet](o).read(o) },
 }
 
 // jobSet holds the fields of a JobSet that this package reads.

@@ -103,8 +103,9 @@ type Kind struct {
 	// claims reports whether a pod with the label Label or secondLabel belongs to this kind. If claims is nil, all such
 	// pods belong to the kind.
 	claims func(*corev1.Pod) bool
-	// readsFlavors reports whether the flavors in the workload's own annotations reach the scheduler.
-	readsFlavors bool
+	// flavorsInPods reports whether the flavors in the workload's own annotations reach the scheduler only if the workload is
+	// submitted through Muster, which copies them to its pod templates.
+	flavorsInPods bool
 	// runsWithPods reports whether the workload counts as running as soon as one of its pods is running.
 	runsWithPods bool
 	// runsSpark reports whether the kind's pods run Spark, so that their exit codes have Spark's meanings.

@@ -28,7 +28,7 @@ type training struct {
 // holds the roles.
 func kubeflowKind(k *Kind, replicasField string, parts func(client.Object) training) *Kind {
 	k.Version, k.Label = kubeflow.SchemeGroupVersion, kubeflow.JobNameLabel
-	k.GangOwner, k.readsFlavors = Owner{Kind: "podgroup", Name: "%s"}, true
+	k.GangOwner = Owner{Kind: "podgroup", Name: "%s"}
 	k.suspend, k.Deadline = []string{"spec", "runPolicy", "suspend"}, []string{"spec", "runPolicy", "activeDeadlineSeconds"}
 	k.Role = func(p *corev1.Pod) string {
 		return p.Labels[kubeflow.ReplicaTypeLabel] + "-" + p.Labels[kubeflow.ReplicaIndexLabel]

@@ -113,6 +113,15 @@ func (j *Job) LabeledPodSets() []PodSet {
 	return sets
 }
 
+// noteUnconvertedShare records a note if a job that Muster neither submitted nor runs requests a GPU share.
+func (j *Job) noteUnconvertedShare() {
+	isForeign := j.Kind.External || j.Kind.IsBuiltIn()
+	if isForeign && slices.ContainsFunc(j.PodSets(), func(s PodSet) bool { return gpuclaim.IsUnconverted(&s.Template.Spec) }) {
+		j.note = joinSentences(j.note, "Its pods cannot start, because kubectl does not convert "+gpuclaim.MemoryPerGPU+
+			": delete the job, and create it with muster submit")
+	}
+}
+
 func countPods(sets []PodSet) (count int) {
 	for i := range sets {
 		count += sets[i].Count
@@ -125,6 +134,7 @@ func requestsOf(sets []PodSet) corev1.ResourceList {
 	for i := range sets {
 		spec := sets[i].Template.Spec
 		spec.InitContainers, spec.Containers = withDefaultRequests(spec.InitContainers), withDefaultRequests(spec.Containers)
+		_ = gpuclaim.ConvertPod(&spec) // The operator reports an invalid share.
 		pod := podclass.Admitted(&corev1.Pod{ObjectMeta: sets[i].Template.ObjectMeta, Spec: spec})
 		sum = addRequests(sum, podRequests(&pod.Spec), sets[i].Count)
 	}

@@ -272,7 +272,7 @@ func (s *PodStatus) inspectContainers(pod *corev1.Pod, main string) {
 
 // inspectFailure records the last failure of a container.
 func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, end *corev1.ContainerStateTerminated, isMain bool) {
-	s.OOMKilled, s.LastError = end.Reason == "OOMKilled", strings.TrimRight(logtail.In(end.Message), ".")
+	s.OOMKilled, s.LastError = podexit.KindOf(end) == podexit.OutOfMemory, strings.TrimRight(logtail.In(end.Message), ".")
 	s.failed = end.FinishedAt.Time
 	if !isMain {
 		s.FailedContainer = c.Name
@@ -294,7 +294,7 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled) at its limit of %s. Raise the limit", subject, s.MemoryLimit)
 	case s.OOMKilled:
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled). It has no limit, so its node ran out", subject)
-	case end.Reason == "StartError" || end.Reason == "ContainerCannotRun": // The second reason is Docker's.
+	case podexit.KindOf(end) == podexit.CannotStart:
 		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(end.Message))
 	case restarts:
 		s.set(cause.CrashLoop, "%s keeps failing, last with exit code %d%s", subject, end.ExitCode, withColon(s.LastError))

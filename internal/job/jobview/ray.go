@@ -14,6 +14,8 @@ import (
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"muster.sh/muster/internal/job/cause"
 )
 
@@ -55,6 +57,7 @@ var Ray = &Kind{
 	// program running.
 	suspendable: func(o client.Object) bool { return stringAt(o, "spec", "clusterSelector", rayCluster) == "" },
 	// The kind has no queueFields, because KubeRay never updates the queue or the priority of its PodGroup.
+	complete: completeRay, flavorsInPods: true,
 	lead:    []string{"submitter", "head"},
 	podSets: func(o client.Object) []PodSet { return decode[rayJob](o).podSets() },
 	run:     func(o client.Object) Run { return decode[rayJob](o).run() },
@@ -66,6 +69,23 @@ var Ray = &Kind{
 		}
 		return j
 	},
+}
+
+// completeRay copies the queue and the flavors of a RayJob to its pod templates, and its queue to the label from which KubeRay
+// fills a PodGroup.
+func completeRay(o *unstructured.Unstructured, _ string) (err error) {
+	queue := QueueOf(o)
+	if queue != "" && o.GetLabels()[rayQueue] == "" {
+		o.SetLabels(labels.Merge(o.GetLabels(), labels.Set{rayQueue: queue}))
+	}
+	head, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "rayClusterSpec", "headGroupSpec")
+	workers, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "rayClusterSpec", "workerGroupSpecs")
+	groups, _ := workers.([]any)
+	for _, group := range append(slices.Clip(groups), head) {
+		spec, _ := group.(map[string]any)
+		err = cmp.Or(err, passOnQueue(spec, queue), passOnFlavors(spec, o))
+	}
+	return err
 }
 
 func stringAt(o client.Object, path ...string) string {

@@ -57,7 +57,8 @@ func readSparkSchedule(s *sparkv1beta2.ScheduledSparkApplication) Job {
 // Schedule is the workload kind for CronJobs whose pod template defines a gang.
 var Schedule = &Kind{
 	Name: "cronjob", API: "CronJob", Class: ScheduleClass, Runs: BatchJob,
-	Title: "CronJob", Caption: "Job, scheduled",
+	flavorsInPods: true,
+	Title:         "CronJob", Caption: "Job, scheduled",
 	Aliases: []string{"cj"},
 	Version: batchv1.SchemeGroupVersion,
 	chosen: func(o client.Object) bool {

@@ -27,7 +27,7 @@ func (k *Kind) SubmitPath() string {
 // Notebook is the kind of Notebooks.
 var Notebook = &Kind{
 	Name: "notebook", API: "Notebook", Aliases: []string{"nb"}, Class: ServerClass,
-	Title: "notebook", readsFlavors: true,
+	Title:     "notebook",
 	Version:   v1alpha1.GroupVersion,
 	Label:     v1alpha1.NotebookLabel,
 	Role:      func(*corev1.Pod) string { return "server" },
@@ -35,14 +35,15 @@ var Notebook = &Kind{
 	typed:     lenient.Reader[v1alpha1.Notebook](),
 	read: func(o client.Object) Job {
 		nb := o.(*v1alpha1.Notebook)
-		return readOnePod(nb.Spec.Queue, nb.Spec.Stopped, string(nb.Status.Phase), nb.Status.Reason, nb.Status.Message, nb.Status.StartedAt)
+		return readOnePod(ownQueue(nb, nb.Spec.Queue), nb.Spec.Stopped,
+			string(nb.Status.Phase), nb.Status.Reason, nb.Status.Message, nb.Status.StartedAt)
 	},
 }
 
 // LightVM is the kind of LightVMs.
 var LightVM = &Kind{
 	Name: "vm", API: "LightVM", Class: ServerClass,
-	Title: "VM", Caption: "Light VM", readsFlavors: true,
+	Title: "VM", Caption: "Light VM",
 	Version:   v1alpha1.GroupVersion,
 	Label:     v1alpha1.LightVMLabel,
 	Role:      func(*corev1.Pod) string { return "machine" },
@@ -53,8 +54,14 @@ var LightVM = &Kind{
 	},
 	read: func(o client.Object) Job {
 		vm := o.(*v1alpha1.LightVM)
-		return readOnePod(vm.Spec.Queue, vm.Spec.Stopped, string(vm.Status.Phase), vm.Status.Reason, vm.Status.Message, vm.Status.StartedAt)
+		return readOnePod(ownQueue(vm, vm.Spec.Queue), vm.Spec.Stopped,
+			string(vm.Status.Phase), vm.Status.Reason, vm.Status.Message, vm.Status.StartedAt)
 	},
+}
+
+// ownQueue returns the queue in the spec of one of Muster's own kinds, or else the queue in its label.
+func ownQueue(o client.Object, inSpec string) string {
+	return cmp.Or(inSpec, o.GetLabels()[v1alpha1.QueueLabel])
 }
 
 // readOnePod reads the status of a Notebook or a LightVM. Both can be restarted after a failure, so they never count as
@@ -96,7 +103,8 @@ var serviceCauses = map[string]cause.Code{
 }
 
 func readMicroservice(ms *v1alpha1.Microservice) Job {
-	j := Job{State: "Pending", Queue: ms.Spec.Queue, Message: ms.Status.Message, Wanted: int(ptr.Deref(ms.Spec.Replicas, 1))}
+	j := Job{State: "Pending", Queue: ownQueue(ms, ms.Spec.Queue), Message: ms.Status.Message}
+	j.Wanted = int(ptr.Deref(ms.Spec.Replicas, 1))
 	switch {
 	case j.Wanted == 0:
 		j.State, j.Paused = "Stopped", true

@@ -14,7 +14,7 @@ import (
 // Kubernetes object that represents such an application, and provides the application's name.
 var Submitted = &Kind{
 	Name: "pod", API: "Pod",
-	Title: "spark-submit job", readsFlavors: true,
+	Title:     "spark-submit job",
 	Version:   corev1.SchemeGroupVersion,
 	selected:  sparkconf.LabelRole + "=" + sparkconf.RoleDriver + ",!" + Spark.Label,
 	typed:     lenient.Reader[corev1.Pod](),

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 // Disrupted reports whether the cluster terminated a failed pod: the pod was evicted, preempted, lost with its node, or
@@ -61,7 +62,7 @@ func vanished(pod *corev1.Pod) bool {
 	for _, status := range pod.Status.ContainerStatuses {
 		switch end := status.State.Terminated; {
 		case end == nil || end.ExitCode == 0:
-		case end.Reason == "ContainerStatusUnknown", end.Reason == "Unknown": // The reasons of the kubelet and of containerd.
+		case podexit.KindOf(end) == podexit.Lost:
 			unknown = true
 		default:
 			return false

@@ -72,6 +72,9 @@ func Create(ctx context.Context, objects Objects, r *Submission) (Result, error)
 	if err = objects.Create(ctx, r.Kind, o, r.DryRun); apierrors.IsAlreadyExists(err) && o.GetName() != "" {
 		result, err = r.replace(ctx, objects)
 	}
+	if err == nil {
+		result.Warnings = append(result.Warnings, r.warnings(ctx, objects)...)
+	}
 	switch {
 	case err != nil || namesake == nil || result.Repeated:
 	case !r.Replace:

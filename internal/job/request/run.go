@@ -19,6 +19,7 @@ import (
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
+	"muster.sh/muster/internal/pod/gangmeta"
 )
 
 // Run returns a manual run of a schedule, with a generated name. The parameter jobs holds at least the schedule's runs.
@@ -123,5 +124,5 @@ func runAnnotations(app *v1beta2.ScheduledSparkApplication) map[string]string {
 	if unknown := app.Annotations[bookkeeping.IgnoredFields]; unknown != "" {
 		annotations[bookkeeping.IgnoredFields] = strings.ReplaceAll(unknown, "spec.template.", "spec.")
 	}
-	return annotations
+	return gangmeta.WithFlavors(annotations, app.Annotations)
 }

@@ -6,8 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -55,11 +53,7 @@ func DeleteWithClaim(ctx context.Context, c client.Client, owner client.Object, 
 
 // checkUnshared returns an error if another Notebook or LightVM uses a claim.
 func checkUnshared(ctx context.Context, c client.Client, owner client.Object, claim string) error {
-	other, err := Find(func(kind schema.GroupVersionKind, _ schema.GroupVersionResource) (*unstructured.UnstructuredList, error) {
-		all := &unstructured.UnstructuredList{}
-		all.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
-		return all, c.List(ctx, all, client.InNamespace(owner.GetNamespace()))
-	}, owner, claim)
+	other, err := otherUser(ctx, c, owner, claim)
 	switch {
 	case err != nil:
 		return fmt.Errorf("nothing was deleted: %w", err)

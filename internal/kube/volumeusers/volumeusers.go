@@ -3,6 +3,7 @@
 package volumeusers
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -10,7 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 )
@@ -19,16 +21,12 @@ import (
 // workload used at its last start, and that name can also come from a notebook profile.
 var claimFields = [][]string{{"spec", "home", "claimName"}, {"spec", "disk", "claimName"}, {"status", "claimName"}}
 
-// Lister lists the objects of a kind in the claim's namespace.
-type Lister func(schema.GroupVersionKind, schema.GroupVersionResource) (*unstructured.UnstructuredList, error)
-
-// Find looks for a Notebook or LightVM, other than owner, that uses a PersistentVolumeClaim. It returns the kind and
-// name of that object, such as "LightVM t1", or "" if no other object uses the claim.
-func Find(list Lister, owner metav1.Object, claim string) (string, error) {
+// otherUser returns the kind and name of another Notebook or LightVM that uses a claim, or "".
+func otherUser(ctx context.Context, c client.Client, owner metav1.Object, claim string) (string, error) {
 	for _, kind := range []string{"Notebook", "LightVM"} {
-		gvk := v1alpha1.GroupVersion.WithKind(kind)
-		resource, _ := meta.UnsafeGuessKindToResource(gvk)
-		objects, err := list(gvk, resource)
+		objects := &unstructured.UnstructuredList{}
+		objects.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind + "List"))
+		err := c.List(ctx, objects, client.InNamespace(owner.GetNamespace()))
 		if apierrors.IsNotFound(err) || meta.IsNoMatchError(err) { // The CRD is not installed.
 			continue
 		}

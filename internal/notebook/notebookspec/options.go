@@ -13,6 +13,8 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/pod/gpuclaim"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 // Options holds the options for a Notebook. Unset options default to the profile's settings.
@@ -38,7 +40,7 @@ type Options struct {
 }
 
 // gpus is the resource name for GPUs.
-const gpus = "nvidia.com/gpu"
+const gpus = vector.GPU
 
 // Notebook returns the Notebook that the options describe, and the notes from [Options.Normalize].
 func (w *Options) Notebook(namespace, name string) (nb *v1alpha1.Notebook, notes []string, err error) {

@@ -18,11 +18,13 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"muster.sh/muster/internal/input/quantity"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 const (
 	// GPU is the resource name for the number of GPUs.
-	GPU = "nvidia.com/gpu"
+	GPU = vector.GPU
 	// MemoryPerGPU is the container resource that requests a share in a submitted manifest. No node has this resource, so
 	// a pod that was not converted waits instead of getting a whole GPU.
 	MemoryPerGPU = "muster.sh/memory-per-gpu"

@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"muster.sh/muster/internal/pause"
 )
 
 const (
@@ -53,7 +55,7 @@ func (f *File) Run(ctx context.Context) {
 	report := reporter(f.Errors, f.Path)
 	for ctx.Err() == nil {
 		report(f.poll())
-		pause(ctx, pollInterval)
+		_ = pause.For(ctx, pollInterval)
 	}
 	report(f.poll())
 	report(f.finish())
@@ -234,12 +236,5 @@ func reporter(out io.Writer, source string) func(error) {
 			last = err.Error()
 			fmt.Fprintf(out, "muster: follow %s: %s\n", source, last)
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"os/exec"
 	"strconv"
 	"time"
+
+	"muster.sh/muster/internal/pause"
 )
 
 // Journal follows the systemd journal. It stores the cursor itself, because older versions of "journalctl --follow" do
@@ -34,7 +36,7 @@ func (j *Journal) Run(ctx context.Context) {
 	report := reporter(j.Out, "the journal")
 	for ctx.Err() == nil {
 		err := j.read(ctx, "--follow")
-		if pause(ctx, time.Second); ctx.Err() == nil { // A shutdown can end journalctl before this process.
+		if pause.For(ctx, time.Second) == nil { // A shutdown can end journalctl before this process.
 			report(err)
 		}
 	}

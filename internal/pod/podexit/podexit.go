@@ -1,4 +1,4 @@
-// Package podexit explains how the single pod of a Notebook or a LightVM ended.
+// Package podexit classifies and explains how a container ended.
 package podexit
 
 import (
@@ -13,18 +13,40 @@ import (
 	"muster.sh/muster/internal/pod/logtail"
 )
 
+// Kind is the way in which a container ended.
+type Kind int
+
+// The kinds of exits.
+const (
+	// Exited means that the process exited by itself or by a signal, with any code.
+	Exited Kind = iota
+	OutOfMemory
+	// CannotStart means that the runtime could not start the process. The container has no log.
+	CannotStart
+	// Lost means that the exit status is unknown, because the node or its container runtime restarted.
+	Lost
+)
+
+// kinds maps the reasons of the kubelet, containerd and Docker to kinds.
+var kinds = map[string]Kind{
+	"OOMKilled": OutOfMemory, "StartError": CannotStart, "ContainerCannotRun": CannotStart, "ContainerStatusUnknown": Lost, "Unknown": Lost,
+}
+
+// KindOf returns how a container ended.
+func KindOf(end *corev1.ContainerStateTerminated) Kind { return kinds[end.Reason] }
+
 // Why returns a message that explains why a pod failed. subject names the process that exited, such as "the server".
 // output is the last output of that process, and may be empty.
 func Why(pod *corev1.Pod, end *corev1.ContainerStateTerminated, subject, output string) string {
 	switch {
-	case end.Reason == "OOMKilled":
+	case KindOf(end) == OutOfMemory:
 		return "the processes needed more memory than resources.limits.memory (OOMKilled); increase the limit"
 	case pod.Status.Message != "":
 		return strings.TrimPrefix(pod.Status.Reason+": "+pod.Status.Message, ": ")
-	case end.Reason == "StartError":
-		return fmt.Sprintf("%s cannot start: %s", subject, tail(logtail.Lines(end.Message)))
+	case KindOf(end) == CannotStart:
+		return fmt.Sprintf("%s cannot start: %s", subject, Tail(logtail.Lines(end.Message)))
 	case output != "":
-		return fmt.Sprintf("%s exited with code %d: %s", subject, end.ExitCode, tail(logtail.Lines(output)))
+		return fmt.Sprintf("%s exited with code %d: %s", subject, end.ExitCode, Tail(logtail.Lines(output)))
 	default:
 		return fmt.Sprintf("%s exited with code %d (%s)", subject, end.ExitCode, cmp.Or(end.Reason, "Error"))
 	}
@@ -39,10 +61,10 @@ func Runtime(end *corev1.ContainerStateTerminated) time.Duration {
 	return end.FinishedAt.Sub(end.StartedAt.Time)
 }
 
-// tail returns the end of a log, shortened to fit in a status message.
-func tail(text string) string {
+// Tail returns the end of a log, shortened to fit in a status message.
+func Tail(text string) string {
 	const maxBytes = 600
-	if len(text) > maxBytes {
+	if text = strings.TrimSpace(text); len(text) > maxBytes {
 		text = "…" + strings.ToValidUTF8(text[len(text)-maxBytes:], "")
 	}
 	return text

@@ -16,6 +16,7 @@ import (
 
 	muster "muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/pod/gangmeta"
 )
 
 const (
@@ -55,6 +56,7 @@ func Application(conn *v1alpha1.SparkConnect) *v1beta2.SparkApplication {
 			},
 		},
 	}
+	app.Annotations = gangmeta.WithFlavors(app.Annotations, conn.Annotations)
 	size(&app.Spec.Driver, conn.Spec.SparkConf)
 	if unknown := conn.Annotations[bookkeeping.IgnoredFields]; unknown != "" {
 		app.Annotations[bookkeeping.IgnoredFields] = strings.ReplaceAll(unknown, "spec.server.", "spec.driver.")

@@ -14,6 +14,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/kube/lenient"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/spark/defaults"
 	"muster.sh/muster/internal/spark/sparkconf"
 	"muster.sh/muster/internal/spark/submission"
@@ -60,7 +61,25 @@ func Make(app *v1beta2.SparkApplication, s Submission, options Options) (Plan, e
 	if why := lenient.Problem(app); why != "" {
 		return Plan{}, errors.New(why)
 	}
+	app, err := WithGPUShares(app)
+	if err != nil {
+		return Plan{}, err
+	}
 	return newPlanner(app, s, options).make()
+}
+
+// WithGPUShares returns an application in whose pod templates GPU shares are resource claims. The argument isn't changed.
+func WithGPUShares(app *v1beta2.SparkApplication) (*v1beta2.SparkApplication, error) {
+	converted := *app
+	for _, role := range []*v1beta2.SparkPodSpec{&converted.Spec.Driver.SparkPodSpec, &converted.Spec.Executor.SparkPodSpec} {
+		if role.Template != nil && gpuclaim.IsUnconverted(&role.Template.Spec) {
+			role.Template = role.Template.DeepCopy()
+			if err := gpuclaim.ConvertPod(&role.Template.Spec); err != nil {
+				return app, err
+			}
+		}
+	}
+	return &converted, nil
 }
 
 func (p *planner) make() (Plan, error) {
@@ -74,6 +93,7 @@ func (p *planner) make() (Plan, error) {
 	p.roleSettings(driver)
 	p.roleSettings(executor)
 	p.queue()
+	p.flavors()
 	p.driverSettings()
 	p.executorSettings()
 	p.noteOverridden()

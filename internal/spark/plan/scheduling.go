@@ -8,6 +8,7 @@ import (
 	"volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/gangmeta"
 	"muster.sh/muster/internal/spark/sparkspec"
 )
 
@@ -74,5 +75,17 @@ func (p *planner) queue() {
 		prefix := "spark.kubernetes." + r.name + "."
 		p.settings.set(path, prefix+"label."+v1alpha1.QueueLabel, queue)
 		p.settings.set(path, prefix+"annotation."+v1beta1.QueueNameAnnotationKey, queue)
+	}
+}
+
+// flavors passes the flavors in the application's metadata on to the driver, unless the driver lists its own.
+func (p *planner) flavors() {
+	template := p.app.Spec.Driver.Template
+	for _, key := range gangmeta.FlavorKeys {
+		property := "spark.kubernetes.driver.annotation." + key
+		hasOwn := p.settings.props[property] != "" || template != nil && template.Annotations[key] != ""
+		if list := p.app.Annotations[key]; list != "" && !hasOwn {
+			p.settings.set(field.NewPath("metadata", "annotations").Key(key), property, list)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -76,7 +77,7 @@ func FaultOf(pod *corev1.Pod) Fault {
 		return Evicted
 	case exit == nil:
 		return ""
-	case exit.Reason == "OOMKilled":
+	case podexit.KindOf(exit) == podexit.OutOfMemory:
 		return OutOfContainer
 	case exit.ExitCode == ExitOutOfMemory:
 		return OutOfHeap

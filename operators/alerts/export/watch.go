@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/kube/optionalwatch"
 )
 
 // watcher caches the workloads of all kinds, and their pods.
@@ -38,33 +39,19 @@ type source struct {
 	absent, connected atomic.Bool
 }
 
-// lister is the part of a client that an informer uses.
-type lister[L runtime.Object] interface {
-	List(ctx context.Context, options metav1.ListOptions) (L, error)
-	Watch(ctx context.Context, options metav1.ListOptions) (watch.Interface, error)
-}
-
-// newSource returns a source for the objects that match the label selector and the field selector.
-func newSource[L runtime.Object](kind *jobview.Kind, client lister[L], example runtime.Object, labels, fields string) *source {
-	s := &source{kind: kind, watch: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-		o.LabelSelector, o.FieldSelector = labels, fields
-		return client.Watch(ctx, o)
-	}}
-	s.informer = cache.NewSharedIndexInformer(&cache.ListWatch{
-		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
-			o.LabelSelector, o.FieldSelector = labels, fields
-			return client.List(ctx, o)
-		},
-		WatchFuncWithContext: func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
-			changes, err := s.watch(ctx, o)
-			if err != nil {
-				return nil, err
-			}
-			s.absent.Store(false)
-			s.connected.Store(true)
-			return connection{changes, s}, nil
-		},
-	}, example, 0, nil)
+// newSource returns a source for the objects of a watch.
+func newSource(kind *jobview.Kind, objects *optionalwatch.Source, example runtime.Object) *source {
+	s := &source{kind: kind, watch: objects.WatchFuncWithContext}
+	objects.WatchFuncWithContext = func(ctx context.Context, o metav1.ListOptions) (watch.Interface, error) {
+		changes, err := s.watch(ctx, o)
+		if err != nil {
+			return nil, err
+		}
+		s.absent.Store(false)
+		s.connected.Store(true)
+		return connection{changes, s}, nil
+	}
+	s.informer = cache.NewSharedIndexInformer(objects, example, 0, nil)
 	return s
 }
 
@@ -87,11 +74,11 @@ func (w *watcher) start(ctx context.Context, core kubernetes.Interface, objects 
 	}
 	const notEnded = "status.phase!=Succeeded,status.phase!=Failed"
 	for _, namespace := range namespaces {
-		w.run(ctx, newSource(nil, core.CoreV1().Pods(namespace), &corev1.Pod{}, "", notEnded))
+		w.run(ctx, newSource(nil, optionalwatch.Of(core.CoreV1().Pods(namespace), "", notEnded), &corev1.Pod{}))
 		for _, kind := range jobview.All {
 			if !kind.IsSchedule() {
 				client := objects.Resource(kind.Resource()).Namespace(namespace)
-				w.run(ctx, newSource(kind, client, &unstructured.Unstructured{}, kind.Selector().String(), ""))
+				w.run(ctx, newSource(kind, optionalwatch.Of(client, kind.Selector().String(), ""), &unstructured.Unstructured{}))
 			}
 		}
 	}
@@ -113,7 +100,7 @@ func (w *watcher) run(ctx context.Context, s *source) {
 		return o, nil
 	})
 	_ = s.informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
-		if s.kind == nil || !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		if s.kind == nil || !optionalwatch.IsAbsent(err) {
 			cache.DefaultWatchErrorHandler(ctx, r, err)
 		} else if !s.absent.Swap(true) && apierrors.IsForbidden(err) {
 			w.log.Error(err, "workloads of this kind have no metrics until they can be listed", "kind", s.kind.API)

@@ -36,6 +36,9 @@ type Book struct {
 // address.
 const Retention = 10 * time.Minute
 
+// recreationTime is the part of Retention in which even a full pool keeps the address, so that "kubectl replace --force" is safe.
+const recreationTime = time.Minute
+
 // Reserve returns the fixed address of a LightVM that has no pod, and reserves an address if necessary.
 func (b *Book) Reserve(ctx context.Context, vm *v1alpha1.LightVM) (string, error) {
 	from := b.Live
@@ -263,7 +266,8 @@ func candidates(vm *v1alpha1.LightVM, addresses space, reservations []v1alpha1.I
 			}
 		}
 		for _, ip := range slices.Sorted(maps.Keys(unused)) {
-			if !yield(ip, unused[ip]) {
+			since, _ := time.Parse(time.RFC3339, unused[ip].Annotations[bookkeeping.UnusedSince]) // An invalid time counts as old.
+			if time.Since(since) >= recreationTime && !yield(ip, unused[ip]) {
 				return
 			}
 		}

@@ -19,12 +19,6 @@ import (
 )
 
 const (
-	// stuckTimeout is how long a container may fail to start, for example because its image cannot be pulled. After
-	// that time, the VM is stopped to free its resources.
-	stuckTimeout = 5 * time.Minute
-	// startTimeout is the maximum time from the scheduling of the pod until the VM runs. It is long because images are
-	// large.
-	startTimeout = time.Hour
 	// sandboxGrace is how long a scheduled pod may lack a sandbox before the status lists the possible causes.
 	sandboxGrace = 30 * time.Second
 	// minUptimeForRestart is how long a VM must have run to be restarted after a failure. A VM that fails sooner would
@@ -93,12 +87,18 @@ func (s *Step) RetryIfChanged(vm *v1alpha1.LightVM) {
 	}
 }
 
-// Explain replaces the possible reasons why a pod has no sandbox with the reason from the pod's events, if there is one.
-func (s *Step) Explain(obstacle jobview.Finding) {
+// Explain replaces the possible reasons why a pod has no sandbox with the reason from the pod's events, if there is one. A known
+// obstacle has the shorter timeout.
+func (s *Step) Explain(obstacle jobview.Finding, pod *corev1.Pod, now time.Time) {
+	startup := jobview.LightVM.StartupOf(pod, now)
+	if startup.Finding = obstacle; obstacle.Cause.NeedsAction() {
+		startup.Timeout = jobview.StuckTimeout
+	}
 	switch {
 	case obstacle.Message == "":
-	case s.Stop:
-		*s = giveUp(*s, obstacle.Cause, fmt.Sprintf("%s; gave up after %s", obstacle.Message, startTimeout))
+	case startup.Waited >= startup.Timeout:
+		code, why := startup.Failure("")
+		*s = giveUp(*s, code, why)
 	default:
 		s.Status.Reason, s.Status.Message = string(obstacle.Cause.QueuedReason()), obstacle.Message
 	}
@@ -157,14 +157,14 @@ func alive(step Step, pod *corev1.Pod, now time.Time) Step {
 		}
 	case running != nil && running.StartedAt.Equal(step.Status.StartedAt): // The VM is overloaded, or its node is unreachable.
 		step.Status.Message = noSSH
-	case running != nil && now.Sub(running.StartedAt.Time) >= stuckTimeout: // No timeout applies, because the image may lack sshd.
+	case running != nil && now.Sub(running.StartedAt.Time) >= jobview.StuckTimeout: // No timeout applies, because the image may lack sshd.
 		step.setPhase(v1alpha1.LightVMStarting, string(jobview.Starting), noSSH)
 	case reboots(container.State), reboots(container.LastTerminationState):
 		step.setPhase(v1alpha1.LightVMStarting, string(jobview.Starting), "it reboots")
-		step.After = stuckTimeout
+		step.After = jobview.StuckTimeout
 	case running != nil:
 		step.setPhase(v1alpha1.LightVMStarting, string(jobview.Starting), "the operating system is booting")
-		step.After = stuckTimeout
+		step.After = jobview.StuckTimeout
 	default:
 		step = starting(step, pod, now)
 	}
@@ -190,30 +190,23 @@ func reboots(state corev1.ContainerState) bool {
 
 // starting returns the step for a VM whose pod is waiting for a node, for its image, or for the container to start.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
-	obstacle := jobview.LightVM.Obstacle(now, *pod)
-	why, reason := obstacle.Message, string(cmp.Or(obstacle.Cause, cause.Starting).QueuedReason())
-	scheduled := podexit.TrueSince(pod, corev1.PodScheduled)
-	if scheduled.IsZero() {
-		step.setPhase(v1alpha1.LightVMWaiting, reason, cmp.Or(why, "waiting for the scheduler"))
+	s := jobview.LightVM.StartupOf(pod, now)
+	if !s.IsScheduled {
+		step.setPhase(v1alpha1.LightVMWaiting, s.Reason(), cmp.Or(s.Message, "waiting for the scheduler"))
 		return step
 	}
-	timeout, waited := startTimeout, now.Sub(scheduled)
-	if why != "" {
-		timeout = stuckTimeout
+	hasSandbox := !podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero()
+	if step.NoSandbox = s.Message == "" && !hasSandbox && s.Waited >= sandboxGrace; step.NoSandbox {
+		s.Message = sandboxHint(pod)
 	}
-	step.NoSandbox = why == "" && podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() && waited >= sandboxGrace
-	if step.NoSandbox {
-		why = sandboxHint(pod)
+	if s.Waited >= s.Timeout {
+		code, why := s.Failure("the operating system has not started")
+		return giveUp(step, code, why)
 	}
-	if waited >= timeout {
-		return giveUp(step, cmp.Or(obstacle.Cause, cause.StartTimeout),
-			fmt.Sprintf("%s; gave up after %s", cmp.Or(why, "the operating system has not started"), timeout))
+	if step.After = s.Timeout - s.Waited; !hasSandbox { // A new event of the pod causes no reconciliation.
+		step.After = min(step.After, sandboxGrace-s.Waited%sandboxGrace)
 	}
-	step.After = timeout - waited
-	if podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero() { // A new event of the pod causes no reconciliation.
-		step.After = min(step.After, sandboxGrace-waited%sandboxGrace)
-	}
-	step.setPhase(v1alpha1.LightVMStarting, reason, cmp.Or(why, "pulling the image and booting"))
+	step.setPhase(v1alpha1.LightVMStarting, s.Reason(), cmp.Or(s.Message, "pulling the image and booting"))
 	return step
 }
 

@@ -144,9 +144,10 @@ func TestStoppedVMKeepsItsMessage(t *testing.T) {
 
 func TestTheReasonFromThePodsEventsIsReported(t *testing.T) {
 	vm := machineOf("m:1")
-	for waited, phase := range map[time.Duration]v1alpha1.LightVMPhase{time.Minute: v1alpha1.LightVMStarting, time.Hour + time.Second: v1alpha1.LightVMFailed} {
-		step := Next(vm, podOf(vm, waited, noSandbox), Options{}, now)
-		step.Explain(jobview.Finding{Cause: cause.VolumeUnavailable, Message: `secret "keys" not found`})
+	for waited, phase := range map[time.Duration]v1alpha1.LightVMPhase{time.Minute: v1alpha1.LightVMStarting, 6 * time.Minute: v1alpha1.LightVMFailed} {
+		pod := podOf(vm, waited, noSandbox)
+		step := Next(vm, pod, Options{}, now)
+		step.Explain(jobview.Finding{Cause: cause.VolumeUnavailable, Message: `secret "keys" not found`}, pod, now)
 		if !step.NoSandbox || step.Status.Phase != phase || !strings.HasPrefix(step.Status.Message, `secret "keys" not found`) {
 			t.Errorf("after %s: got %+v", waited, step)
 		}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
@@ -81,8 +82,9 @@ func Pod(vm *v1alpha1.LightVM, o Options) *corev1.Pod {
 	if list := vm.Annotations[v1alpha1.FlavorsAnnotation]; list != "" {
 		pod.Annotations[v1alpha1.FlavorsAnnotation] = list
 	}
-	if s.Queue != "" {
-		pod.Labels[v1alpha1.QueueLabel] = s.Queue
+	_ = gpuclaim.ConvertPod(&pod.Spec) // The reconciler has checked the resources.
+	if queue := cmp.Or(s.Queue, vm.Labels[v1alpha1.QueueLabel]); queue != "" {
+		pod.Labels[v1alpha1.QueueLabel] = queue
 	}
 	if sysctls := vm.Annotations[v1alpha1.SysctlsAnnotation]; sysctls != "" {
 		pod.Annotations[v1alpha1.SysctlsAnnotation] = sysctls

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +14,7 @@ import (
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/refusal"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 // startingReason is the reason for pods that are starting normally.
@@ -97,7 +97,7 @@ func crash(pod *corev1.Pod) string {
 		container := &pod.Status.InitContainerStatuses[i]
 		if end := cmp.Or(container.State.Terminated, container.LastTerminationState.Terminated); end != nil && !container.Ready &&
 			(end.ExitCode != 0 || isSidecar(pod, container.Name)) {
-			return fmt.Sprintf("container %s exits with code %d: %s", container.Name, end.ExitCode, cmp.Or(tail(end.Message), end.Reason))
+			return fmt.Sprintf("container %s exits with code %d: %s", container.Name, end.ExitCode, cmp.Or(podexit.Tail(end.Message), end.Reason))
 		}
 	}
 	for i := range pod.Status.ContainerStatuses {
@@ -108,26 +108,17 @@ func crash(pod *corev1.Pod) string {
 		}
 		switch {
 		case end == nil || container.RestartCount == 0 && container.State.Terminated == nil:
-		case end.Reason == "OOMKilled":
+		case podexit.KindOf(end) == podexit.OutOfMemory:
 			return "the container needed more memory than spec.resources.limits.memory; increase the limit"
-		case end.Reason == "Unknown", end.Reason == "ContainerStatusUnknown": // The reasons of containerd and of the kubelet
+		case podexit.KindOf(end) == podexit.Lost:
 			return "the container was lost, probably because its node restarted"
 		case end.Message == "":
 			return fmt.Sprintf("the container exits with code %d (%s), without output", end.ExitCode, end.Reason)
 		default:
-			return fmt.Sprintf("the container exits with code %d: %s", end.ExitCode, tail(end.Message))
+			return fmt.Sprintf("the container exits with code %d: %s", end.ExitCode, podexit.Tail(end.Message))
 		}
 	}
 	return ""
-}
-
-// tail returns the end of a log, shortened to fit in a status message.
-func tail(text string) string {
-	const maxBytes = 400
-	if text = strings.TrimSpace(text); len(text) > maxBytes {
-		text = "…" + strings.ToValidUTF8(text[len(text)-maxBytes:], "")
-	}
-	return text
 }
 
 // IsMounting reports whether a pod has a node but no sandbox yet. The kubelet mounts volumes before it creates the

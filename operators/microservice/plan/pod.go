@@ -13,6 +13,8 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/gangmeta"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 const (
@@ -32,7 +34,7 @@ const (
 func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) corev1.PodTemplateSpec {
 	spec, volumes := &v.Spec, volumesOf(ms, v)
 	pod := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: trackLabels(ms, track), Annotations: spec.PodAnnotations},
+		ObjectMeta: metav1.ObjectMeta{Labels: trackLabels(ms, track), Annotations: gangmeta.WithFlavors(spec.PodAnnotations, ms.Annotations)},
 		Spec: corev1.PodSpec{
 			SchedulerName: o.SchedulerName, PriorityClassName: ms.Spec.PriorityClassName,
 			ServiceAccountName: spec.ServiceAccountName, AutomountServiceAccountToken: ptr.To(spec.ServiceAccountName != ""),
@@ -51,8 +53,9 @@ func template(ms *v1alpha1.Microservice, v *Version, track string, o *Options) c
 	}
 	pod.Labels[v1alpha1.ManagedByLabel] = v1alpha1.ManagedBy
 	pod.Labels[v1alpha1.MicroserviceVersionLabel] = strconv.FormatInt(v.Number, 10)
-	if ms.Spec.Queue != "" {
-		pod.Labels[v1alpha1.QueueLabel] = ms.Spec.Queue
+	_ = gpuclaim.ConvertPod(&pod.Spec) // servicespec.Validate has checked the resources.
+	if queue := cmp.Or(ms.Spec.Queue, ms.Labels[v1alpha1.QueueLabel]); queue != "" {
+		pod.Labels[v1alpha1.QueueLabel] = queue
 	}
 	return pod
 }

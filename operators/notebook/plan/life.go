@@ -19,12 +19,6 @@ import (
 )
 
 const (
-	// stuckTimeout is how long a container may fail to start, for example because its image cannot be pulled. After
-	// that time, the Notebook is stopped to free its resources.
-	stuckTimeout = 5 * time.Minute
-	// startTimeout is the maximum time from the scheduling of the pod until the server is ready. It is long because
-	// images are large.
-	startTimeout = time.Hour
 	// stableUptime is how long a server must have run so that its failure does not count as an early failure.
 	stableUptime = 5 * time.Minute
 	// maxEarlyFailures is how often in a row a server is restarted after an early failure.
@@ -111,26 +105,19 @@ func stopped(step Step, pod *corev1.Pod) Step {
 
 // starting returns the step for a Notebook whose pod is waiting for a node, its image or its server.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
-	obstacle := jobview.Notebook.Obstacle(now, *pod)
-	why, reason := obstacle.Message, string(cmp.Or(obstacle.Cause, cause.Starting).QueuedReason())
-	scheduled := podexit.TrueSince(pod, corev1.PodScheduled)
-	if scheduled.IsZero() {
+	switch s := jobview.Notebook.StartupOf(pod, now); {
+	case !s.IsScheduled:
 		estimated := step.Status.EstimatedStart
-		step.setPhase(v1alpha1.NotebookWaiting, reason, cmp.Or(why, "waiting for the scheduler"))
+		step.setPhase(v1alpha1.NotebookWaiting, s.Reason(), cmp.Or(s.Message, "waiting for the scheduler"))
 		step.Status.EstimatedStart = estimated
-		return step
+	case s.Waited < s.Timeout:
+		step.After = s.Timeout - s.Waited
+		step.setPhase(v1alpha1.NotebookStarting, s.Reason(), cmp.Or(s.Message, "pulling the image and starting the server"))
+	default:
+		code, why := s.Failure("the server has not started")
+		return giveUp(step, code, why)
 	}
-	timeout := startTimeout
-	if why != "" {
-		timeout = stuckTimeout
-	}
-	if left := timeout - now.Sub(scheduled); left > 0 {
-		step.After = left
-		step.setPhase(v1alpha1.NotebookStarting, reason, cmp.Or(why, "pulling the image and starting the server"))
-		return step
-	}
-	return giveUp(step, cmp.Or(obstacle.Cause, cause.StartTimeout),
-		fmt.Sprintf("%s; gave up after %s", cmp.Or(why, "the server has not started"), timeout))
+	return step
 }
 
 // ended returns the step for a Notebook whose server has exited normally, or was stopped because it was idle.
@@ -204,7 +191,7 @@ func reasonOf(pod *corev1.Pod) string {
 	state := terminated(pod)
 	const killed = 128 + 9 // the exit code after SIGKILL, which the server's log cannot explain
 	switch {
-	case state.Reason == "OOMKilled" && !podloss.Disrupted(pod):
+	case podexit.KindOf(&state) == podexit.OutOfMemory && !podloss.Disrupted(pod):
 		return outOfMemory(pod)
 	case state.ExitCode == killed && pod.Status.Message == "":
 		return fmt.Sprintf("the server was killed (exit code %d)", killed)

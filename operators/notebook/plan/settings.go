@@ -1,11 +1,14 @@
 package plan
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 
@@ -14,6 +17,13 @@ import (
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/pod/gpuclaim"
 )
+
+// SettingsOf is like Settings, and also reads the queue from the Notebook's label, as for every other kind.
+func SettingsOf(nb *v1alpha1.Notebook, profiles map[string]config.NotebookProfile) (*v1alpha1.NotebookSettings, error) {
+	spec := nb.Spec
+	spec.Queue = cmp.Or(spec.Queue, nb.Labels[v1alpha1.QueueLabel])
+	return Settings(&spec, profiles)
+}
 
 // Settings returns the settings of a Notebook, with defaults from its profile. Maps such as resources are merged by
 // key, environment variables by name, and volumes by path.
@@ -31,6 +41,12 @@ func Settings(spec *v1alpha1.NotebookSpec, profiles map[string]config.NotebookPr
 	}
 	if merged.Image == "" {
 		return nil, fmt.Errorf("no image is specified; set spec.image, or set spec.profile to one of %s", profileNames(profiles))
+	}
+	for _, list := range []corev1.ResourceList{merged.Resources.Requests, merged.Resources.Limits} {
+		if memory, isSet := list[gpuclaim.MemoryPerGPU]; isSet {
+			merged.GPUMemory = cmp.Or(spec.GPUMemory, memory.String())
+			delete(list, gpuclaim.MemoryPerGPU)
+		}
 	}
 	if err := quantity.CheckResources("spec.resources", &merged.Resources); err != nil {
 		return nil, err

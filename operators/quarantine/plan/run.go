@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 // Outcome is the state of a run.
@@ -93,7 +94,7 @@ func RunOf(pod *corev1.Pod, now time.Time) Run {
 func firstError(pod *corev1.Pod) (at time.Time, isOOM bool) {
 	for _, s := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
 		if end := s.State.Terminated; end != nil && end.ExitCode != 0 {
-			isOOM = isOOM || end.Reason == "OOMKilled"
+			isOOM = isOOM || podexit.KindOf(end) == podexit.OutOfMemory
 			if at.IsZero() || end.FinishedAt.Time.Before(at) {
 				at = end.FinishedAt.Time
 			}

@@ -12,6 +12,7 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/internal/spark/connect"
 	"muster.sh/muster/internal/spark/report"
 )
@@ -27,10 +28,7 @@ var exits = map[int32]struct{ meaning, fix string }{
 	127:                         {"its command was not found", "Check that spec.image has Spark"},
 }
 
-const (
-	oomKilled         = "OOMKilled"
-	exitClassNotFound = 101
-)
+const exitClassNotFound = 101
 
 // evictionReportDelay is how long after Spark's container exits the kubelet may take to report why it ended the pod.
 const evictionReportDelay = 10 * time.Second
@@ -84,8 +82,8 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 		return "driver failed: " + shared.Message
 	case exit == nil:
 		return "driver ended without a status"
-	case exit.Reason == oomKilled:
-		return fmt.Sprintf("driver exited with code %d (%s). Raise spec.driver.memory or memoryOverhead", exit.ExitCode, oomKilled)
+	case podexit.KindOf(exit) == podexit.OutOfMemory:
+		return fmt.Sprintf("driver exited with code %d (OOMKilled). Raise spec.driver.memory or memoryOverhead", exit.ExitCode)
 	}
 	known := exits[exit.ExitCode]
 	why, fix := logtail.In(exit.Message), known.fix

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/spark/plan"
 )
 
@@ -95,7 +96,7 @@ func Blocked(app *v1beta2.SparkApplication, reason error, now time.Time) Step {
 func Held(app *v1beta2.SparkApplication, why error, now time.Time) Step {
 	step := Step{Status: *app.Status.DeepCopy(), Cause: cause.ResourceQuotaExceeded, After: retryDelay(app, shortestHold, now)}
 	const waiting = "waiting for the namespace's ResourceQuota"
-	if strings.HasPrefix(step.Status.AppState.ErrorMessage, waiting) {
+	if jobview.Spark.Of(app).Cause == step.Cause {
 		return step // Keep the earlier message. A new message would differ each time, because it includes the quota's current usage.
 	}
 	evidence := why.Error()

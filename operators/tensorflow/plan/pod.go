@@ -12,6 +12,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // OperatorName is the value of the label that selects the pods of all TFJobs. Kubeflow's training-operator uses the
@@ -34,6 +35,7 @@ func labelsOf(job *kubeflow.TFJob, r role, index int) map[string]string {
 // pod returns the pod to create for a replica.
 func (p *planner) pod(r role, index int) *corev1.Pod {
 	template := r.spec.Template.DeepCopy()
+	_ = gpuclaim.ConvertPod(&template.Spec) // The job has been validated.
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: r.podName(p.job, index), Namespace: p.job.Namespace,

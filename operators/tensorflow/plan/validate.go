@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/utils/ptr"
+
+	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
 // maxReplicas limits the total number of replicas of a job.
@@ -105,6 +107,9 @@ func validateRole(spec *kubeflow.ReplicaSpec, path *field.Path) field.ErrorList 
 	for i, c := range spec.Template.Spec.Containers {
 		if c.Image == "" {
 			errs = append(errs, field.Required(containers.Index(i).Child("image"), "name the image of the container"))
+		}
+		if err := gpuclaim.Check(&c.Resources); err != nil {
+			errs = append(errs, field.Invalid(containers.Index(i).Child("resources"), gpuclaim.MemoryPerGPU, err.Error()))
 		}
 	}
 	return errs

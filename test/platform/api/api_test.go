@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -59,6 +60,13 @@ type fixture struct {
 func TestMain(m *testing.M) {
 	if os.Getenv(writes) != "" {
 		writeMuch()
+		return
+	}
+	if dir := os.Getenv(counterVariable); dir != "" {
+		countInPod(dir)
+	}
+	if lines, err := strconv.Atoi(os.Getenv(linesVariable)); err == nil {
+		writeLinesInPod(lines)
 		return
 	}
 	postgrestest.Main(m)

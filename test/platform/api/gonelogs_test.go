@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -42,15 +41,10 @@ func unusualLines(mark string) string {
 		strings.Repeat("ü"+mark, 600_000) + "\n" + mark + " \xff\xfe\x00\n"
 }
 
-func TestAPodWritesLines(t *testing.T) {
-	lines, err := strconv.Atoi(os.Getenv(linesVariable))
-	if err != nil {
-		t.Skip("runs only in a pod")
-	}
+func writeLinesInPod(lines int) {
 	if lines == 0 {
 		fmt.Fprint(os.Stdout, unusualLines("out"))
 		fmt.Fprint(os.Stderr, unusualLines("err")+"no line end")
-		syscall.Exit(0) // The test framework must not add lines.
 	}
 	for i := range lines {
 		fmt.Printf(lineFormat, i)
@@ -194,7 +188,6 @@ func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
 	for i := range lines {
 		fmt.Fprintf(&want, lineFormat, i)
 	}
-	want.WriteString("PASS\n")
 	in, out := io.Pipe()
 	go func() { _ = out.CloseWithError(s.musterLogs(out, "--follow", made.Name)) }()
 	beginning := make([]byte, 1000)
@@ -220,11 +213,11 @@ func (s *fixture) followsAcrossRotation(t *testing.T, program string) {
 	}
 	rest, err := io.ReadAll(in)
 	if got := string(beginning) + string(rest); err != nil || got != want.String() {
-		t.Errorf("following the log returned %d lines, want %d in order: %v", strings.Count(got, "\n"), lines+1, err)
+		t.Errorf("following the log returned %d lines, want %d in order: %v", strings.Count(got, "\n"), lines, err)
 	}
 	check := func(when string) {
 		for text, args := range map[string][]string{
-			want.String(): {made.Name}, fmt.Sprintf(lineFormat, lines-1) + "PASS\n": {made.ID, "--tail", "2"},
+			want.String(): {made.Name}, fmt.Sprintf(lineFormat, lines-2) + fmt.Sprintf(lineFormat, lines-1): {made.ID, "--tail", "2"},
 			fmt.Sprintf(lineFormat, 7): {made.Name, "--role", "pod", "--grep", "zx81-0007 ", "--tail", "1"},
 		} {
 			var got strings.Builder
@@ -248,7 +241,7 @@ func (s *fixture) submitWriter(t *testing.T, program, name string, lines int) jo
 		"apiVersion": "batch/v1", "kind": "Job", "metadata": map[string]any{"name": name}, "spec": map[string]any{"template": map[string]any{"spec": map[string]any{
 			"restartPolicy": "Never", "volumes": []any{map[string]any{"name": "shared", "hostPath": map[string]any{"path": shared}}},
 			"containers": []any{map[string]any{
-				"name": "main", "image": node.PauseImage, "imagePullPolicy": "Never", "command": []any{program, "-test.run", "^TestAPodWritesLines$"},
+				"name": "main", "image": node.PauseImage, "imagePullPolicy": "Never", "command": []any{program},
 				"env":          []any{map[string]any{"name": linesVariable, "value": strconv.Itoa(lines)}},
 				"volumeMounts": []any{map[string]any{"name": "shared", "mountPath": shared}},
 			}},

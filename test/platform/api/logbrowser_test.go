@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,15 +23,11 @@ import (
 	"muster.sh/muster/test/testcluster"
 )
 
-// counterVariable names the directory through which the browser test controls TestAPodCounts.
+// counterVariable names the directory through which the browser test controls countInPod.
 const counterVariable = "MUSTER_COUNTER_DIR"
 
-// TestAPodCounts prints numbered lines. It crashes when the file "crash" appears, and its next run continues the count.
-func TestAPodCounts(t *testing.T) {
-	dir := os.Getenv(counterVariable)
-	if dir == "" {
-		t.Skip("runs only in a pod")
-	}
+// countInPod prints numbered lines. It crashes when the file "crash" appears, and its next run continues the count.
+func countInPod(dir string) {
 	saved, _ := os.ReadFile(filepath.Join(dir, "next")) // The first run has no file, and starts at 0.
 	n, _ := strconv.Atoi(string(saved))
 	for ; os.Remove(filepath.Join(dir, "crash")) != nil; n++ {
@@ -40,10 +35,10 @@ func TestAPodCounts(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 	}
 	if err := os.WriteFile(filepath.Join(dir, "next"), []byte(strconv.Itoa(n)), 0o600); err != nil {
-		t.Fatal(err)
+		panic(err)
 	}
 	fmt.Println("panic: asked to crash")
-	syscall.Exit(1) // The test framework must not add lines.
+	os.Exit(1)
 }
 
 // One server has no log store, and follows a real pod. The other server reads prepared logs from a real store.
@@ -142,13 +137,13 @@ func writeRows(to io.Writer, pods []logrow.Encoder, start time.Time, lines int, 
 	return out.Flush()
 }
 
-// submitCounter submits a Job that runs TestAPodCounts, and returns its ID.
+// submitCounter submits a Job that runs countInPod, and returns its ID.
 func (s *fixture) submitCounter(t *testing.T, name, shared string, suspend bool) string {
 	t.Helper()
 	manifest := fmt.Sprintf(`{"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": %[1]q}, "spec": {"suspend": %[2]t,
 		"template": {"spec": {"restartPolicy": "OnFailure", "volumes": [{"name": "shared", "hostPath": {"path": %[3]q}}],
 		"containers": [{"name": "main", "image": %[4]q, "imagePullPolicy": "Never",
-			"command": ["%[3]s/program", "-test.run", "^TestAPodCounts$"], "env": [{"name": %[5]q, "value": %[3]q}],
+			"command": ["%[3]s/program"], "env": [{"name": %[5]q, "value": %[3]q}],
 			"volumeMounts": [{"name": "shared", "mountPath": %[3]q}]}]}}}}`, name, suspend, shared, node.PauseImage, counterVariable)
 	return s.send(request{by: "a", method: post, path: "/v1/jobs", body: manifest}).job(t, http.StatusCreated).ID
 }

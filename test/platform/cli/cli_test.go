@@ -49,7 +49,13 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s.requireOutput("tf/train killed", "kill", "train")
 	s.runs("train-", 0)
 	s.runsPipeline("-login")
+	signedIn := s.runsSameOperations()
 	s.signsOut()
+	for i, direct := range s.runsSameOperations() {
+		if direct != signedIn[i] {
+			t.Errorf("with a kubeconfig: %s\nafter muster login: %s", direct, signedIn[i])
+		}
+	}
 	s.runsPipeline("-direct")
 
 	s.examines()

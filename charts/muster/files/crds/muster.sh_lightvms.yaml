@@ -396,6 +396,10 @@ spec:
                   VM's PersistentVolumeClaim has accepted.
                 maxLength: 32
                 type: string
+              externalAddress:
+                description: ExternalAddress is the address of the VM's load balancer,
+                  if spec.expose has the type LoadBalancer.
+                type: string
               firstStart:
                 description: FirstStart is the result of the script in spec.firstStart
                   at the VM's last boot.

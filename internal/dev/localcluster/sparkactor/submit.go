@@ -23,6 +23,8 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 
 	"muster.sh/muster/internal/spark/sparkconf"
+
+	vector "muster.sh/muster/internal/resource"
 )
 
 // App is a simulated Spark application.
@@ -243,7 +245,7 @@ func shapeSettings(shape corev1.ResourceList) map[string]string {
 		"spark.executor.memory":                   fmt.Sprintf("%dm", memory-overhead),
 		"spark.executor.memoryOverhead":           fmt.Sprintf("%dm", overhead),
 	}
-	if gpus, asked := shape["nvidia.com/gpu"]; asked && !gpus.IsZero() {
+	if gpus, asked := shape[vector.GPU]; asked && !gpus.IsZero() {
 		settings["spark.executor.resource.gpu.amount"] = gpus.String()
 		settings["spark.executor.resource.gpu.vendor"] = "nvidia.com"
 	}

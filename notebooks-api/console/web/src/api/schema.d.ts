@@ -2949,6 +2949,8 @@ export interface components {
             notices?: components["schemas"]["LogMessage"][] | null;
         };
         LogLine: {
+            /** @description True if the previous line of the pod is partial, and this line is not its next part. */
+            afterPartial?: boolean;
             /** @description The exact line, if it is not valid UTF-8. */
             bytes?: string;
             /**
@@ -4231,6 +4233,8 @@ export interface components {
             warnings?: string[] | null;
         };
         TimelineEntry: {
+            /** @description The container that a Kubernetes event is about. */
+            container?: string;
             /**
              * Format: int32
              * @description The number of occurrences of a Kubernetes event.
@@ -4419,6 +4423,7 @@ export interface components {
         Verdict: {
             cause?: string;
             code: string;
+            counts?: string[] | null;
             cure?: string;
             evidence?: string[] | null;
             message: string;

@@ -79,7 +79,7 @@ const needsAttention = (server: Server) => markOf(server) === 'error'
 
 function summarize(servers: Server[], noun: string, { all }: Scope): string {
   if (servers.length === 0) return `${all ? 'Your namespaces have' : 'This namespace has'} no ${noun}s.`
-  const running = servers.filter(({ state }) => state === 'Running').length
+  const running = servers.filter((server) => server.state === 'Running' && !('ready' in server && server.ready.startsWith('0/'))).length
   const [first, ...others] = servers.filter(needsAttention)
   const total = count(servers.length, noun)
   const verb = running === 1 || servers.length === 1 ? 'is' : 'are'

@@ -45,7 +45,7 @@ export function rollBack(service: Service, { number, image, outcome }: Version):
   return {
     label: unproven ? 'Serve anyway' : 'Roll back',
     question: unproven ? `Serve version ${number} of ${service.name}, although its rollout did not finish?` : `Roll back ${service.name} to version ${number}?`,
-    consequence: `All pods then run ${image} with the command, variables and files of version ${number}, without canary steps. The number of pods, the queue, the hosts and the content of volumes do not change.`,
+    consequence: `All pods then run ${image} with the command, variables, files, CPU and memory of version ${number}, without canary steps. The number of pods, the queue, the hosts and the content of volumes do not change.`,
     danger: true,
     run: () => api.POST('/v1/services/{id}:rollback', seen(service, { to: number })),
   }

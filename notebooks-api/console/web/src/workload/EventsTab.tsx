@@ -46,7 +46,7 @@ export default function EventsTab({ workload }: TabProps) {
   )
 }
 
-function Row({ entry: { time, source, warning, reason, object, message = '', user, count: times = 1 }, now }: { entry: TimelineEntry; now: Date }) {
+function Row({ entry: { time, source, warning, reason, object, container, message = '', user, count: times = 1 }, now }: { entry: TimelineEntry; now: Date }) {
   // For a change by a user, the reason is the ID of the API's operation, such as suspend-job.
   const isRequest = source === 'muster' && reason.includes('-')
   return (
@@ -57,7 +57,7 @@ function Row({ entry: { time, source, warning, reason, object, message = '', use
         <b>{isRequest ? `${capitalize(reason.split('-')[0] ?? '')} requested` : reason}</b>
         {times > 1 && <span className="q"> {times} times</span>}
       </td>
-      <td className="q">{object ? <span className="m">{object}</span> : capitalize(source)}</td>
+      <td className="q">{object ? <span className="m">{object}</span> : capitalize(source)}{container && ` (${container})`}</td>
       <td className="wide">{user ? `by ${shortUserName(user)}` : message && formatMessage(message, now)}</td>
     </tr>
   )

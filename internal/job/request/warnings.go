@@ -1,0 +1,58 @@
+package request
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/after"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pod/podclass"
+)
+
+// warnings describes the mistakes in a workload that would otherwise show only later.
+func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []string) {
+	job := r.Kind.Stored(r.Object)
+	for _, set := range job.PodSets() {
+		isLent := podclass.WantsLent(r.Object.GetLabels()) || podclass.WantsLent(set.Template.Labels)
+		if isLent && !slices.ContainsFunc(set.Template.Spec.Containers, requestsMemory) {
+			warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
+		}
+	}
+	if !r.Kind.IsSchedule() { // The status of a job names a missing dependency at once.
+		return warnings
+	}
+	text, _, _ := unstructured.NestedString(r.Object.Object, "spec", "jobTemplate", "metadata", "annotations", v1alpha1.AfterAnnotation)
+	if text == "" {
+		text = r.Object.GetAnnotations()[v1alpha1.AfterAnnotation]
+	}
+	refs, _ := jobview.Awaitable.Parse(text) // The caller has checked the annotation.
+	for _, ref := range refs {
+		if isMissing(ctx, objects, r.Object.GetNamespace(), ref) {
+			warnings = append(warnings, fmt.Sprintf("each run waits for %s, but no job or schedule has that name yet", ref))
+		}
+	}
+	return warnings
+}
+
+func requestsMemory(c corev1.Container) bool {
+	return !c.Resources.Requests.Memory().IsZero() || !c.Resources.Limits.Memory().IsZero()
+}
+
+// isMissing reports whether no workload has the name in a reference. It returns false if that is unknown.
+func isMissing(ctx context.Context, objects Objects, namespace string, ref after.Reference) bool {
+	return !slices.ContainsFunc(jobview.Jobs, func(k *jobview.Kind) bool {
+		if ref.Kind != "" && ref.Kind != k.Name {
+			return false
+		}
+		_, err := objects.Get(ctx, k, namespace, ref.Name)
+		isAbsent := apierrors.IsNotFound(err) || meta.IsNoMatchError(err) || k.External && apierrors.IsForbidden(err)
+		return !isAbsent
+	})
+}
