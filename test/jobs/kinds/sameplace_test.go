@@ -8,9 +8,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/test/testcluster"
 )
@@ -22,7 +25,7 @@ func TestEachKindThatMusterRunsReadsItsSettingsFromTheSamePlace(t *testing.T) {
 	const container = "{spec: {containers: [{name: %s, image: x, SHARE}]}}"
 	driver := fmt.Sprintf(container, "spark-kubernetes-driver")
 	for i, k := range []struct{ version, kind, spec string }{
-		{"muster.sh/v1alpha1", "Notebook", "{image: x, SHARE}"},
+		{"muster.sh/v1alpha1", "Notebook", "{image: x, home: {ephemeral: true}, SHARE}"},
 		{"muster.sh/v1alpha1", "LightVM", "{image: x, disk: {ephemeral: true}, SHARE}"},
 		{"muster.sh/v1alpha1", "Microservice", "{image: x, SHARE}"},
 		{"kubeflow.org/v1", "TFJob", "{tfReplicaSpecs: {Worker: {template: " + fmt.Sprintf(container, "tensorflow") + "}}}"},
@@ -52,8 +55,17 @@ func TestEachKindThatMusterRunsReadsItsSettingsFromTheSamePlace(t *testing.T) {
 		if gpuclaim.IsUnconverted(&pod.Spec) || gpuclaim.OfPod(&pod.Spec)["gpu-share"] != share {
 			t.Errorf("%s: the pod has the claims %v", k.kind, pod.Spec.ResourceClaims)
 		}
-		if pod.Labels[v1alpha1.QueueLabel] != "nlp" || pod.Annotations[v1alpha1.FlavorsAnnotation] != "h100" {
-			t.Errorf("%s: the pod has the labels %v and the annotations %v", k.kind, pod.Labels, pod.Annotations)
+		queue, flavors := pod.Labels[v1alpha1.QueueLabel], pod.Annotations[v1alpha1.FlavorsAnnotation]
+		if name := jobview.PodGroupName(pod); name != "" {
+			group, err := c.Dynamic.Resource(volcano.SchemeGroupVersion.WithResource("podgroups")).Namespace(pod.Namespace).Get(ctx, name, metav1.GetOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			queue, _, _ = unstructured.NestedString(group.Object, "spec", "queue")
+			flavors = group.GetAnnotations()[v1alpha1.FlavorsAnnotation]
+		}
+		if queue != "nlp" || flavors != "h100" {
+			t.Errorf("%s: the gang has the queue %q and the flavors %q", k.kind, queue, flavors)
 		}
 	}
 }
