@@ -112,6 +112,8 @@ func refusal(ms *v1alpha1.Microservice, trial *v1alpha1.MicroserviceTrial, comma
 		return apistatus.Conflict("version %d of service %s was rolled back, so it has no next step; retry it, or promote it without steps",
 			trial.Version, ms.Name)
 	}
-	fixes := map[Trigger]string{Promote: "; for an aborted version, use retry or rollback --to", Abort: "; to undo another change, use rollback"}
+	fixes := map[Trigger]string{
+		Promote: "; for an aborted version, use retry or rollback --to", Abort: "; to undo another change, use rollback",
+	}
 	return apistatus.Conflict("service %s has no canary rollout in progress%s", ms.Name, fixes[command])
 }

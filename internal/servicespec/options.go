@@ -68,7 +68,8 @@ func (o *Options) Warnings() (notes []string) {
 		notes = append(notes, "memory: "+note)
 	}
 	if !slices.IsSorted(o.Steps) {
-		notes = append(notes, fmt.Sprintf("steps: a canary's share only grows, so the steps are %v", Steps(&v1alpha1.MicroserviceRollout{Steps: o.Steps}, true)))
+		sorted := Steps(&v1alpha1.MicroserviceRollout{Steps: o.Steps}, true)
+		notes = append(notes, fmt.Sprintf("steps: a canary's share only grows, so the steps are %v", sorted))
 	}
 	return notes
 }

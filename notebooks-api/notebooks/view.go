@@ -93,7 +93,8 @@ func (a *API) newView(at *Address, nb *v1alpha1.Notebook, profiles map[string]co
 	s := &nb.Status
 	view := Notebook{
 		ID: notebookID(nb.Namespace, nb.Name), Namespace: nb.Namespace, Name: nb.Name, User: nb.Annotations[v1alpha1.SubmittedByAnnotation],
-		Profile: nb.Spec.Profile, Queue: cmp.Or(nb.Spec.Queue, nb.Labels[v1alpha1.QueueLabel]), State: string(cmp.Or(s.Phase, v1alpha1.NotebookWaiting)), Reason: s.Reason,
+		Profile: nb.Spec.Profile, Queue: cmp.Or(nb.Spec.Queue, nb.Labels[v1alpha1.QueueLabel]),
+		State: string(cmp.Or(s.Phase, v1alpha1.NotebookWaiting)), Reason: s.Reason,
 		Message: cmp.Or(lenient.Problem(nb), s.Message),
 		URL:     cmp.Or(a.options.PublicURL, at.baseURL) + notebookpod.Path(nb.Namespace, nb.Name), Home: s.ClaimName,
 		Created: nb.CreationTimestamp.UTC(), EstimatedStart: utcTime(s.EstimatedStart), Started: utcTime(s.StartedAt),

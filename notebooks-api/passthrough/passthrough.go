@@ -45,10 +45,10 @@ func New(config *rest.Config, client *http.Client) (*API, error) {
 		return nil, err
 	}
 	readable := map[string]bool{
-		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true, "muster.sh/alertrules": true,
+		"/pods": true, "/pods/log": true, "/events": true, "/namespaces": true, "muster.sh/alertrules": true, "muster.sh/flavors": true,
 		v1alpha1.GroupVersion.Group + "/gangs": true, v1alpha1.GroupVersion.Group + "/queues": true, v1alpha1.GroupVersion.Group + "/nodes": true,
 	}
-	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates", "muster.sh/flavors"} {
+	for _, resource := range []string{"/nodes", "topology.node.k8s.io/noderesourcetopologies", "muster.sh/networkstates"} {
 		readable[resource] = true
 	}
 	for _, kind := range jobview.All {

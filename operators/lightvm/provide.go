@@ -157,7 +157,8 @@ func (r *Reconciler) adjust(ctx context.Context, vm *v1alpha1.LightVM, pod *core
 // address of the load balancer in status.
 func (r *Reconciler) expose(ctx context.Context, vm *v1alpha1.LightVM, status *v1alpha1.LightVMStatus) error {
 	var exposed corev1.Service
-	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: plan.ExposedName(vm.Name)}, &exposed); client.IgnoreNotFound(err) != nil {
+	err := r.Client.Get(ctx, client.ObjectKey{Namespace: vm.Namespace, Name: plan.ExposedName(vm.Name)}, &exposed)
+	if client.IgnoreNotFound(err) != nil {
 		return err
 	}
 	status.ExternalAddress = ""

@@ -38,9 +38,10 @@ func (p *Plugin) Bind(ctx context.Context, state fwk.CycleState, pod *v1.Pod, no
 		return ok && now.Epoch == c.place.Epoch && (now.Node == node || c.place.Roams)
 	}
 	binding := &v1.Binding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID, Annotations: podcharge.Annotations(pod, c.place.Queue)},
+		ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name, UID: pod.UID},
 		Target:     v1.ObjectReference{Kind: "Node", Name: node},
 	}
+	binding.Annotations = podcharge.Annotations(pod, c.place.Queue)
 	switch err := bind(ctx, p.handle.ClientSet(), first, binding, isCurrent, bindBackoff); {
 	case errors.Is(err, errPlacementWithdrawn):
 		return endedBy(staleRefusal(err.Error()))

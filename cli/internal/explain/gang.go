@@ -73,7 +73,8 @@ func gangDetails(g *explainv1.Gang) *output.Table {
 		f.Add("Capacity", fmt.Sprintf("%d of %d %s can be placed now", v.Placed, v.Wanted, rolesText(v.Role)))
 	}
 	if v.Code != codeRunning {
-		f.Add("Details", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), func(text string) bool { return slices.Contains(v.Counts, text) }), " "))
+		hasOwnRow := func(sentence string) bool { return slices.Contains(v.Counts, sentence) }
+		f.Add("Details", strings.Join(slices.DeleteFunc(slices.Clone(v.Evidence), hasOwnRow), " "))
 	}
 	f.Add("Nodes", nodesText(v))
 	size, queue := fmt.Sprintf("%d pods must start together", g.Minimum), g.Queue

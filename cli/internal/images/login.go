@@ -38,7 +38,8 @@ $REGISTRY_AUTH_FILE if that variable is set, or else in Podman's auth.json if th
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), "Stored the password in", location)
 			}
-			if conn, err := c.Connect(); err == nil && apierrors.IsNotFound(conn.Get(cmd.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
+			if conn, err := c.Connect(); err == nil &&
+				apierrors.IsNotFound(conn.Get(cmd.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
 				output.PrintNotes(cmd, "namespace "+namespace+" does not exist, so it cannot hold images; select another with -n")
 			}
 			host := output.Sanitize(login.Host)

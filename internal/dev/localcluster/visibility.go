@@ -78,7 +78,8 @@ func visibilityObjects(spec *SchedulerSpec, address string, port int, ca []byte)
 		return nil, err
 	}
 	const values = "{visibility: {certificate: {caBundle: %q}}, schedulerName: %q, config: {queues: {bindNamespaces: %t}}}"
-	objects, err := chartrender.Objects(hostNamespace, fmt.Sprintf(values, ca, c.SchedulerName, c.Queues.BindNamespaces), "scheduler-visibility")
+	objects, err := chartrender.Objects(hostNamespace,
+		fmt.Sprintf(values, ca, c.SchedulerName, c.Queues.BindNamespaces), "scheduler-visibility")
 	for _, o := range objects {
 		switch o.SetLabels(nil); o.GetKind() { // The labels would suggest that Helm has installed Muster.
 		case "Service":

@@ -30,7 +30,8 @@ func (j *Job) noteIgnoredFlavors() {
 	}
 	for _, key := range gangmeta.FlavorKeys {
 		if j.Object.GetAnnotations()[key] != "" && !specHasKey(j.Object, key) {
-			j.note = joinSentences(j.note, "The scheduler does not read "+key+" from a "+j.Kind.API+": submit it with muster submit, or annotate its pods")
+			j.note = joinSentences(j.note,
+				"The scheduler does not read "+key+" from a "+j.Kind.API+": submit it with muster submit, or annotate its pods")
 		}
 	}
 }
