@@ -7,7 +7,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/chartlabels"
@@ -19,7 +18,7 @@ func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 	case err != nil:
 		return nil, nil // The NodeDaemons check reports the error, and agents that do not run.
 	case !slices.ContainsFunc(daemons, func(d appsv1.DaemonSet) bool { return d.Labels[chartlabels.Component] == "colocation" }):
-		return e.lendingWithoutAgent(ctx), nil
+		return e.lendingWithoutAgent(), nil
 	}
 	states, err := e.Objects.Resource(v1alpha1.ColocationStateResource).List(ctx, metav1.ListOptions{})
 	if err != nil || len(states.Items) == 0 {
@@ -55,8 +54,8 @@ func (e *examination) colocation(ctx context.Context) ([]Finding, error) {
 }
 
 // lendingWithoutAgent reports the queues that allow lent capacity in a cluster without a colocation agent.
-func (e *examination) lendingWithoutAgent(ctx context.Context) []Finding {
-	queues, err := e.Objects.Resource(volcano.SchemeGroupVersion.WithResource("queues")).List(ctx, metav1.ListOptions{})
+func (e *examination) lendingWithoutAgent() []Finding {
+	queues, err := e.queueList()
 	if err != nil {
 		return nil // The Queues check reports the error.
 	}

@@ -16,6 +16,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"muster.sh/muster/internal/kube/chartlabels"
 )
@@ -85,10 +88,11 @@ type examination struct {
 	installations func() ([]installation, error)
 	// installed reports whether Muster's scheduler is installed.
 	installed func() (bool, error)
-	// daemonSets returns the DaemonSets of the chart, and nodes returns all nodes. Both functions query the API server
-	// once and cache the result.
+	// daemonSets returns the DaemonSets of the chart, nodes all nodes, and queueList all queues. Each function queries
+	// the API server once and caches the result.
 	daemonSets func() ([]appsv1.DaemonSet, error)
 	nodes      func() ([]corev1.Node, error)
+	queueList  func() (*unstructured.UnstructuredList, error)
 }
 
 // checks lists all checks, in the order in which their findings are reported. To cover a new component that has a
@@ -158,6 +162,9 @@ func Examine(ctx context.Context, c *Cluster, names ...string) *Report {
 			return nil, err
 		}
 		return all.Items, nil
+	})
+	e.queueList = sync.OnceValues(func() (*unstructured.UnstructuredList, error) {
+		return e.Objects.Resource(volcano.SchemeGroupVersion.WithResource("queues")).List(ctx, metav1.ListOptions{})
 	})
 	e.nodes = sync.OnceValues(func() ([]corev1.Node, error) {
 		all, err := c.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})

@@ -10,7 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/flavors"
@@ -34,7 +33,7 @@ func (e *examination) flavors(ctx context.Context) ([]Finding, error) {
 		return nil, err
 	}
 	found := unclearFlavors(set, nodes)
-	if queues, err := e.Objects.Resource(volcano.SchemeGroupVersion.WithResource("queues")).List(ctx, metav1.ListOptions{}); err == nil {
+	if queues, err := e.queueList(); err == nil {
 		for i := range queues.Items {
 			found = append(found, unknownFlavors(set, &queues.Items[i])...)
 		}

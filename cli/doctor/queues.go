@@ -32,7 +32,7 @@ type tenancy struct {
 
 // queues checks for namespaces whose queue is missing, for invalid queues, and for queues without namespaces.
 func (e *examination) queues(ctx context.Context) ([]Finding, error) {
-	queues, err := e.Objects.Resource(volcano.SchemeGroupVersion.WithResource("queues")).List(ctx, metav1.ListOptions{})
+	queues, err := e.queueList()
 	if apierrors.IsNotFound(err) {
 		queues, err = &unstructured.UnstructuredList{}, nil // The Definitions check reports the missing CRD.
 	}

@@ -10,7 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
@@ -104,8 +103,7 @@ func (r *Reconciler) grow(ctx context.Context, disk *corev1.PersistentVolumeClai
 	if !apierrors.IsForbidden(err) && !apierrors.IsInvalid(err) {
 		return err
 	}
-	// The operators lack permission to get claims, but an empty patch returns the claim.
-	if status.DiskSize == "" && r.Client.Patch(ctx, before, client.RawPatch(types.MergePatchType, []byte("{}"))) == nil {
+	if status.DiskSize == "" && onepod.ReadClaim(ctx, r.Client, before) == nil {
 		status.DiskSize = before.Spec.Resources.Requests.Storage().String()
 	}
 	fix := "remove spec.disk.size"

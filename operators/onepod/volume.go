@@ -33,11 +33,14 @@ func ProvideVolumeOfClass(ctx context.Context, c client.Client, claim *corev1.Pe
 	return err
 }
 
+// ReadClaim reads a claim with an empty patch, because the operators have no permission to get claims.
+func ReadClaim(ctx context.Context, c client.Client, claim *corev1.PersistentVolumeClaim) error {
+	return c.Patch(ctx, claim, client.RawPatch(types.MergePatchType, []byte("{}")))
+}
+
 // provideVolume implements ProvideVolume. The argument existing is a copy of claim, and receives the stored claim.
 func provideVolume(ctx context.Context, c client.Client, claim, existing *corev1.PersistentVolumeClaim) error {
-	// The operators lack permission to read claims, so an empty patch tests for existence. Custom RBAC rules may also
-	// deny the patch; in that case, try to create the claim.
-	err := c.Patch(ctx, existing, client.RawPatch(types.MergePatchType, []byte("{}")))
+	err := ReadClaim(ctx, c, existing) // Custom RBAC rules may deny this request; in that case, try to create the claim.
 	switch {
 	case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
 		if err = c.Create(ctx, claim); err != nil {

@@ -3,7 +3,9 @@ package effects
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"sync"
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
@@ -194,6 +196,27 @@ func TestNoEvictionIsSentAfterCancellation(t *testing.T) {
 	b.client.ClearActions()
 	b.evict(b.addPod("v"))
 	b.writes()
+}
+
+// No worker finishes until all of them have sent a request, so the test does not end if they take turns.
+func TestEvictionsAreSentConcurrently(t *testing.T) {
+	b := newBench(t)
+	b.client.PrependReactor("create", "pods/eviction", func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, nil })
+	var sent, running sync.WaitGroup
+	sent.Add(evictors)
+	b.evictions.cfg.Post = func(event core.Event) {
+		if result := event.(core.Evicted); result.Err != "" {
+			t.Errorf("the eviction failed: %s", result.Err)
+		}
+		sent.Done()
+		sent.Wait()
+	}
+	for i := range evictors {
+		b.evict(b.addPod(fmt.Sprint("w", i)))
+	}
+	running.Go(func() { b.evictions.run(t.Context()) })
+	t.Cleanup(running.Wait)
+	sent.Wait()
 }
 
 func TestRefusalNamesTheBudget(t *testing.T) {

@@ -13,6 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
@@ -81,10 +83,7 @@ func Create(ctx context.Context, objects Objects, r *Submission) (Result, error)
 		result.Warnings = append(result.Warnings, fmt.Sprintf("%s has the same name; write %s/%s to refer to the schedule",
 			namesake.Name(), r.Kind.Name, o.GetName()))
 	case !r.DryRun:
-		job := r.Kind.Runs.Object()
-		job.SetNamespace(o.GetNamespace())
-		job.SetName(o.GetName())
-		if err := objects.Delete(ctx, r.Kind.Runs, job, deleteOptions(namesake.Object)); err != nil && !apierrors.IsNotFound(err) {
+		if err := r.removeNamesake(ctx, objects, namesake.Object.GetUID()); err != nil {
 			result.Warnings = append(result.Warnings, fmt.Sprintf("cannot delete %s, which has the same name: %v", namesake.Name(), err))
 		}
 	}
@@ -115,6 +114,21 @@ func (r *Submission) namesake(ctx context.Context, objects Objects) (*jobview.Jo
 		return nil, Taken(&other)
 	}
 	return &other, nil
+}
+
+// removeNamesake deletes the finished job that the submitted schedule replaces. Its controller may still be updating it.
+func (r *Submission) removeNamesake(ctx context.Context, objects Objects, id types.UID) error {
+	k := r.Kind.Runs
+	return client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		stored, err := objects.Get(ctx, k, r.Object.GetNamespace(), r.Object.GetName())
+		if err != nil || stored.GetUID() != id {
+			return err
+		}
+		if job := k.Stored(stored); !job.IsFinished() {
+			return Taken(&job)
+		}
+		return objects.Delete(ctx, k, stored, deleteOptions(stored))
+	}))
 }
 
 // replace handles a name that is taken.

@@ -1,8 +1,11 @@
 package cli
 
 import (
-	"regexp"
+	"slices"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
 const idleJob = `{apiVersion: batch/v1, kind: Job, metadata: {name: same, labels: {muster.sh/queue: default}},
@@ -19,7 +22,7 @@ var sameOperations = [][2]string{
 	{"submit -f - --replace --schedule @daily --after missing", "same"},
 	{"suspend cronjob/same", "suspended"},
 	{"kill cronjob/same", "killed"},
-	{"kill same", "!there is no job same"},
+	{"kill missing", "!there is no job missing"},
 	{"notebook create same --image simulated", "same"},
 	{"notebook stop same", "same"},
 	{"notebook start same", "same"},
@@ -37,24 +40,34 @@ var sameOperations = [][2]string{
 	{"vm delete same --disk --wait", "is gone"},
 }
 
-// varying matches the progress lines of a rollout, which depend on when the command polls.
-var varying = regexp.MustCompile(`(?m)^(version \d|\d of \d pods).*\n`)
-
-// runsSameOperations runs each operation, and returns the outputs.
-func (s *fixture) runsSameOperations() (outputs []string) {
+// runsSameOperations runs each operation on objects with the given name, and returns the outputs with the name "same".
+// For a command that waits, it returns only the last line, because progress lines depend on when the command polls.
+func (s *fixture) runsSameOperations(name string) (outputs []string) {
 	s.Helper()
 	for _, operation := range sameOperations {
-		s.in = idleJob
+		s.in = strings.ReplaceAll(idleJob, "same", name)
+		for _, volume := range []string{"-home", "-disk"} {
+			if strings.Contains(operation[0], " -"+volume) { // The output depends on whether the operator has created the claim.
+				claims := corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims")
+				s.must(s.AwaitAll(s.ctx, claims, "the claim exists", func(all []unstructured.Unstructured) bool {
+					return slices.ContainsFunc(all, func(claim unstructured.Unstructured) bool { return claim.GetName() == name+volume })
+				}))
+			}
+		}
 		want, mustFail := strings.CutPrefix(operation[1], "!")
-		out, err := s.muster(strings.Fields(operation[0]))
+		out, err := s.muster(strings.Fields(strings.ReplaceAll(operation[0], "same", name)))
+		out = strings.ReplaceAll(out, name, "same")
 		text := out
 		if err != nil {
-			text = err.Error()
+			text = strings.ReplaceAll(err.Error(), name, "same")
 		}
 		if (err != nil) != mustFail || !strings.Contains(text, want) {
 			s.Fatalf("muster %s, signed in %t: got the error %v and the output\n%swant %q", operation[0], s.signedIn, err, out, want)
 		}
-		outputs = append(outputs, operation[0]+": "+varying.ReplaceAllString(out, ""))
+		if strings.HasSuffix(operation[0], "--wait") {
+			out = out[strings.LastIndex(strings.TrimSpace(out), "\n")+1:]
+		}
+		outputs = append(outputs, operation[0]+": "+out)
 	}
 	return outputs
 }

@@ -49,9 +49,9 @@ func TestJobsByTheCommandLine(t *testing.T) {
 	s.requireOutput("tf/train killed", "kill", "train")
 	s.runs("train-", 0)
 	s.runsPipeline("-login")
-	signedIn := s.runsSameOperations()
+	signedIn := s.runsSameOperations("twin-a")
 	s.signsOut()
-	for i, direct := range s.runsSameOperations() {
+	for i, direct := range s.runsSameOperations("twin-b") {
 		if direct != signedIn[i] {
 			t.Errorf("with a kubeconfig: %s\nafter muster login: %s", direct, signedIn[i])
 		}
