@@ -118,9 +118,7 @@ func entryOf(w *workload, e *corev1.Event) TimelineEntry {
 	if o := &e.InvolvedObject; o.UID != w.Object.GetUID() {
 		entry.Object = shorten(o.Kind + "/" + o.Name)
 	}
-	if _, name, found := strings.Cut(e.InvolvedObject.FieldPath, "{"); found { // such as spec.containers{main}
-		entry.Container = shorten(strings.TrimSuffix(name, "}"))
-	}
+	entry.Container = shorten(jobview.ContainerOf(e))
 	return entry
 }
 

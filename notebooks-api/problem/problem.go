@@ -159,7 +159,7 @@ func Of(err error) error {
 		return Unauthorized("the cluster rejected the token")
 	case apierrors.IsForbidden(err):
 		return New(code, message, "Ask an administrator of the namespace for permission, for example through the Kubernetes role "+
-			"edit or view.")
+			"view to read, or edit to make changes.")
 	case apierrors.IsTooManyRequests(err), apierrors.IsServerTimeout(err), apierrors.IsTimeout(err), apierrors.IsServiceUnavailable(err):
 		return Later(http.StatusServiceUnavailable, time.Second, "the cluster is busy: "+message, "Try again.")
 	case code >= http.StatusInternalServerError || code < http.StatusBadRequest:

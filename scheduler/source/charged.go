@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	corelisters "k8s.io/client-go/listers/core/v1"
 
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/scheduler/core"
 )
@@ -48,7 +49,7 @@ func isDaemonPod(p *v1.Pod, controller metav1.Object) bool {
 // chargesByItself reports whether a pod that belongs to no gang counts against the quota of a queue.
 func chargesByItself(p *v1.Pod) bool {
 	_, charged := p.Annotations[chargedAnnotation]
-	return charged || queueNamed(p) != "" || podclass.IsLent(&p.Spec)
+	return charged || podcharge.Of(p) != "" || queueNamed(p) != "" || podclass.IsLent(&p.Spec)
 }
 
 // Uncharged counts, by namespace, the pods that would be charged to their namespace's queue if namespaces were bound to

@@ -56,6 +56,13 @@ func TestOnlyAChangeOfTheNamespaceStoresAFormerHome(t *testing.T) {
 	}
 }
 
+func TestAPodWhoseQueueLabelIsRemovedWhileNoSchedulerLeadsStaysCharged(t *testing.T) {
+	pod := newPod("p", on("n1"), func(p *v1.Pod) { p.Annotations = podcharge.Annotations(p, "team") })
+	if got := classify(pod); got.kind != kindPod {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestAChangeWhileNoSchedulerLeadsDoesNotMoveARunningPod(t *testing.T) {
 	for named, want := range map[string]string{"other": "default", "default": ""} {
 		v := newView(t)

@@ -1,7 +1,8 @@
 {{- include "muster.defaults" . -}}
 {{- /*
-A program that handles SIGTERM often exits with code 0. Its controller would count the evicted pod as complete, and dependent jobs
-would start. Only admission can correct the phase before the controller sees it. The selectors spare all other pods the evaluation.
+A program that handles SIGTERM often exits with code 0. Its controller would count an evicted or deleted pod as complete, and
+dependent jobs would start. Only admission can correct the phase before the controller sees it.
+The selectors spare all other pods the evaluation.
 */}}
 {{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
 {{- range $kind, $selector := dict
@@ -22,11 +23,11 @@ spec:
     resourceRules:
       - {apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status]}
   matchConditions:
-    - name: succeeds-during-its-eviction
+    - name: succeeds-during-its-deletion
       expression: >-
         has(oldObject.metadata.deletionTimestamp) && object.status.phase == 'Succeeded' && oldObject.status.phase != 'Succeeded' &&
-        oldObject.spec.schedulerName in {{ include "muster.schedulerNames" $ }} &&
-        oldObject.status.?conditions.orValue([]).exists(c, c.type == 'DisruptionTarget' && c.status == 'True')
+        (oldObject.spec.schedulerName in {{ include "muster.schedulerNames" $ }} ||
+        oldObject.metadata.?annotations[?'muster.sh/gang-members'].hasValue() || oldObject.metadata.?labels[?'muster.sh/queue'].hasValue())
   mutations:
     - patchType: JSONPatch
       jsonPatch:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
@@ -50,6 +51,9 @@ func eventsOf(ctx context.Context, c *apiclient.Cluster, j *workload.Job, pods [
 	slices.SortStableFunc(events, func(a, b corev1.Event) int { return jobview.LastSeen(&a).Compare(jobview.LastSeen(&b)) })
 	var rows []output.Row
 	for _, e := range limitEvents(events) {
+		if container := jobview.ContainerOf(&e); container != "" && !strings.Contains(e.Message, container) {
+			e.Message += " (" + container + ")"
+		}
 		rows = append(rows, output.Row{Cells: []string{duration.HumanDuration(time.Since(jobview.LastSeen(&e))), e.Reason, e.Message}})
 	}
 	return rows, nil

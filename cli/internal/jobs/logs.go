@@ -59,13 +59,14 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 				q.Since = time.Now()
 			}
 			out := &logPrinter{query: q, out: cmd.OutOrStdout(), notes: cmd.ErrOrStderr()}
-			if err := printLog(cmd.Context(), c, args[0], out); err != nil {
-				return err
+			err = printLog(cmd.Context(), c, args[0], out)
+			if err == nil && out.lost {
+				err = errors.New("the log may be incomplete; see the warnings above")
 			}
-			if out.lost {
-				return errors.New("the log may be incomplete; see the warnings above")
+			if err != nil {
+				out.endLine()
 			}
-			return nil
+			return err
 		},
 	}
 	fs := cmd.Flags()
@@ -105,6 +106,8 @@ type logPrinter struct {
 	query      *joblog.Query
 	out, notes io.Writer
 	text       []byte
+	// withinLine reports whether the output ends without a line end.
+	withinLine bool
 	// started reports whether a batch has been printed, and cursor continues the log after the last batch.
 	started, lost bool
 	cursor        string
@@ -118,6 +121,12 @@ func (p *logPrinter) print(b *joblog.Batch) error {
 	if _, p.err = p.out.Write(p.text); p.err != nil {
 		return p.err
 	}
+	if len(p.text) > 0 {
+		p.withinLine = p.text[len(p.text)-1] != '\n'
+	}
+	if len(b.Notices)+len(b.Lost) > 0 {
+		p.endLine()
+	}
 	for i := range b.Notices {
 		fmt.Fprintln(p.notes, "Note:", b.Notices[i].Error())
 	}
@@ -127,6 +136,14 @@ func (p *logPrinter) print(b *joblog.Batch) error {
 	}
 	p.started, p.cursor, p.received = true, b.Cursor, time.Now()
 	return nil
+}
+
+// endLine makes the next message start on a new line of the terminal. It does not change the log itself.
+func (p *logPrinter) endLine() {
+	if p.withinLine {
+		p.withinLine = false
+		fmt.Fprintln(p.notes)
+	}
 }
 
 // logSource makes one attempt to read a log. It returns nil only if the log has ended. The function opened is called

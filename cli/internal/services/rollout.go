@@ -61,6 +61,11 @@ rollout is paused or its check has no data.`,
 			}
 			switch err = promote(cmd.Context(), ms); {
 			case err != nil || canary == nil:
+			case step && isStopped(ms):
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "service %s has no pods; version %d starts at its first step when you scale it up\n",
+					ms.Name, canary.Version)
+			case step && servicespec.PhaseOf(canary) == v1alpha1.RolloutPassed:
+				_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s has already passed its last step\n", canary.Version, ms.Name)
 			case step:
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "version %d of service %s moves to its next step\n", canary.Version, ms.Name)
 			default:
@@ -120,7 +125,11 @@ has already replaced pods of the previous version, it receives requests until th
 			if ms, err = getObserved(cmd.Context(), conn, args[0]); err != nil {
 				return err
 			}
-			fmt.Fprintln(cmd.OutOrStdout(), abortReport(ms, v))
+			report := abortReport(ms, v)
+			if wait.enabled { // The wait prints the progress.
+				report = output.FirstLine(report)
+			}
+			fmt.Fprintln(cmd.OutOrStdout(), report)
 			return wait.run(cmd, conn, args[0])
 		},
 	}

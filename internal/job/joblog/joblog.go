@@ -67,7 +67,7 @@ type Line struct {
 	Bytes   []byte    `json:"bytes,omitempty" doc:"The exact line, if it is not valid UTF-8."`
 	Partial bool      `json:"partial,omitempty" doc:"True if no line end follows. Lines of more than 64 KiB can arrive in parts."`
 
-	AfterPartial bool `json:"afterPartial,omitempty" doc:"True if the previous line of the pod is partial, and this line is not its next part."`
+	AfterPartial bool `json:"afterPartial,omitempty" doc:"True if the previous line of the role is partial, and this line is not its next part."`
 }
 
 // Code identifies the cause of a Message.
@@ -113,7 +113,7 @@ func (m *Message) Error() string {
 	return m.Text + "; " + m.Fix
 }
 
-const enableStore = "complete logs need logs.enabled in the chart, and are then available after \"muster login\""
+const enableStore = "for complete logs, use \"muster login\" on a cluster with the chart value logs.enabled"
 
 // Node opens the log of a container through the API server.
 type Node interface {

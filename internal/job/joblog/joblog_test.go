@@ -485,6 +485,67 @@ func TestARunThatEndsWithinALineIsNotJoinedToTheNextRun(t *testing.T) {
 	}
 }
 
+func TestAnAttemptThatEndsWithinALineIsNotJoinedToTheNextAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		c.noStore = true
+		for attempt := range 2 {
+			p := c.addPod(0).start()
+			p.Name += strings.Repeat("x", attempt)
+			p.add(Line{Time: time.Now(), Text: "no line end", Partial: true})
+			p.stop()
+			time.Sleep(time.Minute)
+		}
+		c.end()
+		for _, q := range []Query{{}, {Follow: true}, {Tail: 3}} {
+			var got client
+			err := got.read(t.Context(), c.sources(), q)
+			if text := string(q.AppendText(nil, got.Lines)); err != nil || text != "no line end\nno line end" {
+				t.Errorf("%+v: got %q, %v", q, text, err)
+			}
+		}
+	})
+}
+
+func TestARestartDuringTheRequestDoesNotAddASecondPreviousRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		c.noStore = true
+		p := c.addPod(0).start().write("first")
+		p.stop()
+		p.start().write("second")
+		reader, err := Open(t.Context(), c.sources(), Query{Previous: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var lines []Line
+		if err := reader.Read(t.Context(), func(b *Batch) error { lines = append(lines, b.Lines...); return nil }); err != nil {
+			t.Fatal(err)
+		}
+		p.stop()
+		p.start()
+		w, _ := c.observe(t.Context())
+		if texts(lines, "") != "first" || reader.streams[0].hasWork(w) {
+			t.Errorf("got %q, and the stream would continue: %t", texts(lines, ""), reader.streams[0].hasWork(w))
+		}
+	})
+}
+
+func TestATailDoesNotReportTheLossOfARunThatItDoesNotNeed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFakeCluster(0)
+		c.noStore = true
+		p := c.addPod(0).start().write("a")
+		p.stop()
+		p.start().write("b", "c").stop()
+		p.runs[0].file = nil
+		var got client
+		if err := got.read(t.Context(), c.sources(), Query{Tail: 1}); err != nil || texts(got.Lines, "") != "c" || len(got.Lost) > 0 {
+			t.Errorf("got %+v, %v", got.Batch, err)
+		}
+	})
+}
+
 func TestLossesAreReportedWithoutAStore(t *testing.T) {
 	for want, lose := range map[Code]func(*fakePod){Rotated: (*fakePod).rotate, PodDeleted: (*fakePod).delete} {
 		synctest.Test(t, func(t *testing.T) {

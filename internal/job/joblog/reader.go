@@ -50,6 +50,8 @@ type Reader struct {
 	size   int
 	emit   func(*Batch) error
 	sent   time.Time
+	// partial is the stream of the last line, if that line had no line end.
+	partial *stream
 	// failed is the first error of emit. A later batch would have a cursor that skips the lines of the failed batch.
 	failed error
 }
@@ -127,6 +129,12 @@ func (r *Reader) add(s *stream, e *entry) error {
 	r.cursor.positions[s.key] = e.pos
 	switch {
 	case e.isLine:
+		if !r.query.All && r.partial != nil && r.partial != s { // The pod of an earlier attempt has ended within a line.
+			e.line.AfterPartial = true
+		}
+		if r.partial = nil; e.line.Partial {
+			r.partial = s
+		}
 		r.batch.Lines = append(r.batch.Lines, e.line)
 		r.size += len(e.line.Text) + lineOverhead
 	case e.lost != nil:

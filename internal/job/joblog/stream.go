@@ -165,6 +165,7 @@ func (s *stream) read(ctx context.Context, follow bool) error {
 			s.pos.ended, s.pos.run = !run.running && !s.passed, run.number
 			s.pos.final = s.pos.ended && !run.previous && isFinal(w.pod(s.pod), s.container)
 			s.sawEmpty, s.idle = time.Time{}, false // These fields do not apply to the next run.
+			s.passed = s.passed || s.query.Previous // After another restart, the status shows a later run as the previous one.
 		}
 		s.push(entry{})
 		if err := s.send(ctx); err != nil {

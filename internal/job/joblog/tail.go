@@ -96,7 +96,10 @@ func (s *stream) addTail(ctx context.Context, w *Workload, all *newest) error {
 		if err := all.add(times...); err != nil {
 			return err
 		}
-		if missing, until = missing-len(times), earlier(until, first); s.store != nil {
+		if missing, until = missing-len(times), earlier(until, first); missing == 0 && i > 0 {
+			s.finished = append(s.finished, runs[i-1].id) // The tail does not need that run, so its loss is not reported.
+		}
+		if s.store != nil {
 			break
 		}
 	}

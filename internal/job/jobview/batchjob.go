@@ -190,8 +190,8 @@ func readBatchJob(job *batchv1.Job) Job {
 	if job.Labels[jobSetName] == "" { // If the Job belongs to a JobSet, the gang also includes the pods of the JobSet's other Jobs.
 		j.gangSize = gangSizeOf(&job.Spec.Template)
 	}
-	if j.gangSize > 1 && job.Spec.Template.Spec.SchedulerName == corev1.DefaultSchedulerName {
-		j.note = joinSentences(j.note, "Its pods name the default scheduler, which starts no gangs: set schedulerName, or use muster submit")
+	if j.gangSize > 0 && job.Spec.Template.Spec.SchedulerName == corev1.DefaultSchedulerName {
+		j.note = joinSentences(j.note, "Its pods name the default scheduler, which has no queues or gangs: set schedulerName to Muster's")
 	}
 	j.Paused, j.Indexes = ptr.Deref(job.Spec.Suspend, false), IndexesOf(job)
 	j.Started, j.Finished = timeOf(job.Status.StartTime), timeOf(job.Status.CompletionTime)

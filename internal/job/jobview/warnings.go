@@ -162,3 +162,9 @@ func (seen *Observed) withWarnings() []PodStatus {
 	}
 	return pods
 }
+
+// ContainerOf returns the name of the container that an event is about, or "".
+func ContainerOf(e *corev1.Event) string {
+	_, name, _ := strings.Cut(e.InvolvedObject.FieldPath, "{") // such as spec.containers{main}
+	return strings.TrimSuffix(name, "}")
+}

@@ -19,13 +19,14 @@ import (
 )
 
 // evictsAPodThatExitsWithZero checks that the pod runs again, instead of completing its Job and releasing a dependent job.
+// The same holds for a deletion, which uses the only retry.
 func (f *fixture) evictsAPodThatExitsWithZero(ctx context.Context, t *testing.T) {
 	graceful := &jobviewtest.Mishap{
 		Script: "trap 'exit 0' TERM; touch /tmp/ready; while true; do sleep 1 || true; done", Container: "readinessProbe: {exec: {command: [cat, /tmp/ready]}}",
 	}
 	template := strings.Replace(podTemplate(graceful, "main"), "terminationGracePeriodSeconds: 0", "terminationGracePeriodSeconds: 30", 1)
 	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(`{apiVersion: batch/v1, kind: Job, metadata: {name: graceful},
-  spec: {backoffLimit: 0, template: %s}}`, template)))
+  spec: {backoffLimit: 1, template: %s}}`, template)))
 	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(`{apiVersion: batch/v1, kind: Job,
   metadata: {name: dependent, annotations: {muster.sh/after: graceful}}, spec: {template: %s}}`, template)))
 	var first, next *corev1.Pod
@@ -46,6 +47,11 @@ func (f *fixture) evictsAPodThatExitsWithZero(ctx context.Context, t *testing.T)
 		ObjectMeta: metav1.ObjectMeta{Namespace: testcluster.Namespace, Name: first.Name},
 	}))
 	if awaitOther(&next); next.Labels[batchv1.JobNameLabel] != "graceful" {
-		t.Errorf("pod %s started after the eviction of %s", next.Name, first.Name)
+		t.Fatalf("pod %s started after the eviction of %s", next.Name, first.Name)
+	}
+	first = next
+	must(t, f.Client().CoreV1().Pods(testcluster.Namespace).Delete(ctx, first.Name, metav1.DeleteOptions{}))
+	if awaitOther(&next); next.Labels[batchv1.JobNameLabel] != "graceful" {
+		t.Errorf("pod %s started after the deletion of %s", next.Name, first.Name)
 	}
 }
