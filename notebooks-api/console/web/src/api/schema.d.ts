@@ -2949,7 +2949,7 @@ export interface components {
             notices?: components["schemas"]["LogMessage"][] | null;
         };
         LogLine: {
-            /** @description True if the previous line of the pod is partial, and this line is not its next part. */
+            /** @description True if the previous line of the role is partial, and this line is not its next part. */
             afterPartial?: boolean;
             /** @description The exact line, if it is not valid UTF-8. */
             bytes?: string;
