@@ -95,6 +95,7 @@ func (s *Store) Runs(ctx context.Context, namespace, label, value string, since 
 		for name, value := range labels {
 			run.Labels[strings.TrimPrefix(name, logrow.LabelPrefix)] = value
 		}
+		run.Restarts, _ = strconv.ParseInt(row[logrow.RestartsField], 10, 64) // Lines of an earlier release can lack the count.
 		var missing error
 		if run.Created, missing = time.Parse(time.RFC3339, row[logrow.CreatedField]); missing != nil {
 			run.Created, run.LastLegacy = run.First, run.Last

@@ -173,7 +173,7 @@ func TestQueriesOfVictoriaLogs(t *testing.T) {
 		}
 	}
 	if runs, err := store.Runs(t.Context(), "a", "job", "j", start); err != nil || len(runs) != 1 ||
-		!runs[0].Created.Equal(pod.CreationTimestamp.Time) || !runs[0].LastLegacy.IsZero() {
+		!runs[0].Created.Equal(pod.CreationTimestamp.Time) || !runs[0].LastLegacy.IsZero() || runs[0].Restarts != 3 {
 		t.Errorf("got the runs %+v, %v", runs, err)
 	}
 	var placeholders []bool

@@ -287,7 +287,7 @@ func (c *fakeCluster) Runs(context.Context, string, string, string, time.Time) (
 			if lines := p.stored(); len(lines) > 0 {
 				run := StoredRun{
 					Pod: p.Name, Container: "main", Labels: p.Labels, Created: p.CreationTimestamp.Time,
-					First: lines[0].Anchor, Last: lines[len(lines)-1].Anchor, Lines: int64(len(lines)),
+					First: lines[0].Anchor, Last: lines[len(lines)-1].Anchor, Lines: int64(len(lines)), Restarts: int64(len(p.runs) - 1),
 				}
 				if p.legacy {
 					run.LastLegacy = run.Last

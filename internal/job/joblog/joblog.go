@@ -150,6 +150,8 @@ type StoredRun struct {
 	Labels         map[string]string
 	First, Last    time.Time
 	Lines          int64
+	// Restarts is the restart count of the container during the run.
+	Restarts int64
 	// Created is the pod's creation time, or else the time of the first line.
 	Created time.Time
 	// LastLegacy is the time of the last line that an earlier release stored, or zero. Such lines do not record their

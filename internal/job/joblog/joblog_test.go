@@ -401,7 +401,7 @@ func TestACursorOfVersion1IsAccepted(t *testing.T) {
 }
 
 func TestThePreviousRunOfADeletedPodIsExplained(t *testing.T) {
-	for want, noStore := range map[string]bool{"omit the option previous": false, "logs.enabled": true} {
+	for want, noStore := range map[string]bool{"the log store has no lines": false, "logs.enabled": true} {
 		c := newFakeCluster(0)
 		c.noStore = noStore
 		c.addPod(0).start().delete()
@@ -409,6 +409,26 @@ func TestThePreviousRunOfADeletedPodIsExplained(t *testing.T) {
 		if _, err := Open(t.Context(), c.sources(), Query{Previous: true}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
+	}
+}
+
+func TestThePreviousRunOfADeletedPodComesFromTheStore(t *testing.T) {
+	for restarts, want := range []string{"has not restarted", "run 0", "run 1"} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newFakeCluster(0)
+			p := c.addPod(0)
+			for run := range restarts + 1 {
+				p.start().write(fmt.Sprint("run ", run)).stop()
+				time.Sleep(time.Minute)
+			}
+			p.delete()
+			c.end()
+			var got client
+			err := got.read(t.Context(), c.sources(), Query{Previous: true})
+			if texts(got.Lines, "") != want && !strings.Contains(fmt.Sprint(err), want) || len(got.Lost) > 0 {
+				t.Errorf("got %+v, %v, want %q", got.Batch, err, want)
+			}
+		})
 	}
 }
 

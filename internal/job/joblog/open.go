@@ -115,7 +115,7 @@ func (r *Reader) parseQuery(w *Workload) error {
 // openStore lists the workload's pods in the store. If the workload has just ended and its pods are gone, openStore
 // first waits for their last lines.
 func (r *Reader) openStore(ctx context.Context, w *Workload) error {
-	if r.store == nil || r.query.Previous {
+	if r.store == nil || r.query.Previous && len(w.Pods) > 0 {
 		return nil
 	}
 	if end := earlier(w.Finished, w.Deleted); len(w.Pods) == 0 && !end.IsZero() {
@@ -156,15 +156,12 @@ func (r *Reader) check(ctx context.Context, w *Workload) error {
 	switch {
 	case stored, r.query.Follow && !w.isOver():
 		return nil
-	case r.query.Previous && len(w.Pods) > 0:
+	case r.query.Previous && len(w.Pods)+len(r.stored) > 0:
 		return &Message{Code: InvalidQuery, Text: "the container has not restarted, so it has no previous log"}
 	case !w.isOver():
 		return &Message{Code: NotStarted, Text: r.whyWaiting(w), Fix: "follow the log to wait for the pod"}
 	case len(w.Pods) > 0:
 		return &Message{Code: NotStarted, Text: w.Name() + " has no log, because it ended before its containers started"}
-	case r.query.Previous && r.store != nil:
-		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, so it has no previous run",
-			Fix: "omit the option previous to read all runs from the log store"}
 	case r.store != nil:
 		return &Message{Code: PodDeleted, Text: w.Name() + " has no pods, and the log store has no lines of its pods"}
 	}

@@ -44,7 +44,7 @@ func (r *Reader) listStored(ctx context.Context, w *Workload) error {
 			}
 			if sum := pods[run.Pod].containers[run.Container]; sum != nil {
 				run.First, run.Last, run.Lines = earlier(sum.First, run.First), later(sum.Last, run.Last), sum.Lines+run.Lines
-				run.LastLegacy = later(sum.LastLegacy, run.LastLegacy)
+				run.LastLegacy, run.Restarts = later(sum.LastLegacy, run.LastLegacy), max(sum.Restarts, run.Restarts)
 			}
 			pods[run.Pod].containers[run.Container] = &run
 		}
@@ -171,8 +171,14 @@ func (r *Reader) selectStreams(w *Workload) error {
 			if stored := r.stored[pod.Name]; stored != nil {
 				s.summary = stored.containers[container]
 			}
-			if runs := s.runs(w); r.query.Previous && len(runs) > 0 {
+			switch runs := s.runs(w); {
+			case !r.query.Previous:
+			case len(runs) > 0:
 				s.previous = runs[0].number
+			case s.summary != nil && s.summary.Restarts > 0:
+				s.previous = s.summary.Restarts - 1
+			default:
+				s.summary = nil
 			}
 			if r.output != nil && s.summary != nil && s.summary.LastLegacy.After(r.query.Since) && !s.begun {
 				r.reportOnce(&r.batch.Lost, Message{Code: SourceUnknown, Pod: pod.Name, Fix: "omit the source",
