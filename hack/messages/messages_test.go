@@ -21,7 +21,8 @@ var foreign = map[string][]string{
 		"operators/lightvm/provide.go", "operators/microservice/sync.go",
 	},
 	"the kubelet": {
-		"internal/job/jobview/probes.go", "internal/job/podloss/podloss.go", "internal/pod/podport/podport.go", "internal/spark/report/fault.go",
+		"cli/internal/explain/events.go", "internal/job/jobview/probes.go", "internal/job/podloss/podloss.go",
+		"internal/pod/podport/podport.go", "internal/spark/report/fault.go",
 	},
 	"a library": {"internal/job/manifest/manifest.go", "notebooks-api/spark/livy/request.go", "operators/alerts/deliver/mail.go"},
 }

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podcharge"
 	"muster.sh/muster/notebooks-api/history"
 )
 
@@ -117,6 +118,20 @@ func TestTheQueueThatAPodIsBilledTo(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestARunningPodIsBilledOnceTheSchedulerChargesIt(t *testing.T) {
+	s, p := newServer(t, filepath.Join(t.TempDir(), "history.db")), pod(uuid.NewString(), "other", nil)
+	s.start()
+	s.observe(p, false)
+	if got := s.usage().Name; got != "" {
+		t.Fatalf("a pod without a queue is billed to %q", got)
+	}
+	p.Annotations = podcharge.Annotations(p, "late")
+	s.observe(p, false)
+	if got := s.usage().Name; got != "late" {
+		t.Errorf("got %q, want late", got)
 	}
 }
 

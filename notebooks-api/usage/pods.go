@@ -56,7 +56,7 @@ type holder struct {
 	// billing.
 	labels map[string]string
 	naming naming
-	// attributed is set once Queue is final.
+	// attributed is set once Queue is published or inferred. Only an empty Queue can still change.
 	attributed bool
 
 	// The pod's GPU count is the sum of requestedGPUs and claimedGPUs. See countClaims for inheritedGPUs.
@@ -71,10 +71,10 @@ type holder struct {
 
 // amounts is the part of a pod's record that can change.
 type amounts struct {
-	cpu, memory int64
-	gpu         float64
-	flavor      string
-	ended       bool
+	cpu, memory   int64
+	gpu           float64
+	queue, flavor string
+	ended         bool
 }
 
 var _ cache.ReflectorStore = (*Pods)(nil)
@@ -222,7 +222,7 @@ func (p *Pods) record(h *holder, now time.Time) {
 	if h.Flavor == "" {
 		h.Flavor = p.flavorOf(h.node)
 	}
-	if current := (amounts{h.CPU, h.Memory, h.GPU, h.Flavor, !h.Ended.IsZero()}); !h.recorded || current != h.last {
+	if current := (amounts{h.CPU, h.Memory, h.GPU, h.Queue, h.Flavor, !h.Ended.IsZero()}); !h.recorded || current != h.last {
 		h.last, h.recorded = current, true
 		p.recorder.Add(p.note(h))
 	}
@@ -256,6 +256,9 @@ func (p *Pods) observe(object any, deleted bool) {
 	if h == nil {
 		h = p.hold(pod)
 	}
+	if published := podcharge.Of(pod); published != "" && h.Queue == "" {
+		h.Queue, h.attributed = published, true
+	}
 	if cpu, memory := requests.Cpu().MilliValue(), requests.Memory().Value(); h.Sized.IsZero() || cpu != h.CPU || memory != h.Memory {
 		h.CPU, h.Memory, h.Sized = cpu, memory, now
 	}
@@ -283,8 +286,6 @@ func (p *Pods) hold(pod *corev1.Pod) *holder {
 		Pod:  history.Pod{ID: string(pod.UID), Namespace: pod.Namespace, Started: startOf(pod)},
 		name: pod.Name, node: pod.Spec.NodeName, labels: pod.Labels, naming: namingOf(pod),
 	}
-	h.Queue = podcharge.Of(pod)
-	h.attributed = h.Queue != ""
 	p.holding[h.ID] = h
 	if _, known := p.gangs[h.naming.gang]; h.naming.driver && !known {
 		p.gangs[h.naming.gang] = h.naming.own

@@ -10,8 +10,12 @@ import (
 	"muster.sh/muster/scheduler/planner"
 )
 
-// ClassGrant is the workload class that a queue grants to its pods. An empty Class is the standard class.
-type ClassGrant struct{ Queue, Class string }
+// ClassGrant is the workload class that a queue grants to a pod. An empty Class is the standard class.
+type ClassGrant struct {
+	Queue, Class string
+	// ChargedTo is the queue that pays for the pod. It differs from Queue if the namespace has lost its access to that queue.
+	ChargedTo string
+}
 
 // ClassGrants returns the grant of each bound member whose gang is declared. For the other pods, the entry has no Queue.
 func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
@@ -20,7 +24,7 @@ func (m *Machine) ClassGrants(pods []gang.PodID) []ClassGrant {
 		if mem := m.members[id]; mem != nil && m.groups[mem.Gang] != nil && m.groups[mem.Gang].declared {
 			g := m.groups[mem.Gang]
 			name := m.queues.Charged(g.queueName(), g.decl.Owner.Namespace)
-			grants[i] = ClassGrant{name, m.queues.Class(name)}
+			grants[i] = ClassGrant{name, m.queues.Class(name), m.queues.ChargedTo(mem.Gang)}
 		}
 	}
 	return grants

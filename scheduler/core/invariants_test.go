@@ -296,7 +296,7 @@ func boardIsFresh(s Seen) error {
 		return fmt.Errorf("actual slots: %v, on the board: %v", held, shownHeld)
 	}
 	for id, p := range shownPlaces {
-		p.Except, p.Within = nil, nil // these date from the member's release
+		p.Except, p.Within, p.Queue = nil, nil, "" // these date from the member's release
 		shownPlaces[id] = p
 		// Check is not updated after the latch has opened.
 		if q, ok := places[id]; ok && q.Check == nil {

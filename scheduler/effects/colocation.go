@@ -3,15 +3,12 @@ package effects
 import (
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/util/workqueue"
-	"k8s.io/klog/v2"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/pod/podclass"
@@ -24,18 +21,12 @@ import (
 type Colocation struct {
 	// Bound returns the gang members that were bound or relabeled since the last call, or all bound members.
 	Bound func(all bool) []*v1.Pod
-	// Grants returns the class that the queue of each pod grants, once the grants are available.
-	Grants func(context.Context, []gang.PodID) ([]core.ClassGrant, error)
 	// Evictions returns the pods that must leave lent capacity.
 	Evictions func() map[gang.PodID]v1.ResourceName
 }
 
-const (
-	// classDelay is shorter than the start of a container. A full pass applies changed queues, and retries failed writes.
-	classDelay, classResync = 50 * time.Millisecond, 10 * time.Second
-	// classBatch limits the time that one query takes from the decision loop.
-	classBatch = 1000
-)
+// classDelay is shorter than the start of a container. A full pass applies changed queues, and retries failed writes.
+const classDelay, classResync = 50 * time.Millisecond, 10 * time.Second
 
 func (e *Effects) runColocation(ctx context.Context) {
 	var running sync.WaitGroup
@@ -46,21 +37,7 @@ func (e *Effects) runColocation(ctx context.Context) {
 }
 
 func (e *Effects) recordClasses(ctx context.Context, all bool) {
-	for pods := range slices.Chunk(e.cfg.Colocation.Bound(all), classBatch) {
-		ids := make([]gang.PodID, len(pods))
-		for i, p := range pods {
-			ids[i] = gang.PodID(p.UID)
-		}
-		grants, err := e.cfg.Colocation.Grants(ctx, ids)
-		if err != nil {
-			return // ctx has ended.
-		}
-		workqueue.ParallelizeUntil(ctx, workers, len(pods), func(i int) {
-			if err := e.cfg.recordClass(ctx, pods[i], grants[i]); err != nil && ctx.Err() == nil {
-				klog.FromContext(ctx).Error(err, "Cannot record the class of a pod", "pod", klog.KObj(pods[i]))
-			}
-		})
-	}
+	e.cfg.recordGrants(ctx, e.cfg.Colocation.Bound(all), "Cannot record the class of a pod", e.cfg.recordClass)
 }
 
 // recordClass stores a pod's class in its status, unless the pod has always had the default class.

@@ -56,6 +56,10 @@ type Config struct {
 	// ImagePulls are written. ExpectedPod returns a sample of a role's pods that do not exist yet, or nil.
 	ImageNeeds  func(context.Context) ([]core.ImageNeed, error)
 	ExpectedPod func(id gang.ID, role string) *v1.Pod
+	// Unpublished returns the charged pods whose queue is not published. It can be nil.
+	Unpublished func() []*v1.Pod
+	// Grants returns the queue and the class of each pod, once they are available. Unpublished and Colocation need it.
+	Grants func(context.Context, []gang.PodID) ([]core.ClassGrant, error)
 	// Colocation is nil unless workload classes are enabled.
 	Colocation *Colocation
 	// NodeEvictions returns the pods that node daemons ask to evict. It can be nil.
@@ -207,6 +211,9 @@ func (e *Effects) Run(ctx context.Context) {
 	}
 	if e.cfg.ImageNeeds != nil {
 		running.Go(func() { e.imagePulls.run(ctx) })
+	}
+	if e.cfg.Unpublished != nil {
+		running.Go(func() { wait.UntilWithContext(ctx, e.cfg.publishCharges, chargeInterval) })
 	}
 	if e.cfg.Colocation != nil {
 		running.Go(func() { e.runColocation(ctx) })

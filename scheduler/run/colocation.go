@@ -15,7 +15,7 @@ func (e *engine) colocation(c config.Colocation, in *source.Source) *effects.Col
 	if !c.Enabled && !c.Lending {
 		return nil
 	}
-	return &effects.Colocation{Bound: in.BoundMembers, Evictions: in.LentEvictions, Grants: e.classGrants}
+	return &effects.Colocation{Bound: in.BoundMembers, Evictions: in.LentEvictions}
 }
 
 func (e *engine) classGrants(ctx context.Context, pods []gang.PodID) ([]core.ClassGrant, error) {

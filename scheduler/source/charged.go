@@ -52,6 +52,25 @@ func chargesByItself(p *v1.Pod) bool {
 	return charged || podcharge.Of(p) != "" || queueNamed(p) != "" || podclass.IsLent(&p.Spec)
 }
 
+func (c *collector) trackPublication(p *pod) {
+	if p.gang != "" && p.isBound() && podcharge.Of(p.obj) == "" {
+		c.unpublished[p.obj.UID] = p
+	} else {
+		delete(c.unpublished, p.obj.UID)
+	}
+}
+
+// Unpublished returns the charged pods that got no queue with their Binding: pods that were created with spec.nodeName, bound by an
+// earlier release, or labeled after their start. The objects are shared.
+func (s *Source) Unpublished() (pods []*v1.Pod) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.collector.unpublished {
+		pods = append(pods, p.obj)
+	}
+	return pods
+}
+
 // Uncharged counts, by namespace, the pods that would be charged to their namespace's queue if namespaces were bound to
 // queues.
 func (s *Source) Uncharged() map[string]core.Singles {

@@ -55,6 +55,8 @@ type collector struct {
 	// lenders holds the current ColocationStates by node, and unclassified holds the pods that BoundMembers returns next.
 	lenders      map[string]*v1alpha1.ColocationState
 	unclassified []*v1.Pod
+	// unpublished holds the bound gang members whose queue is not published yet.
+	unpublished map[types.UID]*pod
 	// zones holds NUMA zone data, indexed by the rank of the source API and by node.
 	zones [zoneAPIs]map[string]*zoned
 	// These fields hold the HyperNodes by name, their parents, the existing tiers, and each node's domain in each tier.
@@ -171,8 +173,8 @@ func newCollector(s settings) *collector {
 		jobs: map[types.UID]*job{}, jobsOf: map[gang.ID]map[*job]bool{}, onNotice: map[types.UID]bool{},
 		gates: map[gang.ID]map[string]int{}, nodeGroups: map[string]*nodeGroups{},
 		devices: newDevices(), volumes: newVolumes(), queues: map[string]queue.Spec{}, homes: map[string]string{},
-		formerHomes: map[gang.ID]*formerHome{},
-		pods:        map[types.UID]*pod{}, guarded: map[string]*guarded{},
+		formerHomes: map[gang.ID]*formerHome{}, unpublished: map[types.UID]*pod{},
+		pods: map[types.UID]*pod{}, guarded: map[string]*guarded{},
 		apps:       map[gang.ID]*app{},
 		restarting: map[gang.ID]*app{}, clients: map[gang.ID]*client{}, groups: map[gang.ID]*group{},
 		priorities: map[string]int64{}, noticed: lru.New(maxNoticed), flavors: flavors.Set{},
@@ -346,6 +348,7 @@ func (c *collector) update(p *pod) {
 		c.storeQueue(p)
 	}
 	c.emitPod(p)
+	c.trackPublication(p)
 	c.trackGates(p, gatesOfPod(p.obj))
 }
 
@@ -392,6 +395,7 @@ func (c *collector) emitNominee(p *pod) {
 // endPod handles a pod that no longer uses capacity. Later changes to the object are ignored.
 func (c *collector) endPod(p *pod, last *v1.Pod) {
 	delete(c.pods, p.obj.UID)
+	delete(c.unpublished, p.obj.UID)
 	c.uncountPod(p)
 	c.trackClaims(p, nil)
 	c.recordNodeGroups(p, nil)

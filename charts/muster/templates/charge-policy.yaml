@@ -1,7 +1,8 @@
 {{- include "muster.defaults" . -}}
 {{- $name := printf "%s-charged-to" (include "muster.scheduler" .) }}
 {{- $labels := include "muster.componentLabels" (list . "scheduler") }}
-# Usage is billed to the queue in this annotation. The scheduler sets it with a Binding, which this policy does not match.
+# Usage is billed to the queue in this annotation. The scheduler sets it with a Binding or the pod's status, which
+# this policy does not match.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -25,11 +25,11 @@ func QueueOf(o metav1.Object) string {
 // PodQueue returns the queue that the scheduler has published for a pod, or else the queue that it will read from the pod. It
 // returns "" if the pod names no queue, or if the scheduler reads the queue from the pod's PodGroup or driver instead.
 func PodQueue(pod *corev1.Pod) string {
-	if kept := conditionOf(pod, v1alpha1.QueuePodCondition); kept != nil {
-		return kept.Message
-	}
 	if charged := podcharge.Of(pod); charged != "" {
 		return charged
+	}
+	if kept := conditionOf(pod, v1alpha1.QueuePodCondition); kept != nil {
+		return kept.Message
 	}
 	if PodGroupName(pod) != "" || pod.Labels[sparkconf.LabelRole] == sparkconf.RoleExecutor {
 		return ""

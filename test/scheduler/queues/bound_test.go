@@ -88,5 +88,12 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 	s.must(c.CreatePod(ctx, c.Pod("single-3", 1, 0)))
 	s.status("other", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 3, Allocated: cpus(3)}, "")
 	s.status("own", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 2, Allocated: cpus(2)}, "")
+
+	pinned := c.Pod("pinned", 0, 0)
+	pinned.Spec.NodeName, pinned.Labels = first.Spec.NodeName, map[string]string{"muster.sh/queue": "own"}
+	s.must(c.CreatePod(ctx, pinned))
+	s.await("a pod without a Binding shows the queue that is charged instead of a barred queue", func(pods []*corev1.Pod) bool {
+		return testcluster.Count(pods, func(p *corev1.Pod) bool { return p.Name == "pinned" && podcharge.Of(p) == "other" }) == 1
+	})
 	c.RequireNoFault(t, 0)
 }
