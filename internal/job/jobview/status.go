@@ -76,6 +76,9 @@ func (j *Job) Status(seen Observed) Status {
 	if s.State == Queued && j.countsActivePods && len(s.Pods) > 0 && first(s.Pods, func(p *PodStatus) bool { return !p.hasEnded() }) == nil {
 		s.State = PhaseRunning
 	}
+	if s.State == PhaseRunning && j.Kind.Class != ServerClass && waitForNodes(s.Pods) { // The job has lost all its pods, as in a preemption.
+		s.State = Queued
+	}
 	f := Finding{j.Cause, j.Message}
 	if j.Kind.resubmitsDriver && (s.State == Queued || s.State == PhaseRunning) {
 		if driver := last(s.Pods, func(p *PodStatus) bool { return p.Role == "driver" && p.Phase == corev1.PodFailed }); driver != nil {
@@ -120,6 +123,12 @@ func (j *Job) Status(seen Observed) Status {
 	// When a time limit passes, jobs of some kinds fail, and jobs of the other kinds are cancelled.
 	s.NeedsAction = s.State == Failed || s.State == Cancelled && f.Cause == cause.DeadlineExceeded || f.Cause.NeedsAction()
 	return s
+}
+
+// waitForNodes reports whether some pods have not ended, and none of them has a node.
+func waitForNodes(pods []PodStatus) bool {
+	return slices.ContainsFunc(pods, func(p PodStatus) bool { return p.Phase == corev1.PodPending }) &&
+		!slices.ContainsFunc(pods, func(p PodStatus) bool { return p.Node != "" && !p.hasEnded() })
 }
 
 // joinSentences joins two messages with one period. Either can be empty.

@@ -708,3 +708,16 @@ func TestAServiceWithoutAQueueIsChargedOnlyInABoundNamespace(t *testing.T) {
 		}
 	}
 }
+
+func TestATrainingJobThatHasLostAllItsNodesIsQueued(t *testing.T) {
+	waiting := corev1.Pod{Status: corev1.PodStatus{Phase: corev1.PodPending}}
+	running := corev1.Pod{Spec: corev1.PodSpec{NodeName: "n"}, Status: corev1.PodStatus{Phase: corev1.PodRunning}}
+	for _, k := range []*jobview.Kind{jobview.TensorFlow, jobview.PyTorch} {
+		j := stored(t, k, condition("Running", ""))
+		for want, pods := range map[jobview.Phase][]corev1.Pod{jobview.Queued: {waiting, waiting}, jobview.PhaseRunning: {waiting, running}} {
+			if got := j.Status(jobview.Observed{Pods: k.InspectAll(pods)}).State; got != want {
+				t.Errorf("%s: got %s, want %s", k.API, got, want)
+			}
+		}
+	}
+}
