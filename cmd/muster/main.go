@@ -29,7 +29,7 @@ func main() {
 		os.Exit(int(status))
 	}
 	if !interrupted || !errors.Is(err, context.Canceled) {
-		fmt.Fprintln(os.Stderr, "muster:", apistatus.Describe(err))
+		fmt.Fprintln(os.Stderr, "muster:", apistatus.Advise(err))
 	}
 	if interrupted {
 		os.Exit(128 + int(syscall.SIGINT)) // the status that a shell reports for an interrupted kubectl

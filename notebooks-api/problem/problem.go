@@ -158,8 +158,7 @@ func Of(err error) error {
 	case apierrors.IsUnauthorized(err):
 		return Unauthorized("the cluster rejected the token")
 	case apierrors.IsForbidden(err):
-		return New(code, message, "Ask an administrator of the namespace for permission, for example through the Kubernetes role "+
-			"view to read, or edit to make changes.")
+		return New(code, message, apistatus.AskForPermission)
 	case apierrors.IsTooManyRequests(err), apierrors.IsServerTimeout(err), apierrors.IsTimeout(err), apierrors.IsServiceUnavailable(err):
 		return Later(http.StatusServiceUnavailable, time.Second, "the cluster is busy: "+message, "Try again.")
 	case code >= http.StatusInternalServerError || code < http.StatusBadRequest:

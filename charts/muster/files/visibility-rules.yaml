@@ -5,3 +5,7 @@
 - apiGroups: [visibility.muster.sh]
   resources: [whatifs]
   verbs: [create]
+# Users name flavors in their jobs.
+- apiGroups: [muster.sh]
+  resources: [flavors]
+  verbs: [get, list]

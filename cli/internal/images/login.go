@@ -3,11 +3,10 @@ package images
 import (
 	"fmt"
 
+	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-
-	"github.com/spf13/cobra"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
@@ -38,9 +37,13 @@ $REGISTRY_AUTH_FILE if that variable is set, or else in Podman's auth.json if th
 				}
 				fmt.Fprintln(cmd.OutOrStdout(), "Stored the password in", location)
 			}
-			if conn, err := c.Connect(); err == nil &&
-				apierrors.IsNotFound(conn.Get(cmd.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{})) {
-				output.PrintNotes(cmd, "namespace "+namespace+" does not exist, so it cannot hold images; select another with -n")
+			if conn, err := c.Connect(); err == nil {
+				switch err := conn.Get(cmd.Context(), client.ObjectKey{Name: namespace}, &corev1.Namespace{}); {
+				case apierrors.IsNotFound(err):
+					output.PrintNotes(cmd, "namespace "+namespace+" does not exist, so it cannot hold images; select another with -n")
+				case apierrors.IsForbidden(err):
+					output.PrintNotes(cmd, "namespace "+namespace+" does not exist, or you may not read it; select another with -n")
+				}
 			}
 			host := output.Sanitize(login.Host)
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Logged in to %s as %s until %s\nName your images %s/%s/REPOSITORY:TAG\n",

@@ -3,6 +3,7 @@ package apistatus
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -33,4 +34,20 @@ func Describe(err error) string {
 	}
 	message := fmt.Sprintf("%s %q is invalid: %s", details.Kind, details.Name, strings.Join(append(rules, others...), "; "))
 	return strings.Replace(err.Error(), status.Error(), message, 1)
+}
+
+// AskForPermission is the fix for a request that RBAC has denied.
+const AskForPermission = "Ask an administrator of the namespace for permission, for example through the Kubernetes role view to read, " +
+	"or edit to make changes."
+
+// denied matches the end of the API server's message for a missing permission. Admission plugins return the same status reason.
+var denied = regexp.MustCompile(`User ".*" cannot \w+ resource "[^"]+" in API group "[^"]*" in the namespace "[^"]+"$`)
+
+// Advise is like Describe, but adds the fix for a missing permission in a namespace.
+func Advise(err error) string {
+	text := Describe(err)
+	if apierrors.IsForbidden(err) && denied.MatchString(text) {
+		return text + ". " + strings.TrimSuffix(AskForPermission, ".")
+	}
+	return text
 }

@@ -1,7 +1,9 @@
 package apistatus
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,5 +23,18 @@ func TestDescribeKeepsOnlyTheCRDsRuleForNames(t *testing.T) {
 	err = apierrors.NewInvalid(kind, "Lab_2", field.ErrorList{builtIn})
 	if got := Describe(err); got != err.Error() {
 		t.Errorf("got %q, want the error unchanged", got)
+	}
+}
+
+func TestOnlyAMissingPermissionGetsAdvice(t *testing.T) {
+	for reason, advised := range map[string]bool{
+		`User "ann" cannot list resource "pods" in API group "" in the namespace "b"`: true,
+		`User "ann" cannot list resource "pods" in API group "" at the cluster scope`: false,
+		"exceeded quota: team": false,
+	} {
+		err := apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New(reason))
+		if got := Advise(err); strings.Contains(got, "Ask an administrator") != advised || !strings.HasPrefix(got, err.Error()) {
+			t.Errorf("got %q", got)
+		}
 	}
 }
