@@ -72,7 +72,7 @@ linters:
             - { pkg: os, desc: pure packages do no I/O }
             - { pkg: math/rand, desc: pure packages must be deterministic }
         plans:
-          files: ["**/operators/*/plan/*.go", "**/operators/spark/{life,schedule}/*.go", "**/internal/spark/{admission,connect,plan,submission}/*.go", "!$test"]
+          files: ["**/operators/*/plan/*.go", "**/operators/{onepod,spark}/{life,schedule}/*.go", "**/internal/spark/{admission,connect,plan,submission}/*.go", "!$test"]
           deny:
             - { pkg: k8s.io/client-go, desc: only the controller executes a plan }
             - { pkg: sigs.k8s.io/controller-runtime, desc: only the controller executes a plan }

@@ -143,6 +143,10 @@ func (f finder) search(dir string) error {
 			switch n := n.(type) {
 			case *ast.CompositeLit:
 				f.list(n.Elts)
+			case *ast.KeyValueExpr:
+				if key := fmt.Sprint(n.Key); key == "StoppedEvent" || key == "FailedEvent" { // the fields of life.Cycle
+					f.add(n.Value)
+				}
 			case *ast.AssignStmt:
 				f.list(n.Rhs)
 			case *ast.CallExpr:
@@ -202,6 +206,8 @@ func (f finder) call(c *ast.CallExpr) {
 		if last, is := c.Args[len(c.Args)-1].(*ast.BasicLit); is {
 			f.add(last)
 		}
+	case fmt.Sprint(s.X) == "life" && (s.Sel.Name == "Normal" || s.Sel.Name == "Warning"):
+		f.add(c.Args[0])
 	case s.Sel.Name == "finish": // a TFJob, as Succeeded or Failed
 		if as, is := c.Args[0].(*ast.SelectorExpr); is && strings.HasPrefix(as.Sel.Name, "Job") {
 			f.found["TFJob"+strings.TrimPrefix(as.Sel.Name, "Job")] = true

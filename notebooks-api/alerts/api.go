@@ -5,7 +5,6 @@ package alerts
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
@@ -159,7 +159,7 @@ func (a *API) workload(ctx context.Context, namespace, named string) (*jobview.J
 	prefix, name, _ := strings.Cut(named, "/")
 	kind := jobview.Named(prefix)
 	if kind == nil || name == "" {
-		return nil, &alertspec.InvalidError{Field: "workload", Problem: "use KIND/NAME, with one of the kinds " + jobview.Names(jobview.All)}
+		return nil, fault.Invalid("workload", "use KIND/NAME, with one of the kinds "+jobview.Names(jobview.All))
 	}
 	o := kind.Object()
 	if err := a.rules.Objects.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o); !apierrors.IsNotFound(err) {
@@ -208,7 +208,7 @@ func (a *API) silence(ctx context.Context, r *silenceRequest) (*response[AlertRu
 	return a.with(ctx, r.ID, func(rule *v1alpha1.AlertRule) error {
 		duration, err := timespan.Parse(r.Body.For)
 		if err := cmp.Or(err, timespan.CheckNew(r.Body.For)); err != nil {
-			return &alertspec.InvalidError{Field: "for", Problem: err.Error()}
+			return fault.Invalid("for", err.Error())
 		}
 		return a.rules.Silence(ctx, rule, duration)
 	})
@@ -231,8 +231,8 @@ func (a *API) test(ctx context.Context, r *RuleRequest) (*response[AlertNotifica
 
 // problemOf is like problem.Of, and locates an invalid field in a part of the request.
 func problemOf(err error, part string) error {
-	var invalid *alertspec.InvalidError
-	if !errors.As(err, &invalid) {
+	invalid := fault.Of(err)
+	if invalid == nil {
 		return problem.Of(err)
 	}
 	p := problem.New(http.StatusUnprocessableEntity, invalid.Error(), "")

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/manifest"
@@ -207,7 +207,6 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 		IsRepeated: func(existing *unstructured.Unstructured) bool { return s.hasKey(existing, user) },
 	})
 	s.replaced, s.warnings = result.Replaced, append(s.warnings, result.Warnings...)
-	var taken *request.TakenError
 	switch {
 	case err == nil && result.Repeated:
 		a.index.put(s.kind, o)
@@ -215,8 +214,8 @@ func (a *API) submit(ctx context.Context, s *submission, user string) (o *unstru
 	case err == nil && !s.dryRun && s.kind.Class != jobview.ServerClass:
 		a.index.put(s.kind, o) // Makes the job visible to the next request without waiting for the watch.
 		return o, false, nil
-	case errors.As(err, &taken):
-		return nil, false, nameTaken(taken)
+	case fault.Is(err, request.NameTaken):
+		return nil, false, nameTaken(fault.Of(err))
 	case apierrors.IsNotFound(err) && strings.Contains(err.Error(), "namespaces"):
 		return nil, false, problem.New(http.StatusNotFound, "there is no namespace "+s.object.GetNamespace(),
 			"Specify another namespace in the manifest or the request.")
@@ -249,7 +248,7 @@ func (s *submission) sameAs(existing *unstructured.Unstructured, user string) er
 	return nil
 }
 
-func nameTaken(taken *request.TakenError) error {
+func nameTaken(taken *fault.Error) error {
 	return at("body.metadata.name", problem.New(http.StatusConflict, taken.Problem, taken.Fix))
 }
 

@@ -8,7 +8,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
 )
@@ -17,7 +19,7 @@ import (
 func (r *Reconciler) reserve(ctx context.Context, vm *v1alpha1.LightVM) (string, error) {
 	if r.Addresses == nil {
 		if vm.Spec.Address != nil {
-			return "", onepod.BlockedError("the IPPool CRD is not installed; ask an administrator to apply charts/muster/crds and restart " +
+			return "", fault.New(cause.Blocked, "the IPPool CRD is not installed; ask an administrator to apply charts/muster/crds and restart "+
 				"muster-operators, or remove spec.address")
 		}
 		return "", nil

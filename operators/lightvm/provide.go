@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/operators/lightvm/plan"
@@ -46,7 +48,7 @@ func (r *Reconciler) ensureService(ctx context.Context, vm *v1alpha1.LightVM, wa
 // portTaken replaces the error for an already allocated node port with an error that explains the fix.
 func portTaken(err error) error {
 	if err != nil && apierrors.IsInvalid(err) && strings.Contains(err.Error(), "provided port is already allocated") {
-		return onepod.BlockedError("a node port is taken by another Service; change nodePort in spec.expose.ports, or remove it to get " +
+		return fault.New(cause.Blocked, "a node port is taken by another Service; change nodePort in spec.expose.ports, or remove it to get "+
 			"a free port")
 	}
 	return err
@@ -66,7 +68,7 @@ func (r *Reconciler) deleteExposedService(ctx context.Context, vm *v1alpha1.Ligh
 func (r *Reconciler) ensureDisk(ctx context.Context, vm *v1alpha1.LightVM) error {
 	disk, err := plan.Disk(vm)
 	if err != nil {
-		return onepod.BlockedError(err.Error())
+		return fault.New(cause.Blocked, "%v", err)
 	}
 	if disk == nil {
 		return nil
@@ -82,7 +84,7 @@ func (r *Reconciler) resizeDisk(ctx context.Context, vm *v1alpha1.LightVM, statu
 	}
 	disk, err := plan.Disk(vm)
 	if err != nil {
-		return onepod.BlockedError(err.Error())
+		return fault.New(cause.Blocked, "%v", err)
 	}
 	if disk != nil {
 		err = r.grow(ctx, disk, vm.Name, status)
@@ -111,10 +113,10 @@ func (r *Reconciler) grow(ctx context.Context, disk *corev1.PersistentVolumeClai
 		fix = fmt.Sprintf("run: muster vm resize %s --disk %s -n %s", vmName, status.DiskSize, disk.Namespace)
 	}
 	if strings.Contains(err.Error(), "can not be less than") {
-		return onepod.BlockedError(fmt.Sprintf("the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; to keep "+
-			"its size, %s", disk.Name, size.String(), fix))
+		return fault.New(cause.Blocked, "the disk (PersistentVolumeClaim %s) is already larger than %s, and a disk can't shrink; to keep "+
+			"its size, %s", disk.Name, size.String(), fix)
 	}
-	return onepod.BlockedError(fmt.Sprintf("the disk can't grow to %s: %s; to keep its size, %s", size.String(), err, fix))
+	return fault.New(cause.Blocked, "the disk can't grow to %s: %s; to keep its size, %s", size.String(), err, fix)
 }
 
 // adjust applies the changes that are possible while a VM has a pod: its resources, disk size, ports and disruption

@@ -11,11 +11,13 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/vm/vmpod"
 	"muster.sh/muster/operators/lightvm/address"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
+	"muster.sh/muster/operators/onepod/life"
 	"muster.sh/muster/operators/starttimeout"
 )
 
@@ -65,7 +67,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		job := jobview.LightVM.Of(vm)
 		why, next := r.StartTimeouts.CheckPod(ctx, r.Events, &job, pod, time.Now())
 		if step.After = starttimeout.Sooner(step.After, next); why != "" {
-			step = plan.TimedOut(step, why)
+			step.Cycle().GiveUp(cause.StartTimeout, why)
 		}
 	}
 	step.RetryIfChanged(vm)
@@ -102,13 +104,10 @@ func (r *Reconciler) applyStep(ctx context.Context, vm *v1alpha1.LightVM, pod *c
 	if vm.Spec.Stopped && pod == nil {
 		return r.syncBudget(ctx, vm)
 	}
-	return kind.Apply(ctx, r.Client, r.Live, vm, pod, onepod.Actions{
-		Stop: step.Stop, Delete: step.Delete, Create: step.Create, Stopped: &vm.Spec.Stopped,
-		Start: func() error { return r.start(ctx, vm, step) },
-	})
+	return kind.Apply(ctx, r.Client, r.Live, vm, pod, &step.Actions, &vm.Spec.Stopped, func() error { return r.start(ctx, vm, step) })
 }
 
 // setStatus stores the status and records the event, if the status has changed.
-func (r *Reconciler) setStatus(ctx context.Context, vm *v1alpha1.LightVM, status v1alpha1.LightVMStatus, event *plan.Event) error {
-	return onepod.SetStatus(ctx, r.Client, r.Events, vm, &vm.Status, status, (*onepod.Event)(event))
+func (r *Reconciler) setStatus(ctx context.Context, vm *v1alpha1.LightVM, status v1alpha1.LightVMStatus, event *life.Event) error {
+	return onepod.SetStatus(ctx, r.Client, r.Events, vm, &vm.Status, status, event)
 }

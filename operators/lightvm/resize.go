@@ -2,7 +2,6 @@ package lightvm
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/operators/lightvm/plan"
@@ -76,11 +76,11 @@ func (r *Reconciler) patchSize(ctx context.Context, pod, resized *corev1.Pod, op
 	patch := client.StrategicMergeFrom(pod, client.MergeFromWithOptimisticLock{})
 	err := r.Client.SubResource("resize").Patch(ctx, resized, patch, options...)
 	if apierrors.HasStatusCause(err, causeNodeCapacity) {
-		return onepod.BlockedError(plan.TooLarge(resized))
+		return fault.New(cause.Blocked, "%s", plan.TooLarge(resized))
 	}
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && onepod.CauseOf(err) == cause.PodRefused {
-		return onepod.BlockedError(fmt.Sprintf("the running VM cannot get this size (%v); choose another size, "+
-			"or stop and start the VM if a node is large enough", err))
+		return fault.New(cause.Blocked, "the running VM cannot get this size (%v); choose another size, "+
+			"or stop and start the VM if a node is large enough", err)
 	}
 	return client.IgnoreNotFound(err)
 }

@@ -4,27 +4,27 @@ import (
 	"cmp"
 	"context"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/operators/lightvm/plan"
 	"muster.sh/muster/operators/onepod"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 // start creates the objects that a LightVM's pod needs, and then the pod. The requests that are most likely to be
 // rejected come first, so that few objects are created for a VM that cannot start.
 func (r *Reconciler) start(ctx context.Context, vm *v1alpha1.LightVM, step *plan.Step) error {
 	if problem := lenient.Problem(vm); problem != "" {
-		return r.refused(ctx, vm, step, onepod.Invalid(problem))
+		return r.refused(ctx, vm, step, fault.Invalid("", problem))
 	}
 	if err := cmp.Or(quantity.CheckResources("spec.resources", &vm.Spec.Resources), gpuclaim.Check(&vm.Spec.Resources)); err != nil {
-		return r.refused(ctx, vm, step, onepod.Invalid(err.Error()))
+		return r.refused(ctx, vm, step, fault.Invalid("", err.Error()))
 	}
 	if plan.Image(vm, r.Options) == "" {
-		return r.refused(ctx, vm, step, onepod.Invalid("no image is specified; set spec.image, or ask an administrator to set "+
+		return r.refused(ctx, vm, step, fault.Invalid("", "no image is specified; set spec.image, or ask an administrator to set "+
 			"lightVMs.machineImage in Muster's chart"))
 	}
 	address, err := r.reserve(ctx, vm)
@@ -75,7 +75,7 @@ func (r *Reconciler) refused(ctx context.Context, vm *v1alpha1.LightVM, step *pl
 	step.After, err = onepod.Refused(ctx, r.Client, vm, err, func(reason, message string) error {
 		status := vm.Status
 		status.Phase, status.Reason, status.Message = v1alpha1.LightVMWaiting, reason, message
-		return r.setStatus(ctx, vm, status, &plan.Event{Type: corev1.EventTypeWarning, Reason: "LightVMHindered", Message: message})
+		return r.setStatus(ctx, vm, status, life.Warning("LightVMHindered", message))
 	})
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/kube/eventnote"
 	"muster.sh/muster/operators/microservice/plan"
 )
@@ -89,7 +90,7 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 		return ctrl.Result{}, err
 	}
 	latest, course, err := r.sync(ctx, ms, observed)
-	var refused *refusedError
+	var refused *fault.Error
 	if observed.HasRoutes && (err == nil || errors.As(err, &refused)) {
 		r.turns.use(ms, maxFailures)
 	}
@@ -115,13 +116,13 @@ func (r *Reconciler) reconcile(ctx context.Context, ms *v1alpha1.Microservice) (
 
 // handleRefusal keeps the existing objects of a Microservice safe while its spec cannot be applied, and reports why.
 func (r *Reconciler) handleRefusal(
-	ctx context.Context, ms *v1alpha1.Microservice, observed *observation, refused *refusedError,
+	ctx context.Context, ms *v1alpha1.Microservice, observed *observation, refused *fault.Error,
 ) (ctrl.Result, error) {
-	status, after := plan.Refused(ms, refused.reason, refused.why), recheck
+	status, after := plan.Refused(ms, string(refused.Code), refused.Problem), recheck
 	if err := r.releaseLostHosts(ctx, observed.Route); err != nil {
 		return ctrl.Result{}, err
 	}
-	if refused.reason == plan.ReasonWaiting {
+	if refused.Code == plan.ReasonWaiting {
 		after = soon
 	} else if route := plan.WithoutCanaryTraffic(ms, observed.Route); route != nil { // No check runs without a valid spec.
 		if !equality.Semantic.DeepEqual(route.Spec, observed.Route.Spec) {

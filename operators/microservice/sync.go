@@ -3,7 +3,6 @@ package microservice
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -15,22 +14,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/servicespec"
 	"muster.sh/muster/operators/gpushares"
 	"muster.sh/muster/operators/microservice/plan"
 )
 
-// refusedError explains why the spec of a Microservice cannot be applied.
-type refusedError struct{ reason, why string }
-
-func (e *refusedError) Error() string { return e.why }
-
 // errStale indicates that the cache is stale. A watch event will trigger another reconciliation.
 var errStale = errors.New("the Microservice has changed")
 
+// refused explains why the spec of a Microservice cannot be applied. The code is the reason of its condition.
 func refused(reason, format string, values ...any) error {
-	return &refusedError{reason, fmt.Sprintf(format, values...)}
+	return fault.New(cause.Code(reason), format, values...)
 }
 
 // sync makes all objects of a Microservice match its spec, and returns the latest version and the rollout plan. If any
@@ -250,7 +247,7 @@ func (r *Reconciler) checkFree(ctx context.Context, ms *v1alpha1.Microservice, o
 // repeated environment variable.
 const unreadable = "failed to create typed patch object"
 
-// asRefusal converts a rejection by the API server to a refusedError. It returns other errors unchanged.
+// asRefusal converts a rejection by the API server to a *fault.Error. It returns other errors unchanged.
 func asRefusal(err error) error {
 	if apierrors.IsInvalid(err) || apierrors.IsForbidden(err) && !apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) ||
 		apierrors.IsBadRequest(err) || apierrors.IsRequestEntityTooLargeError(err) || strings.Contains(err.Error(), unreadable) {

@@ -12,11 +12,13 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/notebook/notebookpod"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
+	"muster.sh/muster/operators/onepod/life"
 	"muster.sh/muster/operators/starttimeout"
 )
 
@@ -58,13 +60,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		job := jobview.Notebook.Of(nb)
 		why, next := r.StartTimeouts.CheckPod(ctx, r.Events, &job, pod, time.Now())
 		if step.After = starttimeout.Sooner(step.After, next); why != "" {
-			step = plan.TimedOut(step, why)
+			step.Cycle().GiveUp(cause.StartTimeout, why)
 		}
 	}
 	r.addPolledStatus(ctx, &step, &nb.Status, pod)
 	if problem := lenient.Problem(nb); problem != "" && step.Status.Phase == v1alpha1.NotebookRunning {
 		if step.Status.Message = problem; nb.Status.Message != problem {
-			step.Event = &plan.Event{Type: corev1.EventTypeWarning, Reason: "NotebookHindered", Message: problem}
+			step.Event = life.Warning("NotebookHindered", problem)
 		}
 	}
 	err = r.applyStep(ctx, nb, pod, &step)
@@ -112,13 +114,10 @@ func (r *Reconciler) applyStep(ctx context.Context, nb *v1alpha1.Notebook, pod *
 	if err := r.setStatus(ctx, nb, step.Status, step.Event); err != nil {
 		return err
 	}
-	return kind.Apply(ctx, r.Client, r.Live, nb, pod, onepod.Actions{
-		Stop: step.Stop, Delete: step.Delete, Create: step.Create, Stopped: &nb.Spec.Stopped,
-		Start: func() error { return r.start(ctx, nb, step) },
-	})
+	return kind.Apply(ctx, r.Client, r.Live, nb, pod, &step.Actions, &nb.Spec.Stopped, func() error { return r.start(ctx, nb, step) })
 }
 
 // setStatus stores the status and records the event, if the status has changed.
-func (r *Reconciler) setStatus(ctx context.Context, nb *v1alpha1.Notebook, status v1alpha1.NotebookStatus, event *plan.Event) error {
-	return onepod.SetStatus(ctx, r.Client, r.Events, nb, &nb.Status, status, (*onepod.Event)(event))
+func (r *Reconciler) setStatus(ctx context.Context, nb *v1alpha1.Notebook, status v1alpha1.NotebookStatus, event *life.Event) error {
+	return onepod.SetStatus(ctx, r.Client, r.Events, nb, &nb.Status, status, event)
 }

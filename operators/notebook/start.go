@@ -8,24 +8,26 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/operators/notebook/plan"
 	"muster.sh/muster/operators/onepod"
+	"muster.sh/muster/operators/onepod/life"
 	"muster.sh/muster/operators/sparkaccount"
 )
 
 // start creates the objects that a Notebook's pod needs, and then the pod.
 func (r *Reconciler) start(ctx context.Context, nb *v1alpha1.Notebook, step *plan.Step) error {
 	if problem := lenient.Problem(nb); problem != "" {
-		return r.refused(ctx, nb, step, onepod.Invalid(problem))
+		return r.refused(ctx, nb, step, fault.Invalid("", problem))
 	}
 	settings, err := plan.SettingsOf(nb, r.Profiles)
 	if err != nil {
-		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
+		return r.refused(ctx, nb, step, fault.Invalid("", err.Error()))
 	}
 	objects, err := prerequisites(nb, settings)
 	if err != nil {
-		return r.refused(ctx, nb, step, onepod.Invalid(err.Error()))
+		return r.refused(ctx, nb, step, fault.Invalid("", err.Error()))
 	}
 	var unbound error
 	for _, o := range objects {
@@ -88,7 +90,7 @@ func (r *Reconciler) refused(ctx context.Context, nb *v1alpha1.Notebook, step *p
 	step.After, err = onepod.Refused(ctx, r.Client, nb, err, func(reason, message string) error {
 		status := nb.Status
 		status.Phase, status.Reason, status.Message = v1alpha1.NotebookWaiting, reason, message
-		return r.setStatus(ctx, nb, status, &plan.Event{Type: corev1.EventTypeWarning, Reason: "NotebookHindered", Message: message})
+		return r.setStatus(ctx, nb, status, life.Warning("NotebookHindered", message))
 	})
 	return err
 }

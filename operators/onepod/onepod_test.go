@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/operators/onepod"
 )
@@ -57,7 +58,7 @@ func TestTaken(t *testing.T) {
 	} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "t1-vm", Labels: tc.labels, OwnerReferences: tc.owners}}
 		err := kind.Taken(t.Context(), fake.NewClientBuilder().WithObjects(pod).Build(), owner, "Pod", pod)
-		if (err == nil) != (tc.message == "") || err != nil && !strings.Contains(onepod.StatusMessage(err), tc.message) || err != nil && onepod.IsTransient(err) != tc.passes {
+		if (err == nil) != (tc.message == "") || err != nil && !strings.Contains(onepod.StatusMessage(err), tc.message) || err != nil && fault.Is(err, cause.Waiting) != tc.passes {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -2,8 +2,6 @@ package onepod
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -11,46 +9,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/refusal"
 )
 
-// BlockedError is an error that prevents a pod from starting until a user or administrator acts. Its text is shown to
-// users.
-type BlockedError string
-
-// Error returns the message for the status.
-func (b BlockedError) Error() string { return "can't start: " + string(b) }
-
-// Invalid is a BlockedError whose cause is an invalid field.
-type Invalid string
-
-// Error returns the message for the status.
-func (i Invalid) Error() string { return i.Unwrap().Error() }
-
-// Unwrap returns the BlockedError.
-func (i Invalid) Unwrap() error { return BlockedError(i) }
-
-// TransientError is a transient error. Its text is shown to users.
-type TransientError string
-
-// Error returns the message for the status.
-func (t TransientError) Error() string { return string(t) }
-
-// IsTransient reports whether an error is transient.
-func IsTransient(err error) bool { return errors.As(err, new(TransientError)) }
-
 // StatusMessage returns the status message for an error, or "" if the error is internal and not meant for users.
 func StatusMessage(err error) string {
-	var (
-		blocked   BlockedError
-		transient TransientError
-	)
-	switch {
-	case errors.As(err, &blocked):
-		return blocked.Error()
-	case errors.As(err, &transient):
-		return transient.Error()
+	switch own := fault.Of(err); {
+	case own != nil && own.Code == cause.Waiting:
+		return own.Error()
+	case own != nil:
+		return "can't start: " + own.Error()
 	case apierrors.IsForbidden(err):
 		why := refusal.Of(err)
 		if why.Final {
@@ -65,12 +35,10 @@ func StatusMessage(err error) string {
 
 // CauseOf returns the cause code of an error that has a status message.
 func CauseOf(err error) cause.Code {
-	switch {
-	case IsTransient(err):
-		return cause.Waiting
-	case errors.As(err, new(noStorageClass)):
-		return cause.VolumeUnavailable
-	case errors.As(err, new(Invalid)), apierrors.IsInvalid(err):
+	switch own := fault.Of(err); {
+	case own != nil:
+		return own.Code
+	case apierrors.IsInvalid(err):
 		return cause.InvalidSetting
 	case apierrors.IsForbidden(err):
 		return refusal.Of(err).Cause
@@ -96,8 +64,8 @@ func (k Kind) Taken(ctx context.Context, live client.Reader, owner metav1.Object
 	case err == nil && metav1.IsControlledBy(&stored, owner):
 		return nil
 	case err != nil, stored.DeletionTimestamp != nil, stored.Labels[k.Label] == owner.GetName() && metav1.GetControllerOf(&stored) != nil:
-		return TransientError(fmt.Sprintf("waiting for %s %s of an earlier %s to be deleted", kind, o.GetName(), k.Name))
+		return fault.New(cause.Waiting, "waiting for %s %s of an earlier %s to be deleted", kind, o.GetName(), k.Name)
 	}
-	return BlockedError(fmt.Sprintf("%s %s exists and does not belong to this %s; delete it, or give the %s another name",
-		kind, o.GetName(), k.Name, k.Name))
+	return fault.New(cause.Blocked, "%s %s exists and does not belong to this %s; delete it, or give the %s another name",
+		kind, o.GetName(), k.Name, k.Name)
 }

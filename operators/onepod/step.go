@@ -14,9 +14,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/kube/eventnote"
 	"muster.sh/muster/operators/deletion"
 	"muster.sh/muster/operators/gpushares"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 const (
@@ -54,13 +57,10 @@ func OwnedPod(ctx context.Context, c client.Reader, owner metav1.Object, name st
 	return pod, nil
 }
 
-// Event is a Kubernetes event to record.
-type Event struct{ Type, Reason, Message string }
-
 // SetStatus stores the status of an object and records the event, if the status has changed. field must point to the
 // status field of the object. The event may be nil.
 func SetStatus[S any](
-	ctx context.Context, c client.Client, recorder events.EventRecorder, o client.Object, field *S, status S, event *Event,
+	ctx context.Context, c client.Client, recorder events.EventRecorder, o client.Object, field *S, status S, event *life.Event,
 ) error {
 	if equality.Semantic.DeepEqual(*field, status) {
 		return nil
@@ -75,21 +75,15 @@ func SetStatus[S any](
 	return nil
 }
 
-// Actions holds the actions that a reconciliation performs after it has updated the status.
-type Actions struct {
-	// Stop sets spec.stopped. Delete deletes the pod. Create calls Start.
-	Stop, Delete, Create bool
-	// Stopped points to the spec.stopped field of the object.
-	Stopped *bool
-	// Start creates the pod and its prerequisites.
-	Start func() error
-}
-
-// Apply performs the actions of a step on an object and its pod. The pod may be nil unless it is to be deleted.
-func (k Kind) Apply(ctx context.Context, c client.Client, live client.Reader, o client.Object, pod *corev1.Pod, a Actions) error {
-	if a.Stop && !*a.Stopped {
+// Apply performs the actions of a step on an object and its pod. The pod may be nil unless it is to be deleted. stopped points to
+// the object's spec.stopped, and start creates the pod and its prerequisites.
+func (k Kind) Apply(
+	ctx context.Context, c client.Client, live client.Reader, o client.Object, pod *corev1.Pod,
+	a *life.Actions, stopped *bool, start func() error,
+) error {
+	if a.Stop && !*stopped {
 		old := o.DeepCopyObject().(client.Object)
-		*a.Stopped = true
+		*stopped = true
 		if err := c.Patch(ctx, o, client.MergeFromWithOptions(old, client.MergeFromWithOptimisticLock{})); err != nil {
 			return client.IgnoreNotFound(err)
 		}
@@ -103,7 +97,7 @@ func (k Kind) Apply(ctx context.Context, c client.Client, live client.Reader, o 
 	if err := k.checkStored(ctx, live, o); err != nil {
 		return err
 	}
-	return a.Start()
+	return start()
 }
 
 // checkStored returns ErrStale if an object has changed on the API server. A stale cache would otherwise restart an
@@ -122,7 +116,7 @@ func (k Kind) checkStored(ctx context.Context, live client.Reader, o client.Obje
 func (k Kind) CreatePod(ctx context.Context, c client.Client, live client.Reader, owner metav1.Object, pod *corev1.Pod) error {
 	err := gpushares.Provide(ctx, c, live, pod.Namespace, &pod.Spec)
 	if apierrors.IsBadRequest(err) {
-		return BlockedError(err.Error())
+		return fault.New(cause.Blocked, "%v", err)
 	}
 	if err == nil {
 		err = c.Create(ctx, pod)
@@ -146,7 +140,7 @@ func Refused(
 	if message == "" {
 		return 0, err
 	}
-	if IsTransient(err) {
+	if fault.Is(err, cause.Waiting) {
 		after = soon
 	}
 	if err := RecordCause(ctx, c, o, code, message); err != nil {

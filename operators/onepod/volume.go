@@ -3,7 +3,6 @@ package onepod
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"muster.sh/muster/internal/fault"
+	"muster.sh/muster/internal/job/cause"
 )
 
 // ProvideVolume creates a PersistentVolumeClaim if it does not exist. It checks for the claim first, because the API
@@ -27,8 +29,8 @@ func ProvideVolumeOfClass(ctx context.Context, c client.Client, claim *corev1.Pe
 	err := provideVolume(ctx, c, claim, existing)
 	if class := existing.Spec.StorageClassName; wanted != nil && !ptr.Equal(class, wanted) &&
 		existing.Status.Phase == corev1.ClaimPending && existing.DeletionTimestamp == nil {
-		return unbound{BlockedError(fmt.Sprintf("PersistentVolumeClaim %s has no volume yet, and its StorageClass cannot change from %q to %q; "+
-			"run: kubectl delete pvc %[1]s --namespace %[4]s", claim.Name, ptr.Deref(class, ""), *wanted, claim.Namespace))}
+		return unbound{fault.New(cause.Blocked, "PersistentVolumeClaim %s has no volume yet, and its StorageClass cannot change from %q to %q; "+
+			"run: kubectl delete pvc %[1]s --namespace %[4]s", claim.Name, ptr.Deref(class, ""), *wanted, claim.Namespace)}
 	}
 	return err
 }
@@ -48,7 +50,7 @@ func provideVolume(ctx context.Context, c client.Client, claim, existing *corev1
 		}
 		return checkStorageClass(claim)
 	case err == nil && existing.DeletionTimestamp != nil: // A pod that used this claim would wait forever.
-		return TransientError(fmt.Sprintf("waiting for the deleted PersistentVolumeClaim %s to finish terminating", claim.Name))
+		return fault.New(cause.Waiting, "waiting for the deleted PersistentVolumeClaim %s to finish terminating", claim.Name)
 	case err == nil:
 		return checkStorageClass(existing)
 	}
@@ -65,9 +67,10 @@ func checkStorageClass(claim *corev1.PersistentVolumeClaim) error {
 	case claim.Status.Phase != corev1.ClaimPending || claim.Spec.StorageClassName != nil || claim.Spec.VolumeName != "":
 		return nil
 	case time.Since(claim.CreationTimestamp.Time) < bindingTime:
-		return unbound{TransientError(fmt.Sprintf("waiting for PersistentVolumeClaim %s to be bound", claim.Name))}
+		return unbound{fault.New(cause.Waiting, "waiting for PersistentVolumeClaim %s to be bound", claim.Name)}
 	}
-	return unbound{noStorageClass(claim.Name)}
+	return unbound{fault.New(cause.VolumeUnavailable, "PersistentVolumeClaim %s gets no volume, because the cluster has no default "+
+		"StorageClass; ask an administrator to set one", claim.Name)}
 }
 
 // unbound wraps the reason why an existing claim has no volume.
@@ -77,13 +80,3 @@ func (u unbound) Unwrap() error { return u.error }
 
 // IsUnbound reports whether an error from ProvideVolume is about a claim that exists, but has no volume.
 func IsUnbound(err error) bool { return errors.As(err, new(unbound)) }
-
-// noStorageClass is the error for a PersistentVolumeClaim that has no StorageClass. The value is the claim's name.
-type noStorageClass string
-
-func (n noStorageClass) Error() string { return n.Unwrap().Error() }
-
-func (n noStorageClass) Unwrap() error {
-	return BlockedError(fmt.Sprintf("PersistentVolumeClaim %s gets no volume, because the cluster has no default StorageClass; "+
-		"ask an administrator to set one", string(n)))
-}

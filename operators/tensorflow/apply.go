@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/operators/deletion"
@@ -40,14 +41,14 @@ func (r *Reconciler) applyPlan(ctx context.Context, seen *plan.Observed, p *plan
 		return err
 	}
 	err := r.createAll(ctx, job, seen, p)
-	var h *blockedError
+	var h *fault.Error
 	if !errors.As(err, &h) {
 		return err
 	}
-	if err := r.recordCause(ctx, job, h.cause, h.short); err != nil {
+	if err := r.recordCause(ctx, job, h.Code, h.Problem); err != nil {
 		return err
 	}
-	if err := r.setStatus(ctx, job, plan.Hindered(job, h.short, time.Now()), nil); err != nil {
+	if err := r.setStatus(ctx, job, plan.Hindered(job, h.Problem, time.Now()), nil); err != nil {
 		return err
 	}
 	return h

@@ -12,21 +12,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/refusal"
 	"muster.sh/muster/operators/gpushares"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
-// blockedError explains why an object of a job cannot be created now. No watch event reports that the problem is fixed,
-// so the controller retries the creation after a delay.
-type blockedError struct {
-	cause cause.Code
-	short string // for the job's status
-	more  string // for the event; empty if the problem resolves by itself and needs no event
+// blocked explains why an object of a job cannot be created now. No watch event reports that the problem is fixed, so the
+// controller retries the creation after a delay. The status shows the problem. A problem without a fix resolves by itself, and needs
+// no event.
+func blocked(code cause.Code, problem, fix string) error {
+	return &fault.Error{Code: code, Problem: problem, Fix: fix}
 }
-
-func (h *blockedError) Error() string { return h.short + ". " + h.more }
 
 // create creates an object of the job. existing lists the job's other pods. The object may already exist if the cache
 // is stale.
@@ -36,7 +34,7 @@ func (r *Reconciler) create(ctx context.Context, job *kubeflow.TFJob, object cli
 		err = gpushares.Provide(ctx, r.Client, r.Live, pod.Namespace, &pod.Spec)
 	}
 	if apierrors.IsBadRequest(err) {
-		return &blockedError{cause.Blocked, "can't start: " + err.Error(), "The request will be retried."}
+		return blocked(cause.Blocked, "can't start: "+err.Error(), "The request will be retried.")
 	}
 	if err == nil {
 		err = r.Client.Create(ctx, object)
@@ -47,15 +45,15 @@ func (r *Reconciler) create(ctx context.Context, job *kubeflow.TFJob, object cli
 		return nil
 	}
 	final, err := r.classify(ctx, job, object, err, existing)
-	var h *blockedError
+	var h *fault.Error
 	switch {
 	case err == nil:
 		return nil
 	case final && !plan.Runs(&job.Status):
 		return r.refuse(ctx, job, err)
 	case final: // The problem arose after the job started, and may still be fixed.
-		err = &blockedError{cause.PodRefused, "can't start: " + err.Error(), "The other pods keep running."}
-	case errors.As(err, &h) && h.more == "":
+		err = blocked(cause.PodRefused, "can't start: "+err.Error(), "The other pods keep running.")
+	case errors.As(err, &h) && h.Fix == "":
 		return err
 	}
 	message := err.Error()
@@ -77,13 +75,13 @@ func (r *Reconciler) classify(
 	case apierrors.IsInvalid(err):
 		return true, err
 	case apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
-		return false, &blockedError{cause: cause.Blocked, short: "can't start: its namespace is being deleted"}
+		return false, blocked(cause.Blocked, "can't start: its namespace is being deleted", "")
 	case apierrors.IsForbidden(err):
 		refused := refusal.Of(err, existing...)
 		if refused.Final {
 			return true, plan.Unacceptable(object, refused)
 		}
-		return false, &blockedError{refused.Cause, refused.Short, refused.More}
+		return false, blocked(refused.Cause, refused.Short, refused.More)
 	}
 	return false, err
 }
@@ -105,13 +103,13 @@ func (r *Reconciler) checkOwner(ctx context.Context, job *kubeflow.TFJob, object
 		return nil
 	case err != nil, stored.DeletionTimestamp != nil, owner != nil && owner.Kind == kubeflow.TFJobKind && owner.Name == job.Name:
 		// The object belongs to an earlier job with the same name, or has just been deleted.
-		return &blockedError{cause: cause.Waiting, short: fmt.Sprintf("waiting for an earlier %s %s to be deleted", gvk.Kind, object.GetName())}
+		return blocked(cause.Waiting, fmt.Sprintf("waiting for an earlier %s %s to be deleted", gvk.Kind, object.GetName()), "")
 	}
-	return &blockedError{
+	return blocked(
 		cause.Blocked,
 		fmt.Sprintf("can't start: %s %s exists and does not belong to this job", gvk.Kind, object.GetName()),
 		"Delete it, or give the job another name.",
-	}
+	)
 }
 
 // refuse fails a job whose pods or Services the API server rejects permanently.

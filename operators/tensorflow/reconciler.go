@@ -17,6 +17,7 @@ import (
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
 	config "muster.sh/muster/api/config/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -54,7 +55,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
 	p := plan.Make(seen, r.Options)
-	var h *blockedError
+	var h *fault.Error
 	switch err := r.applyPlan(ctx, &seen, &p); {
 	case errors.Is(err, errStale):
 		return ctrl.Result{}, nil

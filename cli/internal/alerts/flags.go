@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/metrics/alertspec"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
@@ -113,8 +114,8 @@ func targetOf(cmd *cobra.Command, conn *apiclient.Cluster) (*v1alpha1.AlertTarge
 
 // withFlagName replaces the field in the error for an invalid setting with its flag.
 func withFlagName(cmd *cobra.Command, err error) error {
-	var invalid *alertspec.InvalidError
-	if !errors.As(err, &invalid) || invalid.Field == "" {
+	invalid := fault.Of(err)
+	if invalid == nil || invalid.Field == "" {
 		return err
 	}
 	oneOf := func(flags ...string) string {

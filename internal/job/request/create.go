@@ -12,11 +12,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
-
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -51,11 +52,12 @@ type Result struct {
 	Warnings []string
 }
 
-// TakenError is returned if the name of a workload is in use.
-type TakenError struct{ Problem, Fix string }
+// NameTaken is the code of the error for a workload whose name is in use.
+const NameTaken cause.Code = "NameTaken"
 
-// Error returns the problem and the fix.
-func (e *TakenError) Error() string { return e.Problem + ". " + e.Fix }
+func nameTaken(problem, fix string) *fault.Error {
+	return &fault.Error{Code: NameTaken, Problem: problem, Fix: fix}
+}
 
 // Create creates a workload. It deletes a job only after the API server has validated the replacement.
 func Create(ctx context.Context, objects Objects, r *Submission) (Result, error) {
@@ -107,9 +109,9 @@ func (r *Submission) namesake(ctx context.Context, objects Objects) (*jobview.Jo
 	other := k.Stored(stored)
 	switch {
 	case k.IsSchedule():
-		return nil, &TakenError{describe(&other), fmt.Sprintf(
+		return nil, nameTaken(describe(&other), fmt.Sprintf(
 			"To update the schedule, also specify its times, such as --schedule %q (?schedule= in the HTTP API). "+
-				"To run a single job, choose another name.", other.Timing(time.Time{}).Expression)}
+				"To run a single job, choose another name.", other.Timing(time.Time{}).Expression))
 	case r.Replace && !other.IsFinished():
 		return nil, Taken(&other)
 	}
@@ -140,7 +142,7 @@ func (r *Submission) replace(ctx context.Context, objects Objects) (result Resul
 		case apierrors.IsNotFound(err): // The object was deleted after the first attempt to create it.
 			return objects.Create(ctx, r.Kind, o, r.DryRun)
 		case apierrors.IsForbidden(err) && !r.Replace:
-			return &TakenError{exists(r.Kind, o), chooseAnother}
+			return nameTaken(exists(r.Kind, o), chooseAnother)
 		case err != nil:
 			return err
 		case r.IsRepeated != nil && r.IsRepeated(stored):
@@ -233,8 +235,8 @@ func remove(ctx context.Context, objects Objects, k *jobview.Kind, job *unstruct
 		case apierrors.IsNotFound(err), err == nil && current.GetUID() != job.GetUID():
 			return true, nil
 		case err == nil && time.Now().After(deadline):
-			return false, &TakenError{fmt.Sprintf("%s %s is being deleted, and its pods still exist", k.API, job.GetName()),
-				"Repeat the submission when the pods have terminated."}
+			return false, nameTaken(fmt.Sprintf("%s %s is being deleted, and its pods still exist", k.API, job.GetName()),
+				"Repeat the submission when the pods have terminated.")
 		}
 		return false, err
 	})
@@ -246,8 +248,8 @@ const (
 )
 
 // Taken returns the error for a submission that has the name of an existing workload.
-func Taken(existing *jobview.Job) *TakenError {
-	e := &TakenError{describe(existing), chooseAnother}
+func Taken(existing *jobview.Job) *fault.Error {
+	e := nameTaken(describe(existing), chooseAnother)
 	switch {
 	case existing.Kind.Class == jobview.ServerClass:
 	case existing.Kind.IsSchedule():

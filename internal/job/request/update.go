@@ -70,7 +70,7 @@ func (r *Submission) updateApplication(ctx context.Context, objects Objects, sto
 	case err != nil:
 		return []string{fmt.Sprintf("cannot confirm that the update was accepted, so check the status: %v", err)}, nil
 	case rejection != "":
-		return nil, &TakenError{"nothing was updated: " + strings.TrimRight(rejection, "."), "The previous run continues."}
+		return nil, nameTaken("nothing was updated: "+strings.TrimRight(rejection, "."), "The previous run continues.")
 	}
 	return warnings, nil
 }

@@ -2,7 +2,6 @@ package alertspec
 
 import (
 	"encoding/json"
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/kube/lenient"
 )
@@ -50,7 +50,7 @@ func TestApply(t *testing.T) {
 		}
 		err := o.Apply(rule)
 		got, _ := json.Marshal(rule.Spec)
-		if invalid := (*InvalidError)(nil); errors.As(err, &invalid) {
+		if invalid := fault.Of(err); invalid != nil {
 			got = []byte(invalid.Field)
 		}
 		if string(got) != want {

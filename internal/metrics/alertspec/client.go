@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/kube/apistatus"
 	"muster.sh/muster/internal/kube/lenient"
 )
@@ -173,7 +174,7 @@ func (c Client) undoIfRejected(ctx context.Context, rule *v1alpha1.AlertRule, un
 	if !IsReviewed(rule) || rule.Status.State != v1alpha1.AlertInvalid {
 		return nil
 	}
-	reason := &InvalidError{Problem: rule.Status.Message}
+	reason := fault.Invalid("", rule.Status.Message)
 	if path, problem, found := strings.Cut(reason.Problem, ": "); found && strings.HasPrefix(path, "spec.") {
 		reason = invalid(path, problem) // The field only selects the flag or the form field at which the problem is shown.
 	}
@@ -183,7 +184,7 @@ func (c Client) undoIfRejected(ctx context.Context, rule *v1alpha1.AlertRule, un
 	return reason
 }
 
-// fromSchema converts the API server's error for an invalid setting to an *InvalidError.
+// fromSchema converts the API server's error for an invalid setting to a *fault.Error.
 func fromSchema(err error) error {
 	var status *apierrors.StatusError
 	if errors.As(err, &status) && apierrors.IsInvalid(err) && status.ErrStatus.Details != nil {

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/metrics/workloadmetrics"
@@ -30,39 +31,29 @@ type Options struct {
 	Channels    []string              `json:"channels,omitzero" required:"false" maxItems:"8" doc:"Channels that the administrator has defined. Defaults to the default channels."`
 }
 
-// InvalidError reports an invalid setting.
-type InvalidError struct {
-	// Field is name, or a path in Options such as target.kind. It is empty if the whole rule is rejected.
-	Field   string
-	Problem string
-}
-
-// Error returns the field and the problem.
-func (e *InvalidError) Error() string { return strings.TrimPrefix(e.Field+": "+e.Problem, ": ") }
-
 // invalid returns the error for a field of the AlertRule, such as spec.threshold or spec.recipients[1].
-func invalid(path, problem string) *InvalidError {
+func invalid(path, problem string) *fault.Error {
 	path, _, _ = strings.Cut(path, "[")
-	return &InvalidError{strings.TrimPrefix(path, "spec."), problem}
+	return fault.Invalid(strings.TrimPrefix(path, "spec."), problem)
 }
 
 // Apply changes a rule, and validates the result. Only the controller can validate the recipients and the channels. An
-// error is an *InvalidError.
+// error is a *fault.Error, whose field is name or a path in Options, such as target.kind.
 func (o *Options) Apply(rule *v1alpha1.AlertRule) error {
 	if len(rule.Name) > validation.DNS1123LabelMaxLength || len(validation.IsDNS1123Subdomain(rule.Name)) > 0 {
-		return &InvalidError{"name", "use at most 63 lowercase letters, digits, dashes and dots, such as shop-memory"}
+		return fault.Invalid("name", "use at most 63 lowercase letters, digits, dashes and dots, such as shop-memory")
 	}
 	s := &rule.Spec
 	o.set(s)
 	if !slices.Contains([]v1alpha1.AlertComparison{"", v1alpha1.AlertAbove, v1alpha1.AlertBelow}, s.Comparison) {
-		return &InvalidError{"comparison", "use Above or Below"}
+		return fault.Invalid("comparison", "use Above or Below")
 	}
 	if s.Target.Name != "" && s.Target.Selector != "" {
-		return &InvalidError{"target.selector", "select the workloads either by name or by labels"}
+		return fault.Invalid("target.selector", "select the workloads either by name or by labels")
 	}
 	if _, err := timespan.Parse(s.For); o.For != nil && err == nil {
 		if err := timespan.CheckNew(s.For); err != nil {
-			return &InvalidError{"for", err.Error()}
+			return fault.Invalid("for", err.Error())
 		}
 	}
 	_, err := workloadmetrics.Parse(rule)

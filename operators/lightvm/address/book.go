@@ -18,9 +18,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/job/bookkeeping"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/vm/vmpod"
-	"muster.sh/muster/operators/onepod"
 )
 
 // Book manages the IPReservations of all LightVMs.
@@ -176,7 +177,7 @@ func best(own []v1alpha1.IPReservation, vm *v1alpha1.LightVM) int {
 }
 
 // errHasPod indicates that an address may still be in use.
-var errHasPod error = onepod.TransientError("waiting for the previous pod to terminate")
+var errHasPod error = fault.New(cause.Waiting, "waiting for the previous pod to terminate")
 
 // free deletes reservations. It returns errHasPod if the LightVM's pod still exists and could be using the reserved
 // addresses.
@@ -207,8 +208,8 @@ func (b *Book) allocate(ctx context.Context, vm *v1alpha1.LightVM) (string, erro
 	}
 	wanted := vm.Spec.Address.IP
 	if wanted != "" && !addresses.hasText(wanted) {
-		return "", onepod.BlockedError(fmt.Sprintf(
-			"%s is outside of IPPool %s (%s); change spec.address.ip, or remove it to get a free address", wanted, pool.Name, addresses))
+		return "", fault.New(cause.Blocked,
+			"%s is outside of IPPool %s (%s); change spec.address.ip, or remove it to get a free address", wanted, pool.Name, addresses)
 	}
 	for ip, unused := range candidates(vm, addresses, reservations.Items) {
 		if unused != nil {
@@ -232,11 +233,11 @@ func (b *Book) allocate(ctx context.Context, vm *v1alpha1.LightVM) (string, erro
 		}
 	}
 	if wanted != "" {
-		return "", onepod.BlockedError(fmt.Sprintf("another light VM has the address %s; change spec.address.ip, or remove it to get a "+
-			"free address", wanted))
+		return "", fault.New(cause.Blocked, "another light VM has the address %s; change spec.address.ip, or remove it to get a "+
+			"free address", wanted)
 	}
-	return "", onepod.BlockedError(fmt.Sprintf("IPPool %s is full: all of its %d addresses are taken; delete light VMs that use the pool, or "+
-		"ask an administrator to enlarge it", pool.Name, addresses.size()))
+	return "", fault.New(cause.Blocked, "IPPool %s is full: all of its %d addresses are taken; delete light VMs that use the pool, or "+
+		"ask an administrator to enlarge it", pool.Name, addresses.size())
 }
 
 // candidates yields the addresses to try for a LightVM, best first. With each address it yields the unused reservation
@@ -279,17 +280,17 @@ func poolFor(pools []v1alpha1.IPPool, vm *v1alpha1.LightVM) (*v1alpha1.IPPool, s
 	name := vm.Spec.Address.Pool
 	i := slices.IndexFunc(pools, func(p v1alpha1.IPPool) bool { return p.Name == name })
 	if i < 0 {
-		return nil, space{}, onepod.BlockedError(fmt.Sprintf("IPPool %s does not exist; change spec.address.pool, or ask an administrator to "+
-			"create the pool", name))
+		return nil, space{}, fault.New(cause.Blocked, "IPPool %s does not exist; change spec.address.pool, or ask an administrator to "+
+			"create the pool", name)
 	}
 	pool := &pools[i]
 	if allowed := pool.Spec.Namespaces; len(allowed) > 0 && !slices.Contains(allowed, vm.Namespace) {
-		return nil, space{}, onepod.BlockedError(fmt.Sprintf("IPPool %s does not allow namespace %s; change spec.address.pool, or ask an "+
-			"administrator to add the namespace to the pool", name, vm.Namespace))
+		return nil, space{}, fault.New(cause.Blocked, "IPPool %s does not allow namespace %s; change spec.address.pool, or ask an "+
+			"administrator to add the namespace to the pool", name, vm.Namespace)
 	}
 	addresses, err := spaceOf(pool)
 	if why := poolProblem(pool, pools); why != "" {
-		return nil, space{}, onepod.BlockedError(fmt.Sprintf("IPPool %s cannot allocate addresses: %s", name, why))
+		return nil, space{}, fault.New(cause.Blocked, "IPPool %s cannot allocate addresses: %s", name, why)
 	}
 	return pool, addresses, err
 }

@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/pod/podtext"
 	"muster.sh/muster/internal/vm/vmpod"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 // scriptAnnotation is the pod annotation that holds the current first-start script. The downward API copies it to a
@@ -82,7 +83,7 @@ func (s *Step) ReadFirstStart(vm *v1alpha1.LightVM, console string, readErr erro
 		*status = v1alpha1.LightVMFirstStart{State: v1alpha1.FirstStartFailed, Message: fmt.Sprintf(
 			"the first-start script failed (%s); correct spec.firstStart, and run: muster vm reboot %s -n %s",
 			printable(detail), vm.Name, vm.Namespace)}
-		s.Event = &Event{corev1.EventTypeWarning, "LightVMFirstStartFailed", status.Message}
+		s.Event = life.Warning("LightVMFirstStartFailed", status.Message)
 	// A script's output can push the report out of the lines that were read.
 	case state == vmpod.ScriptRunning, status.State == v1alpha1.FirstStartRunning, strings.Count(console, "\n") >= ConsoleLines/2:
 		*status = v1alpha1.LightVMFirstStart{State: v1alpha1.FirstStartRunning, Message: "the first-start script is running"}

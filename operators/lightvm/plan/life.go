@@ -16,6 +16,7 @@ import (
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/internal/vm/vmpod"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 const (
@@ -26,25 +27,25 @@ const (
 	minUptimeForRestart = 5 * time.Minute
 )
 
-// Event is a Kubernetes event to record on a LightVM.
-type Event struct{ Type, Reason, Message string }
-
-// Step describes the next actions for a LightVM. The status must be stored first, so that information from the pod is
-// not lost when the pod is deleted.
+// Step is the next status of a LightVM, with the next actions.
 type Step struct {
 	Status v1alpha1.LightVMStatus
-	// Cause is the detailed cause code of a failure. The status holds only a general reason.
-	Cause cause.Code
-	// Stop sets spec.stopped, so that the VM stays stopped until a user starts it.
-	Stop bool
-	// Create and Delete request the creation or deletion of the VM's pod.
-	Create, Delete bool
-	// Event is recorded only if the status changes, so a repeated step does not repeat its event.
-	Event *Event
+	life.Actions
 	// NoSandbox is true if the node has not started the pod, and only the pod's events have the reason. See [Step.Explain].
 	NoSandbox bool
-	// After is the delay until the next reconciliation. Zero means to wait for a change.
-	After time.Duration
+}
+
+// Cycle returns the transitions that change the step.
+func (s *Step) Cycle() life.Cycle {
+	return life.Cycle{Status: s, Actions: &s.Actions, StoppedEvent: "LightVMStopped", FailedEvent: "LightVMFailed"}
+}
+
+// Phase implements life.Status.
+func (s *Step) Phase() life.Phase { return life.Phase(s.Status.Phase) }
+
+// SetPhase implements life.Status.
+func (s *Step) SetPhase(phase life.Phase, reason, message string) {
+	s.setPhase(v1alpha1.LightVMPhase(phase), reason, message)
 }
 
 // Next returns the next step for a VM. The pod may be nil.
@@ -52,37 +53,32 @@ func Next(vm *v1alpha1.LightVM, pod *corev1.Pod, o Options, now time.Time) Step 
 	step := Step{Status: vm.Status}
 	switch {
 	case vm.Spec.Stopped:
-		return stopped(step, pod)
+		step.Cycle().Stop(pod)
 	case pod == nil:
-		if step.Status.Phase != v1alpha1.LightVMWaiting { // The status of a waiting VM already has the reason for the wait.
-			step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "its pod is being created")
-		}
-		step.Create = true
-		return step
+		step.Cycle().Create()
 	case pod.DeletionTimestamp != nil:
-		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "waiting for the previous pod to terminate")
+		step.Cycle().AwaitTermination()
 		if why := podloss.DescribeDisruption(pod); why != "" && vm.Status.Phase == v1alpha1.LightVMRunning {
-			step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "restarting: its pod was " + why}
+			step.Event = life.Warning("LightVMRestarted", "restarting: its pod was "+why)
 		}
-		return step
 	case pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed:
 		return ended(step, pod)
 	case ptr.Deref(pod.Spec.HostUsers, true) && !hasDataVolume(pod):
-		return giveUp(step, cause.InvalidSetting, "the cluster ignores hostUsers: false, so root in the VM would be root on the node; ask an "+
+		step.Cycle().GiveUp(cause.InvalidSetting, "the cluster ignores hostUsers: false, so root in the VM would be root on the node; ask an "+
 			"administrator to enable the feature gate UserNamespacesSupport, or to set lightVMs.dataVolumes in Muster's chart")
 	case vm.Generation != vm.Status.PodGeneration && IsOutdated(vm, pod, o):
-		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "re-creating the pod because the spec has changed")
-		step.Delete = true
-		return step
+		step.Cycle().Replace("re-creating the pod because the spec has changed")
+	default:
+		return alive(step, pod, now)
 	}
-	return alive(step, pod, now)
+	return step
 }
 
 // RetryIfChanged replaces the failure of a pod with a new start if the pod was created from an earlier spec, because the
 // change may have corrected the cause.
 func (s *Step) RetryIfChanged(vm *v1alpha1.LightVM) {
 	if s.Stop && s.Status.Phase == v1alpha1.LightVMFailed && vm.Generation != vm.Status.PodGeneration {
-		s.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "re-creating the pod because the spec has changed")
+		s.Cycle().Replace("re-creating the pod because the spec has changed")
 		s.Stop, s.Cause, s.Event = false, "", nil
 	}
 }
@@ -97,8 +93,7 @@ func (s *Step) Explain(obstacle jobview.Finding, pod *corev1.Pod, now time.Time)
 	switch {
 	case obstacle.Message == "":
 	case startup.Waited >= startup.Timeout:
-		code, why := startup.Failure("")
-		*s = giveUp(*s, code, why)
+		s.Cycle().GiveUp(startup.Failure(""))
 	default:
 		s.Status.Reason, s.Status.Message = string(obstacle.Cause.QueuedReason()), obstacle.Message
 	}
@@ -120,21 +115,7 @@ func (s *Step) setPhase(phase v1alpha1.LightVMPhase, reason, message string) {
 // Hold records in the status why a spec change cannot be applied to the VM's existing pod. It adds a warning event with
 // the given reason, unless the step already has an event.
 func (s *Step) Hold(reason, message string) {
-	s.Status.Message, s.Event = message, cmp.Or(s.Event, &Event{corev1.EventTypeWarning, reason, message})
-}
-
-// stopped returns the step for a VM with spec.stopped set. If the status already shows why the VM ended, that status is
-// kept.
-func stopped(step Step, pod *corev1.Pod) Step {
-	step.Delete = pod != nil && pod.DeletionTimestamp == nil
-	switch phase := step.Status.Phase; {
-	case phase == v1alpha1.LightVMStopped, phase == v1alpha1.LightVMFailed:
-	case pod != nil:
-		step.setPhase(v1alpha1.LightVMStopping, "", "")
-	default:
-		step.setPhase(v1alpha1.LightVMStopped, "", "")
-	}
-	return step
+	s.Status.Message, s.Event = message, cmp.Or(s.Event, life.Warning(reason, message))
 }
 
 // alive returns the step for a VM whose pod is pending, starting or running.
@@ -149,7 +130,7 @@ func alive(step Step, pod *corev1.Pod, now time.Time) Step {
 		if step.Status.Phase != v1alpha1.LightVMRunning || !running.StartedAt.Equal(step.Status.StartedAt) {
 			step.setPhase(v1alpha1.LightVMRunning, "", "")
 			step.Status.StartedAt, step.Status.FirstStart = running.StartedAt.DeepCopy(), firstStartAtBoot(pod)
-			step.Event = &Event{corev1.EventTypeNormal, "LightVMStarted", "the VM accepts SSH connections"}
+			step.Event = life.Normal("LightVMStarted", "the VM accepts SSH connections")
 		}
 		step.Status.Reason, step.Status.Message = "", ResizeWaits(pod)
 		if hasDataVolume(pod) {
@@ -191,22 +172,14 @@ func reboots(state corev1.ContainerState) bool {
 // starting returns the step for a VM whose pod is waiting for a node, for its image, or for the container to start.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
 	s := jobview.LightVM.StartupOf(pod, now)
-	if !s.IsScheduled {
-		step.setPhase(v1alpha1.LightVMWaiting, s.Reason(), cmp.Or(s.Message, "waiting for the scheduler"))
-		return step
-	}
-	hasSandbox := !podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero()
-	if step.NoSandbox = s.Message == "" && !hasSandbox && s.Waited >= sandboxGrace; step.NoSandbox {
+	lacksSandbox := s.IsScheduled && podexit.TrueSince(pod, corev1.PodReadyToStartContainers).IsZero()
+	if step.NoSandbox = lacksSandbox && s.Message == "" && s.Waited >= sandboxGrace; step.NoSandbox {
 		s.Message = sandboxHint(pod)
 	}
-	if s.Waited >= s.Timeout {
-		code, why := s.Failure("the operating system has not started")
-		return giveUp(step, code, why)
-	}
-	if step.After = s.Timeout - s.Waited; !hasSandbox { // A new event of the pod causes no reconciliation.
+	step.Cycle().Start(&s, "pulling the image and booting", "the operating system has not started")
+	if lacksSandbox { // A new event of the pod causes no reconciliation.
 		step.After = min(step.After, sandboxGrace-s.Waited%sandboxGrace)
 	}
-	step.setPhase(v1alpha1.LightVMStarting, s.Reason(), cmp.Or(s.Message, "pulling the image and booting"))
 	return step
 }
 
@@ -234,18 +207,14 @@ func ended(step Step, pod *corev1.Pod) Step {
 	end := endOf(pod)
 	switch why := reasonOf(pod, end); {
 	case podloss.Disrupted(pod), end.ExitCode != 0 && podexit.Runtime(&end) > minUptimeForRestart && !isRequestedExit(end):
-		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "restarting: "+why)
-		step.Event = &Event{corev1.EventTypeWarning, "LightVMRestarted", "restarting: " + why}
-		step.Delete = true
+		step.Cycle().Replace("restarting: " + why)
+		step.Event = life.Warning("LightVMRestarted", "restarting: "+why)
 	case end.ExitCode == vmpod.ExitReboot:
-		step.setPhase(v1alpha1.LightVMWaiting, string(jobview.Starting), "it reboots")
-		step.Delete = true
+		step.Cycle().Replace("it reboots")
 	case end.ExitCode == vmpod.ExitPowerOff, pod.Status.Phase == corev1.PodSucceeded:
-		step.setPhase(v1alpha1.LightVMStopped, v1alpha1.LightVMPoweredOff, "the VM was powered off from within")
-		step.Event = &Event{corev1.EventTypeNormal, "LightVMStopped", step.Status.Message}
-		step.Stop, step.Delete = true, true
+		step.Cycle().End(v1alpha1.LightVMPoweredOff, "the VM was powered off from within")
 	default:
-		return giveUp(step, jobview.LightVM.FailureOf(pod).Cause, why)
+		step.Cycle().GiveUp(jobview.LightVM.FailureOf(pod).Cause, why)
 	}
 	return step
 }
@@ -253,18 +222,6 @@ func ended(step Step, pod *corev1.Pod) Step {
 // isRequestedExit reports whether the VM exited for a reboot or a power-off.
 func isRequestedExit(end corev1.ContainerStateTerminated) bool {
 	return end.ExitCode == vmpod.ExitReboot || end.ExitCode == vmpod.ExitPowerOff
-}
-
-// TimedOut returns the step that stops a LightVM whose pod has exceeded its start timeout.
-func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeout, why) }
-
-// giveUp returns the step that marks a VM as failed, and stops the VM to free its resources.
-func giveUp(step Step, code cause.Code, why string) Step {
-	step.setPhase(v1alpha1.LightVMFailed, string(code.FailedReason()), why)
-	step.Cause = code
-	step.Event = &Event{corev1.EventTypeWarning, "LightVMFailed", why}
-	step.Stop, step.Delete = true, true
-	return step
 }
 
 // reasonOf returns a message that explains why a pod failed.

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"muster.sh/muster/internal/notebook/notebookpod"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podexit"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 const (
@@ -25,22 +25,23 @@ const (
 	maxEarlyFailures = 3
 )
 
-// Event is a Kubernetes event to record on a Notebook.
-type Event struct{ Type, Reason, Message string }
-
-// Step describes the next actions for a Notebook. The status must be stored first, so that information from the pod is
-// not lost when the pod is deleted.
+// Step is the next status of a Notebook, with the next actions.
 type Step struct {
 	Status v1alpha1.NotebookStatus
-	// Cause is the detailed cause code of a failure. The status holds only a general reason.
-	Cause cause.Code
-	// Stop sets spec.stopped, so that the Notebook stays stopped until a user starts it.
-	Stop bool
-	// Create and Delete request the creation or deletion of the Notebook's pod.
-	Create, Delete bool
-	Event          *Event
-	// After is the delay until the next reconciliation. Zero means to wait for a change.
-	After time.Duration
+	life.Actions
+}
+
+// Cycle returns the transitions that change the step.
+func (s *Step) Cycle() life.Cycle {
+	return life.Cycle{Status: s, Actions: &s.Actions, StoppedEvent: "NotebookStopped", FailedEvent: "NotebookFailed"}
+}
+
+// Phase implements life.Status.
+func (s *Step) Phase() life.Phase { return life.Phase(s.Status.Phase) }
+
+// SetPhase implements life.Status.
+func (s *Step) SetPhase(phase life.Phase, reason, message string) {
+	s.setPhase(v1alpha1.NotebookPhase(phase), reason, message)
 }
 
 // Next returns the next step for a Notebook. The pod may be nil.
@@ -49,27 +50,23 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 	s := &step.Status
 	switch {
 	case nb.Spec.Stopped:
-		return stopped(step, pod)
+		step.Cycle().Stop(pod)
 	case pod == nil:
-		if s.Phase != v1alpha1.NotebookWaiting { // The status of a waiting Notebook already has the reason for the wait.
-			step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "its pod is being created")
-		}
-		step.Create = true
+		step.Cycle().Create()
 	case nodeeviction.ExceededShare(pod) != nil:
 		return exceededShare(step, pod, now)
 	case pod.DeletionTimestamp != nil:
-		step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "waiting for the previous pod to terminate")
+		step.Cycle().AwaitTermination()
 	case pod.Status.Phase == corev1.PodSucceeded:
 		return ended(step, pod)
 	case pod.Status.Phase == corev1.PodFailed:
 		return failed(step, pod, now)
 	case isOutdated(nb, pod):
-		step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "its spec has changed, so its pod is being replaced")
-		step.Delete = true
+		step.Cycle().Replace("its spec has changed, so its pod is being replaced")
 	case isReady(pod):
 		if s.Phase, s.Reason, s.Message, s.EstimatedStart = v1alpha1.NotebookRunning, "", "", nil; s.StartedAt == nil {
 			s.StartedAt = &metav1.Time{Time: now.Truncate(time.Second)}
-			step.Event = &Event{corev1.EventTypeNormal, "NotebookStarted", "the server is ready"}
+			step.Event = life.Normal("NotebookStarted", "the server is ready")
 		}
 		step.reportRestart(now)
 	case s.StartedAt != nil: // The server was ready before. Now it is overloaded, or its node is unreachable.
@@ -89,33 +86,12 @@ func (s *Step) setPhase(phase v1alpha1.NotebookPhase, reason, message string) {
 	s.Status = v1alpha1.NotebookStatus{Phase: phase, Reason: reason, Message: message, ClaimName: s.Status.ClaimName, LastRestart: restart}
 }
 
-// stopped returns the step for a Notebook with spec.stopped set. If the status already shows why the Notebook ended,
-// that status is kept.
-func stopped(step Step, pod *corev1.Pod) Step {
-	step.Delete = pod != nil && pod.DeletionTimestamp == nil
-	switch phase := step.Status.Phase; {
-	case phase == v1alpha1.NotebookStopped, phase == v1alpha1.NotebookFailed:
-	case pod != nil:
-		step.setPhase(v1alpha1.NotebookStopping, "", "")
-	default:
-		step.setPhase(v1alpha1.NotebookStopped, "", "")
-	}
-	return step
-}
-
 // starting returns the step for a Notebook whose pod is waiting for a node, its image or its server.
 func starting(step Step, pod *corev1.Pod, now time.Time) Step {
-	switch s := jobview.Notebook.StartupOf(pod, now); {
-	case !s.IsScheduled:
-		estimated := step.Status.EstimatedStart
-		step.setPhase(v1alpha1.NotebookWaiting, s.Reason(), cmp.Or(s.Message, "waiting for the scheduler"))
+	s, estimated := jobview.Notebook.StartupOf(pod, now), step.Status.EstimatedStart
+	step.Cycle().Start(&s, "pulling the image and starting the server", "the server has not started")
+	if !s.IsScheduled {
 		step.Status.EstimatedStart = estimated
-	case s.Waited < s.Timeout:
-		step.After = s.Timeout - s.Waited
-		step.setPhase(v1alpha1.NotebookStarting, s.Reason(), cmp.Or(s.Message, "pulling the image and starting the server"))
-	default:
-		code, why := s.Failure("the server has not started")
-		return giveUp(step, code, why)
 	}
 	return step
 }
@@ -126,9 +102,7 @@ func ended(step Step, pod *corev1.Pod) Step {
 	if ending.Reason != v1alpha1.NotebookIdle {
 		ending = notebookpod.Ending{Reason: v1alpha1.NotebookEnded, Message: "the server was shut down from within"}
 	}
-	step.setPhase(v1alpha1.NotebookStopped, ending.Reason, ending.Message)
-	step.Event = &Event{corev1.EventTypeNormal, "NotebookStopped", step.Status.Message}
-	step.Stop, step.Delete = true, true
+	step.Cycle().End(ending.Reason, ending.Message)
 	return step
 }
 
@@ -145,14 +119,14 @@ func failed(step Step, pod *corev1.Pod, now time.Time) Step {
 				restart.EarlyFailures += last.EarlyFailures
 			}
 			if step.Status.StartedAt == nil || restart.EarlyFailures > maxEarlyFailures {
-				return giveUp(step, code, why)
+				step.Cycle().GiveUp(code, why)
+				return step
 			}
 		}
 		step.Status.LastRestart = restart
 	}
-	step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
-	step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
-	step.Delete = true
+	step.Cycle().Replace("restarting: " + why)
+	step.Event = life.Warning("NotebookRestarted", "restarting, and the state of the kernels is lost: "+why)
 	return step
 }
 
@@ -162,27 +136,16 @@ func exceededShare(step Step, pod *corev1.Pod, now time.Time) Step {
 	why := jobview.Notebook.FailureOf(pod).Message
 	if last := step.Status.LastRestart; last == nil || last.PodUID != pod.UID {
 		if step.Status.StartedAt == nil {
-			return giveUp(step, cause.GPUShareExceeded, why)
+			step.Cycle().GiveUp(cause.GPUShareExceeded, why)
+			return step
 		}
 		step.Status.LastRestart = &v1alpha1.NotebookRestart{
 			At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: v1alpha1.NotebookOutOfMemory, Message: why,
 		}
-		step.Event = &Event{corev1.EventTypeWarning, "NotebookRestarted", "restarting, and the state of the kernels is lost: " + why}
+		step.Event = life.Warning("NotebookRestarted", "restarting, and the state of the kernels is lost: "+why)
 	}
 	step.setPhase(v1alpha1.NotebookWaiting, string(jobview.Starting), "restarting: "+why)
 	step.Delete = pod.DeletionTimestamp == nil
-	return step
-}
-
-// TimedOut returns the step that stops a Notebook whose pod has exceeded its start timeout.
-func TimedOut(step Step, why string) Step { return giveUp(step, cause.StartTimeout, why) }
-
-// giveUp returns the step that marks a Notebook as failed, and stops the Notebook to free its resources.
-func giveUp(step Step, code cause.Code, why string) Step {
-	step.setPhase(v1alpha1.NotebookFailed, string(code.FailedReason()), why)
-	step.Cause = code
-	step.Event = &Event{corev1.EventTypeWarning, "NotebookFailed", why}
-	step.Stop, step.Delete = true, true
 	return step
 }
 

@@ -9,6 +9,7 @@ import (
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebook/notebookpod"
 	"muster.sh/muster/internal/pod/podexit"
+	"muster.sh/muster/operators/onepod/life"
 )
 
 // reportTime is how long the status of a running Notebook shows a restart or an out-of-memory kill.
@@ -31,7 +32,7 @@ func (s *Step) ReportProblems(previous *v1alpha1.NotebookStatus, pod *corev1.Pod
 	}
 	s.Status.Reason, s.Status.Message = reason, message
 	if previous.Message != message {
-		s.Event = &Event{corev1.EventTypeWarning, "NotebookUnhealthy", message}
+		s.Event = life.Warning("NotebookUnhealthy", message)
 	}
 }
 

@@ -3,7 +3,6 @@ package plan
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	kubeflow "github.com/kubeflow/training-operator/pkg/apis/kubeflow.org/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -47,16 +46,4 @@ func usedUp(limit int32) string {
 		return "its only restart is used up"
 	}
 	return fmt.Sprintf("all %d restarts are used up", limit)
-}
-
-// span formats a duration without trailing zero units, such as "1h".
-func span(d time.Duration) string {
-	text := d.String()
-	if short, minutes := strings.CutSuffix(text, "m0s"); minutes {
-		text = short + "m"
-	}
-	if short, hours := strings.CutSuffix(text, "h0m"); hours {
-		text = short + "h"
-	}
-	return text
 }

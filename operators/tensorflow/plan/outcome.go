@@ -12,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/podloss"
@@ -90,7 +91,7 @@ func (p *planner) whyFailed() (code cause.Code, why, fix string) {
 		if limit := p.job.Annotations[v1alpha1.TimeLimitAnnotation]; limit != "" && p.job.Annotations[v1alpha1.TimeLimitStateAnnotation] != "" {
 			return cause.DeadlineExceeded, "failed: it ran longer than " + limit, "Raise " + v1alpha1.TimeLimitAnnotation + "."
 		}
-		return cause.DeadlineExceeded, "failed: it ran longer than " + span(p.deadline()), "Raise activeDeadlineSeconds."
+		return cause.DeadlineExceeded, "failed: it ran longer than " + timespan.Format(p.deadline()), "Raise activeDeadlineSeconds."
 	}
 	return "", "", ""
 }
