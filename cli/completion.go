@@ -200,8 +200,7 @@ func (c completer) namespaceNames(ctx context.Context, _ string) ([]string, erro
 		return nil, err
 	}
 	if s != nil {
-		var me struct{ Namespaces []string }
-		err := s.Get(ctx, "/v1/me", &me)
+		me, err := s.Me(ctx)
 		return me.Namespaces, err
 	}
 	conn, err := c.Connect()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"github.com/spf13/cobra"
 
@@ -18,9 +17,7 @@ func previewOf(ctx context.Context, conn *apiclient.Cluster, rule *v1alpha1.Aler
 	if conn.Server == nil {
 		return nil, errors.New(`previews need Muster's server: run "muster login URL", or set --server and --token`)
 	}
-	preview := &metricsapi.AlertPreview{}
-	request := apiclient.Request{Method: http.MethodPost, Path: metricsapi.PreviewPath, Body: metricsapi.NewPreviewRequest(rule)}
-	return preview, conn.Server.Do(ctx, request, preview)
+	return conn.Server.PreviewAlerts(ctx, rule)
 }
 
 func newPreviewCommand(c *apiclient.Caller) *cobra.Command {

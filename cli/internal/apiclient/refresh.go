@@ -81,5 +81,5 @@ func (r refreshTransport) refresh(request *http.Request) (*TokenPair, error) {
 	}
 	defer func() { _ = resp.Body.Close() }()
 	next := &TokenPair{}
-	return next, json.NewDecoder(io.LimitReader(resp.Body, MaxResponseBytes)).Decode(next)
+	return next, json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(next)
 }

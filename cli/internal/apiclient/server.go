@@ -12,7 +12,6 @@ import (
 	"net/url"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -23,7 +22,7 @@ const (
 	TokenVariable  = "MUSTER_TOKEN"
 )
 
-// Server is a client for Muster's server, muster-api.
+// Server is the client for Muster's server, muster-api. The files named routes_*.go have a method for each route that the CLI uses.
 type Server struct {
 	*Login
 	HTTP *http.Client
@@ -85,8 +84,8 @@ func (l *Login) unreachableHint() string {
 		`or a cluster with --context`, l.Server)
 }
 
-// Request is a request to Muster's server. The body is encoded as JSON.
-type Request struct {
+// call is a request to Muster's server. The body is encoded as JSON.
+type call struct {
 	Method, Path string
 	Query        url.Values
 	Header       map[string]string
@@ -95,12 +94,17 @@ type Request struct {
 
 // Get sends a GET request and decodes the JSON response.
 func (s *Server) Get(ctx context.Context, path string, into any) error {
-	return s.Do(ctx, Request{Path: path}, into)
+	return s.do(ctx, call{Path: path}, into)
 }
 
-// Do sends a request and decodes the JSON response, unless into is nil.
-func (s *Server) Do(ctx context.Context, q Request, into any) error {
-	resp, err := s.Open(ctx, q)
+// act calls an action, such as stop, on the object at a path.
+func (s *Server) act(ctx context.Context, path, action string, body, into any) error {
+	return s.do(ctx, call{Method: http.MethodPost, Path: path + ":" + action, Body: body}, into)
+}
+
+// do sends a request and decodes the JSON response, unless into is nil.
+func (s *Server) do(ctx context.Context, q call, into any) error {
+	resp, err := s.open(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -108,12 +112,12 @@ func (s *Server) Do(ctx context.Context, q Request, into any) error {
 	if into == nil {
 		return nil
 	}
-	return json.NewDecoder(io.LimitReader(resp, MaxResponseBytes)).Decode(into)
+	return json.NewDecoder(io.LimitReader(resp, maxResponseBytes)).Decode(into)
 }
 
-// Open sends a request and returns the response body, which the caller must close. An error response is returned as an
-// *apiError.
-func (s *Server) Open(ctx context.Context, q Request) (io.ReadCloser, error) {
+// open sends a request and returns the response body, which the caller must close. An error response is returned as an
+// *Error.
+func (s *Server) open(ctx context.Context, q call) (io.ReadCloser, error) {
 	var body []byte
 	if q.Body != nil {
 		var err error
@@ -155,28 +159,8 @@ func (s *Server) Open(ctx context.Context, q Request) (io.ReadCloser, error) {
 // maxAttempts limits how often a request is sent if the server responds with Retry-After.
 const maxAttempts = 5
 
-// Identity is the user of a token, and that user's default namespace.
-type Identity struct {
-	Name      string `json:"name"`
-	Namespace string `json:"namespace"`
-}
-
 // identityTimeout limits the wait for a default namespace.
 const identityTimeout = 10 * time.Second
 
-// Me returns the identity of the login's token.
-func (s *Server) Me(ctx context.Context) (me Identity, err error) {
-	err = s.Get(ctx, "/v1/me", &me)
-	return me, err
-}
-
-// JobsPath is the path of the job collection in the HTTP API.
-const JobsPath = "/v1/jobs"
-
-// ObjectPath returns the path of an object in a collection of the HTTP API.
-func ObjectPath(collection string, object metav1.Object) string {
-	return collection + "/" + url.PathEscape(object.GetNamespace()+"."+object.GetName())
-}
-
-// MaxResponseBytes limits the size of a response that is read into memory.
-const MaxResponseBytes = 64 << 20
+// maxResponseBytes limits the size of a response that is read into memory.
+const maxResponseBytes = 64 << 20

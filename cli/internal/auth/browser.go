@@ -31,10 +31,7 @@ func loginWithBrowser(cmd *cobra.Command, l *apiclient.Login) error {
 	if err != nil {
 		return err
 	}
-	var metadata struct {
-		Issuers []string `json:"authorization_servers"`
-	}
-	if err := s.Get(cmd.Context(), "/.well-known/oauth-protected-resource", &metadata); err != nil || len(metadata.Issuers) == 0 {
+	if issuers, err := s.Issuers(cmd.Context()); err != nil || len(issuers) == 0 {
 		var refused *apiclient.Error
 		if err != nil && !errors.As(err, &refused) {
 			return err
@@ -57,10 +54,7 @@ func loginWithBrowser(cmd *cobra.Command, l *apiclient.Login) error {
 	if err != nil {
 		return err
 	}
-	var got apiclient.TokenPair
-	err = s.Do(cmd.Context(), apiclient.Request{
-		Method: http.MethodPost, Path: "/login/token", Body: map[string]string{"code": code, "verifier": verifier},
-	}, &got)
+	got, err := s.ExchangeCode(cmd.Context(), code, verifier)
 	l.Token, l.Refresh = got.Token, got.Refresh
 	return err
 }

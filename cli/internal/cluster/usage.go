@@ -83,7 +83,7 @@ func showUsage(cmd *cobra.Command, c *apiclient.Caller, query url.Values, format
 	if isCSV {
 		query.Set("format", format)
 	}
-	resp, err := s.Open(cmd.Context(), apiclient.Request{Path: "/v1/usage", Query: query})
+	resp, err := s.Usage(cmd.Context(), query)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func showUsage(cmd *cobra.Command, c *apiclient.Caller, query url.Values, format
 		_, err := io.Copy(cmd.OutOrStdout(), resp)
 		return err
 	}
-	text, err := io.ReadAll(io.LimitReader(resp, apiclient.MaxResponseBytes))
+	text, err := io.ReadAll(resp)
 	if err != nil {
 		return err
 	}

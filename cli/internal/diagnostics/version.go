@@ -56,9 +56,8 @@ func remoteVersion(ctx context.Context, c *apiclient.Caller) (string, error) {
 		return "", err
 	}
 	if s != nil {
-		var description struct{ Info struct{ Version string } }
-		err := s.Get(ctx, "/openapi.json", &description)
-		return "Server: " + output.FirstLine(description.Info.Version), err
+		release, err := s.Version(ctx)
+		return "Server: " + output.FirstLine(release), err
 	}
 	conn, err := c.Connect()
 	if err != nil {

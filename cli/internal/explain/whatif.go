@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -239,29 +237,15 @@ func forecastFromServer(
 	if options.queue != "" {
 		metav1.SetMetaDataLabel(&job.Spec.Template.ObjectMeta, v1alpha1.QueueLabel, options.queue)
 	}
-	query := url.Values{"dryRun": {"All"}}
-	if options.gpuMemory != "" {
-		query.Set("gpuMemory", options.gpuMemory)
-	}
-	if replacedID != "" {
-		query.Set("inPlaceOf", replacedID)
-	}
-	var response struct {
-		Forecast struct {
-			forecast
-			Place   int
-			Unknown string
-		}
-	}
-	if err := s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: apiclient.JobsPath, Query: query, Body: job}, &response); err != nil {
+	result, err := s.Forecast(ctx, job, options.gpuMemory, replacedID)
+	if err != nil {
 		return nil, err
 	}
-	result := &response.Forecast
 	if !result.Starts && result.Verdict == nil {
 		return nil, fmt.Errorf("no estimate is available: %s", cmp.Or(result.Unknown, "the server has no forecast"))
 	}
 	result.Ahead = max(result.Place-1, 0)
-	return &result.forecast, nil
+	return &forecast{result.Prediction, result.Nodes}, nil
 }
 
 // lines formats a forecast: whether the workers would start now, and otherwise why they would wait.

@@ -3,9 +3,6 @@ package images
 
 import (
 	"context"
-	"net/http"
-	"net/url"
-	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -35,35 +32,9 @@ func connect(c *apiclient.Caller) (operations, string, error) {
 		return nil, "", err
 	}
 	if conn.Server != nil {
-		return remoteRegistry{conn.Server}, conn.Namespace, nil
+		return apiclient.Images{Server: conn.Server}, conn.Namespace, nil
 	}
 	return registryapi.Client{REST: conn.Kube.Discovery().RESTClient()}, conn.Namespace, nil
-}
-
-const imagesPath = "/v1/images"
-
-// remoteRegistry calls /v1/images.
-type remoteRegistry struct{ server *apiclient.Server }
-
-// Project implements operations.
-func (r remoteRegistry) Project(ctx context.Context, namespace string) (*registryapi.ImageProject, error) {
-	project := &registryapi.ImageProject{}
-	return project, r.server.Do(ctx, apiclient.Request{Path: imagesPath, Query: url.Values{"namespace": {namespace}}}, project)
-}
-
-// Delete implements operations.
-func (r remoteRegistry) Delete(
-	ctx context.Context, namespace string, image registryapi.Reference, force bool,
-) (*registryapi.ImageDeletion, error) {
-	deletion := &registryapi.ImageDeletion{}
-	query := url.Values{"namespace": {namespace}, "image": {image.String()}, "force": {strconv.FormatBool(force)}}
-	return deletion, r.server.Do(ctx, apiclient.Request{Method: http.MethodDelete, Path: imagesPath, Query: query}, deletion)
-}
-
-// Login implements operations.
-func (r remoteRegistry) Login(ctx context.Context) (*registryapi.RegistryLogin, error) {
-	login := &registryapi.RegistryLogin{}
-	return login, r.server.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: imagesPath + ":login"}, login)
 }
 
 func formatSize(bytes int64) string { return workloadmetrics.Bytes.Format(float64(bytes)) }

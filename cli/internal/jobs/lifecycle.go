@@ -22,7 +22,7 @@ func NewKillCommand(c *apiclient.Caller) *cobra.Command {
 		Example: "  muster kill pi tf/train",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return forEach(cmd, c, args, func(conn *apiclient.Cluster, j *workload.Job) (string, error) {
-				return "killed", operationsFor(conn).kill(cmd.Context(), j)
+				return "killed", operationsFor(conn).KillJob(cmd.Context(), &j.Job)
 			})
 		},
 	}
@@ -40,7 +40,7 @@ func NewCancelCommand(c *apiclient.Caller) *cobra.Command {
 				if j.Ended {
 					return "has finished; its remaining pods are being stopped", stopLeftovers(cmd.Context(), conn, j)
 				}
-				return "cancelled", operationsFor(conn).cancel(cmd.Context(), j)
+				return "cancelled", operationsFor(conn).CancelJob(cmd.Context(), &j.Job)
 			})
 		},
 	}
@@ -52,7 +52,7 @@ func stopLeftovers(ctx context.Context, conn *apiclient.Cluster, j *workload.Job
 	case patch == nil:
 		return fmt.Errorf("%s has already finished: it is %s", j.Name(), j.Phase())
 	case conn.Server != nil:
-		return operationsFor(conn).cancel(ctx, j)
+		return operationsFor(conn).CancelJob(ctx, &j.Job)
 	default:
 		return conn.Patch(ctx, j.Object, client.RawPatch(types.MergePatchType, patch))
 	}
@@ -94,9 +94,9 @@ func setSuspended(cmd *cobra.Command, c *apiclient.Caller, names []string, suspe
 			done = "is already running"
 		}
 		if !suspended && after.Holds(j.Object) {
-			return done + describeResume(j), operationsFor(conn).suspend(cmd.Context(), j, suspended)
+			return done + describeResume(j), operationsFor(conn).SuspendJob(cmd.Context(), &j.Job, suspended)
 		}
-		return done, operationsFor(conn).suspend(cmd.Context(), j, suspended)
+		return done, operationsFor(conn).SuspendJob(cmd.Context(), &j.Job, suspended)
 	})
 }
 

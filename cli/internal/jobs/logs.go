@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strconv"
 	"time"
 
@@ -205,7 +204,7 @@ func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPr
 	j, err := workload.Find(ctx, conn, named, jobview.All)
 	if err != nil {
 		if id := workload.FindDeleted(ctx, conn, named, err); id != "" {
-			return out.copy(ctx, remoteLog(conn.Server, apiclient.JobsPath+"/"+url.PathEscape(id)))
+			return out.copy(ctx, remoteLog(conn.Server, apiclient.JobByID(id)))
 		}
 		return err
 	}
@@ -217,9 +216,9 @@ func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPr
 		}
 		fmt.Fprintln(out.notes, "Latest run:", j.Name())
 	}
-	if at := logPath(j); conn.Server != nil && at != "" {
+	if conn.Server != nil {
 		// A server of an earlier release rejects the parameters, and has no routes for the logs of services.
-		err := out.copy(ctx, remoteLog(conn.Server, at))
+		err := out.copy(ctx, remoteLog(conn.Server, apiclient.WorkloadOf(&j.Job)))
 		status := statusOf(err)
 		outdated := status == http.StatusUnprocessableEntity || status == http.StatusNotFound && j.Kind.Class == jobview.ServerClass
 		if out.started || !outdated {
@@ -227,18 +226,4 @@ func printLog(ctx context.Context, c *apiclient.Caller, named string, out *logPr
 		}
 	}
 	return out.copy(ctx, directLog(conn, j))
-}
-
-// logPath returns the path of a workload in the HTTP API, or an empty string if the API does not serve its log.
-func logPath(j *workload.Job) string {
-	if j.Kind.Class != jobview.ServerClass {
-		return jobPath(j)
-	}
-	collections := map[*jobview.Kind]string{
-		jobview.Notebook: "/v1/notebooks", jobview.Microservice: "/v1/services", jobview.LightVM: "/v1/vms",
-	}
-	if collection := collections[j.Kind]; collection != "" {
-		return apiclient.ObjectPath(collection, j.Object)
-	}
-	return ""
 }

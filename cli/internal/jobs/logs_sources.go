@@ -24,12 +24,12 @@ import (
 // silenceTimeout is the time without a batch after which a connection to the server counts as broken.
 const silenceTimeout = 8 * joblog.Heartbeat
 
-// remoteLog reads the log of the workload at a path from Muster's server.
-func remoteLog(s *apiclient.Server, path string) logSource {
+// remoteLog reads the log of a workload from Muster's server.
+func remoteLog(s *apiclient.Server, w apiclient.Workload) logSource {
 	return func(ctx context.Context, q joblog.Query, opened func(), emit func(*joblog.Batch) error) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		log, err := s.Open(ctx, apiclient.Request{Path: path + "/logs", Query: logParameters(&q)})
+		log, err := s.Logs(ctx, w, logParameters(&q))
 		if err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func TestSuspendAndKillApplyToTheSparkConnect(t *testing.T) {
 	}
 	key := client.ObjectKeyFromObject(conn)
 	for _, suspended := range []bool{true, false} {
-		if err := c.suspend(t.Context(), j, suspended); err != nil {
+		if err := c.SuspendJob(t.Context(), &j.Job, suspended); err != nil {
 			t.Fatal(err)
 		}
 		if err := c.Get(t.Context(), key, conn); err != nil {
@@ -53,7 +53,7 @@ func TestSuspendAndKillApplyToTheSparkConnect(t *testing.T) {
 			t.Errorf("suspended %v, the SparkConnect has the annotations %v", suspended, conn.Annotations)
 		}
 	}
-	if err := c.kill(t.Context(), j); err != nil {
+	if err := c.KillJob(t.Context(), &j.Job); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Get(t.Context(), key, conn); !apierrors.IsNotFound(err) {
@@ -88,7 +88,7 @@ func TestOperationsNameTheUIDOfTheirJob(t *testing.T) {
 	c := directJobs{&apiclient.Cluster{WithWatch: objects, Namespace: "a"}}
 	j, err := workload.Find(t.Context(), c.Cluster, "etl", jobview.All)
 	if err == nil {
-		err = errors.Join(c.suspend(t.Context(), j, true), c.kill(t.Context(), j))
+		err = errors.Join(c.SuspendJob(t.Context(), &j.Job, true), c.KillJob(t.Context(), &j.Job))
 	}
 	if err != nil || !slices.Equal(sent, []types.UID{"first", "first"}) {
 		t.Errorf("the requests name the UIDs %q, and return the error %v", sent, err)

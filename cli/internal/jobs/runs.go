@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -19,23 +18,10 @@ import (
 	"muster.sh/muster/internal/job/jobview"
 )
 
-// run is a run of a schedule. The fields have the same names as in the HTTP API.
-type run struct {
-	ID       string        `json:"id"`
-	Kind     string        `json:"kind"`
-	Name     string        `json:"name"`
-	State    jobview.Phase `json:"state"`
-	Message  string        `json:"message,omitempty"`
-	RunOf    jobview.RunOf `json:"runOf"`
-	Created  time.Time     `json:"created"`
-	Finished time.Time     `json:"finished,omitzero"`
-	Deleted  time.Time     `json:"deleted,omitzero"`
-}
-
 // showRuns prints the runs of a schedule, oldest first.
 func showRuns(ctx context.Context, c *apiclient.Cluster, out io.Writer, named, format string) error {
 	schedule, err := workload.FindSchedule(ctx, c, named)
-	var runs []run
+	var runs []apiclient.Run
 	switch {
 	case c.Server != nil && (err == nil || errors.As(err, &workload.NoJobError{})): // The history outlives the schedule.
 		var failure error
@@ -48,9 +34,9 @@ func showRuns(ctx context.Context, c *apiclient.Cluster, out io.Writer, named, f
 	if err != nil {
 		return err
 	}
-	slices.SortFunc(runs, func(a, b run) int { return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name)) })
+	slices.SortFunc(runs, func(a, b apiclient.Run) int { return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name)) })
 	if format != "" && format != wide {
-		return output.PrintAs(out, format, map[string][]run{"items": append([]run{}, runs...)}, wide)
+		return output.PrintAs(out, format, map[string][]apiclient.Run{"items": append([]apiclient.Run{}, runs...)}, wide)
 	}
 	l := &output.Table{
 		Summary:  fmt.Sprintf("%s has %s.", named, output.Count(len(runs), "run")),
@@ -74,36 +60,28 @@ func showRuns(ctx context.Context, c *apiclient.Cluster, out io.Writer, named, f
 	return printTable(out, l, format)
 }
 
-// maxRuns is the largest page that Muster's server returns.
-const maxRuns = "500"
-
 // recordedRuns returns the most recent runs that Muster's server knows, including deleted runs.
-func recordedRuns(ctx context.Context, c *apiclient.Cluster, named string) ([]run, error) {
-	query := url.Values{"namespace": {c.Namespace}, "schedule": {named}, "limit": {maxRuns}}
+func recordedRuns(ctx context.Context, c *apiclient.Cluster, named string) ([]apiclient.Run, error) {
+	var kind *jobview.Kind
 	if prefix, name, split := strings.Cut(named, "/"); split {
-		query.Set("schedule", name)
-		query.Set("kind", jobview.Named(prefix).Runs.API)
+		kind, named = jobview.Named(prefix).Runs, name
 	}
-	var page struct {
-		Items []run
-		Next  string
-	}
-	err := c.Server.Do(ctx, apiclient.Request{Path: apiclient.JobsPath, Query: query}, &page)
-	if page.Next != "" {
-		c.Note.Printf("showing the latest %s runs; GET %s?schedule= returns all runs in pages", maxRuns, apiclient.JobsPath)
+	runs, more, err := c.Server.Runs(ctx, c.Namespace, named, kind)
+	if more {
+		c.Note.Printf("showing the latest %d runs; GET /v1/jobs?schedule= returns all runs in pages", apiclient.MaxRuns)
 	}
 	// A server of an earlier release ignores the filter.
-	return slices.DeleteFunc(page.Items, func(r run) bool { return r.RunOf.ID == "" }), err
+	return slices.DeleteFunc(runs, func(r apiclient.Run) bool { return r.RunOf.ID == "" }), err
 }
 
 // existingRuns returns the runs that exist in the cluster.
-func existingRuns(ctx context.Context, c *apiclient.Cluster, schedule *workload.Job) ([]run, error) {
+func existingRuns(ctx context.Context, c *apiclient.Cluster, schedule *workload.Job) ([]apiclient.Run, error) {
 	objects, err := workload.RunsOf(ctx, c, schedule)
 	if err != nil {
 		return nil, err
 	}
 	around := workload.SurroundingsOf(ctx, c, c.Namespace)
-	var runs []run
+	var runs []apiclient.Run
 	for i := range objects {
 		o := &objects[i]
 		j := workload.FromObject(schedule.Kind.Runs, o)
@@ -113,7 +91,7 @@ func existingRuns(ctx context.Context, c *apiclient.Cluster, schedule *workload.
 		pods, _ := workload.PodsOf(ctx, c, &j) // A user may be allowed to see only the job.
 		s := j.Status(around.Observed(&j, pods))
 		message, _ := j.Headline(&s)
-		runs = append(runs, run{
+		runs = append(runs, apiclient.Run{
 			ID: string(o.GetUID()), Kind: j.Kind.API, Name: o.GetName(), State: s.State, Message: message, RunOf: *j.RunOf,
 			Created: o.GetCreationTimestamp().UTC(), Finished: j.Finished.UTC(),
 		})

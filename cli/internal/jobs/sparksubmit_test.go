@@ -74,7 +74,7 @@ func TestApplicationsOfSparkSubmitAreJobs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := (directJobs{c}).kill(t.Context(), j); err != nil {
+	if err := (directJobs{c}).KillJob(t.Context(), &j.Job); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := workload.Find(t.Context(), c, "nightly-driver", jobview.All); err == nil || apierrors.IsNotFound(err) {

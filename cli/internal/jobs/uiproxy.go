@@ -19,7 +19,7 @@ import (
 // serveUI proxies a job's web UI from Muster's server to a port of 127.0.0.1 until the context ends. The proxy adds the
 // user's token, so the browser does not need it.
 func serveUI(ctx context.Context, s *apiclient.Server, out io.Writer, j *workload.Job, port uint16) error {
-	uiPath := jobPath(j) + "/ui"
+	uiPath := apiclient.WorkloadOf(&j.Job).UI()
 	if err := checkUI(ctx, s, uiPath+"/jobs/"); err != nil {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -62,13 +61,13 @@ func fetch(ctx context.Context, c *apiclient.Caller, named string) (*metricsapi.
 	if err != nil {
 		return nil, err
 	}
-	top := &metricsapi.WorkloadTop{}
 	j, err := workload.Find(ctx, conn, named, jobview.All)
 	if err == nil {
-		return top, server.Get(ctx, topPath(j), top)
+		return server.Top(ctx, apiclient.WorkloadOf(&j.Job))
 	}
 	if id := workload.FindDeleted(ctx, conn, named, err); id != "" {
-		if err = server.Get(ctx, jobTopPath(id), top); err == nil && id != named {
+		top, err := server.Top(ctx, apiclient.JobByID(id))
+		if err == nil && id != named {
 			c.Note.Printf("%s does not exist; showing the deleted job %s", named, id)
 		}
 		return top, err
@@ -76,21 +75,15 @@ func fetch(ctx context.Context, c *apiclient.Caller, named string) (*metricsapi.
 	return nil, err
 }
 
-func jobTopPath(id string) string { return apiclient.JobsPath + "/" + url.PathEscape(id) + "/top" }
-
-func topPath(j *workload.Job) string {
-	if j.Kind.Class == jobview.ServerClass {
-		return apiclient.ObjectPath("/v1/"+j.Kind.Name+"s", j.Object) + "/top"
-	}
-	return jobTopPath(string(j.Object.GetUID()))
-}
-
 // AddPeaks adds the peak use and the sizing advice of a finished job to its details, if they are available at once.
 func AddPeaks(ctx context.Context, conn *apiclient.Cluster, j *workload.Job, details *output.Details) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	var top metricsapi.WorkloadTop
-	if conn.Server == nil || !j.IsFinished() || conn.Server.Get(ctx, topPath(j), &top) != nil {
+	if conn.Server == nil || !j.IsFinished() {
+		return
+	}
+	top, err := conn.Server.Top(ctx, apiclient.WorkloadOf(&j.Job))
+	if err != nil {
 		return
 	}
 	for i := range top.Roles {

@@ -58,7 +58,7 @@ the same name exists, the new notebook uses it.`,
 			if err != nil {
 				return err
 			}
-			if err := operationsFor(conn).createNotebook(cmd.Context(), args[0], w); err != nil {
+			if err := operationsFor(conn).CreateNotebook(cmd.Context(), conn.Namespace, args[0], w); err != nil {
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "notebook %s created\n", args[0])
@@ -110,9 +110,7 @@ func newStartCommand(c *apiclient.Caller) *cobra.Command {
 		Use: "start NAME...", Short: "Start stopped notebooks", Args: cobra.MinimumNArgs(1),
 		Example: "  muster notebook start lab",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return forEach(cmd, c, args, "starting", func(conn *apiclient.Cluster, name string) error {
-				return operationsFor(conn).stopNotebook(cmd.Context(), name, false)
-			})
+			return setStopped(cmd, c, args, false, "starting")
 		},
 	}
 }
@@ -123,9 +121,7 @@ func newStopCommand(c *apiclient.Caller) *cobra.Command {
 		Example: "  muster notebook stop lab",
 		Long:    "Stop notebooks. Files in their home volumes are kept, but the state of their kernels is lost.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return forEach(cmd, c, args, "stopped", func(conn *apiclient.Cluster, name string) error {
-				return operationsFor(conn).stopNotebook(cmd.Context(), name, true)
-			})
+			return setStopped(cmd, c, args, true, "stopped")
 		},
 	}
 }
@@ -146,7 +142,7 @@ func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				kept, err := operationsFor(conn).deleteNotebook(cmd.Context(), nb, home)
+				kept, err := operationsFor(conn).DeleteNotebook(cmd.Context(), nb, home)
 				if err != nil {
 					return err
 				}
@@ -159,17 +155,18 @@ func newDeleteCommand(c *apiclient.Caller) *cobra.Command {
 	return cmd
 }
 
-// forEach applies an action to each named notebook and prints the result. It stops at the first error.
-func forEach(cmd *cobra.Command, c *apiclient.Caller, names []string, done string, do func(*apiclient.Cluster, string) error) error {
+// setStopped stops or starts each named notebook and prints the result. It returns at the first error.
+func setStopped(cmd *cobra.Command, c *apiclient.Caller, names []string, stopped bool, done string) error {
 	conn, err := c.Connect()
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
-		if _, err := getNotebook(cmd.Context(), conn, name); err != nil {
+		nb, err := getNotebook(cmd.Context(), conn, name)
+		if err != nil {
 			return err
 		}
-		if err := do(conn, name); err != nil {
+		if err := operationsFor(conn).StopNotebook(cmd.Context(), nb, stopped); err != nil {
 			return err
 		}
 		fmt.Fprintf(cmd.OutOrStdout(), "notebook %s %s\n", name, done)

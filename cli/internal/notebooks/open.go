@@ -51,7 +51,7 @@ func openNotebook(cmd *cobra.Command, c *apiclient.Caller, name string, port uin
 	}
 	if nb.Spec.Stopped {
 		fmt.Fprintf(out, "notebook %s was stopped%s; starting it\n", name, messageSuffix(&nb.Status))
-		if err := operationsFor(conn).stopNotebook(ctx, name, false); err != nil {
+		if err := operationsFor(conn).StopNotebook(ctx, nb, false); err != nil {
 			return err
 		}
 	}

@@ -2,14 +2,9 @@ package notebooks
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"io"
-	"net/http"
-	"net/url"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -21,17 +16,15 @@ import (
 
 // operations creates, stops and deletes notebooks, through either the Kubernetes API or Muster's server.
 type operations interface {
-	createNotebook(ctx context.Context, name string, w *notebookspec.Options) error
-	stopNotebook(ctx context.Context, name string, stopped bool) error
-	// deleteNotebook deletes a notebook and, if home is set, the volume that Muster created for it. It reports
-	// whether the notebook's volume was kept.
-	deleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (kept bool, err error)
+	CreateNotebook(ctx context.Context, namespace, name string, w *notebookspec.Options) error
+	StopNotebook(ctx context.Context, nb *v1alpha1.Notebook, stopped bool) error
+	DeleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (kept bool, err error)
 }
 
 // operationsFor returns the implementation for a connection.
 func operationsFor(conn *apiclient.Cluster) operations {
 	if conn.Server != nil {
-		return remoteNotebooks{conn.Server, conn.Namespace}
+		return conn.Server
 	}
 	return directNotebooks{conn}
 }
@@ -39,8 +32,9 @@ func operationsFor(conn *apiclient.Cluster) operations {
 // directNotebooks implements operations with the Kubernetes API.
 type directNotebooks struct{ *apiclient.Cluster }
 
-func (d directNotebooks) createNotebook(ctx context.Context, name string, w *notebookspec.Options) error {
-	nb, _, err := w.Notebook(d.Namespace, name)
+// CreateNotebook implements operations.
+func (d directNotebooks) CreateNotebook(ctx context.Context, namespace, name string, w *notebookspec.Options) error {
+	nb, _, err := w.Notebook(namespace, name)
 	if err != nil {
 		return err
 	}
@@ -51,61 +45,17 @@ func (d directNotebooks) createNotebook(ctx context.Context, name string, w *not
 	return err
 }
 
-func (d directNotebooks) stopNotebook(ctx context.Context, name string, stopped bool) error {
-	patch, err := json.Marshal(map[string]any{"spec": map[string]any{"stopped": stopped}})
-	if err != nil {
-		return err
-	}
-	nb := &v1alpha1.Notebook{ObjectMeta: metav1.ObjectMeta{Namespace: d.Namespace, Name: name}}
-	return d.Patch(ctx, nb, client.RawPatch(types.MergePatchType, patch))
+// StopNotebook implements operations.
+func (d directNotebooks) StopNotebook(ctx context.Context, nb *v1alpha1.Notebook, stopped bool) error {
+	return d.Patch(ctx, nb, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"stopped":%t}}`, stopped)))
 }
 
-func (d directNotebooks) deleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (bool, error) {
+// DeleteNotebook implements operations.
+func (d directNotebooks) DeleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (bool, error) {
 	claim := ""
 	if home {
 		claim = nb.Status.ClaimName
 	}
 	outcome, err := volumeusers.DeleteWithClaim(ctx, d.Cluster, nb, v1alpha1.NotebookLabel, claim)
 	return !home || outcome == volumeusers.Kept, err
-}
-
-const notebooksPath = "/v1/notebooks"
-
-// notebookPath returns the path of a notebook in the HTTP API.
-func notebookPath(namespace, name string) string {
-	return notebooksPath + "/" + url.PathEscape(namespace+"."+name)
-}
-
-// remoteNotebooks calls /v1/notebooks for one namespace.
-type remoteNotebooks struct {
-	*apiclient.Server
-	namespace string
-}
-
-func (s remoteNotebooks) createNotebook(ctx context.Context, name string, w *notebookspec.Options) error {
-	return s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: notebooksPath, Body: struct {
-		Namespace string `json:"namespace"`
-		Name      string `json:"name"`
-		*notebookspec.Options
-	}{s.namespace, name, w}}, nil)
-}
-
-func (s remoteNotebooks) stopNotebook(ctx context.Context, name string, stopped bool) error {
-	verb := map[bool]string{true: ":stop", false: ":start"}[stopped]
-	return s.Do(ctx, apiclient.Request{Method: http.MethodPost, Path: notebookPath(s.namespace, name) + verb}, nil)
-}
-
-func (s remoteNotebooks) deleteNotebook(ctx context.Context, nb *v1alpha1.Notebook, home bool) (bool, error) {
-	q := apiclient.Request{Method: http.MethodDelete, Path: notebookPath(nb.Namespace, nb.Name)}
-	if !home {
-		return true, s.Do(ctx, q, nil)
-	}
-	q.Query = url.Values{"home": {"true"}}
-	var response struct {
-		KeptHome string `json:"keptHome"`
-	}
-	if err := s.Do(ctx, q, &response); err != nil && !errors.Is(err, io.EOF) { // Status 204 has no body.
-		return false, err
-	}
-	return response.KeptHome != "", nil
 }

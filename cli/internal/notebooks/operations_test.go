@@ -31,7 +31,7 @@ func TestOnlyAVolumeThatMusterCreatedIsDeleted(t *testing.T) {
 		nb := &v1alpha1.Notebook{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "ann"}, Status: v1alpha1.NotebookStatus{ClaimName: "ann-home"}}
 		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "ann-home", Labels: tc.labels}}
 		c := &apiclient.Cluster{WithWatch: fake.NewClientBuilder().WithScheme(known).WithObjects(nb, claim).Build()}
-		kept, err := directNotebooks{c}.deleteNotebook(t.Context(), nb, true)
+		kept, err := directNotebooks{c}.DeleteNotebook(t.Context(), nb, true)
 		exists := func(o client.Object) bool { return c.Get(t.Context(), client.ObjectKeyFromObject(o), o) == nil }
 		if err != nil || kept != tc.kept || exists(claim) != tc.kept || exists(nb) {
 			t.Errorf("%s: kept %t, claim exists %t, notebook exists %t, error %v", name, kept, exists(claim), exists(nb), err)

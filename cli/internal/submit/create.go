@@ -2,13 +2,9 @@ package submit
 
 import (
 	"context"
-	"net/http"
-	"net/url"
 
-	"github.com/google/uuid"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
@@ -34,24 +30,8 @@ func createDirectly(ctx context.Context, conn *apiclient.Cluster, r *request.Sub
 
 // createRemotely creates a job through Muster's server.
 func createRemotely(ctx context.Context, s *apiclient.Server, r *request.Submission) (request.Result, error) {
-	q := apiclient.Request{Method: http.MethodPost, Path: r.Kind.SubmitPath(), Query: url.Values{}, Body: r.Object.Object}
-	if r.Replace {
-		q.Query.Set("replace", "true")
-	}
-	if r.Update {
-		q.Query.Set("update", "true")
-	}
-	if r.DryRun {
-		q.Query.Set("dryRun", "All")
-	} else if q.Path == apiclient.JobsPath { // The idempotency key prevents a retry from creating a second job.
-		q.Header = map[string]string{"Idempotency-Key": uuid.NewString()}
-	}
-	var created struct {
-		ID, Replaced types.UID
-		Name         string
-		Warnings     []string
-	}
-	if err := s.Do(ctx, q, &created); err != nil {
+	created, err := s.Submit(ctx, r)
+	if err != nil {
 		return request.Result{}, err
 	}
 	r.Object.SetName(created.Name)

@@ -4,14 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"time"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
@@ -97,14 +93,7 @@ func (r rerun) create(ctx context.Context, conn *apiclient.Cluster, source *work
 		}
 		return o, objects.Create(ctx, kindOf(o), o, false)
 	}
-	var created struct {
-		ID                    types.UID
-		Kind, Namespace, Name string
-	}
-	err := conn.Server.Do(ctx, apiclient.Request{
-		Method: http.MethodPost, Path: apiclient.JobsPath + "/" + url.PathEscape(string(source.Object.GetUID())) + ":" + r.verb,
-		Header: map[string]string{"Idempotency-Key": uuid.NewString()},
-	}, &created)
+	created, err := conn.Server.Rerun(ctx, &source.Job, r.verb)
 	if err != nil {
 		return nil, err
 	}

@@ -3,12 +3,8 @@ package submit
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -80,24 +76,11 @@ func uploadFile(ctx context.Context, s *apiclient.Server, namespace, name, store
 	if err != nil {
 		return "", err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPut,
-		s.Server+"/v1/artifacts/"+url.PathEscape(storedAs), io.NopCloser(file))
+	uploaded, err := s.Upload(ctx, namespace, storedAs, file, info.Size())
 	if err != nil {
-		return "", err
+		return "", fmt.Errorf("upload %s: %w", name, err)
 	}
-	request.ContentLength = info.Size()
-	request.URL.RawQuery = url.Values{"namespace": {namespace}}.Encode()
-	resp, err := s.HTTP.Do(request)
-	if err != nil {
-		return "", err
-	}
-	if resp.StatusCode >= http.StatusMultipleChoices {
-		return "", fmt.Errorf("upload %s: %w", name, apiclient.ReadError(resp))
-	}
-	defer resp.Body.Close()
-	var uploaded struct{ URL string }
-	err = json.NewDecoder(io.LimitReader(resp.Body, apiclient.MaxResponseBytes)).Decode(&uploaded)
-	return uploaded.URL, err
+	return uploaded, nil
 }
 
 // uploadFor uploads the local files that an application references, if the user is signed in to Muster's server.

@@ -207,7 +207,7 @@ func outcome(j *workload.Job, s *jobview.Status) error {
 	return nil
 }
 
-func outcomeOfDeleted(c *apiclient.Cluster, name string, job *workload.Deleted) error {
+func outcomeOfDeleted(c *apiclient.Cluster, name string, job *apiclient.DeletedJob) error {
 	text := fmt.Sprintf("%s was deleted at %s in the state %s", name, workload.FormatTime(job.Deleted, "UTC"), job.State)
 	switch job.State {
 	case jobview.Succeeded:

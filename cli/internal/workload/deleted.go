@@ -3,10 +3,8 @@ package workload
 import (
 	"context"
 	"errors"
-	"net/url"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/google/uuid"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,31 +22,21 @@ func FindDeleted(ctx context.Context, conn *apiclient.Cluster, named string, mis
 	if _, err := uuid.Parse(named); err == nil {
 		return named
 	}
-	var list struct{ Items []struct{ ID string } }
-	query := url.Values{"gone": {"true"}, "namespace": {conn.Namespace}, "name": {path.Base(named)}, "limit": {"1"}}
-	if prefix, _, split := strings.Cut(named, "/"); split && jobview.Named(prefix) != nil {
-		query.Set("kind", jobview.Named(prefix).API)
+	var kind *jobview.Kind
+	if prefix, _, split := strings.Cut(named, "/"); split {
+		kind = jobview.Named(prefix)
 	}
-	if err := conn.Server.Do(ctx, apiclient.Request{Path: apiclient.JobsPath, Query: query}, &list); err != nil || len(list.Items) == 0 {
-		return ""
-	}
-	return list.Items[0].ID
-}
-
-// Deleted is the last status of a job that only the server's history has.
-type Deleted struct {
-	jobview.Status
-	Pods     int `json:"pods"` // The API has a number under this name.
-	ID, Kind string
-	Deleted  time.Time
+	id, _ := conn.Server.LatestDeleted(ctx, conn.Namespace, path.Base(named), kind) // The caller reports the error missing.
+	return id
 }
 
 // GetDeleted returns the deleted job with an ID, or nil if no history has it.
-func GetDeleted(ctx context.Context, conn *apiclient.Cluster, id string) *Deleted {
-	var job Deleted
-	request := apiclient.Request{Path: apiclient.JobsPath + "/" + url.PathEscape(id), Query: url.Values{"gone": {"true"}}}
-	if conn.Server == nil || id == "" || conn.Server.Do(ctx, request, &job) != nil || job.Deleted.IsZero() {
+func GetDeleted(ctx context.Context, conn *apiclient.Cluster, id string) *apiclient.DeletedJob {
+	if conn.Server == nil || id == "" {
 		return nil
 	}
-	return &job
+	if job, err := conn.Server.DeletedJob(ctx, id); err == nil && !job.Deleted.IsZero() {
+		return job
+	}
+	return nil
 }
