@@ -17,6 +17,8 @@ import (
 // Pod records the resources that a pod holds on its node.
 type Pod struct {
 	ID, Namespace, Queue, Submitter string
+	// Published is true if the scheduler has published Queue, which then replaces a stored queue.
+	Published bool
 	// Flavor is the flavor of the pod's node, if any.
 	Flavor string
 	// CPU is in millicores, and Memory in bytes.
@@ -32,13 +34,13 @@ type Pod struct {
 	Sized time.Time
 }
 
-// A pod's queue, submitter and flavor may become known after the pod is first stored. Once stored, these values never change,
-// even if the pod's labels change. The GPU count never decreases, because a pod's resource claims can be deleted before
+// A pod's queue, submitter and flavor may become known after the pod is first stored. Once stored, they do not follow the pod's
+// labels. The GPU count never decreases, because a pod's resource claims can be deleted before
 // the pod's last update is seen. If two end times are reported, the earlier time is kept.
 const (
 	putPod = `INSERT INTO pods (id, namespace, queue, submitter, cpu, memory, gpu, started, ended) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)
 ON CONFLICT (id) DO UPDATE SET
-  queue = CASE WHEN pods.queue = '' THEN excluded.queue ELSE pods.queue END,
+  queue = CASE WHEN pods.queue = '' OR CAST($10 AS BOOLEAN) THEN excluded.queue ELSE pods.queue END,
   submitter = CASE WHEN pods.submitter = '' THEN excluded.submitter ELSE pods.submitter END,
   ` + mergeGPUAndEnd + ` RETURNING cpu, memory`
 	mergeGPUAndEnd = `gpu = CASE WHEN excluded.gpu > pods.gpu THEN excluded.gpu ELSE pods.gpu END,
@@ -55,7 +57,7 @@ func (p *Pod) write(ctx context.Context, tx *sql.Tx) error {
 	}
 	var cpu, memory int64
 	err = tx.QueryRowContext(ctx, putPod, id, name(p.Namespace), name(p.Queue), name(p.Submitter),
-		max(0, p.CPU), max(0, p.Memory), int64(max(0, p.GPU)), toMillis(p.Started), toMillis(p.Ended)).Scan(&cpu, &memory)
+		max(0, p.CPU), max(0, p.Memory), int64(max(0, p.GPU)), toMillis(p.Started), toMillis(p.Ended), p.Published).Scan(&cpu, &memory)
 	if err == nil && (p.LentCPU > 0 || p.LentMemory > 0) {
 		_, err = tx.ExecContext(ctx, `INSERT INTO pods_lent (pod, lent_cpu, lent_memory) VALUES ($1, $2, $3) `+keepStored,
 			id, max(0, p.LentCPU), max(0, p.LentMemory))

@@ -58,7 +58,7 @@ func (a *API) whatIf(ctx context.Context, namespace string, question explainv1.W
 		for _, placing := range result.Placings {
 			nodes[placing.Node] = true
 		}
-		f.Nodes, f.Warnings = len(nodes), result.Warnings
+		f.Nodes, f.Flavor, f.Warnings = len(nodes), schedulerclient.FlavorOf(result.Placings), result.Warnings
 		return f
 	}
 	f.Place, f.Verdict, f.Start, f.Estimate = result.Ahead+1, result.Verdict, "unknown", result.Estimate

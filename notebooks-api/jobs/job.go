@@ -84,6 +84,7 @@ type Forecast struct {
 	Queue    string             `json:"queue,omitempty" doc:"The queue that the job would be charged to."`
 	Place    int                `json:"place,omitempty" doc:"The job's position among the waiting jobs of the queue, starting at 1."`
 	Nodes    int                `json:"nodes,omitempty" doc:"The number of nodes on which the job would start."`
+	Flavor   string             `json:"flavor,omitempty" doc:"The flavor in which all pods would start, if there is one."`
 	Start    string             `json:"start" example:"now" doc:"When the job would start: now, never (unless the job or the cluster changes), or unknown."`
 	Verdict  *explainv1.Verdict `json:"verdict,omitempty" doc:"The reason why the job would wait, including the missing resources."`
 	Evicted  string             `json:"evicted,omitempty" doc:"The pods that would be preempted so that the job can start, in words."`

@@ -202,7 +202,7 @@ func (a *API) create(ctx context.Context, r *CreateRequest) (*Created, error) {
 			"Specify another namespace, or ask an administrator to install Muster's chart with operators.enabled.")
 	case apierrors.IsAlreadyExists(err):
 		return nil, problem.New(http.StatusConflict, fmt.Sprintf("notebook %s already exists in namespace %s", nb.Name, nb.Namespace),
-			"Choose another name, or change the existing notebook with PATCH.")
+			"Choose another name.")
 	case err != nil:
 		return nil, problem.Of(err)
 	}

@@ -128,10 +128,12 @@ func TestARunningPodIsBilledOnceTheSchedulerChargesIt(t *testing.T) {
 	if got := s.usage().Name; got != "" {
 		t.Fatalf("a pod without a queue is billed to %q", got)
 	}
-	p.Annotations = podcharge.Annotations(p, "late")
-	s.observe(p, false)
-	if got := s.usage().Name; got != "late" {
-		t.Errorf("got %q, want late", got)
+	for _, want := range []string{"late", "corrected"} {
+		p.Annotations = podcharge.Annotations(p, want)
+		s.observe(p, false)
+		if got := s.usage().Name; got != want {
+			t.Errorf("got %q, want %s", got, want)
+		}
 	}
 }
 

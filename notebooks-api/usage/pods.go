@@ -56,7 +56,7 @@ type holder struct {
 	// billing.
 	labels map[string]string
 	naming naming
-	// attributed is set once Queue is published or inferred. Only an empty Queue can still change.
+	// attributed is set once Queue is published or inferred. Only the scheduler can still change it.
 	attributed bool
 
 	// The pod's GPU count is the sum of requestedGPUs and claimedGPUs. See countClaims for inheritedGPUs.
@@ -256,8 +256,8 @@ func (p *Pods) observe(object any, deleted bool) {
 	if h == nil {
 		h = p.hold(pod)
 	}
-	if published := podcharge.Of(pod); published != "" && h.Queue == "" {
-		h.Queue, h.attributed = published, true
+	if published := podcharge.Of(pod); published != "" {
+		h.Queue, h.Published, h.attributed = published, true, true
 	}
 	if cpu, memory := requests.Cpu().MilliValue(), requests.Memory().Value(); h.Sized.IsZero() || cpu != h.CPU || memory != h.Memory {
 		h.CPU, h.Memory, h.Sized = cpu, memory, now

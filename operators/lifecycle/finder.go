@@ -78,7 +78,7 @@ func (f *finder) findJobs(ctx context.Context, ref after.Reference) []after.Job 
 			if jobview.IsPartOfJob(o) {
 				parts = append(parts, describe(k, o))
 			} else {
-				existing = append(existing, describe(k, o))
+				existing = append(existing, f.describe(ctx, k, o))
 			}
 			for _, retry := range after.RerunsOf(o, k.Name) {
 				if !slices.ContainsFunc(objects, func(o client.Object) bool { return o.GetUID() == retry.ID }) {
@@ -123,7 +123,7 @@ func (f *finder) findSchedules(ctx context.Context, runs *Reconciler, name strin
 			objects = f.refresh(ctx, runs, objects, schedule.Last.Name, isRun)
 		}
 		for _, run := range objects {
-			schedule.Runs = append(schedule.Runs, describe(k.Runs, run))
+			schedule.Runs = append(schedule.Runs, f.describe(ctx, k.Runs, run))
 		}
 		if last, wasDeleted := f.deleted.find(k.Runs, f.namespace, id); wasDeleted {
 			schedule.Runs = append(schedule.Runs, last.Job)

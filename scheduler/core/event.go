@@ -70,6 +70,8 @@ type Member struct {
 	ReplicaType string `json:"replicaType,omitempty"`
 	// FormerHome is the queue in which a running pod's gang started, if its namespace has named another queue since then.
 	FormerHome string `json:"formerHome,omitempty"`
+	// UnverifiedHome is true if a tenant could have written FormerHome. It then applies only if the namespace may use that queue.
+	UnverifiedHome bool `json:"unverifiedHome,omitempty"`
 	// Budgets lists the disruption budgets that cover the pod. It is usually empty.
 	Budgets []string `json:"budgets,omitempty"`
 	// RestartsGang is true if the pod has lost its GPU, and is terminating together with the other members.

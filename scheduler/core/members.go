@@ -178,8 +178,9 @@ func (m *Machine) upsertMember(t Member) *member {
 		m.touch(g)
 	}
 	mem.Budgets, mem.Bound, mem.Saved, mem.Labels = t.Budgets, t.Bound, t.Saved, t.Labels
-	if mem.FormerHome = t.FormerHome; t.FormerHome != "" && g.admission != nil && g.admission.formerHome != t.FormerHome {
-		g.admission.formerHome = t.FormerHome
+	mem.FormerHome, mem.UnverifiedHome = t.FormerHome, t.UnverifiedHome
+	if home := mem.formerHome(m.queues); home != "" && g.admission != nil && g.admission.formerHome != home {
+		g.admission.formerHome = home
 		m.charge(t.Gang)
 	}
 	if delete(m.resizing, t.ID); t.AwaitsResize {

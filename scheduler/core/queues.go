@@ -51,7 +51,7 @@ func (m *Machine) admitBound(g *group) {
 		g.admission.named = ""
 	}
 	for _, mem := range g.order {
-		g.admission.formerHome = cmp.Or(g.admission.formerHome, mem.FormerHome)
+		g.admission.formerHome = cmp.Or(g.admission.formerHome, mem.formerHome(m.queues))
 	}
 	m.charge(g.decl.ID)
 }
@@ -105,6 +105,14 @@ func (g *group) deniedReason() string {
 // mayNotStart reports whether a gang is barred from starting, regardless of capacity and quota.
 func (g *group) mayNotStart() bool {
 	return !g.backedOffUntil().IsZero() || g.deniedReason() != ""
+}
+
+// formerHome returns FormerHome if it applies, and otherwise "".
+func (mem *Member) formerHome(queues *queue.Tree) string {
+	if mem.UnverifiedHome && queues.Charged(mem.FormerHome, mem.Namespace) != mem.FormerHome {
+		return ""
+	}
+	return mem.FormerHome
 }
 
 // recharge updates the queues with the current usage of gangs. The queue tree also calls it before each query: see

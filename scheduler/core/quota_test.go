@@ -116,6 +116,22 @@ func TestAGangStaysInItsFormerHomeWhileThatQueueExists(t *testing.T) {
 	expect("new")
 }
 
+func TestAnUnverifiedHomeNeedsAccess(t *testing.T) {
+	for namespace, want := range map[string]string{"default": "claimed", "team": "default"} {
+		w := coretest.Cluster(1, 4)
+		w.SetQueue(queue.Spec{Name: "claimed", Namespaces: []string{namespace}})
+		id := inQueue(w, "g", "", 1, 1)
+		w.Members["g-0"].FormerHome, w.Members["g-0"].UnverifiedHome = "claimed", true
+		w.SendPod("g-0")
+		for range 2 {
+			if r, _ := w.Machine.Record(id); r.Queue != want {
+				t.Errorf("the gang is in queue %s, want %s", r.Queue, want)
+			}
+			w.Restart()
+		}
+	}
+}
+
 func TestABoundNamespaceStartsNothingInAQueueThatDoesNotListIt(t *testing.T) {
 	o := core.DefaultOptions()
 	o.BindNamespaces = true

@@ -51,7 +51,7 @@ func (c *Config) publishCharges(ctx context.Context) {
 
 // publishCharge sets the annotation through the status subresource, because an admission policy refuses all other changes to it.
 func (c *Config) publishCharge(ctx context.Context, p *v1.Pod, grant core.ClassGrant) error {
-	if grant.ChargedTo == "" {
+	if grant.ChargedTo == "" || grant.ChargedTo == podcharge.Of(p) {
 		return nil
 	}
 	patch, err := json.Marshal(map[string]any{

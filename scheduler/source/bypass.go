@@ -87,7 +87,7 @@ func (c *collector) storeQueue(p *pod) {
 	}
 	switch home := c.formerHomes[p.gang]; {
 	case !p.isBound() || keptQueue(p.obj) != "":
-	case home != nil && p.keptIn != home.queue:
+	case home != nil && !home.unverified && p.keptIn != home.queue:
 		p.keptIn = home.queue
 		c.request(keepQueue{p.obj, p.keptIn, namespaceChanged})
 	case p.keptIn == "":

@@ -57,6 +57,8 @@ type collector struct {
 	unclassified []*v1.Pod
 	// unpublished holds the bound gang members whose queue is not published yet.
 	unpublished map[types.UID]*pod
+	// doubtful holds the pods whose published queue must be checked once.
+	doubtful []*v1.Pod
 	// zones holds NUMA zone data, indexed by the rank of the source API and by node.
 	zones [zoneAPIs]map[string]*zoned
 	// These fields hold the HyperNodes by name, their parents, the existing tiers, and each node's domain in each tier.
@@ -368,6 +370,7 @@ func (c *collector) emitPod(p *pod) {
 	e.Pod.OnGPUs = claimed.OnGPUs()
 	if e.Member != nil {
 		e.Member.Budgets, e.Member.Shape.Volumes, e.Member.FormerHome = c.budgetsOf(p), c.volumes.of(p.obj), home
+		e.Member.UnverifiedHome = home != "" && c.formerHomes[p.gang].unverified
 		c.trackNotice(p, e.Member)
 	}
 	if p.emitted != nil && reflect.DeepEqual(*p.emitted, e) {

@@ -19,6 +19,8 @@ const namespaceChanged = "NamespaceChanged"
 type formerHome struct {
 	queue, namespace string
 	pods             map[types.UID]bool
+	// unverified is true if the queue comes from an annotation, which tenants could write under an earlier release.
+	unverified bool
 }
 
 // keepHome keeps the running gangs of a namespace in the queue that the namespace is about to leave.
@@ -28,7 +30,7 @@ func (c *collector) keepHome(namespace string) {
 	}
 	for _, p := range c.pods {
 		if p.emitted != nil && stays(p) && c.formerHomes[p.gang] == nil {
-			c.formerHomes[p.gang] = &formerHome{c.resolveQueue("", namespace), namespace, map[types.UID]bool{}}
+			c.formerHomes[p.gang] = &formerHome{c.resolveQueue("", namespace), namespace, map[types.UID]bool{}, false}
 		}
 	}
 	c.emitAgain(stays)
@@ -56,17 +58,21 @@ func (c *collector) trackHome(p *pod) string {
 		return ""
 	}
 	if stored := storedQueue(p.obj); stored != nil && stored.Reason == namespaceChanged && c.formerHomes[p.gang] == nil {
-		c.formerHomes[p.gang] = &formerHome{stored.Message, p.obj.Namespace, map[types.UID]bool{}}
+		c.formerHomes[p.gang] = &formerHome{stored.Message, p.obj.Namespace, map[types.UID]bool{}, false}
 	}
 	if published := podcharge.Of(p.obj); c.formerHomes[p.gang] == nil && c.hasMovedFrom(p, published) {
-		c.formerHomes[p.gang], p.keptIn = &formerHome{published, p.obj.Namespace, map[types.UID]bool{}}, published
+		c.formerHomes[p.gang], p.keptIn = &formerHome{published, p.obj.Namespace, map[types.UID]bool{}, true}, published
 	}
 	home := c.formerHomes[p.gang]
 	if home == nil {
 		return ""
 	}
-	home.pods[p.obj.UID] = true
-	c.storeQueue(p)
+	if home.unverified && !home.pods[p.obj.UID] {
+		c.doubtful = append(c.doubtful, p.obj)
+	}
+	if home.pods[p.obj.UID] = true; !home.unverified { // The condition would make the next leader trust the queue.
+		c.storeQueue(p)
+	}
 	return home.queue
 }
 

@@ -2,6 +2,7 @@
 {{- /*
 A program that handles SIGTERM often exits with code 0. Its controller would count an evicted or deleted pod as complete, and
 dependent jobs would start. Only admission can correct the phase before the controller sees it.
+A pod whose containers have exited earlier gets the condition muster.sh/Finished, because it can be evicted while a sidecar stops.
 The selectors spare all other pods the evaluation.
 */}}
 {{- if .Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
@@ -23,15 +24,27 @@ spec:
     resourceRules:
       - {apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [pods/status]}
   matchConditions:
-    - name: succeeds-during-its-deletion
+    - name: belongs-to-muster
       expression: >-
-        has(oldObject.metadata.deletionTimestamp) && object.status.phase == 'Succeeded' && oldObject.status.phase != 'Succeeded' &&
-        (oldObject.spec.schedulerName in {{ include "muster.schedulerNames" $ }} ||
-        oldObject.metadata.?annotations[?'muster.sh/gang-members'].hasValue() || oldObject.metadata.?labels[?'muster.sh/queue'].hasValue())
+        oldObject.spec.schedulerName in {{ include "muster.schedulerNames" $ }} ||
+        oldObject.metadata.?annotations[?'muster.sh/gang-members'].hasValue() || oldObject.metadata.?labels[?'muster.sh/queue'].hasValue()
+    - name: has-just-exited-with-0
+      expression: >-
+        oldObject.status.phase != 'Succeeded' && has(object.status.containerStatuses) && has(object.status.conditions) &&
+        object.status.containerStatuses.all(c, has(c.state.terminated) && c.state.terminated.exitCode == 0) &&
+        !object.status.conditions.exists(c, c.type == 'muster.sh/Finished')
+  variables:
+    - name: interrupted
+      expression: >-
+        has(oldObject.metadata.deletionTimestamp) ||
+        object.status.conditions.exists(c, c.type == 'DisruptionTarget' && c.?reason.orValue('') == 'TerminationByKubelet')
   mutations:
     - patchType: JSONPatch
       jsonPatch:
-        expression: "[JSONPatch{op: 'replace', path: '/status/phase', value: 'Failed'}]"
+        expression: >-
+          variables.interrupted && object.status.phase == 'Succeeded' ? [JSONPatch{op: 'replace', path: '/status/phase', value: 'Failed'}] :
+          !variables.interrupted && object.status.phase == 'Running' ?
+          [JSONPatch{op: 'add', path: '/status/conditions/-', value: {'type': 'muster.sh/Finished', 'status': 'True'}}] : []
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding

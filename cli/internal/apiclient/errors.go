@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/cli/internal/output"
@@ -53,6 +54,14 @@ func (r *Error) Error() string {
 		text += separator + strings.TrimSuffix(r.Detail, ".")
 	}
 	return text
+}
+
+// NameTaken replaces the Kubernetes API's error for an existing object with the message of Muster's server.
+func NameTaken(err error, noun string, o metav1.Object) error {
+	if apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf("%s %s already exists in namespace %s. Choose another name", noun, o.GetName(), o.GetNamespace())
+	}
+	return err
 }
 
 // ReadError reads and closes an error response. If the body is not in the problem details format (RFC 9457), the

@@ -78,8 +78,8 @@ func (s *Server) Upload(ctx context.Context, namespace, name string, content io.
 // Forecast is the server's estimate for a job that does not exist yet.
 type Forecast struct {
 	explainv1.Prediction
-	Nodes, Place int
-	Unknown      string
+	Nodes, Place    int
+	Flavor, Unknown string
 }
 
 // Forecast submits a Job as a dry run. gpuMemory and inPlaceOf, the ID of a job that the Job would replace, can be empty.

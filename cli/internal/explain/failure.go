@@ -3,6 +3,7 @@ package explain
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,6 +13,7 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/internal/spark/report"
 )
 
@@ -32,8 +34,9 @@ func failureFromLog(ctx context.Context, c *apiclient.Cluster, j *workload.Job, 
 	if err != nil || !hasFailed(pod, j.Kind.Container(pod)) {
 		return ""
 	}
-	if exit := report.StateOf(pod).Terminated; j.Kind == jobview.Spark && exit != nil && exit.ExitCode == report.ExitExecutorFailures {
-		return "" // The log ends with the errors of the shutdown.
+	exit := report.StateOf(pod).Terminated
+	if j.Kind == jobview.Spark && exit != nil && slices.Contains([]int32{report.ExitExecutorFailures, podexit.Killed}, exit.ExitCode) {
+		return "" // The log has only the errors of the shutdown, or unrelated errors.
 	}
 	log, err := c.Kube.CoreV1().Pods(pod.Namespace).GetLogs(pod.Name, &corev1.PodLogOptions{
 		Container: j.Kind.Container(pod), TailLines: ptr.To[int64](logTailLines),

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -22,6 +21,7 @@ import (
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
@@ -154,16 +154,16 @@ func (s *whatIfOptions) normalizeGPUShare(cmd *cobra.Command) error {
 // forecast is the result of a what-if query, with the number of nodes on which the workers would start.
 type forecast struct {
 	explainv1.Prediction
-	Nodes int `json:"nodes,omitempty"`
+	Nodes  int    `json:"nodes,omitempty"`
+	Flavor string `json:"flavor,omitempty"`
 }
 
 // flavor returns a phrase with the flavor in which all workers would start, or "".
 func (f *forecast) flavor() string {
-	if len(f.Placings) == 0 || f.Placings[0].Flavor == "" ||
-		slices.ContainsFunc(f.Placings, func(p explainv1.Placing) bool { return p.Flavor != f.Placings[0].Flavor }) {
+	if f.Flavor == "" {
 		return ""
 	}
-	return " of flavor " + f.Placings[0].Flavor
+	return " of flavor " + f.Flavor
 }
 
 // getForecast queries the scheduler or, after a login, Muster's server.
@@ -220,7 +220,7 @@ func getForecast(cmd *cobra.Command, a *apiclient.Scheduler, s *whatIfOptions) (
 	for _, p := range result.Placings {
 		nodes[p.Node] = true
 	}
-	return &forecast{*result, len(nodes)}, nil
+	return &forecast{*result, len(nodes), schedulerclient.FlavorOf(result.Placings)}, nil
 }
 
 // forecastFromServer submits a Job with the workers as a dry run, and returns the server's forecast.
@@ -245,7 +245,7 @@ func forecastFromServer(
 		return nil, fmt.Errorf("no estimate is available: %s", cmp.Or(result.Unknown, "the server has no forecast"))
 	}
 	result.Ahead = max(result.Place-1, 0)
-	return &forecast{result.Prediction, result.Nodes}, nil
+	return &forecast{result.Prediction, result.Nodes, result.Flavor}, nil
 }
 
 // lines formats a forecast: whether the workers would start now, and otherwise why they would wait.

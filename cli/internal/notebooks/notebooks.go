@@ -10,12 +10,15 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/notebook/notebookspec"
 	"muster.sh/muster/internal/pause"
 )
@@ -62,6 +65,9 @@ the same name exists, the new notebook uses it.`,
 				return err
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "notebook %s created\n", args[0])
+			if w.Profile != "" {
+				warnIfInvalid(cmd, conn, args[0])
+			}
 			return nil
 		},
 	}
@@ -103,6 +109,21 @@ func parseSources(w *notebookspec.Options, volumes, envFrom []string) error {
 		w.EnvFrom = append(w.EnvFrom, source)
 	}
 	return nil
+}
+
+// warnIfInvalid waits briefly for the first status of a notebook, because only the operator knows the profiles.
+func warnIfInvalid(cmd *cobra.Command, conn *apiclient.Cluster, name string) {
+	_ = wait.PollUntilContextTimeout(cmd.Context(), 100*time.Millisecond, 2*time.Second, false, func(ctx context.Context) (bool, error) {
+		nb, err := getNotebook(ctx, conn, name)
+		if err != nil {
+			return false, err
+		}
+		if jobview.Notebook.Of(nb).Cause == cause.InvalidSetting {
+			output.PrintNotes(cmd, nb.Status.Message)
+			return true, nil
+		}
+		return nb.Status.Phase != "" && nb.Status.Reason != string(jobview.Starting), nil
+	})
 }
 
 func newStartCommand(c *apiclient.Caller) *cobra.Command {

@@ -42,7 +42,7 @@ func (d directNotebooks) CreateNotebook(ctx context.Context, namespace, name str
 	if meta.IsNoMatchError(err) {
 		return errNoNotebooks
 	}
-	return err
+	return apiclient.NameTaken(err, "notebook", nb)
 }
 
 // StopNotebook implements operations.

@@ -1,6 +1,7 @@
 package services
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -51,6 +52,9 @@ func newPromoteCommand(c *apiclient.Caller) *cobra.Command {
 This also works if the new version was rolled back. With --step, only the current step ends, even if the
 rollout is paused or its check has no data.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if step && wait.enabled {
+				return errors.New("--wait waits for the whole rollout, so it cannot be combined with --step: omit one of them")
+			}
 			conn, ms, err := openService(cmd.Context(), c, args[0])
 			if err != nil {
 				return err
@@ -79,7 +83,6 @@ rollout is paused or its check has no data.`,
 	}
 	cmd.Flags().BoolVar(&step, "step", false, "end only the current canary step")
 	wait.add(cmd)
-	cmd.MarkFlagsMutuallyExclusive("step", "wait")
 	return cmd
 }
 

@@ -40,7 +40,7 @@ change while the VM is running.`,
 			if err := vms.Create(ctx, vm, o); meta.IsNoMatchError(err) {
 				return errNoVMs
 			} else if err != nil {
-				return err
+				return apiclient.NameTaken(err, "light VM", vm)
 			}
 			if fmt.Fprintf(out, "light VM %s created\n", vm.Name); !wait {
 				return nil

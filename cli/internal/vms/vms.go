@@ -58,7 +58,11 @@ func newStopCommand(c *apiclient.Caller) *cobra.Command {
 	}, c, vmVerb{
 		done: "stopping", until: isDown, reached: "is stopped",
 		do: func(ctx context.Context, vms operations, vm *v1alpha1.LightVM) (string, error) {
-			return "", vms.SetStopped(ctx, vm, true)
+			detail := ""
+			if vm.Status.Phase == v1alpha1.LightVMFailed {
+				detail = "It has failed and holds no resources. Its state stays Failed until you start it."
+			}
+			return detail, vms.SetStopped(ctx, vm, true)
 		},
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/pod/gpuclaim"
 	"muster.sh/muster/internal/pod/podclass"
 	"muster.sh/muster/internal/spark/sparkconf"
@@ -113,12 +114,12 @@ func (j *Job) LabeledPodSets() []PodSet {
 	return sets
 }
 
-// noteUnconvertedShare records a note if a job that Muster neither submitted nor runs requests a GPU share.
+// noteUnconvertedShare records the cause if a job that Muster neither submitted nor runs requests a GPU share.
 func (j *Job) noteUnconvertedShare() {
 	isForeign := j.Kind.External || j.Kind.IsBuiltIn()
-	if isForeign && slices.ContainsFunc(j.PodSets(), func(s PodSet) bool { return gpuclaim.IsUnconverted(&s.Template.Spec) }) {
-		j.note = joinSentences(j.note, "Its pods cannot start, because kubectl does not convert "+gpuclaim.MemoryPerGPU+
-			": delete the job, and create it with muster submit")
+	if isForeign && !j.Ended && slices.ContainsFunc(j.PodSets(), func(s PodSet) bool { return gpuclaim.IsUnconverted(&s.Template.Spec) }) {
+		j.Cause, j.Message = cause.InvalidSetting, "can't start: kubectl does not convert "+gpuclaim.MemoryPerGPU+
+			". Delete the job, and create it with muster submit"
 	}
 }
 

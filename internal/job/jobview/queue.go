@@ -31,7 +31,8 @@ func PodQueue(pod *corev1.Pod) string {
 	if kept := conditionOf(pod, v1alpha1.QueuePodCondition); kept != nil {
 		return kept.Message
 	}
-	if PodGroupName(pod) != "" || pod.Labels[sparkconf.LabelRole] == sparkconf.RoleExecutor {
+	isBoundByAnother := pod.Spec.NodeName != "" && pod.Spec.SchedulerName == corev1.DefaultSchedulerName // A new label changes no bill.
+	if isBoundByAnother || PodGroupName(pod) != "" || pod.Labels[sparkconf.LabelRole] == sparkconf.RoleExecutor {
 		return ""
 	}
 	return QueueOf(pod)

@@ -86,3 +86,6 @@ func (j *Job) CausePod(pods []corev1.Pod) (*corev1.Pod, error) {
 	}
 	return &pods[slices.IndexFunc(pods, func(p corev1.Pod) bool { return p.Name == failed.Name })], nil
 }
+
+// RunsSpark reports whether the pods of the kind are a Spark driver and its executors.
+func (k *Kind) RunsSpark() bool { return k.runsSpark }

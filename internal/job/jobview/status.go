@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
@@ -203,6 +204,9 @@ func (j *Job) whyQueued(seen *Observed) Finding {
 	}
 	if pod := first(seen.Pods, func(p *PodStatus) bool { return p.Phase == Terminating && p.Cause.IsEviction() }); pod != nil {
 		return Finding{pod.Cause, "waiting for the evicted pod " + pod.Name + " to terminate"}
+	}
+	if job, isJob := j.Object.(*batchv1.Job); isJob && job.Status.Failed > 0 && job.Status.Active == 0 && j.Message == "" {
+		return Finding{cause.Starting, "waiting to retry: a pod has failed or was deleted"}
 	}
 	return Finding{cause.Starting, cmp.Or(j.Message, j.slowStart(seen))}
 }

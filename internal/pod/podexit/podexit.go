@@ -27,6 +27,9 @@ const (
 	Lost
 )
 
+// Killed is the exit code after SIGKILL, which the log of the process cannot explain.
+const Killed = 128 + 9
+
 // kinds maps the reasons of the kubelet, containerd and Docker to kinds.
 var kinds = map[string]Kind{
 	"OOMKilled": OutOfMemory, "StartError": CannotStart, "ContainerCannotRun": CannotStart, "ContainerStatusUnknown": Lost, "Unknown": Lost,

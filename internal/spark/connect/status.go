@@ -92,7 +92,14 @@ func (s *Seen) state() (v1alpha1.SparkConnectState, string) {
 	case ready(s.Server):
 		return v1alpha1.SparkConnectStateReady, "Server pod is ready"
 	}
-	return v1alpha1.SparkConnectStateNotReady, cmp.Or(s.reason(), "server isn't ready")
+	return v1alpha1.SparkConnectStateNotReady, cmp.Or(s.reason(), s.whyNotReady())
+}
+
+func (s *Seen) whyNotReady() string {
+	if s.App.Status.ExecutionAttempts > 1 {
+		return "server is starting again after it ended; its events have the reason"
+	}
+	return "server isn't ready"
 }
 
 // reason returns the application's error message, with the field paths of a SparkConnect.

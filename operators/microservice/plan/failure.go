@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/pod/podexit"
 )
 
 const (
@@ -80,10 +81,10 @@ func (t *canary) failureOf(pod *corev1.Pod) string {
 }
 
 // failedSince reports whether a container has terminated during the current step. A step begins when all its pods are
-// ready.
+// ready. A restart of the node is not a fault of the version.
 func (t *canary) failedSince(container *corev1.ContainerStatus) bool {
 	end := container.LastTerminationState.Terminated
-	return t.trial.Since != nil && end != nil && !end.FinishedAt.Before(t.trial.Since)
+	return t.trial.Since != nil && end != nil && podexit.KindOf(end) != podexit.Lost && !end.FinishedAt.Before(t.trial.Since)
 }
 
 func condition(pod *corev1.Pod, kind corev1.PodConditionType) *corev1.PodCondition {

@@ -57,6 +57,12 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 		return exceededShare(step, pod, now)
 	case pod.DeletionTimestamp != nil:
 		step.Cycle().AwaitTermination()
+		if why := podloss.DescribeDisruption(pod); why != "" && nb.Status.Phase == v1alpha1.NotebookRunning {
+			s.LastRestart = &v1alpha1.NotebookRestart{
+				At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: string(cause.Evicted.FailedReason()), Message: "its pod was " + why,
+			}
+			step.Event = life.Warning("NotebookRestarted", "restarting, and the state of the kernels is lost: its pod was "+why)
+		}
 	case pod.Status.Phase == corev1.PodSucceeded:
 		return ended(step, pod)
 	case pod.Status.Phase == corev1.PodFailed:
@@ -152,12 +158,11 @@ func exceededShare(step Step, pod *corev1.Pod, now time.Time) Step {
 // reasonOf returns a line that explains why a pod failed.
 func reasonOf(pod *corev1.Pod) string {
 	state := terminated(pod)
-	const killed = 128 + 9 // the exit code after SIGKILL, which the server's log cannot explain
 	switch {
 	case podexit.KindOf(&state) == podexit.OutOfMemory && !podloss.Disrupted(pod):
 		return outOfMemory(pod)
-	case state.ExitCode == killed && pod.Status.Message == "":
-		return fmt.Sprintf("the server was killed (exit code %d)", killed)
+	case state.ExitCode == podexit.Killed && pod.Status.Message == "":
+		return fmt.Sprintf("the server was killed (exit code %d)", podexit.Killed)
 	}
 	return podexit.Why(pod, &state, "the server", logtail.In(notebookpod.ReadEnding(state.Message).Message))
 }

@@ -24,6 +24,7 @@ var exits = map[int32]struct{ meaning, fix string }{
 	report.ExitOutOfMemory:      {"it ran out of Java heap memory", "Raise spec.driver.memory"},
 	exitClassNotFound:           {"its class can't be loaded", "Correct spec.mainClass or spec.mainApplicationFile"},
 	report.ExitTimeout:          {"it ran longer than spark.driver.timeout", ""},
+	podexit.Killed:              {"it was killed with SIGKILL", ""},
 	126:                         {"its command can't be executed", "Check that spec.image has Spark"},
 	127:                         {"its command was not found", "Check that spec.image has Spark"},
 }
@@ -87,7 +88,7 @@ func (l *life) failure(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) s
 	}
 	known := exits[exit.ExitCode]
 	why, fix := logtail.In(exit.Message), known.fix
-	if why == "" {
+	if why == "" || exit.ExitCode == podexit.Killed {
 		why = known.meaning
 	}
 	if why = strings.TrimRight(why, "."); why != "" {

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/kubectl/pkg/util/podutils"
 
+	"muster.sh/muster/internal/dev/sparkdist"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/jobview/jobviewtest"
 	"muster.sh/muster/test/testcluster"
@@ -53,5 +54,37 @@ func (f *fixture) evictsAPodThatExitsWithZero(ctx context.Context, t *testing.T)
 	must(t, f.Client().CoreV1().Pods(testcluster.Namespace).Delete(ctx, first.Name, metav1.DeleteOptions{}))
 	if awaitOther(&next); next.Labels[batchv1.JobNameLabel] != "graceful" {
 		t.Errorf("pod %s started after the deletion of %s", next.Name, first.Name)
+	}
+}
+
+func (f *fixture) evictsAFinishedPod(ctx context.Context, t *testing.T) {
+	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(`{apiVersion: batch/v1, kind: Job, metadata: {name: finished}, spec: {template: {spec: {
+  restartPolicy: Never, terminationGracePeriodSeconds: 15, containers: [{name: main, image: %q, command: ["true"]}],
+  initContainers: [{name: slow, image: %[1]q, restartPolicy: Always, command: [sleep, "10000"]}]}}}}`, sparkdist.NotebookImage)))
+	var pod string
+	must(t, f.Pods.Await(ctx, "the work is done", func(pods []*corev1.Pod) bool {
+		return slices.ContainsFunc(pods, func(p *corev1.Pod) bool {
+			pod = p.Name
+			return p.Labels[batchv1.JobNameLabel] == "finished" && len(p.Status.ContainerStatuses) > 0 && p.Status.ContainerStatuses[0].State.Terminated != nil
+		})
+	}))
+	must(t, f.Client().PolicyV1().Evictions(testcluster.Namespace).Evict(ctx, &policyv1.Eviction{
+		ObjectMeta: metav1.ObjectMeta{Namespace: testcluster.Namespace, Name: pod},
+	}))
+	_, err := run(ctx, "", "wait", "-n", testcluster.Namespace, "job/finished")
+	must(t, err)
+	for _, p := range f.Pods.List(func(p *corev1.Pod) bool { return p.Labels[batchv1.JobNameLabel] == "finished" && p.Name != pod }) {
+		t.Errorf("pod %s has repeated the work", p.Name)
+	}
+}
+
+func (f *fixture) exceedsStorageAndExitsWithZero(ctx context.Context, t *testing.T) {
+	const job = `{apiVersion: batch/v1, kind: Job, metadata: %s, spec: {template: {spec: {restartPolicy: Never,
+  containers: [{name: main, image: %q, command: [sh, -c, %q], resources: {limits: {ephemeral-storage: 5Mi}}}]}}}}`
+	const fill = "trap 'exit 0' TERM; head -c 30000000 /dev/zero > /tmp/full; while true; do sleep 0.1; done"
+	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, "{name: filling}", sparkdist.NotebookImage, fill)))
+	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, "{name: after-filling, annotations: {muster.sh/after: filling}}", sparkdist.NotebookImage, "true")))
+	if _, err := run(ctx, "", "wait", "-n", testcluster.Namespace, "job/after-filling"); err == nil || !strings.Contains(err.Error(), "job/filling") {
+		t.Errorf("the dependent job has the result %v", err)
 	}
 }

@@ -101,6 +101,8 @@ func TestAllViewsAgreeOnEachMishap(t *testing.T) {
 	}
 	t.Run("a Job whose pod was evicted and deleted", func(t *testing.T) { f.evictsAndDeletes(ctx, t) })
 	t.Run("an evicted pod that exits with 0", func(t *testing.T) { f.evictsAPodThatExitsWithZero(ctx, t) })
+	t.Run("an eviction after the work is done", func(t *testing.T) { f.evictsAFinishedPod(ctx, t) })
+	t.Run("a storage limit and exit code 0", func(t *testing.T) { f.exceedsStorageAndExitsWithZero(ctx, t) })
 	t.Run("other Job failures", func(t *testing.T) { f.explainsJobs(ctx, t) })
 	t.Run("Livy", func(t *testing.T) { f.livyShowsTheCause(ctx, t) })
 }

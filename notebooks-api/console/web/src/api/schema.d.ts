@@ -4173,6 +4173,8 @@ export interface components {
             estimate?: components["schemas"]["StartPlan"];
             /** @description The pods that would be preempted so that the job can start, in words. */
             evicted?: string;
+            /** @description The flavor in which all pods would start, if there is one. */
+            flavor?: string;
             /**
              * Format: int64
              * @description The number of nodes on which the job would start.
