@@ -58,6 +58,9 @@ func TestSchedulerHasNoExcessPermissions(t *testing.T) {
 		}
 	}
 	for _, r := range chart.Rules("visibility") {
+		if slices.Equal(r.Resources, []string{"flavors"}) && slices.Equal(r.Verbs, []string{"get", "list"}) {
+			continue
+		}
 		if !slices.Equal(r.APIGroups, []string{visibility.GroupVersion.Group}) || has(r.Resources, "*") || has(r.Verbs, "*") {
 			t.Errorf("all users may %v", r)
 		}

@@ -14,7 +14,8 @@ import (
 )
 
 func TestTheEmbeddedChartRendersAsHelmDoes(t *testing.T) {
-	out, err := helmAs(t, "muster", "muster", `image={"repository":"muster.local/muster","tag":"local"}`, `node.enabled=true`)
+	out, err := helmAs(t, "muster", "muster", `image={"repository":"muster.local/muster","tag":"local"}`, `node.enabled=true`,
+		"--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy")
 	if err != nil {
 		t.Fatal(err)
 	}

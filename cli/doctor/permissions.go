@@ -120,7 +120,9 @@ func (e *examination) checkPermissions(
 	missing := len(denied)
 	denied = slices.Compact(denied) // A permission can be missing in several namespaces.
 	problem := fmt.Sprintf("%s lacks %d of its %d required permissions: it may not %s.", p.name(), missing, len(required), list(denied))
-	if missing == len(required) {
+	ofAllUsers := attributes("", chart.Rules("visibility"))
+	own := slices.DeleteFunc(slices.Clone(required), func(a authorizationv1.ResourceAttributes) bool { return slices.Contains(ofAllUsers, a) })
+	if missing >= len(own) {
 		problem = fmt.Sprintf("%s has none of its required permissions as service account %s.", p.name(), account)
 	}
 	return []Finding{{Level: Fault, Problem: problem, Fix: "Upgrade the release to this version's chart, which includes the RBAC roles."}}, nil

@@ -50,6 +50,7 @@ status:
   podGeneration: 2
   address: 10.0.0.7
   reservedAddress: 10.0.0.7
+  externalAddress: 192.0.2.7
   hostname: t1.default.svc
   node: n1
   startedAt: "2030-01-01T12:00:00Z"

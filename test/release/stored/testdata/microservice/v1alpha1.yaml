@@ -118,6 +118,8 @@ status:
   rollout:
     version: 4
     from: 3
+    phase: Failed
+    failureCode: PodsFailed
     step: 1
     weight: 25
     since: "2030-01-01T12:00:00Z"
