@@ -25,7 +25,7 @@ const completionTimeout = 5 * time.Second
 
 // completedKinds maps a top-level command to the kinds that the command and its subcommands accept as NAME.
 var completedKinds = map[string][]*jobview.Kind{
-	"status": jobview.All, "logs": jobview.All, "explain": jobview.All, "top": jobview.All,
+	"status": jobview.All, "logs": jobview.All, "explain": jobview.All, "top": jobview.All, "exec": jobview.All, "port-forward": jobview.All,
 	"kill": jobview.Jobs, "cancel": jobview.Jobs, "suspend": jobview.Jobs, "resume": jobview.Jobs,
 	"retry": jobview.Jobs, "wait": jobview.Jobs, "run": jobview.Schedules,
 	"ui":       {jobview.Spark, jobview.Submitted},

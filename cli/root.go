@@ -24,6 +24,7 @@ import (
 	"muster.sh/muster/cli/internal/notebooks"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/services"
+	"muster.sh/muster/cli/internal/session"
 	"muster.sh/muster/cli/internal/submit"
 	"muster.sh/muster/cli/internal/vms"
 	"muster.sh/muster/internal/input/subcommand"
@@ -32,7 +33,7 @@ import (
 
 // ExitStatus is an error that sets the exit status. The command has already printed its output, so the caller must
 // not print the error.
-type ExitStatus = diagnostics.ExitStatus
+type ExitStatus = output.ExitStatus
 
 // ErrUnknownResult indicates that a command has stopped waiting before it learned the result of a job.
 var ErrUnknownResult = submit.ErrUnknownResult
@@ -61,6 +62,7 @@ Name a workload as NAME, or as KIND/NAME if several kinds have that name, such a
 		jobs.NewKillCommand(c), jobs.NewCancelCommand(c), jobs.NewSuspendCommand(c), jobs.NewResumeCommand(c))
 	addGroup(root, "Inspect workloads",
 		jobs.NewListCommand(c), jobs.NewLogsCommand(c), jobs.NewUICommand(c), explain.NewCommand(c), explain.NewStatusCommand(c))
+	addGroup(root, "Work with running workloads", session.NewExecCommand(c), session.NewCopyCommand(c), session.NewForwardCommand(c))
 	addGroup(root, "Manage servers, images and alerts",
 		notebooks.NewCommand(c), services.NewCommand(c), vms.NewCommand(c),
 		images.NewCommand(c), images.NewRegistryCommand(c), alerts.NewCommand(c))

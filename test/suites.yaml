@@ -78,6 +78,13 @@ suites:
       test/scheduler/notice: [TestPyTorchExampleRepeatsNoStep, TestTensorFlowExampleRepeatsNoStep]
       test/scheduler/volcano: [TestPyTorchTrains]
 
+  - name: scripts
+    about: muster submit script, exec, cp and port-forward on real nodes, and with real PyTorch
+    covers: [internal/job/script, internal/tarfile, cli/internal/session, cli/internal/folder, cli/internal/submit, notebooks-api/terminal]
+    env: [MUSTER_TEST_PYTORCH=1]
+    tests:
+      test/jobs/script: [TestScriptsRun, TestTheProjectOfTheGuideTrains]
+
   - name: scheduler
     about: queues, notices, constraints and reboots, and the default scheduler for comparison
     covers: [scheduler, internal/audit, cmd/muster-scheduler]

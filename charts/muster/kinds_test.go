@@ -91,11 +91,11 @@ func TestThePolicyProtectsTheSubmitterOfEveryKind(t *testing.T) {
 	}
 }
 
-func TestTheChartPublishesAnotherSchedulerName(t *testing.T) {
-	for values, want := range map[string]bool{"{}": false, "schedulerName: batch": true} {
-		text, _ := yaml.Marshal(embedded(t, values, "scheduler-visibility"))
-		if strings.Contains(string(text), "schedulerName: batch") != want || strings.Contains(string(text), "kube-public") != want {
-			t.Errorf("%s: got %s", values, text)
+func TestTheChartPublishesTheSettingsOfTheCLI(t *testing.T) {
+	text, _ := yaml.Marshal(embedded(t, "schedulerName: batch", "scheduler-visibility"))
+	for _, want := range []string{"namespace: kube-public", "schedulerName: batch", "image: muster.local/muster:local"} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("got %s, want %s", text, want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// muster-notebook runs kernels and servers inside notebook pods. An init container copies it into the pod, so it works
+// muster-notebook runs kernels, notebook servers and scripts inside pods. An init container copies it into the pod, so it works
 // with any image.
 package main
 
@@ -14,13 +14,13 @@ import (
 func main() {
 	root := &cobra.Command{
 		Use:   "muster-notebook",
-		Short: "Run kernels and servers inside notebook pods",
+		Short: "Run kernels, notebook servers and scripts inside pods",
 		Long: `muster-notebook runs inside the pods that muster-api creates, and manages the notebook's kernel.
 An init container copies the binary from Muster's image into the notebook's container.`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	version.AddFlag(root)
-	root.AddCommand(newInstall(), newKernel(), newServer())
+	root.AddCommand(newInstall(), newKernel(), newServer(), newWorker(), newKeepAlive())
 	if err := root.Execute(); err != nil {
 		fmt.Fprintln(os.Stderr, "muster-notebook:", err)
 		os.Exit(1)

@@ -40,6 +40,7 @@ type API struct {
 	logStore       joblog.Store
 	checker        *manifest.Checker
 	schedulerName  string
+	musterImage    string
 	forecastLimits *limit.Limits
 	history        *History
 	templates      Templates
@@ -49,7 +50,9 @@ type API struct {
 type Options struct {
 	// SchedulerName is the scheduler for pods that do not specify one.
 	SchedulerName string
-	Templates     Templates
+	// MusterImage has the binary that runs the command of a script.
+	MusterImage string
+	Templates   Templates
 }
 
 // New returns an API.
@@ -61,7 +64,7 @@ func New(index *Index, clients Clients, access *auth.Access, source joblog.Node,
 	return &API{
 		index: index, objects: clients.Objects, cluster: clients.Cluster, scheduler: clients.Scheduler,
 		access: access, logs: source, checker: checker, schedulerName: o.SchedulerName, templates: o.Templates,
-		forecastLimits: limit.New(2, 4),
+		forecastLimits: limit.New(2, 4), musterImage: o.MusterImage,
 	}, nil
 }
 

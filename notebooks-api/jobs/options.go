@@ -5,12 +5,11 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/request"
 	"muster.sh/muster/notebooks-api/problem"
 )
 
@@ -43,45 +42,10 @@ func (w *SubmitOptions) apply(kind *jobview.Kind, o *unstructured.Unstructured) 
 	if kind != jobview.BatchJob {
 		return problem.New(http.StatusBadRequest, "a "+kind.API+" cannot be an array", "Send a Job, or submit each job separately.")
 	}
-	return w.makeArray(o)
-}
-
-// defaultArrayParallelism limits the concurrent pods of an array that does not set parallelism. Each waiting pod adds
-// load to the cluster.
-const defaultArrayParallelism = 1000
-
-// makeArray turns a Job into an indexed array.
-func (w *SubmitOptions) makeArray(o *unstructured.Unstructured) error {
-	spec, _, err := unstructured.NestedMap(o.Object, "spec")
-	if err != nil || spec == nil {
-		return noSpec("spec")
+	if err := request.MakeArray(o, w.Array, w.Together); err != nil {
+		return problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest. /docs has an example.")
 	}
-	size, members := int64(w.Array), int64(1)
-	spec["completions"], spec["completionMode"] = size, "Indexed"
-	if w.Together {
-		spec["parallelism"], members = size, size
-	} else if _, set := spec["parallelism"]; !set {
-		spec["parallelism"] = min(size, defaultArrayParallelism)
-	}
-	policy, _, _ := unstructured.NestedString(spec, "template", "spec", "restartPolicy")
-	if _, set := spec["backoffLimitPerIndex"]; !set && !w.Together && policy == "Never" {
-		// A failed index should not terminate the other indexes.
-		const defaultLimit = int64(6) // the default backoffLimit of a Job
-		spec["backoffLimitPerIndex"] = defaultLimit
-		if limit, set := spec["backoffLimit"]; set {
-			spec["backoffLimitPerIndex"] = limit
-			delete(spec, "backoffLimit")
-		}
-	}
-	if err := unstructured.SetNestedField(spec, strconv.FormatInt(members, 10), "template", "metadata", "annotations",
-		v1alpha1.GangMembersAnnotation); err != nil {
-		return problem.New(http.StatusBadRequest, err.Error(), "Correct the manifest.")
-	}
-	return unstructured.SetNestedMap(o.Object, spec, "spec")
-}
-
-func noSpec(path string) error {
-	return problem.New(http.StatusBadRequest, "the manifest has no "+path, "See the example in /docs.")
+	return nil
 }
 
 // checkAnnotations returns a problem if an annotation has an invalid value.

@@ -16,7 +16,7 @@ import (
 // prepareWith returns the submission for a manifest and options.
 func (a *API) prepareWith(t *testing.T, text string, w SubmitOptions) (*submission, error) {
 	t.Helper()
-	return a.prepare(auth.With(t.Context(), &auth.Caller{Name: "system:serviceaccount:team:airflow"}), &SubmitRequest{RawBody: []byte(text), SubmitOptions: w})
+	return a.prepare(auth.With(t.Context(), &auth.Caller{Name: "system:serviceaccount:team:airflow"}), &SubmitRequest{SubmitParameters{SubmitOptions: w}, []byte(text)})
 }
 
 func field(o *unstructured.Unstructured, path ...string) any {

@@ -17,7 +17,7 @@ import (
 // Submit creates a job from a manifest. If the caller has already submitted a job with the same idempotency key, it
 // returns that job.
 func (a *API) Submit(ctx context.Context, manifest []byte, key string) (*Job, error) {
-	resp, err := a.submitJob(ctx, &SubmitRequest{Key: key, RawBody: manifest})
+	resp, err := a.submitJob(ctx, &SubmitRequest{SubmitParameters: SubmitParameters{Key: key}, RawBody: manifest})
 	if err != nil {
 		return nil, err
 	}

@@ -52,6 +52,7 @@ func (a *API) Register(api huma.API) {
 	huma.Register(api, submit, a.submitJob)
 	describeBody(api, submit.Path)
 	a.registerServers(api)
+	a.registerScripts(api)
 	huma.Register(api, operation("list-jobs", http.MethodGet, path, "List, search and sort jobs", 400, 403), a.listJobs)
 	huma.Register(api, operation("count-jobs", http.MethodGet, "/v1/job-counts", "Count jobs by state and reason", 400, 403), a.countJobs)
 	huma.Register(api, operation("clone-job", http.MethodGet, pathJob+"/clone", "Get a copy of a job's manifest to edit and submit", 404, 409),
@@ -120,13 +121,18 @@ func describeBody(api huma.API, path string) {
 	}
 }
 
-// SubmitRequest is a request to submit a job.
-type SubmitRequest struct {
+// SubmitParameters are the parameters of a request that submits a job.
+type SubmitParameters struct {
 	Key       string `header:"Idempotency-Key" maxLength:"255" pattern:"^[!-~]*$" doc:"A unique value for each job, such as a UUID. Repeating a request with the same key does not create another job."`
 	Namespace string `query:"namespace" doc:"The job's namespace, if the manifest does not specify one. Defaults to your default namespace."`
 	DryRun    string `query:"dryRun" enum:"All" doc:"Validate the job and forecast its start without creating it."`
 	InPlaceOf string `query:"inPlaceOf" maxLength:"64" doc:"The ID of a waiting job. The forecast assumes that the submitted job replaces that job. Requires dryRun."`
 	SubmitOptions
+}
+
+// SubmitRequest is a request to submit a manifest.
+type SubmitRequest struct {
+	SubmitParameters
 	RawBody []byte
 }
 

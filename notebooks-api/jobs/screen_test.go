@@ -26,7 +26,7 @@ func TestALargeManifestIsAuthorizedBeforeItIsParsed(t *testing.T) {
 	a := &API{access: auth.NewAccess(cluster)}
 	body := []byte("a: &a " + strings.Repeat("x", 100_000) + "\nb: [" + strings.Repeat("*a,", 10_000) + "]")
 	for namespace, want := range map[string]int{"other": http.StatusForbidden, "own": http.StatusRequestEntityTooLarge, "": http.StatusRequestEntityTooLarge} {
-		_, err := a.submitJob(auth.With(t.Context(), &auth.Caller{Name: "ann"}), &SubmitRequest{Namespace: namespace, RawBody: body})
+		_, err := a.submitJob(auth.With(t.Context(), &auth.Caller{Name: "ann"}), &SubmitRequest{SubmitParameters{Namespace: namespace}, body})
 		if p := (*problem.Problem)(nil); !errors.As(err, &p) || p.Status != want {
 			t.Errorf("namespace %q: got %v, want status %d", namespace, err, want)
 		}

@@ -42,7 +42,7 @@ const plain = `{apiVersion: batch/v1, kind: Job, spec: {parallelism: 3, template
 func (a *API) send(t *testing.T, text, key string) (*unstructured.Unstructured, error) {
 	t.Helper()
 	ctx := auth.With(t.Context(), &auth.Caller{Name: "system:serviceaccount:team:airflow"})
-	s, err := a.prepare(ctx, &SubmitRequest{RawBody: []byte(text), Key: key})
+	s, err := a.prepare(ctx, &SubmitRequest{SubmitParameters{Key: key}, []byte(text)})
 	if err != nil {
 		return nil, err
 	}

@@ -128,7 +128,7 @@ func (p *platform) setupJobs(config *rest.Config) error {
 		return err
 	}
 	p.jobs, err = jobs.New(index, p.callerClients, p.access, joblog.Cluster{Cluster: p.callerClients.Cluster},
-		jobs.Options{SchedulerName: p.SchedulerName, Templates: jobs.Templates(p.Templates)})
+		jobs.Options{SchedulerName: p.SchedulerName, MusterImage: p.Kernels.Image, Templates: jobs.Templates(p.Templates)})
 	if err != nil {
 		return err
 	}

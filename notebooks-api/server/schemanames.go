@@ -30,6 +30,9 @@ var schemaNames = map[string]string{
 
 	"auth.Me": "CurrentUser",
 
+	"script.Built":  "ScriptManifest",
+	"script.Script": "ScriptJob",
+
 	"jobs.Forecast": "StartForecast",
 	"jobs.Indexes":  "JobIndexes",
 	"jobs.Phase":    "JobPhase",

@@ -1,5 +1,6 @@
 // Package terminal connects a browser to a shell in a pod of a workload, over a WebSocket. The shell is started with
 // the caller's own permission for pods/exec. The start and the end of each session are audited, but never its content.
+// The package also relays the CLI's commands and forwarded ports to the Kubernetes API, with the same audit.
 //
 // Binary messages carry the terminal's input and output. Text messages are JSON: the client sends a [control], and the
 // server sends a [notice] when the shell starts and when the session ends.
@@ -98,6 +99,7 @@ type Request struct {
 
 // Register adds the routes.
 func (a *API) Register(api huma.API) {
+	a.registerRelays(api)
 	for _, c := range collections {
 		op, path := server.Tagged(c.noun+"s"), "/v1/"+c.noun+"s/{id}/terminal"
 		open := server.LongRunning(op("open-"+c.noun+"-terminal", http.MethodGet, path, "Open a shell in a pod of a "+c.noun, 403, 404, 409))

@@ -32,7 +32,8 @@ func hasEvictedSuccess(ctx context.Context, live client.Reader, job *jobview.Job
 		return false, err
 	}
 	var events corev1.EventList
-	err = live.List(ctx, &events, client.InNamespace(job.Object.GetNamespace()), client.MatchingFields{"reason": "Evicted", "source": "kubelet"})
+	err = live.List(ctx, &events, client.InNamespace(job.Object.GetNamespace()),
+		client.MatchingFields{"reason": "Evicted", "source": "kubelet"})
 	return slices.ContainsFunc(events.Items, func(e corev1.Event) bool {
 		return slices.ContainsFunc(pods, func(p corev1.Pod) bool { return p.UID == e.InvolvedObject.UID })
 	}), err

@@ -91,3 +91,17 @@ func JupyterServices(t *testing.T) string {
 	})
 	return dir
 }
+
+// LibrariesPath is where pods mount a directory with their framework.
+const LibrariesPath = "/opt/libraries"
+
+// PyTorch returns a directory with Python and the CPU build of PyTorch, which work at LibrariesPath. It installs them on first use.
+func PyTorch(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(testinstall.PythonFolder(t), "pytorch-cpu-2.13.0")
+	testinstall.Once(t, dir, [][]string{{
+		"micromamba", "create", "-qy", "-p", dir, "--relocate-prefix", LibrariesPath, "--no-pyc", "--override-channels", "-c", "conda-forge",
+		"python=3.11.17", "pytorch=2.13.0=cpu_generic*", "numpy=2.4.6",
+	}})
+	return dir
+}

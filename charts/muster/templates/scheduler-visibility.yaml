@@ -1,7 +1,6 @@
 {{- include "muster.defaults" . -}}
 {{- if dig "enabled" false (.Values.visibility | default dict) }}
 {{- $bound := dig "queues" "bindNamespaces" false (.Values.config | default dict) }}
-{{- if or $bound (ne .Values.schedulerName "muster") }}
 # The CLI reads these settings. Only one release in a cluster can serve the visibility API, so releases do not conflict.
 apiVersion: v1
 kind: ConfigMap
@@ -12,9 +11,9 @@ metadata:
 data:
   schedulerName: {{ quote .Values.schedulerName }}
   bindNamespaces: {{ quote $bound }}
+  image: "{{ include "muster.ownImage" . }}"
 {{ include "muster.letAllRead" (list "muster-scheduler" (include "muster.visibilityLabels" .)) }}
 ---
-{{- end }}
 # The scheduler's replicas identify each other by this name, which is also the name of their Lease.
 apiVersion: v1
 kind: Service

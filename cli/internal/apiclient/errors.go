@@ -19,6 +19,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/internal/fault"
 )
 
 // problemType is the media type of problem details (RFC 9457).
@@ -60,6 +61,14 @@ func (r *Error) Error() string {
 func NameTaken(err error, noun string, o metav1.Object) error {
 	if apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("%s %s already exists in namespace %s. Choose another name", noun, o.GetName(), o.GetNamespace())
+	}
+	return err
+}
+
+// withField converts a response about an invalid field of the request's body to a *fault.Error.
+func withField(err error) error {
+	if refused, ok := errors.AsType[*Error](err); ok && len(refused.Wrong) > 0 {
+		return fault.Invalid(strings.TrimPrefix(refused.Wrong[0].Location, "body."), refused.Wrong[0].Message)
 	}
 	return err
 }

@@ -2,15 +2,12 @@ package apiclient
 
 import (
 	"context"
-	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/internal/fault"
 	"muster.sh/muster/internal/metrics/alertspec"
 	"muster.sh/muster/internal/metrics/metricsapi"
 )
@@ -57,11 +54,8 @@ func (s AlertRules) Delete(ctx context.Context, rule *v1alpha1.AlertRule) error 
 
 // reread reads a changed rule, or converts the error of the change.
 func (s AlertRules) reread(ctx context.Context, rule *v1alpha1.AlertRule, err error) error {
-	if apiErr := (*Error)(nil); errors.As(err, &apiErr) && len(apiErr.Wrong) > 0 {
-		return fault.Invalid(strings.TrimPrefix(apiErr.Wrong[0].Location, "body."), apiErr.Wrong[0].Message)
-	}
 	if err != nil {
-		return err
+		return withField(err)
 	}
 	key := client.ObjectKeyFromObject(rule)
 	*rule = v1alpha1.AlertRule{}

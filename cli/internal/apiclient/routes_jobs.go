@@ -12,10 +12,12 @@ import (
 	"github.com/google/uuid"
 	batchv1 "k8s.io/api/batch/v1"
 	"k8s.io/apimachinery/pkg/types"
+	kubejson "sigs.k8s.io/json"
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/job/request"
+	"muster.sh/muster/internal/job/script"
 )
 
 const jobsPath = "/v1/jobs"
@@ -49,8 +51,12 @@ func (s *Server) Submit(ctx context.Context, r *request.Submission) (created Cre
 }
 
 // Rerun creates a job from a schedule with the action run, or from a finished job with the action retry.
-func (s *Server) Rerun(ctx context.Context, source *jobview.Job, action string) (created Created, err error) {
-	err = s.do(ctx, call{Method: http.MethodPost, Path: string(WorkloadOf(source)) + ":" + action, Header: once()}, &created)
+func (s *Server) Rerun(ctx context.Context, source *jobview.Job, action string, failedOnly bool) (created Created, err error) {
+	q := call{Method: http.MethodPost, Path: string(WorkloadOf(source)) + ":" + action, Header: once()}
+	if failedOnly {
+		q.Query = url.Values{"failedOnly": {"true"}}
+	}
+	err = s.do(ctx, q, &created)
 	return created, err
 }
 
@@ -73,6 +79,31 @@ func (s *Server) Upload(ctx context.Context, namespace, name string, content io.
 	var uploaded struct{ URL string }
 	err = json.NewDecoder(io.LimitReader(resp.Body, maxResponseBytes)).Decode(&uploaded)
 	return uploaded.URL, err
+}
+
+// Uploads lists the uploaded files of a namespace, and the size limit of a file.
+type Uploads struct {
+	Items []struct {
+		SHA256, URL string
+		Expires     time.Time
+	}
+	MaxSize int64
+}
+
+// Uploads returns the uploaded files of a namespace.
+func (s *Server) Uploads(ctx context.Context, namespace string) (*Uploads, error) {
+	list := &Uploads{}
+	return list, s.do(ctx, call{Path: "/v1/artifacts", Query: url.Values{"namespace": {namespace}}}, list)
+}
+
+// BuildScript returns the manifest of a script. An invalid field is a *fault.Error.
+func (s *Server) BuildScript(ctx context.Context, o *script.Script) (*script.Built, error) {
+	var text json.RawMessage
+	if err := s.act(ctx, "/v1/scripts", "build", o, &text); err != nil {
+		return nil, withField(err)
+	}
+	built := &script.Built{}
+	return built, kubejson.UnmarshalCaseSensitivePreserveInts(text, built)
 }
 
 // Forecast is the server's estimate for a job that does not exist yet.

@@ -143,14 +143,19 @@ func (a *Scheduler) FindGang(cmd *cobra.Command, text string) (*explainv1.Gang, 
 	if err != nil {
 		return nil, err
 	}
+	return a.GangOf(cmd.Context(), namespace, text)
+}
+
+// GangOf is like FindGang, for a given namespace.
+func (a *Scheduler) GangOf(ctx context.Context, namespace, text string) (*explainv1.Gang, error) {
 	for _, n := range schedulerclient.Candidates(text) {
-		g, err := a.gangNamed(cmd.Context(), namespace, n)
+		g, err := a.gangNamed(ctx, namespace, n)
 		var problem *explainv1.Problem
 		switch {
 		case !errors.As(err, &problem):
 			return g, err
 		case len(problem.Choices) > 0:
-			return nil, a.errSeveral(cmd.Context(), namespace, text, problem.Choices)
+			return nil, a.errSeveral(ctx, namespace, text, problem.Choices)
 		case problem.Status != http.StatusNotFound:
 			return nil, err
 		}

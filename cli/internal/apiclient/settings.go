@@ -12,10 +12,12 @@ import (
 	config "muster.sh/muster/api/config/v1alpha1"
 )
 
-// SchedulerSettings are the settings of the scheduler that the chart publishes if they differ from the defaults.
+// SchedulerSettings are the settings of the scheduler that the chart publishes.
 type SchedulerSettings struct {
 	Name            string
 	BindsNamespaces bool
+	// Image is Muster's own image, or "" if it is unknown.
+	Image string
 }
 
 // SchedulerSettings returns the published settings, or the defaults. It reads them once.
@@ -30,7 +32,7 @@ func (c *Cluster) SchedulerSettings(ctx context.Context) (SchedulerSettings, err
 	}
 	s := SchedulerSettings{
 		Name:            cmp.Or(published.Data["schedulerName"], config.NewSchedulerConfiguration().SchedulerName),
-		BindsNamespaces: published.Data["bindNamespaces"] == "true",
+		BindsNamespaces: published.Data["bindNamespaces"] == "true", Image: published.Data["image"],
 	}
 	c.settings.Store(&s)
 	return s, nil

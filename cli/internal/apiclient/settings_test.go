@@ -14,7 +14,7 @@ func TestThePublishedSettingsReplaceTheDefaults(t *testing.T) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-public", Name: "muster-scheduler"},
 		Data:       map[string]string{"schedulerName": "batch", "bindNamespaces": "true"},
 	}
-	for want, objects := range map[SchedulerSettings][]client.Object{{"muster", false}: nil, {"batch", true}: {published}} {
+	for want, objects := range map[SchedulerSettings][]client.Object{{"muster", false, ""}: nil, {"batch", true, ""}: {published}} {
 		conn := &Cluster{WithWatch: fake.NewClientBuilder().WithObjects(objects...).Build()}
 		if got, err := conn.SchedulerSettings(t.Context()); got != want || err != nil {
 			t.Errorf("got %v and the error %v, want %v", got, err, want)

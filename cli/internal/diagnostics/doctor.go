@@ -23,13 +23,6 @@ import (
 // exitFaults is the exit status if the cluster has faults. A failed command exits with 1.
 const exitFaults = 2
 
-// ExitStatus is an error that sets the exit status. The command has already printed its output, so the caller must not
-// print the error.
-type ExitStatus int
-
-// Error implements error.
-func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
-
 // NewDoctorCommand returns the command "muster doctor".
 func NewDoctorCommand(c *apiclient.Caller) *cobra.Command {
 	a, format, preflight := &apiclient.Scheduler{Caller: c}, "", false
@@ -55,7 +48,7 @@ The exit status is 2 if there is a fault, and 0 if there are only warnings.`,
 				_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(formatReport(output.TerminalOf(cmd.OutOrStdout()), r), "\n"))
 			}
 			if err == nil && r.Count(doctor.Fault) > 0 {
-				err = ExitStatus(exitFaults)
+				err = output.ExitStatus(exitFaults)
 			}
 			return err
 		},

@@ -113,6 +113,10 @@ func describeJob(j *workload.Job, f *output.Details, s *jobview.Status) {
 	f.Add("After", j.Object.GetAnnotations()[v1alpha1.AfterAnnotation])
 	f.Add("Cause", causeText(s))
 	f.Add("Progress", j.Progress)
+	if x := j.Indexes; x != nil && x.Total > 1 {
+		f.Add("Indexes", strings.TrimSuffix(fmt.Sprintf("%d succeeded, %d running, %d waiting, %d failed: %.200s",
+			x.Succeeded, x.Running, x.Waiting(), x.Failed, x.FailedOnes), ": "))
+	}
 	var requests, lent []string
 	for _, name := range slices.Sorted(maps.Keys(s.Requests)) {
 		switch amount := s.Requests[name]; {

@@ -85,6 +85,13 @@ deleted pods and jobs. To select an earlier job with the same name, pass its ID 
 	return cmd
 }
 
+// FollowLog prints the log of a workload's main pod, or of all its pods, until the workload ends.
+func FollowLog(ctx context.Context, c *apiclient.Caller, named string, all bool, out, notes io.Writer) error {
+	p := &logPrinter{query: &joblog.Query{Follow: true, All: all}, out: out, notes: notes}
+	defer p.endLine()
+	return printLog(ctx, c, named, p)
+}
+
 // parseTime parses the value of a flag that is a duration or an RFC 3339 timestamp.
 func parseTime(flag, text string) (time.Time, error) {
 	if text == "" {

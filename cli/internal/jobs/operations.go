@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
 )
 
@@ -27,6 +28,15 @@ func operationsFor(conn *apiclient.Cluster) operations {
 		return conn.Server
 	}
 	return directJobs{conn}
+}
+
+// CancelUnfinished cancels a job unless it has finished.
+func CancelUnfinished(ctx context.Context, conn *apiclient.Cluster, named string) error {
+	j, err := workload.FindJob(ctx, conn, named)
+	if err != nil || j.IsFinished() {
+		return err
+	}
+	return operationsFor(conn).CancelJob(ctx, &j.Job)
 }
 
 // directJobs implements operations with the Kubernetes API.

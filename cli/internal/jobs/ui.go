@@ -1,28 +1,21 @@
 package jobs
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
-	"net/url"
 	"path"
 	"strings"
 
 	sparkv1beta2 "github.com/kubeflow/spark-operator/v2/api/v1beta2"
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/portforward"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/session"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/pod/podport"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
 
@@ -66,53 +59,15 @@ func showUI(cmd *cobra.Command, c *apiclient.Caller, name string, port uint16) e
 	if err != nil {
 		return err
 	}
-	f := forwarding{
-		config: config, to: podport.URL(conn.Kube.CoreV1().RESTClient(), driver), local: port, remote: remotePort, errOut: cmd.ErrOrStderr(),
-	}
-	ctx, end := context.WithCancelCause(cmd.Context())
-	defer end(nil)
-	go func() {
-		if awaitEnd(ctx, conn, driver) == nil {
-			end(errEnded)
-		}
-	}()
-	err = f.run(ctx, func(at string) {
-		fmt.Fprintf(cmd.OutOrStdout(), "%s is at %s until this command ends\n", j.Name(), at)
+	t := &session.Target{Cluster: conn, Config: config, Pod: driver}
+	err = t.Forward(cmd.Context(), []string{fmt.Sprintf("%d:%d", port, remotePort)}, cmd.ErrOrStderr(), func(local, _ uint16) {
+		fmt.Fprintf(cmd.OutOrStdout(), "%s is at http://127.0.0.1:%d until this command ends\n", j.Name(), local)
 	})
-	switch {
-	case errors.Is(context.Cause(ctx), errEnded):
+	if errors.Is(err, session.ErrEnded) {
 		fmt.Fprintf(cmd.OutOrStdout(), "the driver of %s has ended\n", j.Name())
-	case err != nil:
-		return fmt.Errorf("forward a port to pod %s: %w", driver.Name, err)
+		return nil
 	}
-	return nil
-}
-
-var errEnded = errors.New("the driver has ended")
-
-// awaitEnd waits until a pod has terminated or is deleted. This is needed because the kubelet keeps forwarding to a
-// terminated pod. It returns an error if the user may not watch pods or the context ends.
-func awaitEnd(ctx context.Context, c *apiclient.Cluster, pod *corev1.Pod) error {
-	pods := c.Kube.CoreV1().Pods(pod.Namespace)
-	for {
-		now, err := pods.Get(ctx, pod.Name, metav1.GetOptions{})
-		switch {
-		case apierrors.IsNotFound(err):
-			return nil
-		case err != nil:
-			return err
-		case now.UID != pod.UID, now.Status.Phase == corev1.PodSucceeded, now.Status.Phase == corev1.PodFailed:
-			return nil
-		}
-		changes, err := pods.Watch(ctx, metav1.ListOptions{
-			FieldSelector: fields.OneTermEqualSelector("metadata.name", pod.Name).String(), ResourceVersion: now.ResourceVersion,
-		})
-		if err != nil {
-			return err
-		}
-		<-changes.ResultChan() // Check again after a change or when the watch ends.
-		changes.Stop()
-	}
+	return err
 }
 
 // uiTarget returns the pod and port that serve a job's web UI.
@@ -147,42 +102,4 @@ func historyURL(j *workload.Job) string {
 		return ""
 	}
 	return app.Status.DriverInfo.WebUIAddress
-}
-
-// forwarding forwards a port of 127.0.0.1 to a port of a pod.
-type forwarding struct {
-	config *rest.Config
-	to     *url.URL // The URL of the pod's portforward subresource.
-	// local is the local port, or 0 for a free port.
-	local  uint16
-	remote int32
-	errOut io.Writer
-}
-
-// run forwards until the pod terminates or the context ends, which is not an error. It calls onReady with the local URL
-// once it is listening.
-func (f *forwarding) run(ctx context.Context, onReady func(at string)) error {
-	dialer, err := podport.NewDialer(f.config, f.to)
-	if err != nil {
-		return err
-	}
-	ready := make(chan struct{})
-	forwarder, err := portforward.NewOnAddressesForStreamingWithContext(ctx, dialer, []string{"127.0.0.1"},
-		[]string{fmt.Sprintf("%d:%d", f.local, f.remote)}, ready, io.Discard, f.errOut)
-	if err != nil {
-		return err
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- forwarder.ForwardPorts() }()
-	select {
-	case err := <-ended:
-		return err
-	case <-ready:
-	}
-	ports, err := forwarder.GetPorts()
-	if err != nil {
-		return err
-	}
-	onReady(fmt.Sprintf("http://127.0.0.1:%d", ports[0].Local))
-	return <-ended
 }

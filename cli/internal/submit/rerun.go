@@ -18,7 +18,7 @@ import (
 
 // NewRunCommand returns the command "muster run".
 func NewRunCommand(c *apiclient.Caller) *cobra.Command {
-	return rerun{verb: "run", find: workload.FindSchedule, build: buildRun}.command(c, &cobra.Command{
+	return (&rerun{verb: "run", find: workload.FindSchedule, build: buildRun}).command(c, &cobra.Command{
 		Use: "run SCHEDULE...", Short: "Start a run of a schedule now",
 		Long: `Start a run of each schedule now, even if the schedule is suspended. The run waits for its dependencies,
 so name a schedule before the schedules that depend on it.`,
@@ -28,27 +28,32 @@ so name a schedule before the schedules that depend on it.`,
 
 // NewRetryCommand returns the command "muster retry".
 func NewRetryCommand(c *apiclient.Caller) *cobra.Command {
-	return rerun{verb: "retry", find: findRetried, build: buildRetry}.command(c, &cobra.Command{
+	r := &rerun{verb: "retry", find: findRetried}
+	r.build = r.buildRetry
+	cmd := r.command(c, &cobra.Command{
 		Use: "retry NAME...", Short: "Run finished jobs again",
 		Long: `Run each finished job again as a new job. The name of a schedule selects its latest run. The retry of a run
 uses the current template of its schedule.
 
 A retry keeps its dependencies. If a dependency has failed, the retry waits for the retry of that dependency.
 Name a job before the jobs that depend on it.`,
-		Example: "  muster retry pi\n  muster retry etl report --wait",
+		Example: "  muster retry pi\n  muster retry etl report --wait\n  muster retry sweep --failed-only",
 	})
+	cmd.Flags().BoolVar(&r.failedOnly, "failed-only", false, "for an array job, repeat only the indexes that have not succeeded")
+	return cmd
 }
 
 // rerun is a command that creates jobs from existing jobs or schedules.
 type rerun struct {
 	// verb is the action in the HTTP API.
-	verb string
-	find func(context.Context, *apiclient.Cluster, string) (*workload.Job, error)
+	verb       string
+	failedOnly bool
+	find       func(context.Context, *apiclient.Cluster, string) (*workload.Job, error)
 	// build returns the job to create with the Kubernetes API.
 	build func(context.Context, *apiclient.Cluster, *workload.Job) (*unstructured.Unstructured, error)
 }
 
-func (r rerun) command(c *apiclient.Caller, cmd *cobra.Command) *cobra.Command {
+func (r *rerun) command(c *apiclient.Caller, cmd *cobra.Command) *cobra.Command {
 	wait := cmd.Flags().Bool("wait", false, "wait until the new jobs finish, and fail if a job fails")
 	cmd.Args = cobra.MinimumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
@@ -81,7 +86,7 @@ func (r rerun) command(c *apiclient.Caller, cmd *cobra.Command) *cobra.Command {
 }
 
 // create creates the new job. The result has at least the kind, the namespace, the name and the ID.
-func (r rerun) create(ctx context.Context, conn *apiclient.Cluster, source *workload.Job) (*unstructured.Unstructured, error) {
+func (r *rerun) create(ctx context.Context, conn *apiclient.Cluster, source *workload.Job) (*unstructured.Unstructured, error) {
 	if conn.Server == nil {
 		o, err := r.build(ctx, conn, source)
 		if err != nil {
@@ -93,7 +98,7 @@ func (r rerun) create(ctx context.Context, conn *apiclient.Cluster, source *work
 		}
 		return o, objects.Create(ctx, kindOf(o), o, false)
 	}
-	created, err := conn.Server.Rerun(ctx, &source.Job, r.verb)
+	created, err := conn.Server.Rerun(ctx, &source.Job, r.verb, r.failedOnly)
 	if err != nil {
 		return nil, err
 	}
@@ -155,11 +160,14 @@ func latestRunToRetry(ctx context.Context, conn *apiclient.Cluster, schedule *wo
 	return &workload.Job{Job: *run}, nil
 }
 
-func buildRetry(ctx context.Context, conn *apiclient.Cluster, job *workload.Job) (*unstructured.Unstructured, error) {
+func (r *rerun) buildRetry(ctx context.Context, conn *apiclient.Cluster, job *workload.Job) (*unstructured.Unstructured, error) {
 	objects := workload.Objects{Cluster: conn}
 	stored, err := objects.Get(ctx, job.Kind, job.Object.GetNamespace(), job.Object.GetName())
 	if err != nil {
 		return nil, err
+	}
+	if r.failedOnly {
+		return request.RetryFailed(job.Kind, stored)
 	}
 	return request.Retry(ctx, objects, job.Kind, stored)
 }

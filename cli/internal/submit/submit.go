@@ -46,7 +46,7 @@ By default, all pods of a Job start together. To require fewer, set the annotati
 		RunE:                       func(cmd *cobra.Command, _ []string) error { return s.submitFiles(cmd) },
 	}
 	s.addFlags(cmd)
-	cmd.AddCommand(newSparkCommand(c), newTFCommand(c))
+	cmd.AddCommand(newSparkCommand(c), newTFCommand(c), newScriptCommand(c))
 	return cmd
 }
 
@@ -75,6 +75,11 @@ type submission struct {
 func (s *submission) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVarP(&s.files, "filename", "f", nil, "file, directory or URL with manifests, or - for standard input (repeatable)")
 	cmd.Flags().BoolVarP(&s.recursive, "recursive", "R", false, "read the directories in -f recursively")
+	s.addJobFlags(cmd)
+}
+
+// addJobFlags adds the flags that do not concern files.
+func (s *submission) addJobFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&s.wait, "wait", false, "wait until the job finishes, and fail if the job fails")
 	cmd.Flags().BoolVar(&s.dryRun, "dry-run", false, "print the manifests without submitting them")
 	s.options.addFlags(cmd)

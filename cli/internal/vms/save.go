@@ -29,6 +29,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pause"
+	"muster.sh/muster/internal/pod/podexec"
 	"muster.sh/muster/internal/vm/disklayer"
 	"muster.sh/muster/internal/vm/vmpod"
 )
@@ -268,4 +269,13 @@ func (s *savedVM) push(base v1.Image, layer string, to name.Tag, options []remot
 		return v1.Hash{}, fmt.Errorf("push %s: %w", to, err)
 	}
 	return image.Digest()
+}
+
+// podExecutor returns an executor that runs a command in a pod.
+func podExecutor(c *apiclient.Caller, pod *corev1.Pod, options corev1.PodExecOptions) (remotecommand.Executor, error) {
+	_, config, err := c.RestConfig()
+	if err != nil {
+		return nil, err
+	}
+	return podexec.New(config, pod.Namespace, pod.Name, options)
 }

@@ -17,7 +17,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/cli/internal/apiclient"
-	"muster.sh/muster/cli/internal/diagnostics"
+	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/pod/podport"
 	"muster.sh/muster/internal/vm/vmpod"
 )
@@ -100,9 +100,9 @@ func withExitStatus(err error) error {
 	var remote utilexec.ExitError
 	switch {
 	case errors.As(err, &local) && local.ExitCode() > 0:
-		return diagnostics.ExitStatus(local.ExitCode())
+		return output.ExitStatus(local.ExitCode())
 	case errors.As(err, &remote):
-		return diagnostics.ExitStatus(remote.ExitStatus())
+		return output.ExitStatus(remote.ExitStatus())
 	}
 	return err
 }

@@ -13,7 +13,6 @@ import (
 	utilexec "k8s.io/client-go/util/exec"
 
 	"muster.sh/muster/api/v1alpha1"
-	"muster.sh/muster/cli/internal/diagnostics"
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
@@ -86,7 +85,7 @@ func TestAListShowsTheCauseFromThePods(t *testing.T) {
 
 func TestTheExitCodeOfARemoteCommandIsKept(t *testing.T) {
 	for _, err := range []error{exec.CommandContext(t.Context(), "sh", "-c", "exit 7").Run(), utilexec.CodeExitError{Err: io.EOF, Code: 7}} {
-		if got := withExitStatus(err); !errors.Is(got, diagnostics.ExitStatus(7)) {
+		if got := withExitStatus(err); !errors.Is(got, output.ExitStatus(7)) {
 			t.Errorf("%T: got %v", err, got)
 		}
 	}

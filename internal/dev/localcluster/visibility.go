@@ -14,6 +14,7 @@ import (
 
 	"muster.sh/muster/api/visibility/v1alpha1"
 	"muster.sh/muster/internal/dev/chartrender"
+	"muster.sh/muster/internal/dev/sparkdist"
 )
 
 var apiServiceResource = schema.GroupVersionResource{Group: "apiregistration.k8s.io", Version: "v1", Resource: "apiservices"}
@@ -88,6 +89,7 @@ func visibilityObjects(spec *SchedulerSpec, address string, port int, ca []byte)
 		case "APIService":
 			o.Object["spec"].(map[string]any)["service"] = map[string]any{"namespace": hostNamespace, "name": spec.Name, "port": int64(port)}
 		case "ConfigMap": // The CLI reads it by its name.
+			o.Object["data"].(map[string]any)["image"] = sparkdist.NotebookImage
 		default:
 			prefixRole(o)
 		}

@@ -73,6 +73,9 @@ func Create(ctx context.Context, objects Objects, r *Submission) (Result, error)
 	if err := ProvideGPUShares(ctx, objects, o, r.DryRun); err != nil {
 		return result, err
 	}
+	if err := r.provideWorkersService(ctx, objects); err != nil {
+		return result, err
+	}
 	if err = objects.Create(ctx, r.Kind, o, r.DryRun); apierrors.IsAlreadyExists(err) && o.GetName() != "" {
 		result, err = r.replace(ctx, objects)
 	}

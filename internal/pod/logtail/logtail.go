@@ -68,6 +68,17 @@ func In(log string) string {
 	return ""
 }
 
+// rankPrefix matches the prefix that PyTorch adds to the lines of a traceback.
+var rankPrefix = regexp.MustCompile(`^\[rank\d+\]: `)
+
+// Exception returns the exception that a line of a log reports, or "".
+func Exception(line string) string {
+	if match := thrown.FindStringSubmatch(rankPrefix.ReplaceAllString(colour.ReplaceAllString(line, ""), "")); match != nil {
+		return Printable(match[1])
+	}
+	return ""
+}
+
 // Lines returns a log without color codes and other terminal control characters.
 func Lines(log string) string {
 	return strings.Map(func(r rune) rune {

@@ -59,7 +59,8 @@ func Next(nb *v1alpha1.Notebook, pod *corev1.Pod, now time.Time) Step {
 		step.Cycle().AwaitTermination()
 		if why := podloss.DescribeDisruption(pod); why != "" && nb.Status.Phase == v1alpha1.NotebookRunning {
 			s.LastRestart = &v1alpha1.NotebookRestart{
-				At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: string(cause.Evicted.FailedReason()), Message: "its pod was " + why,
+				At: metav1.Time{Time: now.Truncate(time.Second)}, PodUID: pod.UID, Reason: string(cause.Evicted.FailedReason()),
+				Message: "its pod was " + why,
 			}
 			step.Event = life.Warning("NotebookRestarted", "restarting, and the state of the kernels is lost: its pod was "+why)
 		}

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/notebook/notebookpod"
+	"muster.sh/muster/internal/notebook/notebookspec"
 	"muster.sh/muster/operators/sparkaccount"
 )
 
@@ -28,8 +28,6 @@ type Options struct {
 }
 
 const (
-	// binaryDir is the directory of the Muster binary in the pod.
-	binaryDir = "/muster"
 	// usersGroup is the group that may write to the home volume, as in the official Jupyter images.
 	usersGroup = 100
 	// generationAnnotation records the generation of the Notebook that a pod was created from. The key avoids the
@@ -59,7 +57,7 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 			Containers:         []corev1.Container{container(nb, s, o)},
 			Volumes: []corev1.Volume{
 				{Name: "home", VolumeSource: homeVolume(nb, s)},
-				{Name: "muster", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+				{Name: notebookspec.BinaryVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 			},
 		},
 	}
@@ -74,7 +72,7 @@ func Pod(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) *corev1
 		pod.Labels[v1alpha1.QueueLabel] = s.Queue
 	}
 	if o.Image != "" {
-		pod.Spec.InitContainers = []corev1.Container{installer(o.Image)}
+		pod.Spec.InitContainers = []corev1.Container{notebookspec.Installer(o.Image)}
 	}
 	if s.Spark != nil && s.ServiceAccountName == "" {
 		pod.Spec.ServiceAccountName = sparkaccount.Notebook.Name
@@ -98,28 +96,10 @@ func podSecurity(s *v1alpha1.NotebookSettings) *corev1.PodSecurityContext {
 	}
 }
 
-// confined returns a security context without capabilities or privilege escalation.
-func confined() *corev1.SecurityContext {
-	return &corev1.SecurityContext{
-		AllowPrivilegeEscalation: ptr.To(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
-	}
-}
-
-// installer returns the init container that copies the Muster binary into the pod, so that notebook images need not
-// include it.
-func installer(image string) corev1.Container {
-	resources := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100m"), corev1.ResourceMemory: resource.MustParse("64Mi")}
-	return corev1.Container{
-		Name: "muster", Image: image, Command: []string{notebookpod.Program, "install", binaryDir},
-		Resources: corev1.ResourceRequirements{Requests: resources, Limits: resources}, SecurityContext: confined(),
-		VolumeMounts: []corev1.VolumeMount{{Name: "muster", MountPath: binaryDir}},
-	}
-}
-
 func container(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) corev1.Container {
 	binary := notebookpod.Program
 	if o.Image != "" {
-		binary = binaryDir + "/" + binary
+		binary = notebookspec.BinaryDir + "/" + binary
 	}
 	idle, home := o.IdleTimeout, cmp.Or(s.Home.Path, homePath)
 	if s.IdleTimeout != nil {
@@ -133,10 +113,10 @@ func container(nb *v1alpha1.Notebook, s *v1alpha1.NotebookSettings, o Options) c
 		},
 		Env:       slices.Concat([]corev1.EnvVar{{Name: "HOME", Value: home}}, s.Env),
 		EnvFrom:   s.EnvFrom,
-		Resources: s.Resources, SecurityContext: confined(),
+		Resources: s.Resources, SecurityContext: notebookspec.Confined(),
 		Ports: []corev1.ContainerPort{{Name: "activity", ContainerPort: notebookpod.ActivityPort}},
 		VolumeMounts: []corev1.VolumeMount{
-			{Name: "home", MountPath: home}, {Name: "muster", MountPath: binaryDir},
+			{Name: "home", MountPath: home}, {Name: notebookspec.BinaryVolume, MountPath: notebookspec.BinaryDir},
 		},
 		ReadinessProbe: &corev1.Probe{
 			ProbeHandler: corev1.ProbeHandler{

@@ -12,6 +12,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/notebook/notebookspec"
 )
 
 var profiles = map[string]config.NotebookProfile{"small": {NotebookSettings: v1alpha1.NotebookSettings{
@@ -47,7 +48,7 @@ func TestThePodIsChargedAndHasWhatSparkNeeds(t *testing.T) {
 		Server: v1alpha1.JupyterLab, Image: "lab:1", Queue: "research",
 		Spark: &v1alpha1.NotebookSpark{Executors: 3, Conf: map[string]string{"spark.a": "$(HOME)"}},
 	}
-	pod := Pod(nb, s, Options{SchedulerName: "muster", Image: "muster:1", IdleTimeout: 2 * time.Hour})
+	pod := Pod(nb, s, Options{SchedulerName: notebookspec.BinaryVolume, Image: "muster:1", IdleTimeout: 2 * time.Hour})
 	if pod.Labels[v1alpha1.QueueLabel] != "research" || pod.Annotations[v1alpha1.GangMembersAnnotation] != "1" || pod.Spec.SchedulerName != "muster" {
 		t.Errorf("the pod is not charged to a queue: %v %v", pod.Labels, pod.Annotations)
 	}

@@ -11,6 +11,7 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/notebook/notebookspec"
 )
 
 func TestThePodMountsTheVolumesOfTheNotebookAndItsProfile(t *testing.T) {
@@ -30,7 +31,7 @@ func TestThePodMountsTheVolumesOfTheNotebookAndItsProfile(t *testing.T) {
 	}
 	pod := Pod(nb, settings, Options{}).Spec
 	if want := []corev1.VolumeMount{
-		{Name: "home", MountPath: homePath}, {Name: "muster", MountPath: binaryDir}, {Name: "volume-0", MountPath: "/data", ReadOnly: true},
+		{Name: "home", MountPath: homePath}, {Name: notebookspec.BinaryVolume, MountPath: notebookspec.BinaryDir}, {Name: "volume-0", MountPath: "/data", ReadOnly: true},
 		{Name: "volume-1", MountPath: "/keys"}, {Name: "volume-0", MountPath: "/out", SubPath: "ann"},
 		{Name: "home", MountPath: "/old", ReadOnly: true}, {Name: "shared-memory", MountPath: "/dev/shm"},
 	}; !equality.Semantic.DeepEqual(pod.Containers[0].VolumeMounts, want) {

@@ -16,15 +16,10 @@ import (
 	"muster.sh/muster/internal/demo"
 	"muster.sh/muster/internal/dev/slowtest"
 	"muster.sh/muster/internal/dev/sparkdist"
-	"muster.sh/muster/internal/dev/testinstall"
 	"muster.sh/muster/test/testcluster"
 )
 
-const (
-	examples = "../../../docs/examples/checkpoints"
-	// librariesPath is where pods mount their framework.
-	librariesPath = "/opt/libraries"
-)
+const examples = "../../../docs/examples/checkpoints"
 
 // example is a training job of the guide.
 type example struct {
@@ -38,14 +33,9 @@ type example struct {
 
 func TestPyTorchExampleRepeatsNoStep(t *testing.T) {
 	slowtest.Skip(t)
-	dir := filepath.Join(testinstall.PythonFolder(t), "pytorch-cpu-2.13.0")
-	testinstall.Once(t, dir, [][]string{{
-		"micromamba", "create", "-qy", "-p", dir, "--relocate-prefix", librariesPath, "--no-pyc", "--override-channels", "-c", "conda-forge",
-		"python=3.11.17", "pytorch=2.13.0=cpu_generic*", "numpy=2.4.6",
-	}})
 	preemptExample(t, &example{
 		name: "pytorch", podSpec: []string{"spec", "template", "spec"},
-		libraries: dir, env: corev1.EnvVar{Name: "PATH", Value: librariesPath + "/bin:/usr/bin:/bin"},
+		libraries: testcluster.PyTorch(t), env: corev1.EnvVar{Name: "PATH", Value: testcluster.LibrariesPath + "/bin:/usr/bin:/bin"},
 	})
 }
 
@@ -54,7 +44,7 @@ func TestTensorFlowExampleRepeatsNoStep(t *testing.T) {
 	preemptExample(t, &example{
 		name: "tensorflow", podSpec: []string{"spec", "tfReplicaSpecs", "Worker", "template", "spec"},
 		libraries: testcluster.PythonLibraries(t.Context(), t, "tensorflow", "../../jobs/tensorflow/testdata/requirements.txt"),
-		env:       corev1.EnvVar{Name: "PYTHONPATH", Value: librariesPath},
+		env:       corev1.EnvVar{Name: "PYTHONPATH", Value: testcluster.LibrariesPath},
 	})
 }
 
@@ -112,7 +102,7 @@ func startExample(t *testing.T, e *example) *scenario {
 	c := &spec.Containers[0]
 	c.Image = dist.ImageName
 	c.Env = []corev1.EnvVar{e.env, {Name: "OMP_NUM_THREADS", Value: "1"}, {Name: "PYTHONPYCACHEPREFIX", Value: "/training/cache"}}
-	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "libraries", MountPath: librariesPath, ReadOnly: true})
+	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "libraries", MountPath: testcluster.LibrariesPath, ReadOnly: true})
 	fields, err = runtime.DefaultUnstructuredConverter.ToUnstructured(&spec)
 	s.must(err)
 	s.must(unstructured.SetNestedMap(job, fields, e.podSpec...))

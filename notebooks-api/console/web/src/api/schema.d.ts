@@ -996,6 +996,46 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/kubernetes/api/v1/namespaces/{namespace}/pods/{pod}/exec": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Run a command in a pod of a workload
+         * @description The parameters and the protocol are the same as in the Kubernetes API.
+         */
+        get: operations["exec-websocket"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/kubernetes/api/v1/namespaces/{namespace}/pods/{pod}/portforward": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Forward ports to a pod of a workload
+         * @description The parameters and the protocol are the same as in the Kubernetes API.
+         */
+        get: operations["portforward-websocket"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/kubernetes/{path}": {
         parameters: {
             query?: never;
@@ -1345,6 +1385,40 @@ export interface paths {
         get: operations["list-queues"];
         put?: never;
         post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/scripts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Submit a job that runs a command in an image */
+        post: operations["submit-script"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/scripts:build": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /** Get the manifest of a script without submitting it */
+        post: operations["build-script"];
         delete?: never;
         options?: never;
         head?: never;
@@ -3739,6 +3813,109 @@ export interface components {
              * @example Europe/Paris
              */
             timeZone?: string;
+        };
+        ScriptJob: {
+            /**
+             * Format: int64
+             * @description Run the command this many times, with an index from 0 in JOB_COMPLETION_INDEX.
+             */
+            array?: number;
+            /** @description The program reports a checkpoint by creating /tmp/checkpointed, which ends a preemption notice early. */
+            checkpoints?: boolean;
+            /**
+             * @description The program and its arguments. No shell interprets them.
+             * @example [
+             *       "torchrun",
+             *       "train.py"
+             *     ]
+             */
+            command?: string[] | null;
+            /**
+             * @description The CPU request of each pod. Defaults to 1.
+             * @example 4
+             */
+            cpus?: string;
+            /** @description Environment variables. */
+            env?: {
+                [key: string]: string;
+            };
+            /**
+             * @description Sources of variables, in the form secret/NAME or configmap/NAME.
+             * @example [
+             *       "secret/tokens"
+             *     ]
+             */
+            envFrom?: string[] | null;
+            /** @description The accepted flavors, in order of preference. */
+            flavors?: string[] | null;
+            /** @description The URL of an uploaded .tar.gz file. The command starts in /workdir, which has its content. */
+            folder?: string;
+            /**
+             * @description tensorflow creates a TFJob, which sets TF_CONFIG. Defaults to pytorch.
+             * @enum {string}
+             */
+            framework?: "pytorch" | "tensorflow";
+            /**
+             * Format: int64
+             * @description The number of GPUs of each pod.
+             */
+            gpus?: number;
+            /** @example pytorch/pytorch */
+            image: string;
+            /** @description Run no command, and wait for the shell of muster submit script --interactive. */
+            interactive?: boolean;
+            /**
+             * @description The memory of each pod. Defaults to a request of 1Gi without a limit.
+             * @example 16Gi
+             */
+            memory?: string;
+            /** @description The name of the job. Defaults to a generated name. */
+            name?: string;
+            /**
+             * Format: int64
+             * @description The number of pods that start together. Defaults to 1.
+             */
+            nodes?: number;
+            /**
+             * Format: int64
+             * @description The number of indexes that may run at once. Defaults to 1000.
+             */
+            parallelism?: number;
+            /** @description Defaults to the namespace's queue. */
+            queue?: string;
+            /**
+             * Format: int64
+             * @description How often the command restarts after a failure, on all pods together.
+             */
+            retries?: number;
+            /** @description The variables of each index. The array defaults to one index for each row. */
+            rows?: {
+                [key: string]: string;
+            }[] | null;
+            /**
+             * @description The longest expected runtime, which lets the job start earlier in a gap.
+             * @example 2h
+             */
+            runtime?: string;
+            /**
+             * @description A node label that must have one value for all pods.
+             * @example topology.kubernetes.io/zone
+             */
+            topology?: string;
+            /**
+             * @description Volumes in the form pvc/NAME:PATH, secret/NAME:PATH or configmap/NAME:PATH, optionally with :ro.
+             * @example [
+             *       "pvc/results:/results"
+             *     ]
+             */
+            volumes?: string[] | null;
+        };
+        ScriptManifest: {
+            /** @description A Job or a TFJob, for POST /v1/jobs. */
+            manifest: {
+                [key: string]: unknown;
+            };
+            warnings?: string[] | null;
         };
         ServerVersion: {
             version: string;
@@ -10911,6 +11088,224 @@ export interface operations {
             };
         };
     };
+    "exec-websocket": {
+        parameters: {
+            query?: {
+                command?: string[] | null;
+                container?: string;
+                stdin?: boolean;
+                stdout?: boolean;
+                stderr?: boolean;
+                tty?: boolean;
+            };
+            header?: never;
+            path: {
+                namespace: string;
+                pod: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "portforward-websocket": {
+        parameters: {
+            query?: {
+                command?: string[] | null;
+                container?: string;
+                stdin?: boolean;
+                stdout?: boolean;
+                stderr?: boolean;
+                tty?: boolean;
+            };
+            header?: never;
+            path: {
+                namespace: string;
+                pod: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description No Content */
+            204: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     "read-objects": {
         parameters: {
             query?: never;
@@ -13265,6 +13660,245 @@ export interface operations {
             };
             /** @description Forbidden */
             403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "submit-script": {
+        parameters: {
+            query?: {
+                /** @description The job's namespace, if the manifest does not specify one. Defaults to your default namespace. */
+                namespace?: string;
+                /** @description Validate the job and forecast its start without creating it. */
+                dryRun?: "All";
+                /** @description The ID of a waiting job. The forecast assumes that the submitted job replaces that job. Requires dryRun. */
+                inPlaceOf?: string;
+                /** @description The name of a template to merge the manifest with. The manifest then needs only the fields that differ, and can be empty. */
+                template?: string;
+                /** @description A comma-separated list of jobs in the same namespace. The job starts after all of them have succeeded. */
+                after?: string;
+                /** @description The maximum run time of the job, such as 2h, 90m, 1d, PT2H or 7200 (seconds). */
+                timeLimit?: string;
+                /** @description The maximum time that the job may wait to start. After this time it is cancelled. */
+                maxWait?: string;
+                /** @description How many times the job's pods may be evicted, preempted or lost with their nodes. These losses do not count against the job's own retries. Defaults to 3 for a SparkApplication's driver, and to unlimited otherwise. */
+                infrastructureRetries?: string;
+                /** @description A URL that receives a POST request when the job ends. An administrator must allow its host. */
+                notifyUrl?: string;
+                /** @description Run a Job as an array of this many pods. Each pod starts independently, and gets its zero-based index in JOB_COMPLETION_INDEX. */
+                array?: number;
+                /** @description Start all pods of the array together as one gang. */
+                together?: boolean;
+                /** @description A cron expression. Creates a schedule that runs the SparkApplication or Job, instead of running the job now. */
+                schedule?: string;
+                /** @description The time zone of the schedule. Defaults to UTC. */
+                timeZone?: string;
+                /** @description Use only this much memory of each GPU that the job requests, so that other pods can share the GPU. Defaults to whole GPUs. */
+                gpuMemory?: string;
+                /** @description If the name is taken, update the schedule or replace the finished job that has the name. An unfinished job is never replaced. */
+                replace?: boolean;
+                /** @description Like replace, but also restart an unfinished SparkApplication that has the name with the new settings. */
+                update?: boolean;
+            };
+            header?: {
+                /** @description A unique value for each job, such as a UUID. Repeating a request with the same key does not create another job. */
+                "Idempotency-Key"?: string;
+            };
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ScriptJob"];
+            };
+        };
+        responses: {
+            /** @description Created */
+            201: {
+                headers: {
+                    ETag?: string;
+                    Location?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Job"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Forbidden */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Not Found */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Conflict */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unprocessable Entity */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too Many Requests */
+            429: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Internal Server Error */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Bad Gateway */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Service Unavailable */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    "build-script": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["ScriptJob"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ScriptManifest"];
+                };
+            };
+            /** @description Bad Request */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Unauthorized */
+            401: {
                 headers: {
                     [name: string]: unknown;
                 };

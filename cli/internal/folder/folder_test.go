@@ -1,0 +1,100 @@
+package folder
+
+import (
+	"bytes"
+	"compress/gzip"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster.sh/muster/internal/tarfile"
+)
+
+func write(t *testing.T, files map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	for name, text := range files {
+		at := filepath.Join(dir, name)
+		err := os.MkdirAll(filepath.Dir(at), 0o755)
+		if target, isLink := strings.CutPrefix(text, "-> "); err == nil && isLink {
+			err = os.Symlink(strings.ReplaceAll(target, "$DIR", dir), at)
+		} else if err == nil {
+			err = os.WriteFile(at, []byte(text), 0o700)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return dir
+}
+
+func pack(t *testing.T, dir string) (*Folder, []byte) {
+	t.Helper()
+	f, err := Read(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var archive bytes.Buffer
+	if err := f.Pack(t.Context(), &archive, func(int64) {}); err != nil {
+		t.Fatal(err)
+	}
+	return f, archive.Bytes()
+}
+
+func TestAFolderArrivesWithoutItsSkippedPaths(t *testing.T) {
+	const header = "-----BEGIN " + "PRIVATE KEY-----"
+	kept := map[string]string{
+		".gitignore": "\uFEFF*.log\r\n# comment\r\n/data/\r\n", "train.py": "header = '" + header + "'", "src/.gitignore": "!keep.log",
+		"src/keep.log": "kept", "src/data/März 1.csv": "1", "src/absolute": "-> $DIR/train.py",
+	}
+	skipped := map[string]string{
+		"run.log": "", "data/big": "", ".git/HEAD": "", "py/pyvenv.cfg": "", "src/.env.local": "", "outside": "-> /etc/passwd", "up": "-> ..",
+		"broken": "-> nothing", "key.json": `{"private_key": "` + header + `\n` + strings.Repeat("A", 64) + `"}`,
+	}
+	all := maps.Clone(kept)
+	maps.Copy(all, skipped)
+	f, archive := pack(t, write(t, all))
+	dest := t.TempDir()
+	unpacked, err := gzip.NewReader(bytes.NewReader(archive))
+	if err == nil {
+		_, err = tarfile.Extract(unpacked, ".", dest)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept["src/absolute"] = kept["train.py"]
+	for name, want := range kept {
+		if got, err := os.ReadFile(filepath.Join(dest, name)); err != nil || string(got) != want {
+			t.Errorf("%s: got %q, %v", name, got, err)
+		}
+	}
+	reported := slices.Concat(slices.Collect(maps.Values(f.Skipped))...)
+	for name := range skipped {
+		isReported := slices.Contains(reported, name) || slices.Contains(reported, filepath.Dir(name))
+		if _, err := os.Lstat(filepath.Join(dest, name)); err == nil || !isReported {
+			t.Errorf("%s: got the error %v, and the report %q", name, err, reported)
+		}
+	}
+}
+
+func TestEqualFoldersHaveEqualArchives(t *testing.T) {
+	files := map[string]string{"a/b": "text", ".gitignore": "a", IgnoreFile: "c", "c": ""}
+	first, second := write(t, files), write(t, files)
+	if err := os.Chtimes(filepath.Join(second, "a/b"), time.Time{}, time.Unix(1, 0)); err != nil {
+		t.Fatal(err)
+	}
+	f, archive := pack(t, first)
+	if _, other := pack(t, second); !bytes.Equal(archive, other) {
+		t.Error("the archives differ")
+	}
+	if got := f.DescribeSkipped(); !slices.Equal(got, []string{"skipped (listed in .musterignore): c"}) {
+		t.Errorf("got %q", got)
+	}
+	if err := f.CheckSize(5); f.CheckSize(6) != nil || err == nil || !strings.Contains(err.Error(), "largest parts are a (4 B), ") {
+		t.Errorf("got %v", err)
+	}
+}

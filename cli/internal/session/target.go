@@ -1,0 +1,76 @@
+// Package session implements the commands that work with a running workload: exec, cp and port-forward.
+package session
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/rest"
+
+	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/output"
+	"muster.sh/muster/cli/internal/workload"
+	"muster.sh/muster/internal/job/jobview"
+)
+
+// Target is a container of a running pod.
+type Target struct {
+	Cluster   *apiclient.Cluster
+	Config    *rest.Config
+	Kind      *jobview.Kind
+	Pod       *corev1.Pod
+	Container string
+}
+
+// Selector holds the flags that select a container of a workload.
+type Selector struct{ Role, Container string }
+
+func (s *Selector) addFlags(cmd *cobra.Command, withContainer bool) {
+	cmd.Flags().StringVar(&s.Role, "role", "", `select the pod with this role, as listed by "muster status" (default: the main pod)`)
+	if withContainer {
+		cmd.Flags().StringVarP(&s.Container, "container", "c", "", "select this container (default: the main container)")
+	}
+}
+
+// Find returns the selected container of the workload that a [KIND/]NAME argument names.
+func (s *Selector) Find(ctx context.Context, c *apiclient.Caller, named string) (*Target, error) {
+	conn, err := c.Connect()
+	if err != nil {
+		return nil, err
+	}
+	j, err := workload.Find(ctx, conn, named, jobview.All)
+	if err != nil {
+		return nil, err
+	}
+	if j.Kind.IsSchedule() {
+		run, err := workload.LatestRun(ctx, conn, j)
+		if j = run; run == nil {
+			return nil, cmp.Or(err, fmt.Errorf("%s has no runs", named))
+		}
+	}
+	pods, err := workload.PodsOf(ctx, conn, j)
+	if err != nil {
+		return nil, err
+	}
+	running := slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool { return !IsRunning(&p) })
+	if len(running) == 0 {
+		status := workload.StatusOf(ctx, conn, j, pods)
+		return nil, fmt.Errorf("no pod is running: %s", output.Sanitize(workload.StatusLine(j, &status)))
+	}
+	t := &Target{Cluster: conn, Kind: j.Kind}
+	if t.Pod, err = j.LogPod(running, s.Role); err != nil {
+		return nil, fmt.Errorf("select a running pod with --role: %w", err)
+	}
+	t.Container = cmp.Or(s.Container, j.Kind.Container(t.Pod))
+	_, t.Config, err = c.RestConfig()
+	return t, err
+}
+
+// IsRunning reports whether a pod runs, and is not being deleted.
+func IsRunning(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil
+}

@@ -1,0 +1,125 @@
+package worker
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+)
+
+func freeAddress(t rapid.TB) string {
+	listener, err := net.Listen("tcp", "localhost:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	return listener.Addr().String()
+}
+
+// mishap is what happens to one worker in a round. The other workers run until they are stopped.
+type mishap struct {
+	rank   int
+	isLost bool
+}
+
+// TestWorkersRestartTogether runs rounds with one failure or loss each, followed by a round in which all workers succeed.
+func TestWorkersRestartTogether(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		size, retries := rapid.IntRange(2, 4).Draw(t, "size"), rapid.IntRange(0, 2).Draw(t, "retries")
+		var rounds []mishap
+		var want Outcome
+		for i, failures := rapid.IntRange(0, 3).Draw(t, "rounds"), 0; i > 0 && want.Code == 0; i-- {
+			m := mishap{rapid.IntRange(0, size-1).Draw(t, "rank"), rapid.IntRange(0, 5).Draw(t, "lost") == 5}
+			if rounds = append(rounds, m); !m.isLost {
+				if failures++; failures > retries {
+					want = Outcome{Code: 3, Error: fmt.Sprintf("worker %d failed first: ValueError", m.rank)}
+				}
+			}
+		}
+		started := make([]sync.WaitGroup, len(rounds)+1)
+		for i := range started {
+			started[i].Add(size)
+		}
+		address, results := freeAddress(t), make([]*Outcome, size)
+		var workers sync.WaitGroup
+		for rank := range size {
+			workers.Go(func() {
+				for results[rank] == nil || results[rank].Code == terminated { // A controller replaces a lost pod.
+					pod, lose := context.WithCancel(t.Context())
+					g := &Gang{Rank: rank, Size: size, Retries: retries, Coordinator: address, Token: "job"}
+					results[rank] = g.Run(pod, func(ctx context.Context, round int) Outcome {
+						started[round].Done() // It panics if a worker runs twice in a round.
+						switch started[round].Wait(); {
+						case round == len(rounds):
+							return Outcome{}
+						case rounds[round] == mishap{rank, false}:
+							return Outcome{Code: 3, Error: "ValueError", At: time.Unix(1, 0)}
+						case rounds[round] == mishap{rank, true}:
+							lose()
+						}
+						<-ctx.Done()
+						return Outcome{Code: 1, Error: "ConnectionError", At: time.Unix(2, 0), Stopped: true}
+					}, io.Discard)
+					lose()
+				}
+			})
+		}
+		workers.Wait()
+		for rank, got := range results {
+			if got.Code != want.Code || got.Error != want.Error {
+				t.Fatalf("worker %d: got %+v, want %+v", rank, got, want)
+			}
+		}
+	})
+}
+
+func TestTheFirstExceptionCountsEvenIfItsWorkerExitsLast(t *testing.T) {
+	address, results := freeAddress(t), make(chan *Outcome)
+	for rank := range 2 {
+		go func() {
+			results <- (&Gang{Rank: rank, Size: 2, Coordinator: address}).Run(t.Context(), func(ctx context.Context, _ int) Outcome {
+				if rank == 0 {
+					return Outcome{Code: 1, Error: "RuntimeError: connection reset", At: time.Unix(2, 0)}
+				}
+				<-ctx.Done()
+				return Outcome{Code: terminated, Error: "KeyError: 'lr'", At: time.Unix(1, 0), Stopped: true}
+			}, io.Discard)
+		}()
+	}
+	for range 2 {
+		if got := <-results; got.Code != 1 || got.Error != "worker 1 failed first: KeyError: 'lr'" {
+			t.Errorf("got %+v", got)
+		}
+	}
+}
+
+func TestExceptionsAreFoundAcrossWrites(t *testing.T) {
+	var e exceptions
+	for _, part := range []string{"Traceback (most recent call last):\n" + strings.Repeat("x", 9000), "\n[rank1]: Value", "Error: bad\nChildFailedError:\n"} {
+		_, _ = e.Write([]byte(part))
+	}
+	if len(e.recent) != 2 || e.recent[0].Error != "ValueError: bad" {
+		t.Errorf("got %+v", e.recent)
+	}
+}
+
+func TestAnInteractiveJobEndsWithItsClient(t *testing.T) {
+	file, held := filepath.Join(t.TempDir(), "alive"), make(chan *Outcome)
+	go func() { held <- hold(t.Context(), file, time.Hour) }()
+	if err := keepFile(t.Context(), file, strings.NewReader("\n\n"), io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-held; got.Code != 0 {
+		t.Errorf("after the end of the input: %+v", got)
+	}
+	if got := hold(t.Context(), file, time.Nanosecond); got.Code == 0 || !strings.Contains(got.Error, "no client") {
+		t.Errorf("without a client: %+v", got)
+	}
+}

@@ -1,0 +1,104 @@
+package worker
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"syscall"
+	"time"
+
+	"muster.sh/muster/internal/pod/logtail"
+	"muster.sh/muster/internal/pod/reaper"
+)
+
+// Outcome is how a command has ended.
+type Outcome struct {
+	Code int
+	// Error is the first exception that the command printed shortly before its end, and At is the time of that line or of the end.
+	Error string
+	At    time.Time
+	// Stopped is true if the command was terminated before it ended.
+	Stopped bool
+}
+
+const (
+	// stopTimeout is how long a command may take to end after SIGTERM before a restart. If the pod ends, the kubelet sets the limit.
+	stopTimeout = 10 * time.Second
+	// errorWindow is how long before the end of a command an exception can be its cause.
+	errorWindow = 30 * time.Second
+	// These are the exit codes of a shell for a missing command, and for a signal.
+	notFound, signaled = 127, 128
+	// terminated is the exit code of a worker whose pod ends, even if its command exits with 0: the work is not complete.
+	terminated = signaled + int(syscall.SIGTERM)
+)
+
+// runProgram runs a command with its children, and terminates them when ctx ends.
+func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Outcome {
+	output, input, err := os.Pipe()
+	if err != nil {
+		return Outcome{Code: 1, Error: err.Error(), At: time.Now()}
+	}
+	defer output.Close()
+	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = os.Stdout, input, &syscall.SysProcAttr{Setpgid: true}
+	ended, err := children.Start(cmd)
+	if _ = input.Close(); err != nil {
+		return Outcome{Code: notFound, Error: fmt.Sprintf("cannot start the command: %v", err), At: time.Now()}
+	}
+	var seen exceptions
+	var copying sync.WaitGroup
+	copying.Go(func() { _, _ = io.Copy(io.MultiWriter(&seen, os.Stderr), output) })
+	group, o := -cmd.Process.Pid, Outcome{}
+	var deadline <-chan time.Time
+	for stop := ctx.Done(); o.At.IsZero(); {
+		select {
+		case <-stop:
+			_ = syscall.Kill(group, syscall.SIGTERM)                           // The command may have ended.
+			if stop, o.Stopped = nil, true; context.Cause(ctx) == errRestart { //nolint:errorlint // The cause is not wrapped.
+				deadline = time.After(stopTimeout)
+			}
+		case <-deadline:
+			_ = syscall.Kill(group, syscall.SIGKILL)
+		case status := <-ended:
+			if o.At, o.Code = time.Now(), status.ExitStatus(); status.Signaled() {
+				o.Code = signaled + int(status.Signal())
+			}
+		}
+	}
+	if os.Getpid() == 1 { // torchrun starts its processes in other groups, and they must not keep a GPU or a port.
+		group = -1
+	}
+	_ = syscall.Kill(group, syscall.SIGKILL)
+	_ = output.SetReadDeadline(time.Now().Add(time.Second))
+	if copying.Wait(); len(seen.recent) > 0 && o.At.Sub(seen.recent[0].At) < errorWindow {
+		o.Error, o.At = seen.recent[0].Error, seen.recent[0].At
+	}
+	return o
+}
+
+// exceptions finds exceptions in a log. The first one usually causes the others, such as the report of a launcher.
+type exceptions struct {
+	line   []byte
+	recent []Outcome
+}
+
+// Write reads a part of the log.
+func (e *exceptions) Write(part []byte) (int, error) {
+	const maxLine, maxRecent = 4 << 10, 100
+	for text := range bytes.Lines(part) {
+		if e.line = append(e.line, text[:min(len(text), maxLine-len(e.line))]...); !bytes.HasSuffix(text, []byte("\n")) {
+			continue
+		}
+		if exception := logtail.Exception(string(e.line)); exception != "" {
+			for len(e.recent) == maxRecent || len(e.recent) > 0 && time.Since(e.recent[0].At) > errorWindow {
+				e.recent = e.recent[1:]
+			}
+			e.recent = append(e.recent, Outcome{Error: exception, At: time.Now()})
+		}
+		e.line = e.line[:0]
+	}
+	return len(part), nil
+}

@@ -1,0 +1,137 @@
+package script
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	policyv1 "k8s.io/api/policy/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"muster.sh/muster/internal/dev/localcluster"
+	"muster.sh/muster/internal/dev/slowtest"
+	"muster.sh/muster/test/testcluster"
+)
+
+const submit = "submit script --cpus 100m --memory 64Mi --image " + localcluster.ShellImageName
+
+func TestScriptsRun(t *testing.T) {
+	slowtest.Skip(t)
+	signedIn := start(t)
+	image, err := localcluster.ShellImage(signedIn.ctx)
+	signedIn.must(err)
+	signedIn.must(signedIn.LoadImage(signedIn.ctx, image))
+	direct := signedIn
+	direct.connection = []string{"--kubeconfig", direct.Kubeconfig()}
+	for name, c := range map[string]struct {
+		user
+		test func(user)
+	}{
+		"a folder": {signedIn, runsAFolder}, "a TFJob": {direct, restartsATFJob}, "an eviction": {direct, survivesAnEviction},
+		"a sweep": {signedIn, runsASweep}, "an interactive job": {signedIn, opensAShell},
+		"sessions after login":       {signedIn, func(u user) { worksWithAJob(u, "remote") }},
+		"sessions with a kubeconfig": {direct, func(u user) { worksWithAJob(u, "direct") }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c.T = t
+			c.test(c.user)
+		})
+	}
+}
+
+// failsOnce is a command whose worker 1 fails in the first run, while worker 0 would run forever.
+const failsOnce = `echo "run $MUSTER_RESTARTS of rank $MUSTER_RANK"
+[ $MUSTER_RESTARTS = 0 ] || exit 0
+[ $MUSTER_RANK = 1 ] || exec sleep 10000
+echo "ValueError: bad batch" >&2; exit 3`
+
+func runsAFolder(u user) {
+	dir := u.folder(map[string]string{"src/main.sh": failsOnce, ".env": "secret"})
+	flags := submit + " --nodes 2 --follow --workdir " + dir
+	u.expect(u.run("", flags+" --name folder -- sh src/main.sh"),
+		"skipped (credentials): .env", "uploaded the folder", "disappear with its pods", "error: job/folder has failed",
+		"exit code 3: worker 1 failed first: ValueError: bad batch")
+	u.expect(u.run("", flags+" --name folder --replace --retries 1 -- sh src/main.sh"),
+		"the folder is unchanged", "(1 of 1 retries used): worker 1 failed first", "run 1 of rank 0", "run 1 of rank 1", "!error:")
+	u.expect(u.run("", "retry folder --wait"), "!error:")
+}
+
+func restartsATFJob(u user) {
+	u.expect(u.run("", submit+" --framework tensorflow --nodes 2 --retries 1 --follow -- sh -c", `echo $TF_CONFIG; `+failsOnce),
+		"tf/script-", `"worker":[`, "run 1 of rank 0", "run 1 of rank 1", "!error:")
+	u.expect(u.run("", submit+" --workdir . -- true"), "error: --workdir needs Muster's server")
+}
+
+func survivesAnEviction(u user) {
+	await, interrupt := u.background(submit+" --name evicted --nodes 2 --follow -- sh -c",
+		`echo "run $MUSTER_RESTARTS at $MASTER_ADDR"; trap 'exit 0' TERM; while true; do sleep 1; done`)
+	await("run 0 at evicted-0.muster-workers")
+	await("run 0 at evicted-0.muster-workers")
+	pods, err := u.Client().CoreV1().Pods(testcluster.Namespace).List(u.ctx, metav1.ListOptions{LabelSelector: "job-name=evicted"})
+	u.must(err)
+	u.must(u.Client().PolicyV1().Evictions(testcluster.Namespace).Evict(u.ctx, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{
+		Namespace: testcluster.Namespace, Name: pods.Items[0].Name,
+	}}))
+	await("run 1 at")
+	await("run 1 at")
+	u.expect(interrupt(), "job/evicted continues", "muster cancel job/evicted -n default")
+	u.expect(u.run("", "cancel job/evicted -n default"), "cancelled")
+}
+
+func runsASweep(u user) {
+	rows := filepath.Join(u.folder(map[string]string{"rows.csv": "lr;note\r\n0.1;$(HOME)\r\n0.2;fail\r\n0.3;c\r\n"}), "rows.csv")
+	u.expect(u.run("", submit+" --name sweep --follow --array %2 --array-file "+rows+" -- sh -c", `echo "$JOB_COMPLETION_INDEX=$lr/$note"; [ $note != fail ]`),
+		"0=0.1/$(HOME)", "1=0.2/fail", "2=0.3/c", "error: job/sweep has failed")
+	u.expect(u.run("", "status sweep"), "2 succeeded, 0 running, 0 waiting, 1 failed: 1")
+	retried := u.run("", "retry sweep --failed-only --wait")
+	u.expect(u.run("", "logs --all "+regexp.MustCompile(`sweep-retry-\w+`).FindString(retried)), "1=0.2/fail", "!0=0.1", "!2=0.3")
+}
+
+func opensAShell(u user) {
+	dir := u.folder(map[string]string{"note": "from the folder"})
+	u.expect(u.run("cat note; exit 7\n", submit+" --name shell --interactive --workdir "+dir), "from the folder", "error: exit status 7")
+	u.expect(u.run("", "wait shell"), "!error:")
+
+	await, interrupt := u.background(submit + " --name waiting --interactive --gpus 1")
+	await("job/waiting Queued")
+	interrupt()
+	u.expect(u.run("", "status waiting"), "Cancelled")
+}
+
+func worksWithAJob(u user, name string) {
+	await, _ := u.background(submit+" --follow --name "+name+" -- sh -c", "mkdir /tmp/site; httpd -p 80 -h /tmp/site; echo started; exec sleep 10000")
+	await("started")
+	u.expect(u.run("input", "exec -i "+name+" -- sh -c", "cat; exit 5"), "input", "error: exit status 5")
+	u.expect(u.run("", "exec "+name+" --role pod-7 -- true"), "its pods are pod-0")
+
+	page := strings.Repeat("large file\n", 1<<18)
+	u.expect(u.run("", "cp", u.folder(map[string]string{"a b/-page": page})+"/a b", name+":/tmp/site"), "!error:")
+	back := u.TempDir()
+	u.expect(u.run("", "cp "+name+":/tmp/site "+back)+u.run("", "cp", name+":/tmp/site/a b/-page", back+"/renamed"), "!error:")
+	for _, file := range []string{"site/a b/-page", "renamed"} {
+		if text, err := os.ReadFile(filepath.Join(back, file)); err != nil || string(text) != page {
+			u.Errorf("%s has %d bytes: %v", file, len(text), err)
+		}
+	}
+	u.expect(u.run("", "cp "+name+":/missing "+back), "error: cannot copy", "No such file")
+
+	forwarding, interrupt := u.background("port-forward " + name + " :80")
+	response, err := http.Get("http://" + strings.Fields(forwarding("forwarding"))[1] + "/a%20b/-page")
+	u.must(err)
+	defer response.Body.Close()
+	if text, err := io.ReadAll(response.Body); err != nil || string(text) != page {
+		u.Errorf("the port returns %d bytes: %v", len(text), err)
+	}
+	interrupt()
+	u.expect(u.run("", "kill "+name), "killed")
+	if name == "remote" {
+		log, err := os.ReadFile(u.LogPath(localcluster.APIComponent))
+		u.must(err)
+		u.expect(string(log), "open-exec", "close-exec", "open-portforward", "Pod/default/remote-0", "!exit 5", "!exit+5")
+	}
+}
