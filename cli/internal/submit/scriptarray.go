@@ -91,7 +91,7 @@ func rowOf(names, cells []string) (map[string]string, error) {
 		case isNamed:
 			row[names[i]] = cells[i]
 		case i < len(cells) && cells[i] != "":
-			return nil, fmt.Errorf("column %d has no name in the first row; put a value that contains the separator in quotes", i+1)
+			return nil, fmt.Errorf("column %d has no name: put the names in the first row, and quote a value that contains the separator", i+1)
 		}
 	}
 	return row, nil
