@@ -39,7 +39,7 @@ enabled = $(filter-out 0 false,$(1))
 CI_TOOL = hack/go-run ./hack/ci --cache "$(CACHE)" --gotestsum "$(TESTS)" $(if $(call enabled,$(FRESH))$(filter 0,$(SEED)),--fresh) $(if $(call enabled,$(STRICT)),--strict)
 RUNNER  = $(SUPERVISE) $(CI_TOOL)
 
-.PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories guarantees mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console setup clean unit race test-packages test-e2e rooms stories
+.PHONY: help demo demo-binaries demo-spark check test test-all suite suites test-versions test-oldest-node test-upgrade test-numa test-colocation test-sriov guest-kernel soak histories guarantees mutations seeded-bugs conformance bench bench-quick build test-binaries console console-types generate check-generated image push-image load-image vm-image package lint lint-go lint-prose lint-console lint-python setup clean unit race test-packages test-e2e rooms stories
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -236,7 +236,7 @@ console-types: ## regenerate the console's types from the OpenAPI description; n
 	@hack/console-modules
 	cd notebooks-api/console/web && npm run --silent types
 
-lint: lint-prose lint-go ## run vet, and check formatting, style, import rules and prose
+lint: lint-prose lint-go lint-python ## run vet, and check formatting, style, import rules and prose
 	@if command -v npm > /dev/null; then $(SUPERVISE) $(MAKE) --no-print-directory lint-console; else echo "without npm, the console's TypeScript is not checked"; fi
 
 # The linter's live heap can exceed the common memory limit, at which it would do little but collect garbage.
@@ -244,6 +244,9 @@ LINT_GO = GOGC=150 GOMEMLIMIT=off $(RUNNER) run lint -- $(LINT) run --allow-para
 
 lint-go: $(LINT)
 	@$(LINT_GO) ./...
+
+lint-python:
+	@hack/lint-python "$(CACHE)"
 
 lint-prose:
 	@hack/go-run ./hack/prose

@@ -85,6 +85,13 @@ suites:
     tests:
       test/jobs/script: [TestScriptsRun, TestTheProjectOfTheGuideTrains]
 
+  - name: researcher
+    about: PyTorch, TensorFlow and TensorBoard on the reference installation, and Kubeflow's Trainer and SDK
+    covers: [internal/job/script, internal/job/jobview]
+    tools: [helm, trainer]
+    tests:
+      test/jobs/script: [TestAResearcherTrainsOnTheReferenceInstallation, TestTheTrainerGuide]
+
   - name: scheduler
     about: queues, notices, constraints and reboots, and the default scheduler for comparison
     covers: [scheduler, internal/audit, cmd/muster-scheduler]
@@ -101,6 +108,7 @@ suites:
         - TestABoundNamespaceIsLimitedByItsQueue
         - TestANonPreemptibleGangDoesNotGiveWay
         - TestASingleServiceIsChargedToItsQueue
+        - TestKueuePodGroupsAreGangsWithinQuota
         - TestReclaimEvictsOnceDespiteSchedulerRestarts
       test/scheduler/restarts: [TestGPUJobsRunAgainAfterTheirNodeReboots]
 

@@ -25,6 +25,7 @@ var annotations = []string{
 	RequiredTopologyAnnotation, RestartsAnnotation, RetryOfAnnotation, RuntimeAnnotation, StartTimeoutAnnotation,
 	SubmittedByAnnotation, SucceededAnnotation, SucceededIndexesAnnotation, SuspendAnnotation, TimeLimitAnnotation,
 	TimeLimitStateAnnotation, UnreadableAnnotation, QueueClassAnnotation, QueueLentCapacityAnnotation, SysctlsAnnotation,
+	StartTogetherAnnotation,
 }
 
 // OfRuns lists the annotations that a schedule copies to each job that it creates.

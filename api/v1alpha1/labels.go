@@ -99,6 +99,12 @@ const (
 	// Set on: pod templates of a Job, JobSet, LeaderWorkerSet or other controller.
 	GangMembersAnnotation = "muster.sh/gang-members"
 
+	// StartTogetherAnnotation groups the pods that a Job runs at once into a gang, if it is "true". Use it instead of
+	// muster.sh/gang-members if the template cannot know the number of pods.
+	//
+	// Set on: the Job template in a runtime of Kubeflow Trainer, or another Job.
+	StartTogetherAnnotation = "muster.sh/start-together"
+
 	// QueueLabel is the name of the queue that the gang is charged to. On a Namespace, it sets the default queue for
 	// the namespace's gangs and grants them access to that queue. A Volcano PodGroup uses its queue field instead.
 	// Without the label, Volcano's scheduling.volcano.sh/queue-name annotation is used.

@@ -108,6 +108,9 @@ func (a *API) pause(ctx context.Context, c *Change, suspended bool) (*JobRespons
 }
 
 func (a *API) suspend(ctx context.Context, c *Change, job *jobview.Job, s jobview.Suspension) (*JobResponse, error) {
+	if err := checkOwner(job); err != nil {
+		return nil, err
+	}
 	o := &unstructured.Unstructured{}
 	o.SetResourceVersion(job.Object.GetResourceVersion())
 	version, err := c.version(o)
@@ -168,6 +171,9 @@ func (a *API) delete(ctx context.Context, c *Change) error {
 	if err != nil {
 		return err
 	}
+	if err := checkOwner(new(rec.kind.Stored(o))); err != nil {
+		return err
+	}
 	target, options := rec.kind.Deletion(o)
 	if version != "" && options.Preconditions != nil {
 		options.Preconditions.ResourceVersion = &version
@@ -181,4 +187,12 @@ func (a *API) delete(ctx context.Context, c *Change) error {
 		return nil // It was already deleted.
 	}
 	return problem.Of(err)
+}
+
+// checkOwner refuses a change to a part of another job.
+func checkOwner(job *jobview.Job) error {
+	if err := job.CheckOwner(); err != nil {
+		return problem.New(http.StatusConflict, err.Error(), "")
+	}
+	return nil
 }

@@ -77,7 +77,7 @@ func (r *Reshape) apply(kind *jobview.Kind, o *unstructured.Unstructured) error 
 	job := kind.Stored(o)
 	sets := job.PodSets()
 	if len(sets) == 0 || sets[0].SetCount == nil {
-		return problem.New(http.StatusConflict, fmt.Sprintf("the pods of a %s cannot be changed through this API", kind.API),
+		return problem.New(http.StatusConflict, fmt.Sprintf("the pods of this %s cannot be changed through this API", kind.API),
 			"Submit it again with another manifest.")
 	}
 	i := slices.IndexFunc(sets, func(s jobview.PodSet) bool { return s.Role == "" || strings.EqualFold(s.Role, r.Body.Role) })

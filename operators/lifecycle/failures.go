@@ -65,7 +65,7 @@ func (w *lossWatcher) takeFailure(job types.NamespacedName) failure {
 	return f
 }
 
-// storeFailure stores the latest failure of a job's pods on the job, or on its JobSet.
+// storeFailure stores the latest failure of a job's pods on the job, or on its JobSet or TrainJob.
 func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	name := client.ObjectKeyFromObject(o)
 	seen := r.lost.takeFailure(name)
@@ -101,6 +101,14 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 	}
 	if set := jobSetOf(o); set != nil {
 		kind, target.Name, target.UID = jobview.JobSet, set.Name, set.UID
+		stored := kind.New()
+		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(target), stored); client.IgnoreNotFound(err) != nil {
+			r.lost.putFailure(name, seen)
+			return err
+		}
+		if owner := jobview.TrainJobOf(stored); owner != nil && stored.GetUID() == set.UID {
+			kind, target.UID = jobview.TrainJob, owner.UID
+		}
 	}
 	stored := r.explainEviction(ctx, name.Namespace, seen)
 	stored.Job = target.UID

@@ -71,7 +71,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.
 	if jobview.IsCancelledRun(o) && !job.Ended && job.Paused {
 		return ctrl.Result{}, unlessStale(r.unblockSchedule(ctx, job))
 	}
-	if o.GetDeletionTimestamp() != nil || end != after.Open || !job.CanSuspend() {
+	ownerUndoesChanges := r.kind.External && jobview.IsPartOfJob(o)
+	if o.GetDeletionTimestamp() != nil || end != after.Open || !job.CanSuspend() || ownerUndoesChanges {
 		r.lost.take(request.NamespacedName)
 		return ctrl.Result{}, nil
 	}

@@ -133,7 +133,12 @@ func (m *Machine) resumeEviction(g *group) bool {
 }
 
 // owner returns the member that owns the gang, such as a Spark driver, or nil.
-func (g *group) owner() *member { return g.members[gang.PodID(g.decl.Owner.UID)] }
+func (g *group) owner() *member {
+	if g.decl.OwnerIsPeer {
+		return nil
+	}
+	return g.members[gang.PodID(g.decl.Owner.UID)]
+}
 
 // evictMembers evicts all running members. If the gang's owner is a member, such as a Spark driver, the owner is
 // evicted first, because a running owner would replace the other members.

@@ -82,6 +82,8 @@ type Gang struct {
 	// SinglePod is true if the gang is a standalone pod. The pod's own scheduling cycle chooses its node from the nodes
 	// with free capacity.
 	SinglePod bool `json:"alone,omitempty"`
+	// OwnerIsPeer is true if the owner is a member that stands in for a gang without an object. It controls no other member.
+	OwnerIsPeer bool `json:"ownerIsPeer,omitempty"`
 	// RunsForever is true for a service: a gang that never finishes, because its pods are restarted whenever they end.
 	RunsForever bool `json:"endless,omitempty"`
 	// Runtime is the maximum run time that the owner declares, or zero if none is declared.

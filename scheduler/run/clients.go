@@ -50,7 +50,9 @@ func build(
 	if err := setGates(ctx, clients.Kubernetes.Discovery(), gates); err != nil {
 		return nil, on, err
 	}
-	on.informers, on.pods = newInformers(clients.Kubernetes, c.GangSchedulerNames(), c.Queues.BindNamespaces)
+	on.informers, on.pods = newInformers(clients.Kubernetes, source.TransformOptions{
+		SchedulerNames: c.GangSchedulerNames(), BindNamespaces: c.Queues.BindNamespaces, KueuePodGroups: c.Gangs.KueuePodGroups,
+	})
 	e, err := assemble(ctx, c, on)
 	if err != nil {
 		return nil, on, err

@@ -22,11 +22,11 @@ import (
 //
 // Pods are annotated as they are read: see [source.PodTransform].
 func newInformers(
-	client kubernetes.Interface, schedulerNames []string, bound bool,
+	client kubernetes.Interface, options source.TransformOptions,
 ) (informers.SharedInformerFactory, cache.SharedIndexInformer) {
 	factory := informers.NewSharedInformerFactory(client, 0)
 	all := coreinformers.NewPodInformer(client, metav1.NamespaceAll, 0, cache.Indexers{})
-	transform, caches := source.PodTransform(factory, client, schedulerNames, bound)
+	transform, caches := source.PodTransform(factory, client, options)
 	shown := unendedPods{SharedIndexInformer: all, after: caches}
 	_ = all.SetTransform(transform) // fails only if the informer has started
 	factory.InformerFor(&v1.Pod{}, func(kubernetes.Interface, time.Duration) cache.SharedIndexInformer { return shown })

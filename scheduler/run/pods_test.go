@@ -33,7 +33,7 @@ func podIn(name string, phase v1.PodPhase) *v1.Pod {
 func TestKubeSchedulerSeesNoPodThatHasEnded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := fake.NewClientset(podIn("old", v1.PodFailed), podIn("live", v1.PodRunning))
-		factory, all := newInformers(client, nil, false)
+		factory, all := newInformers(client, source.TransformOptions{})
 		var seen []string
 		see := func(what string, object any) {
 			p := object.(*v1.Pod)
@@ -100,7 +100,7 @@ func TestSinglePodsOfABoundNamespaceAreMarked(t *testing.T) {
 			client.PrependReactor("list", "namespaces", func(clienttesting.Action) (bool, runtime.Object, error) {
 				return time.Now().Before(ready), nil, apierrors.NewServiceUnavailable("not yet")
 			})
-			factory, all := newInformers(client, []string{"muster"}, bound)
+			factory, all := newInformers(client, source.TransformOptions{SchedulerNames: []string{"muster"}, BindNamespaces: bound})
 			factory.Core().V1().Pods().Informer()
 			factory.StartWithContext(t.Context())
 			factory.WaitForCacheSyncWithContext(t.Context())

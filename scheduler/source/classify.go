@@ -26,6 +26,8 @@ const (
 	kindController      = "controller"
 	kindJobSet          = "jobset"
 	kindLeaderWorkerSet = "lws"
+	// kindKueue is a group of pods with Kueue's labels.
+	kindKueue = "kueue"
 	// kindPod is a standalone pod that is charged to a queue.
 	kindPod = "pod"
 )

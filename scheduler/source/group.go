@@ -7,6 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/kube/flavors"
+
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -95,6 +98,9 @@ type group struct {
 	// done counts, by role, the pods that succeeded before package core received its first event about a member of the
 	// gang. Package core counts later successes itself.
 	done map[string]int
+	// flavors and elasticFlavors are the lists of the first member. They apply if a controller's PodGroup has none, because
+	// some operators, such as KubeRay, copy no annotations to their PodGroups.
+	flavors, elasticFlavors []string
 	// emitted is the last event about the gang, or nil.
 	emitted core.Event
 	// The vacancy field is used after all pods of the gang are gone. The empty field is used before the first pod has
@@ -115,6 +121,9 @@ func (c *collector) groupEvent(g *group) core.Event {
 	}
 	e := d.gang
 	e.Queue = g.queue
+	if len(e.Flavors)+len(e.ElasticFlavors) == 0 && d.controller != nil {
+		e.Flavors, e.ElasticFlavors = g.flavors, g.elasticFlavors
+	}
 	if d.near != nil && len(e.Topology.Levels) == 0 {
 		e.Topology = nearByTiers(d.near, tiers)
 	}
@@ -159,6 +168,8 @@ func (c *collector) joinGroup(p *pod, of membership) {
 	if len(g.members) == 0 {
 		g.countDone()
 		g.hasQueue = false
+		g.flavors, _ = flavors.Listed(p.obj.Annotations, v1alpha1.FlavorsAnnotation) // An invalid list has no effect.
+		g.elasticFlavors, _ = flavors.Listed(p.obj.Annotations, v1alpha1.ElasticFlavorsAnnotation)
 	}
 	if kept := keptQueue(p.obj); kept != "" && p.isBound() {
 		changed = true

@@ -29,7 +29,7 @@ func (s *Source) PodsOf(namespace, kind, name string) (pods []gang.PodID, ofGate
 // isPartOf reports whether the given kind and name identify the pod itself, or an object that the pod belongs to.
 func isPartOf(p *v1.Pod, kind, name string) bool {
 	is := func(k, n string) bool { return n == name && n != "" && (kind == "" || strings.EqualFold(k, kind)) }
-	if is("Pod", p.Name) || is("SparkApplication", p.Labels[sparkApplicationName]) {
+	if is("Pod", p.Name) || is("SparkApplication", p.Labels[sparkApplicationName]) || is(podGroupKind, p.Labels[kueueGroupLabel]) {
 		return true
 	}
 	for i := range p.OwnerReferences {

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"muster.sh/muster/api/v1alpha1"
+
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	v1 "k8s.io/api/core/v1"
@@ -119,8 +121,12 @@ func (o *owners) controllerOf(p *v1.Pod) metav1.Object {
 	return nil
 }
 
-// minMemberOf reads the annotation group-min-member of an owner. It returns 0 if the annotation is missing or invalid.
+// minMemberOf returns the minimum that the annotations of an owner declare, or 0 if they are missing or invalid.
 func minMemberOf(o metav1.Object) int {
+	if job, isJob := o.(*batchv1.Job); isJob && job.Annotations[v1alpha1.StartTogetherAnnotation] == "true" {
+		s := stateOf(job)
+		return min(s.parallelism, s.completions, maxGangMembers)
+	}
 	n, err := strconv.Atoi(o.GetAnnotations()[volcano.VolcanoGroupMinMemberAnnotationKey])
 	if err != nil || n < 1 || n > maxGangMembers {
 		return 0

@@ -21,22 +21,32 @@ import (
 const (
 	// chargedAnnotation marks a pod that is charged to its namespace's queue if it belongs to no gang.
 	chargedAnnotation = "charged.muster.sh/to-namespace"
-	// inheritedAnnotation holds the value of group-min-member on the pod's controller.
+	// inheritedAnnotation holds the minimum that the pod's controller declares.
 	inheritedAnnotation = "inherited.muster.sh/group-min-member"
+	// kueueAnnotation marks a pod whose Kueue labels declare a gang.
+	kueueAnnotation = "kueue.muster.sh/in-group"
 )
 
+// TransformOptions holds the scheduler's settings that affect how a pod is read.
+type TransformOptions struct {
+	SchedulerNames []string
+	// BindNamespaces is true if namespaces are bound to their queues.
+	BindNamespaces bool
+	// KueuePodGroups is true if Kueue's labels declare gangs.
+	KueuePodGroups bool
+}
+
 // PodTransform returns the transform for the informer of all pods. It calls TrimPod, and then annotates the pod based
-// on its controller and its namespace. The informer must not start before the returned caches have synced. bound is
-// true if namespaces are bound to their queues.
+// on its controller and its namespace. The informer must not start before the returned caches have synced.
 func PodTransform(
-	factory informers.SharedInformerFactory, client kubernetes.Interface, schedulerNames []string, bound bool,
+	factory informers.SharedInformerFactory, client kubernetes.Interface, options TransformOptions,
 ) (cache.TransformFunc, []cache.DoneChecker) {
-	m := &marker{schedulerNames: schedulerNames, owners: newOwners(factory, client)}
+	m := &marker{TransformOptions: options, owners: newOwners(factory, client)}
 	var caches []cache.DoneChecker
 	for _, k := range m.owners.kinds {
 		caches = append(caches, k.informer.HasSyncedChecker())
 	}
-	if bound {
+	if options.BindNamespaces {
 		namespaces := factory.Core().V1().Namespaces()
 		m.namespaces, caches = namespaces.Lister(), append(caches, namespaces.Informer().HasSyncedChecker())
 	}
@@ -44,8 +54,8 @@ func PodTransform(
 }
 
 type marker struct {
-	schedulerNames []string
-	owners         *owners
+	TransformOptions
+	owners *owners
 	// namespaces is nil unless namespaces are bound to their queues.
 	namespaces corelisters.NamespaceLister
 }
@@ -55,7 +65,7 @@ func (m *marker) transform(obj any) (any, error) {
 	if !ok {
 		return obj, nil
 	}
-	ours := slices.Contains(m.schedulerNames, p.Spec.SchedulerName)
+	ours := slices.Contains(m.SchedulerNames, p.Spec.SchedulerName)
 	charged := m.namespaces != nil && hasHome(p, m.namespaces) && !isSystemPod(p) && !pullpod.Is(p)
 	pinned := charged && createdOnNode(p)
 	if _, err := TrimPod(p); err != nil {
@@ -63,6 +73,9 @@ func (m *marker) transform(obj any) (any, error) {
 	}
 	if !ours && !pinned {
 		return p, nil
+	}
+	if m.KueuePodGroups {
+		markKueuePod(p)
 	}
 	if queue := keptQueue(p); queue != "" {
 		metav1.SetMetaDataLabel(&p.ObjectMeta, v1alpha1.QueueLabel, queue)

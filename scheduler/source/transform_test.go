@@ -3,6 +3,8 @@ package source
 import (
 	"testing"
 
+	batchv1 "k8s.io/api/batch/v1"
+
 	appsv1 "k8s.io/api/apps/v1"
 	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -24,12 +26,15 @@ func replicaSet(name, minMember string) *appsv1.ReplicaSet {
 // newTransform returns the transform for a cluster in which the namespace team has a queue and free has none. The
 // controllers are not cached yet, as when a pod arrives before its owner.
 func newTransform(t *testing.T) (cache.TransformFunc, *fake.Clientset) {
-	client := fake.NewClientset(replicaSet("ranks", "3"), replicaSet("typo", "three"), &appsv1.DaemonSet{
+	client := fake.NewClientset(replicaSet("ranks", "3"), replicaSet("typo", "three"), &batchv1.Job{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "whole", UID: "1", Annotations: map[string]string{v1alpha1.StartTogetherAnnotation: "true"}},
+		Spec:       batchv1.JobSpec{Parallelism: new(int32(5)), Completions: new(int32(4))},
+	}, &appsv1.DaemonSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "team", Name: "agent", UID: "1"},
 		Spec:       appsv1.DaemonSetSpec{Selector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "agent"}}},
 	})
 	factory := informers.NewSharedInformerFactory(client, 0)
-	transform, _ := PodTransform(factory, client, []string{testScheduler}, true)
+	transform, _ := PodTransform(factory, client, TransformOptions{SchedulerNames: []string{testScheduler}, BindNamespaces: true, KueuePodGroups: true})
 	for name, labels := range map[string]map[string]string{"team": {v1alpha1.QueueLabel: "team"}, "free": nil} {
 		if err := factory.Core().V1().Namespaces().Informer().GetStore().Add(&v1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}); err != nil {
 			t.Fatal(err)
@@ -86,6 +91,32 @@ func TestWhichPodsAreChargedToTheQueueOfTheirNamespace(t *testing.T) {
 				t.Errorf("the pod is in gang %q, want %q", id, c.want)
 			}
 		})
+	}
+}
+
+func TestAJobThatStartsTogetherDeclaresItsSize(t *testing.T) {
+	pod := transformed(t, ownedBy("Job", "whole", "1"), func(p *v1.Pod) { p.OwnerReferences[0].APIVersion = "batch/v1" })
+	if d := memberDeclaration(pod); d.gang.ID != "job/team/whole/1" || d.gang.MinMember != 4 || d.broken != nil {
+		t.Errorf("got %+v", d)
+	}
+}
+
+func TestKueueLabelsApplyOnlyIfEnabled(t *testing.T) {
+	options := []podOption{label(kueueGroupLabel, "g"), label(kueueQueueLabel, "q"), annotation(kueueSizeAnnotation, "2")}
+	if d := memberDeclaration(transformed(t, options...)); d.gang.ID != "kueue/team/g" || d.gang.MinMember != 2 || d.gang.Queue != "q" || d.broken != nil {
+		t.Errorf("got %+v", d)
+	}
+	if d := memberDeclaration(transformed(t, options[0])); d.broken == nil {
+		t.Error("a group without a size is accepted")
+	}
+	if queue := queueNamed(transformed(t, append(options, on("n1"))...)); queue != "" {
+		t.Errorf("a running pod moves to queue %s", queue)
+	}
+	client := fake.NewClientset()
+	disabled, _ := PodTransform(informers.NewSharedInformerFactory(client, 0), client, TransformOptions{SchedulerNames: []string{testScheduler}})
+	forged := newPod("p", append(options, annotation(kueueAnnotation, ""))...)
+	if _, err := disabled(forged); err != nil || classify(forged).kind != "" {
+		t.Errorf("got %v, %v", classify(forged), err)
 	}
 }
 

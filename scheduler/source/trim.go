@@ -30,6 +30,7 @@ func TrimPod(obj any) (any, error) {
 	p.SetManagedFields(nil)
 	delete(p.Annotations, chargedAnnotation) // only PodTransform may set Muster's cache-only annotations
 	delete(p.Annotations, inheritedAnnotation)
+	delete(p.Annotations, kueueAnnotation)
 	switch {
 	case HasEnded(p):
 		p.Spec = v1.PodSpec{SchedulerName: p.Spec.SchedulerName, NodeName: p.Spec.NodeName, SchedulingGroup: p.Spec.SchedulingGroup}

@@ -1,6 +1,7 @@
 package source
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	volcano "volcano.sh/apis/pkg/apis/scheduling/v1beta1"
 
+	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/scheduler/core"
 )
 
@@ -262,5 +264,20 @@ func TestAMissingPriorityClassIsReported(t *testing.T) {
 	s.setPod(newPod("p", inGroup("g")))
 	if got := s.notices(); len(got) != 1 || !strings.Contains(got[0], `PriorityClass "hihg" does not exist`) {
 		t.Errorf("the notices are %q", got)
+	}
+}
+
+func TestFlavorsOfPodsApplyIfAControllersPodGroupHasNone(t *testing.T) {
+	for own, want := range map[string]string{"": "h100", "a100": "a100"} {
+		s, pg := newScenario(t), &volcano.PodGroup{}
+		pg.Namespace, pg.Name, pg.OwnerReferences = "team", "g", newPod("p", ownedBy("RayJob", "ray", "1")).OwnerReferences
+		if pg.Status.Phase = volcano.PodGroupPending; own != "" {
+			pg.Annotations = map[string]string{v1alpha1.FlavorsAnnotation: own}
+		}
+		s.setVolcano(pg)
+		s.setPod(newPod("p", inGroup("g"), annotation(v1alpha1.FlavorsAnnotation, "h100")))
+		if got := s.groups["podgroup/team/g"].emitted.(core.GangSet).Gang.Flavors; !slices.Equal(got, []string{want}) {
+			t.Errorf("the gang has the flavors %v, want %s", got, want)
+		}
 	}
 }

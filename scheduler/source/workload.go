@@ -23,7 +23,7 @@ type workload struct {
 
 // workloads lists the functions that find a pod's workload, outermost first, because the pods of a JobSet also belong
 // to Jobs.
-var workloads = [...]func(*v1.Pod) (workload, bool){jobSet, leaderWorkerSet, controlled}
+var workloads = [...]func(*v1.Pod) (workload, bool){kueueGroup, jobSet, leaderWorkerSet, controlled}
 
 // workloadOf returns the workload of a pod. A pod without a controller is its own workload.
 func workloadOf(p *v1.Pod) workload {
@@ -44,9 +44,11 @@ func workloadMembership(p *v1.Pod) (membership, bool) {
 }
 
 // membersWanted returns the key and value of the pod annotation that sets the gang's minimum number of pods. The key is
-// either Muster's annotation, or Volcano's annotation for Jobs and Deployments. text is nil if the pod has neither
-// annotation.
+// Muster's annotation, Kueue's, or Volcano's for Jobs and Deployments. text is nil if the pod declares no minimum.
 func membersWanted(p *v1.Pod) (key string, text *string) {
+	if isInKueueGroup(p) {
+		return kueueSizeAnnotation, new(p.Annotations[kueueSizeAnnotation])
+	}
 	for _, key := range []string{v1alpha1.GangMembersAnnotation, volcano.VolcanoGroupMinMemberAnnotationKey, inheritedAnnotation} {
 		if text, ok := p.Annotations[key]; ok {
 			return key, &text
@@ -59,7 +61,7 @@ func membersWanted(p *v1.Pod) (key string, text *string) {
 // such as a PodGroup.
 func declaredByMembers(kind string) bool {
 	switch kind {
-	case kindJob, kindController, kindJobSet, kindLeaderWorkerSet, kindPod:
+	case kindJob, kindController, kindJobSet, kindLeaderWorkerSet, kindKueue, kindPod:
 		return true
 	}
 	return false
@@ -74,9 +76,9 @@ func memberDeclaration(p *v1.Pod) declaration {
 	w := workloadOf(p)
 	d := declaration{inherited: key == inheritedAnnotation, gang: gang.Gang{
 		ID: gang.NewID(w.kind, p.Namespace, w.name), Owner: w.owner,
-		Queue: queueNamed(p), Created: p.CreationTimestamp.Time,
+		Queue: queueNamed(p), Created: p.CreationTimestamp.Time, OwnerIsPeer: w.kind == kindKueue,
 	}}
-	if w.owner.UID == string(p.UID) {
+	if w.owner.UID == string(p.UID) && !d.gang.OwnerIsPeer {
 		d.broken = fmt.Errorf("the pod has the annotation %s, but no controller whose pods could be its fellow members; "+
 			"let a Job make it, name a PodGroup instead, or leave the annotation out", key)
 		return d

@@ -81,6 +81,29 @@ func Papermill(t *testing.T) string {
 	return dir
 }
 
+// TensorBoard returns a directory with TensorBoard and its dependencies.
+func TensorBoard(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(testinstall.PythonFolder(t), "tensorboard-2.22.0")
+	testinstall.Once(t, dir, [][]string{{
+		"python3", "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--only-binary", ":all:", "--python-version", "3.11",
+		"--target", dir, "tensorboard==2.22.0",
+	}})
+	return dir
+}
+
+// KubeflowSDK returns the path of a Python on the host that has Kubeflow's SDK.
+func KubeflowSDK(t *testing.T) string {
+	t.Helper()
+	directory := filepath.Join(testinstall.PythonFolder(t), "kubeflow-0.5.0")
+	python := filepath.Join(directory, "bin", "python")
+	testinstall.Once(t, directory, [][]string{
+		{"python3", "-m", "venv", directory},
+		{python, "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "kubeflow[spark]==0.5.0"},
+	})
+	return python
+}
+
 // JupyterServices returns a directory with the JavaScript modules of JupyterLab's web UI.
 func JupyterServices(t *testing.T) string {
 	t.Helper()

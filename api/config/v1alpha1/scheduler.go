@@ -138,6 +138,9 @@ type Gangs struct {
 	// PodEvents records kube-scheduler's events, such as Scheduled, for each pod of a gang. These events are the
 	// scheduler's most expensive writes. Defaults to false.
 	PodEvents bool `json:"podEvents,omitempty"`
+	// KueuePodGroups makes the pods with the same label kueue.x-k8s.io/pod-group-name a gang, in the queue that their
+	// label kueue.x-k8s.io/queue-name names. SkyPilot sets these labels. Defaults to false.
+	KueuePodGroups bool `json:"kueuePodGroups,omitempty"`
 }
 
 // BelowMinimumPolicy determines how the scheduler handles a running gang that falls below its minimum size.

@@ -7,6 +7,7 @@
 - {apiGroups: [kubeflow.org], resources: [pytorchjobs, tfjobs], verbs: [list, watch]}
 - {apiGroups: [ray.io], resources: [rayjobs], verbs: [list, watch]}
 - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications], verbs: [list, watch]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [list, watch]}
 # end
 - apiGroups: [""]
   resources: [namespaces, events]

@@ -6,6 +6,7 @@
 - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
 - {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
 - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [get, list, watch, create, update, patch, delete, deletecollection]}
 # end
 - apiGroups: [muster.sh]
   resources: [microservices/scale, alertrules]

@@ -5,6 +5,7 @@
 - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [get, list, watch]}
 - {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch]}
 - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [get, list, watch]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [get, list, watch]}
 # end
 - {apiGroups: [muster.sh], resources: [alertrules], verbs: [get, list, watch]}
 # Clients such as Airflow read the subresource, which returns the same object.
@@ -14,4 +15,5 @@
 - {apiGroups: [muster.sh], resources: [lightvms/status, microservices/status, notebooks/status], verbs: [get]}
 - {apiGroups: [ray.io], resources: [rayjobs/status], verbs: [get]}
 - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications/status, sparkapplications/status, sparkconnects/status], verbs: [get]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs/status], verbs: [get]}
 # end

@@ -17,4 +17,5 @@
 - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [get, list, watch]}
 - {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch]}
 - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [get, list, watch]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [get, list, watch]}
 # end

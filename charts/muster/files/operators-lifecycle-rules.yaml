@@ -18,6 +18,7 @@
 - {apiGroups: [jobset.x-k8s.io], resources: [jobsets], verbs: [get, list, watch, patch]}
 - {apiGroups: [kubeflow.org], resources: [pytorchjobs], verbs: [get, list, watch, patch]}
 - {apiGroups: [ray.io], resources: [rayjobs], verbs: [get, list, watch, patch]}
+- {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [get, list, watch, patch]}
 # end
 # A Job that retries the failed indexes of another Job starts with the remaining indexes already in its status.
 - apiGroups: [batch]

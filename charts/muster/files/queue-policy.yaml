@@ -1,5 +1,5 @@
 # Stops tenants from bypassing the quota of their queue, in namespaces with the label muster.sh/queue.
-# The chart replaces the value of the variable schedulers. Otherwise the file applies as it is.
+# The chart replaces the values of the variables schedulers and readsKueue. Otherwise the file applies as it is.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -33,6 +33,8 @@ spec:
   variables:
     - name: schedulers
       expression: '["muster"]'
+    - name: readsKueue
+      expression: 'false'
     - name: created
       expression: request.operation == 'CREATE'
     - name: changedKeys
@@ -43,7 +45,10 @@ spec:
         ].filter(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k]) +
         ['scheduling.volcano.sh/queue-name', 'scheduling.k8s.io/group-name', 'scheduling.volcano.sh/group-name',
         'muster.sh/gang-members', 'scheduling.volcano.sh/group-min-member'
-        ].filter(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+        ].filter(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]) +
+        ['kueue.x-k8s.io/pod-group-name', 'kueue.x-k8s.io/queue-name', 'kueue.x-k8s.io/pod-group-total-count'
+        ].filter(k, variables.readsKueue && (object.metadata.?labels[?k] != oldObject.metadata.?labels[?k] ||
+        object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
   validations:
     - expression: "!variables.created || object.spec.schedulerName in variables.schedulers"
       messageExpression: "'spec.schedulerName must be ' + variables.schedulers[0] + ', because other schedulers ignore queues'"

@@ -16,6 +16,7 @@ spec:
     - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], apiVersions: ["*"], operations: [CREATE, UPDATE]}
     - {apiGroups: [ray.io], resources: [rayjobs], apiVersions: ["*"], operations: [CREATE, UPDATE]}
     - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], apiVersions: ["*"], operations: [CREATE, UPDATE]}
+    - {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], apiVersions: ["*"], operations: [CREATE, UPDATE]}
     # end
   variables:
   - name: user

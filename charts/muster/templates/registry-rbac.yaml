@@ -34,6 +34,7 @@ rules:
   - {apiGroups: [muster.sh], resources: [lightvms, microservices, notebooks], verbs: [list]}
   - {apiGroups: [ray.io], resources: [rayjobs], verbs: [list]}
   - {apiGroups: [sparkoperator.k8s.io], resources: [scheduledsparkapplications, sparkapplications, sparkconnects], verbs: [list]}
+  - {apiGroups: [trainer.kubeflow.org], resources: [trainjobs], verbs: [list]}
   # end
   # With server-side apply, resourceNames also restricts create.
   - {apiGroups: [""], resources: [secrets], resourceNames: [muster-registry-pull], verbs: [list, watch, create, patch]}

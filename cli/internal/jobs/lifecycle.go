@@ -123,9 +123,15 @@ func forEach(cmd *cobra.Command, c *apiclient.Caller, names []string, do func(*a
 		var done string
 		j, err := workload.FindJob(cmd.Context(), conn, name)
 		if err == nil {
+			err = j.CheckOwner()
+		}
+		if err == nil {
 			done, err = do(conn, j)
 		}
 		if err == nil {
+			if note := j.OwnerNote(); note != "" {
+				conn.Note.Printf("%s", note)
+			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%s %s\n", j.Name(), done)
 			continue
 		}

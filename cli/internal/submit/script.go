@@ -130,6 +130,9 @@ func (s *scriptCommand) withFolder(
 // complete sets the fields of the script that the flags do not set directly, and checks it.
 func (s *scriptCommand) complete(command []string) (err error) {
 	o := &s.script
+	if len(command) == 0 && !o.Interactive {
+		return fault.Invalid("command", script.CommandRequired)
+	}
 	o.Command, o.Env = command, map[string]string{}
 	variables, err := userfile.ReadEnv(s.envFiles...)
 	if err != nil {

@@ -103,6 +103,10 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 		}
 	}
 	for i, k := range kinds {
+		if k == jobview.JobSet && len(kinds) == 1 && errors.As(errs[i], &unmanagedError{}) {
+			c.Note.Printf("using %s/%s, which controls %s", jobview.TrainJob.Name, name, named)
+			return findAmong(ctx, c, named, name, []*jobview.Kind{jobview.TrainJob})
+		}
 		if (k == jobview.BatchJob || k == jobview.Schedule) && errors.As(errs[i], &unmanagedError{}) {
 			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s or belong "+
 				"to a JobSet; use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}

@@ -79,6 +79,8 @@ type Job struct {
 	groupQueue string
 	// creators holds the keys in Warnings for the objects that create the workload's pods. See nameKey.
 	creators []types.UID
+	// hasRuntime reports whether the pod templates are in another object, which an administrator manages.
+	hasRuntime bool
 	// note describes a setting that has no effect.
 	note string
 	// template holds the annotations that a schedule sets on each job that it creates.

@@ -29,53 +29,60 @@ const (
 // JobSet is the kind of JobSets, which the JobSet controller runs.
 var JobSet = &Kind{
 	Name: "jobset", API: "JobSet", Aliases: []string{"js"}, External: true,
-	Title:   "JobSet",
-	Version: schema.GroupVersion{Group: "jobset.x-k8s.io", Version: "v1alpha2"},
-	Label:   jobSetName,
-	Role: func(p *corev1.Pod) string {
-		return p.Labels[jobSetJob] + "-" + p.Labels[jobSetIndex] + "-" + cmp.Or(p.Labels[batchv1.JobCompletionIndexAnnotation], nameSuffix(p))
-	},
+	Title:        "JobSet",
+	Version:      schema.GroupVersion{Group: "jobset.x-k8s.io", Version: "v1alpha2"},
+	Label:        jobSetName,
+	Role:         jobSetRole,
+	chosen:       func(o client.Object) bool { return TrainJobOf(o) == nil },
 	Container:    defaultContainer,
 	Fields:       jobSet{},
 	suspend:      []string{"spec", "suspend"},
 	complete:     completeJobSet,
 	runsWithPods: true, flavorsInPods: true,
-	podSets: func(o client.Object) []PodSet { return decode[jobSet](o).podSets() },
+	podSets: func(o client.Object) []PodSet { return decode[jobSet](o).Spec.podSets() },
 	run:     func(o client.Object) Run { return decode[jobSet](o).run(o.GetCreationTimestamp().Time) },
 	read:    func(o client.Object) Job { return decode[jobSet](o).read(o) },
 }
 
+func jobSetRole(p *corev1.Pod) string {
+	return p.Labels[jobSetJob] + "-" + p.Labels[jobSetIndex] + "-" + cmp.Or(p.Labels[batchv1.JobCompletionIndexAnnotation], nameSuffix(p))
+}
+
 // jobSet holds the fields of a JobSet that this package reads.
 type jobSet struct {
-	Spec struct {
-		Suspend       bool `json:"suspend"`
-		StartupPolicy struct {
-			Order string `json:"startupPolicyOrder"`
-		} `json:"startupPolicy"`
-		ReplicatedJobs []struct {
-			Name      string                  `json:"name"`
-			DependsOn []struct{}              `json:"dependsOn"`
-			Replicas  *int32                  `json:"replicas"`
-			Template  batchv1.JobTemplateSpec `json:"template"`
-		} `json:"replicatedJobs"`
-	} `json:"spec"`
+	Spec   jobSetSpec `json:"spec"`
 	Status struct {
-		Restarts             int                `json:"restarts"`
-		Conditions           []metav1.Condition `json:"conditions"`
-		ReplicatedJobsStatus []struct {
-			Name      string `json:"name"`
-			Active    int32  `json:"active"`
-			Ready     int32  `json:"ready"`
-			Succeeded int32  `json:"succeeded"`
-			Failed    int32  `json:"failed"`
-		} `json:"replicatedJobsStatus"`
+		Restarts             int                   `json:"restarts"`
+		Conditions           []metav1.Condition    `json:"conditions"`
+		ReplicatedJobsStatus []replicatedJobStatus `json:"replicatedJobsStatus"`
 	} `json:"status"`
 }
 
-func (s *jobSet) podSets() []PodSet {
+type jobSetSpec struct {
+	Suspend       bool `json:"suspend"`
+	StartupPolicy struct {
+		Order string `json:"startupPolicyOrder"`
+	} `json:"startupPolicy"`
+	ReplicatedJobs []struct {
+		Name      string                  `json:"name"`
+		DependsOn []struct{}              `json:"dependsOn"`
+		Replicas  *int32                  `json:"replicas"`
+		Template  batchv1.JobTemplateSpec `json:"template"`
+	} `json:"replicatedJobs"`
+}
+
+type replicatedJobStatus struct {
+	Name      string `json:"name"`
+	Active    int32  `json:"active"`
+	Ready     int32  `json:"ready"`
+	Succeeded int32  `json:"succeeded"`
+	Failed    int32  `json:"failed"`
+}
+
+func (s *jobSetSpec) podSets() []PodSet {
 	var sets []PodSet
-	for i := range s.Spec.ReplicatedJobs {
-		r := &s.Spec.ReplicatedJobs[i]
+	for i := range s.ReplicatedJobs {
+		r := &s.ReplicatedJobs[i]
 		sets = append(sets, PodSet{Role: r.Name, Count: int(ptr.Deref(r.Replicas, 1)) * podsAtOnce(&r.Template.Spec),
 			Template: r.Template.Spec.Template})
 	}
@@ -87,7 +94,7 @@ func (s *jobSet) podSets() []PodSet {
 const maxCreators = 64
 
 func (s *jobSet) read(o client.Object) Job {
-	sets := s.podSets()
+	sets := s.Spec.podSets()
 	j := Job{State: "Pending", Paused: s.Spec.Suspend, Wanted: countPods(sets),
 		Queue: queueOfSets(sets), restarts: Restarts{Count: s.Status.Restarts}}
 	j.noteIgnoredQueue(o)
@@ -103,6 +110,12 @@ func (s *jobSet) read(o client.Object) Job {
 	if !s.Spec.Suspend && s.Status.Restarts == 0 {
 		j.idleRole, j.idleSince = s.idleRole(sets), s.run(o.GetCreationTimestamp().Time).Since
 	}
+	s.readState(&j)
+	return j
+}
+
+// readState sets the state of a JobSet, or of a TrainJob, which calls the condition Completed Complete.
+func (s *jobSet) readState(j *Job) {
 	for _, jobs := range s.Status.ReplicatedJobsStatus {
 		if jobs.Ready > 0 {
 			j.State = "Running"
@@ -111,7 +124,7 @@ func (s *jobSet) read(o client.Object) Job {
 	for _, c := range s.Status.Conditions {
 		switch {
 		case c.Status != metav1.ConditionTrue || j.Ended:
-		case c.Type == "Completed":
+		case c.Type == "Completed" || c.Type == "Complete":
 			j.State, j.Ended, j.Finished = c.Type, true, c.LastTransitionTime.Time
 		case c.Type == "Failed":
 			j.State, j.Ended, j.Failed, j.Finished = c.Type, true, true, c.LastTransitionTime.Time
@@ -120,7 +133,6 @@ func (s *jobSet) read(o client.Object) Job {
 			j.State = c.Type
 		}
 	}
-	return j
 }
 
 // idleRole returns the name of the first replicated job that has no pods although it does not wait for another
@@ -167,7 +179,7 @@ func completeJobSet(o *unstructured.Unstructured, schedulerName string) error {
 			r.Template.Spec.Template.Annotations[v1alpha1.GangMembersAnnotation] == "" &&
 			cmp.Or(r.Template.Spec.Template.Spec.SchedulerName, schedulerName) == schedulerName
 	}
-	members, queue := countPods(s.podSets()), QueueOf(o)
+	members, queue := countPods(s.Spec.podSets()), QueueOf(o)
 	jobs, _, _ := unstructured.NestedFieldNoCopy(o.Object, "spec", "replicatedJobs")
 	list, _ := jobs.([]any)
 	for i := range min(len(list), len(s.Spec.ReplicatedJobs)) {

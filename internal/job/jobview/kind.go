@@ -12,7 +12,6 @@ import (
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -25,7 +24,8 @@ import (
 
 // All lists every workload kind. If a name matches workloads of several kinds, the matches are listed in this order.
 var All = []*Kind{
-	Spark, TensorFlow, Submitted, BatchJob, PyTorch, Ray, JobSet, SparkSchedule, Schedule, SparkConnect, Notebook, Microservice, LightVM,
+	Spark, TensorFlow, Submitted, BatchJob, PyTorch, Ray, JobSet, TrainJob,
+	SparkSchedule, Schedule, SparkConnect, Notebook, Microservice, LightVM,
 }
 
 // Jobs lists the workload kinds that appear in job listings. Servers are excluded, because scripts delete all the jobs
@@ -193,16 +193,6 @@ func (k *Kind) CanSubmit() bool { return k != Submitted }
 // only some objects are workloads.
 func (k *Kind) IsChosen(o client.Object) bool {
 	return k.Selector().Matches(labels.Set(o.GetLabels())) && (k.chosen == nil || k.chosen(o))
-}
-
-// IsPartOfJob reports whether an object is controlled by a job of a registered kind, as the submitter Job is controlled
-// by a RayJob. A name without a kind prefix resolves to such an object only if no other workload has that name.
-func IsPartOfJob(o metav1.Object) bool {
-	owner := metav1.GetControllerOfNoCopy(o)
-	return owner != nil && slices.ContainsFunc(All, func(k *Kind) bool {
-		return k.Class == JobClass &&
-			k.Version.WithKind(k.API).GroupKind() == schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
-	})
 }
 
 // Selector returns a selector that all workloads of the kind match.

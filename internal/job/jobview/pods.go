@@ -3,6 +3,7 @@ package jobview
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -89,7 +90,7 @@ type PodSet struct {
 	Count    int
 	Template corev1.PodTemplateSpec
 	// TemplatePath is the path of the pod template in the manifest, and SetCount changes the number of pods in the
-	// manifest. Both fields are nil if the number of pods cannot be changed.
+	// manifest. SetCount is nil if the number of pods cannot be changed.
 	TemplatePath []string
 	SetCount     func(o *unstructured.Unstructured, count int64) error
 }
@@ -100,7 +101,19 @@ func (j *Job) PodSets() []PodSet {
 	if j.Kind.podSets == nil {
 		return nil
 	}
-	return j.Kind.podSets(j.Object)
+	sets := j.Kind.podSets(j.Object)
+	for i := range sets {
+		if slices.ContainsFunc(sets[i].Template.Spec.Containers, hasFixedSize) {
+			sets[i].SetCount = nil
+		}
+	}
+	return sets
+}
+
+// hasFixedSize reports whether a container runs a script whose command contains the number of its pods.
+func hasFixedSize(c corev1.Container) bool {
+	return len(c.Command) > 1 && c.Command[1] == "worker" &&
+		slices.ContainsFunc(c.Command, func(word string) bool { return strings.HasPrefix(word, "--coordinator=") })
 }
 
 // LabeledPodSets returns PodSets with the lent-capacity label that the workers of a TFJob inherit from the job.

@@ -56,6 +56,8 @@ type PodStatus struct {
 	lost bool
 	// silentScheduler is the name of the pod's scheduler if that scheduler has not processed the pod yet.
 	silentScheduler string
+	// bypassesMuster reports whether the default scheduler has bound the pod, so that no queue is charged.
+	bypassesMuster bool
 	// creating reports whether the pod has a node, and its volumes or its sandbox are not ready yet.
 	creating bool
 	// unclaimed reports whether the pod was created with spec.nodeName set, and no kubelet has reported the pod's
@@ -138,6 +140,7 @@ func (k *Kind) Inspect(pod *corev1.Pod) PodStatus {
 	if ready != nil && ready.Status == corev1.ConditionTrue {
 		s.readySince = ready.LastTransitionTime.Time
 	}
+	s.bypassesMuster = s.Node != "" && pod.Spec.SchedulerName == corev1.DefaultSchedulerName && s.queue == ""
 	s.template = pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey]
 	s.inspectEnd(pod)
 	if k.runsSpark {

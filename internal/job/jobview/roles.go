@@ -40,7 +40,7 @@ func (k *Kind) RoleName(p *corev1.Pod) string {
 	if !found {
 		role, _ = SplitRole(role)
 	}
-	if k == JobSet { // The role also contains the index of the Job.
+	if k.Label == jobSetName { // The role also contains the index of the Job.
 		role, _ = SplitRole(role)
 	}
 	return role

@@ -114,8 +114,8 @@ func (j *Job) Status(seen Observed) Status {
 		f = Finding{cause.InvalidSetting, joinSentences(j.invalid, f.Message)}
 	}
 	s.Cause, s.Message = f.Cause, f.Message
-	if j.note != "" && !j.Ended {
-		s.Message = joinSentences(cmp.Or(s.Message, strings.ToLower(string(s.State))), j.note)
+	if note := joinSentences(j.note, j.runtimeNote(s.Pods)); note != "" && !j.Ended {
+		s.Message = joinSentences(cmp.Or(s.Message, strings.ToLower(string(s.State))), note)
 	}
 	if j.hasLeftovers(s.Pods) {
 		s.Message = joinSentences(s.Message,

@@ -47,6 +47,7 @@ var own = map[*jobview.Kind]map[jobview.Phase]string{
 	jobview.TensorFlow:   {jobview.PhaseRunning: condition("Running", "")},
 	jobview.PyTorch:      {jobview.PhaseRunning: condition("Running", ""), jobview.Failed: condition("Failed", "message: 1 Worker failed")},
 	jobview.JobSet:       {jobview.Failed: condition("Failed", "reason: FailedJobs")},
+	jobview.TrainJob:     {jobview.Failed: condition("Failed", "reason: FailedJobs")},
 	jobview.Ray:          {jobview.PhaseRunning: "status: {jobDeploymentStatus: Running}", jobview.Failed: "status: {jobDeploymentStatus: Failed, reason: SubmissionFailed}"},
 	jobview.Spark:        {jobview.PhaseRunning: "status: {applicationState: {state: RUNNING}}"},
 	jobview.Submitted:    {jobview.PhaseRunning: "status: {phase: Running}"},

@@ -127,8 +127,16 @@ func reference(r *notebookspec.NotebookReference) corev1.LocalObjectReference {
 	return corev1.LocalObjectReference(*r)
 }
 
+// needsHelper reports whether the command must run through package worker.
+func (s *Script) needsHelper() bool {
+	return s.Folder != "" || len(s.Rows) > 0 || s.Interactive || s.isCoordinated()
+}
+
 // addHelper runs the command through package worker, if the job needs that.
 func (s *Script) addHelper(pod *corev1.PodSpec, musterImage string) error {
+	if !s.needsHelper() {
+		return nil
+	}
 	main := &pod.Containers[0]
 	var flags []string
 	if s.Folder != "" {
@@ -148,9 +156,6 @@ func (s *Script) addHelper(pod *corev1.PodSpec, musterImage string) error {
 		}
 		flags = append(flags, fmt.Sprintf("--size=%d", s.size()), fmt.Sprintf("--retries=%d", s.Retries),
 			"--coordinator="+s.leader()+":"+coordinatorPort, "--token="+identity)
-	}
-	if len(flags) == 0 {
-		return nil
 	}
 	if musterImage == "" {
 		return fault.New(cause.Blocked, "the job needs Muster's image, whose name is unknown: upgrade Muster's chart with visibility.enabled, "+

@@ -25,7 +25,7 @@ import (
 type Script struct {
 	Name      string   `json:"name,omitempty" maxLength:"52" doc:"The name of the job. Defaults to a generated name."`
 	Image     string   `json:"image" example:"pytorch/pytorch"`
-	Command   []string `json:"command,omitempty" example:"[\"torchrun\", \"train.py\"]" doc:"The program and its arguments. No shell interprets them."`
+	Command   []string `json:"command,omitempty" example:"[\"torchrun\", \"train.py\"]" doc:"The program and its arguments. No shell interprets them. For one pod without a folder, defaults to the image's command."`
 	Folder    string   `json:"folder,omitempty" doc:"The URL of an uploaded .tar.gz file. The command starts in /workdir, which has its content."`
 	Framework string   `json:"framework,omitempty" enum:"pytorch,tensorflow" doc:"tensorflow creates a TFJob, which sets TF_CONFIG. Defaults to pytorch."`
 
@@ -56,6 +56,9 @@ type Script struct {
 // TensorFlow is the framework that creates a TFJob.
 const TensorFlow = "tensorflow"
 
+// CommandRequired is the problem with a missing command.
+const CommandRequired = "a command is required, such as: python train.py"
+
 // maxRowBytes limits the rows of an array, because each pod has a copy of all rows.
 const maxRowBytes = 64 << 10
 
@@ -77,7 +80,7 @@ func (s *Script) Check() error {
 		{s.Name != "" && (len(s.Name) > 52 || len(validation.IsDNS1035Label(s.Name)) > 0), "name",
 			"use at most 52 lowercase letters, digits and dashes, starting with a letter"},
 		{strings.TrimSpace(s.Image) == "", "image", "an image is required, such as python:3.13"},
-		{len(s.Command) == 0 && !s.Interactive, "command", "a command is required, such as: python train.py"},
+		{len(s.Command) == 0 && !s.Interactive && s.needsHelper(), "command", CommandRequired},
 		{s.Folder != "" && !isURL, "folder", "use the URL of an upload"},
 		{!slices.Contains([]string{"", "pytorch", TensorFlow}, s.Framework), "framework", "use pytorch or tensorflow"},
 		{s.Nodes < 0 || s.Nodes > 1024, "nodes", "use a number from 1 to 1024"},

@@ -14,6 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"muster.sh/muster/internal/demo"
+
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
 	"muster.sh/muster/cli"
@@ -31,28 +35,50 @@ type user struct {
 	connection []string
 }
 
-// start returns a user without a kubeconfig, on a cluster with two nodes. Each shared folder is a claim with its last name.
+// start returns a user without a kubeconfig, on a cluster with two nodes. Each shared folder is a claim such as shared-0.
 func start(t *testing.T, shared ...string) user {
 	t.Helper()
+	return startWith(t, testcluster.RealSpec{SharedFolders: shared})
+}
+
+func startWith(t *testing.T, spec testcluster.RealSpec) user {
+	t.Helper()
 	ctx := testcluster.Within(t, 15*time.Minute)
-	u := user{T: t, ctx: ctx, Cluster: testcluster.StartReal(ctx, t, testcluster.RealSpec{
-		Nodes: 2, CPUs: 4, Operators: true, API: true, SharedFolders: shared,
-	})}
+	spec.Nodes, spec.CPUs, spec.Operators, spec.API = 2, 4, true, true
+	u := user{T: t, ctx: ctx, Cluster: testcluster.StartReal(ctx, t, spec)}
 	u.must(u.LoadImage(ctx, u.helperImage()))
-	for i, dir := range shared {
-		objects, err := testcluster.Objects(fmt.Sprintf(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: shared-%d},
-  spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany], hostPath: {path: %q}}}
----
-{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: shared-%[1]d, namespace: default},
-  spec: {accessModes: [ReadWriteMany], storageClassName: "", volumeName: shared-%[1]d, resources: {requests: {storage: 1Gi}}}}`, i, dir),
-			"PersistentVolume", "PersistentVolumeClaim")
-		u.must(err)
-		u.must(u.Apply(ctx, objects...))
+	for i, dir := range spec.SharedFolders {
+		u.share(u.Cluster.Cluster, testcluster.Namespace, fmt.Sprint("shared-", i), dir)
 	}
 	token, err := localcluster.APIToken(ctx, u.Client(), time.Hour)
 	u.must(err)
 	u.connection = []string{"--server", u.APIURL(), "--token", token, "--namespace", testcluster.Namespace}
 	return u
+}
+
+// share creates a claim for a directory that all nodes have.
+func (u user) share(cluster *localcluster.Cluster, namespace, name, dir string) {
+	objects, err := testcluster.Objects(fmt.Sprintf(`{apiVersion: v1, kind: PersistentVolume, metadata: {name: %s},
+  spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteMany], hostPath: {path: %q}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: %[1]s, namespace: %[3]s},
+  spec: {accessModes: [ReadWriteMany], storageClassName: "", volumeName: %[1]s, resources: {requests: {storage: 1Gi}}}}`, name, dir, namespace),
+		"PersistentVolume", "PersistentVolumeClaim")
+	u.must(err)
+	u.must(cluster.Apply(u.ctx, objects...))
+}
+
+// loadPython loads an image with Python, and returns its name.
+func (u user) loadPython(cluster *localcluster.Cluster) string {
+	dist, err := sparkdist.Ensure(u.ctx, sparkdist.Options{App: demo.App()}, nil)
+	u.must(err)
+	u.must(cluster.LoadImage(u.ctx, dist.ImageTar))
+	return dist.ImageName
+}
+
+// eventually reports whether a condition holds before the test times out.
+func (u user) eventually(holds func() bool) bool {
+	return wait.PollUntilContextCancel(u.ctx, time.Second/2, true, func(context.Context) (bool, error) { return holds(), nil }) == nil
 }
 
 // helperImage returns an image that has only the binary for pods, under the name that a local cluster uses.

@@ -6,9 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster.sh/muster/internal/demo"
 	"muster.sh/muster/internal/dev/slowtest"
-	"muster.sh/muster/internal/dev/sparkdist"
 	"muster.sh/muster/test/testcluster"
 )
 
@@ -18,14 +16,12 @@ func TestTheProjectOfTheGuideTrains(t *testing.T) {
 	results := t.TempDir()
 	u := start(t, testcluster.PyTorch(t), results)
 	u.must(os.Chmod(results, 0o777))
-	dist, err := sparkdist.Ensure(u.ctx, sparkdist.Options{App: demo.App()}, nil)
-	u.must(err)
-	u.must(u.LoadImage(u.ctx, dist.ImageTar))
+	image := u.loadPython(u.Cluster.Cluster)
 	project := t.TempDir()
 	u.must(os.CopyFS(project, os.DirFS("../../../docs/examples/script")))
 	model, err := os.ReadFile(filepath.Join(project, "model.py"))
 	u.must(err)
-	flags := "submit script --image " + dist.ImageName + " --name train --replace --nodes 2 --follow --workdir " + project +
+	flags := "submit script --image " + image + " --name train --replace --nodes 2 --follow --workdir " + project +
 		" --volume pvc/shared-0:" + testcluster.LibrariesPath + ":ro --volume pvc/shared-1:/results" +
 		" -e PATH=" + testcluster.LibrariesPath + "/bin:/usr/bin:/bin -e PYTHONPYCACHEPREFIX=/results/cache -- torchrun train.py"
 

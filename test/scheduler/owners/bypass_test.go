@@ -107,7 +107,8 @@ func admissionPolicy(f *fixture) {
 	policy, err := os.ReadFile("../../../charts/muster/files/queue-policy.yaml")
 	f.must(err)
 	f.apply(`{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: tenant},
-  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}, subjects: [{kind: User, name: tenant}]}`, string(policy))
+  roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}, subjects: [{kind: User, name: tenant}]}`,
+		strings.Replace(string(policy), "'false'", "'true'", 1)) // as with gangs.kueuePodGroups
 	tenant := f.clientOf("tenant")
 	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(pod("plain", "", "")), true)
 	testcluster.AwaitAdmission(f.ctx, f.T, tenant, f.object(otherScheduler(pod("foreign", "", ""))), false)
@@ -130,6 +131,7 @@ func admissionPolicy(f *fixture) {
 	}
 	for patch, text := range map[string]string{
 		`{"metadata":{"labels":{"muster.sh/queue":"victim"}}}`:                                                "muster.sh/queue cannot change",
+		`{"metadata":{"labels":{"kueue.x-k8s.io/queue-name":"victim"}}}`:                                      "queue-name cannot change",
 		`{"metadata":{"labels":null}}`:                                                                        "muster.sh/queue cannot change",
 		`{"metadata":{"annotations":{"scheduling.k8s.io/group-name":"g"}}}`:                                   "group-name cannot change",
 		`{"metadata":{"ownerReferences":[{"apiVersion":"apps/v1","kind":"DaemonSet","name":"a","uid":"1"}]}}`: "only the DaemonSet controller",

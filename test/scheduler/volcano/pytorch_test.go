@@ -38,10 +38,10 @@ func TestPyTorchTrains(t *testing.T) {
 	}
 	ctx := testcluster.Within(t, time.Hour) // The first run spends most of this time on builds and downloads.
 	template := filepath.Join(t.TempDir(), "wait.yaml")
-	operator := trainingOperator
-	operator.args = []string{"--pytorch-init-container-template-file=" + template}
+	operator := testcluster.TrainingOperator
+	operator.Args = []string{"--pytorch-init-container-template-file=" + template}
 	spec := testcluster.RealSpec{Nodes: 2, Config: chartConfig(t)}
-	spec.Programs, spec.Manifest = programs(ctx, t, operator)
+	spec.Programs, spec.Manifest = testcluster.Programs(ctx, t, operator)
 	tr, c := testcluster.StartTraining(ctx, t, "pytorch", spec)
 	must(t, os.WriteFile(template, fmt.Appendf(nil, wait, tr.Image), 0o600))
 

@@ -15,12 +15,12 @@ import (
 
 func mpiJobsRun(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
 	startWholeOrWait(ctx, t, c, schema.GroupVersionResource{Group: "kubeflow.org", Version: "v2beta1", Resource: "mpijobs"}, func() *unstructured.Unstructured {
-		return objects(t, mpiOperator.files(ctx, t, "examples/v2beta1/pi/pi.yaml"), "MPIJob")[0]
+		return objects(t, testcluster.MPIOperator.Files(ctx, t, "examples/v2beta1/pi/pi.yaml"), "MPIJob")[0]
 	}, "spec", "mpiReplicaSpecs", "Worker", "replicas")
 }
 
 func trainJobsRun(ctx context.Context, t *testing.T, c *testcluster.Cluster) {
-	example := trainer.files(ctx, t, "examples/yaml/04-volcano-integration.yaml")
+	example := testcluster.Trainer.Files(ctx, t, "examples/yaml/04-volcano-integration.yaml")
 	runtime := objects(t, example, "ClusterTrainingRuntime")[0]
 	complete(t, runtime)
 	must(t, c.Apply(ctx, runtime))

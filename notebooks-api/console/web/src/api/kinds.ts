@@ -18,6 +18,7 @@ export const kinds: Kind[] = [
   { name: 'pytorch', api: 'PyTorchJob', title: 'PyTorch job', caption: 'PyTorch', type: 'job' },
   { name: 'ray', api: 'RayJob', title: 'Ray job', caption: 'Ray', type: 'job' },
   { name: 'jobset', api: 'JobSet', title: 'JobSet', caption: 'JobSet', type: 'job' },
+  { name: 'trainjob', api: 'TrainJob', title: 'TrainJob', caption: 'TrainJob', type: 'job' },
   { name: 'sparkschedule', api: 'ScheduledSparkApplication', title: 'Spark schedule', caption: 'Spark, scheduled', type: 'schedule' },
   { name: 'cronjob', api: 'CronJob', title: 'CronJob', caption: 'Job, scheduled', type: 'schedule' },
   { name: 'sparkconnect', api: 'SparkConnect', title: 'Spark Connect server', caption: 'SparkConnect', type: 'server' },

@@ -636,7 +636,7 @@ export interface paths {
         put?: never;
         /**
          * Submit a job
-         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet, ScheduledSparkApplication or CronJob. The pods of a Job start together. A kind of another project needs that project's operator. If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request creates only one job, and a different request with the same key is rejected.
+         * @description The body is the manifest of one job, as JSON or YAML: a SparkApplication, TFJob, Job, PyTorchJob, RayJob, JobSet, TrainJob, ScheduledSparkApplication or CronJob. The pods of a Job start together. A kind of another project needs that project's operator. If the manifest has no name, a name is generated. With an Idempotency-Key header, repeating a request creates only one job, and a different request with the same key is rejected.
          */
         post: operations["submit-job"];
         delete?: never;
@@ -3823,7 +3823,7 @@ export interface components {
             /** @description The program reports a checkpoint by creating /tmp/checkpointed, which ends a preemption notice early. */
             checkpoints?: boolean;
             /**
-             * @description The program and its arguments. No shell interprets them.
+             * @description The program and its arguments. No shell interprets them. For one pod without a folder, defaults to the image's command.
              * @example [
              *       "torchrun",
              *       "train.py"
@@ -8383,7 +8383,7 @@ export interface operations {
                 "application/json": {
                     apiVersion: string;
                     /** @enum {string} */
-                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "ScheduledSparkApplication" | "CronJob";
+                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "TrainJob" | "ScheduledSparkApplication" | "CronJob";
                     metadata?: {
                         name?: string;
                         namespace?: string;
@@ -8398,7 +8398,7 @@ export interface operations {
                 "application/yaml": {
                     apiVersion: string;
                     /** @enum {string} */
-                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "ScheduledSparkApplication" | "CronJob";
+                    kind: "SparkApplication" | "TFJob" | "Job" | "PyTorchJob" | "RayJob" | "JobSet" | "TrainJob" | "ScheduledSparkApplication" | "CronJob";
                     metadata?: {
                         name?: string;
                         namespace?: string;

@@ -11,6 +11,7 @@ import { fieldsOf, formOf } from './forms'
 import { get, toYAML } from './manifest'
 import { ManifestInput } from './ManifestInput'
 import { ModeButton } from './ModeButton'
+import { buildScript, scriptLabels } from './script'
 import { useSubmission } from './useSubmission'
 import { type Timing, When } from './When'
 
@@ -35,18 +36,20 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
   const hasOwnTiming = get(original, ['spec', 'schedule']) !== undefined
   const timing = hasOwnTiming ? undefined : wantedTiming
   const query = { namespace, ...timing, ...(source.template && { template: source.template.name }) }
-  const submissionWith = (edits: Draft['edits']) => ({ query, body: text ?? JSON.stringify(manifestWith(edits)) })
+  const inputWith = (edits: Draft['edits']) => Object.fromEntries(fields.map(({ label, read }) => [label, edits[label] ?? read(original) ?? '']))
+  const submissionWith = (edits: Draft['edits']) => ({ query, body: text ?? (source.isScript ? inputWith(edits) : JSON.stringify(manifestWith(edits))) })
 
   const { invalid, standIns } = inspect(original, fields, draft.edits)
   const isPreviewable = Object.keys(invalid).length === 0 && text?.trim() !== ''
   const missing = text?.trim() === '' ? ['Manifest'] : Object.keys(standIns)
   const { dryRun, problem, busy, send, unconfirmed } = useSubmission(submissionWith(draft.edits), isPreviewable ? submissionWith({ ...draft.edits, ...standIns }) : null)
   const { formRef, failed, fail } = useFocusOnError()
-  const rejected = locate(problem, fields)
+  const rejected = locate(problem, fields, source.isScript && text === undefined ? scriptLabels : {})
   // A problem that belongs to no input is shown at the manifest's text, or else beside the button.
   const other = problem && Object.keys(rejected).length === 0 ? `${problem.message}. ${problem.detail}` : undefined
   const errors: Errors = { Manifest: other, ...rejected, ...invalid, ...(failed && Object.fromEntries(missing.map((label) => [label, 'This field is required.']))) }
 
+  const formText = async () => toYAML(source.isScript ? await buildScript(inputWith({ ...draft.edits, ...standIns })) : manifestWith(draft.edits))
   const setText = (value: string | undefined) => onChange((latest) => ({ ...latest, text: value }))
   const input = (field: FormField) => (
     <FieldInput
@@ -77,7 +80,7 @@ export function Editor({ source, draft, onChange, namespace, namespaceInput, tim
           {text === undefined && <fieldset className="fields"><legend>Resources</legend>{form?.resources.map(input)}</fieldset>}
           {!hasOwnTiming && <When timing={timing} error={errors.Schedule} onChange={onTiming} />}
         </form>
-        {form && <ModeButton text={text} formText={() => toYAML(manifestWith(draft.edits))} onChange={setText} />}
+        {form && <ModeButton text={text} formText={formText} onChange={setText} />}
       </div>
       <div className="outcome">
         <Estimate job={isPreviewable && !isRejected ? dryRun.data?.job : undefined} placeholder={placeholder} busy={dryRun.isFetching} />

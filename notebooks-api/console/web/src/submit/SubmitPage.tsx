@@ -43,7 +43,7 @@ function FromScratch() {
   const templates = useQuery(templatesQuery)
   const origin = origins.find(({ value }) => value === from)?.value ?? 'container'
   const template = templates.data?.find(({ name }) => name === templateName) ?? templates.data?.[0]
-  const source = origin === 'template' ? template && sourceOf(template) : origin === 'manifest' ? {} : { manifest: blank[origin] }
+  const source = origin === 'template' ? template && sourceOf(template) : origin === 'manifest' ? {} : { manifest: blank[origin], isScript: origin === 'container' }
   return (
     <>
       <h1 className="headline">Submit a job</h1>

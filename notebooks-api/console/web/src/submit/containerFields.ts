@@ -23,19 +23,25 @@ function usesVariable(word: string, env: Variable[]): boolean {
   return [...word.matchAll(/\$\$|\$\(([^)]*)\)/g)].some(([, name]) => name !== undefined && (/^[A-Z_][A-Z\d_]*$/.test(name) || env.some((v) => v.name === name)))
 }
 
+// helperWords returns the words with which Muster's helper starts the command of a script, or an empty list.
+export function helperWords(m: Manifest, c: Container): string[] {
+  const words = listAt<string>(m, pathOf(c, 'command'))
+  return words[0]?.endsWith('/muster-notebook') ? words.slice(0, words.indexOf('--') + 1) : []
+}
+
 export function commandField(c: Container): FormField {
   const [command, args] = [pathOf(c, 'command'), pathOf(c, 'args')]
   return {
     label: 'Command', hint: 'Runs in a shell. Leave empty to run the image’s own command.', input: 'lines', paths: [command, args],
     read: (m) => {
-      const words = [...listAt<string>(m, command), ...listAt<string>(m, args)]
+      const words = [...listAt<string>(m, command).slice(helperWords(m, c).length), ...listAt<string>(m, args)]
       if (listAt(m, command).length === 0 && words.length > 0) return undefined // The arguments belong to the image's entrypoint.
       if (words.some((word) => usesVariable(word, listAt(m, pathOf(c, 'env'))))) return undefined // A shell would run $(NAME) as a command.
       const texts = words.map(unescapeDollars)
       return texts.length === 3 && texts[0] === 'sh' && texts[1] === '-c' ? texts[2] : texts.map(quote).join(' ')
     },
     write: (m, text) => {
-      set(m, command, text && ['sh', '-c', escapeDollars(text)])
+      set(m, command, [...helperWords(m, c), ...(text ? ['sh', '-c', escapeDollars(text)] : [])])
       set(m, args, undefined)
     },
   }
@@ -52,9 +58,13 @@ const fitsOnALine = ({ value = '', valueFrom }: Variable) => !valueFrom && isOne
 // isEditable reports whether the order of the variables has no effect, so that lines of literal text can represent them.
 const isEditable = (all: Variable[]) => new Set(all.map(({ name }) => name)).size === all.length && !all.some(({ value = '' }) => hasReference(value))
 
+// parseVariables returns the names and values in lines of the form NAME=value.
+export function parseVariables(text: string): [string, string][] {
+  return splitLines(text).map((line) => [line.slice(0, line.indexOf('=')).trim(), line.slice(line.indexOf('=') + 1)])
+}
+
 export function environmentField(c: Container): FormField {
   const path = pathOf(c, 'env')
-  const parse = (line: string): Variable => ({ name: line.slice(0, line.indexOf('=')).trim(), value: escapeDollars(line.slice(line.indexOf('=') + 1)) })
   return {
     label: 'Environment variables', hint: 'One NAME=value on each line. Variables with valueFrom, several lines or outer spaces are hidden and kept.', input: 'lines', paths: [path],
     read: (m) => {
@@ -62,7 +72,7 @@ export function environmentField(c: Container): FormField {
       return isEditable(stored) ? stored.filter(fitsOnALine).map(({ name, value = '' }) => `${name}=${unescapeDollars(value)}`).join('\n') : undefined
     },
     write: (m, text) => {
-      const typed = splitLines(text).map(parse)
+      const typed = parseVariables(text).map(([name, value]) => ({ name, value: escapeDollars(value) }))
       set(m, path, [...listAt<Variable>(m, path).filter((v) => !fitsOnALine(v) && !typed.some(({ name }) => name === v.name)), ...typed])
     },
     check: (text) => {

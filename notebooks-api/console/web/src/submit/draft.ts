@@ -5,6 +5,8 @@ import { type Manifest, isWithin, set } from './manifest'
 // Source is the manifest that the user starts from.
 export interface Source {
   manifest?: Manifest
+  // isScript is true if the server builds the job from the inputs. The manifest then holds only their defaults.
+  isScript?: boolean
   // template is set if the server must enforce a template's locked fields.
   template?: { name: string; locked: string[] }
 }
@@ -49,14 +51,15 @@ export function isLocked({ paths }: FormField, { template }: Source): boolean {
 }
 
 // locate assigns the invalid parts of a rejected request to the inputs of the form.
-export function locate(problem: Problem | undefined, fields: FormField[]): Errors {
+// aliases maps further locations to labels.
+export function locate(problem: Problem | undefined, fields: FormField[], aliases: Errors): Errors {
   const errors: Errors = {}
   for (const { location = '', message } of problem?.errors ?? []) {
     const path = location.replace(/^body\./, '').replace(/\[(.*?)\]/g, '.$1')
     // The server wraps the job in a schedule if the request has a cron expression.
     const candidates = [path, path.replace(/^spec\.jobTemplate\./, ''), path.replace(/^spec\.template\./, 'spec.')]
     const field = fields.find(({ paths }) => paths.some((own) => candidates.some((candidate) => isWithin(candidate, own.join('.')))))
-    const label = field?.label ?? { 'query.schedule': 'Schedule', 'metadata.namespace': 'Namespace' }[path]
+    const label = field?.label ?? { ...aliases, 'query.schedule': 'Schedule', 'metadata.namespace': 'Namespace' }[path]
     if (label) errors[label] ??= message
   }
   return errors

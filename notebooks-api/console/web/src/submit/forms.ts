@@ -1,5 +1,5 @@
 import { amount } from '../format/amounts'
-import { type Container, commandField, environmentField, filesField, imageField, resourceFields } from './containerFields'
+import { type Container, commandField, environmentField, filesField, helperWords, imageField, resourceFields } from './containerFields'
 import { type FormField, argumentsField, byRole, checks, countField, matching, queueField, replacing, splitLines, textField } from './fields'
 import { type Manifest, type Path, get, listAt, set, textAt } from './manifest'
 
@@ -43,6 +43,11 @@ const runtime = (...object: Path) =>
     check: matching(/^(?=.*[1-9])(\d+(\.\d+)?[dhms])+$/, 'Use a duration such as 20m, 1h30m or 2d.'),
   })
 
+// unlessFixed makes a number of pods read-only if the command of a script contains it.
+function unlessFixed(c: Container, field: FormField): FormField {
+  return { ...field, read: (m) => (helperWords(m, c).some((word) => word.startsWith('--size=')) ? undefined : field.read(m)) }
+}
+
 // podCount also changes the completions and the gang size, if they equal the number of pods. It lowers a gang size that is too large.
 // A Job with more completions than pods works through a list of tasks, and runs at most one pod for each task.
 function podCount(spec: Path): FormField {
@@ -80,7 +85,7 @@ function containerForm(m: Manifest, job: Path): Form {
     job: [name, queueFieldOf([], [[...spec, 'template'], job, []])],
     program: containers.flatMap((c) => withContainerName(m, c, programOf(c))),
     resources: [
-      podCount(spec), ...containers.flatMap((c) => withContainerName(m, c, resourceFields(c, 'pod'))),
+      unlessFixed({ pod, index: 0 }, podCount(spec)), ...containers.flatMap((c) => withContainerName(m, c, resourceFields(c, 'pod'))),
       timeLimit([...spec, 'activeDeadlineSeconds'], [...job, ...timeLimitAnnotation]), ...podTimeLimit(m, pod, 'pod'), runtime(...spec, 'template'),
     ],
   }
@@ -114,7 +119,8 @@ function tensorFlowForm(m: Manifest): Form | undefined {
     job: [name, queueFieldOf([['spec', 'runPolicy', 'schedulingPolicy', 'queue']], [[], ...templates])],
     program: programFields.flatMap((field) => byRole(m, field(worker), others.map((role) => [role, field(containerOf(role))]))),
     resources: [
-      workerCount(roles, allRoles), ...withContainerName(m, worker, resourceFields(worker, 'worker')), timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']),
+      unlessFixed(worker, workerCount(roles, allRoles)), ...withContainerName(m, worker, resourceFields(worker, 'worker')),
+      timeLimit(['spec', 'runPolicy', 'activeDeadlineSeconds']),
       ...allRoles.flatMap((role) => podTimeLimit(m, containerOf(role).pod, role)), runtime(),
     ],
   }

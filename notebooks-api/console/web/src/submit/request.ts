@@ -1,18 +1,23 @@
 import { keepPreviousData, queryOptions } from '@tanstack/react-query'
 
 import { type Job, Problem, api, dataOf } from '../api/client'
+import { type ScriptInput, buildScript } from './script'
 
-// Submission is a request to submit a job. Its body is JSON or YAML.
+// Submission is a request to submit a job. Its body is JSON, YAML, or the input from which the server builds the job.
 export interface Submission {
-  body: string
+  body: string | ScriptInput
   query: { namespace: string; template?: string; schedule?: string; timeZone?: string }
 }
 
 const asText = { bodySerializer: (body: unknown) => body, headers: { 'Content-Type': 'application/yaml' } }
 
+async function manifestOf(body: Submission['body'], signal?: AbortSignal): Promise<string> {
+  return typeof body === 'string' ? body : JSON.stringify(await buildScript(body, signal))
+}
+
 // submit creates a job. Repeating a request with the same key returns the same job.
 export async function submit({ body, query }: Submission, key: string): Promise<Job> {
-  return dataOf(await api.POST('/v1/jobs', { params: { query, header: { 'Idempotency-Key': key } }, body: body as never, ...asText }))
+  return dataOf(await api.POST('/v1/jobs', { params: { query, header: { 'Idempotency-Key': key } }, body: await manifestOf(body) as never, ...asText }))
 }
 
 // newKey returns an idempotency key. crypto.randomUUID is unavailable without HTTPS.
@@ -32,7 +37,8 @@ export const dryRunQuery = ({ body, query }: Submission) =>
     queryKey: ['dry-run', query, body],
     queryFn: async ({ signal }): Promise<DryRun> => {
       try {
-        return { job: dataOf(await api.POST('/v1/jobs', { params: { query: { ...query, dryRun: 'All' } }, body: body as never, signal, ...asText })) }
+        const manifest = await manifestOf(body, signal)
+        return { job: dataOf(await api.POST('/v1/jobs', { params: { query: { ...query, dryRun: 'All' } }, body: manifest as never, signal, ...asText })) }
       } catch (error) {
         if (error instanceof Problem && [400, 403, 404, 409, 413, 422].includes(error.status)) return { rejection: error }
         throw error
