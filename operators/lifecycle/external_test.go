@@ -103,9 +103,10 @@ func TestStartTimeoutOfExternalKinds(t *testing.T) {
 
 func TestTimeLimitOfExternalKinds(t *testing.T) {
 	running := map[*jobview.Kind]map[string]any{
-		jobview.PyTorch: {"replicaStatuses": map[string]any{"Master": map[string]any{"active": int64(1)}}},
-		jobview.Ray:     {"jobDeploymentStatus": "Running"},
-		jobview.JobSet:  {"replicatedJobsStatus": []any{map[string]any{"ready": int64(2)}}},
+		jobview.PyTorch:  {"replicaStatuses": map[string]any{"Master": map[string]any{"active": int64(1)}}},
+		jobview.Ray:      {"jobDeploymentStatus": "Running"},
+		jobview.JobSet:   {"replicatedJobsStatus": []any{map[string]any{"ready": int64(2)}}},
+		jobview.TrainJob: {"jobsStatus": []any{map[string]any{"name": "node", "ready": int64(1)}}},
 	}
 	eachRecording(t, func(t *testing.T, k *jobview.Kind, load func() recording) {
 		rec := load()
