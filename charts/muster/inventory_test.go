@@ -57,6 +57,9 @@ func TestEveryComponentIsMonitored(t *testing.T) {
 		if (c.ReadinessProbe == nil || c.LivenessProbe == nil) && w.component() != "cni" {
 			t.Errorf("%s lacks a probe", w.GetName())
 		}
+		if c.LivenessProbe != nil && c.LivenessProbe.TimeoutSeconds < 5 {
+			t.Errorf("a busy node would restart %s, because its liveness probe times out too soon", w.GetName())
+		}
 		job := regexp.MustCompile(`component=` + w.component() + `\n.*\n.*Running;(\w+)`).FindStringSubmatch(scrapes)
 		scraped := job != nil && slices.ContainsFunc(c.Ports, func(p corev1.ContainerPort) bool { return p.Name == job[1] })
 		if scraped == (withoutMetrics[w.component()] != "") {

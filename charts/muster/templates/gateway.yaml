@@ -235,6 +235,7 @@ spec:
             timeoutSeconds: 2
           livenessProbe:
             tcpSocket: {port: health}
+            timeoutSeconds: 10
             initialDelaySeconds: 30
           lifecycle:
             # Accept connections until the load balancer and kube-proxy have stopped sending them.

@@ -183,6 +183,7 @@ spec:
             httpGet: {port: 17472, path: /readyz}
           livenessProbe:
             httpGet: {port: 17472, path: /healthz}
+            timeoutSeconds: 10
             initialDelaySeconds: 30
           securityContext:
             allowPrivilegeEscalation: false
@@ -242,6 +243,7 @@ spec:
             httpGet: {host: 127.0.0.1, port: 17472, path: /readyz}
           livenessProbe:
             httpGet: {host: 127.0.0.1, port: 17472, path: /healthz}
+            timeoutSeconds: 10
             initialDelaySeconds: 30
           securityContext:
             allowPrivilegeEscalation: false

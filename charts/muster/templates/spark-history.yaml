@@ -122,6 +122,7 @@ spec:
               containerPort: 18080
           livenessProbe:
             tcpSocket: {port: http}
+            timeoutSeconds: 10
             initialDelaySeconds: 60
           readinessProbe:
             tcpSocket: {port: http}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/fault"
@@ -43,7 +44,7 @@ type Error struct {
 func (r *Error) Error() string {
 	text := r.Title
 	for _, fieldErr := range r.Wrong {
-		if !strings.HasSuffix(r.Title, fieldErr.Location+" "+fieldErr.Message) && r.Title != fieldErr.Message { // The title can repeat it.
+		if !strings.HasSuffix(r.Title, fieldErr.Message) { // The title can repeat it.
 			text += "; " + strings.TrimPrefix(fieldErr.Location+": "+fieldErr.Message, ": ")
 		}
 	}
@@ -171,7 +172,8 @@ const clusterUnreachableHint = "check that the cluster is running, or select ano
 // RoundTrip implements http.RoundTripper.
 func (r hintTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	resp, err := r.RoundTripper.RoundTrip(request)
-	if err != nil && request.Context().Err() == nil {
+	isRetried := request.Method == http.MethodGet && utilnet.IsProbableEOF(err) // client-go does not recognize a wrapped EOF.
+	if err != nil && !isRetried && request.Context().Err() == nil {
 		return nil, fmt.Errorf("%w; %s", err, r.hint)
 	}
 	return resp, err

@@ -103,6 +103,9 @@ func showUsage(cmd *cobra.Command, c *apiclient.Caller, query url.Values, format
 	if err := json.Unmarshal(text, &report); err != nil {
 		return err
 	}
+	if len(report.Items) == 0 && query.Has("queue") {
+		output.PrintNotes(cmd, fmt.Sprintf(`nothing was charged to queue %.63q; check its name with "muster queues"`, query.Get("queue")))
+	}
 	lines := output.TerminalOf(cmd.OutOrStdout()).Lines(usageTable(&report, query.Get("per")))
 	_, err = fmt.Fprintln(cmd.OutOrStdout(), strings.Join(lines, "\n"))
 	return err

@@ -93,7 +93,7 @@ func setSuspended(cmd *cobra.Command, c *apiclient.Caller, names []string, suspe
 		if !suspended && !j.Paused && j.IsRunning() {
 			done = "is already running"
 		}
-		if !suspended && after.Holds(j.Object) {
+		if !suspended && !j.Kind.IsSchedule() && after.Holds(j.Object) {
 			return done + describeResume(j), operationsFor(conn).SuspendJob(cmd.Context(), &j.Job, suspended)
 		}
 		return done, operationsFor(conn).SuspendJob(cmd.Context(), &j.Job, suspended)

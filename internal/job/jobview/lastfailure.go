@@ -20,7 +20,7 @@ type LastFailure struct {
 	// Job is the UID of the workload that the failure belongs to. A workload that is created from an exported manifest
 	// inherits the annotation, and the UID shows that the inherited failure does not apply.
 	Job     types.UID  `json:"job"`
-	At      time.Time  `json:"at"`
+	At      time.Time  `json:"at,omitzero"`
 	Cause   cause.Code `json:"cause"`
 	Message string     `json:"message"`
 	// ByScheduler reports whether Message has the scheduler's reason for an eviction.

@@ -1,11 +1,15 @@
 package jobview
 
 import (
+	"cmp"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"muster.sh/muster/api/v1alpha1"
+	"muster.sh/muster/internal/job/cause"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/internal/spark/sparkconf"
 )
@@ -35,9 +39,10 @@ func readDriver(driver *corev1.Pod) Job {
 	j.Started = timeOf(driver.Status.StartTime)
 	j.Failed = driver.Status.Phase == corev1.PodFailed
 	j.Ended = j.Failed || driver.Status.Phase == corev1.PodSucceeded
+	var last *corev1.ContainerStateTerminated
 	for _, status := range driver.Status.ContainerStatuses {
 		if exit := status.State.Terminated; exit != nil && j.Ended && exit.FinishedAt.After(j.Finished) {
-			j.Finished = exit.FinishedAt.Time
+			j.Finished, last = exit.FinishedAt.Time, exit
 		}
 	}
 	if j.Failed {
@@ -47,6 +52,8 @@ func readDriver(driver *corev1.Pod) Job {
 		if code := recordedCause(driver, by); code != "" { // Muster's operators end a driver pod by setting a deadline in the past.
 			j.Cause, j.Message = code, "stopped by "+by
 		}
+	} else if j.Ended && podloss.Interrupted(driver, last) {
+		j.Failed, j.Cause, j.Message = true, cause.Evicted, "driver was "+cmp.Or(podloss.DescribeDisruption(driver), "deleted")
 	}
 	return j
 }

@@ -66,7 +66,7 @@ func (j *Job) Suspension(suspend bool, cancelledBy string) Suspension {
 			value = "true"
 		}
 		s.OwnerPatch = map[string]any{"metadata": map[string]any{"annotations": map[string]any{v1alpha1.SuspendAnnotation: value}}}
-	case after.Holds(j.Object):
+	case j.Kind.Class == JobClass && after.Holds(j.Object): // The dependencies of a schedule apply to its runs.
 		state := after.Suspended(j.Object, suspend, now)
 		s.Patch, annotations[v1alpha1.AfterStateAnnotation] = j.Kind.SuspendPatch(suspend || !state.Started), state.Annotation()
 	default:

@@ -3,8 +3,10 @@ package podloss
 import (
 	"cmp"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"muster.sh/muster/internal/pod/logtail"
 )
@@ -66,4 +68,17 @@ func DescribeEviction(events []corev1.Event) string {
 
 func byScheduler(reason string) string {
 	return "evicted by the scheduler: " + logtail.Printable(reason)
+}
+
+// Interrupted reports whether a container exited because its pod was evicted or deleted. A program that handles SIGTERM
+// can then exit with code 0, although it has not finished its work.
+func Interrupted(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) bool {
+	if c := disruptionOf(pod); c != nil && c.Reason == corev1.PodReasonTerminationByKubelet {
+		return true
+	}
+	if pod.DeletionTimestamp == nil || exit == nil {
+		return false
+	}
+	grace := time.Duration(ptr.Deref(pod.DeletionGracePeriodSeconds, 0)) * time.Second
+	return !exit.FinishedAt.Time.Before(pod.DeletionTimestamp.Add(-grace))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -116,7 +117,7 @@ func (r *Submission) namesake(ctx context.Context, objects Objects) (*jobview.Jo
 			"To update the schedule, also specify its times, such as --schedule %q (?schedule= in the HTTP API). "+
 				"To run a single job, choose another name.", other.Timing(time.Time{}).Expression))
 	case r.Replace && !other.IsFinished():
-		return nil, Taken(&other)
+		return nil, cannotReplace(&other)
 	}
 	return &other, nil
 }
@@ -130,7 +131,7 @@ func (r *Submission) removeNamesake(ctx context.Context, objects Objects, id typ
 			return err
 		}
 		if job := k.Stored(stored); !job.IsFinished() {
-			return Taken(&job)
+			return cannotReplace(&job)
 		}
 		return objects.Delete(ctx, k, stored, deleteOptions(stored))
 	}))
@@ -165,7 +166,7 @@ func (r *Submission) replace(ctx context.Context, objects Objects) (result Resul
 			}
 			return r.update(ctx, objects, stored)
 		case r.Kind.Class != jobview.JobClass || !existing.IsFinished():
-			return Taken(&existing)
+			return cannotReplace(&existing)
 		case r.DryRun:
 			return nil
 		}
@@ -265,6 +266,13 @@ func Taken(existing *jobview.Job) *fault.Error {
 			e.Fix += " To restart it with the new settings, add --update (?update=true)."
 		}
 	}
+	return e
+}
+
+// cannotReplace is like Taken, for a submission that already asks for a replacement.
+func cannotReplace(existing *jobview.Job) *fault.Error {
+	e := Taken(existing)
+	e.Fix = strings.Replace(e.Fix, addReplace, "submit again", 1)
 	return e
 }
 

@@ -38,7 +38,7 @@ const evictionReportDelay = 10 * time.Second
 // first reports only that the container has exited. The kubelet reports the eviction later, with the pod's final phase,
 // and a running sidecar delays that phase.
 func (l *life) waitForCause(driver *corev1.Pod, exit *corev1.ContainerStateTerminated) time.Duration {
-	if exit == nil || driver.Status.Phase == corev1.PodFailed || lost(driver) {
+	if exit == nil || driver.Status.Phase == corev1.PodFailed || driver.Status.Phase == corev1.PodSucceeded || lost(driver) {
 		return 0
 	}
 	return exit.FinishedAt.Add(evictionReportDelay).Sub(l.Now)

@@ -20,6 +20,14 @@ func disrupted(pod *corev1.Pod) {
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue, Reason: "EvictionByEvictionAPI"}}
 }
 
+func exitsAroundDeletion(delay time.Duration) func(*corev1.Pod) {
+	return func(pod *corev1.Pod) {
+		exited(0)(pod)
+		pod.DeletionTimestamp, pod.DeletionGracePeriodSeconds = new(metav1.NewTime(now.Add(30*time.Second))), new(int64(30))
+		pod.Status.ContainerStatuses[0].State.Terminated.FinishedAt = metav1.NewTime(now.Add(delay))
+	}
+}
+
 func TestLostDriverIsRecordedOnce(t *testing.T) {
 	for name, tc := range map[string]struct {
 		drivers func(*v1beta2.SparkApplication) []*corev1.Pod
@@ -41,13 +49,19 @@ func TestLostDriverIsRecordedOnce(t *testing.T) {
 			exited(143)(pod)
 			pod.DeletionTimestamp = ptr.To(metav1.NewTime(now))
 		}), Losses{}, &Losses{Count: 1, Last: "this"}},
-		"it is gone":                         {func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }, Losses{}, &Losses{Count: 1, Last: "this"}},
-		"it is not the first":                {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "other"}, &Losses{Count: 3, Last: "this"}},
-		"it is already recorded":             {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "this"}, nil},
-		"its program fails":                  {driverIn(corev1.PodFailed, exited(1)), Losses{}, nil},
-		"its program uses too much memory":   {driverIn(corev1.PodFailed, exited(137)), Losses{}, nil},
-		"it succeeds despite the disruption": {driverIn(corev1.PodSucceeded, func(pod *corev1.Pod) { disrupted(pod); exited(0)(pod) }), Losses{}, nil},
-		"it runs, and is about to be lost":   {driverIn(corev1.PodRunning, func(pod *corev1.Pod) { disrupted(pod); pod.Status.ContainerStatuses = nil }), Losses{}, nil},
+		"it is gone":                       {func(*v1beta2.SparkApplication) []*corev1.Pod { return nil }, Losses{}, &Losses{Count: 1, Last: "this"}},
+		"it is not the first":              {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "other"}, &Losses{Count: 3, Last: "this"}},
+		"it is already recorded":           {driverIn(corev1.PodFailed, disrupted), Losses{Count: 2, Last: "this"}, nil},
+		"its program fails":                {driverIn(corev1.PodFailed, exited(1)), Losses{}, nil},
+		"its program uses too much memory": {driverIn(corev1.PodFailed, exited(137)), Losses{}, nil},
+		"it finishes before its deletion":  {driverIn(corev1.PodSucceeded, exitsAroundDeletion(-time.Second)), Losses{}, nil},
+		"it exits with 0 on SIGTERM":       {driverIn(corev1.PodSucceeded, exitsAroundDeletion(0)), Losses{}, &Losses{Count: 1, Last: "this"}},
+		"it exits with 0 under node pressure": {driverIn(corev1.PodSucceeded, func(pod *corev1.Pod) {
+			disrupted(pod)
+			exited(0)(pod)
+			pod.Status.Conditions[0].Reason = corev1.PodReasonTerminationByKubelet
+		}), Losses{}, &Losses{Count: 1, Last: "this"}},
+		"it runs, and is about to be lost": {driverIn(corev1.PodRunning, func(pod *corev1.Pod) { disrupted(pod); pod.Status.ContainerStatuses = nil }), Losses{}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			app := submitted(v1beta2.ApplicationStateRunning, nil)

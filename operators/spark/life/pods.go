@@ -1,6 +1,7 @@
 package life
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/kubeflow/spark-operator/v2/api/v1beta2"
@@ -10,6 +11,7 @@ import (
 
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
@@ -38,7 +40,11 @@ func (l *life) watch() {
 		return
 	}
 	l.step.After = wait
-	switch phase, exit := sparkPhase(driver); phase {
+	phase, exit := sparkPhase(driver)
+	if phase == corev1.PodSucceeded && podloss.Interrupted(driver, exit) {
+		phase = corev1.PodFailed
+	}
+	switch phase {
 	case corev1.PodPending:
 		l.setState(v1beta2.ApplicationStateSubmitted, l.pendingReason(driver))
 		if !l.failImpossibleStart(driver) {
@@ -52,6 +58,10 @@ func (l *life) watch() {
 		l.setStateWithCause(v1beta2.ApplicationStateRunning, code, why)
 		l.failImpossibleExecutors(driver)
 	case corev1.PodSucceeded:
+		if left := l.waitForCause(driver, exit); left > 0 && !hasRunningContainer(driver) {
+			l.requeueAfter(left)
+			break
+		}
 		l.step.Status.TerminationTime = metav1.NewTime(l.Now)
 		l.setState(v1beta2.ApplicationStateSucceeding, "")
 	case corev1.PodFailed:
@@ -116,6 +126,11 @@ func sparkPhase(pod *corev1.Pod) (corev1.PodPhase, *corev1.ContainerStateTermina
 		return corev1.PodSucceeded, exit
 	}
 	return corev1.PodFailed, exit
+}
+
+func hasRunningContainer(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses),
+		func(s corev1.ContainerStatus) bool { return s.State.Running != nil })
 }
 
 // terminated returns the terminated state of the Spark container, or nil.

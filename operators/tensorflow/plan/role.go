@@ -126,6 +126,8 @@ func stateOf(pod *corev1.Pod) podState {
 		return failed
 	case pod.DeletionTimestamp != nil:
 		return leaving
+	case pod.Status.Phase == corev1.PodSucceeded && podloss.Interrupted(pod, nil):
+		return lost
 	case pod.Status.Phase == corev1.PodSucceeded:
 		return succeeded
 	case pod.Status.Phase == corev1.PodFailed && podloss.Disrupted(pod):

@@ -94,7 +94,7 @@ func manageTrainJob(u user) {
 	u.must(u.Apply(u.ctx, queues...))
 	u.expect(u.submitTrainJob("muster.sh/queue: default", "muster.sh/queue: research", "numNodes: 2", "numNodes: 4"), "trainjob/finetune submitted")
 	u.awaitPods("finetune", "runs", 4, testcluster.Running)
-	u.expect(u.awaitOutput("jobs", "4/4"), "finetune", "research", "!jobset")
+	u.expect(u.awaitOutput("jobs", "4/4"), "finetune", "research", "!jobset/")
 	u.expect(u.run("", "exec finetune --role node-0-1 -- printenv PET_NODE_RANK"), "1\nok")
 
 	u.expect(u.submitTrainJob("finetune", "second", "numNodes: 2", "numNodes: 5"), "!error:")
