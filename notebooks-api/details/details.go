@@ -11,6 +11,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/vm/vmspec"
 	"muster.sh/muster/notebooks-api/jobs"
 )
 
@@ -71,6 +72,11 @@ func (a *API) details(ctx context.Context, w *workload) (*WorkloadDetails, error
 		}
 	} else {
 		status := a.serverStatus(ctx, w, d.Pods)
+		if vm, isVM := o.(*v1alpha1.LightVM); isVM { // Like the container, the sum ignores a pending resize.
+			current := *vm
+			current.Spec.Resources = vmspec.CurrentResources(vm)
+			status.Requests = new(w.Kind.Of(&current)).Status(jobview.Observed{}).Requests
+		}
 		d.Queue, d.Requests = status.Queue, amounts(status.Requests)
 	}
 	d.Manifest, err = manifestOf(w)

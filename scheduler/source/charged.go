@@ -61,14 +61,23 @@ func (c *collector) trackPublication(p *pod) {
 }
 
 // Unpublished returns the charged pods that got no queue with their Binding: pods that were created with spec.nodeName, bound by an
-// earlier release, or labeled after their start. It also returns once each pod whose published queue may be forged. The objects are
-// shared.
+// earlier release, or labeled after their start. It also returns once each pod whose published queue may be forged or outdated. The
+// objects are shared.
 func (s *Source) Unpublished() (pods []*v1.Pod) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	pods, s.collector.doubtful = s.collector.doubtful, nil
-	for _, p := range s.collector.unpublished {
+	c := s.collector
+	pods, c.doubtful = c.doubtful, nil
+	for _, p := range c.unpublished {
 		pods = append(pods, p.obj)
+	}
+	if c.allDoubtful {
+		c.allDoubtful, pods = false, nil
+		for _, p := range c.pods {
+			if p.gang != "" && p.isBound() {
+				pods = append(pods, p.obj)
+			}
+		}
 	}
 	return pods
 }

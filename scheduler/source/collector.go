@@ -59,6 +59,8 @@ type collector struct {
 	unpublished map[types.UID]*pod
 	// doubtful holds the pods whose published queue must be checked once.
 	doubtful []*v1.Pod
+	// allDoubtful is true after a change of the queues or the namespaces, which can move running gangs to another queue.
+	allDoubtful bool
 	// zones holds NUMA zone data, indexed by the rank of the source API and by node.
 	zones [zoneAPIs]map[string]*zoned
 	// These fields hold the HyperNodes by name, their parents, the existing tiers, and each node's domain in each tier.

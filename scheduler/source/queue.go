@@ -51,7 +51,7 @@ func (c *collector) setQueue(s queue.Spec) {
 	if known && reflect.DeepEqual(previous, s) {
 		return
 	}
-	c.queues[s.Name] = s
+	c.queues[s.Name], c.allDoubtful = s, true
 	c.countFlavors()
 	c.queuesChanged()
 	c.emitQueue(s.Name)
@@ -70,6 +70,7 @@ func (c *collector) emitQueue(name string) {
 
 func (c *collector) removeQueue(name string) {
 	delete(c.queues, name)
+	c.allDoubtful = true
 	c.emit(core.QueueGone{Name: name})
 	c.replaceHome(name)
 	c.setNodeGroups(name, nil)
@@ -83,7 +84,7 @@ func (c *collector) setNamespace(name string, home string) {
 		return
 	}
 	c.keepHome(name)
-	c.homes[name] = home
+	c.homes[name], c.allDoubtful = home, true
 	if home == "" {
 		delete(c.homes, name)
 	}

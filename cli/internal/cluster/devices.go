@@ -14,6 +14,7 @@ import (
 
 	explainv1 "muster.sh/muster/api/explain/v1"
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/cli/internal/workload"
 )
 
 // claimableDevices holds the scheduler's view of each node, by node name. Only the scheduler can report the devices
@@ -67,6 +68,13 @@ func (d claimableDevices) share(n *corev1.Node, used corev1.ResourceList, name c
 		return taken + "/shared"
 	}
 	return fmt.Sprintf("%s/%d", taken, total.Value())
+}
+
+// ignoreStoppedPlugin removes the GPUs of a stopped device plugin from a node that now offers them through ResourceClaims.
+func (d claimableDevices) ignoreStoppedPlugin(n *corev1.Node) {
+	if amountOf(d[n.Name].Allocatable, string(workload.GPUResource)) > 0 && workload.CountGPUs(n.Status.Allocatable) == 0 {
+		delete(n.Status.Capacity, workload.GPUResource)
+	}
 }
 
 // sharedDevices is the threshold for recognizing shareable devices. The scheduler reports at least this amount for

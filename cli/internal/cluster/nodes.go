@@ -137,6 +137,7 @@ func listNodes(ctx context.Context, c *apiclient.Cluster, devices claimableDevic
 	var lent [][]string
 	for i := range nodes.Items {
 		n := &nodes.Items[i]
+		devices.ignoreStoppedPlugin(n)
 		state := stateOf(n)
 		if isUsable(n) && !n.Spec.Unschedulable {
 			ready++
@@ -257,6 +258,7 @@ func showNode(ctx context.Context, c *apiclient.Cluster, name string, devices cl
 	}
 	used := pods.used(name)
 	about := &output.Details{}
+	devices.ignoreStoppedPlugin(n)
 	about.Add("State", stateOf(n))
 	about.Add("Quarantine", nodequarantine.Read(n).Describe())
 	about.Add("Suspected", nodequarantine.Read(n).DescribeSuspicion())

@@ -101,6 +101,11 @@ func TestNodeStateShowsUnhealthyGPUs(t *testing.T) {
 	if got := stateOf(n); got != "ready, "+noGPUsOffered || toneOfNode(n) != output.ToneAction {
 		t.Errorf("without a device plugin, the state is %q", got)
 	}
+	withClaims := n.DeepCopy()
+	claimableDevices{"": {Allocatable: map[string]string{string(workload.GPUResource): "8"}}}.ignoreStoppedPlugin(withClaims)
+	if delete(withClaims.Status.Capacity, "nvidia.com/mig-1g.5gb"); stateOf(withClaims) != "ready" {
+		t.Errorf("with GPUs from claims, the state is %q", stateOf(withClaims))
+	}
 	n.Status.Allocatable = n.Status.Capacity
 	if got := stateOf(n); got != "ready" {
 		t.Errorf("after recovery: got %q", got)

@@ -109,12 +109,13 @@ func (s *stream) bridge(ctx context.Context, w *Workload, g *gap, live bool) err
 	switch g.pos = s.pos; g.classify(filled, storeErr != nil) {
 	case nothingMissing:
 	case linesLost:
+		until := time.Unix(0, max(s.pos.time, g.end().UnixNano())).UTC() // An earlier report can reach past the end of the run.
 		m := &Message{Code: Rotated, Pod: s.pod, Fix: s.fix(), Text: fmt.Sprintf("lines of pod %s from %s to %s may be missing, "+
-			"because its node no longer has them", s.pod, s.pos.at().Format(time.RFC3339), g.end().UTC().Format(time.RFC3339))}
+			"because its node no longer has them", s.pod, s.pos.at().Format(time.RFC3339), until.Format(time.RFC3339))}
 		if storeErr != nil {
 			m.Code, m.Text = StoreUnavailable, m.Text+" and the log store is unavailable"
 		}
-		s.pos = position{time: max(s.pos.time, g.end().UnixNano()), run: g.run.number, ended: g.first == nil && !g.run.running}
+		s.pos = position{time: until.UnixNano(), run: g.run.number, ended: g.first == nil && !g.run.running}
 		s.push(entry{lost: m})
 	case startUnverified:
 		s.push(entry{lost: &Message{Code: StoreUnavailable, Pod: s.pod, Fix: storeUnavailable.Fix,

@@ -34,7 +34,9 @@ func defaultFailurePolicy(job metav1.Object, spec map[string]any) {
 // returns 0 for other Jobs.
 func rejectionLimit(job metav1.Object, spec map[string]any) int64 {
 	backoffLimit, isSet, _ := unstructured.NestedNumberAsFloat64(spec, "backoffLimit")
-	if !isSet || backoffLimit != 0 || spec["backoffLimitPerIndex"] != nil {
+	// No rule matches a pod that exits with 0 at its deadline either, and that pod must not run again.
+	_, hasDeadline, _ := unstructured.NestedFieldNoCopy(spec, "template", "spec", "activeDeadlineSeconds")
+	if !isSet || backoffLimit != 0 || spec["backoffLimitPerIndex"] != nil || hasDeadline {
 		return 0
 	}
 	losses, limited, _ := podloss.Allowed(job) // The status reports an invalid annotation.

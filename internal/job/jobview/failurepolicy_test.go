@@ -28,12 +28,13 @@ func TestOnlyAJobWithoutRetriesGetsALimitForRejectedPods(t *testing.T) {
 		"retries":            {"", "backoffLimit: 2", 2, 1},
 		"default retries":    {"", "parallelism: 1", -1, 1},
 		"retries per index":  {"", "backoffLimit: 0, backoffLimitPerIndex: 0", 0, 1},
+		"a pod deadline":     {"", "backoffLimit: 0, template: {spec: {restartPolicy: Never, activeDeadlineSeconds: 9}}", 0, 1},
 		"a stored Job":       {"", "backoffLimit: 0, podReplacementPolicy: TerminatingOrFailed", 0, 0},
 		"its own policy":     {"", "backoffLimit: 0, podFailurePolicy: {rules: []}", 0, 0},
 	} {
 		manifest, job := &unstructured.Unstructured{}, &batchv1.Job{}
 		text := `{apiVersion: batch/v1, kind: Job, metadata: {annotations: {` + tc.annotations + `}},
-			spec: {` + tc.spec + `, template: {spec: {restartPolicy: Never}}}}`
+			spec: {template: {spec: {restartPolicy: Never}}, ` + tc.spec + `}}` // The last key wins.
 		if err := yaml.Unmarshal([]byte(text), manifest); err != nil {
 			t.Fatal(err)
 		}

@@ -25,6 +25,8 @@ func Describe(err error) string {
 		case "<nil>":
 			rules = append(rules, strings.TrimPrefix(c.Message, "Invalid value: "))
 		case "metadata.name":
+		case "metadata.uid": // A patch names the UID of the object that was read.
+			return fmt.Sprintf("%s %s was deleted and created again during this request, and is unchanged", details.Kind, details.Name)
 		default:
 			others = append(others, c.Field+": "+c.Message)
 		}

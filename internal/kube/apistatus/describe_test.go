@@ -24,6 +24,10 @@ func TestDescribeKeepsOnlyTheCRDsRuleForNames(t *testing.T) {
 	if got := Describe(err); got != err.Error() {
 		t.Errorf("got %q, want the error unchanged", got)
 	}
+	err = apierrors.NewInvalid(kind, "lab", field.ErrorList{field.Invalid(field.NewPath("metadata", "uid"), "1", "field is immutable")})
+	if got := Describe(err); !strings.Contains(got, "created again") {
+		t.Errorf("got %q for a replaced object", got)
+	}
 }
 
 func TestOnlyAMissingPermissionGetsAdvice(t *testing.T) {

@@ -95,5 +95,11 @@ func TestABoundNamespaceIsLimitedByItsQueue(t *testing.T) {
 	s.await("a pod without a Binding shows the queue that is charged instead of a barred queue", func(pods []*corev1.Pod) bool {
 		return testcluster.Count(pods, func(p *corev1.Pod) bool { return p.Name == "pinned" && podcharge.Of(p) == "other" }) == 1
 	})
+
+	s.must(c.Dynamic.Resource(queues).Delete(ctx, "own", metav1.DeleteOptions{}))
+	s.status("other", scheduling.QueueStatus{State: scheduling.QueueStateOpen, Running: 6, Allocated: cpus(5)}, "")
+	s.await("the pods of a deleted queue show the queue that pays for them now", func(pods []*corev1.Pod) bool {
+		return testcluster.Count(pods, func(p *corev1.Pod) bool { return podcharge.Of(p) == "own" }) == 0
+	})
 	c.RequireNoFault(t, 0)
 }
