@@ -93,8 +93,8 @@ func (x *extraction) relative(name string) (string, bool) {
 			return "", false
 		}
 	}
-	name, err := filepath.Localize(name)
-	return name, err == nil
+	name = filepath.FromSlash(name) // filepath.Localize would refuse a name that is not UTF-8.
+	return name, filepath.IsLocal(name)
 }
 
 func (x *extraction) extract(header *tar.Header, content io.Reader) error {
@@ -102,7 +102,7 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 	mode := fs.FileMode(header.Mode)&fs.ModePerm | 0o600
 	switch {
 	case !belongs:
-		return fmt.Errorf("the archive's entry %.200q is outside the destination", header.Name)
+		return &fs.PathError{Op: "extract", Path: fmt.Sprintf("%.200q", header.Name), Err: errors.New("the entry is outside the destination")}
 	case name == "." && header.Typeflag == tar.TypeReg:
 		return writeFile(os.OpenFile, x.dest, mode, content)
 	}

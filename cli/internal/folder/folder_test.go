@@ -3,6 +3,8 @@ package folder
 import (
 	"bytes"
 	"compress/gzip"
+	"crypto/ed25519"
+	"crypto/x509"
 	"maps"
 	"os"
 	"path/filepath"
@@ -49,12 +51,14 @@ func TestAFolderArrivesWithoutItsSkippedPaths(t *testing.T) {
 	const header = "-----BEGIN " + "PRIVATE KEY-----"
 	kept := map[string]string{
 		".gitignore": "\uFEFF*.log\r\n# comment\r\n/data/\r\n", "train.py": "header = '" + header + "'", "src/.gitignore": "!keep.log",
-		"src/keep.log": "kept", "src/data/März 1.csv": "1", "src/absolute": "-> $DIR/train.py",
+		"src/keep.log": "kept", "src/data/März 1.csv": "1", "src/absolute": "-> $DIR/train.py", "caf\xe9": "Latin-1",
 	}
 	skipped := map[string]string{
 		"run.log": "", "data/big": "", ".git/HEAD": "", "py/pyvenv.cfg": "", "src/.env.local": "", "outside": "-> /etc/passwd", "up": "-> ..",
 		"broken": "-> nothing", "key.json": `{"private_key": "` + header + `\n` + strings.Repeat("A", 64) + `"}`,
 	}
+	der, _ := x509.MarshalPKCS8PrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)))
+	maps.Copy(skipped, map[string]string{"key.der": string(der), "prod.env": "", ".aws/credentials": "", ".netrc": ""})
 	all := maps.Clone(kept)
 	maps.Copy(all, skipped)
 	f, archive := pack(t, write(t, all))

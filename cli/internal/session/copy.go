@@ -31,7 +31,7 @@ func NewCopyCommand(c *apiclient.Caller) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cp SOURCE DESTINATION", Short: "Copy a file or a directory from or to a running workload", Args: cobra.ExactArgs(2),
 		Long: `Copy a file or a directory. Write the workload's side as [KIND/]NAME:PATH, and a local path that contains a colon
-with ./ in front. If the destination is a directory, the source is copied into it. The image needs the program tar.`,
+with ./ in front. If the destination is a directory, the source is copied into it. The image needs sh and tar.`,
 		Example: "  muster cp train:/results/model.pt .\n  muster cp data notebook/lab:data",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			from, to := splitRemote(args[0]), splitRemote(args[1])
@@ -107,8 +107,11 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 		return err
 	}
 	dir, top := remote, filepath.Base(local)
-	if err := t.Run(ctx, nil, io.Discard, "test", "-d", remote); errors.As(err, new(exec.ExitError)) && !strings.HasSuffix(remote, "/") {
-		dir, top = path.Dir(remote), path.Base(remote)
+	isMissing := func() bool { return errors.As(t.Run(ctx, nil, io.Discard, "test", "-d", dir), new(exec.ExitError)) }
+	if isMissing() {
+		if dir, top = path.Dir(remote), path.Base(remote); isMissing() { // The directory of "name/" is "name".
+			return fmt.Errorf("pod %s has no directory %s", t.Pod.Name, dir)
+		}
 	} else if top == ".." {
 		top = "."
 	}
@@ -120,7 +123,8 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 		packed <- err
 		_ = stream.Close() // Closing a pipe never fails.
 	}()
-	err = t.Run(ctx, archive, io.Discard, "tar", "-xmof", "-", "-C", dir)
+	// The container runtime never ends a session whose command has left its input unread.
+	err = t.Run(ctx, archive, io.Discard, "sh", "-c", `tar -xmof - -C "$1"; code=$?; cat >/dev/null; exit $code`, "sh", dir)
 	_ = archive.Close()
 	if failure := <-packed; !errors.Is(failure, io.ErrClosedPipe) {
 		return cmp.Or(failure, err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -14,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/portforward"
 
 	"muster.sh/muster/cli/internal/apiclient"
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/podport"
 )
 
@@ -61,7 +63,24 @@ func (t *Target) Forward(ctx context.Context, ports []string, errOut io.Writer, 
 	return nil
 }
 
+// forward connects again with the same ports, because client-go gives up after one refused connection to the pod.
 func (t *Target) forward(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
+	var open []string
+	err := t.forwardOnce(ctx, ports, errOut, func(local, remote uint16) {
+		open = append(open, fmt.Sprintf("%d:%d", local, remote))
+		listening(local, remote)
+	})
+	for errors.Is(err, portforward.ErrLostConnectionToPod) && pause.For(ctx, 100*time.Millisecond) == nil {
+		fmt.Fprintf(errOut, "lost a connection to pod %s, whose port may not be open yet; connecting again\n", t.Pod.Name)
+		err = t.forwardOnce(ctx, open, errOut, func(_, _ uint16) {})
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+func (t *Target) forwardOnce(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
 	dialer, err := podport.NewDialer(t.Config, podport.URL(t.Cluster.Kube.CoreV1().RESTClient(), t.Pod))
 	if err != nil {
 		return err

@@ -4,8 +4,10 @@ package session
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +17,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/pause"
 )
 
 // Target is a container of a running pod.
@@ -36,12 +39,37 @@ func (s *Selector) addFlags(cmd *cobra.Command, withContainer bool) {
 	}
 }
 
-// Find returns the selected container of the workload that a [KIND/]NAME argument names.
+// startPatience covers the download of a large image.
+const startPatience = 10 * time.Minute
+
+// startingError is the error for a workload that is about to run.
+type startingError struct{ error }
+
+// Find returns the selected container of the workload that a [KIND/]NAME argument names. It waits for a workload that is starting, but
+// not for one that waits in its queue.
 func (s *Selector) Find(ctx context.Context, c *apiclient.Caller, named string) (*Target, error) {
 	conn, err := c.Connect()
 	if err != nil {
 		return nil, err
 	}
+	for deadline, isFirst := time.Now().Add(startPatience), true; ; isFirst = false {
+		t, err := s.find(ctx, conn, named)
+		if err == nil {
+			_, t.Config, err = c.RestConfig()
+		}
+		if !errors.As(err, &startingError{}) || time.Now().After(deadline) {
+			return t, err
+		}
+		if isFirst {
+			conn.Note.Printf("waiting for %s to start", named)
+		}
+		if err := pause.For(ctx, time.Second); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (s *Selector) find(ctx context.Context, conn *apiclient.Cluster, named string) (*Target, error) {
 	j, err := workload.Find(ctx, conn, named, jobview.All)
 	if err != nil {
 		return nil, err
@@ -59,15 +87,18 @@ func (s *Selector) Find(ctx context.Context, c *apiclient.Caller, named string) 
 	running := slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool { return !IsRunning(&p) })
 	if len(running) == 0 {
 		status := workload.StatusOf(ctx, conn, j, pods)
-		return nil, fmt.Errorf("no pod is running: %s", output.Sanitize(workload.StatusLine(j, &status)))
+		err := fmt.Errorf("no pod is running: %s", output.Sanitize(workload.StatusLine(j, &status)))
+		if status.State == jobview.Queued && status.Reason == jobview.Starting && !status.NeedsAction {
+			return nil, startingError{err}
+		}
+		return nil, err
 	}
 	t := &Target{Cluster: conn, Kind: j.Kind}
 	if t.Pod, err = j.LogPod(running, s.Role); err != nil {
 		return nil, fmt.Errorf("select a running pod with --role: %w", err)
 	}
 	t.Container = cmp.Or(s.Container, j.Kind.Container(t.Pod))
-	_, t.Config, err = c.RestConfig()
-	return t, err
+	return t, nil
 }
 
 // IsRunning reports whether a pod runs, and is not being deleted.

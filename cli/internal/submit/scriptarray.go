@@ -70,6 +70,9 @@ func parseRows(text []byte) (rows []map[string]string, err error) {
 		case strings.Join(cells, "") == "", names == nil && cells[0] == "sep=": // Excel reads the separator from such a line.
 		case names == nil:
 			names = cells
+			if _, err := rowOf(names, cells); err != nil {
+				return nil, fmt.Errorf("line %d: %w", line, err)
+			}
 		default:
 			row, err := rowOf(names, cells)
 			if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -33,10 +34,15 @@ func follow(cmd *cobra.Command, c *apiclient.Caller, conn *apiclient.Cluster, o 
 	hasSeveral := job.Wanted > 1 || job.Indexes != nil && job.Indexes.Total > 1
 	err := jobs.FollowLog(ctx, c, job.Name(), hasSeveral, cmd.OutOrStdout(), notes)
 	stop()
+	var last strings.Builder
+	status := io.Writer(&last) // The error would repeat the status of a failed job.
 	if reporting.Wait(); ctx.Err() == nil && err != nil {
 		conn.Note.Printf("%v", err)
+		status = notes
 	}
-	if err = awaitJob(ctx, conn, notes, job.Kind, o); ctx.Err() != nil {
+	if err = awaitJob(ctx, conn, status, job.Kind, o); err == nil {
+		fmt.Fprint(notes, last.String())
+	} else if ctx.Err() != nil {
 		named := job.Name() + " -n " + o.GetNamespace()
 		fmt.Fprintf(notes, "\n%s continues.\n  To attach again: muster logs -f --all %s\n  To cancel it:    muster cancel %[2]s\n",
 			job.Name(), named)

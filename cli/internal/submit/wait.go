@@ -202,7 +202,7 @@ func outcome(j *workload.Job, s *jobview.Status) error {
 		return fmt.Errorf("%s was %s", j.Name(), j.Cancellation())
 	}
 	if j.Failed {
-		return fmt.Errorf("%s has failed: %s", j.Name(), strings.TrimPrefix(output.FirstLine(s.Message), "failed: "))
+		return fmt.Errorf("%s has failed: %s", j.Name(), strings.TrimPrefix(output.Sanitize(s.Message), "failed: "))
 	}
 	return nil
 }

@@ -150,6 +150,9 @@ func (j *Job) whyFailed(seen *Observed) Finding {
 		}
 		failed := func(p *PodStatus) bool { return p.Cause.IsFailure() && (!p.lost || !j.survivedLosses) }
 		if pod := first(seen.Pods, failed); pod != nil {
+			if j.survivedLosses { // The Job's message only repeats the pod and its exit code.
+				detail = ""
+			}
 			return Finding{pod.Cause, joinSentences(j.describeFailure(pod), detail)}
 		}
 		if !j.evicted.IsZero() {

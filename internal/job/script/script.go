@@ -115,8 +115,11 @@ func (s *Script) Check() error {
 
 func checkVariables(field string, variables map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		if !variableName.MatchString(name) || strings.Contains(variables[name], "\x00") {
-			return fault.Invalid(field, fmt.Sprintf("invalid variable %.40q: use a name of letters, digits and underscores, and a text", name))
+		if !variableName.MatchString(name) {
+			return fault.Invalid(field, fmt.Sprintf("%.40q cannot be the name of a variable: use letters, digits and underscores", name))
+		}
+		if strings.Contains(variables[name], "\x00") {
+			return fault.Invalid(field, fmt.Sprintf("the value of %.40s has a NUL character", name))
 		}
 	}
 	return nil

@@ -5,11 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -120,7 +122,9 @@ func train(u, rival user, cluster *localcluster.Cluster, image string, f framewo
 	go func() { output <- await("ended:") }()
 	u.expect(u.run("echo in $PWD; exit", "exec "+f.name), "in /workdir", "!error:")
 	pods, err := cluster.Client().CoreV1().Pods("nlp").List(u.ctx, metav1.ListOptions{FieldSelector: "status.phase=Running"})
-	if u.must(err); len(pods.Items) != 2 || pods.Items[0].Spec.NodeName == pods.Items[1].Spec.NodeName {
+	u.must(err)
+	pods.Items = slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return !strings.HasPrefix(p.Name, f.name) })
+	if len(pods.Items) != 2 || pods.Items[0].Spec.NodeName == pods.Items[1].Spec.NodeName {
 		u.Errorf("want one pod on each of two nodes, got %d pods", len(pods.Items))
 	}
 

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -104,8 +105,8 @@ func opensAShell(u user) {
 }
 
 func worksWithAJob(u user, name string) {
-	await, _ := u.background(submit+" --follow --name "+name+" -- sh -c", "mkdir /tmp/site; httpd -p 80 -h /tmp/site; echo started; exec sleep 10000")
-	await("started")
+	u.expect(u.run("", submit+" --name "+name+" -- sleep 10000"), "!error:")
+	u.expect(u.run("", "exec "+name+" -- mkdir /tmp/site"), "!error:") // It waits for the start.
 	u.expect(u.run("input", "exec -i "+name+" -- sh -c", "cat; exit 5"), "input", "error: exit status 5")
 	u.expect(u.run("", "exec "+name+" --role pod-7 -- true"), "its pods are pod-0")
 
@@ -119,9 +120,19 @@ func worksWithAJob(u user, name string) {
 		}
 	}
 	u.expect(u.run("", "cp "+name+":/missing "+back), "error: cannot copy", "No such file")
+	u.expect(u.run("", "cp "+back+"/renamed "+name+":/missing/page"), "has no directory /missing")
+	u.expect(u.run("", "cp "+back+"/renamed "+name+":/proc/page"), "error: cannot copy", "tar:")
 
 	forwarding, interrupt := u.background("port-forward " + name + " :80")
-	response, err := http.Get("http://" + strings.Fields(forwarding("forwarding"))[1] + "/a%20b/-page")
+	address := "http://" + strings.Fields(forwarding("forwarding"))[1] + "/a%20b/-page"
+	if response, err := http.Get(address); err == nil {
+		u.must(errors.Join(errors.New("a closed port has answered"), response.Body.Close()))
+	}
+	forwarding("connecting again")
+	u.expect(u.run("", "exec "+name+" -- sh -c", "httpd -p 80 -h /tmp/site >/dev/null 2>&1"), "!error:")
+	var response *http.Response
+	var err error
+	u.eventually(func() bool { response, err = http.Get(address); return err == nil }) //nolint:bodyclose // It is closed below.
 	u.must(err)
 	defer response.Body.Close()
 	if text, err := io.ReadAll(response.Body); err != nil || string(text) != page {

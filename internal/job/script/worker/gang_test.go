@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"muster.sh/muster/internal/pod/reaper"
 )
 
 func freeAddress(t rapid.TB) string {
@@ -97,6 +100,14 @@ func TestTheFirstExceptionCountsEvenIfItsWorkerExitsLast(t *testing.T) {
 		if got := <-results; got.Code != 1 || got.Error != "worker 1 failed first: KeyError: 'lr'" {
 			t.Errorf("got %+v", got)
 		}
+	}
+}
+
+func TestAConnectionErrorCountsAsLaterThanItWasSeen(t *testing.T) {
+	start := time.Now()
+	o := runProgram(t.Context(), reaper.New(), exec.Command("sh", "-c", "echo 'ConnectionError: peer closed' >&2; exit 1"))
+	if o.Error != "ConnectionError: peer closed" || !o.At.After(start.Add(causeLead)) {
+		t.Errorf("got %+v", o)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"sync"
 	"syscall"
 	"time"
@@ -19,6 +20,7 @@ import (
 type Outcome struct {
 	Code int
 	// Error is the first exception that the command printed shortly before its end, and At is the time of that line or of the end.
+	// For a likely consequence of another worker's failure, At includes causeLead.
 	Error string
 	At    time.Time
 	// Stopped is true if the command was terminated before it ended.
@@ -30,6 +32,8 @@ const (
 	stopTimeout = 10 * time.Second
 	// errorWindow is how long before the end of a command an exception can be its cause.
 	errorWindow = 30 * time.Second
+	// causeLead is how much later than its consequence a cause may be seen, because clocks differ and busy nodes read logs late.
+	causeLead = 2 * time.Second
 	// These are the exit codes of a shell for a missing command, and for a signal.
 	notFound, signaled = 127, 128
 	// terminated is the exit code of a worker whose pod ends, even if its command exits with 0: the work is not complete.
@@ -53,9 +57,11 @@ func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Out
 	copying.Go(func() { _, _ = io.Copy(io.MultiWriter(&seen, os.Stderr), output) })
 	group, o := -cmd.Process.Pid, Outcome{}
 	var deadline <-chan time.Time
+	var stopped time.Time
 	for stop := ctx.Done(); o.At.IsZero(); {
 		select {
 		case <-stop:
+			stopped = time.Now()
 			_ = syscall.Kill(group, syscall.SIGTERM)                           // The command may have ended.
 			if stop, o.Stopped = nil, true; context.Cause(ctx) == errRestart { //nolint:errorlint // The cause is not wrapped.
 				deadline = time.After(stopTimeout)
@@ -76,8 +82,14 @@ func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Out
 	if copying.Wait(); len(seen.recent) > 0 && o.At.Sub(seen.recent[0].At) < errorWindow {
 		o.Error, o.At = seen.recent[0].Error, seen.recent[0].At
 	}
+	if isOfStop := o.Stopped && o.At.After(stopped); isOfStop || lostPeer.MatchString(o.Error) {
+		o.At = o.At.Add(causeLead)
+	}
 	return o
 }
+
+// lostPeer matches the errors of Python, PyTorch and TensorFlow for a broken connection.
+var lostPeer = regexp.MustCompile(`(?i)connection|broken ?pipe|socket closed|DistNetworkError|ncclRemoteError|UnavailableError`)
 
 // exceptions finds exceptions in a log. The first one usually causes the others, such as the report of a launcher.
 type exceptions struct {

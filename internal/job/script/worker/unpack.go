@@ -60,6 +60,6 @@ func tryUnpack(ctx context.Context, address, dir string) (isFinal bool, err erro
 	if err == nil {
 		_, err = io.Copy(io.Discard, archive) //nolint:gosec // The checksum is at the end, and the archive is the user's own.
 	}
-	_, isOfDisk := errors.AsType[*fs.PathError](err)
-	return isOfDisk || errors.Is(err, gzip.ErrHeader), err
+	_, isOfEntry := errors.AsType[*fs.PathError](err)
+	return isOfEntry || errors.Is(err, gzip.ErrHeader), err
 }
