@@ -105,7 +105,7 @@ func script(t *testing.T, uid int, build string) *exec.Cmd {
 		".ci/run":     string(source),
 		"bin/id":      "#!/bin/sh\necho " + strconv.Itoa(uid),
 		"hack/go-run": "#!/bin/sh\nshift\nexec '" + os.Args[0] + `' "$@"`,
-		"Makefile":    "lint-prose setup lint-console:\nhistories:\n\ttail -f /dev/null\nbuild:\n\t@" + build,
+		"Makefile":    "lint-prose setup lint-console lint-python:\nhistories:\n\ttail -f /dev/null\nbuild:\n\t@" + build,
 	} {
 		file := filepath.Join(dir, name)
 		must(t, errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(content), 0o755)))

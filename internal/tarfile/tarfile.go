@@ -126,7 +126,7 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 		_ = x.root.Remove(name)
 		return x.root.Link(original, name)
 	}
-	x.skipped = append(x.skipped, header.Name)
+	x.skipped = append(x.skipped, path.Clean(header.Name))
 	return nil
 }
 

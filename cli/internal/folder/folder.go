@@ -29,6 +29,8 @@ type Folder struct {
 	Skipped map[string][]string
 
 	root, ignoreFile string
+	// inRepository is the path of the root in its Git repository, if the repository's patterns apply.
+	inRepository []string
 }
 
 // Read selects the entries of a directory.
@@ -43,8 +45,37 @@ func Read(dir string) (*Folder, error) {
 	f := &Folder{Skipped: map[string][]string{}, root: root, ignoreFile: ".gitignore"}
 	if exists(root, IgnoreFile) {
 		f.ignoreFile = IgnoreFile
+		return f, f.read(nil, nil)
 	}
-	return f, f.read(nil, nil)
+	patterns, err := f.readRepository()
+	if err != nil {
+		return nil, err
+	}
+	return f, f.read(nil, patterns)
+}
+
+// readRepository returns the patterns that the folder inherits in its Git repository. A folder that they ignore as a whole inherits none.
+func (f *Folder) readRepository() (patterns []gitignore.Pattern, err error) {
+	top, below := f.root, []string(nil)
+	for !exists(top, ".git") {
+		if top == filepath.Dir(top) {
+			return nil, nil
+		}
+		top, below = filepath.Dir(top), slices.Insert(below, 0, filepath.Base(top))
+	}
+	patterns, _ = readPatterns(filepath.Join(top, ".git", "info", "exclude"), nil) // In a worktree, .git is a file.
+	for i := range below {
+		own, err := readPatterns(filepath.Join(top, filepath.Join(below[:i]...), f.ignoreFile), below[:i])
+		if err != nil {
+			return nil, err
+		}
+		patterns = append(patterns, own...)
+	}
+	if len(below) > 0 && gitignore.NewMatcher(patterns).Match(below, true) {
+		return nil, nil
+	}
+	f.inRepository = below
+	return patterns, nil
 }
 
 func exists(parts ...string) bool {
@@ -59,7 +90,7 @@ func (f *Folder) read(dir []string, patterns []gitignore.Pattern) error {
 	if err != nil {
 		return err
 	}
-	own, err := readPatterns(filepath.Join(at, f.ignoreFile), dir)
+	own, err := readPatterns(filepath.Join(at, f.ignoreFile), slices.Concat(f.inRepository, dir))
 	if err != nil {
 		return err
 	}
@@ -72,7 +103,7 @@ func (f *Folder) read(dir []string, patterns []gitignore.Pattern) error {
 			return err
 		}
 		reason := "listed in " + f.ignoreFile
-		if !matcher.Match(parts, entry.IsDir()) {
+		if !matcher.Match(slices.Concat(f.inRepository, parts), entry.IsDir()) {
 			reason = f.exclusion(&e)
 		}
 		if reason != "" {

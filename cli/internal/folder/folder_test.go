@@ -102,3 +102,15 @@ func TestEqualFoldersHaveEqualArchives(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestASubfolderInheritsThePatternsOfItsRepository(t *testing.T) {
+	repository := write(t, map[string]string{
+		".git/info/exclude": "notes", ".gitignore": "secrets.yaml\n/run/data\n/scratch", "run/.gitignore": "/out", "scratch/secrets.yaml": "",
+		"run/secrets.yaml": "", "run/data": "", "run/out": "", "run/notes": "", "run/src/out": "",
+	})
+	for dir, want := range map[string][]string{"run": {"data", "notes", "out", "secrets.yaml"}, "scratch": nil} {
+		if f, _ := pack(t, filepath.Join(repository, dir)); !slices.Equal(f.Skipped["listed in .gitignore"], want) {
+			t.Errorf("%s: skipped %q, want %q", dir, f.Skipped, want)
+		}
+	}
+}

@@ -66,7 +66,7 @@ func splitRemote(argument string) []string {
 	return nil
 }
 
-// download copies from the pod. It follows the pod's links, whose targets would be missing on this machine.
+// download copies from the pod. It follows a link only if that is the source itself.
 func (t *Target) download(ctx context.Context, remote, local string) error {
 	remote = path.Clean(remote)
 	dir, top := path.Dir(remote), path.Base(remote)
@@ -79,11 +79,15 @@ func (t *Target) download(ctx context.Context, remote, local string) error {
 			return err
 		}
 		local = filepath.Join(local, top)
+		if info, err := os.Lstat(local); err == nil && info.Mode()&fs.ModeSymlink != 0 && top != "." {
+			return fmt.Errorf("%s is a symbolic link: remove it, or name its target as the destination", local)
+		}
 	}
 	archive, stream := io.Pipe()
 	ended := make(chan error, 1)
 	go func() {
-		err := t.Run(ctx, nil, stream, "tar", "-chf", "-", "-C", dir, "./"+top)
+		const packing = `cd -- "$1" || exit; [ -d "$2" ] && exec tar -cf - "$2/."; exec tar -chf - "$2"`
+		err := t.Run(ctx, nil, stream, "sh", "-c", packing, "sh", dir, "./"+top)
 		stream.CloseWithError(err)
 		ended <- err
 	}()

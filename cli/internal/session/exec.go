@@ -17,6 +17,7 @@ import (
 	"muster.sh/muster/cli/internal/output"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/podexec"
+	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/internal/vm/vmpod"
 )
 
@@ -74,6 +75,9 @@ func (t *Target) Attach(cmd *cobra.Command, command []string, stdin, wantsTTY bo
 	}
 	if exit, ok := errors.AsType[exec.ExitError](err); ok {
 		return output.ExitStatus(exit.ExitStatus())
+	}
+	if err != nil && podexit.StartFailure(err.Error()) != err.Error() {
+		return fmt.Errorf("cannot start the command in pod %s: %s", t.Pod.Name, podexit.StartFailure(err.Error()))
 	}
 	return err
 }

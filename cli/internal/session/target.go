@@ -42,6 +42,9 @@ func (s *Selector) addFlags(cmd *cobra.Command, withContainer bool) {
 // startPatience covers the download of a large image.
 const startPatience = 10 * time.Minute
 
+// ErrNotRunning means that a workload has no running pod.
+var ErrNotRunning = errors.New("no pod is running")
+
 // startingError is the error for a workload that is about to run.
 type startingError struct{ error }
 
@@ -87,7 +90,7 @@ func (s *Selector) find(ctx context.Context, conn *apiclient.Cluster, named stri
 	running := slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool { return !IsRunning(&p) })
 	if len(running) == 0 {
 		status := workload.StatusOf(ctx, conn, j, pods)
-		err := fmt.Errorf("no pod is running: %s", output.Sanitize(workload.StatusLine(j, &status)))
+		err := fmt.Errorf("%w: %s", ErrNotRunning, output.Sanitize(workload.StatusLine(j, &status)))
 		if status.State == jobview.Queued && status.Reason == jobview.Starting && !status.NeedsAction {
 			return nil, startingError{err}
 		}

@@ -133,6 +133,9 @@ func (s *scriptCommand) complete(command []string) (err error) {
 	if len(command) == 0 && !o.Interactive {
 		return fault.Invalid("command", script.CommandRequired)
 	}
+	if o.Nodes == 0 {
+		return fault.Invalid("nodes", "use a number from 1 to 1024")
+	}
 	o.Command, o.Env = command, map[string]string{}
 	variables, err := userfile.ReadEnv(s.envFiles...)
 	if err != nil {

@@ -21,7 +21,7 @@ var arrayRange = regexp.MustCompile(`^(?:0-(\d{1,9}))?(?:%([1-9]\d{0,8}))?$`)
 func parseArray(text string) (size, parallelism int, err error) {
 	match := arrayRange.FindStringSubmatch(text)
 	if match == nil {
-		return 0, 0, fmt.Errorf("invalid range %.40q: indexes start at 0, so use a form such as 0-99, or 0-99%%10 for at most 10 at once", text)
+		return 0, 0, fmt.Errorf("invalid range %.40q: use 0-99, or 0-99%%10 for at most 10 at once; indexes start at 0, and the limit at 1", text)
 	}
 	if last, err := strconv.Atoi(match[1]); err == nil {
 		size = last + 1

@@ -107,9 +107,16 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 			c.Note.Printf("using %s/%s, which controls %s", jobview.TrainJob.Name, name, named)
 			return findAmong(ctx, c, named, name, []*jobview.Kind{jobview.TrainJob})
 		}
+		if unmanaged, ok := errors.AsType[unmanagedError](errs[i]); ok && k == jobview.BatchJob && unmanaged.isOfJobSet() {
+			owner := jobview.JobSet.Name + "/" + unmanaged.owner.Name
+			if j, err := findAmong(ctx, c, owner, unmanaged.owner.Name, []*jobview.Kind{jobview.JobSet}); err == nil {
+				owner = j.Name()
+			}
+			return nil, NoJobError{fmt.Errorf("job/%s is part of %s; use %[2]s instead", name, owner)}
+		}
 		if (k == jobview.BatchJob || k == jobview.Schedule) && errors.As(errs[i], &unmanagedError{}) {
-			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s or belong "+
-				"to a JobSet; use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}
+			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s; "+
+				"use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}
 		}
 	}
 	if k := kinds[0]; len(kinds) == 1 && k.Class == jobview.ServerClass {
@@ -158,14 +165,21 @@ func Get(ctx context.Context, c *apiclient.Cluster, k *jobview.Kind, name string
 		return nil, err
 	}
 	if !k.IsChosen(o) {
-		return nil, unmanagedError{apierrors.NewNotFound(k.Resource().GroupResource(), name)}
+		return nil, unmanagedError{apierrors.NewNotFound(k.Resource().GroupResource(), name), metav1.GetControllerOf(o)}
 	}
 	j := FromObject(k, o)
 	return &j, nil
 }
 
 // unmanagedError is the NotFound error for an object that exists, but is not a workload of Muster.
-type unmanagedError struct{ *apierrors.StatusError }
+type unmanagedError struct {
+	*apierrors.StatusError
+	owner *metav1.OwnerReference
+}
+
+func (e unmanagedError) isOfJobSet() bool {
+	return e.owner != nil && e.owner.Kind == jobview.JobSet.API
+}
 
 // IsOptional reports whether an error in listing a kind can be ignored, so that the list of jobs omits that kind. The
 // cluster may lack the kind's CRD, or the user's RBAC role may be older than the kind.

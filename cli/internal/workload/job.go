@@ -145,7 +145,7 @@ func StatusLine(j *Job, s *jobview.Status) string {
 	case j.Progress:
 		line += ", " + output.FirstLine(text)
 	default:
-		line += ": " + output.FirstLine(text)
+		line += ": " + output.FirstLine(strings.TrimPrefix(text, "failed: "))
 	}
 	return line
 }

@@ -3,7 +3,6 @@ package jobview
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -229,9 +228,6 @@ func describeClaims(pod *corev1.Pod) string {
 	return "See kubectl describe pvc " + Excerpt(strings.Join(names, " ")) + " -n " + pod.Namespace
 }
 
-// runtimeLayers matches the prefixes that containerd and runc add to the reason why a process cannot start.
-var runtimeLayers = regexp.MustCompile(`^.*unable to start container process: (error during container init: )?`)
-
 // waitingCauses maps the kubelet's reasons for a container that cannot start to causes. See also package imageerror.
 var waitingCauses = map[string]cause.Code{
 	"CreateContainerConfigError": cause.ContainerConfigInvalid,
@@ -302,7 +298,7 @@ func (s *PodStatus) inspectFailure(pod *corev1.Pod, c *corev1.ContainerStatus, e
 	case s.OOMKilled:
 		s.set(cause.OOMKilled, "%s ran out of memory (OOMKilled). It has no limit, so its node ran out", subject)
 	case podexit.KindOf(end) == podexit.CannotStart:
-		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(runtimeLayers.ReplaceAllString(end.Message, "")))
+		s.set(cause.ContainerCannotStart, "can't start: %s: %s", pod.Name, Excerpt(podexit.StartFailure(end.Message)))
 	case restarts:
 		s.set(cause.CrashLoop, "%s keeps failing, last with exit code %d%s", subject, end.ExitCode, withColon(s.LastError))
 	default:

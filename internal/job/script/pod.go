@@ -25,6 +25,8 @@ const (
 	workDir = "/workdir"
 	// torchPort is the default of torchrun.
 	torchPort, coordinatorPort = "29500", "29499"
+	// Release is the byte with which a client ends an interactive job, as input of the helper's command keep-alive.
+	Release byte = 'q'
 	// abandonedAfter is how long an interactive job runs without a client.
 	abandonedAfter = "10m"
 )

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -81,6 +82,14 @@ func survivesAnEviction(u user) {
 	await("run 1 at")
 	await("run 1 at")
 	u.expect(interrupt(), "job/evicted continues", "muster cancel job/evicted -n default")
+
+	u.expect(u.run("", "suspend evicted"), "suspended")
+	u.must(u.Pods.Await(u.ctx, "the suspended job has no pods", func(pods []*corev1.Pod) bool {
+		return testcluster.Count(pods, func(p *corev1.Pod) bool { return strings.HasPrefix(p.Name, "evicted-") }) == 0
+	}))
+	u.expect(u.run("", "status evicted"), "!marked the job as failed")
+	u.expect(u.run("", "resume evicted"), "resumed")
+	u.expect(u.run("", "exec evicted -- true"), "!error:")
 	u.expect(u.run("", "cancel job/evicted -n default"), "cancelled")
 }
 
@@ -108,6 +117,7 @@ func worksWithAJob(u user, name string) {
 	u.expect(u.run("", submit+" --name "+name+" -- sleep 10000"), "!error:")
 	u.expect(u.run("", "exec "+name+" -- mkdir /tmp/site"), "!error:") // It waits for the start.
 	u.expect(u.run("input", "exec -i "+name+" -- sh -c", "cat; exit 5"), "input", "error: exit status 5")
+	u.expect(u.run("", "exec "+name+" -- absent"), `: exec: "absent": executable file not found`, "!OCI")
 	u.expect(u.run("", "exec "+name+" --role pod-7 -- true"), "its pods are pod-0")
 
 	page := strings.Repeat("large file\n", 1<<18)
@@ -119,6 +129,10 @@ func worksWithAJob(u user, name string) {
 			u.Errorf("%s has %d bytes: %v", file, len(text), err)
 		}
 	}
+	u.expect(u.run("", "exec "+name+" -- sh -c", "mkdir /tmp/odd; cd /tmp/odd; ln -s . self; ln -s /nothing broken; ln -s site ../link"), "!error:")
+	u.expect(u.run("", "cp "+name+":/tmp/odd "+back)+u.run("", "cp "+name+":/tmp/link "+back), "odd/broken", "!error:")
+	u.must(os.Symlink(u.TempDir(), filepath.Join(back, "link", "site")))
+	u.expect(u.run("", "cp "+name+":/tmp/site "+back+"/link"), "is a symbolic link")
 	u.expect(u.run("", "cp "+name+":/missing "+back), "error: cannot copy", "No such file")
 	u.expect(u.run("", "cp "+back+"/renamed "+name+":/missing/page"), "has no directory /missing")
 	u.expect(u.run("", "cp "+back+"/renamed "+name+":/proc/page"), "error: cannot copy", "tar:")

@@ -1,7 +1,9 @@
 package worker
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -14,6 +16,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"muster.sh/muster/internal/job/script"
 	"muster.sh/muster/internal/pod/reaper"
 )
 
@@ -124,11 +127,14 @@ func TestExceptionsAreFoundAcrossWrites(t *testing.T) {
 func TestAnInteractiveJobEndsWithItsClient(t *testing.T) {
 	file, held := filepath.Join(t.TempDir(), "alive"), make(chan *Outcome)
 	go func() { held <- hold(t.Context(), file, time.Hour) }()
-	if err := keepFile(t.Context(), file, strings.NewReader("\n\n"), io.Discard); err != nil {
+	if err := keepFile(t.Context(), file, strings.NewReader("\n"), io.Discard); !errors.Is(err, io.EOF) {
+		t.Fatalf("after a lost connection: %v", err)
+	}
+	if err := keepFile(t.Context(), file, bytes.NewReader([]byte{'\n', script.Release}), io.Discard); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-held; got.Code != 0 {
-		t.Errorf("after the end of the input: %+v", got)
+		t.Errorf("after the release: %+v", got)
 	}
 	if got := hold(t.Context(), file, time.Nanosecond); got.Code == 0 || !strings.Contains(got.Error, "no client") {
 		t.Errorf("without a client: %+v", got)

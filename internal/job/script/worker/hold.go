@@ -7,9 +7,11 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"muster.sh/muster/internal/input/timespan"
+	"muster.sh/muster/internal/job/script"
 	"muster.sh/muster/internal/pause"
 )
 
@@ -36,7 +38,7 @@ func hold(ctx context.Context, file string, timeout time.Duration) *Outcome {
 }
 
 // KeepAlive waits until the folder of an interactive job is unpacked, and then writes a line. It keeps the job running as long as
-// it reads bytes, and ends the job at the end of its input.
+// it reads bytes, and ends the job if it reads script.Release. The end of the input only means that the connection is lost.
 func KeepAlive(ctx context.Context, in io.Reader, out io.Writer) error {
 	return keepFile(ctx, aliveFile(), in, out)
 }
@@ -50,7 +52,7 @@ func keepFile(ctx context.Context, file string, in io.Reader, out io.Writer) err
 	}
 	fmt.Fprintln(out, "ready")
 	for buffer := make([]byte, 64); ; {
-		if _, err := in.Read(buffer); errors.Is(err, io.EOF) {
+		if n, err := in.Read(buffer); slices.Contains(buffer[:n], script.Release) {
 			return os.Remove(file)
 		} else if err := errors.Join(err, touch()); err != nil {
 			return err

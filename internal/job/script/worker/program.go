@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"muster.sh/muster/internal/pause"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/reaper"
 )
@@ -82,8 +83,14 @@ func runProgram(ctx context.Context, children *reaper.Reaper, cmd *exec.Cmd) Out
 	if copying.Wait(); len(seen.recent) > 0 && o.At.Sub(seen.recent[0].At) < errorWindow {
 		o.Error, o.At = seen.recent[0].Error, seen.recent[0].At
 	}
-	if isOfStop := o.Stopped && o.At.After(stopped); isOfStop || lostPeer.MatchString(o.Error) {
+	if o.Error == "" && !o.Stopped && o.Code == signaled+int(syscall.SIGKILL) {
+		o.Error = "the command was killed with SIGKILL, probably because it ran out of memory"
+	}
+	if o.Stopped && o.At.After(stopped) {
 		o.At = o.At.Add(causeLead)
+	} else if o.Code != 0 && lostPeer.MatchString(o.Error) {
+		o.At = o.At.Add(causeLead)
+		_ = pause.For(ctx, causeLead) // The report stops the peer, which may not have printed its exception yet.
 	}
 	return o
 }
