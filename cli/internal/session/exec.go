@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,7 @@ func (t *Target) Attach(cmd *cobra.Command, command []string, stdin, wantsTTY bo
 	tty.Raw = stdin && wantsTTY && tty.IsTerminalIn()
 	streams := remotecommand.StreamOptions{Stdout: tty.Out, Tty: tty.Raw}
 	if stdin {
-		streams.Stdin = tty.In
+		streams.Stdin = cmp.Or(t.Input, tty.In)
 	}
 	if !tty.Raw {
 		streams.Stderr = cmd.ErrOrStderr()

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -27,6 +28,8 @@ type Target struct {
 	Kind      *jobview.Kind
 	Pod       *corev1.Pod
 	Container string
+	// Input, if not nil, is read instead of the command's standard input.
+	Input io.Reader
 }
 
 // Selector holds the flags that select a container of a workload.

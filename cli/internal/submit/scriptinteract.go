@@ -32,6 +32,7 @@ type interaction struct {
 	caller  *apiclient.Caller
 	job     string
 	command []string
+	input   *session.SharedInput
 	// connected is when the client last had a connection, and isReleased is true once the job has been told to end.
 	connected  time.Time
 	isReleased bool
@@ -85,6 +86,10 @@ func (i *interaction) attach() error {
 	if err != nil {
 		return err
 	}
+	if i.input == nil {
+		i.input = session.ShareInput(i.cmd.Context(), i.cmd.InOrStdin())
+	}
+	t.Input = i.input.Until(ctx)
 	err = t.Attach(i.cmd, i.command, true, true)
 	if i.connected = time.Now(); hasExited(err) {
 		i.isReleased = release() == nil

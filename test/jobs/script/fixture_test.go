@@ -112,10 +112,10 @@ func (u user) folder(files map[string]string) string {
 }
 
 // stream runs the CLI. The words of flags come before the arguments.
-func (u user) stream(ctx context.Context, in string, out io.Writer, flags string, arguments ...string) error {
+func (u user) stream(ctx context.Context, in io.Reader, out io.Writer, flags string, arguments ...string) error {
 	root := cli.NewRoot("muster")
 	root.SetArgs(append(append(append([]string{}, u.connection...), strings.Fields(flags)...), arguments...))
-	root.SetIn(strings.NewReader(in))
+	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(out)
 	return root.ExecuteContext(ctx)
@@ -135,7 +135,7 @@ func (t *transcript) Write(part []byte) (int, error) {
 // run returns the output of a command, followed by "error:" and its error, or by "ok".
 func (u user) run(in, flags string, arguments ...string) string {
 	var out transcript
-	if err := u.stream(u.ctx, in, &out, flags, arguments...); err != nil {
+	if err := u.stream(u.ctx, strings.NewReader(in), &out, flags, arguments...); err != nil {
 		return out.text.String() + "error: " + err.Error()
 	}
 	return out.text.String() + "ok"
@@ -152,12 +152,17 @@ func (u user) expect(output string, parts ...string) {
 
 // background starts a command. await returns its next line with a text, and interrupt ends it and returns its remaining output.
 func (u user) background(flags string, arguments ...string) (await func(string) string, interrupt func() string) {
+	return u.converse(strings.NewReader(""), flags, arguments...)
+}
+
+// converse is like background, with input.
+func (u user) converse(in io.Reader, flags string, arguments ...string) (await func(string) string, interrupt func() string) {
 	ctx, cancel := context.WithCancel(u.ctx)
 	output, input, err := os.Pipe()
 	u.must(err)
 	u.Cleanup(func() { cancel(); _ = output.Close() })
 	go func() {
-		fmt.Fprintln(input, "ended:", u.stream(ctx, "", input, flags, arguments...))
+		fmt.Fprintln(input, "ended:", u.stream(ctx, in, input, flags, arguments...))
 		_ = input.Close()
 	}()
 	lines := bufio.NewReader(output)

@@ -2,6 +2,7 @@ package script
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -29,6 +30,7 @@ func TestScriptsRun(t *testing.T) {
 	signedIn.must(signedIn.LoadImage(signedIn.ctx, image))
 	direct := signedIn
 	direct.connection = []string{"--kubeconfig", direct.Kubeconfig()}
+	keepsAShellThroughAnOutage(signedIn)
 	for name, c := range map[string]struct {
 		user
 		test func(user)
@@ -111,6 +113,20 @@ func opensAShell(u user) {
 	await("job/waiting Queued")
 	interrupt()
 	u.expect(u.run("", "status waiting"), "Cancelled")
+}
+
+func keepsAShellThroughAnOutage(u user) {
+	in, keys := io.Pipe()
+	defer keys.Close()
+	await, _ := u.converse(in, submit+" --name kept --interactive")
+	fmt.Fprintln(keys, "echo first shell > /tmp/note; cat /tmp/note")
+	await("first shell")
+	u.must(u.Outage(u.ctx, localcluster.APIComponent))
+	await("opening another shell")
+	fmt.Fprintln(keys, "cat /tmp/note; exit")
+	await("first shell")
+	await("ended: <nil>")
+	u.expect(u.run("", "wait kept"), "!error:")
 }
 
 func worksWithAJob(u user, name string) {
