@@ -3,6 +3,7 @@ package tarfile
 
 import (
 	"archive/tar"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -104,7 +105,7 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 	case !belongs:
 		return &fs.PathError{Op: "extract", Path: fmt.Sprintf("%.200q", header.Name), Err: errors.New("the entry is outside the destination")}
 	case name == "." && header.Typeflag == tar.TypeReg:
-		return writeFile(os.OpenFile, x.dest, mode, content)
+		return writeSingle(x.dest, mode, content)
 	}
 	if err := x.openRoot(); err != nil {
 		return err
@@ -118,7 +119,7 @@ func (x *extraction) extract(header *tar.Header, content io.Reader) error {
 	case header.Typeflag == tar.TypeDir:
 		return x.root.MkdirAll(name, 0o755)
 	case header.Typeflag == tar.TypeReg:
-		return writeFile(x.root.OpenFile, name, mode, content)
+		return writeFile(x.root, name, mode, content)
 	case header.Typeflag == tar.TypeSymlink && pointsInside && name != ".":
 		_ = x.root.Remove(name) // Symlink reports an entry that remains.
 		return x.root.Symlink(header.Linkname, name)
@@ -139,11 +140,36 @@ func (x *extraction) openRoot() (err error) {
 	return err
 }
 
-func writeFile(open func(string, int, fs.FileMode) (*os.File, error), name string, mode fs.FileMode, content io.Reader) error {
-	file, err := open(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+// writeSingle writes the destination itself, which can also be a device or a link that the user has named.
+func writeSingle(dest string, mode fs.FileMode, content io.Reader) error {
+	if info, err := os.Lstat(dest); err == nil && !info.Mode().IsRegular() {
+		file, err := os.OpenFile(dest, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+		if err != nil {
+			return err
+		}
+		_, err = io.Copy(file, content)
+		return errors.Join(err, file.Close())
+	}
+	dir, err := os.OpenRoot(filepath.Dir(dest))
+	if err != nil {
+		return err
+	}
+	return errors.Join(writeFile(dir, filepath.Base(dest), mode, content), dir.Close())
+}
+
+// writeFile replaces a file only once the new content is complete.
+func writeFile(root *os.Root, name string, mode fs.FileMode, content io.Reader) error {
+	partial := filepath.Join(filepath.Dir(name), ".partial-"+rand.Text())
+	file, err := root.OpenFile(partial, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	_, err = io.Copy(file, content)
-	return errors.Join(err, file.Close())
+	if err = errors.Join(err, file.Close()); err == nil {
+		err = root.Rename(partial, name)
+	}
+	if err != nil {
+		return errors.Join(err, root.Remove(partial))
+	}
+	return nil
 }

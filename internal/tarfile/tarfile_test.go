@@ -3,6 +3,7 @@ package tarfile
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -48,4 +49,17 @@ func TestExtractWritesOnlyBelowItsDestination(t *testing.T) {
 			t.Fatalf("the neighbor has the content %q", text)
 		}
 	})
+}
+
+func TestATruncatedArchiveKeepsTheOldFile(t *testing.T) {
+	var archive bytes.Buffer
+	dest := filepath.Join(t.TempDir(), "model")
+	if err := errors.Join(tar.NewWriter(&archive).WriteHeader(&tar.Header{Name: "model", Size: 9}), os.WriteFile(dest, []byte("old"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, err := Extract(&archive, "model", dest)
+	text, _ := os.ReadFile(dest)
+	if left, _ := os.ReadDir(filepath.Dir(dest)); err == nil || string(text) != "old" || len(left) != 1 {
+		t.Errorf("got the error %v, the content %q and the files %v", err, text, left)
+	}
 }

@@ -10,12 +10,13 @@ import (
 
 	"muster.sh/muster/internal/job/after"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/spark/sparkconf"
 )
 
 // describe is like the function describe. A live finder also counts a job as failed if its success is only a reaction to an eviction.
 func (f *finder) describe(ctx context.Context, k *jobview.Kind, o client.Object) after.Job {
 	j := describe(k, o)
-	if f.live && j.End == after.Succeeded && !k.RunsSpark() { // Spark recovers the work of an evicted executor.
+	if f.live && j.End == after.Succeeded {
 		evicted, err := hasEvictedSuccess(ctx, f.Live, new(k.Of(o)))
 		if f.err = errors.Join(f.err, err); evicted {
 			j.End, j.Evicted = after.Failed, true
@@ -28,6 +29,9 @@ func (f *finder) describe(ctx context.Context, k *jobview.Kind, o client.Object)
 // The kubelet then reports the phase Succeeded without a reason or a condition, so only an event shows the eviction.
 func hasEvictedSuccess(ctx context.Context, live client.Reader, job *jobview.Job) (bool, error) {
 	pods, err := listPods(ctx, live, job, "status.phase=Succeeded")
+	if job.Kind.RunsSpark() { // Spark recovers the work of an evicted executor.
+		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.Labels[sparkconf.LabelRole] != sparkconf.RoleDriver })
+	}
 	if err != nil || !slices.ContainsFunc(pods, limitsStorage) {
 		return false, err
 	}

@@ -80,6 +80,9 @@ func (t *Target) Attach(cmd *cobra.Command, command []string, stdin, wantsTTY bo
 	if err != nil && podexit.StartFailure(err.Error()) != err.Error() {
 		return fmt.Errorf("cannot start the command in pod %s: %s", t.Pod.Name, podexit.StartFailure(err.Error()))
 	}
+	if err != nil && strings.Contains(err.Error(), "websocket: close") {
+		return fmt.Errorf("lost the connection to pod %s, where the command may still run: %w", t.Pod.Name, err)
+	}
 	return err
 }
 

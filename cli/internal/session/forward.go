@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/tools/portforward"
+	"k8s.io/streaming/pkg/httpstream"
 
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/internal/pause"
@@ -44,8 +45,34 @@ The form :PORT selects a free local port.`,
 // ErrEnded means that a pod has ended.
 var ErrEnded = errors.New("the pod has ended")
 
-// Forward forwards ports in kubectl's format until the context ends, which is not an error. It calls listening for each port.
+// outageLimit is how long forwarding may fail after it has worked.
+const outageLimit = 10 * time.Minute
+
+// Forward forwards ports in kubectl's format until the context ends, which is not an error. It calls listening for each port. After a
+// lost connection to the cluster, it listens on the same ports again.
 func (t *Target) Forward(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
+	var open []string
+	err := t.forwardUntilEnd(ctx, ports, errOut, func(local, remote uint16) {
+		open = append(open, fmt.Sprintf("%d:%d", local, remote))
+		listening(local, remote)
+	})
+	for lost := (time.Time{}); len(open) > 0 && err != nil && !errors.Is(err, ErrEnded) && !apierrors.IsForbidden(err); {
+		if errors.Is(err, portforward.ErrLostConnectionToPod) {
+			lost = time.Now()
+			fmt.Fprintf(errOut, "lost the connection to pod %s; connecting again\n", t.Pod.Name)
+		}
+		if time.Since(lost) > outageLimit || pause.For(ctx, time.Second) != nil {
+			break
+		}
+		err = t.forwardUntilEnd(ctx, open, errOut, func(_, _ uint16) {})
+	}
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("forward ports to pod %s: %w", t.Pod.Name, err)
+	}
+	return nil
+}
+
+func (t *Target) forwardUntilEnd(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	go func() {
@@ -55,36 +82,38 @@ func (t *Target) Forward(ctx context.Context, ports []string, errOut io.Writer, 
 	}()
 	err := t.forward(ctx, ports, errOut, listening)
 	if errors.Is(context.Cause(ctx), ErrEnded) {
-		err = ErrEnded
-	}
-	if err != nil {
-		return fmt.Errorf("forward ports to pod %s: %w", t.Pod.Name, err)
-	}
-	return nil
-}
-
-// forward connects again with the same ports, because client-go gives up after one refused connection to the pod.
-func (t *Target) forward(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
-	var open []string
-	err := t.forwardOnce(ctx, ports, errOut, func(local, remote uint16) {
-		open = append(open, fmt.Sprintf("%d:%d", local, remote))
-		listening(local, remote)
-	})
-	for errors.Is(err, portforward.ErrLostConnectionToPod) && pause.For(ctx, 100*time.Millisecond) == nil {
-		fmt.Fprintf(errOut, "lost a connection to pod %s, whose port may not be open yet; connecting again\n", t.Pod.Name)
-		err = t.forwardOnce(ctx, open, errOut, func(_, _ uint16) {})
-	}
-	if ctx.Err() != nil {
-		return nil
+		return ErrEnded
 	}
 	return err
 }
 
-func (t *Target) forwardOnce(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
+// lastingDialer keeps its connection open until a context ends. client-go would close it, with all its streams, after one error.
+type lastingDialer struct {
+	httpstream.Dialer
+	ctx context.Context
+}
+
+// Dial implements httpstream.Dialer.
+func (d lastingDialer) Dial(protocols ...string) (httpstream.Connection, string, error) {
+	conn, protocol, err := d.Dialer.Dial(protocols...)
+	if err != nil {
+		return nil, "", err
+	}
+	context.AfterFunc(d.ctx, func() { _ = conn.Close() }) // Nothing waits for its data.
+	return lastingConnection{conn}, protocol, nil
+}
+
+type lastingConnection struct{ httpstream.Connection }
+
+// Close does nothing.
+func (lastingConnection) Close() error { return nil }
+
+func (t *Target) forward(ctx context.Context, ports []string, errOut io.Writer, listening func(local, remote uint16)) error {
 	dialer, err := podport.NewDialer(t.Config, podport.URL(t.Cluster.Kube.CoreV1().RESTClient(), t.Pod))
 	if err != nil {
 		return err
 	}
+	dialer = lastingDialer{dialer, ctx}
 	ready := make(chan struct{})
 	forwarder, err := portforward.NewOnAddressesForStreamingWithContext(ctx, dialer, []string{"127.0.0.1"}, ports, ready, io.Discard, errOut)
 	if err != nil {

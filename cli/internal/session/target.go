@@ -42,14 +42,20 @@ func (s *Selector) addFlags(cmd *cobra.Command, withContainer bool) {
 	}
 }
 
-// startPatience covers the download of a large image.
-const startPatience = 10 * time.Minute
+// startPatience covers the download of a large image, and problemPatience a passing problem, such as a volume that is not attached yet.
+const startPatience, problemPatience = 10 * time.Minute, 15 * time.Second
 
 // ErrNotRunning means that a workload has no running pod.
 var ErrNotRunning = errors.New("no pod is running")
 
 // startingError is the error for a workload that is about to run.
-type startingError struct{ error }
+type startingError struct {
+	error
+	patience time.Duration
+}
+
+// Unwrap returns the reason why no pod runs.
+func (e startingError) Unwrap() error { return e.error }
 
 // Find returns the selected container of the workload that a [KIND/]NAME argument names. It waits for a workload that is starting, but
 // not for one that waits in its queue.
@@ -58,12 +64,12 @@ func (s *Selector) Find(ctx context.Context, c *apiclient.Caller, named string) 
 	if err != nil {
 		return nil, err
 	}
-	for deadline, isFirst := time.Now().Add(startPatience), true; ; isFirst = false {
+	for began, isFirst := time.Now(), true; ; isFirst = false {
 		t, err := s.find(ctx, conn, named)
 		if err == nil {
 			_, t.Config, err = c.RestConfig()
 		}
-		if !errors.As(err, &startingError{}) || time.Now().After(deadline) {
+		if starting, ok := errors.AsType[startingError](err); !ok || time.Since(began) > starting.patience {
 			return t, err
 		}
 		if isFirst {
@@ -90,21 +96,35 @@ func (s *Selector) find(ctx context.Context, conn *apiclient.Cluster, named stri
 	if err != nil {
 		return nil, err
 	}
-	running := slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool { return !IsRunning(&p) })
-	if len(running) == 0 {
-		status := workload.StatusOf(ctx, conn, j, pods)
-		err := fmt.Errorf("%w: %s", ErrNotRunning, output.Sanitize(workload.StatusLine(j, &status)))
-		if status.State == jobview.Queued && status.Reason == jobview.Starting && !status.NeedsAction {
-			return nil, startingError{err}
+	// The main pod of a job can start after its other pods, while any pod of a service will do.
+	candidates := slices.DeleteFunc(slices.Clone(pods), func(p corev1.Pod) bool {
+		isCandidate := IsRunning(&p) || j.Kind.Class == jobview.JobClass && isStarting(&p)
+		return !isCandidate
+	})
+	if len(candidates) > 0 {
+		pod, err := j.LogPod(candidates, s.Role)
+		if err == nil && IsRunning(pod) {
+			return &Target{Cluster: conn, Kind: j.Kind, Pod: pod, Container: cmp.Or(s.Container, j.Kind.Container(pod))}, nil
 		}
+		if err != nil && slices.ContainsFunc(candidates, func(p corev1.Pod) bool { return IsRunning(&p) }) {
+			return nil, fmt.Errorf("select a running pod with --role: %w", err)
+		}
+	}
+	status := workload.StatusOf(ctx, conn, j, pods)
+	err = fmt.Errorf("%w: %s", ErrNotRunning, output.Sanitize(workload.StatusLine(j, &status)))
+	isAboutToRun := slices.ContainsFunc(pods, func(p corev1.Pod) bool { return isStarting(&p) }) ||
+		status.State == jobview.Queued && status.Reason == jobview.Starting
+	switch {
+	case !isAboutToRun:
 		return nil, err
+	case status.NeedsAction:
+		return nil, startingError{err, problemPatience}
 	}
-	t := &Target{Cluster: conn, Kind: j.Kind}
-	if t.Pod, err = j.LogPod(running, s.Role); err != nil {
-		return nil, fmt.Errorf("select a running pod with --role: %w", err)
-	}
-	t.Container = cmp.Or(s.Container, j.Kind.Container(t.Pod))
-	return t, nil
+	return nil, startingError{err, startPatience}
+}
+
+func isStarting(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodPending && p.Spec.NodeName != "" && p.DeletionTimestamp == nil
 }
 
 // IsRunning reports whether a pod runs, and is not being deleted.

@@ -70,10 +70,13 @@ func byScheduler(reason string) string {
 	return "evicted by the scheduler: " + logtail.Printable(reason)
 }
 
-// Interrupted reports whether a container exited because its pod was evicted or deleted. A program that handles SIGTERM
-// can then exit with code 0, although it has not finished its work.
+// Interrupted reports whether a container exited because its pod was evicted, deleted or past its deadline. A program that handles
+// SIGTERM can then exit with code 0, although it has not finished its work.
 func Interrupted(pod *corev1.Pod, exit *corev1.ContainerStateTerminated) bool {
 	if c := disruptionOf(pod); c != nil && c.Reason == corev1.PodReasonTerminationByKubelet {
+		return true
+	}
+	if pod.Status.Reason != "" { // The kubelet sets a reason only if it has ended the pod.
 		return true
 	}
 	if pod.DeletionTimestamp == nil || exit == nil {

@@ -133,3 +133,21 @@ func TestALossCostsNoRetry(t *testing.T) {
 		})
 	}
 }
+
+// The invariant: exit code 0 is a success only if nothing has ended the pod from outside.
+func TestADriverThatTheKubeletEndsDoesNotSucceed(t *testing.T) {
+	for reason, want := range map[string]v1beta2.ApplicationStateType{"": "COMPLETED", "DeadlineExceeded": "FAILED", "Evicted": "FAILED"} {
+		app := submitted(v1beta2.ApplicationStateRunning, nil)
+		drivers := driverOf(app, corev1.PodRunning, exited(0))
+		drivers[0].Status.ContainerStatuses[0].State.Terminated.FinishedAt = metav1.NewTime(now)
+		if got := Next(Seen{App: app, Drivers: drivers, Now: now}).Status.AppState.State; got != v1beta2.ApplicationStateRunning {
+			t.Errorf("got %s before the kubelet has reported the final phase", got)
+		}
+		if drivers[0].Status.Phase, drivers[0].Status.Reason = corev1.PodFailed, reason; reason == "" {
+			drivers[0].Status.Phase = corev1.PodSucceeded
+		}
+		if got := Next(Seen{App: app, Drivers: drivers, Now: now}).Status.AppState.State; got != want {
+			t.Errorf("with the reason %q: got %s, want %s", reason, got, want)
+		}
+	}
+}

@@ -121,7 +121,11 @@ func keepsAShellThroughAnOutage(u user) {
 	await, _ := u.converse(in, submit+" --name kept --interactive")
 	fmt.Fprintln(keys, "echo first shell > /tmp/note; cat /tmp/note")
 	await("first shell")
+	forwarding, interrupt := u.background("port-forward kept :80")
+	forwarding("forwarding")
 	u.must(u.Outage(u.ctx, localcluster.APIComponent))
+	forwarding("connecting again")
+	u.expect(interrupt(), "ended: <nil>")
 	await("opening another shell")
 	fmt.Fprintln(keys, "cat /tmp/note; exit")
 	await("first shell")
@@ -158,11 +162,8 @@ func worksWithAJob(u user, name string) {
 	if response, err := http.Get(address); err == nil {
 		u.must(errors.Join(errors.New("a closed port has answered"), response.Body.Close()))
 	}
-	forwarding("connecting again")
 	u.expect(u.run("", "exec "+name+" -- sh -c", "httpd -p 80 -h /tmp/site >/dev/null 2>&1"), "!error:")
-	var response *http.Response
-	var err error
-	u.eventually(func() bool { response, err = http.Get(address); return err == nil }) //nolint:bodyclose // It is closed below.
+	response, err := http.Get(address)
 	u.must(err)
 	defer response.Body.Close()
 	if text, err := io.ReadAll(response.Body); err != nil || string(text) != page {

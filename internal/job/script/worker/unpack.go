@@ -61,5 +61,6 @@ func tryUnpack(ctx context.Context, address, dir string) (isFinal bool, err erro
 		_, err = io.Copy(io.Discard, archive) //nolint:gosec // The checksum is at the end, and the archive is the user's own.
 	}
 	_, isOfEntry := errors.AsType[*fs.PathError](err)
-	return isOfEntry || errors.Is(err, gzip.ErrHeader), err
+	_, isOfName := errors.AsType[*os.LinkError](err)
+	return isOfEntry || isOfName || errors.Is(err, gzip.ErrHeader), err
 }
