@@ -136,7 +136,7 @@ func TestALossCostsNoRetry(t *testing.T) {
 
 // The invariant: exit code 0 is a success only if nothing has ended the pod from outside.
 func TestADriverThatTheKubeletEndsDoesNotSucceed(t *testing.T) {
-	for reason, want := range map[string]v1beta2.ApplicationStateType{"": "COMPLETED", "DeadlineExceeded": "FAILED", "Evicted": "FAILED"} {
+	for reason, want := range map[string]v1beta2.ApplicationStateType{"": "COMPLETED", "DeadlineExceeded": "FAILING", "Evicted": "FAILING"} {
 		app := submitted(v1beta2.ApplicationStateRunning, nil)
 		drivers := driverOf(app, corev1.PodRunning, exited(0))
 		drivers[0].Status.ContainerStatuses[0].State.Terminated.FinishedAt = metav1.NewTime(now)
