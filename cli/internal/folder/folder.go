@@ -39,6 +39,9 @@ func Read(dir string) (*Folder, error) {
 	if err == nil {
 		root, err = filepath.EvalSymlinks(root)
 	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("the folder %s does not exist", dir)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -119,6 +120,14 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 	} else if top == ".." {
 		top = "."
 	}
+	// The container runtime never ends a session whose command has left its input unread.
+	unpacking := []string{"sh", "-c", `tar -xmof - -C "$1"; code=$?; cat >/dev/null; exit $code`, "sh", dir}
+	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() { // Only a complete file replaces another.
+		unpacking[2] = `cd -- "$1" && tar -xmof - && mv -f "$2" "./$3"; code=$?; rm -f "$2"; cat >/dev/null; exit $code`
+		name := top
+		top = ".partial-" + rand.Text()
+		unpacking = append(unpacking, top, name)
+	}
 	archive, stream := io.Pipe()
 	defer archive.Close()
 	packed := make(chan error, 1)
@@ -127,8 +136,7 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 		packed <- err
 		_ = stream.Close() // Closing a pipe never fails.
 	}()
-	// The container runtime never ends a session whose command has left its input unread.
-	err = t.Run(ctx, archive, io.Discard, "sh", "-c", `tar -xmof - -C "$1"; code=$?; cat >/dev/null; exit $code`, "sh", dir)
+	err = t.Run(ctx, archive, io.Discard, unpacking...)
 	_ = archive.Close()
 	if failure := <-packed; !errors.Is(failure, io.ErrClosedPipe) {
 		return cmp.Or(failure, err)

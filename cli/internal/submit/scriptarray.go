@@ -74,6 +74,9 @@ func parseRows(text []byte) (rows []map[string]string, err error) {
 				return nil, fmt.Errorf("line %d: %w", line, err)
 			}
 		default:
+			if names[0] == "" && cells[0] == strconv.Itoa(len(rows)) { // pandas numbers the rows in a column without a name.
+				cells[0] = ""
+			}
 			row, err := rowOf(names, cells)
 			if err != nil {
 				return nil, fmt.Errorf("line %d: %w", line, err)

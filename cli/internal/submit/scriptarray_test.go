@@ -25,7 +25,7 @@ func TestRowsAsPeopleSaveThem(t *testing.T) {
 	want := []map[string]string{{"lr": "0.1", "name": "a, b"}, {"lr": "0.2", "name": ""}}
 	for _, text := range []string{
 		"lr,name\n0.1,\"a, b\"\n0.2,\n", "\r\nlr;name;\r\n0.1;a, b;\r\n;;\r\n0.2;;", "sep=;\rlr;name\r0.1;a, b\r0.2;", "lr\tname\n0.1\ta, b\n0.2\t",
-		"\"name\", lr \n\"a, b\", 0.1\n,0.2",
+		"\"name\", lr \n\"a, b\", 0.1\n,0.2", ",lr,name\n0,0.1,\"a, b\"\n1,0.2,",
 	} {
 		if got, err := parseRows([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%q: got %v, %v", text, got, err)

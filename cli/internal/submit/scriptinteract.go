@@ -52,7 +52,7 @@ func interact(cmd *cobra.Command, c *apiclient.Caller, conn *apiclient.Cluster, 
 	for noted := (time.Time{}); i.isLost(err) && time.Since(i.connected) < shellPatience; err = i.attach() {
 		if !noted.Equal(i.connected) {
 			noted = i.connected
-			conn.Note.Printf("lost the connection to %s, which keeps its files; opening another shell", i.job)
+			conn.Note.Printf("lost the connection to %s, whose files and processes remain; opening another shell", i.job)
 		}
 		_ = pause.For(ctx, reconnectDelay) // attach reports the end of the context.
 	}

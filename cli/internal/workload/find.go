@@ -107,12 +107,10 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 			c.Note.Printf("using %s/%s, which controls %s", jobview.TrainJob.Name, name, named)
 			return findAmong(ctx, c, named, name, []*jobview.Kind{jobview.TrainJob})
 		}
-		if unmanaged, ok := errors.AsType[unmanagedError](errs[i]); ok && k == jobview.BatchJob && unmanaged.isOfJobSet() {
-			owner := jobview.JobSet.Name + "/" + unmanaged.owner.Name
-			if j, err := findAmong(ctx, c, owner, unmanaged.owner.Name, []*jobview.Kind{jobview.JobSet}); err == nil {
-				owner = j.Name()
+		if unmanaged, ok := errors.AsType[unmanagedError](errs[i]); ok {
+			if owner := unmanaged.ownerName(ctx, c); owner != "" {
+				return nil, NoJobError{fmt.Errorf("%s/%s is part of %s; use %[3]s instead", k.Name, name, owner)}
 			}
-			return nil, NoJobError{fmt.Errorf("job/%s is part of %s; use %[2]s instead", name, owner)}
 		}
 		if (k == jobview.BatchJob || k == jobview.Schedule) && errors.As(errs[i], &unmanagedError{}) {
 			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s; "+
@@ -177,8 +175,20 @@ type unmanagedError struct {
 	owner *metav1.OwnerReference
 }
 
-func (e unmanagedError) isOfJobSet() bool {
-	return e.owner != nil && e.owner.Kind == jobview.JobSet.API
+// ownerName returns KIND/NAME of the job that controls the object, or "".
+func (e unmanagedError) ownerName(ctx context.Context, c *apiclient.Cluster) string {
+	for _, k := range jobview.Jobs {
+		if e.owner == nil || e.owner.Kind != k.API || k.IsSchedule() {
+			continue
+		}
+		j, err := Get(ctx, c, k, e.owner.Name)
+		if part, ok := errors.AsType[unmanagedError](err); ok && k == jobview.JobSet {
+			return part.ownerName(ctx, c)
+		} else if err == nil {
+			return j.Name()
+		}
+	}
+	return ""
 }
 
 // IsOptional reports whether an error in listing a kind can be ignored, so that the list of jobs omits that kind. The

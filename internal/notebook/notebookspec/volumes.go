@@ -92,7 +92,7 @@ func CheckVolumes(volumes []v1alpha1.NotebookVolume) error {
 		var problem string
 		switch name := v.ClaimName + v.ConfigMapName + v.SecretName; {
 		case !path.IsAbs(at) || at == "/":
-			problem = "use an absolute path below /, such as /home/notebook/data"
+			problem = "use an absolute path below /, such as /data"
 		case taken[at]:
 			problem = "another volume has the same path"
 		case sources != 1:

@@ -154,6 +154,7 @@ func worksWithAJob(u user, name string) {
 	u.must(os.Symlink(u.TempDir(), filepath.Join(back, "link", "site")))
 	u.expect(u.run("", "cp "+name+":/tmp/site "+back+"/link"), "is a symbolic link")
 	u.expect(u.run("", "cp "+name+":/missing "+back), "error: cannot copy", "No such file")
+	u.expect(u.run("", "cp "+back+"/renamed "+name+":/tmp/odd/-copy")+u.run("", "exec "+name+" -- ls -A /tmp/odd"), "-copy", "!partial")
 	u.expect(u.run("", "cp "+back+"/renamed "+name+":/missing/page"), "has no directory /missing")
 	u.expect(u.run("", "cp "+back+"/renamed "+name+":/proc/page"), "error: cannot copy", "tar:")
 

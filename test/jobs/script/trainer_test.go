@@ -101,7 +101,7 @@ func manageTrainJob(u user) {
 	u.expect(u.awaitOutput("explain second", "Waiting for capacity"), "5 pods")
 	u.awaitPods("second", "has no bound pod", 0, testcluster.Bound)
 
-	u.expect(u.run("", "cancel job/finetune-node-0"), "error: job/finetune-node-0 is part of trainjob/finetune")
+	u.expect(u.run("", "cancel job/finetune-node-0"), "error: job/finetune-node-0 is part of trainjob/finetune", "!Note")
 	u.expect(u.run("", "cancel jobset/finetune"), "trainjob/finetune cancelled")
 	u.awaitPods("finetune", "has no pods", 0, func(*corev1.Pod) bool { return true })
 	u.awaitPods("second", "runs", 5, testcluster.Running)
