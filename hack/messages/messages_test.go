@@ -16,7 +16,7 @@ var search = regexp.MustCompile(`strings\.(Contains|HasPrefix|HasSuffix|Cut|CutP
 // foreign lists the files that search another system's messages, because that system has no code for the case.
 var foreign = map[string][]string{
 	"the Kubernetes API server and client": {
-		"cli/internal/submit/submit.go", "internal/job/refusal/refusal.go", "internal/spark/admission/refusal.go",
+		"cli/internal/session/exec.go", "cli/internal/submit/submit.go", "internal/job/refusal/refusal.go", "internal/spark/admission/refusal.go",
 		"notebooks-api/jobs/submit.go", "notebooks-api/problem/problem.go", "notebooks-api/workloads/fields.go",
 		"operators/lightvm/provide.go", "operators/microservice/sync.go",
 	},
