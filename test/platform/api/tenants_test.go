@@ -14,7 +14,7 @@ type podType = corev1.Pod
 
 // tenantIndependent lists the operations that return the same data to all callers, and no tenant's data.
 var tenantIndependent = map[string]bool{
-	"list-queues": true, "list-templates": true, "get-me": true,
+	"list-queues": true, "list-templates": true, "get-me": true, "build-script": true,
 	"fetch-artifact":         true, // Pods have no token for this request. The signed URL grants access to the file.
 	"livy-version":           true,
 	"create-registry-login":  true,
@@ -58,6 +58,12 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 	},
 	"read-objects": func(*testing.T) request { return request{path: "/v1/kubernetes/apis/batch/v1/namespaces/a/jobs"} },
 
+	"submit-script": func(*testing.T) request {
+		return request{path: "/v1/scripts?namespace=a&dryRun=All", body: `{"image": "x", "command": ["true"]}`}
+	},
+	"exec-websocket":        func(*testing.T) request { return sessionAt("exec?command=true&stdout=true") },
+	"portforward-websocket": func(*testing.T) request { return sessionAt("portforward?ports=80") },
+
 	"get-permissions": func(*testing.T) request { return request{path: "/v1/permissions?namespace=a"} },
 
 	"list-images":      func(*testing.T) request { return request{path: "/v1/images?namespace=a"} },
@@ -95,6 +101,12 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 	},
 }
 
+func sessionAt(subresource string) request {
+	return request{
+		path: "/v1/kubernetes/api/v1/namespaces/a/pods/shell/" + subresource, header: map[string]string{"Connection": "Upgrade", "Upgrade": "websocket"},
+	}
+}
+
 func intruderAt(path string) request {
 	return request{path: path, body: strings.Replace(createBodies[path], "NAME", "intruder", 1)}
 }
@@ -118,6 +130,9 @@ func (s *fixture) separates(t *testing.T) {
 		rules: [{apiGroups: [registry.muster.sh], resources: [auditevents], verbs: [list]}]}`)
 	s.apply(t, `{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, metadata: {name: image-audit, namespace: a},
 		roleRef: {kind: Role, name: image-audit}, subjects: [{kind: ServiceAccount, namespace: a, name: user}]}`)
+	s.apply(t, `{apiVersion: v1, kind: Pod, metadata: {name: shell, namespace: a, labels: {batch.kubernetes.io/job-name: shell}},
+		spec: {schedulerName: none, containers: [{name: main, image: x}]}}`)
+	defer func() { _ = s.Client().CoreV1().Pods("a").Delete(s.ctx, "shell", metav1.DeleteOptions{}) }() // No later test reads it.
 	tried := 0
 	for path, methods := range spec.Paths {
 		for method, operation := range methods {

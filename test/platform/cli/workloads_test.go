@@ -146,7 +146,7 @@ func (s *fixture) createsVM(token string) {
 		"--ssh-key", s.utf16File(publicKey), "--first-start", s.utf16File("echo Größe\r\n"), "--wait")
 	s.requireOutput(`"firstStart": "echo Größe\n"`, "vm", "list", "-o", "json")
 	s.requireOutput("t1  Running", "vm", "list")
-	for _, args := range [][]string{{"ssh", "t1"}, {"console", "t1"}, {"save", "t1", "image:2"}} {
+	for _, args := range [][]string{{"ssh", "t1"}, {"save", "t1", "image:2"}} {
 		s.fails("muster-api does not proxy the command", "needs a kubeconfig", append([]string{"vm"}, args...)...)
 	}
 	s.requireOutput("light VM t1 is stopped", "vm", "stop", "t1", "--wait")

@@ -18,8 +18,8 @@ import (
 )
 
 // elsewhere lists the kinds whose CRDs this cluster lacks. Their examples run in test/scheduler/controllers,
-// test/jobs/sparkoperator, test/jobs/tensorflow and test/platform/cli.
-var elsewhere = []string{"JobSet", "LeaderWorkerSet", "SparkApplication", "ScheduledSparkApplication", "SparkConnect", "TFJob"}
+// test/jobs/sparkoperator, test/jobs/tensorflow, test/jobs/script and test/platform/cli.
+var elsewhere = []string{"JobSet", "LeaderWorkerSet", "SparkApplication", "ScheduledSparkApplication", "SparkConnect", "TFJob", "TrainJob"}
 
 // shown returns the CRDs that this package needs only for the examples in the documentation.
 func shown() []byte {
