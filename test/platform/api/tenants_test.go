@@ -62,7 +62,7 @@ var crossTenantRequests = map[string]func(*testing.T) request{
 		return request{path: "/v1/scripts?namespace=a&dryRun=All", body: `{"image": "x", "command": ["true"]}`}
 	},
 	"exec-websocket":        func(*testing.T) request { return sessionAt("exec?command=true&stdout=true") },
-	"portforward-websocket": func(*testing.T) request { return sessionAt("portforward?ports=80") },
+	"portforward-websocket": func(*testing.T) request { return sessionAt("portforward") },
 
 	"get-permissions": func(*testing.T) request { return request{path: "/v1/permissions?namespace=a"} },
 
