@@ -11,8 +11,8 @@ export interface Submission {
 
 const asText = { bodySerializer: (body: unknown) => body, headers: { 'Content-Type': 'application/yaml' } }
 
-async function manifestOf(body: Submission['body'], signal?: AbortSignal): Promise<string> {
-  return typeof body === 'string' ? body : JSON.stringify(await buildScript(body, signal))
+async function manifestOf(body: Submission['body'], signal?: AbortSignal, warn?: (warnings: string[]) => void): Promise<string> {
+  return typeof body === 'string' ? body : JSON.stringify(await buildScript(body, signal, warn))
 }
 
 // submit creates a job. Repeating a request with the same key returns the same job.
@@ -37,8 +37,10 @@ export const dryRunQuery = ({ body, query }: Submission) =>
     queryKey: ['dry-run', query, body],
     queryFn: async ({ signal }): Promise<DryRun> => {
       try {
-        const manifest = await manifestOf(body, signal)
-        return { job: dataOf(await api.POST('/v1/jobs', { params: { query: { ...query, dryRun: 'All' } }, body: manifest as never, signal, ...asText })) }
+        const warnings: string[] = []
+        const manifest = await manifestOf(body, signal, (ofBuild) => { warnings.push(...ofBuild) })
+        const job = dataOf(await api.POST('/v1/jobs', { params: { query: { ...query, dryRun: 'All' } }, body: manifest as never, signal, ...asText }))
+        return { job: { ...job, warnings: [...warnings, ...job.warnings ?? []] } }
       } catch (error) {
         if (error instanceof Problem && [400, 403, 404, 409, 413, 422].includes(error.status)) return { rejection: error }
         throw error

@@ -14,7 +14,7 @@ export const scriptLabels = {
 } as const
 
 // buildScript returns the job that the server builds, as for muster submit script. It then adds the inputs that a script lacks.
-export async function buildScript(input: ScriptInput, signal: AbortSignal | null = null): Promise<Manifest> {
+export async function buildScript(input: ScriptInput, signal: AbortSignal | null = null, warn?: (warnings: string[]) => void): Promise<Manifest> {
   const text = (field: keyof typeof scriptLabels) => input[scriptLabels[field]]?.trim() ?? ''
   const body = {
     name: text('name'), queue: text('queue'), image: text('image'), cpus: text('cpus'), memory: text('memory'), runtime: text('runtime'),
@@ -22,7 +22,8 @@ export async function buildScript(input: ScriptInput, signal: AbortSignal | null
     command: text('command') ? ['sh', '-c', text('command')] : [],
     env: Object.fromEntries(parseVariables(text('env'))),
   }
-  const { manifest } = dataOf(await api.POST('/v1/scripts:build', { body, signal }))
+  const { manifest, warnings } = dataOf(await api.POST('/v1/scripts:build', { body, signal }))
+  warn?.(warnings ?? [])
   const built: string[] = Object.values(scriptLabels)
   return applyEdits(manifest, fieldsOf(formOf(manifest)).filter(({ label }) => !built.includes(label)), input)
 }
