@@ -3,49 +3,123 @@ package lifecycle
 import (
 	"context"
 	"errors"
-	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/cluster"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"muster.sh/muster/internal/job/after"
+	"muster.sh/muster/internal/job/bookkeeping"
 	"muster.sh/muster/internal/job/jobview"
-	"muster.sh/muster/internal/spark/sparkconf"
+	"muster.sh/muster/internal/job/podloss"
+	"muster.sh/muster/operators/view"
 )
 
-// describe is like the function describe. A live finder also counts a job as failed if its success is only a reaction to an eviction.
+var kubeletEvictions = cache.ByObject{Field: podloss.KubeletEvictions.AsSelector()}
+
+// evictionRecorder marks a job as incomplete if its controller counts a pod as succeeded that the kubelet evicted for exceeding a
+// storage limit. The mark outlasts the pod and its event. Muster's own operators count such a pod as failed instead.
+type evictionRecorder struct {
+	client client.Client
+	live   client.Reader
+}
+
+func (s *controllers) addEvictionRecorder(in cluster.Cluster) error {
+	return ctrl.NewControllerManagedBy(s.mgr).Named("lifecycle-evictions").
+		WatchesRawSource(source.Kind(in.GetCache(), &corev1.Event{}, &handler.TypedEnqueueRequestForObject[*corev1.Event]{})).
+		Complete(view.Confine(&evictionRecorder{in.GetClient(), in.GetAPIReader()}))
+}
+
+// evictionPoll is the shortest delay between two reads of an evicted pod. The Job controller reacts to a pod after one second.
+const evictionPoll = 200 * time.Millisecond
+
+// Reconcile handles one event about an eviction.
+func (r *evictionRecorder) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
+	event, pod := &corev1.Event{}, &corev1.Pod{}
+	if err := r.client.Get(ctx, request.NamespacedName, event); err != nil || event.InvolvedObject.Name == "" {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	if err := r.live.Get(ctx, client.ObjectKey{Namespace: event.Namespace, Name: event.InvolvedObject.Name}, pod); err != nil {
+		return ctrl.Result{}, client.IgnoreNotFound(err)
+	}
+	if pod.UID != event.InvolvedObject.UID || !podloss.LimitsStorage(pod) || pod.Status.Phase == corev1.PodFailed {
+		return ctrl.Result{}, nil
+	}
+	if pod.Status.Phase != corev1.PodSucceeded {
+		return ctrl.Result{RequeueAfter: max(evictionPoll, time.Since(event.CreationTimestamp.Time)/10)}, nil
+	}
+	if err := podloss.FailEvicted(ctx, r.live, pod); err != nil || pod.Status.Phase != corev1.PodFailed {
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{}, unlessStale(client.IgnoreNotFound(r.record(ctx, pod)))
+}
+
+// record marks each job that controls the pod, such as a Job, its JobSet and their TrainJob, or the pod itself if it is a job.
+func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod) error {
+	if jobview.Submitted.IsChosen(pod) {
+		return r.mark(ctx, new(jobview.Submitted.Of(pod)), pod)
+	}
+	owner, k := jobview.ControllerOf(pod)
+	if k == nil || !isJudgedByOthers(k) {
+		return nil
+	}
+	for {
+		stored := k.Object()
+		err := r.live.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: owner.Name}, stored)
+		if err != nil || stored.GetUID() != owner.UID {
+			return err
+		}
+		if err := r.mark(ctx, new(k.Stored(stored)), pod); err != nil {
+			return err
+		}
+		outer := outerKind[k]
+		if owner, k = jobview.ControllerOf(stored); k == nil || k != outer {
+			return nil
+		}
+	}
+}
+
+// outerKind maps a kind of job to the kind that can take its outcome from such jobs.
+var outerKind = map[*jobview.Kind]*jobview.Kind{jobview.BatchJob: jobview.JobSet, jobview.JobSet: jobview.TrainJob}
+
+// isJudgedByOthers reports whether another project's controller decides the outcome of a kind of job.
+func isJudgedByOthers(k *jobview.Kind) bool {
+	_, isOwn := operatorOf[k]
+	return k.Class == jobview.JobClass && !k.IsSchedule() && !isOwn
+}
+
+func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *corev1.Pod) error {
+	text, err := job.IncompleteAnnotation(pod)
+	if err != nil || job.IsIncomplete() {
+		return err
+	}
+	o := job.Object // The job's status changes at the same time, so the patch does not check the resource version.
+	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
+	return patch(ctx, r.client, job.Kind, anyVersion, map[string]any{}, map[string]any{bookkeeping.Incomplete: text})
+}
+
+// describe is like the function describe. A live finder does not rely on the evictionRecorder being faster than the job's controller.
 func (f *finder) describe(ctx context.Context, k *jobview.Kind, o client.Object) after.Job {
 	j := describe(k, o)
-	if f.live && j.End == after.Succeeded {
-		evicted, err := hasEvictedSuccess(ctx, f.Live, new(k.Of(o)))
-		if f.err = errors.Join(f.err, err); evicted {
-			j.End, j.Evicted = after.Failed, true
+	if !f.live || j.End != after.Succeeded || !isJudgedByOthers(k) {
+		return j
+	}
+	pods, err := listPods(ctx, f.Live, new(k.Of(o)), "status.phase=Succeeded")
+	checked := make([]*corev1.Pod, len(pods))
+	for i := range pods {
+		checked[i] = &pods[i]
+	}
+	f.err = errors.Join(f.err, err, podloss.FailEvicted(ctx, f.Live, checked...))
+	for _, pod := range checked {
+		if pod.Status.Phase == corev1.PodFailed {
+			j.End = after.Failed
 		}
 	}
 	return j
-}
-
-// hasEvictedSuccess reports whether a pod of a job has exited with 0 because the kubelet evicted it for exceeding a storage limit.
-// The kubelet then reports the phase Succeeded without a reason or a condition, so only an event shows the eviction.
-func hasEvictedSuccess(ctx context.Context, live client.Reader, job *jobview.Job) (bool, error) {
-	pods, err := listPods(ctx, live, job, "status.phase=Succeeded")
-	if job.Kind.RunsSpark() { // Spark recovers the work of an evicted executor.
-		pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.Labels[sparkconf.LabelRole] != sparkconf.RoleDriver })
-	}
-	if err != nil || !slices.ContainsFunc(pods, limitsStorage) {
-		return false, err
-	}
-	var events corev1.EventList
-	err = live.List(ctx, &events, client.InNamespace(job.Object.GetNamespace()),
-		client.MatchingFields{"reason": "Evicted", "source": "kubelet"})
-	return slices.ContainsFunc(events.Items, func(e corev1.Event) bool {
-		return slices.ContainsFunc(pods, func(p corev1.Pod) bool { return p.UID == e.InvolvedObject.UID })
-	}), err
-}
-
-func limitsStorage(pod corev1.Pod) bool {
-	return slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.EmptyDir != nil && v.EmptyDir.SizeLimit != nil }) ||
-		slices.ContainsFunc(slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers), func(c corev1.Container) bool {
-			return !c.Resources.Limits.StorageEphemeral().IsZero()
-		})
 }

@@ -47,7 +47,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 		}
 	}
 	var present, external []*jobview.Kind
-	byObject := map[client.Object]cache.ByObject{&corev1.Pod{}: pendingDrivers}
+	byObject := map[client.Object]cache.ByObject{&corev1.Pod{}: pendingDrivers, &corev1.Event{}: kubeletEvictions}
 	for _, k := range jobview.Managed {
 		if k.External {
 			external = append(external, k)
@@ -86,7 +86,7 @@ func AddToManager(mgr ctrl.Manager, c *config.OperatorsConfiguration) error {
 			return err
 		}
 	}
-	return s.addDrivers(own)
+	return errors.Join(s.addDrivers(own), s.addEvictionRecorder(own))
 }
 
 // operatorOf maps a job kind to the Muster controller that runs jobs of that kind. This package handles the kind only

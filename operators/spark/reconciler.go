@@ -17,6 +17,7 @@ import (
 
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/schedulerclient"
 	"muster.sh/muster/internal/spark/plan"
 	"muster.sh/muster/internal/spark/report"
@@ -131,6 +132,11 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (li
 	}
 	if err := r.lookForDriver(ctx, &seen); err != nil {
 		return seen, err
+	}
+	if seen.App.Status.TerminationTime.IsZero() {
+		if err := podloss.FailEvicted(ctx, r.Live, seen.Drivers...); err != nil {
+			return seen, err
+		}
 	}
 	if driver := life.CurrentDriver(seen.App, seen.Drivers); r.queues != nil && driver != nil && !starttimeout.Since(driver).IsZero() {
 		seen.QueueStartTimeout, err = r.queues.For(ctx, name.Namespace, cmp.Or(jobview.PodQueue(driver), sparkspec.Queue(seen.App)))

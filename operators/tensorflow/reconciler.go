@@ -18,6 +18,8 @@ import (
 
 	config "muster.sh/muster/api/config/v1alpha1"
 	"muster.sh/muster/internal/fault"
+	"muster.sh/muster/internal/job/jobview"
+	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/operators/tensorflow/plan"
 )
 
@@ -90,6 +92,11 @@ func (r *Reconciler) observe(ctx context.Context, name types.NamespacedName) (pl
 	for i := range services.Items {
 		if metav1.IsControlledBy(&services.Items[i], seen.Job) {
 			seen.Services = append(seen.Services, &services.Items[i])
+		}
+	}
+	if !new(jobview.TensorFlow.Of(seen.Job)).Ended {
+		if err := podloss.FailEvicted(ctx, r.Live, seen.Pods...); err != nil {
+			return seen, err
 		}
 	}
 	return seen, r.observeGroup(ctx, name, &seen)

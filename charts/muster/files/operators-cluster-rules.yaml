@@ -38,10 +38,10 @@
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get]
-# The kubelet reports a volume that cannot be mounted only in an event.
+# The kubelet reports a volume that cannot be mounted, and some evictions, only in an event.
 - apiGroups: [""]
   resources: [events]
-  verbs: [list]
+  verbs: [list, watch]
 # Before a driver uses any quota, the operators check that ResourceQuotas also allow its executors.
 - apiGroups: [""]
   resources: [resourcequotas]

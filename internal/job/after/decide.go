@@ -91,9 +91,6 @@ func (kinds Kinds) Decide(job metav1.Object, kind string, find func(Reference) [
 			waits = append(waits, u.String()+", which was deleted")
 		case policy == Wait || slices.Contains(d.FailedBefore, u.ID):
 			waits = append(waits, u.String()+", which has not succeeded; retry it")
-		case u.Evicted:
-			d.Act, d.Why = Cancel, u.Job.String()+" is incomplete: a pod exceeded its storage limit, was evicted, and then exited with 0"
-			return d
 		default:
 			d.Act, d.Why = Cancel, fmt.Sprintf("%s %s", u.Job, map[End]string{Failed: "has failed", Cancelled: "was cancelled"}[u.End])
 			return d

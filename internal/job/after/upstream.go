@@ -17,8 +17,6 @@ type Job struct {
 	Reference
 	ID  types.UID
 	End End
-	// Evicted is true if End is Failed although the job has succeeded, because one of its pods was evicted.
-	Evicted bool
 	// After lists the dependencies that the job is waiting for.
 	After []Reference
 	// Time is the result of TimeOf. Runs of a schedule that have the same Time are attempts of the same run.

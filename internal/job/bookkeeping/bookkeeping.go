@@ -39,6 +39,8 @@ const (
 	UnusedSince = v1alpha1.Prefix + "unused-since"
 	// LastFailure records the last pod failure on a Job, a JobSet or a TFJob, for failed pods that Kubernetes deletes.
 	LastFailure = v1alpha1.Prefix + "last-failure"
+	// Incomplete records on a job, as JSON, that its controller counts an evicted pod as succeeded.
+	Incomplete = v1alpha1.Prefix + "incomplete"
 	// OriginalSpec records on a Job, as JSON, the original values of the fields that Muster's operators overwrote to
 	// end the Job.
 	OriginalSpec = v1alpha1.Prefix + "original-spec"
@@ -60,7 +62,7 @@ const (
 // UnknownAnnotations is like [v1alpha1.UnknownAnnotations], but also accepts the annotations of this package.
 func UnknownAnnotations(given map[string]string) []string {
 	given = maps.Clone(given)
-	for _, key := range []string{ReservedAddress, UnusedSince, LastFailure, OriginalSpec, Lineage, Reruns, RunReport, Restarting} {
+	for _, key := range []string{ReservedAddress, UnusedSince, LastFailure, Incomplete, OriginalSpec, Lineage, Reruns, RunReport, Restarting} {
 		delete(given, key)
 	}
 	return v1alpha1.UnknownAnnotations(given)

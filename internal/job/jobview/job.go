@@ -118,6 +118,7 @@ func (k *Kind) Of(o client.Object) Job {
 	if j.Cause == cause.PodsFailed && j.eviction.Cause == "" { // Job.evicted shows whether a Job's eviction was fatal.
 		j.lastFailure = fatalFailure(o, j.Finished)
 	}
+	j.failIfIncomplete()
 	text := j.Message
 	if j.Phase() == Cancelled {
 		j.Cause, text = "", o.GetAnnotations()[v1alpha1.CancelledByAnnotation]

@@ -78,13 +78,35 @@ func (f *fixture) evictsAFinishedPod(ctx context.Context, t *testing.T) {
 	}
 }
 
+// exceedsStorageAndExitsWithZero checks that such a job has failed, also after its pod is gone.
 func (f *fixture) exceedsStorageAndExitsWithZero(ctx context.Context, t *testing.T) {
-	const job = `{apiVersion: batch/v1, kind: Job, metadata: %s, spec: {template: {spec: {restartPolicy: Never,
-  containers: [{name: main, image: %q, command: [sh, -c, %q], resources: {limits: {ephemeral-storage: 5Mi}}}]}}}}`
-	const fill = "trap 'exit 0' TERM; head -c 30000000 /dev/zero > /tmp/full; while true; do sleep 0.1; done"
-	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, "{name: filling}", sparkdist.NotebookImage, fill)))
-	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, "{name: after-filling, annotations: {muster.sh/after: filling}}", sparkdist.NotebookImage, "true")))
-	if _, err := run(ctx, "", "wait", "-n", testcluster.Namespace, "job/after-filling"); err == nil || !strings.Contains(err.Error(), "job/filling") {
-		t.Errorf("the dependent job has the result %v", err)
+	const (
+		template = `{spec: {restartPolicy: Never,
+  containers: [{name: tensorflow, image: %q, command: [sh, -c, %q], resources: {limits: {ephemeral-storage: 5Mi}}}]}}`
+		job   = `{apiVersion: batch/v1, kind: Job, metadata: %s, spec: {template: %s}}`
+		tfJob = `{apiVersion: kubeflow.org/v1, kind: TFJob, metadata: {name: filling-tf},
+  spec: {runPolicy: {cleanPodPolicy: All}, tfReplicaSpecs: {Worker: {restartPolicy: Never, template: %s}}}}`
+		fill = "trap 'exit 0' TERM; head -c 30000000 /dev/zero > /tmp/full; while true; do sleep 0.1; done"
+	)
+	submitDependent := func(name, upstream string) {
+		metadata := fmt.Sprintf("{name: %s, annotations: {muster.sh/after: %s}}", name, upstream)
+		must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, metadata, fmt.Sprintf(template, sparkdist.NotebookImage, "true"))))
 	}
+	expectFailure := func(name, part string) {
+		if _, err := run(ctx, "", "wait", "-n", testcluster.Namespace, name); err == nil || !strings.Contains(err.Error(), part) {
+			t.Errorf("%s has the result %v, want an error with %q", name, err, part)
+		}
+	}
+	filling := fmt.Sprintf(template, sparkdist.NotebookImage, fill)
+	must(t, f.submit(ctx, jobview.BatchJob, fmt.Sprintf(job, "{name: filling}", filling)))
+	must(t, f.submit(ctx, jobview.TensorFlow, fmt.Sprintf(tfJob, filling)))
+	submitDependent("after-filling", "filling")
+	submitDependent("after-filling-tf", "filling-tf")
+	expectFailure("job/after-filling", "job/filling")
+	expectFailure("job/after-filling-tf", "filling-tf")
+	expectFailure("job/filling", "exited with 0 only because it was evicted")
+	must(t, f.Client().CoreV1().Pods(testcluster.Namespace).DeleteCollection(ctx, metav1.DeleteOptions{},
+		metav1.ListOptions{LabelSelector: batchv1.JobNameLabel + "=filling"}))
+	submitDependent("later", "filling")
+	expectFailure("job/later", "job/filling")
 }
