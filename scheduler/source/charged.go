@@ -67,16 +67,17 @@ func (s *Source) Unpublished() (pods []*v1.Pod) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	c := s.collector
-	pods, c.doubtful = c.doubtful, nil
-	for _, p := range c.unpublished {
-		pods = append(pods, p.obj)
+	doubtful, all := c.doubtful, c.allDoubtful
+	c.doubtful, c.allDoubtful = nil, false
+	if !all {
+		for _, p := range c.unpublished {
+			doubtful = append(doubtful, p.obj)
+		}
+		return doubtful
 	}
-	if c.allDoubtful {
-		c.allDoubtful, pods = false, nil
-		for _, p := range c.pods {
-			if p.gang != "" && p.isBound() {
-				pods = append(pods, p.obj)
-			}
+	for _, p := range c.pods {
+		if p.gang != "" && p.isBound() {
+			pods = append(pods, p.obj)
 		}
 	}
 	return pods

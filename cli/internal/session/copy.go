@@ -105,6 +105,12 @@ func (t *Target) download(ctx context.Context, remote, local string) error {
 	return <-ended
 }
 
+// unpacking extracts an archive into the directory $1, and renames $2 to $3. It reads all input, because the container runtime never
+// ends a session whose command has left its input unread.
+const unpacking = `cd -- "$1" && tar -xmof -; code=$?
+if [ "$2" != "$3" ]; then [ $code = 0 ] && mv -f "$2" "$3"; code=$?; rm -f "$2"; fi
+cat >/dev/null; exit $code`
+
 // upload copies to the pod.
 func (t *Target) upload(ctx context.Context, local, remote string) error {
 	source, err := filepath.EvalSymlinks(local)
@@ -120,23 +126,19 @@ func (t *Target) upload(ctx context.Context, local, remote string) error {
 	} else if top == ".." {
 		top = "."
 	}
-	// The container runtime never ends a session whose command has left its input unread.
-	unpacking := []string{"sh", "-c", `tar -xmof - -C "$1"; code=$?; cat >/dev/null; exit $code`, "sh", dir}
+	packedAs := top
 	if info, err := os.Stat(source); err == nil && info.Mode().IsRegular() { // Only a complete file replaces another.
-		unpacking[2] = `cd -- "$1" && tar -xmof - && mv -f "$2" "./$3"; code=$?; rm -f "$2"; cat >/dev/null; exit $code`
-		name := top
-		top = ".partial-" + rand.Text()
-		unpacking = append(unpacking, top, name)
+		packedAs = ".partial-" + rand.Text()
 	}
 	archive, stream := io.Pipe()
 	defer archive.Close()
 	packed := make(chan error, 1)
 	go func() {
-		err := pack(stream, source, top)
+		err := pack(stream, source, packedAs)
 		packed <- err
 		_ = stream.Close() // Closing a pipe never fails.
 	}()
-	err = t.Run(ctx, archive, io.Discard, unpacking...)
+	err = t.Run(ctx, archive, io.Discard, "sh", "-c", unpacking, "sh", dir, "./"+packedAs, "./"+top)
 	_ = archive.Close()
 	if failure := <-packed; !errors.Is(failure, io.ErrClosedPipe) {
 		return cmp.Or(failure, err)

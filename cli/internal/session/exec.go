@@ -77,10 +77,13 @@ func (t *Target) Attach(cmd *cobra.Command, command []string, stdin, wantsTTY bo
 	if exit, ok := errors.AsType[exec.ExitError](err); ok {
 		return output.ExitStatus(exit.ExitStatus())
 	}
-	if err != nil && podexit.StartFailure(err.Error()) != err.Error() {
-		return fmt.Errorf("cannot start the command in pod %s: %s", t.Pod.Name, podexit.StartFailure(err.Error()))
+	if err == nil {
+		return nil
 	}
-	if err != nil && strings.Contains(err.Error(), "websocket: close") {
+	if why := podexit.StartFailure(err.Error()); why != err.Error() {
+		return fmt.Errorf("cannot start the command in pod %s: %s", t.Pod.Name, why)
+	}
+	if strings.Contains(err.Error(), "websocket: close") {
 		return fmt.Errorf("lost the connection to pod %s, where the command may still run: %w", t.Pod.Name, err)
 	}
 	return err

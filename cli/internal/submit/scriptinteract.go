@@ -33,7 +33,7 @@ type interaction struct {
 	job     string
 	command []string
 	input   *session.SharedInput
-	// connected is when the client last had a connection, and isReleased is true once the job has been told to end.
+	// connected is when the client last had a connection, and isReleased is true once the client has released the job.
 	connected  time.Time
 	isReleased bool
 }

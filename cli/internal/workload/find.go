@@ -103,16 +103,17 @@ func findAmong(ctx context.Context, c *apiclient.Cluster, named, name string, ki
 		}
 	}
 	for i, k := range kinds {
-		if k == jobview.JobSet && len(kinds) == 1 && errors.As(errs[i], &unmanagedError{}) {
-			c.Note.Printf("using %s/%s, which controls %s", jobview.TrainJob.Name, name, named)
-			return findAmong(ctx, c, named, name, []*jobview.Kind{jobview.TrainJob})
+		unmanaged, exists := errors.AsType[unmanagedError](errs[i])
+		if !exists {
+			continue
 		}
-		if unmanaged, ok := errors.AsType[unmanagedError](errs[i]); ok {
-			if owner := unmanaged.ownerName(ctx, c); owner != "" {
-				return nil, NoJobError{fmt.Errorf("%s/%s is part of %s; use %[3]s instead", k.Name, name, owner)}
-			}
-		}
-		if (k == jobview.BatchJob || k == jobview.Schedule) && errors.As(errs[i], &unmanagedError{}) {
+		switch owner := ownerOf(ctx, c, unmanaged.object); {
+		case owner != nil && k == jobview.JobSet && len(kinds) == 1:
+			c.Note.Printf("using %s, which controls %s", owner.Name(), named)
+			return owner, nil
+		case owner != nil:
+			return nil, NoJobError{fmt.Errorf("%s/%s is part of %s; use %[3]s instead", k.Name, name, owner.Name())}
+		case k == jobview.BatchJob || k == jobview.Schedule:
 			return nil, NoJobError{fmt.Errorf("the %s %s is not a job of Muster, because its pods lack the annotation %s; "+
 				"use kubectl for it, or create it with \"muster submit -f\"", k.API, name, v1alpha1.GangMembersAnnotation)}
 		}
@@ -163,7 +164,7 @@ func Get(ctx context.Context, c *apiclient.Cluster, k *jobview.Kind, name string
 		return nil, err
 	}
 	if !k.IsChosen(o) {
-		return nil, unmanagedError{apierrors.NewNotFound(k.Resource().GroupResource(), name), metav1.GetControllerOf(o)}
+		return nil, unmanagedError{apierrors.NewNotFound(k.Resource().GroupResource(), name), o}
 	}
 	j := FromObject(k, o)
 	return &j, nil
@@ -172,23 +173,20 @@ func Get(ctx context.Context, c *apiclient.Cluster, k *jobview.Kind, name string
 // unmanagedError is the NotFound error for an object that exists, but is not a workload of Muster.
 type unmanagedError struct {
 	*apierrors.StatusError
-	owner *metav1.OwnerReference
+	object metav1.Object
 }
 
-// ownerName returns KIND/NAME of the job that controls the object, or "".
-func (e unmanagedError) ownerName(ctx context.Context, c *apiclient.Cluster) string {
-	for _, k := range jobview.Jobs {
-		if e.owner == nil || e.owner.Kind != k.API || k.IsSchedule() {
-			continue
-		}
-		j, err := Get(ctx, c, k, e.owner.Name)
-		if part, ok := errors.AsType[unmanagedError](err); ok && k == jobview.JobSet {
-			return part.ownerName(ctx, c)
-		} else if err == nil {
-			return j.Name()
-		}
+// ownerOf returns the job that controls an object, directly or through a JobSet. It returns nil if there is none.
+func ownerOf(ctx context.Context, c *apiclient.Cluster, o metav1.Object) *Job {
+	owner, k := jobview.ControllerOf(o)
+	if !jobview.IsPartOfJob(o) || k.IsSchedule() {
+		return nil
 	}
-	return ""
+	j, err := Get(ctx, c, k, owner.Name)
+	if part, ok := errors.AsType[unmanagedError](err); ok && k == jobview.JobSet {
+		return ownerOf(ctx, c, part.object)
+	}
+	return j
 }
 
 // IsOptional reports whether an error in listing a kind can be ignored, so that the list of jobs omits that kind. The

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -246,33 +245,31 @@ func remove(ctx context.Context, objects Objects, k *jobview.Kind, job *unstruct
 	})
 }
 
-const (
-	chooseAnother = "Choose another name, or omit the name to generate one."
-	addReplace    = "add --replace (?replace=true in the HTTP API)"
-)
+const chooseAnother = "Choose another name, or omit the name to generate one."
 
 // Taken returns the error for a submission that has the name of an existing workload.
 func Taken(existing *jobview.Job) *fault.Error {
+	return taken(existing, "add --replace (?replace=true in the HTTP API)")
+}
+
+// cannotReplace is like Taken, for a submission that already asks for a replacement.
+func cannotReplace(existing *jobview.Job) *fault.Error { return taken(existing, "submit again") }
+
+// taken returns an error whose fix ends with the step that replaces the workload.
+func taken(existing *jobview.Job, replace string) *fault.Error {
 	e := nameTaken(describe(existing), chooseAnother)
 	switch {
 	case existing.Kind.Class == jobview.ServerClass:
 	case existing.Kind.IsSchedule():
-		e.Fix = "Choose another name, or " + addReplace + " to update the schedule."
+		e.Fix = "Choose another name, or " + replace + " to update the schedule."
 	case existing.IsFinished():
-		e.Fix = "Choose another name, or " + addReplace + " to replace the finished job."
+		e.Fix = "Choose another name, or " + replace + " to replace the finished job."
 	default:
-		e.Fix = "Choose another name, or wait until the job ends or cancel it, and then " + addReplace + "."
+		e.Fix = "Choose another name, or wait until the job ends or cancel it, and then " + replace + "."
 		if existing.Kind == jobview.Spark {
 			e.Fix += " To restart it with the new settings, add --update (?update=true)."
 		}
 	}
-	return e
-}
-
-// cannotReplace is like Taken, for a submission that already asks for a replacement.
-func cannotReplace(existing *jobview.Job) *fault.Error {
-	e := Taken(existing)
-	e.Fix = strings.Replace(e.Fix, addReplace, "submit again", 1)
 	return e
 }
 
