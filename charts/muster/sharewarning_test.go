@@ -16,7 +16,7 @@ import (
 	"muster.sh/muster/internal/pod/gpuclaim"
 )
 
-func TestAJobWithAnUnconvertedShareGetsAWarning(t *testing.T) {
+func TestAJobThatOnlyTheClientCanCorrectGetsAWarning(t *testing.T) {
 	objects, err := chartrender.Objects("muster", "{}", "share-warning")
 	if err != nil {
 		t.Fatal(err)
@@ -32,12 +32,15 @@ func TestAJobWithAnUnconvertedShareGetsAWarning(t *testing.T) {
 		kind := rapid.SampledFrom([]string{"Job", "CronJob"}).Draw(t, "kind")
 		list := strings.Join(rapid.SliceOfN(rapid.SampledFrom(containers), 1, 3).Draw(t, "containers"), ", ")
 		o := &unstructured.Unstructured{}
-		spec := fmt.Sprintf(specs[kind], "{template: {spec: {containers: ["+list+"]}}}")
+		metadata := rapid.SampledFrom([]string{"{}", "{annotations: {a: b}}", "{annotations: {muster.sh/gang-members: '2'}}"}).Draw(t, "metadata")
+		scheduler := rapid.SampledFrom([]string{"default-scheduler", "muster"}).Draw(t, "scheduler")
+		spec := fmt.Sprintf(specs[kind], "{template: {metadata: "+metadata+", spec: {schedulerName: "+scheduler+", containers: ["+list+"]}}}")
+		isIgnoredGang := strings.Contains(metadata, "gang") && scheduler != "muster"
 		if err := yaml.Unmarshal([]byte("{apiVersion: batch/v1, kind: "+kind+", spec: "+spec+"}"), o); err != nil {
 			t.Fatal(err)
 		}
 		warnings, failures := decide(t, all, batchv1.SchemeGroupVersion.WithResource(strings.ToLower(kind)+"s"), o)
-		if len(failures) > 0 || len(warnings) > 0 != strings.Contains(list, gpuclaim.MemoryPerGPU) {
+		if len(failures) > 0 || len(warnings) > 0 != (isIgnoredGang || strings.Contains(list, gpuclaim.MemoryPerGPU)) {
 			t.Fatalf("warnings %q, failures %q", warnings, failures)
 		}
 	})

@@ -18,7 +18,11 @@ import (
 
 func main() {
 	klog.SetLogger(logr.Discard()) // client-go logs the requests that a command cancels.
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	signals := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // Closing the terminal ends an interactive job, and nohup keeps working.
+		signals = append(signals, syscall.SIGHUP)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), signals...)
 	err := cli.NewRoot(os.Args[0]).ExecuteContext(ctx)
 	interrupted := ctx.Err() != nil
 	stop()

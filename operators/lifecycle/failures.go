@@ -80,11 +80,12 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		return nil
 	}
 	previous := jobview.StoredFailure(o)
-	evicted := seen.Cause == cause.Evicted
+	inJobSet := isJob && jobSetOf(job) != nil
+	seen.Ignored = inJobSet && seen.Cause == cause.Evicted && !podloss.CountsAsFailure(job)
 	keepsPod := !seen.Cause.IsEviction() && job.Spec.Template.Spec.RestartPolicy == corev1.RestartPolicyNever
 	switch state := r.kind.Of(o); {
-	case isJob && jobSetOf(job) != nil && (evicted && !podloss.CountsAsFailure(job) || keepsPod):
-		return nil // A JobSet has one record for all its Jobs, so it stores only failures that count and whose pods are deleted.
+	case inJobSet && keepsPod:
+		return nil // A JobSet has one record for all its Jobs, so it stores only failures whose pods are deleted.
 	case previous.Supersedes(seen.LastFailure), previous.ByScheduler && seen.evictedByAPI && previous.At.Equal(seen.At):
 		return nil
 	case keepsPod && !state.Failed && job.Annotations[v1alpha1.NotifyURLAnnotation] == "":
@@ -105,6 +106,9 @@ func (r *Reconciler) storeFailure(ctx context.Context, o client.Object) error {
 		if err := r.Live.Get(ctx, client.ObjectKeyFromObject(target), stored); client.IgnoreNotFound(err) != nil {
 			r.lost.putFailure(name, seen)
 			return err
+		}
+		if seen.Ignored && kind.Of(stored).Ended { // The failure that has ended the JobSet must stay.
+			return nil
 		}
 		if owner := jobview.TrainJobOf(stored); owner != nil && stored.GetUID() == set.UID {
 			kind, target.UID = jobview.TrainJob, owner.UID

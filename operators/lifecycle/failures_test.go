@@ -42,6 +42,7 @@ func TestAFailureOutlivesItsPod(t *testing.T) {
 		"OOM kill in a Job":    {jobview.BatchJob, outOfMemory, 10, cause.OOMKilled, "64Mi"},
 		"OOM kill in a JobSet": {jobview.JobSet, outOfMemory, 10, cause.OOMKilled, "64Mi"},
 		"evicted JobSet":       {jobview.JobSet, evicted, 10, cause.Evicted, "x-0 was evicted"},
+		"ignored eviction":     {jobview.JobSet, evicted, 10, cause.PodsFailed, ""},
 		"earlier eviction":     {jobview.JobSet, evicted, 3600, cause.PodsFailed, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -50,6 +51,9 @@ func TestAFailureOutlivesItsPod(t *testing.T) {
 			job.Spec.Template.Annotations = map[string]string{v1alpha1.GangMembersAnnotation: "1"}
 			job.Spec.Template.Spec.RestartPolicy = corev1.RestartPolicyOnFailure
 			job.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue, LastTransitionTime: failed}}
+			if name == "ignored eviction" {
+				job.Spec.PodFailurePolicy = ignoreDisruptions
+			}
 			_, _ = slim(job) // It never fails.
 			objects := []client.Object{job}
 			if tc.kind == jobview.JobSet {
@@ -87,10 +91,7 @@ func TestAnEvictionExplainsWhyAJobHasNoPods(t *testing.T) {
 	at := metav1.Unix(1_900_000_000, 0)
 	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "job"}}
 	job.Spec.Template.Annotations = map[string]string{v1alpha1.GangMembersAnnotation: "1"}
-	job.Spec.PodFailurePolicy = &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
-		Action:          batchv1.PodFailurePolicyActionIgnore,
-		OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
-	}}}
+	job.Spec.PodFailurePolicy = ignoreDisruptions
 	r, _ := reconcilerFor(t, jobview.BatchJob, job)
 	key := client.ObjectKeyFromObject(job)
 	r.lost = &lossWatcher{watching: true, lost: map[types.NamespacedName][]loss{key: {{job.UID, at.Time}}}}
@@ -189,7 +190,7 @@ func TestAFailedJobKeepsTheExitCodeOfItsDeletedPod(t *testing.T) {
 	job.Status.Conditions = []batchv1.JobCondition{{
 		Type: batchv1.JobFailed, Status: corev1.ConditionTrue, LastTransitionTime: at, Reason: batchv1.JobReasonPodFailurePolicy, Message: "rule 1",
 	}}
-	if got := statusOf(jobview.BatchJob, job).Message; got != "a pod failed, and the job does not retry this failure. PodFailurePolicy: rule 1" {
+	if got := statusOf(jobview.BatchJob, job).Message; got != "a pod failed or was deleted, and the job does not retry this failure. PodFailurePolicy: rule 1" {
 		t.Errorf("without a stored failure: got %q", got)
 	}
 	if err := r.Client.Status().Update(t.Context(), job); err != nil {
@@ -198,5 +199,35 @@ func TestAFailedJobKeepsTheExitCodeOfItsDeletedPod(t *testing.T) {
 	if s := statusOf(jobview.BatchJob, observe(nil)); s.Cause != cause.ProgramFailed ||
 		s.Message != "pod x-0 failed with exit code 3. PodFailurePolicy: rule 1" {
 		t.Errorf("got %s: %q", s.Cause, s.Message)
+	}
+}
+
+var ignoreDisruptions = &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
+	Action:          batchv1.PodFailurePolicyActionIgnore,
+	OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+}}}
+
+func TestAJobSetThatWaitsAgainNamesItsEviction(t *testing.T) {
+	at := metav1.Unix(1_900_000_000, 0)
+	set := jobview.JobSet.Object()
+	set.SetNamespace("a")
+	set.SetName("set")
+	set.SetUID("set")
+	job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{Namespace: "a", Name: "x", UID: "job"}}
+	job.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(set, set.GroupVersionKind())}
+	job.Spec.PodFailurePolicy = ignoreDisruptions
+	r, read := reconcilerFor(t, jobview.JobSet, set, job)
+	evicted := failure{LastFailure: jobview.LastFailure{Job: job.UID, At: at.Time, Cause: cause.Evicted, Message: "pod x-0 was evicted"}}
+	r.kind, r.lost = jobview.BatchJob, &lossWatcher{failures: map[types.NamespacedName]failure{client.ObjectKeyFromObject(job): evicted}}
+	if err := r.storeFailure(t.Context(), job); err != nil {
+		t.Fatal(err)
+	}
+	waiting := corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{
+		Type: v1alpha1.VerdictPodCondition, Reason: string(cause.InsufficientCapacity), Message: "waiting for capacity",
+	}}}}
+	view := jobview.JobSet.Of(read())
+	seen := jobview.Observed{Now: at.Time, Pods: jobview.JobSet.InspectAll([]corev1.Pod{waiting})}
+	if got := view.Status(seen).Message; got != "pod x-0 was evicted; waiting for capacity" {
+		t.Errorf("got %q", got)
 	}
 }

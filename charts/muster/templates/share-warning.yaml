@@ -1,7 +1,7 @@
 {{- include "muster.defaults" . -}}
 {{- $name := printf "%s-gpu-share" (include "muster.scheduler" .) }}
 {{- $labels := include "muster.componentLabels" (list . "scheduler") }}
-# The pod template of a Job is immutable, so only the client can convert a share to a resource claim.
+# The pod template of a Job is immutable, so only the client can convert a share to a resource claim, or name the scheduler.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -19,6 +19,15 @@ spec:
       message: >-
         its pods will not start, because kubectl does not convert muster.sh/memory-per-gpu. Delete the object, and create it with
         muster submit -f FILE
+    {{- $names := include "muster.schedulerNames" . | fromJsonArray }}
+    {{- if not (has "default-scheduler" $names) }}
+    - expression: >-
+        [(request.kind.kind == 'Job' ? object.spec : object.spec.jobTemplate.spec).template].all(t,
+        !t.?metadata.?annotations[?'muster.sh/gang-members'].hasValue() || t.spec.?schedulerName.orValue('') != 'default-scheduler')
+      message: >-
+        its pods have muster.sh/gang-members, but name the default scheduler, which has no queues or gangs. Set schedulerName to
+        {{ first $names }}, or use muster submit -f FILE
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

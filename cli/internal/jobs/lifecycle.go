@@ -13,6 +13,7 @@ import (
 	"muster.sh/muster/cli/internal/apiclient"
 	"muster.sh/muster/cli/internal/workload"
 	"muster.sh/muster/internal/job/after"
+	"muster.sh/muster/internal/job/jobview"
 )
 
 // NewKillCommand returns the command "muster kill".
@@ -89,6 +90,9 @@ func setSuspended(cmd *cobra.Command, c *apiclient.Caller, names []string, suspe
 		case !j.CanSuspend():
 			return "", fmt.Errorf("%s cannot be suspended or resumed: spark-submit started it, or it is a RayJob on an existing cluster; use "+
 				"\"muster kill\" to delete it", j.Name())
+		}
+		if suspended && j.Phase() == jobview.Cancelled {
+			done = "was cancelled, and is now only suspended"
 		}
 		if !suspended && !j.Paused && j.IsRunning() {
 			done = "is already running"

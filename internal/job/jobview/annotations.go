@@ -58,3 +58,6 @@ func invalidAnnotations(annotations map[string]string) string {
 	}
 	return ""
 }
+
+// InvalidAnnotations describes the job's annotations that have invalid values, or returns "".
+func (j *Job) InvalidAnnotations() string { return j.invalid }

@@ -178,8 +178,8 @@ func gangSizeOf(template *corev1.PodTemplateSpec) int {
 
 // jobFailures describes the reasons for which the Job controller fails a Job after its pods have failed.
 var jobFailures = map[string]string{
-	batchv1.JobReasonPodFailurePolicy:         "a pod failed, and the job does not retry this failure",
-	batchv1.JobReasonBackoffLimitExceeded:     "a pod failed, and the job has no retries left",
+	batchv1.JobReasonPodFailurePolicy:         "a pod failed or was deleted, and the job does not retry this failure",
+	batchv1.JobReasonBackoffLimitExceeded:     "a pod failed or was deleted, and the job has no retries left",
 	batchv1.JobReasonFailedIndexes:            "some indexes failed, and have no retries left",
 	batchv1.JobReasonMaxFailedIndexesExceeded: "more indexes failed than spec.maxFailedIndexes allows",
 }
@@ -212,7 +212,9 @@ func readBatchJob(job *batchv1.Job) Job {
 			j.State, j.Ended = "Complete", true
 		case batchv1.JobFailed:
 			j.State, j.Ended, j.Failed = "Failed", true, true
-			j.reported = c.Reason + withColon(c.Message)
+			if c.Reason != batchv1.JobReasonFailedIndexes { // Its message only repeats the reason.
+				j.reported = c.Reason + withColon(c.Message)
+			}
 			j.Cause, j.Message = cause.PodsFailed, joinSentences(jobFailures[c.Reason], j.reported)
 			if c.Reason == batchv1.JobReasonDeadlineExceeded {
 				if j.Cause = cause.DeadlineExceeded; job.Spec.ActiveDeadlineSeconds != nil {

@@ -110,12 +110,12 @@ func (s *jobSet) read(o client.Object) Job {
 	if !s.Spec.Suspend && s.Status.Restarts == 0 {
 		j.idleRole, j.idleSince = s.idleRole(sets), s.run(o.GetCreationTimestamp().Time).Since
 	}
-	s.readState(&j)
+	s.readState(&j, o)
 	return j
 }
 
 // readState sets the state of a JobSet, or of a TrainJob, which calls the condition Completed Complete.
-func (s *jobSet) readState(j *Job) {
+func (s *jobSet) readState(j *Job, o client.Object) {
 	for _, jobs := range s.Status.ReplicatedJobsStatus {
 		if jobs.Ready > 0 {
 			j.State = "Running"
@@ -132,6 +132,9 @@ func (s *jobSet) readState(j *Job) {
 		case c.Type == suspended:
 			j.State = c.Type
 		}
+	}
+	if !j.Ended {
+		j.readEviction(o)
 	}
 }
 

@@ -25,6 +25,8 @@ type LastFailure struct {
 	Message string     `json:"message"`
 	// ByScheduler reports whether Message has the scheduler's reason for an eviction.
 	ByScheduler bool `json:"byScheduler,omitempty"`
+	// Ignored reports whether the failure does not count against the workload's retries, so that it cannot have ended the workload.
+	Ignored bool `json:"ignored,omitempty"`
 }
 
 // LastFailureOf returns the failure to store for a pod of a Job, with the field Job left empty. It returns the zero
@@ -70,7 +72,7 @@ func StoredFailure(o metav1.Object) LastFailure {
 // Finding. It ignores a pod failure from much earlier, because that failure cannot have caused the workload to fail.
 func fatalFailure(o metav1.Object, failed time.Time) Finding {
 	f := StoredFailure(o)
-	if failed.Sub(f.At) > recentRestart {
+	if f.Ignored || failed.Sub(f.At) > recentRestart {
 		return Finding{}
 	}
 	return Finding{f.Cause, f.Message}

@@ -98,7 +98,7 @@ func (t *trainJob) read(o client.Object) Job {
 	for _, jobs := range t.Status.JobsStatus {
 		j.creators = append(j.creators, nameKey("Job", o.GetNamespace(), o.GetName()+"-"+jobs.Name+"-0"))
 	}
-	t.jobSet().readState(&j)
+	t.jobSet().readState(&j, o)
 	for _, c := range t.Status.Conditions {
 		if j.Failed && c.Type == "Failed" {
 			j.Cause = cmp.Or(trainJobFailures[c.Reason], j.Cause)

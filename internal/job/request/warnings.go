@@ -25,6 +25,9 @@ func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []
 			warnings = []string{"the pods use lent capacity but request no memory, so none is reserved for them; set resources.requests.memory"}
 		}
 	}
+	if invalid := job.InvalidAnnotations(); invalid != "" {
+		warnings = append(warnings, invalid)
+	}
 	if !r.Kind.IsSchedule() { // The status of a job names a missing dependency at once.
 		return warnings
 	}
@@ -32,7 +35,7 @@ func (r *Submission) warnings(ctx context.Context, objects Objects) (warnings []
 	if text == "" {
 		text = r.Object.GetAnnotations()[v1alpha1.AfterAnnotation]
 	}
-	refs, _ := jobview.Awaitable.Parse(text) // The caller has checked the annotation.
+	refs, _ := jobview.Awaitable.Parse(text) // An invalid annotation has its own warning.
 	for _, ref := range refs {
 		if isMissing(ctx, objects, r.Object.GetNamespace(), ref) {
 			warnings = append(warnings, fmt.Sprintf("each run waits for %s, but no job or schedule has that name yet", ref))

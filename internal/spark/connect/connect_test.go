@@ -2,6 +2,7 @@ package connect
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -188,5 +189,15 @@ func TestApplicationMessagesNameSparkConnectFields(t *testing.T) {
 		if got := TranslateFields(message); got != want {
 			t.Errorf("%q becomes %q, not %q", message, got, want)
 		}
+	}
+}
+
+func TestARestartedServerNamesItsLatestFailure(t *testing.T) {
+	seen := Seen{Connect: &v1alpha1.SparkConnect{}, App: &v1beta2.SparkApplication{}, Server: &corev1.Pod{}}
+	seen.App.Status.AppState = v1beta2.ApplicationState{State: v1beta2.ApplicationStateFailing, ErrorMessage: "driver ran out of memory"}
+	seen.Connect.Status = Status(seen)
+	seen.App.Status.AppState, seen.App.Status.ExecutionAttempts = v1beta2.ApplicationState{State: v1beta2.ApplicationStateSubmitted}, 2
+	if got := Status(seen).Conditions[0].Message; !strings.Contains(got, "ran out of memory") {
+		t.Errorf("got %q", got)
 	}
 }

@@ -49,6 +49,12 @@ func Status(seen Seen) v1alpha1.SparkConnectStatus {
 		condition.Status, condition.Reason = metav1.ConditionTrue, string(v1alpha1.SparkConnectConditionReasonServerPodReady)
 	}
 	meta.SetStatusCondition(&status.Conditions, condition)
+	if seen.App != nil && seen.App.Status.AppState.State == v1beta2.ApplicationStateFailing && seen.reason() != "" {
+		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
+			Type: restartedCondition, Status: metav1.ConditionTrue, Reason: "ServerFailed", Message: seen.reason(),
+			LastTransitionTime: metav1.NewTime(seen.Now), ObservedGeneration: seen.Connect.Generation,
+		})
+	}
 	if seen.Idle {
 		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
 			Type: idleCondition, Status: metav1.ConditionTrue, Reason: "IdleTimeout", Message: IdleMessage(seen.Connect),
@@ -95,8 +101,14 @@ func (s *Seen) state() (v1alpha1.SparkConnectState, string) {
 	return v1alpha1.SparkConnectStateNotReady, cmp.Or(s.reason(), s.whyNotReady())
 }
 
+// restartedCondition keeps the latest failure of the server, because the application clears its message when it runs again.
+const restartedCondition = "Restarted"
+
 func (s *Seen) whyNotReady() string {
 	if s.App.Status.ExecutionAttempts > 1 {
+		if c := meta.FindStatusCondition(s.Connect.Status.Conditions, restartedCondition); c != nil {
+			return "server is starting again. Its latest failure: " + c.Message
+		}
 		return "server is starting again after it ended; its events have the reason"
 	}
 	return "server isn't ready"
