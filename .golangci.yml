@@ -89,22 +89,23 @@ linters:
           files: ["${base-path}/{api,charts,internal}/**", "!**/internal/dev/**", "!$test"]
           deny:
             - { pkg: muster.sh/muster/operators, desc: libraries do not import components }
+            - { pkg: muster.sh/muster/agents, desc: libraries do not import components }
             - { pkg: muster.sh/muster/gpu, desc: libraries do not import components }
             - { pkg: muster.sh/muster/netd, desc: libraries do not import components }
         components:
-          files: ["${base-path}/{api,charts,internal,scheduler,operators,gpu,netd}/**", "!**/internal/dev/**", "!$test"]
+          files: ["${base-path}/{agents,api,charts,internal,scheduler,operators,gpu,netd}/**", "!**/internal/dev/**", "!$test"]
           deny:
             - { pkg: muster.sh/muster/node, desc: lower layers do not import higher layers }
             - { pkg: muster.sh/muster/notebooks-api, desc: lower layers do not import higher layers }
             - { pkg: muster.sh/muster/registry, desc: lower layers do not import higher layers }
             - { pkg: muster.sh/muster/cli, desc: lower layers do not import higher layers }
         outside-scheduler:
-          files: ["${base-path}/{api,charts,cli,operators,gpu,netd,node,notebooks-api,registry,internal}/**", "!$test"]
+          files: ["${base-path}/{agents,api,charts,cli,operators,gpu,netd,node,notebooks-api,registry,internal}/**", "!$test"]
           deny:
             - { pkg: muster.sh/muster/scheduler, desc: other components reach the scheduler only through the Kubernetes API }
         shipped:
           files:
-            - "${base-path}/{api,charts,cli,cmd,gpu,internal,netd,node,notebooks-api,operators,registry,scheduler}/**"
+            - "${base-path}/{agents,api,charts,cli,cmd,gpu,internal,netd,node,notebooks-api,operators,registry,scheduler}/**"
             - "!**/internal/dev/**"
             - "!**/cmd/muster-{local,bench}/**"
             - "!**/conformance/**"

@@ -80,14 +80,14 @@ suites:
 
   - name: scripts
     about: muster submit script, exec, cp and port-forward on real nodes, and with real PyTorch
-    covers: [internal/job/script, internal/tarfile, cli/internal/session, cli/internal/folder, cli/internal/submit, notebooks-api/terminal]
+    covers: [internal/job/script, agents/worker, internal/tarfile, cli/internal/session, cli/internal/folder, cli/internal/submit, notebooks-api/terminal]
     env: [MUSTER_TEST_PYTORCH=1]
     tests:
       test/jobs/script: [TestScriptsRun, TestTheProjectOfTheGuideTrains]
 
   - name: researcher
     about: PyTorch, TensorFlow and TensorBoard on the reference installation, and Kubeflow's Trainer and SDK
-    covers: [internal/job/script, internal/job/jobview]
+    covers: [internal/job/script, agents/worker, internal/job/jobview]
     tools: [helm, trainer]
     tests:
       test/jobs/script: [TestAResearcherTrainsOnTheReferenceInstallation, TestTheTrainerGuide]
@@ -208,7 +208,7 @@ suites:
 
   - name: notebooks
     about: notebooks and kernels with a real JupyterLab
-    covers: [api/v1alpha1, operators/notebook, notebooks-api/notebooks, cmd/muster-notebook]
+    covers: [api/v1alpha1, operators/notebook, agents/notebook, agents/kernel, notebooks-api/notebooks, cmd/muster-notebook]
     prepare: hack/console-modules
     tests:
       notebooks-api/kernels: [TestJupyterClientsRunRealKernels]
@@ -217,7 +217,7 @@ suites:
 
   - name: vms
     about: light VMs that boot, with disks, GPUs and fixed addresses
-    covers: [api/v1alpha1, operators/lightvm, internal/vm, cmd/muster-vm, cmd/muster-cni]
+    covers: [api/v1alpha1, operators/lightvm, agents/vm, internal/vm, cmd/muster-vm, cmd/muster-cni]
     tests:
       internal/dev/localcluster: [TestOneClusterRunsTheExampleJobAndAVMWithDiskGPUAndFixedAddress]
       test/platform/lightvm: [TestPeopleWorkOnLightVMs]

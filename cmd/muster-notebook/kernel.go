@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	agent "muster.sh/muster/agents/kernel"
 	"muster.sh/muster/internal/input/timespan"
-	"muster.sh/muster/notebooks-api/kernels/agent"
 )
 
 func newKernel() *cobra.Command {

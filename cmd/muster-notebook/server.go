@@ -6,16 +6,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster.sh/muster/operators/notebook/inside"
+	"muster.sh/muster/agents/notebook"
 )
 
 // newServer returns the server command, which exits with the exit code of the server that it starts.
 func newServer() *cobra.Command {
-	cmd := inside.NewServer()
+	cmd := notebook.NewServer()
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		err := run(cmd, args)
-		var code inside.Exit
+		var code notebook.Exit
 		if errors.As(err, &code) {
 			os.Exit(int(code))
 		}

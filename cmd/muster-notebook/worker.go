@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster.sh/muster/internal/job/script/worker"
+	"muster.sh/muster/agents/worker"
 )
 
 func newWorker() *cobra.Command {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster.sh/muster/agents/vm"
 	"muster.sh/muster/internal/pod/logfollow"
-	"muster.sh/muster/operators/lightvm/inside"
 )
 
 // logCommands returns the commands that produce the log sources of LightVMs and Microservices.
@@ -20,7 +20,7 @@ func logCommands() []*cobra.Command {
 		Use: "send-logs PIPES POSITIONS [journal|NAME=PATH]...", Short: "Write the VM's journal and log files to pipes",
 		Args: cobra.MinimumNArgs(2),
 		RunE: untilSignal(func(ctx context.Context, args []string) error {
-			return inside.SendLogs(ctx, time.Unix(since, 0), args[0], args[1], args[2:])
+			return vm.SendLogs(ctx, time.Unix(since, 0), args[0], args[1], args[2:])
 		}),
 	}
 	send.Flags().Int64Var(&since, "since", 0, "Unix time at which the journal begins if no position is stored")

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster.sh/muster/agents/vm"
 	"muster.sh/muster/internal/pod/selfcopy"
 	"muster.sh/muster/internal/version"
 	"muster.sh/muster/internal/vm/vmpod"
-	"muster.sh/muster/operators/lightvm/inside"
 )
 
 // Privileges belong to a thread, so keep main on the main thread.
@@ -37,35 +37,35 @@ It also prints the log files of LightVMs and Microservices.`,
 		&cobra.Command{
 			Use: "size", Short: "Keep updating the files from which free, top and uptime read the VM's statistics", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error {
-				go inside.KeepGroupOOMKillDisabled(cmd.Context())
-				return inside.Reporter().Run(cmd.Context())
+				go vm.KeepGroupOOMKillDisabled(cmd.Context())
+				return vm.Reporter().Run(cmd.Context())
 			},
 		},
 		&cobra.Command{
 			Use: "limit-oom-kills", Short: "Make the kernel kill only one process when memory runs out, also after a resize", Args: cobra.NoArgs,
-			Run: func(cmd *cobra.Command, _ []string) { inside.KeepGroupOOMKillDisabled(cmd.Context()) },
+			Run: func(cmd *cobra.Command, _ []string) { vm.KeepGroupOOMKillDisabled(cmd.Context()) },
 		},
 		&cobra.Command{
 			Use: "report-first-start", Short: "Write the result of the first-start script to the console", Args: cobra.NoArgs,
-			RunE: func(cmd *cobra.Command, _ []string) error { return inside.ReportFirstStart(cmd.Context()) },
+			RunE: func(cmd *cobra.Command, _ []string) error { return vm.ReportFirstStart(cmd.Context()) },
 		},
 		&cobra.Command{
 			Use: "stop", Short: "Shut down the VM", Args: cobra.NoArgs,
-			RunE: func(*cobra.Command, []string) error { return inside.Stop() },
+			RunE: func(*cobra.Command, []string) error { return vm.Stop() },
 		},
 		&cobra.Command{
 			Use: "reboot", Short: "Reboot the VM", Args: cobra.NoArgs,
-			RunE: func(*cobra.Command, []string) error { return inside.Reboot() },
+			RunE: func(*cobra.Command, []string) error { return vm.Reboot() },
 		},
 		&cobra.Command{
 			Use: "keys USER", Short: "Print a user's authorized public keys for sshd", Args: cobra.ExactArgs(1),
 			RunE: func(cmd *cobra.Command, args []string) error {
-				return inside.WriteKeys(cmd.OutOrStdout(), vmpod.Keys, args[0])
+				return vm.WriteKeys(cmd.OutOrStdout(), vmpod.Keys, args[0])
 			},
 		},
 		&cobra.Command{
 			Use: "console", Short: "Start a shell in the VM", Args: cobra.NoArgs,
-			RunE: func(*cobra.Command, []string) error { return inside.Console() },
+			RunE: func(*cobra.Command, []string) error { return vm.Console() },
 		},
 	)
 	root.AddCommand(logCommands()...)
@@ -79,6 +79,6 @@ func start() *cobra.Command {
 	cmd := &cobra.Command{Use: "start", Short: "Mount the VM's disk and boot the system", Args: cobra.NoArgs}
 	dataVolume := cmd.Flags().Bool(vmpod.DataVolume, false, "skip mounting, because the pod has no user namespace and the disk's "+
 		"directories are already mounted")
-	cmd.RunE = func(*cobra.Command, []string) error { return inside.Start(*dataVolume) }
+	cmd.RunE = func(*cobra.Command, []string) error { return vm.Start(*dataVolume) }
 	return cmd
 }

@@ -28,15 +28,15 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 
+	"muster.sh/muster/agents/kernel/kerneltest"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
-	"muster.sh/muster/notebooks-api/kernels/agent/agenttest"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 	"muster.sh/muster/notebooks-api/tunnel"
 )
 
-func TestMain(m *testing.M) { agenttest.Main(m) }
+func TestMain(m *testing.M) { kerneltest.Main(m) }
 
 // callers treats each token as the caller's name.
 type callers struct{}
@@ -58,7 +58,7 @@ type cluster struct {
 	full string // the reason why pods wait
 	// expired makes all tokens invalid.
 	expired bool
-	// command overrides the kernel of package agenttest.
+	// command overrides the kernel of package kerneltest.
 	command []string
 	jobs    map[string]*submitted
 	// memory is the size of the memory pool of new servers.
@@ -70,7 +70,7 @@ type cluster struct {
 type submitted struct {
 	jobs.Job
 	object  *batchv1.Job
-	agent   *agenttest.Agent
+	agent   *kerneltest.Agent
 	pod     *corev1.Pod
 	follows []chan *corev1.Pod
 }
@@ -146,7 +146,7 @@ func (c *cluster) Submit(ctx context.Context, manifest []byte, _ string) (*jobs.
 
 // run starts a job's kernel.
 func (c *cluster) run(job *submitted) {
-	job.agent = agenttest.Start(c.t, 0, c.command...)
+	job.agent = kerneltest.Start(c.t, 0, c.command...)
 	job.State = jobs.Running
 	number := uuid.NewString()
 	job.show(&corev1.Pod{

@@ -19,12 +19,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
+	agent "muster.sh/muster/agents/kernel"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/kube/lenient"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/budget"
 	"muster.sh/muster/notebooks-api/jobs"
-	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/tunnel"
 )

@@ -18,11 +18,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/strategicpatch"
 	"k8s.io/utils/ptr"
 
+	agent "muster.sh/muster/agents/kernel"
 	"muster.sh/muster/api/v1alpha1"
 	"muster.sh/muster/internal/input/quantity"
 	"muster.sh/muster/internal/input/timespan"
 	"muster.sh/muster/notebooks-api/auth"
-	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
 
 	vector "muster.sh/muster/internal/resource"

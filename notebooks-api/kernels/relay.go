@@ -13,13 +13,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	agent "muster.sh/muster/agents/kernel"
 	"muster.sh/muster/internal/job/podloss"
 	"muster.sh/muster/internal/kube/nodeeviction"
 	"muster.sh/muster/internal/notebook/jupyter"
 	"muster.sh/muster/internal/notebook/jupyter/link"
 	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/notebooks-api/budget"
-	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
 )
 

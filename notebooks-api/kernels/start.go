@@ -10,13 +10,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	agent "muster.sh/muster/agents/kernel"
 	"muster.sh/muster/internal/job/cause"
 	"muster.sh/muster/internal/job/jobview"
 	"muster.sh/muster/internal/pod/logtail"
 	"muster.sh/muster/internal/pod/podexit"
 	"muster.sh/muster/notebooks-api/auth"
 	"muster.sh/muster/notebooks-api/jobs"
-	"muster.sh/muster/notebooks-api/kernels/agent"
 	"muster.sh/muster/notebooks-api/problem"
 	"muster.sh/muster/notebooks-api/server"
 )
