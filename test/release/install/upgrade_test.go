@@ -39,7 +39,7 @@ func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	c, u := onRealNodes(ctx, t)
 	image := u.load(ctx, "this", append(programs(filepath.Dir(u.local)), filepath.Join(filepath.Dir(u.local), "muster-api")))
 	u.load(ctx, "other", programs(filepath.Join(other, "bin"))[:2]) // An older version may have only the scheduler and the operators.
-	u.must("install", "muster", filepath.Join(other, "charts/muster"), "--create-namespace", "--wait", "--set", "image.repository="+repository+",image.tag=other")
+	u.must("install", "muster", filepath.Join(other, "charts/muster"), "--create-namespace", "--wait", "--values", u.valuesFile("other"))
 	u.apply(work)
 	u.awaitWork()
 	lasting := u.uids()
@@ -68,6 +68,18 @@ func TestGangsStayWholeWhileHelmUpgradesMuster(t *testing.T) {
 	c.RequireNoFault(t, executors)
 }
 
+// valuesFile writes the values for an image. Muster's own pods request no CPU: the default scheduler places them, and does not see
+// the capacity that is reserved for executors, so it would take some whenever the gangs have filled the rest of a node.
+func (u *user) valuesFile(tag string) string {
+	u.t.Helper()
+	const values = `{image: {repository: %q, tag: %q}, resources: {requests: {cpu: "0"}}, operators: {resources: {requests: {cpu: "0"}}}}`
+	path := filepath.Join(u.t.TempDir(), "values.yaml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, values, repository, tag), 0o644); err != nil {
+		u.t.Fatal(err)
+	}
+	return path
+}
+
 // upgradeAsDocumented runs the first block of commands in docs/admin/upgrade.md. It replaces only the paths.
 func (u *user) upgradeAsDocumented(tag string) {
 	u.t.Helper()
@@ -80,11 +92,7 @@ func (u *user) upgradeAsDocumented(tag string) {
 	if !strings.Contains(block, "--values muster-values.yaml") {
 		u.t.Fatalf("docs/admin/upgrade.md does not start with an upgrade from a values file:\n%s", block)
 	}
-	values := filepath.Join(u.t.TempDir(), "values.yaml")
-	if err := os.WriteFile(values, fmt.Appendf(nil, "image: {repository: %q, tag: %q}", repository, tag), 0o644); err != nil {
-		u.t.Fatal(err)
-	}
-	block = strings.NewReplacer("charts/muster", today, "muster-values.yaml", values).Replace(block)
+	block = strings.NewReplacer("charts/muster", today, "muster-values.yaml", u.valuesFile(tag)).Replace(block)
 	for line := range strings.Lines(strings.TrimSpace(block)) {
 		switch words := strings.Fields(line); words[0] {
 		case "helm":
