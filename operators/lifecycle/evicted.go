@@ -36,8 +36,8 @@ func (s *controllers) addEvictionRecorder(in cluster.Cluster) error {
 		Complete(view.Confine(&evictionRecorder{in.GetClient(), in.GetAPIReader()}))
 }
 
-// evictionPoll is the shortest delay between two reads of an evicted pod. The Job controller reacts to a pod after one second.
-const evictionPoll = 200 * time.Millisecond
+// evictionPoll is the shortest delay between two reads of an evicted pod.
+const evictionPoll = time.Second
 
 // Reconcile handles one event about an eviction.
 func (r *evictionRecorder) Reconcile(ctx context.Context, request ctrl.Request) (ctrl.Result, error) {
@@ -48,22 +48,20 @@ func (r *evictionRecorder) Reconcile(ctx context.Context, request ctrl.Request) 
 	if err := r.live.Get(ctx, client.ObjectKey{Namespace: event.Namespace, Name: event.InvolvedObject.Name}, pod); err != nil {
 		return ctrl.Result{}, client.IgnoreNotFound(err)
 	}
-	if pod.UID != event.InvolvedObject.UID || !podloss.LimitsStorage(pod) || pod.Status.Phase == corev1.PodFailed {
+	if pod.UID != event.InvolvedObject.UID || !podloss.LimitsStorage(pod) || podloss.IsDisruptionTarget(pod) {
 		return ctrl.Result{}, nil
 	}
-	if pod.Status.Phase != corev1.PodSucceeded {
-		return ctrl.Result{RequeueAfter: max(evictionPoll, time.Since(event.CreationTimestamp.Time)/10)}, nil
-	}
-	if err := podloss.FailEvicted(ctx, r.live, pod); err != nil || pod.Status.Phase != corev1.PodFailed {
+	err := unlessStale(client.IgnoreNotFound(r.record(ctx, pod, event)))
+	if err != nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{}, unlessStale(client.IgnoreNotFound(r.record(ctx, pod)))
+	return ctrl.Result{RequeueAfter: max(evictionPoll, time.Since(event.CreationTimestamp.Time)/10)}, nil
 }
 
 // record marks each job that controls the pod, such as a Job, its JobSet and their TrainJob, or the pod itself if it is a job.
-func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod) error {
+func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod, eviction *corev1.Event) error {
 	if jobview.Submitted.IsChosen(pod) {
-		return r.mark(ctx, new(jobview.Submitted.Of(pod)), pod)
+		return r.mark(ctx, new(jobview.Submitted.Of(pod)), pod, eviction)
 	}
 	owner, k := jobview.ControllerOf(pod)
 	if k == nil || !isJudgedByOthers(k) {
@@ -75,7 +73,7 @@ func (r *evictionRecorder) record(ctx context.Context, pod *corev1.Pod) error {
 		if err != nil || stored.GetUID() != owner.UID {
 			return err
 		}
-		if err := r.mark(ctx, new(k.Stored(stored)), pod); err != nil {
+		if err := r.mark(ctx, new(k.Stored(stored)), pod, eviction); err != nil {
 			return err
 		}
 		outer := outerKind[k]
@@ -94,14 +92,19 @@ func isJudgedByOthers(k *jobview.Kind) bool {
 	return k.Class == jobview.JobClass && !k.IsSchedule() && !isOwn
 }
 
-func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *corev1.Pod) error {
-	text, err := job.IncompleteAnnotation(pod)
-	if err != nil || job.IsIncomplete() {
+func (r *evictionRecorder) mark(ctx context.Context, job *jobview.Job, pod *corev1.Pod, eviction *corev1.Event) error {
+	o := job.Object
+	text, err := job.NoteEviction(pod, eviction)
+	if err != nil || text == o.GetAnnotations()[bookkeeping.Incomplete] {
 		return err
 	}
-	o := job.Object // The job's status changes at the same time, so the patch does not check the resource version.
+	annotations := map[string]any{bookkeeping.Incomplete: nil}
+	if text != "" {
+		annotations[bookkeeping.Incomplete] = text
+	}
+	// The job's status changes at the same time, so the patch does not check the resource version.
 	anyVersion := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}}
-	return patch(ctx, r.client, job.Kind, anyVersion, map[string]any{}, map[string]any{bookkeeping.Incomplete: text})
+	return patch(ctx, r.client, job.Kind, anyVersion, map[string]any{}, annotations)
 }
 
 // describe is like the function describe. A live finder does not rely on the evictionRecorder being faster than the job's controller.

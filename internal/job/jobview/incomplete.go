@@ -3,6 +3,7 @@ package jobview
 import (
 	"encoding/json"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -12,37 +13,58 @@ import (
 	"muster.sh/muster/internal/pod/logtail"
 )
 
-// incomplete records that a job's controller counts an evicted pod as succeeded. See podloss.FailEvicted.
+// incomplete records that the kubelet has evicted a pod of a job for exceeding a storage limit, and that the pod has not failed. If
+// the pod exits with 0, the job's controller counts it as succeeded. See podloss.FailEvicted.
 type incomplete struct {
 	// Job and Restarts identify the run that the pod belongs to. A restart repeats the work of all pods.
 	Job      types.UID `json:"job"`
 	Restarts int       `json:"restarts,omitempty"`
+	Pod      types.UID `json:"pod"`
 	Message  string    `json:"message"`
+	// Stopping is the time of the eviction until the pod has exited with 0. The record is written that early so that it
+	// precedes the job's success.
+	Stopping time.Time `json:"stopping,omitzero"`
 }
 
-// IncompleteAnnotation returns the value of bookkeeping.Incomplete for a pod of the job that podloss.FailEvicted has changed.
-func (j *Job) IncompleteAnnotation(pod *corev1.Pod) (string, error) {
-	message := fmt.Sprintf("pod %s exited with 0 only because it was evicted: %s", pod.Name, logtail.Printable(pod.Status.Message))
-	text, err := json.Marshal(incomplete{j.Object.GetUID(), j.restarts.Count, Excerpt(message)})
+// stoppingWindow is how long a record applies if its pod is never seen to end. A job that ends later has replaced the pod.
+const stoppingWindow = 30 * time.Second
+
+// NoteEviction returns the value that the annotation bookkeeping.Incomplete must have, given the current state of a pod and the event
+// about its eviction. The value is empty if the job needs no annotation.
+func (j *Job) NoteEviction(pod *corev1.Pod, eviction *corev1.Event) (string, error) {
+	stored, exists := j.incomplete()
+	next := incomplete{Job: j.Object.GetUID(), Restarts: j.restarts.Count, Pod: pod.UID, Message: Excerpt(
+		fmt.Sprintf("pod %s exited with 0 only because it was evicted: %s", pod.Name, logtail.Printable(eviction.Message)))}
+	hasSucceeded, hasFailed := pod.Status.Phase == corev1.PodSucceeded, pod.Status.Phase == corev1.PodFailed
+	switch isFinal := exists && stored.Stopping.IsZero(); {
+	case hasFailed && stored.Pod == pod.UID:
+		return "", nil
+	case hasFailed, isFinal, exists && !hasSucceeded && !stored.Stopping.Before(eviction.CreationTimestamp.Time):
+		return j.Object.GetAnnotations()[bookkeeping.Incomplete], nil
+	case !hasSucceeded:
+		next.Stopping = eviction.CreationTimestamp.UTC()
+	}
+	text, err := json.Marshal(next)
 	return string(text), err
 }
 
-// IsIncomplete reports whether the current run of the job cannot succeed, because one of its pods only appears to have succeeded.
-func (j *Job) IsIncomplete() bool { return j.incompleteMessage() != "" }
+// IsIncomplete reports whether a pod of a job that has ended only appears to have succeeded.
+func (j *Job) IsIncomplete() bool {
+	stored, exists := j.incomplete()
+	return j.Ended && exists && (stored.Stopping.IsZero() || j.Finished.Sub(stored.Stopping) < stoppingWindow)
+}
 
-func (j *Job) incompleteMessage() string {
-	text, record := j.Object.GetAnnotations()[bookkeeping.Incomplete], incomplete{}
-	if text == "" || json.Unmarshal([]byte(text), &record) != nil {
-		return ""
+func (j *Job) incomplete() (stored incomplete, exists bool) {
+	text := j.Object.GetAnnotations()[bookkeeping.Incomplete]
+	if text == "" || json.Unmarshal([]byte(text), &stored) != nil || stored.Job != j.Object.GetUID() || stored.Restarts != j.restarts.Count {
+		return incomplete{}, false
 	}
-	if record.Job != j.Object.GetUID() || record.Restarts != j.restarts.Count {
-		return ""
-	}
-	return Excerpt(record.Message)
+	return stored, true
 }
 
 func (j *Job) failIfIncomplete() {
-	if message := j.incompleteMessage(); message != "" && j.Phase() == Succeeded {
-		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, message
+	if j.IsIncomplete() && j.Phase() == Succeeded {
+		stored, _ := j.incomplete()
+		j.State, j.Failed, j.Cause, j.Message = string(Failed), true, cause.Evicted, Excerpt(stored.Message)
 	}
 }

@@ -1,0 +1,60 @@
+package jobview
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"pgregory.net/rapid"
+
+	"muster.sh/muster/internal/job/bookkeeping"
+)
+
+// Evicted pods end in any order, and the operators see each any number of times. Once they have seen the end of all pods, a complete
+// Job has failed if and only if one of the pods has succeeded.
+func TestAJobIsIncompleteIfAnEvictedPodHasSucceeded(t *testing.T) {
+	start := time.Unix(1_900_000_000, 0)
+	rapid.Check(t, func(t *rapid.T) {
+		job := &batchv1.Job{ObjectMeta: metav1.ObjectMeta{UID: "job"}}
+		ends := rapid.SliceOfN(rapid.SampledFrom([]corev1.PodPhase{corev1.PodSucceeded, corev1.PodFailed}), 1, 4).Draw(t, "ends")
+		phases := slices.Repeat([]corev1.PodPhase{corev1.PodRunning}, len(ends))
+		see := func(i int) {
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{UID: types.UID(fmt.Sprint(i))}, Status: corev1.PodStatus{Phase: phases[i]}}
+			eviction := &corev1.Event{ObjectMeta: metav1.ObjectMeta{CreationTimestamp: metav1.NewTime(start.Add(time.Duration(i) * time.Second))}}
+			text, err := new(BatchJob.Of(job)).NoteEviction(pod, eviction)
+			if err != nil {
+				t.Fatal(err)
+			}
+			job.Annotations = map[string]string{bookkeeping.Incomplete: text}
+		}
+		phaseAt := func(after time.Duration) Phase {
+			ended := job.DeepCopy()
+			ended.Status.CompletionTime = new(metav1.NewTime(start.Add(after)))
+			ended.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobComplete, Status: corev1.ConditionTrue}}
+			return new(BatchJob.Of(ended)).Phase()
+		}
+		if see(0); phaseAt(5*time.Second) != Failed || phaseAt(time.Hour) != Succeeded {
+			t.Fatal("a stopping pod must fail only a job that ends with it")
+		}
+		for _, i := range rapid.SliceOf(rapid.IntRange(0, len(ends)-1)).Draw(t, "seen") {
+			if rapid.Bool().Draw(t, "has ended") {
+				phases[i] = ends[i]
+			}
+			see(i)
+		}
+		for _, i := range rapid.Permutation([]int{0, 1, 2, 3}[:len(ends)]).Draw(t, "order") {
+			phases[i] = ends[i]
+			see(i)
+		}
+		for _, after := range []time.Duration{5 * time.Second, time.Hour} {
+			if got := phaseAt(after); got == Failed != slices.Contains(ends, corev1.PodSucceeded) {
+				t.Fatalf("a job that ends after %s is %s", after, got)
+			}
+		}
+	})
+}
